@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/faults/faults.h"
 #include "mongos/live_view/internal.h"
-#include "mongos/live_view/json.h"
 
 static const char *const launcher_actions[] = {"kill", "pause", "continue", "cut", "join", "revive"};
 enum { LAUNCHER_ACTIONS = sizeof launcher_actions / sizeof *launcher_actions };
@@ -24,12 +24,7 @@ static void run_admin_command(struct operation *op, void *arg) {
   struct admin_command c = *(struct admin_command *)arg;
   struct error err;
   free(arg);
-  if (demo_command(op, c.view, "admin", NULL, &err, "%s", c.json)) return;
-  struct buf *to = journal_event(c.view->journal, "acted");
-  buf_printf(to, ",\"ok\":false,\"text\":");
-  json_text(to, err.message);
-  journal_end(c.view->journal);
-  web_news(c.view->web);
+  if (!demo_command(op, c.view, "admin", NULL, &err, "%s", c.json)) view_report_failure(c.view, &err);
 }
 
 // Runs a command in the background. A failure becomes an event.
@@ -41,22 +36,20 @@ static bool start_admin_command(struct view *v, const char *json) {
 }
 
 static bool is_available(const char *action) {
-  return launcher_there() || (direct_faults_enabled() && (!strcmp(action, "kill") || !strcmp(action, "pause")));
+  return launcher_there() || (faults_are_allowed() && strcmp(action, "continue") != 0 && strcmp(action, "revive") != 0);
 }
 
 static bool start_fault(struct view *v, const char *action, const char *member, struct error *err) {
+  if (!faults_are_allowed()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
   if (!is_available(action))
     return error_set(err, ERR_IllegalOperation, "This action requires a cluster that the launcher started.");
   if (!*member) return error_set(err, ERR_BadValue, "The action names no member.");
-  struct buf *to = journal_event(v->journal, "order"); // its time is the start of the fault
-  buf_printf(to, ",\"action\":\"%s\",\"member\":", action);
-  json_text(to, member);
-  journal_end(v->journal);
-  web_news(v->web);
-  if (launcher_there())
+  if (launcher_there()) {
+    view_report_order(v, action, member);
     launcher_order(v, action, member);
-  else
-    direct_fault_start(v, !strcmp(action, "kill"), member);
+  } else {
+    direct_fault_start(v, action, member);
+  }
   return true;
 }
 

@@ -27,7 +27,9 @@ static bool find_members(struct operation *op, const char *shard, struct trio *o
     if (!strcmp(state, "secondary") && secondaries < 2) out->secondaries[secondaries++] = name;
   }
   if (n == 3 && out->primary && secondaries == 2) return true;
-  error_set(err, ERR_IllegalOperation, "This demonstration requires the launcher and three healthy members in %s.",
+  error_set(err, ERR_IllegalOperation,
+            "This demonstration requires the launcher and three healthy members in %s. 'shardlet up --members 3' "
+            "starts such a cluster.",
             shard);
   return false;
 }

@@ -82,14 +82,16 @@ static bool zone_ranges(struct operation *op, struct view *v, const struct shard
 }
 
 // Asked of the config servers: this router's own map stays as it is.
-static bool exists(struct operation *op, struct view *v, const char *ns) {
-  struct routing *r;
-  struct error err;
+static bool is_sharded(struct operation *op, struct view *v, const char *ns, bool *sharded, struct error *err) {
+  struct routing *r = routing_cache_peek(v->rt->cache, ns);
   bool incremental;
-  if (!catalog_load_routing(op, v->rt->config, ns, NULL, &r, &incremental, &err)) return false;
-  bool there = r->tracked;
+  // Reads and writes need no config server if the routing table is cached.
+  *sharded = r && r->tracked;
+  if (*sharded && !replica_set_primary(v->rt->config)) return true;
+  if (!catalog_load_routing(op, v->rt->config, ns, NULL, &r, &incremental, err)) return false;
+  *sharded = r->tracked;
   routing_unref(r);
-  return there;
+  return true;
 }
 
 // Pages turn to that collection.
@@ -102,10 +104,18 @@ static void show(struct view *v, const char *ns) {
   web_news(v->web);
 }
 
+// After a drop, the last inserts of the writer can leave an unsharded collection behind.
+static bool drop_leftovers(struct operation *op, struct view *v, const char *collection, struct error *err) {
+  const bson_t *reply;
+  return demo_command(op, v, VIEW_DB, &reply, err, "{'count':'%s'}", collection) &&
+         (!doc_i64(reply, "n", 0) || RUN(VIEW_DB, "{'drop':'%s'}", collection));
+}
+
 static bool make_orders(struct operation *op, struct view *v, struct error *err) {
   struct shard_type *shards;
   size_t n;
   if (!shard_registry_all(op, v->rt->shards, true, &shards, &n, err)) return false;
+  if (!drop_leftovers(op, v, "orders", err)) return false;
   bool ok = zone_ranges(op, v, shards, n, true, err) &&
             RUN("admin", "{'shardCollection':'" VIEW_ORDERS "','key':{'customerId':1}}") &&
             RUN("admin", "{'configureCollectionBalancing':'" VIEW_ORDERS
@@ -118,7 +128,11 @@ static bool make_orders(struct operation *op, struct view *v, struct error *err)
 }
 
 static bool have_orders(struct operation *op, struct view *v, struct error *err) {
-  if (!exists(op, v, VIEW_ORDERS) && !make_orders(op, v, err)) return false;
+  bool sharded;
+  if (!is_sharded(op, v, VIEW_ORDERS, &sharded, err) || (!sharded && !make_orders(op, v, err))) return false;
+  // Another router may have sharded the collection. The writer would take the cached entry for a drop.
+  const struct routing *cached = routing_cache_peek(v->rt->cache, VIEW_ORDERS);
+  if (cached && !cached->tracked) routing_cache_forget(v->rt->cache, VIEW_ORDERS);
   show(v, VIEW_ORDERS);
   return true;
 }
@@ -173,16 +187,14 @@ static size_t count_of(const struct owned_list *l, const char *shard) {
 
 // Whether a shard still has an old copy of the range: it takes none of it before that is deleted.
 static bool has_old_copy(struct operation *op, struct view *v, const char *shard, const struct owned *range) {
-  struct error err;
-  const bson_t *reply;
   bson_t *body = arena_bson(op->arena), filter, cursor, batch;
-  struct replica_set *set = shard_registry_get(op, v->rt->shards, shard, &err);
   BSON_APPEND_UTF8(body, "find", "rangeDeletions");
   BSON_APPEND_DOCUMENT_BEGIN(body, "filter", &filter);
   BSON_APPEND_UTF8(&filter, "nss", VIEW_ORDERS);
   bson_append_document_end(body, &filter);
   BSON_APPEND_BOOL(body, "singleBatch", true);
-  if (!set || !replica_set_call_primary(op, set, "config", body, 0, true, &reply, &err)) return true;
+  const bson_t *reply = view_ask_primary(op, v, shard, "config", body, VIEW_SILENT_MS);
+  if (!reply) return true;
   bson_iter_t it;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch) || !bson_iter_init(&it, &batch))
     return true;
@@ -217,8 +229,8 @@ static bool choose_move(struct operation *op, struct view *v, const struct owned
     }
   }
   return best < INT64_MAX || error_set(err, ERR_IllegalOperation,
-                                       "No chunk can migrate, because every recipient still has orphans in its range. "
-                                       "Orphans are deleted after 15 minutes.");
+                                       "No chunk can migrate, because every recipient has no primary or still has "
+                                       "orphans in the range. By default, orphans are deleted after 15 minutes.");
 }
 
 // By the config servers, as the balancer does it: this router is not told.
@@ -289,12 +301,15 @@ static const struct owned *misplaced(struct view *v, const struct owned_list *l)
 
 // Moves a range and keeps the writer off both shards: its next order there would find out first.
 static bool make_old_map(struct operation *op, struct view *v, const struct owned_list *l, struct error *err) {
-  enum { LOOK_MS = 20 };
+  enum { LOOK_MS = 20, PATIENCE_MS = 15000 };
   const struct owned *range;
   const char *to;
   if (!choose_move(op, v, l, &range, &to, err)) return false;
   writer_avoid(v->writer, range->shard, to);
+  int64_t until_ms = loop_now_ms(op->loop) + PATIENCE_MS;
   do {
+    if (loop_now_ms(op->loop) > until_ms)
+      return error_set(err, ERR_ExceededTimeLimit, "The writer is still waiting for %s or %s.", range->shard, to);
     if (!op_sleep(op, LOOK_MS, err)) return false;
   } while (writer_touches(v->writer));
   return move(op, v, range, to, err) && op_sleep(op, 2L * SEEN_MS, err);
@@ -323,8 +338,10 @@ static bool increasing_key(struct operation *op, struct view *v, struct error *e
 }
 
 static bool have_hashed(struct operation *op, struct view *v, struct error *err) {
-  if (!exists(op, v, VIEW_HASHED) &&
-      !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'}}"))
+  bool sharded;
+  if (!is_sharded(op, v, VIEW_HASHED, &sharded, err)) return false;
+  if (!sharded && (!drop_leftovers(op, v, "hashed", err) ||
+                   !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'}}")))
     return false;
   show(v, VIEW_HASHED);
   return true;

@@ -27,6 +27,13 @@ FILE_OF(cuts, "cuts.js")
 FILE_OF(operations, "operations.js")
 FILE_OF(panel, "panel.js")
 FILE_OF(procedures, "procedures.js")
+FILE_OF(advice, "advice.js")
+FILE_OF(conditions, "conditions.js")
+FILE_OF(daemons, "daemons.js")
+FILE_OF(headline, "headline.js")
+FILE_OF(holds, "holds.js")
+FILE_OF(menu, "menu.js")
+FILE_OF(outages, "outages.js")
 
 #define SCRIPT(name)                                                                                                   \
   { "/" #name ".js", "text/javascript; charset=utf-8", name##_data, name##_end }
@@ -50,6 +57,13 @@ static const struct view_file files[] = {
     SCRIPT(operations),
     SCRIPT(panel),
     SCRIPT(procedures),
+    SCRIPT(advice),
+    SCRIPT(conditions),
+    SCRIPT(daemons),
+    SCRIPT(headline),
+    SCRIPT(holds),
+    SCRIPT(menu),
+    SCRIPT(outages),
 };
 
 const struct view_file *view_file_at(const char *path) {

@@ -104,7 +104,8 @@ void watch_own_rejections(struct operation *op, struct view *v);
 void watch_sizes(struct operation *op, struct view *v);
 void watch_totals(struct operation *op, struct view *v);
 
-// --- watch_cluster.c, lookups.c ---
+// --- watch_cluster.c, watch_migrations.c, lookups.c ---
+void watch_migrations(struct operation *op, struct view *v);
 void watch_cluster(struct operation *op, struct view *v);
 // Starts a lookup, whose result becomes an event. Does nothing if the same lookup is running or ran a moment ago.
 void lookup_start(struct view *v, enum view_lookup which);
@@ -147,6 +148,14 @@ bool demo_secondary(struct operation *op, struct view *v, const char *shard, int
 // Runs a command as a client would; fmt is JSON with printf's placeholders, single quotes standing for double ones.
 bool demo_command(struct operation *op, struct view *v, const char *db, const bson_t **reply, struct error *err,
                   const char *fmt, ...) __attribute__((format(printf, 6, 7)));
+// Runs a command on a shard's primary, unaffected by an injected delay. Returns the reply in op's arena, or NULL if the
+// command fails. It does not wait for an election, and it clears op's deadline. May yield.
+const bson_t *view_ask_primary(struct operation *op, struct view *v, const char *shard, const char *db,
+                               const bson_t *body, int64_t timeout_ms);
+// Reports that a fault which a page has requested starts now. Does not yield.
+void view_report_order(struct view *v, const char *action, const char *member);
+// Reports that an action has failed. Does not yield.
+void view_report_failure(struct view *v, const struct error *err);
 
 // --- launcher.c: who started this cluster, when it can be asked ---
 // Sends a request and waits. Returns the reply in op's arena, or NULL if the launcher does not respond.
@@ -155,9 +164,8 @@ void launcher_order(struct view *v, const char *what, const char *member); // it
 void watch_launcher(struct operation *op, struct view *v);
 
 // --- direct_faults.c: faults without a launcher ---
-bool direct_faults_enabled(void);
-// Kills the member at `host`, or pauses it for five seconds. A failure becomes an event.
-void direct_fault_start(struct view *v, bool kills, const char *host);
+// Starts "kill", "pause" (for five seconds), "cut" or "join" on a daemon. A failure becomes an event. Does not yield.
+void direct_fault_start(struct view *v, const char *action, const char *id);
 
 // --- actions.c: what a page may ask for ---
 // err: why not. What comes of it is told by events.

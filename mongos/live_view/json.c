@@ -82,3 +82,15 @@ void json_doc(struct buf *to, const bson_t *doc) {
   buf_printf(to, "%s", text ? text : "{}");
   bson_free(text);
 }
+
+static void add_key_of(struct buf *to, struct arena *a, const char *name, const bson_t *details) {
+  bson_t key;
+  if (!doc_doc(details, name, &key) || bson_empty(&key)) return;
+  buf_printf(to, ",\"%s\":", name);
+  json_key(to, a, &key);
+}
+
+void json_bounds(struct buf *to, struct arena *a, const bson_t *doc) {
+  add_key_of(to, a, "min", doc);
+  add_key_of(to, a, "max", doc);
+}

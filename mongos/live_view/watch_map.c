@@ -31,7 +31,6 @@ struct map_watch {
   struct view *view;
   struct watched_map maps[VIEW_COLLECTIONS];
   char *last_change;                // the newest row's _id
-  char *moving;                     // a shard that receives a range
   uint64_t keyframe;                // of the rest
   struct buf collections, balancer; // as told last
   int64_t chunk_mib;                // the cluster's chunk size
@@ -54,7 +53,6 @@ static void forget(struct watched_map *m) {
 void map_watch_free(struct map_watch *m) {
   for (size_t i = 0; i < VIEW_COLLECTIONS; i++) forget(&m->maps[i]);
   free(m->last_change);
-  free(m->moving);
   buf_free(&m->collections);
   buf_free(&m->balancer);
   free(m);
@@ -259,13 +257,6 @@ static struct watched_map *map_of(struct map_watch *w, const char *ns) {
 
 // --- what happened ---
 
-static void add_key_of(struct buf *to, struct arena *a, const char *name, const bson_t *details) {
-  bson_t key;
-  if (!doc_doc(details, name, &key) || bson_empty(&key)) return;
-  buf_printf(to, ",\"%s\":", name);
-  json_key(to, a, &key);
-}
-
 static void tell_change(struct view *v, struct arena *a, const bson_t *row) {
   bson_t details;
   bson_iter_t time;
@@ -280,16 +271,12 @@ static void tell_change(struct view *v, struct arena *a, const bson_t *row) {
   buf_printf(to, ",\"shard\":");
   json_text(to, doc_str(row, "shard", ""));
   if (doc_doc(row, "details", &details)) {
-    add_key_of(to, a, "min", &details);
-    add_key_of(to, a, "max", &details);
+    json_bounds(to, a, &details);
     buf_printf(to, ",\"details\":");
     json_doc(to, &details);
   }
   end(v);
   if (!strcmp(what, "resharding.coordinator.transition")) v->reshards = true;
-  if (strncmp(what, "moveChunk.", 10) != 0) return;
-  free(v->maps->moving);
-  v->maps->moving = strcmp(what, "moveChunk.start") ? NULL : bson_strdup(doc_str(&details, "to", ""));
 }
 
 static bool look_at_changes(struct operation *op, struct view *v, struct error *err) {
@@ -309,29 +296,7 @@ static bool look_at_changes(struct operation *op, struct view *v, struct error *
   if (!old) return true;
   free(w->last_change);
   w->last_change = bson_strdup(doc_str(rows[0], "_id", ""));
-  return true;
-}
-
-// How far a range has come that is being received. (Most moves are over before anybody can ask.)
-static void look_at_move(struct operation *op, struct view *v) {
-  struct error err;
-  const bson_t *reply;
-  struct replica_set *set = shard_registry_get(op, v->rt->shards, v->maps->moving, &err);
-  bson_t *ask = arena_bson(op->arena), counts;
-  BSON_APPEND_UTF8(ask, "_recvChunkStatus", "");
-  if (!set || !replica_set_call_primary(op, set, "admin", ask, ROUND_MS, true, &reply, &err)) return;
-  if (!doc_bool(reply, "active", false) || !doc_doc(reply, "counts", &counts)) return;
-  struct buf *to = begin(v, "move", doc_str(reply, "ns", ""));
-  buf_printf(to, ",\"from\":");
-  json_text(to, doc_str(reply, "fromShardId", ""));
-  buf_printf(to, ",\"to\":");
-  json_text(to, v->maps->moving);
-  add_key_of(to, op->arena, "min", reply);
-  add_key_of(to, op->arena, "max", reply);
-  buf_printf(to, ",\"state\":");
-  json_text(to, doc_str(reply, "state", ""));
-  buf_printf(to, ",\"bytes\":%lld", (long long)doc_i64(&counts, "clonedBytes", 0));
-  end(v);
+  return shard_registry_follow(op, v->rt->shards, err); // another router may have added or removed a shard
 }
 
 // --- the rest ---
@@ -364,14 +329,14 @@ static bool look_at_collections(struct operation *op, struct view *v, bool again
   return true;
 }
 
-static bool look_at_balancer(struct operation *op, struct view *v, bool again, struct error *err) {
+static bool look_at_balancer(struct operation *op, struct view *v, struct error *err) {
   const bson_t *reply;
   bson_t *ask = arena_bson(op->arena);
   struct buf text = {0};
   BSON_APPEND_INT32(ask, "_configsvrBalancerStatus", 1);
   if (!replica_set_call_primary(op, v->rt->config, "admin", ask, ROUND_MS, true, &reply, err)) return false;
   buf_printf(&text, ",\"on\":%s", strcmp(doc_str(reply, "mode", ""), "off") != 0 ? "true" : "false");
-  tell_if_new(v, "balancer", &v->maps->balancer, &text, again);
+  tell_if_new(v, "balancer", &v->maps->balancer, &text, false);
   return true;
 }
 
@@ -391,7 +356,10 @@ static bool look_at_chunk_size(struct operation *op, struct view *v, struct erro
 static bool look(struct operation *op, struct view *v, int round, struct error *err) {
   bool again = v->maps->keyframe != v->keyframe;
   if (round % SLOW_TICKS == 0 || again) {
-    if (!look_at_collections(op, v, again, err) || !look_at_balancer(op, v, again, err)) return false;
+    if (!look_at_collections(op, v, again, err)) return false;
+    if (again) buf_clear(&v->maps->balancer);
+    // A secondary can supply everything else.
+    if (replica_set_primary(v->rt->config) && !look_at_balancer(op, v, err)) return false;
     v->maps->keyframe = v->keyframe;
     if (!look_at_chunk_size(op, v, err)) return false;
   }
@@ -402,11 +370,10 @@ static bool look(struct operation *op, struct view *v, int round, struct error *
     if (is_sampled(m->truth) && round % SAMPLED_TICKS != 0) continue;
     if (!look_at_map(op, v, m, err)) return false;
   }
-  if (v->maps->moving) look_at_move(op, v);
   return true;
 }
 
-void watch_map(struct operation *op, struct view *v) {
+static void watch_catalog(struct operation *op, struct view *v) {
   int round = 0;
   struct error err;
   do {
@@ -416,10 +383,25 @@ void watch_map(struct operation *op, struct view *v) {
     }
     view_deadline(op, ROUND_MS);
     bool answers = look(op, v, round++, &err);
+    if (op->killed) return;
     if (answers != v->maps->answers || round == 1) {
       buf_printf(journal_event(v->journal, "config"), ",\"answers\":%s", answers ? "true" : "false");
       end(v);
     }
     v->maps->answers = answers;
   } while (view_pause(op, v, VIEW_TICK_MS));
+}
+
+static void run_branch(struct operation *op, size_t i, void *view) {
+  struct arena *shared = op->arena; // view_pause() resets the arena, which the branches share with their parent
+  op->arena = arena_new();
+  (i ? watch_migrations : watch_catalog)(op, view);
+  arena_free(op->arena);
+  op->arena = shared;
+  op_end_siblings(op); // both branches must start again if a page has just opened
+}
+
+// The shards and the config servers are polled independently, because either can be down.
+void watch_map(struct operation *op, struct view *v) {
+  op_parallel(op, 2, run_branch, v);
 }

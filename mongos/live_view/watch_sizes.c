@@ -16,16 +16,10 @@ enum {
   MOST_COUNTED = 300, // ranges; with more of them blocks are too small to be filled
 };
 
-static struct replica_set *set_of(struct operation *op, struct view *v, const char *shard) {
-  struct error err;
-  return shard_registry_get(op, v->rt->shards, shard, &err);
-}
-
 static bool ask(struct operation *op, struct view *v, const char *shard, const char *db, const bson_t *body,
                 const bson_t **reply) {
-  struct error err;
-  struct replica_set *set = set_of(op, v, shard);
-  return set && replica_set_call_primary(op, set, db, body, ASK_MS, false, reply, &err);
+  *reply = view_ask_primary(op, v, shard, db, body, ASK_MS);
+  return *reply != NULL;
 }
 
 // --- totals, and old copies that wait for their deletion ---
@@ -51,6 +45,13 @@ static void add_total(struct operation *op, struct view *v, const struct routing
   buf_printf(to, ",%lld]", (long long)doc_i64(&one, "collSize", 0));
 }
 
+static int64_t cleanup_delay_seconds(struct operation *op, struct view *v, const char *shard) {
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *reply;
+  BCON_APPEND(body, "getParameter", BCON_INT32(1), "orphanCleanupDelaySecs", BCON_INT32(1));
+  return ask(op, v, shard, "admin", body, &reply) ? doc_i64(reply, "orphanCleanupDelaySecs", 0) : 0;
+}
+
 static void add_orphans(struct operation *op, struct view *v, const struct routing *r, const char *shard,
                         struct buf *to) {
   bson_t *body = arena_bson(op->arena), filter, cursor, batch;
@@ -66,6 +67,7 @@ static void add_orphans(struct operation *op, struct view *v, const struct routi
   if (!ask(op, v, shard, "config", body, &reply)) return;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch) || !bson_iter_init(&it, &batch))
     return;
+  int64_t delay = bson_empty(&batch) ? 0 : cleanup_delay_seconds(op, v, shard);
   while (bson_iter_next(&it)) {
     bson_t task, range, min, max;
     uint64_t since = 0;
@@ -80,7 +82,8 @@ static void add_orphans(struct operation *op, struct view *v, const struct routi
     json_key(to, op->arena, &min);
     buf_add_byte(to, ',');
     json_key(to, op->arena, &max);
-    buf_printf(to, ",%lld,%llu]", (long long)doc_i64(&task, "numOrphanDocs", 0), (unsigned long long)(since >> 32));
+    buf_printf(to, ",%lld,%llu,%lld]", (long long)doc_i64(&task, "numOrphanDocs", 0), (unsigned long long)(since >> 32),
+               (long long)delay);
   }
 }
 
@@ -124,7 +127,7 @@ static bool take_range(void *ctx, const struct chunk *c) {
   return true;
 }
 
-// How long it took, in milliseconds.
+// Returns how long the shard has worked, in milliseconds. Waiting for a shard that has no primary does not count.
 static int64_t tell_size(struct operation *op, struct view *v, const struct routing *r, const struct range *x) {
   bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
@@ -145,7 +148,8 @@ static int64_t tell_size(struct operation *op, struct view *v, const struct rout
     journal_end(v->journal);
     web_news(v->web);
   }
-  return clock_mono_ms() - began;
+  int64_t took = clock_mono_ms() - began;
+  return reply || took >= ASK_MS ? took : 0;
 }
 
 // In short pauses: the page may be closed meanwhile, and another one opened.

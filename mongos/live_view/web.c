@@ -17,6 +17,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/security/security.h"
+#include "common/service/faults/daemon_names.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
 
@@ -240,6 +241,8 @@ static void write_hello(struct page *p) {
   json_text(&p->hello, rt->host_port);
   buf_printf(&p->hello, ",\"config\":");
   json_text(&p->hello, rt->config_string);
+  buf_printf(&p->hello, ",\"launcher\":%s,\"container\":%s", launcher_there() ? "true" : "false",
+             runs_in_container() ? "true" : "false");
   buf_printf(&p->hello, ",\"port\":%d,\"actions\":", server_port(rt->server));
   p->web->hooks.actions(p->web->view, &p->hello);
   buf_printf(&p->hello, "}\n\n");
@@ -248,6 +251,7 @@ static void write_hello(struct page *p) {
 // A browser that lost the stream says which event it had last.
 static enum MHD_Result answer_stream(struct web *w, struct MHD_Connection *c) {
   const char *last = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Last-Event-ID");
+  if (!last) last = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "after");
   struct page *p = object_new(sizeof *p);
   p->web = w;
   p->connection = c;

@@ -17,6 +17,8 @@ enum {
   PAUSE_MS = 45,   // of a loop between two orders
   REPEAT_MS = 200, // after a failure
   TICK_MS = 250,
+  CHECK_MS = 3000,
+  DELETE_MS = 1000,      // the time that a client's delete gets to finish on all shards
   CHECKED_AT_ONCE = 500, // orders
   CUSTOMERS = 100,       // of an open end of the key space
   ID_SHIFT = 24,         // an order's _id: the run, the loop, its number
@@ -39,6 +41,9 @@ struct writer {
   bool on, ticks, checking; // ticks, checking: their operations run
   bool checks;              // a count is under way, which asks every shard
   int64_t run;              // this run's number
+  int64_t first_ms;         // the wall time of this run's first acknowledgement, or 0
+  int64_t restarts;         // of the counts
+  uint8_t collection[16];   // the UUID of VIEW_ORDERS in this run
   struct write_loop loops[MOST_LOOPS];
   int64_t sent, acknowledged, failed, checked, lost;
   unsigned next_check;          // the loop whose orders are looked for
@@ -160,8 +165,9 @@ static bool write_order(struct operation *op, struct write_loop *l, int64_t cust
                         int64_t *txn) {
   struct writer *w = l->writer;
   const bson_t *body = order_of(op, l, customer, session, ++*txn);
+  int64_t run = w->run;
   w->sent++;
-  while (works(w)) {
+  while (works(w) && run == w->run) {
     struct error err = {0};
     bson_t *reply = arena_bson(op->arena), errors, first;
     bson_iter_t it;
@@ -171,8 +177,9 @@ static bool write_order(struct operation *op, struct write_loop *l, int64_t cust
       iter_doc(&first, &it);
       code = (int32_t)doc_i64(&first, "code", 0);
     }
-    if (!code || code == ERR_DuplicateKey) return true;
-    if (!error_is_retriable(code)) {
+    bool applied = !code || code == ERR_DuplicateKey;
+    if (applied && !doc_has(reply, "writeConcernError")) return true;
+    if (!applied && !error_is_retriable(code)) {
       w->failed++;
       body = order_of(op, l, customer, session, ++*txn);
     }
@@ -192,7 +199,9 @@ static void write_orders(struct operation *op, void *arg) {
     if (choose_customer(op, l, &customer)) {
       bool elsewhere = climbs(w) && w->hashed; // not among those that are counted
       l->begun_ms = loop_now_ms(op->loop);
-      if (write_order(op, l, customer, session, &txn)) {
+      int64_t run = w->run;
+      if (write_order(op, l, customer, session, &txn) && run == w->run) {
+        if (!w->first_ms && !elsewhere) w->first_ms = clock_wall_ms();
         w->acknowledged++;
         l->acknowledged += !elsewhere;
       }
@@ -216,8 +225,51 @@ static void tell(struct writer *w) {
       "%lld",
       w->on ? "true" : "false", (long long)w->sent, (long long)w->acknowledged, (long long)waiting,
       (long long)w->failed, (long long)w->checked, (long long)w->lost);
+  buf_printf(to, ",\"restarts\":%lld", (long long)w->restarts);
   journal_end(w->view->journal);
   web_news(w->view->web);
+}
+
+// Starts a new run, whose orders have other IDs.
+static void restart_counts(struct writer *w) {
+  int64_t seconds = clock_wall_ms() / 1000;
+  w->run = BSON_MAX(w->run + 1, seconds);
+  w->restarts += w->acknowledged > 0;
+  w->sent = w->acknowledged = w->failed = w->checked = w->lost = w->first_ms = 0;
+  for (struct write_loop *l = w->loops; l < w->loops + MOST_LOOPS; l++)
+    l->acknowledged = l->looked = l->missed = l->checked = l->lost = 0;
+}
+
+// Restarts the counts if the collection was replaced, and stops the writer if it was dropped.
+static void follow_collection(struct operation *op, struct writer *w) {
+  struct routing *r;
+  struct error ignored;
+  if (!routing_cache_get(op, w->view->rt->cache, VIEW_ORDERS, &r, &ignored)) return;
+  static const uint8_t none[sizeof w->collection];
+  const uint8_t *uuid = r->tracked ? r->collection.uuid : none;
+  if (memcmp(w->collection, uuid, sizeof none) != 0 && memcmp(w->collection, none, sizeof none) != 0) restart_counts(w);
+  memcpy(w->collection, uuid, sizeof none);
+  if (!r->tracked && !w->view->demonstrates) w->on = false;
+  routing_unref(r);
+}
+
+// Returns true if missing orders count as lost. A failover can lose only the latest writes of one shard. If the oldest
+// orders of all shards are gone too, a client has emptied the collection, as `shardlet reset` does.
+static bool confirm_loss(struct operation *op, struct writer *w) {
+  const bson_t *reply;
+  struct error err;
+  int64_t run = w->run;
+  view_deadline(op, CHECK_MS + 2L * DELETE_MS);
+  if (!op_sleep(op, DELETE_MS, &err) ||
+      !demo_command(op, w->view, VIEW_DB, &reply, &err,
+                    "{'count':'orders','limit':1,'query':{'orderDate':{'$lte':{'$date':{'$numberLong':'%lld'}}}}}",
+                    (long long)w->first_ms))
+    return false;
+  follow_collection(op, w);
+  if (run != w->run) return false;
+  if (doc_i64(reply, "n", 0)) return true;
+  if (op_sleep(op, DELETE_MS, &err)) restart_counts(w);
+  return false;
 }
 
 // Looks for a few of the acknowledged orders, and begins anew when it has seen all: a steady small load.
@@ -237,6 +289,7 @@ static void check_some(struct operation *op, struct writer *w) {
   w->checks = false;
   if (!counted) return; // another time
   int64_t found = doc_i64(reply, "n", 0);
+  if (found < to - from && !confirm_loss(op, w)) return;
   l->looked = to;
   if (found < to - from) l->missed += to - from - found;
   if (l->looked == l->acknowledged || l->looked > l->checked) l->checked = l->looked;
@@ -259,7 +312,7 @@ static void start_loops(struct operation *op, struct writer *w) {
     free(l->shard);
     l->writer = w;
     l->number = (int)i;
-    l->shard = bson_strdup(shards[i / LOOPS_EACH].name);
+    l->shard = bson_strdup(shards[n * LOOPS_EACH > MOST_LOOPS ? i % n : i / LOOPS_EACH].name);
     l->runs = true;
     (void)operation_start(w->view->rt->loop, "viewOrders", write_orders, l);
   }
@@ -284,7 +337,10 @@ static void keep_checking(struct operation *op, void *arg) {
   struct writer *w = arg;
   struct error err;
   do {
+    view_deadline(op, CHECK_MS);
+    follow_collection(op, w);
     check_some(op, w);
+    op->deadline_ms = OPERATION_NO_DEADLINE;
     arena_reset(op->arena);
   } while (op_sleep(op, TICK_MS, &err) && works(w));
   w->checking = false;

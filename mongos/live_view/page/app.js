@@ -1,19 +1,24 @@
 // The page: time goes on, and each picture shows the cluster as it was then.
-import { $, button, element, renew, say } from './dom.js';
+import { demoAdvice, processCommand } from './advice.js';
+import { targetOf } from './daemons.js';
+import { $, button, element, renew, say, withCommands } from './dom.js';
+import { headline, lostSentence } from './headline.js';
 import { Space } from './map.js';
-import { drawNames, howTo, openMenu } from './members.js';
+import { drawNames } from './members.js';
+import { canAct, openMenu } from './menu.js';
 import { reason, shapeText, shardsReached, wasRetried } from './operations.js';
 import { drawLookup, lookups, openTab, panel } from './panel.js';
-import { commitProcedure, reshardingProcedure, walkProcedure } from './procedures.js';
+import { commitProcedure, holdProcedure, migrationProcedure, migrationSteps, reshardingProcedure, walkProcedure } from './procedures.js';
 import { askTimes, History, lastAt, staleTimes, storyMs } from './state.js';
-import { listen, order } from './stream.js';
+import { connection, listen, order } from './stream.js';
 import { explained, showTip } from './terms.js';
 import { TimeLine } from './timeline.js';
 import { moveStep, stepAt } from './traffic.js';
-import { count, duration, primaryOf, rangeText, sentence, shell, shardsOf, size } from './words.js';
+import { count, daemonsOf, duration, primaryOf, rangeText, shell, shardsOf, size } from './words.js';
+/** @import { Scene } from './headline.js' */
 /** @import { Picture } from './map.js' */
 /** @import { Procedure } from './procedures.js' */
-/** @import { Collection, Event, Moment, Move, News, Request } from './state.js' */
+/** @import { Collection, Daemon, Event, Moment, News, Request } from './state.js' */
 
 /** The picture is a little behind, so that no event comes late. */
 const behindMs = 300;
@@ -22,12 +27,11 @@ const demos = {
   increasing: 'Increasing key', hashed: 'Hashed key', bulk: 'Bulk inserts', 'walk-migration': 'Step through a migration',
   'walk-commit': 'Step through a commit', secondary: 'Restart a secondary',
 };
-const stepNames = ['Accept', 'Check', 'Start copy', 'Copy', 'Block writes', 'Commit'];
 
 const history = new History(), space = new Space($('space')), line = new TimeLine($('line'));
 const still = matchMedia('(prefers-reduced-motion: reduce)'), dark = matchMedia('(prefers-color-scheme: dark)');
 const time = { at: 0, speed: 1, live: true, offset: 0, lastFrame: 0, rests: 0 };
-let ns = '', chosen = false, connected = false, lostSince = 0;
+let ns = '', chosen = false;
 
 /** The user's collection, while a demonstration shows another one. */
 let ownNs = '';
@@ -35,16 +39,17 @@ let ownNs = '';
 let selected = null;
 /** The time of the last step-through whose outcome the user has dismissed. */
 let dismissedWalk = 0;
-const outcomeMs = 20000, lingerMs = 3000, panelMs = 250, mapLoadMs = 700;
+const outcomeMs = 20000, lingerMs = 3000, panelMs = 250, mapLoadMs = 700, mostFaults = 6;
 let panelDrawnAt = 0;
 
 let noticeTimer = 0;
-/** @param {string | null} text */
+/** Shows a message. If it contains a command, it stays until the user closes it. @param {string | null} text */
 function notice(text) {
   $('notice').hidden = !text;
-  $('notice').textContent = text;
+  $('notice').replaceChildren(...withCommands(text ?? ''));
   clearTimeout(noticeTimer);
-  noticeTimer = setTimeout(() => ($('notice').hidden = true), 8000);
+  if ($('notice').querySelector('code')) $('notice').append(button('Dismiss', () => notice(null)));
+  else noticeTimer = setTimeout(() => ($('notice').hidden = true), 8000);
 }
 /** @param {Record<string, unknown>} what */
 const act = async what => notice(await order(what));
@@ -66,6 +71,7 @@ function onEvent(e) {
   history.add(e);
   time.offset = Math.max(time.offset, e.at - Date.now());
   if (e.type === 'hello') time.offset = e.at - Date.now();
+  if (e.type === 'hello' && ns) setTimeout(() => order({ do: 'choose', ns }), mapLoadMs); // it may have been selected without a connection
   if (e.type === 'show' && Date.now() + time.offset - e.at < 5000) choose(e.ns, true);
   if (e.type === 'acted' && !e.ok && Date.now() + time.offset - e.at < 5000) notice(e.text);
   if (e.type === 'demo' && e.state === 'failed' && Date.now() + time.offset - e.at < 5000) notice(e.error);
@@ -81,7 +87,7 @@ function onEvent(e) {
 function turnClock(now) {
   const wall = Date.now() + time.offset - behindMs, passed = now - time.lastFrame;
   time.lastFrame = now;
-  if (time.live) time.at = connected || !lostSince ? wall : time.at;
+  if (time.live) time.at = connection.lostSince ? time.at : wall;
   else time.at = Math.min(wall, time.at + passed * time.speed);
   return wall;
 }
@@ -99,11 +105,12 @@ function goLive() {
 
 /** @param {Moment} moment @param {Collection | null} c */
 function showBar(moment, c) {
-  const names = [...new Set([...moment.collections, ...(ns ? [ns] : [])])];
+  const names = [...new Set([...(moment.collections ?? []), ...(ns ? [ns] : [])])];
   renew($('collection'), names, () => (names.length ? names.map(n => new Option(n, n)) : [new Option('No collection', '')]));
   const select = /** @type {HTMLSelectElement} */ ($('collection'));
   if (select.value !== ns && document.activeElement !== select) select.value = ns;
-  const facts = c ? [`shard key ${shell(c.key)}`, size(Object.values(c.totals).reduce((a, b) => a + b, 0)), `version ${c.version.join('|')}`] : [];
+  const totals = Object.values(c?.totals ?? {});
+  const facts = c ? [`shard key ${shell(c.key)}`, ...(totals.length ? [size(totals.reduce((a, b) => a + b))] : []), `version ${c.version.join('|')}`] : [];
   renew($('facts'), facts, () => facts.map(text => {
     const fact = element('span');
     fact.append(...explained(text));
@@ -115,8 +122,8 @@ function showBar(moment, c) {
   say($('balancer'), moment.balancer ? 'Stop balancer' : 'Start balancer');
   $('pause').setAttribute('aria-pressed', String(!time.live && time.speed === 0));
   $('slow').setAttribute('aria-pressed', String(!time.live && time.speed > 0 && time.speed < 1));
-  say($('live'), time.live ? 'Live' : 'Back to live');
-  $('live').setAttribute('aria-pressed', String(time.live));
+  say($('live'), connection.lostSince ? 'Offline' : time.live ? 'Live' : 'Back to live');
+  $('live').setAttribute('aria-pressed', String(time.live && !connection.lostSince));
 }
 
 /** @param {string[]} names @param {number} step @param {number[]} [durations] in milliseconds */
@@ -161,7 +168,8 @@ function procedureOf(moment, c, r) {
   if (r && wasRetried(r)) return null;
   if (r) return { sentence: [`${shapeText(r)} reached ${shardsReached(r).join(', ')}`, reason(r)], names: [], step: 0, labels: [] };
   const walk = shownWalk(moment, time.at);
-  return walk ? walkProcedure(walk) : reshardingProcedure(moment, c);
+  if (walk && !walk.outcome) return walkProcedure(walk);
+  return holdProcedure(moment, c) ?? (walk && walkProcedure(walk)) ?? reshardingProcedure(moment, c) ?? migrationProcedure(moment, c);
 }
 
 /** @param {Moment} moment @param {number} now */
@@ -182,7 +190,7 @@ function showNews(news) {
     replay.append(element('time', new Date(n.at).toLocaleTimeString('en-GB')), element('span', n.text));
     li.append(replay);
     return li;
-  }) : [element('li', 'No events yet. To inject a fault, select one of the circles next to a shard.')]));
+  }) : [element('li', 'No events yet. To inject a fault, select a member or a router.')]));
 }
 
 /** @param {Moment} moment */
@@ -190,20 +198,20 @@ function showFigures(moment) {
   const { rates } = history, last = lastAt(rates, time.at), second = rates.slice(Math.max(0, last - 3), last + 1).reduce((a, r) => a + r.writes, 0), w = moment.writer;
   const waiting = Object.values(moment.rate).reduce((a, f) => a + f.waiting, 0);
   /** @type {[string, string, string][]} */
-  const figures = [[count(second), 'writes/s', 'large'], [count(w?.acknowledged ?? 0), 'acknowledged', ''], [count(waiting), 'waiting', waiting ? 'bad' : ''],
-    [count(w?.lost ?? 0), 'lost', w?.lost ? 'bad' : '']];
+  const figures = [[count(second), 'writes/s', 'large'], [count(waiting), 'waiting', waiting ? 'bad' : '']];
+  if (w && (w.on || w.acknowledged)) figures.push([count(w.acknowledged), 'acknowledged', ''], [count(w.lost), 'lost', w.lost ? 'bad' : '']);
   renew($('figures'), figures, () => figures.flatMap(([n, name, kind]) => [element('dd', n, kind), element('dt', name)]));
-  $('figures').title = w ? `The writer has read back ${count(w.checked)} of its acknowledged inserts.` : '';
+  $('figures').title = `The rates cover this router only.${w ? ` The page’s writer has read back ${count(w.checked)} of its acknowledged inserts.` : ''}`;
 }
 
 function showButtons() {
-  const live = history.moment(Infinity), has = live.collections.length > 0 || !!ns, kill = live.hello?.actions?.length;
-  renew($('demos'), [has, live.demo, kill], () => {
+  const live = history.moment(Infinity), has = !!live.collections?.length || !!ns;
+  renew($('demos'), [has, live.demo], () => {
     /** @param {string} text @param {() => void} run @param {string} [kind] */
     const demo = (text, run, kind = '') => button(text, () => { goLive(); selected = null; dismissedWalk = time.at + behindMs; run(); }, kind, !!live.demo);
     if (!has) return [demo('Load sample data', () => act({ do: 'demo', name: 'sample' }), 'first')];
     return [
-      ...Object.entries(demos).map(([name, text]) => demo(text, () => { if (name === 'bulk') openTab('operations'); void act({ do: 'demo', name }); })),
+      ...Object.entries(demos).map(([name, text]) => demo(text, () => startDemo(name))),
       demo('Kill a primary', () => failPrimary('kill')), demo('Pause a primary', () => failPrimary('pause')),
     ];
   });
@@ -221,6 +229,17 @@ function showTable(c) {
   }));
 }
 
+/** @param {Scene} scene */
+function showHeadline(scene) {
+  const { lostSince, silent } = connection;
+  const { main: [what, why], others } = lostSince ? { main: lostSentence(history.moment(Infinity), Date.now() - lostSince, silent), others: [] } : headline(scene);
+  const listed = others.length > mostFaults + 1 ? [...others.slice(0, mostFaults), `${others.length - mostFaults} more faults`] : others;
+  renew($('what'), what, () => explained(what));
+  renew($('why'), why, () => withCommands(why, explained));
+  renew($('faults'), listed, () => listed.map(text => element('li', text)));
+  document.body.classList.toggle('lost', !!lostSince);
+}
+
 /** Draws as often as the screen does, and no more than half of the time. @param {number} now */
 function frame(now) {
   requestAnimationFrame(frame);
@@ -233,24 +252,20 @@ function frame(now) {
 /** @param {number} now */
 function draw(now) {
   const wall = turnClock(now), { at } = time, moment = history.moment(at), collection = history.collection(at, ns);
-  const move = history.moves.findLast(m => m.ns === ns && m.begins <= at && (m.ends === null || m.ends > at)) ?? null;
+  const move = history.moves.findLast(m => m.ns === ns && m.begins <= at && m.ends > at) ?? null;
   const replayed = selected && selected.begins <= at && selected.ends > at ? selected : null, procedure = procedureOf(moment, collection, replayed);
   const ask = replayed?.participants ? null : (replayed ?? history.asks.findLast(r => r.ns === ns && r.begins <= at && r.ends > at) ?? null);
   const step = move ? moveStep(move, at)[0] : 0, askStep = ask ? stepAt(ask.legs.some(l => l[3] === 'stale') ? staleTimes : askTimes, at - ask.begins)[0] : 0;
   /** @type {Picture} */
   const picture = { history, at, clock: at, moment, collection, ns, move, ask, still: still.matches, procedure };
-  space.layOut(moment, collection);
+  space.layOut(moment, collection, drawNames($('names'), moment, collection));
   space.draw(picture);
   line.draw(history, Math.max(at, time.live ? at : wall), at, moment.news.concat(history.moment(wall).news.filter(n => n.at > at)), space.colours);
-  drawNames($('names'), moment, space.rows, space.routers);
-  const lostMs = lostSince ? Date.now() - lostSince : 0;
-  const [what, why] = sentence({ moment, collection, move: replayed ? null : move, step, ask, askStep, lostMs, at, showing: ns, demo: moment.demo, procedure: procedure?.sentence });
-  renew($('what'), what, () => explained(what));
-  renew($('why'), why, () => explained(why));
-  document.body.classList.toggle('lost', lostMs > 1500);
+  showHeadline({ moment, collection, move: replayed ? null : move, step, ask, askStep, at, showing: ns, procedure });
   showBar(moment, collection);
-  if (procedure) showSteps(procedure.names, procedure.step);
-  else showSteps(move ? stepNames : [], step, move?.steps);
+  if (connection.lostSince) showSteps([], 0);
+  else if (procedure) showSteps(procedure.names, procedure.step);
+  else showSteps(move ? migrationSteps : [], step, move?.steps);
   showWalkButtons(moment);
   showPanel(moment, now);
   showFigures(moment);
@@ -265,35 +280,44 @@ function closeMenu() {
   if ($('menu').contains(document.activeElement)) /** @type {HTMLElement | null} */ ($('names').querySelector(`[data-member="${CSS.escape(menuMember)}"]`))?.focus();
   $('menu').hidden = true;
 }
-/** @param {string} action @param {string} member */
-function actOn(action, member) {
+/** @param {string} name */
+function startDemo(name) {
+  const advice = demoAdvice(history.moment(Infinity), name);
+  if (advice && name === 'secondary') void order({ do: 'demo', name: 'sample' }); // the advice reads this collection
+  if (advice) return notice(advice);
+  if (name === 'bulk') openTab('operations');
+  return act({ do: 'demo', name });
+}
+/** @param {string} action @param {Daemon} d */
+async function actOn(action, d) {
   closeMenu();
-  const m = history.moment(Infinity).members[member];
-  void act({ do: action, member: history.moment(Infinity).daemons[m?.host]?.name ?? m.host });
-  if (!history.moment(Infinity).hello.actions.includes('revive'))
-    notice(action === 'kill' ? `${member} exits now. If its container has a restart policy, Docker restarts it.` : `${member} is paused for five seconds.`);
+  const moment = history.moment(Infinity), refusal = await order({ do: action, member: targetOf(moment, d) });
+  if (refusal || moment.hello.launcher) return notice(refusal);
+  const restart = moment.hello.container ? 'If its container has a restart policy, Docker restarts it.' : 'To restart it, use its original command line.';
+  return notice({ kill: `${d.name} exits now. ${restart}`, pause: `${d.name} pauses for five seconds.` }[action] ?? null);
 }
 /** Starts the writer, waits until its writes arrive, and then fails the first shard's primary. @param {string} action */
 async function failPrimary(action) {
   const acknowledged = () => history.moment(Infinity).writer?.acknowledged ?? 0, enough = acknowledged() + 30, until = Date.now() + 60000;
   const refusal = await order({ do: 'writer', on: true });
   if (refusal) return notice(refusal);
-  while (acknowledged() < enough && Date.now() < until) await new Promise(resolve => { setTimeout(resolve, 100); });
+  const canWrite = () => primaryOf(history.moment(Infinity), shardsOf(history.moment(Infinity))[0]);
+  while (acknowledged() < enough && Date.now() < until && canWrite()) await new Promise(resolve => { setTimeout(resolve, 100); });
   return failPrimaryOf(shardsOf(history.moment(Infinity))[0], action);
 }
 /** @param {string} shard @param {string} action */
 function failPrimaryOf(shard, action) {
   const moment = history.moment(Infinity), primary = primaryOf(moment, shard);
   if (!primary) return notice(`${shard} has no primary.`);
-  if (moment.hello?.actions?.includes(action)) return actOn(action, primary.name);
-  return notice(`The primary of ${shard} is ${primary.name}. ${howTo(primary)}`);
+  if (canAct(moment, action, primary)) return actOn(action, primary);
+  return notice(`The primary of ${shard} is ${primary.name}. To ${action} it, run \`${processCommand(moment, action, primary)}\``);
 }
 $('names').onclick = e => {
   const mark = /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (e.target).closest('[data-member]')), moment = history.moment(Infinity);
-  const member = mark && moment.members[mark.dataset.member ?? ''];
+  const member = mark && daemonsOf(moment).find(d => d.name === mark.dataset.member);
   if (!member) return;
   menuMember = member.name;
-  openMenu($('menu'), mark, member, moment.hello?.actions ?? [], actOn);
+  openMenu($('menu'), mark, moment, member, actOn);
   e.stopPropagation();
 };
 $('space').onpointermove = e => showTip(space.places && e.offsetY < space.fallY ? 'version' : undefined, e.clientX, e.clientY + 12);
@@ -323,7 +347,7 @@ $('balancer').onclick = () => act({ do: 'balancer', on: !history.moment(Infinity
 $('collection').onchange = () => choose(/** @type {HTMLSelectElement} */ ($('collection')).value, true);
 $('line').onpointerdown = $('line').onpointermove = e => { if (e.buttons) leaveLive(e.type === 'pointerdown' ? 1 : time.speed, line.at(e.offsetX)); };
 $('space').addEventListener('wheel', e => {
-  if (!e.ctrlKey && Math.abs(e.deltaY) < Math.abs(e.deltaX)) return;
+  if (!e.ctrlKey && (Math.abs(e.deltaY) < Math.abs(e.deltaX) || $('map').scrollHeight > $('map').clientHeight)) return;
   e.preventDefault();
   space.zoomBy(e.deltaY > 0 ? 1.25 : 0.8, Math.min(1, e.offsetX / space.width));
 }, { passive: false });
@@ -341,7 +365,7 @@ function arrow(by) {
 
 /** @type {Record<string, () => void>} */
 const keys = {
-  ' ': pause, s: slow, l: goLive, d: turnTheme, '+': () => space.zoomBy(0.7), '-': () => space.zoomBy(1.4), Escape: () => { closeMenu(); showTip(undefined); },
+  ' ': pause, s: slow, l: goLive, d: turnTheme, '+': () => space.zoomBy(0.7), '-': () => space.zoomBy(1.4), Escape: () => { closeMenu(); notice(null); showTip(undefined); },
   ArrowLeft: () => arrow(-1), ArrowRight: () => arrow(1),
 };
 document.addEventListener('keydown', e => {
@@ -353,8 +377,5 @@ document.addEventListener('keydown', e => {
 });
 
 setTheme(localStorage.getItem('theme'));
-listen(onEvent, there => {
-  connected = there;
-  lostSince = there ? 0 : lostSince || Date.now();
-});
+listen(onEvent);
 requestAnimationFrame(frame);

@@ -20,6 +20,12 @@ export function button(text, run, kind = '', disabled = false) {
   return b;
 }
 
+/**
+ * Returns a text as nodes, in which each part between backquotes is a command.
+ * @param {string} text @param {(prose: string) => (Node | string)[]} [format] for the other parts
+ */
+export const withCommands = (text, format = prose => [prose]) => text.split(/`([^`]+)`/).flatMap((part, i) => (i % 2 ? element('code', part) : format(part)));
+
 /** Sets the text if it has changed. @param {HTMLElement} e @param {string} text */
 export function say(e, text) { if (e.textContent !== text) e.textContent = text; }
 

@@ -1,9 +1,12 @@
 // The map: left to right the shard key, top to bottom who has it.
+import { outageOf } from './outages.js';
 import { drawProcedure } from './procedures.js';
 import { rangeAt, staleTimes } from './state.js';
-import { drawConfig, drawRouter, layOutRouters, stripHeight } from './strips.js';
+import { drawConfig, drawRouter, stripOf } from './strips.js';
 import { drawAsk, drawMoves, drawTraffic } from './traffic.js';
-import { count, duration, keyText, leaderless, primaryOf, rangeText, shardsOf, size } from './words.js';
+import { count, duration, keyText, primaryLostAt, primaryOf, rangeText, size } from './words.js';
+/** @import { Band } from './members.js' */
+/** @import { Strip } from './strips.js' */
 /** @import { Procedure } from './procedures.js' */
 /** @import { Collection, History, Key, Moment, Move, Range, Request } from './state.js' */
 /**
@@ -15,7 +18,7 @@ import { count, duration, keyText, leaderless, primaryOf, rangeText, shardsOf, s
 export const slideMs = 600;
 /** Until then a request with an old map has not reached the right shard. */
 const refusedMs = staleTimes.slice(0, 4).reduce((a, b) => a + b);
-const totalsWidth = 126, leastWidthForTotals = 480, leastLevel = 0.06, leastRow = 16, leastBlock = 6, axis = 22, sparkMs = 15000;
+const totalsWidth = 126, leastWidthForTotals = 480, leastLevel = 0.03, leastBlock = 6, sparkMs = 15000;
 
 /** Where keys are: each range as wide as the others; a new cut opens within a moment. */
 export class Places {
@@ -24,7 +27,7 @@ export class Places {
     this.ranges = c.ranges;
     /** Where the key space ends for numbers: hashes fill it. */
     this.end = Object.values(c.key).includes('hashed') ? 2 ** 63 : 0;
-    const n = c.ranges.length, t = Math.min(1, (at - c.changedAt) / slideMs);
+    const n = c.ranges.length, t = at < c.changedAt ? 1 : Math.min(1, (at - c.changedAt) / slideMs);
     /** @type {number[]} */
     this.edges = c.ranges.map((_, i) => i / n);
     this.slides = t < 1 && c.previous.length > 0 && c.previous.length !== n;
@@ -72,8 +75,9 @@ export class Space {
     this.zoom = { from: 0, to: 1 };
     /** @type {Row[]} */
     this.rows = [];
-    this.routers = layOutRouters(null);
-    this.width = this.height = this.rangeWidth = 0;
+    /** @type {Strip[]} */
+    this.routers = [];
+    this.configHeight = this.width = this.height = this.rangeWidth = 0;
     /** Where requests begin to fall. */
     this.fallY = 0;
     /** @type {{key: string, places: Places | null, image: OffscreenCanvas} | null} */
@@ -108,12 +112,12 @@ export class Space {
     return (this.hatches[colour] = pattern);
   }
 
-  /** Rows for routers and shards; where they have no room the map scrolls. @param {Moment} moment @param {Collection | null} c */
-  layOut(moment, c) {
-    this.routers = layOutRouters(c);
-    this.fallY = Math.max(...this.routers.map(r => r.y + r.h));
-    const shards = shardsOf(moment), top = this.fallY + (shards.length > 10 ? 34 : 56), gap = shards.length > 10 ? 3 : 12;
-    this.canvas.style.minHeight = `${top + shards.length * (leastRow + gap) + axis}px`;
+  /** Aligns the strips and the rows with the column of names. @param {Moment} moment @param {Collection | null} c @param {Band[]} bands */
+  layOut(moment, c, bands) {
+    this.configHeight = bands[0].h;
+    this.routers = bands.filter(b => b.kind === 'router').map(b => stripOf(moment, c, b));
+    this.rows = bands.filter(b => b.kind === 'shard').map(({ id, y, h }) => ({ shard: id, y, h }));
+    this.fallY = Math.max(this.configHeight, ...this.routers.map(r => r.y + r.h));
     const { clientWidth: w, clientHeight: h } = this.canvas, ratio = devicePixelRatio;
     if (this.canvas.width !== Math.round(w * ratio) || this.canvas.height !== Math.round(h * ratio)) {
       this.canvas.width = Math.round(w * ratio);
@@ -123,8 +127,6 @@ export class Space {
     this.g.imageSmoothingEnabled = false;
     this.width = w - (w < leastWidthForTotals ? 2 : totalsWidth);
     this.height = h;
-    const each = (h - axis - top + gap) / Math.max(1, shards.length);
-    this.rows = shards.map((shard, i) => ({ shard, y: top + i * each, h: each - gap }));
   }
 
   /** @param {number} place from 0 to 1 */
@@ -163,12 +165,12 @@ export class Space {
       g.restore();
       this.drawAxis(p.collection);
     } else {
-      for (const y of [0, this.routers[0].y]) this.box(1, y + 1, this.width - 2, stripHeight - 2, { stroke: k.line });
+      for (const { y, h } of [{ y: 0, h: this.configHeight }, ...this.routers]) this.box(1, y + 1, this.width - 2, h - 2, { stroke: k.line });
     }
     if (p.ask) drawAsk(this, p, p.ask);
     if (p.procedure) drawProcedure(this, p.procedure);
     for (const row of this.rows) {
-      this.drawLeaderless(p, row);
+      this.drawOutage(p, row);
       this.drawTotals(p, row);
     }
   }
@@ -270,7 +272,7 @@ export class Space {
       const x = this.xOf(o.min), w = (o.max[1] === 'Max' ? this.x(1) : this.xOf(o.max)) - x;
       this.box(x + 1.5, row.y + 1, w - 3, row.h - 2, { fill: this.hatch(k.edge), stroke: k.edge, dash: [4, 3] });
       if (row.h < 56 || w < 92) continue;
-      const left = o.since + 900000 - p.at, goes = left > 0 ? `for ${Math.floor(left / 60000)}:${String(Math.floor(left / 1000) % 60).padStart(2, '0')}` : 'deleted soon';
+      const left = o.until - p.at, goes = left > 0 ? `for ${Math.floor(left / 60000)}:${String(Math.floor(left / 1000) % 60).padStart(2, '0')}` : 'deleted soon';
       this.box(x + 6, row.y + row.h - 42, 84, 36, { fill: k.row });
       this.write('Orphans', x + 10, row.y + row.h - 27, { bold: true, colour: k.quiet });
       this.write(goes, x + 10, row.y + row.h - 12, { colour: k.quiet });
@@ -327,7 +329,7 @@ export class Space {
     const most = w - 14, bytes = known ? c.sizes[r.min[0]] : (c.totals[r.shard] ?? 0) / (this.shares.get(r.shard) ?? 1), baseline = y + h - (h < 44 ? 7 : 27);
     if (this.write(rangeText(r.min, next?.min ?? null), x + 8, baseline, { bold: true, most }) > most) this.write(`${keyText(r.min)} …`, x + 8, baseline, { bold: true, most });
     const text = `${known ? '' : '≈ '}${size(bytes)}`, note = r.jumbo ? ', jumbo' : level > 1 ? ', full' : '', colour = r.jumbo ? k.orange : k.text;
-    if (h >= 44 && this.write(text + note, x + 8, y + h - 11, { most, colour }) > most) this.write(r.jumbo ? 'jumbo' : text, x + 8, y + h - 11, { most, colour });
+    if (h >= 44 && (known || r.shard in c.totals) && this.write(text + note, x + 8, y + h - 11, { most, colour }) > most) this.write(r.jumbo ? 'jumbo' : text, x + 8, y + h - 11, { most, colour });
   }
 
   /** @param {Collection} c */
@@ -346,9 +348,9 @@ export class Space {
   }
 
   /** @param {Picture} p @param {Row} row */
-  drawLeaderless(p, row) {
-    const since = leaderless(p.moment, row.shard), k = this.colours;
-    if (!since) return;
+  drawOutage(p, row) {
+    const outage = outageOf(p.moment, row.shard), k = this.colours;
+    if (!outage) return;
     const waiting = p.moment.rate[row.shard]?.waiting ?? 0;
     this.g.globalAlpha = 0.55;
     this.box(0, row.y, this.width, row.h, { fill: k.row });
@@ -356,7 +358,10 @@ export class Space {
     this.box(0, row.y, this.width, row.h, { fill: this.hatch(k.orange) });
     this.g.globalAlpha = 1;
     this.box(1, row.y + 1, this.width - 2, row.h - 2, { stroke: k.orange, width: 2 });
-    this.label(`No primary for ${duration(Math.max(0, p.clock - since))}${waiting ? `, ${waiting} ${waiting === 1 ? 'write waits' : 'writes wait'}` : ''}`, this.width / 2, row.y + row.h / 2, k.orange, true);
+    const since = primaryLostAt(p.moment, row.shard), leaderless = `No primary${since ? ` for ${duration(Math.max(0, p.clock - since))}` : ''}`;
+    const text = outage.kind === 'no route' ? 'Out of reach' : outage.kind === 'no write majority' ? 'No write majority' : primaryOf(p.moment, row.shard) ? 'No majority' : leaderless;
+    const writes = waiting && this.width > 300 ? `, ${waiting} ${waiting === 1 ? 'write waits' : 'writes wait'}` : '';
+    this.label(text + writes, this.width / 2, row.y + row.h / 2, k.orange, true);
   }
 
   /** @param {Picture} p @param {Row} row */

@@ -1,138 +1,121 @@
-// The members of the replica sets: their marks, and what can be done to them.
+// The column to the left of the map, which lists every daemon. The browser lays it out, and the map follows its rows.
+import { notableLagSeconds } from './conditions.js';
 import { cutFrom } from './cuts.js';
-import { button, element, renew } from './dom.js';
+import { $, element, renew } from './dom.js';
+import { isHiddenFromRouter } from './outages.js';
 import { explained } from './terms.js';
-import { isAway, membersOf, primaryOf, routerText } from './words.js';
-/** @import { Row } from './map.js' */
-/** @import { Strip } from './strips.js' */
-/** @import { Member, Moment } from './state.js' */
+import { daemonsOf, duration, isAway, many, membersOf, primaryOf, shardsOf } from './words.js';
+/** @import { Collection, Daemon, Member, Moment, Router, RouterMap } from './state.js' */
+/**
+ * @typedef {[text: string, bad: boolean]} Note
+ * @typedef {{name: string, role: string, notes: Note[]}} Label
+ * @typedef {{kind: 'config' | 'router' | 'shard', id: string, title: string, notes: Note[], labels: Label[]}} Entry
+ * @typedef {{kind: string, id: string, y: number, h: number}} Band The place of an entry, in pixels from the top of the map.
+ */
 
-const disc = '<circle cx="7.5" cy="7.5" r="6"/>', cross = '<path d="M2 2 13 13M13 2 2 13"/>', bars = '<path d="M4.5 1v13M10.5 1v13"/>';
+const disc = '<circle cx="7.5" cy="7.5" r="6"/>', cross = '<path d="M2 2 13 13M13 2 2 13"/>';
+const question = '<path d="M4 4.5a3.5 3.2 0 1 1 5 3c-1 .5-1.5 1-1.5 2.5M7.5 12v2.6"/>';
 /** @type {Record<string, string>} */
 const marks = {
-  primary: disc, secondary: disc, killed: cross, unreachable: cross, paused: bars, arbiter: '<path d="M7.5 1.5 13.5 7.5 7.5 13.5 1.5 7.5Z"/>',
-  unresponsive: '<path d="M4 4.5a3.5 3.2 0 1 1 5 3c-1 .5-1.5 1-1.5 2.5M7.5 12v2.6"/>',
-  disconnected: '<circle cx="7.5" cy="7.5" r="6" stroke-dasharray="4.7 4.7"/>', other: '<circle cx="7.5" cy="7.5" r="6" stroke-dasharray="2 2"/>',
+  primary: disc, secondary: disc, arbiter: '<path d="M7.5 1.5 13.5 7.5 7.5 13.5 1.5 7.5Z"/>', router: '<rect x="2" y="2" width="11" height="11" rx="2"/>',
+  killed: cross, stopped: cross, unreachable: cross, paused: '<path d="M4.5 1v13M10.5 1v13"/>', unresponsive: question, unknown: question,
+  'cut off': '<circle cx="7.5" cy="7.5" r="6" stroke-dasharray="4.7 4.7"/>', other: '<circle cx="7.5" cy="7.5" r="6" stroke-dasharray="2 2"/>',
 };
 
-/** @param {Member} m @param {string[]} peers the daemons from which it is cut */
-function memberButton(m, peers) {
-  const b = element('button', '', `member ${m.role}${isAway(m.role) || peers.length ? ' bad' : ''}`);
-  b.dataset.member = b.dataset.focus = m.name;
-  b.title = `${m.name}: ${m.role}${peers.length ? `, cut from ${peers.join(', ')}` : ''}`;
-  b.setAttribute('aria-label', b.title);
-  b.innerHTML = `<svg viewBox="0 0 15 15" aria-hidden="true">${marks[m.role] ?? marks.other}</svg>`;
+/** @param {Moment} moment @param {Daemon} d @param {Note[]} details @returns {Label} */
+function labelOf(moment, d, details) {
+  const cuts = cutFrom(moment, d).length;
+  /** @type {Note[]} */
+  const notes = [[d.own && d.role === 'router' ? 'this router' : d.role, isAway(d.role)], ...details];
+  if (d.lagMs) notes.push([`lag set to ${duration(d.lagMs)}`, true]);
+  if (d.delayMs) notes.push([`delay ${duration(d.delayMs)}`, true]);
+  if (cuts) notes.push([many(cuts, 'cut link'), true]);
+  return { name: d.name, role: d.role, notes: d.role === 'unknown' ? notes.slice(0, 1) : notes };
+}
+
+/** @param {Moment} moment @param {Member} m */
+function memberLabel(moment, m) {
+  if (isHiddenFromRouter(m)) return labelOf(moment, m, [['no route', true]]);
+  if (m.role === 'primary') return labelOf(moment, m, [[`term ${m.term}`, false]]);
+  const measured = m.role === 'secondary' && primaryOf(moment, m.set)?.found === 'primary';
+  return labelOf(moment, m, measured ? [[`lag ${m.lag} s`, m.lag >= notableLagSeconds]] : []);
+}
+
+/** Returns a router's cached routing table, or null if it is unknown. @param {Collection} c @param {Router} r @returns {RouterMap | null} */
+export const tableOf = (c, r) => (r.own ? c.router : ['killed', 'stopped', 'unreachable', 'unknown'].includes(r.role) ? null : c.others[r.router]) ?? null;
+
+/** Compares a router's version with the current one. A split leaves a table usable. @param {Collection} c @param {RouterMap | null} map @returns {Note[]} */
+function versionNotes(c, map) {
+  if (!map) return [];
+  if (!map.known) return [['no routing table', false]];
+  const own = map.version.join('|'), current = c.version.join('|');
+  if (map.invalidated) return [[`version ${own}, will refresh`, false]];
+  if (map.version[0] < c.version[0]) return [[`stale: version ${own}, current ${current}`, true]];
+  return [[map.version[0] === c.version[0] && map.version[1] < c.version[1] ? `version ${own}, current ${current}` : `version ${own}`, false]];
+}
+
+/** The page's router comes last among the routers, because its requests fall to the shards. @param {Moment} moment @param {Collection | null} c */
+function entriesOf(moment, c) {
+  /** @param {string} set */
+  const labels = set => membersOf(moment, set).map(m => memberLabel(moment, m));
+  /** @type {Entry[]} */
+  const entries = [{ kind: 'config', id: 'config', title: 'Config servers', notes: c ? [[`version ${c.version.join('|')}`, false]] : [], labels: labels('config') }];
+  for (const r of [...moment.routers].sort((a, b) => Number(a.own) - Number(b.own) || a.name.localeCompare(b.name)))
+    entries.push({ kind: 'router', id: r.router, title: '', notes: c ? versionNotes(c, tableOf(c, r)) : [], labels: [labelOf(moment, r, [])] });
+  for (const id of shardsOf(moment)) {
+    const shard = moment.cluster?.shards.find((/** @type {{name: string}} */ s) => s.name === id);
+    /** @type {Note[]} */
+    const notes = shard?.draining ? [['draining', true]] : [];
+    if (shard?.zones.length) notes.push([`zone ${shard.zones.join(', ')}`, false]);
+    entries.push({ kind: 'shard', id, title: id, notes, labels: labels(id) });
+  }
+  return entries;
+}
+
+/** @param {Label} label */
+function daemonButton({ name, role, notes }) {
+  const b = element('button', '', `member ${role.replace(' ', '-')}${notes.some(([, bad]) => bad) ? ' bad' : ''}`), state = element('small');
+  b.dataset.member = b.dataset.focus = name;
+  b.ariaHasPopup = 'menu';
+  b.innerHTML = `<svg viewBox="0 0 15 15" aria-hidden="true">${marks[role] ?? marks.other}</svg>`;
+  notes.forEach(([text, bad], i) => state.append(i ? ', ' : '', element('span', text, bad ? 'bad' : '')));
+  b.append(element('span', name, 'name'), ' ', state);
   return b;
 }
 
-/** @param {string} name @param {string} text @param {string} [kind] */
-function withTerms(name, text, kind = '') {
-  const e = element(name, '', kind);
-  e.append(...explained(text));
-  return e;
-}
-
-/** Returns the lines below a set's members. @param {Moment} moment @param {string} set @returns {[text: string, bad: boolean][]} */
-function status(moment, set) {
-  const primary = primaryOf(moment, set), members = membersOf(moment, set), away = members.filter(m => isAway(m.role));
-  /** @type {[string, boolean][]} */
-  const lines = [primary ? [primary.behindCut ? primary.name : `${primary.name}, term ${primary.term}`, false] : [away.length * 2 >= members.length ? 'no majority' : 'election', true]];
-  const shard = moment.cluster?.shards.find((/** @type {any} */ s) => s.name === set), [lagging] = members.filter(m => m.lag && !isAway(m.role)).sort((a, b) => b.lag - a.lag);
-  if (shard?.zones.length) lines.push([`zone ${shard.zones.join(', ')}`, false]);
-  if (shard?.draining) lines.push(['draining', true]);
-  if (members.some(m => cutFrom(moment, m.host).length)) lines.push(['has cut links', true]);
-  if (lagging) lines.push([`${lagging.name} lags by ${lagging.lag} s`, true]);
-  if (away.length) lines.push([`${away[0].name} ${away[0].role}${away.length > 1 ? ` and ${away.length - 1} more` : ''}`, true]);
-  return lines.sort((a, b) => Number(b[1]) - Number(a[1])); // a low row shows only the first lines
-}
-
-/** Returns a router's name and its state. @param {Strip} r @param {boolean} flat @param {Moment} moment @returns {[name: string, state: string, bad: boolean]} */
-function routerLabel(r, flat, moment) {
-  const router = moment.routers.find(one => one.router === (r.own ? moment.hello?.router : r.name));
-  const name = router && flat ? routerText(moment, router) : r.name;
-  if (r.old.length) return [name, flat ? 'stale' : 'stale routing table', true];
-  if (cutFrom(moment, router?.host).length) return [name, 'has cut links', true];
-  if (router && isAway(router.role)) return [name, router.role, true];
-  if (!r.map?.known) return [name, 'no table', false];
-  if (r.map.invalidated) return [name, 'will refresh', false];
-  return [name, flat ? 'current' : 'cached routing table', false];
-}
-
-/** @param {Strip} r @param {boolean} flat @param {Moment} moment */
-function routerName(r, flat, moment) {
-  const div = element('div', '', flat ? 'router flat' : 'router'), [name, state, bad] = routerLabel(r, flat, moment);
-  div.title = r.name;
-  div.style.top = `${r.y}px`;
-  div.style.height = `${r.h}px`;
-  div.append(withTerms('b', name), withTerms('small', state, bad ? 'bad' : ''));
+/** @param {Entry} entry */
+function entryElement({ kind, id, title, notes, labels }) {
+  const div = element('div', '', `${kind}-row`), head = element('div', '', 'head'), members = element('div', '', 'members');
+  Object.assign(div.dataset, { kind, id });
+  if (title) head.appendChild(element('b')).append(...explained(title));
+  for (const [text, bad] of notes) head.appendChild(element('small', '', bad ? 'bad' : '')).append(...explained(text));
+  members.append(...labels.map(daemonButton));
+  div.append(...(title ? [head, members] : [members, head]));
   return div;
 }
 
-/** Widens the column if a label is cut off. It never shrinks, so that the map does not jump back and forth. @param {HTMLElement} place */
-function fitLabels(place) {
-  const missing = Math.max(0, ...[...place.querySelectorAll('small, .head')].map(label => label.scrollWidth - label.clientWidth));
-  const margins = 26, row = place.firstElementChild;
-  if (missing && row) document.body.style.setProperty('--needed-for-names', `${row.clientWidth + missing + margins}px`);
+/**
+ * Selects the first layout that fits: the members listed below their set's name, listed beside it, or side by side.
+ * It ignores their states, so that a fault does not change the layout.
+ * @param {Entry[]} entries @param {Daemon[]} daemons
+ */
+function chooseLayout(entries, daemons) {
+  const restOfPage = 375, leastWideWindow = 1181, { style, classList } = $('map');
+  /** @param {(members: number) => number} heightOf a row */
+  const fits = heightOf => entries.reduce((sum, e) => sum + heightOf(e.labels.length), restOfPage) <= innerHeight;
+  const compact = innerWidth >= leastWideWindow && !fits(n => 18 * n + 26);
+  const columns = fits(n => 14 * Math.max(2, n) + 6) ? 1 : Math.min(3, Math.max(1, ...entries.map(e => e.labels.length)));
+  classList.toggle('compact', compact);
+  classList.toggle('single', columns === 1);
+  style.setProperty('--columns', String(columns));
+  style.setProperty('--name', `${Math.min(24, Math.max(5, ...daemons.map(d => d.name.length))) * 0.55 + 0.6}em`);
 }
 
-/**
- * Draws the names to the left of the map: the config servers, the routers and the shards.
- * @param {HTMLElement} place @param {Moment} moment @param {Row[]} rows @param {Strip[]} routers
- */
-export function drawNames(place, moment, rows, routers) {
-  /** @param {string} set @param {number} y @param {number} h @param {string} name */
-  const row = (set, y, h, name) => {
-    const div = element('div'), members = element('span', '', 'members'), head = element('span', '', 'head');
-    div.style.top = `${y}px`;
-    div.style.height = `${h}px`;
-    div.classList.toggle('tight', h < 24 || set === 'config');
-    members.append(...membersOf(moment, set).map(m => memberButton(m, cutFrom(moment, m.host))));
-    head.append(withTerms('b', name), members);
-    div.append(head);
-    if (set !== 'config') div.append(...status(moment, set).slice(0, Math.max(0, Math.floor((h - 22) / 16))).map(([text, bad]) => withTerms('small', text, bad ? 'bad' : '')));
-    return div;
-  };
-  const key = [Object.values(moment.members).map(m => [m.name, m.role, cutFrom(moment, m.host)]).sort(), rows, rows.map(r => status(moment, r.shard)),
-    routers.map(r => routerLabel(r, routers.length > 1, moment)), innerWidth];
-  const before = place.firstElementChild;
-  renew(place, key, () => [row('config', 0, 38, 'Config servers'), ...routers.map(r => routerName(r, routers.length > 1, moment)), ...rows.map(r => row(r.shard, r.y, r.h, r.shard))]);
-  if (place.firstElementChild !== before) fitLabels(place);
-}
-
-/** @type {Record<string, string>} */
-const actionNames = { kill: 'Kill', pause: 'Pause', cut: 'Disconnect', revive: 'Restart', continue: 'Resume', join: 'Reconnect' };
-/** @type {Record<string, string[]>} */
-const repairs = { killed: ['revive'], unreachable: ['revive'], paused: ['continue'], unresponsive: ['continue'], disconnected: ['join'] };
-
-/**
- * @param {HTMLElement} menu @param {HTMLElement} beside @param {Member} m @param {string[]} allowed @param {(action: string, member: string) => void} act
- */
-export function openMenu(menu, beside, m, allowed, act) {
-  const about = element('small', `${m.host}\n${m.role}, term ${m.term ?? 'unknown'}`);
-  const buttons = (repairs[m.role] ?? ['kill', 'pause', 'cut']).filter(a => allowed.includes(a)).map(a => button(actionNames[a], () => act(a, m.name)));
-  for (const b of buttons) b.role = 'menuitem';
-  if (!buttons.length) about.textContent += `\n\n${howTo(m)}`;
-  if (!allowed.length) about.textContent += '\n\nTo get buttons here, start every daemon with enableTestCommands=1.';
-  menu.replaceChildren(element('b', m.name), about, ...buttons);
-  menu.hidden = false;
-  const at = beside.getBoundingClientRect();
-  menu.style.left = `${Math.min(at.right + 6, innerWidth - menu.offsetWidth - 8)}px`;
-  menu.style.top = `${Math.min(at.top, innerHeight - menu.offsetHeight - 8)}px`;
-  (buttons[0] ?? menu).focus();
-}
-
-/**
- * Returns the commands that fail or repair a member if there is no launcher. A port identifies a process only on the
- * router's own machine. Under compose every member has the port 27017, and the host name is the container's name.
- * @param {Member} m
- */
-export function howTo(m) {
-  const colon = m.host.lastIndexOf(':'), host = m.host.slice(0, colon), pid = `$(lsof -t -i :${Number(m.host.slice(colon + 1))} -s TCP:LISTEN)`;
-  if (m.local) {
-    if (m.role === 'unreachable' || m.role === 'killed') return 'Start the daemon again with its original command.';
-    return isAway(m.role) ? `To resume it, run:\nkill -CONT ${pid}` : `To kill or pause it, run one of:\nkill -KILL ${pid}\nkill -STOP ${pid}`;
-  }
-  const name = /^[a-z][\w.-]*$/i.test(host) ? host : 'CONTAINER';
-  if (isAway(m.role)) return `If it is a container, run one of:\ndocker start ${name}\ndocker unpause ${name}\ndocker network connect NETWORK ${name}`;
-  return `If it is a container, run one of:\ndocker kill ${name}\ndocker pause ${name}`;
+/** Draws the column, and returns the places of its rows. @param {HTMLElement} place @param {Moment} moment @param {Collection | null} c @returns {Band[]} */
+export function drawNames(place, moment, c) {
+  const entries = entriesOf(moment, c);
+  // A click is lost if its button is replaced between the press and the release.
+  if (!place.matches(':active')) renew(place, entries, () => entries.map(entryElement));
+  chooseLayout(entries, daemonsOf(moment));
+  return /** @type {HTMLElement[]} */ ([...place.children]).map(e => ({ kind: String(e.dataset.kind), id: String(e.dataset.id), y: e.offsetTop, h: e.offsetHeight }));
 }

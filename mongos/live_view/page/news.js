@@ -1,7 +1,8 @@
 // The lines of the event list.
-import { cutsOf, isCutFromRouter } from './cuts.js';
+import { cutsOf } from './cuts.js';
+import { holdText } from './holds.js';
 import { wasRetried, writersOf } from './operations.js';
-import { duration, faultText, isAway, outageText, rangeText, rejectionText, routerText, setText, shardsOf, shell } from './words.js';
+import { daemonsOf, duration, faultText, isAway, outageText, rangeText, rejectionText, setText, shardsOf, shell } from './words.js';
 /** @import { Event, Moment, News, Request } from './state.js' */
 
 /** @type {Record<string, string>} */
@@ -19,6 +20,7 @@ const chaosActions = {
 
 /** @param {Request} r @param {number} shards */
 function requestText(r, shards) {
+  if (r.error) return `The ${r.op} ${r.text} failed: ${r.error}`;
   const asked = new Set(r.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]));
   return `The ${r.op} ${r.text} reached ${asked.size} of ${shards} shards.`;
 }
@@ -63,13 +65,13 @@ function memberNews(before, after, at) {
   let { news } = after;
   for (const m of Object.values(after.members)) {
     const was = before.members[m.name];
-    if (!was) continue;
-    if (m.fault) {
+    if (!was || m.role === 'unknown') continue;
+    if (m.fault && (m.role !== was.role || m.fault !== was.fault)) {
       const text = `${m.name} ${faultText[m.role]}. ${outageText(m)}`.trim(), id = `${m.name} ${m.fault.id}`;
       if (!news.some(n => n.id === id && n.text === text)) news = withLine(news, { id, at: m.fault.at, text, mark: `${m.name} ${m.role}`, bad: true });
     }
     if (isAway(was.role) && !isAway(m.role)) news = withLine(news, { id: `${m.name} back ${at}`, at, text: `${m.name} is back.`, mark: `${m.name} back`, bad: false });
-    if (m.role === 'primary' && !m.behindCut && ((was.found !== 'primary' && !was.behindCut) || was.term !== m.term)) {
+    if (m.role === 'primary' && m.found === 'primary' && (was.term !== m.term || was.found === 'secondary')) {
       const text = `${m.name} won the election of ${setText(m.set)} for term ${m.term}.`;
       news = withLine(news, { id: `${m.set} term ${m.term}`, at: m.elected || at, text, mark: 'election', bad: false });
     }
@@ -80,19 +82,44 @@ function memberNews(before, after, at) {
 /** @param {number} at @param {string} text @param {string} mark @param {boolean} bad @returns {News} */
 const lineAt = (at, text, mark, bad) => ({ id: `${at} ${text}`, at, text, mark, bad });
 
-/** @param {Moment} before @param {Moment} after @param {number} at */
-const cutNews = (before, after, at) => [
-  ...cutsOf(after.daemons, before.daemons).map(([name, peers]) => lineAt(at, `${name} is cut from ${peers}.`, 'cut', true)),
-  ...cutsOf(before.daemons, after.daemons).map(([name, peers]) => lineAt(at, `${name} is no longer cut from ${peers}.`, 'joined', false)),
-];
+/** The daemons report the links of one command at different times. Changes within this time share a line. */
+const cutSpreadMs = 2000;
+
+/** @param {Moment} before @param {Moment} after @param {News[]} news @param {number} at */
+function withCutNews(before, after, news, at) {
+  const added = cutsOf(after.cuts, before.cuts).length > 0, mark = added ? 'cut' : 'joined';
+  if (!added && !cutsOf(before.cuts, after.cuts).length) return news;
+  const last = news.find(n => n.cutsBefore), open = last?.mark === mark && at - last.at < cutSpreadMs ? last : null, cutsBefore = open?.cutsBefore ?? before.cuts;
+  const changes = added ? cutsOf(after.cuts, cutsBefore) : cutsOf(cutsBefore, after.cuts);
+  const text = changes.map(([name, peers]) => `${name} is ${added ? '' : 'no longer '}cut from ${peers}.`).join(' ');
+  return withLine(news, { ...(open ?? lineAt(at, text, mark, added)), text, cutsBefore });
+}
 
 /** @param {Moment} before @param {Moment} after @param {number} at */
 function routerNews(before, after, at) {
   return after.routers.flatMap(r => {
-    const was = before.routers.find(other => other.router === r.router), name = routerText(after, r), failed = isAway(r.role);
-    if (!was || isAway(was.role) === failed || isCutFromRouter(after, r.host)) return [];
-    return lineAt(at, `The router ${name} ${failed ? faultText[r.role] : 'is back'}.`, `${name} ${failed ? r.role : 'back'}`, failed);
+    const was = before.routers.find(other => other.router === r.router), failed = isAway(r.role);
+    if (!was || isAway(was.role) === failed || r.role === 'unknown') return [];
+    return lineAt(at, `The router ${r.name} ${failed ? faultText[r.role] : 'is back'}.`, `${r.name} ${failed ? r.role : 'back'}`, failed);
   });
+}
+
+/** @param {Moment} before @param {Moment} after @param {number} at */
+function slowdownNews(before, after, at) {
+  const earlier = new Map(daemonsOf(before).map(d => [d.name, d]));
+  return daemonsOf(after).flatMap(d => /** @type {const} */ (['delay', 'lag']).flatMap(fault => {
+    const was = earlier.get(d.name), ms = d[`${fault}Ms`];
+    if (!was || isAway(d.found) || was[`${fault}Ms`] === ms) return [];
+    return lineAt(at, ms ? `A ${fault} of ${duration(ms)} is set on ${d.name}.` : `The ${fault} of ${d.name} has ended.`, ms ? fault : `${fault} ended`, !!ms);
+  }));
+}
+
+/** @param {Moment} before @param {Moment} after @param {number} at */
+function daemonNews(before, after, at) {
+  const lines = [...routerNews(before, after, at), ...slowdownNews(before, after, at)], alone = after.reachesNobody;
+  if (before.reachesNobody !== alone)
+    lines.push(lineAt(at, alone ? 'This router reaches no other daemon.' : 'This router reaches other daemons again.', alone ? 'no contact' : 'contact', alone));
+  return withCutNews(before, after, lines.reduce(withLine, memberNews(before, after, at)), at);
 }
 
 /** Returns the event list after an event. @param {Moment} before @param {Moment} after @param {Event} e @returns {News[]} */
@@ -100,10 +127,17 @@ export function newsOf(before, after, e) {
   /** @param {string} text @param {string} mark @param {boolean} [bad] */
   const add = (text, mark, bad = false) => withLine(after.news, lineAt(e.time ?? e.at, text, mark, bad));
   switch (e.type) {
-    case 'member': return memberNews(before, after, e.at);
-    case 'launcher': return cutNews(before, after, e.at).reduce(withLine, memberNews(before, after, e.at));
-    case 'router_states': return routerNews(before, after, e.at).reduce(withLine, after.news);
-    case 'stale': return withLine(after.news, { id: `${e.router} ${e.details.id}`, at: e.time, text: rejectionText(after, e), mark: e.details.error ?? 'stale', bad: true });
+    case 'member': case 'launcher': case 'router_states': case 'observer': return daemonNews(before, after, e.at);
+    case 'hold':
+      if (holdText(before.hold) === holdText(e) || after.demo?.startsWith('walk-') || after.reachesNobody) return after.news;
+      return holdText(e) ? add(`${holdText(e)}.`, 'held', true) : add(`The ${before.hold?.operation} is no longer held.`, 'hold ended');
+    case 'writer':
+      return before.writer && e.restarts > before.writer.restarts ? add('The writer’s counts were reset, because its collection was emptied, dropped or replaced.', 'counts reset') : after.news;
+    case 'stale': {
+      const text = rejectionText(after, e); // concurrent requests that are rejected together share a line
+      if (after.news.some(n => n.text === text && Math.abs(n.at - e.time) < 1000)) return after.news;
+      return withLine(after.news, { id: `${e.router} ${e.details.id}`, at: e.time, text, mark: e.details.error ?? 'stale', bad: true });
+    }
     case 'request': {
       const r = /** @type {Request} */ (/** @type {any} */ (e)), writers = writersOf(r).sort().join(' and ');
       if (writersOf(r).length < 2 || r.error) return r.demo && !wasRetried(r) && !r.demo.startsWith('bulk ') ? add(requestText(r, shardsOf(after).length), r.op) : after.news;

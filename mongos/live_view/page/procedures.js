@@ -1,22 +1,23 @@
-// Describes and draws the operations that have several steps: a step-through, a two-phase commit and a resharding.
+// Describes and draws the operations that have several steps: a hold, a slow migration, a two-phase commit and a resharding.
+import { shardletCommand } from './advice.js';
+import { activeHold, heldMigration, holdStep, holdText, migrationText } from './holds.js';
 import { reason, writersOf } from './operations.js';
-import { count, rangeText, shell } from './words.js';
+import { count, shell } from './words.js';
 /** @import { Space } from './map.js' */
 /** @import { Collection, Moment, Request, Walk } from './state.js' */
 /**
  * `step` indexes `names`. `labels` has a text for the row of each shard that takes part, and the coordinator comes first.
- * @typedef {{sentence: [string, string], names: string[], step: number, labels: [shard: string, text: string][]}} Procedure
+ * @typedef {{sentence: [string, string], names: string[], step: number, labels: [shard: string, text: string][], isHold?: boolean}} Procedure
  */
 
 export const commitStepMs = 1800;
 const commitSteps = ['Prepare', 'Prepared', 'Decided', 'Committed'];
-const commitStates = [['receives the commit', 'has uncommitted writes'], ['prepared', 'prepared'], ['stored the decision', 'prepared, waits for the decision'], ['committed', 'committed']];
+const commitStates = [['receives the commit', 'has uncommitted writes'], ['prepared', 'prepared'], ['stored the decision', 'commits when it learns the decision'], ['committed', 'committed']];
 const commitSentences = [
   'The coordinator asks every participant to prepare.', 'Every participant has stored its writes durably and can no longer abort on its own.',
   'The coordinator stores the decision to commit. From here on, the transaction commits even if a primary fails.', 'The participants commit, and the client receives the reply.',
 ];
-/** The step of the map's animation that corresponds to each step of a held migration. 5 draws nothing. */
-export const heldMoveSteps = [0, 1, 2, 3, 4, 5, 5];
+export const migrationSteps = ['Accept', 'Check', 'Start copy', 'Copy', 'Block writes', 'Commit'];
 const reshardingStates = ['initializing', 'cloning', 'applying', 'blocking-writes', 'committing'];
 
 /** @param {string} coordinator @param {string[]} others @param {number} step @returns {Procedure['labels']} */
@@ -27,11 +28,37 @@ const commitLabels = (coordinator, others, step) => [
 /** @param {Walk} w @returns {Procedure} */
 export function walkProcedure(w) {
   const names = w.steps.map(s => s.name.replace('-', ' ')), migrates = w.kind === 'migration';
-  const subject = migrates && w.min ? `The migration of ${rangeText(w.min, w.max ?? null)} from ${w.from} to ${w.to}` : `The two-phase commit on ${w.from} and ${w.to}`;
+  const subject = migrates ? migrationText(w) : `The two-phase commit on ${w.from} and ${w.to}`;
   if (w.outcome) return { sentence: [`${subject} has ended`, w.outcome], names, step: -1, labels: [] };
-  if (!w.held) return { sentence: [`${subject} continues`, `It runs until its next step. After a failover, the new primary completes it or rolls it back.${migrates ? ' The config servers may then retry it.' : ''}`], names, step: w.reached, labels: [] };
+  if (!w.held) return { sentence: [`${subject} continues`, `It runs until its next step. After a failover, the new primary completes it or rolls it back.${migrates ? ' The config servers may then retry it.' : ''}`], names, step: w.reached, labels: [], isHold: true };
   const labels = migrates ? [] : commitLabels(w.from, [w.to], w.reached);
-  return { sentence: [`${subject} is held`, `Step ${w.reached + 1} of ${names.length}: ${w.steps[w.reached].description}`], names, step: w.reached, labels };
+  return { sentence: [`${subject} is held`, holdStep(w.kind, w.steps[w.reached].name, w.from, w.to).text], names, step: w.reached, labels, isHold: true };
+}
+
+/** Describes a hold that was set outside the page. @param {Moment} moment @param {Collection | null} c @returns {Procedure | null} */
+export function holdProcedure(moment, c) {
+  const hold = activeHold(moment), migration = heldMigration(moment);
+  if (!hold) return null;
+  const { names, step, text } = holdStep(hold.operation, hold.step, hold.shard, migration?.to);
+  const subject = migration && migration.ns === c?.ns ? migrationText(migration) : hold.operation === 'resharding' && hold.ns === c?.ns && reshardingProcedure(moment, c)?.sentence[0];
+  return {
+    sentence: [subject ? `${subject} is held` : holdText(hold), `${text} To continue, run \`${shardletCommand(moment, 'release')}\``],
+    names, step, labels: hold.operation === 'commit' ? commitLabels(hold.shard, [], step) : [], isHold: true,
+  };
+}
+
+/** Describes a migration that is slow by itself, or because of a fault. @param {Moment} moment @param {Collection | null} c @returns {Procedure | null} */
+export function migrationProcedure(moment, c) {
+  const m = moment.migrations.find(one => one.slow && one.ns === c?.ns);
+  if (!m) return null;
+  const served = `Reads and writes still go to the donor ${m.from}.`;
+  const texts = [
+    `The donor checks the request. ${served}`, `The donor checks the range. ${served}`, `The donor asks the recipient to start. ${served}`,
+    `The donor waits until the recipient has copied the documents. ${served}`,
+    `In the critical section, ${m.from} blocks writes to the collection until the recipient has applied the last changes.`,
+    `${m.from} blocks reads and writes of the collection until the config servers have recorded the owner. It then notifies the recipient and cleans up.`,
+  ];
+  return { sentence: [`A chunk migrates from ${m.from} to ${m.to}`, texts[m.step - 1]], names: migrationSteps, step: m.step - 1, labels: [] };
 }
 
 /** Replays the commit of a transaction. @param {Request} r @param {number} ms since the start of the replay @returns {Procedure} */
@@ -48,9 +75,10 @@ export function reshardingProcedure(moment, c) {
   const r = moment.cluster?.resharding;
   if (!c || r?.ns !== c.ns) return null;
   const progress = r.approxDocumentsToCopy ? ` The shards have copied ${count(r.documentsCopied)} of about ${count(r.approxDocumentsToCopy)} documents.` : '';
-  const blocked = ['blocking-writes', 'committing'].includes(r.coordinatorState) ? 'Writes are blocked in the critical section.' : 'Reads and writes continue with the old shard key.';
+  const blocked = ['blocking-writes', 'committing'].includes(r.coordinatorState) ? 'Reads and writes are blocked in the critical section.' : 'Reads and writes still use the old shard key.';
+  const oldKey = shell(c.key), newKey = shell(r.originatingCommand.key);
   return {
-    sentence: [`Resharding from ${shell(c.key)} to ${shell(r.originatingCommand.key)}`, `${blocked}${progress}`],
+    sentence: [`Resharding ${oldKey === newKey ? '' : `from ${oldKey} `}to ${newKey}`, `${blocked}${progress}`],
     names: ['Initialize', 'Copy', 'Catch up', 'Block writes', 'Commit'], step: reshardingStates.indexOf(r.coordinatorState), labels: [],
   };
 }

@@ -9,37 +9,42 @@
  * @typedef {[string, string, number?]} Key
  * @typedef {{min: Key, shard: string, major: number, minor: number, jumbo: number}} Range
  * @typedef {{known: boolean, version: [number, number], ranges: Range[] | null, invalidated?: boolean}} RouterMap A router refreshes an invalidated table before it uses it.
- * @typedef {{router: string, name: string, host: string, role: string}} Router `router` is its name in config.mongos.
- * @typedef {{shard: string, min: Key, max: Key, documents: number, since: number}} OldCopy
+ * @typedef {{name: string, host: string, role: string, found: string, set?: string, router?: string, own?: boolean, local?: boolean,
+ *   cutFrom?: string[], delayMs?: number, lagMs?: number}} Daemon `found` is the role that the router's own probe found.
+ * @typedef {Daemon & {router: string}} Router `router` is its name in config.mongos.
+ * @typedef {{shard: string, min: Key, max: Key, documents: number, until: number}} OldCopy
  * @typedef {{ns: string, key: Record<string, unknown>, chunkSize: number, chunks: number, sampled: boolean, version: [number, number],
  *   ranges: Range[], router: RouterMap | null, others: Record<string, RouterMap>, sizes: Record<string, number>, totals: Record<string, number>, orphans: OldCopy[],
  *   previous: Range[], changedAt: number}} Collection
- * @typedef {{id: number, at: number, exact: boolean, term: number, replacedAt: number}} Fault `term` is 0 unless the member was primary.
- * @typedef {{set: string, name: string, host: string, local: boolean, role: string, found: string, term: number, answered?: number, elected?: number,
- *   lag: number, since: number, ledUntil?: number, fault?: Fault, behindCut?: boolean}} Member `found` is the role that the router's own probe found.
+ * @typedef {{id: number, at: number, exact: boolean, term: number, replacedAt: number, successor?: string}} Fault `term` is 0 unless the member was primary.
+ * @typedef {Daemon & {set: string, term: number, answered?: number, elected?: number, lag: number, since: number, ledUntil?: number,
+ *   fault?: Fault, votes?: boolean, peersSee?: string}} Member
+ * @typedef {{ns: string, from: string, to: string, min?: Key, max?: Key, step: number, bytes: number, slow: boolean}} Migration `step` counts from 1.
  * @typedef {{reads: number, writes: number, waiting: number, failed: number}} Figures
- * @typedef {{on: boolean, sent: number, acknowledged: number, waiting: number, failed: number, checked: number, lost: number}} Writer
- * @typedef {{id: string, at: number, text: string, mark: string, bad: boolean}} News
+ * @typedef {{on: boolean, sent: number, acknowledged: number, waiting: number, failed: number, checked: number, lost: number, restarts: number}} Writer
+ * @typedef {{id: string, at: number, text: string, mark: string, bad: boolean, cutsBefore?: Map<string, string[]>}} News
  * @typedef {{ns: string, shard: string, from: Key | null, to: Key | null}} Waiting
- * @typedef {{hello: any, collections: string[], members: Record<string, Member>, balancer: boolean | null, config: boolean, configSince: number,
+ * @typedef {{hello: any, collections: string[] | null, members: Record<string, Member>, balancer: boolean | null, config: boolean,
  *   rate: Record<string, Figures>, waiting: Waiting[], writer: Writer | null, demo: string | null, news: News[],
  *   daemons: Record<string, {name: string, state: string, cutFrom: string[]}>, order: Event | null, cluster: Event | null, walk: Walk | null,
- *   narration: [string, string] | null, routers: Router[], rejection: Event | null}} Moment
+ *   narration: [string, string] | null, routers: Router[], rejection: Event | null, hold: Event | null, migrations: Migration[],
+ *   cuts: Map<string, string[]>, reachesNobody: boolean, surveyed: boolean}} Moment `surveyed` is true once every member has been probed.
  * @typedef {{id: number, ns: string, op: string, text: string, from: Key | null, to: Key | null, writes: boolean, us: number,
  *   legs: [string, number, number, string][], demo: string | null, error: string | null, at: number, begins: number, ends: number,
  *   listed: boolean, method?: string, shape?: object, key?: Record<string, unknown>, reach?: string, coordinator?: string | null,
  *   participants?: [shard: string, wrote: boolean][], bulk?: string, rounds: number}} Request
  * @typedef {{kind: string, ns: string, from: string, to: string, min?: Key, max?: Key, steps: {name: string, description: string}[], held: boolean,
  *   reached: number, outcome: string | null, at: number}} Walk A step-through. `reached` is the last step at which it was held.
- * @typedef {{ns: string, min: Key, max: Key | null, from: string, to: string, begins: number, commits: number | null, ends: number | null,
- *   steps: number[], bytes: number, failed: string | null}} Move
+ * @typedef {{ns: string, min: Key, max: Key | null, from: string, to: string, begins: number, commits: number | null, ends: number,
+ *   steps: number[], lasting?: boolean}} Move The animation of a migration. A lasting migration is drawn in its real state instead.
  * @typedef {Record<string, any> & {type: string, at: number}} Event
  */
-import { isCutFromRouter } from './cuts.js';
+import { withCuts } from './cuts.js';
+import { membersWhere, routerAfter, withMember, withRoles } from './daemons.js';
+import { lastingMigrations } from './holds.js';
 import { newsOf } from './news.js';
 import { Operations, wasRetried, writersOf } from './operations.js';
 import { commitStepMs } from './procedures.js';
-import { isAway } from './words.js';
 
 /** How long the steps of a move are drawn, in milliseconds: accept, prepare, start copy, copy, writes wait, commit. */
 export const stepTimes = [700, 700, 700, 2800, 1000, 700];
@@ -51,8 +56,8 @@ const sum = (/** @type {number[]} */ list) => list.reduce((a, b) => a + b, 0);
 const tooLate = 10000, justNow = 3000, keptMs = 10 * 60 * 1000, mostNews = 200;
 
 /** @type {Moment} */
-const nothing = { hello: null, collections: [], members: {}, balancer: null, config: true, configSince: 0, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {},
-  order: null, cluster: null, walk: null, narration: null, routers: [], rejection: null };
+const nothing = { hello: null, collections: null, members: {}, balancer: null, config: true, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {},
+  order: null, cluster: null, walk: null, narration: null, routers: [], rejection: null, hold: null, migrations: [], cuts: new Map(), reachesNobody: false, surveyed: false };
 
 /** @param {any[]} row @returns {Range} */
 const range = ([min, shard, major, minor, jumbo]) => ({ min, shard, major, minor, jumbo });
@@ -64,53 +69,14 @@ function changed(ranges, e) {
   return [...ranges.filter(r => !gone.has(r.min[0])), ...e.put.map(range)].sort((a, b) => (a.min[0] < b.min[0] ? -1 : 1));
 }
 
-/** @type {Record<string, string>} */
-const launcherRoles = { killed: 'killed', paused: 'paused', 'cut off': 'disconnected' };
-
-/** @type {Record<string, string>} */
-const orderedRoles = { kill: 'killed', pause: 'paused', cut: 'disconnected' };
-
-/** Returns the fault that a page has just requested for a member. @param {Moment} now @param {Member | undefined} m @param {number} at */
-function orderFor({ order, daemons }, m, at) {
-  if (!order || !m || order.member !== (daemons[m.host]?.name ?? m.host)) return null;
-  return order.action in orderedRoles && at - order.at < 10000 && order.at > m.since ? order : null;
-}
-
-/**
- * Returns when a member failed. The time is exact if a page requested the fault. Otherwise it is the member's last reply.
- * @param {Moment} now @param {Member | undefined} before @param {Member} m @param {number} at @returns {Fault}
- */
-function faultOf(now, before, m, at) {
-  if (before?.fault) return before.fault.exact || !m.answered ? before.fault : { ...before.fault, at: m.answered };
-  const order = orderFor(now, before, at);
-  return { id: at, at: order?.at ?? (m.answered || at), exact: !!order, term: before?.role === 'primary' ? before.term : 0, replacedAt: 0 };
-}
-
-/** @param {Moment} now @param {(m: Member) => boolean} keeps */
-const membersWhere = (now, keeps) => Object.fromEntries(Object.entries(now.members).filter(([, m]) => keeps(m)));
-
-/** Merges the router's probe of a member with the launcher's knowledge. @param {Moment} now @param {Member} m @param {number} at */
-function withRole(now, m, at) {
-  const before = now.members[m.name], found = m.found ?? m.role;
-  const recovers = isAway(found) && Object.values(launcherRoles).includes(before?.role); // it was repaired, but has not replied yet
-  const state = now.daemons[m.host]?.state;
-  // Only the launcher knows the role of a member behind a cut. That remains so after the repair, until the member replies.
-  const behindCut = isAway(found) && ['primary', 'secondary'].includes(state) && (before?.behindCut || isCutFromRouter(now, m.host));
-  const role = (behindCut ? state : launcherRoles[state]) ?? (recovers ? before.role : (isAway(found) && orderedRoles[orderFor(now, before, at)?.action]) || found);
-  const members = {
-    ...membersWhere(now, other => other.host !== m.host), // a member's name changes if its set grows beyond one
-    [m.name]: {
-      ...before, ...m, found, role, behindCut, answered: m.answered, since: before?.role === role ? before.since : at, ledUntil: before?.role === 'primary' ? at : before?.ledUntil,
-      fault: isAway(role) ? faultOf(now, before, m, at) : undefined,
-    },
+/** Keeps the last figures of a shard that has not replied. @param {Collection} c @param {Event} e */
+function totalsAfter(c, e) {
+  const replied = Object.fromEntries(e.shards), owners = new Set(c.ranges.map(r => r.shard));
+  const orphans = e.orphans.map((/** @type {any[]} */ [shard, min, max, documents, since, delay]) => ({ shard, min, max, documents, until: (since + delay) * 1000 }));
+  return {
+    totals: { ...Object.fromEntries(Object.entries(c.totals).filter(([shard]) => owners.has(shard))), ...replied },
+    orphans: [...c.orphans.filter(o => !(o.shard in replied)), ...orphans],
   };
-  for (const failed of Object.values(members)) {
-    const { fault } = failed;
-    if (!fault?.term || fault.replacedAt) continue;
-    const successor = Object.values(members).find(s => s.set === failed.set && s.role === 'primary' && s.term > fault.term);
-    if (successor) members[failed.name] = { ...failed, fault: { ...fault, replacedAt: successor.elected || successor.since } };
-  }
-  return members;
 }
 
 /** @param {Walk | null} before @param {Event} e @returns {Walk} */
@@ -208,20 +174,21 @@ export class History {
       case 'cluster': return { ...now, cluster: e };
       case 'walk': return { ...now, walk: walkAfter(now.walk, e) };
       case 'demo': return { ...now, demo: e.state === 'begins' ? e.name : null, narration: null, walk: e.state === 'begins' ? null : now.walk };
-      case 'config': return { ...now, config: e.answers, configSince: e.at };
+      case 'config': return { ...now, config: e.answers };
       case 'writer': return { ...now, writer: /** @type {any} */ (e) };
-      case 'member': return { ...now, members: withRole(now, /** @type {any} */ (e), e.at) };
-      case 'roster': return { ...now, members: membersWhere(now, m => e.hosts.includes(m.host)) };
-      case 'router_states': return { ...now, routers: e.routers };
+      case 'hold': return { ...now, hold: e };
+      case 'migrations': return { ...now, migrations: e.running };
+      case 'observer': return withRoles({ ...now, reachesNobody: e.reachesNobody }, e.at);
+      case 'member': return withCuts({ ...now, members: withMember(now, /** @type {any} */ ({ ...e, found: e.role }), e.at) });
+      case 'roster': return withCuts({ ...now, surveyed: true, members: membersWhere(now, m => e.hosts.includes(m.host)) });
+      case 'router_states': return withCuts({ ...now, routers: e.routers.map((/** @type {Router} */ r) => routerAfter(now, { ...r, found: r.role })) });
       case 'stale': // the demonstrations have their own headlines
         return e.details.omitted || e.details.ns.startsWith('live_view.') || e.time < now.rejection?.time ? now : { ...now, rejection: e };
       case 'launcher': {
         /** @type {Moment['daemons']} */
         const daemons = {};
         for (const [host, name, state, cutFrom] of e.daemons) daemons[host] = { name, state, cutFrom };
-        const next = { ...now, daemons };
-        for (const m of Object.values(now.members)) next.members = withRole(next, m, e.at);
-        return next;
+        return withCuts(withRoles({ ...now, daemons }, e.at));
       }
       case 'rate': {
         /** @type {Record<string, Figures>} */
@@ -237,7 +204,7 @@ export class History {
 
   /** The part of the story that an event is. @param {Event} e */
   tell(e) {
-    const { walk } = this.moment(Infinity), walks = !!walk && !walk.outcome && walk.ns === e.ns; // a held migration is drawn as it is
+    const moment = this.moment(Infinity), { walk } = moment, walks = !!walk && !walk.outcome && walk.ns === e.ns; // a held migration is drawn as it is
     const from = Math.max(e.at, this.told), hurry = walks ? 0 : from - e.at > tooLate ? 0.05 : 1;
     const maps = /** @type {{maps: Record<string, Collection>}} */ (this.maps.at(-1)).maps, c = maps[e.ns];
     /** @param {number} at @param {Partial<Collection>} change */
@@ -254,7 +221,7 @@ export class History {
           previous: [], changedAt: 0,
         });
         for (const m of this.moves) // what this map has already is over
-          if (m.ns === e.ns && m.commits === null && e.ranges.some((/** @type {any[]} */ r) => r[0][0] === m.min[0] && r[1] === m.to)) m.commits = m.ends = from;
+          if (m.ns === e.ns && m.commits === null && e.ranges.some((/** @type {any[]} */ r) => r[0][0] === m.min[0] && r[1] === m.to)) Object.assign(m, { commits: from, ends: Math.min(m.ends, from) });
         break;
       }
       case 'map_gone': {
@@ -283,22 +250,26 @@ export class History {
         break;
       }
       case 'size': if (c) put(from, { sizes: { ...c.sizes, [e.min[0]]: e.bytes } }); break;
-      case 'totals':
-        if (c) {
-          put(from, {
-            totals: Object.fromEntries(e.shards),
-            orphans: e.orphans.map((/** @type {any[]} */ [shard, min, max, documents, since]) => ({ shard, min, max, documents, since: since * 1000 })),
-          });
-        }
-        break;
-      case 'move': {
-        const move = this.moves.findLast(m => m.min[0] === e.min?.[0] && m.commits === null);
-        if (move) move.bytes = e.bytes;
-        break;
-      }
+      case 'totals': if (c) put(from, totalsAfter(c, e)); break;
+      case 'hold': case 'migrations': for (const m of lastingMigrations(moment)) this.cancelAnimation(m, e.at); break;
       case 'change': if (c && !walks) this.tellMove(e, c, from); break;
       case 'request': this.tellRequest(e, from); break;
     }
+  }
+
+  /** Ends the animation of a lasting migration, and keeps its commit from starting another one. @param {Migration} migration @param {number} at */
+  cancelAnimation({ ns, min, max, from, to }, at) {
+    if (!min) return;
+    const move = this.moves.findLast(m => m.ns === ns && m.min[0] === min[0] && m.to === to && !m.steps.length);
+    if (!move) {
+      this.moves.push({ ns, min, max: max ?? null, from, to, begins: at, commits: null, ends: at, steps: [], lasting: true });
+      return;
+    }
+    if (move.commits !== null && move.commits > at) { // the map must not wait for the animation
+      for (const entry of this.maps.slice(lastAt(this.maps, at) + 1)) entry.at = at;
+      this.told = move.commits = at;
+    }
+    Object.assign(move, { lasting: true, ends: Math.min(move.ends, at) });
   }
 
   /** Keeps the router that requested a migration from appearing stale during the rest of its animation. @param {Event} e */
@@ -328,12 +299,12 @@ export class History {
       if (!move) {
         move = {
           ns: e.ns, min: r.min, max: ranges[ranges.indexOf(r) + 1]?.min ?? null, from: ownerOf(r), to: r.shard, begins: from, commits: null,
-          ends: null, steps: [], bytes: 0, failed: null,
+          ends: from, steps: [],
         };
         this.moves.push(move);
       }
-      move.commits = Math.max(from, move.begins + untilCommit * hurry);
-      move.ends = move.commits + stepTimes[5] * hurry;
+      move.commits = move.lasting ? from : Math.max(from, move.begins + untilCommit * hurry);
+      if (!move.lasting) move.ends = move.commits + stepTimes[5] * hurry;
       at = Math.max(at, move.commits);
     }
     put(at, { version: e.version, ranges, chunks: ranges.length, previous: c.ranges, changedAt: at });
@@ -344,20 +315,16 @@ export class History {
   tellMove(e, c, from) {
     if (!e.what.startsWith('moveChunk.') || !e.min) return;
     const move = this.moves.findLast(m => m.ns === e.ns && m.min[0] === e.min[0] && m.to === e.details.to && m.steps.length === 0);
-    if (e.what === 'moveChunk.start' && !move && e.at - e.time < justNow && c.ranges[rangeAt(c.ranges, e.min)].shard !== e.details.to) {
+    if (e.what === 'moveChunk.start' && (!move || (move.ends <= e.at && !lastingMigrations(this.moment(Infinity)).some(m => m.from === move.from))) &&
+      e.at - e.time < justNow && c.ranges[rangeAt(c.ranges, e.min)].shard !== e.details.to) {
       this.moves.push({
-        ns: e.ns, min: e.min, max: e.max ?? null, from: e.details.from, to: e.details.to, begins: from, commits: null, ends: null, steps: [], bytes: 0,
-        failed: null,
+        ns: e.ns, min: e.min, max: e.max ?? null, from: e.details.from, to: e.details.to, begins: from, commits: null, steps: [],
+        ends: from + untilCommit, // unless a commit follows, because a donor that crashes logs no end
       });
     }
     if (e.what !== 'moveChunk.from' || !move) return;
     for (let i = 1; `step ${i} of 6` in e.details; i++) move.steps.push(e.details[`step ${i} of 6`]);
-    if (e.details.note === 'success') {
-      move.ends ??= Math.max(from, move.begins + sum(stepTimes)); // also if no map ever shows it: a sampled one, or it has moved on
-      return;
-    }
-    move.failed = e.details.errmsg ?? 'aborted';
-    move.ends = from;
+    if (e.details.note !== 'success') move.ends = Math.min(move.ends, from);
   }
 
   /** @param {Event} e @param {number} from */

@@ -1,31 +1,57 @@
-// The way to the router: its events, and orders to it.
+// The connection to the router: the stream of events, and the actions.
 /** @import { Event } from './state.js' */
 
 const token = /** @type {HTMLMetaElement} */ (document.querySelector('meta[name=token]')).content;
+/** The router sends its rates four times a second, so a longer silence means that it has stopped. */
+const silenceMs = 3000, retryMs = 1000, requestMs = 5000;
 
-/**
- * @param {(e: Event) => void} onEvent @param {(there: boolean) => void} onConnection
- * @returns {void}
- */
-export function listen(onEvent, onConnection) {
-  const source = new EventSource(`/events?token=${token}`);
+/** `lostSince` is the time of the last event while the router is lost, and otherwise 0. `silent` is true if requests time out. */
+export const connection = { lostSince: 0, silent: false };
+
+/** Waits until a router responds. Returns false if it is a new process, which has another token. */
+async function awaitRouter() {
+  for (;;) {
+    await new Promise(resolve => { setTimeout(resolve, retryMs); });
+    const signal = AbortSignal.timeout(requestMs), page = await fetch('/', { signal }).then(reply => reply.text()).catch(() => null);
+    if (page !== null) return page.includes(token);
+    connection.silent = signal.aborted;
+  }
+}
+
+/** Passes on the router's events, and reconnects after a failure. @param {(e: Event) => void} onEvent @param {string} [lastId] of the events so far */
+export function listen(onEvent, lastId = '') {
+  const source = new EventSource(`/events?token=${token}${lastId && `&after=${lastId}`}`);
+  let heardAt = Date.now(), resumes = !!lastId;
+  const watchdog = setInterval(() => { if (Date.now() - heardAt > silenceMs) void reconnect(true); }, retryMs / 2);
+  /** @param {boolean} silent */
+  async function reconnect(silent) {
+    clearInterval(watchdog);
+    source.close();
+    connection.lostSince ||= heardAt;
+    connection.silent = silent;
+    if (await awaitRouter()) listen(onEvent, lastId);
+    else location.reload();
+  }
+  source.onerror = () => reconnect(false);
   source.onmessage = m => {
-    onConnection(true);
+    heardAt = Date.now();
+    if (m.lastEventId) {
+      // If the router has discarded events, the page may have missed the end of a fault.
+      if (resumes && Number(m.lastEventId) !== Number(lastId) + 1) location.reload();
+      resumes = false;
+      lastId = m.lastEventId;
+      connection.lostSince = 0;
+    }
     onEvent(JSON.parse(m.data));
-  };
-  source.onerror = async () => {
-    onConnection(false);
-    if (source.readyState !== EventSource.CLOSED) return; // the browser tries again by itself
-    // Refused: another router by now, with another token. Its page is there as soon as it answers.
-    const again = await fetch('/', { cache: 'no-store' }).catch(() => null);
-    if (again?.ok) location.reload();
-    else setTimeout(() => listen(onEvent, onConnection), 1000);
   };
 }
 
-/** Gives an order; what comes of it is told by events. @param {Record<string, unknown>} what @returns {Promise<string | null>} why not */
+/** Requests an action, whose result arrives as events. @param {Record<string, unknown>} what @returns {Promise<string | null>} the reason for a failure */
 export async function order(what) {
-  const answer = await fetch(`/act?token=${token}`, { method: 'POST', body: JSON.stringify(what) }).catch(() => null);
+  // A paused router would run the action when it resumes.
+  if (connection.lostSince) return 'The router does not respond.';
+  const answer = await fetch(`/act?token=${token}`, { method: 'POST', body: JSON.stringify(what), signal: AbortSignal.timeout(requestMs) }).catch(() => null);
   if (!answer) return 'The router does not respond.';
-  return answer.ok ? null : ((await answer.json().catch(() => ({}))).error ?? 'The router rejected the request.');
+  const { error } = await answer.json().catch(() => ({}));
+  return answer.ok ? null : (error ?? 'The router rejected the request.');
 }

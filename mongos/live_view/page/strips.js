@@ -1,15 +1,16 @@
 // The strips above the shards: the map as the config servers have it, and each router's copy of it.
+import { tableOf } from './members.js';
+import { outageOf } from './outages.js';
 import { rangeAt } from './state.js';
-import { leaderless } from './words.js';
+/** @import { Band } from './members.js' */
 /** @import { Picture, Space } from './map.js' */
-/** @import { Collection, Range, RouterMap } from './state.js' */
+/** @import { Collection, Moment, Range, RouterMap } from './state.js' */
 /**
- * A router's row. `old`: the ranges of the truth that it has elsewhere, by their number, with its shard if that is known.
- * @typedef {{name: string, own: boolean, map: RouterMap | null, old: [number, string | null][], y: number, h: number}} Strip
+ * A router's row. `old`: the ranges of the truth that it has elsewhere, by their number, with its own entry if that is known.
+ * @typedef {{map: RouterMap | null, old: [number, Range | null][], y: number, h: number}} Strip
  */
 
-export const stripHeight = 38;
-const flatHeight = 24, mostRouters = 4, namedWidth = 30;
+const namedWidth = 30;
 
 /** @type {WeakMap<RouterMap, {truth: Range[], old: Strip['old']}>} */
 const compared = new WeakMap();
@@ -22,22 +23,17 @@ function oldRanges(map, truth) {
   /** @type {Strip['old']} */
   const old = [];
   truth.forEach((r, i) => {
-    const believed = map.ranges && map.ranges[rangeAt(map.ranges, r.min)].shard;
-    if (believed ? believed !== r.shard : r.major > map.version[0]) old.push([i, believed]);
+    const believed = map.ranges && map.ranges[rangeAt(map.ranges, r.min)];
+    if (believed ? believed.shard !== r.shard : r.major > map.version[0]) old.push([i, believed]);
   });
   compared.set(map, { truth, old });
   return old;
 }
 
-/** The routers' rows: others with an old map first, and last this one, from which the requests fall. @param {Collection | null} c @returns {Strip[]} */
-export function layOutRouters(c) {
-  /** @param {string} name @param {RouterMap | null} map @param {boolean} own */
-  const row = (name, map, own) => ({ name, map, own, old: oldRanges(map, c?.ranges ?? []) });
-  const others = Object.entries(c?.others ?? {}).map(([name, map]) => row(name, map, false));
-  others.sort((a, b) => Math.sign(b.old.length) - Math.sign(a.old.length) || a.name.localeCompare(b.name));
-  const rows = [...others.slice(0, mostRouters - 1), row(others.length ? 'This router' : 'Router', c?.router ?? null, true)];
-  const h = others.length ? flatHeight : stripHeight;
-  return rows.map((r, i) => ({ ...r, h, y: stripHeight + 10 + i * (h + 4) }));
+/** @param {Moment} moment @param {Collection | null} c @param {Band} band @returns {Strip} */
+export function stripOf(moment, c, { id, y, h }) {
+  const router = moment.routers.find(r => r.router === id), map = c && router ? tableOf(c, router) : null;
+  return { map, old: oldRanges(map, c?.ranges ?? []), y, h };
 }
 
 /** A strip too narrow for names: the height of a mark is the shard. @param {Space} s @param {Collection} c @param {number} y @param {number} h */
@@ -55,7 +51,7 @@ function rangeLabel(s, r, x, w, middle) {
 
 /** @param {Space} s @param {Picture} p @param {Collection} c */
 export function drawConfig(s, p, c) {
-  const k = s.colours, h = stripHeight;
+  const k = s.colours, h = s.configHeight;
   if (s.rangeWidth < namedWidth) fingerprint(s, c, 0, h);
   else {
     for (const i of s.inView()) {
@@ -64,11 +60,14 @@ export function drawConfig(s, p, c) {
       rangeLabel(s, c.ranges[i], x, w, h / 2);
     }
   }
-  if (p.moment.config && !leaderless(p.moment, 'config')) return;
+  if (p.moment.config && !outageOf(p.moment, 'config')) return;
   s.box(1, 1, s.width - 2, h - 2, { fill: `${k.ground}aa` });
   s.box(1, 1, s.width - 2, h - 2, { fill: s.hatch(k.orange), stroke: k.orange, width: 2 });
-  s.label('No response. This is the last known routing table.', s.width / 2, h / 2, k.orange, true);
+  s.label('Last known routing table', s.width / 2, h / 2, k.orange, true);
 }
+
+/** @param {Range} r */
+const entryText = r => `${r.shard} v ${r.major}|${r.minor}`;
 
 /** A copy with its own cuts. @param {Space} s @param {Collection} c @param {Range[]} ranges @param {Strip} strip */
 function drawCopy(s, c, ranges, { y, h }) {
@@ -85,7 +84,8 @@ export function drawRouter(s, c, strip) {
   const k = s.colours, { map, old, y, h } = strip;
   if (!map?.known || map.invalidated) {
     s.box(1, y + 1, s.width - 2, h - 2, { stroke: k.edge, dash: [3, 3] });
-    const text = map?.known ? 'This router will refresh its routing table before its next request.' : 'This router loads the routing table when it first needs it.';
+    if (!map) return;
+    const text = map.known ? 'The router will refresh its routing table before its next request.' : 'The router loads the routing table when it first needs it.';
     s.write(text, 12, y + h / 2 + 4, { colour: k.quiet, most: s.width - 20 });
     return;
   }
@@ -98,8 +98,11 @@ export function drawRouter(s, c, strip) {
     s.box(x, y, Math.max(3, w), h, { fill: narrow ? k.orange : k.ground, round: 0 });
     if (narrow) continue;
     s.box(x + 1.5, y + 1, w - 3, h - 2, { fill: s.hatch(k.orange), stroke: k.orange, width: 2 });
-    const text = !believed ? 'changed' : w > 100 ? `${believed}, now ${c.ranges[i].shard}` : believed;
-    s.box(x + 5, y + h / 2 - 9, Math.min(w - 10, text.length * 7 + 12), 18, { fill: k.card });
+    const now = c.ranges[i], widthOf = (/** @type {string} */ t) => s.write(t, 0, 0, { bold: true, most: -1 });
+    const texts = believed ? [`${entryText(believed)}, now ${entryText(now)}`, `${believed.shard}, now ${now.shard}`, believed.shard] : [`now ${entryText(now)}`, 'changed'];
+    const text = texts.find(t => widthOf(t) <= w - 20);
+    if (!text) continue;
+    s.box(x + 5, y + h / 2 - 9, widthOf(text) + 10, 18, { fill: k.card });
     s.write(text, x + 10, y + h / 2 + 4, { colour: k.orange, bold: true, most: w - 14 });
   }
 }

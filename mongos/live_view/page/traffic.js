@@ -1,6 +1,6 @@
 // What moves: requests fall from the router, ranges go from one shard to another.
-import { heldMoveSteps } from './procedures.js';
-import { askTimes, lastAt, staleTimes, stepTimes } from './state.js';
+import { heldMigration, lastingMigrations } from './holds.js';
+import { askTimes, lastAt, rangeAt, staleTimes, stepTimes } from './state.js';
 import { rangeText, size } from './words.js';
 /** @import { Picture, Row, Space } from './map.js' */
 /** @import { Collection, Key, Move, Request } from './state.js' */
@@ -26,30 +26,53 @@ export function moveStep(m, at) {
 
 const eased = (/** @type {number} */ t) => (t < 0.5 ? 4 * t ** 3 : 1 - (2 - 2 * t) ** 3 / 2);
 
+/**
+ * Returns the migrations to draw. `step` counts from 0, and `share` is the copied fraction if it is known.
+ * @param {Picture} p @returns {{from: string, to: string, min?: Key, max?: Key | null, step: number, share?: number, bytes?: number}[]}
+ */
+function movesOf({ history, moment, ns, at }) {
+  const animated = history.moves.filter(m => m.ns === ns && m.begins <= at && m.ends > at).flatMap(m => {
+    const [step, share] = moveStep(m, at);
+    return step === 5 ? [] : { ...m, step, share: m.commits === null ? undefined : share };
+  });
+  const lasting = lastingMigrations(moment).filter(m => m.ns === ns).flatMap(m => {
+    const held = m === heldMigration(moment);
+    return m.step === 6 && !(held && moment.hold?.step === 'committed') ? [] : { ...m, step: m.step - 1, share: held ? 1 : undefined };
+  });
+  return [...animated, ...lasting];
+}
+
 /** @param {Space} s @param {Picture} p @param {Collection} c */
 export function drawMoves(s, p, c) {
-  const { g, colours: k } = s, { walk } = p.moment;
-  /** @type {[Move, number, number][]} */
-  const moves = p.history.moves.filter(m => m.ns === c.ns && m.begins <= p.at && (m.ends === null || m.ends > p.at)).map(m => [m, ...moveStep(m, p.at)]);
-  if (walk?.min && !walk.outcome && walk.ns === c.ns)
-    moves.push([{ ...walk, min: walk.min, max: walk.max ?? null, begins: 0, commits: 0, ends: null, steps: [], bytes: 0, failed: null }, heldMoveSteps[walk.reached], 1]);
-  for (const [m, step, t] of moves) {
-    const from = s.row(m.from), to = s.row(m.to);
-    if (!from || !to || step === 5) continue;
-    const x = s.xOf(m.min), w = Math.max(4, (m.max ? s.xOf(m.max, 1) : s.x(1)) - x), bytes = c.sizes[m.min[0]] ?? 0;
-    const share = step < 3 ? 0 : step > 3 ? 1 : m.commits === null ? Math.min(0.98, m.bytes / Math.max(1, bytes)) : t;
+  const { g, colours: k } = s;
+  for (const m of movesOf(p)) {
+    const from = s.row(m.from), to = s.row(m.to), { step } = m, bound = m.min ?? m.max;
+    if (!from || !to || !bound) continue;
+    if (step === 5) {
+      drawBlocked(s, from, 'reads and writes blocked');
+      continue;
+    }
+    // A missing bound is drawn at the end of the chunk.
+    const chunk = m.min ? rangeAt(c.ranges, bound) : Math.max(0, c.ranges.findLastIndex(r => r.min[0] < bound[0])), max = m.max ?? c.ranges[chunk + 1]?.min;
+    const x = s.xOf(m.min ?? c.ranges[chunk].min), w = Math.max(4, s.xOf(max?.[1] === 'Max' ? null : max, 1) - x), bytes = c.sizes[c.ranges[chunk].min[0]] ?? 0;
+    const share = step < 3 ? 0 : step > 3 ? 1 : (m.share ?? Math.min(0.98, (m.bytes ?? 0) / Math.max(1, bytes)));
     const level = to.h * Math.min(1, bytes / c.chunkSize || 0.5) * share;
     s.box(x + 1.5, to.y + 1, w - 3, to.h - 2, { fill: k.row });
     g.globalAlpha = 0.45;
     s.box(x + 3, to.y + to.h - level, w - 6, Math.max(0, level - 2), { fill: k.blue, round: 1 });
     g.globalAlpha = 1;
     s.box(x + 2, to.y + 1.5, w - 4, to.h - 3, { stroke: k.blue, width: 2, dash: [5, 3] });
-    if (step === 4) s.box(x + 2, from.y + 1, w - 4, from.h - 2, { stroke: k.orange, width: 3 });
     if (step >= 2) drawBeads(s, x + w / 2, from, to, p.still ? 0 : p.at);
-    const text = step < 2 ? 'recipient' : step === 2 ? 'starts to copy' : step === 3 ? (m.commits === null ? `copying ${m.bytes ? size(m.bytes) : ''}` : `copying ${Math.round(share * 100)} %`) : '';
-    if (text) s.label(text, x + w / 2, to.y + Math.min(20, to.h / 2), k.blue, true);
-    else s.label('writes blocked', x + w / 2, from.y + Math.min(20, from.h / 2), k.orange, true);
+    const progress = m.share === undefined ? `copying ${m.bytes ? size(m.bytes) : ''}` : `copied ${Math.round(share * 100)} %`;
+    if (step === 4) for (const row of [from, to]) drawBlocked(s, row, 'writes blocked');
+    else s.label(['recipient', 'recipient', 'starts to copy', progress][step], x + w / 2, to.y + Math.min(20, to.h / 2), k.blue, true);
   }
+}
+
+/** Frames a whole row, because a critical section covers all of a shard's chunks. @param {Space} s @param {Row} row @param {string} text */
+function drawBlocked(s, row, text) {
+  s.box(1, row.y + 1, s.width - 2, row.h - 2, { stroke: s.colours.orange, width: 3 });
+  s.label(text, s.width / 2, row.y + Math.min(20, row.h / 2), s.colours.orange, true);
 }
 
 /** @param {Space} s @param {number} x @param {Row} from @param {Row} to @param {number} at */

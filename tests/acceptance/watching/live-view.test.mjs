@@ -23,7 +23,10 @@ after(() => {
 
 test('requests without the token or from another origin are rejected', async () => {
   assert.equal((await fetch(`${origin}/events`)).status, 403);
-  assert.equal((await act({ do: 'balancer', on: false }, 'null')).status, 403);
+  for (const action of [{ do: 'balancer', on: false }, { do: 'cut', member: 'sh1' }, { do: 'join', member: 'sh1' }]) {
+    assert.equal((await act(action, 'null')).status, 403);
+    assert.equal((await fetch(`${origin}/act`, { method: 'POST', body: JSON.stringify(action) })).status, 403);
+  }
 });
 
 test('an action stops the balancer, and an event reports it', async () => {
@@ -32,10 +35,15 @@ test('an action stops the balancer, and an event reports it', async () => {
   assert.equal((await admin.command({ balancerStatus: 1 })).mode, 'off');
 });
 
-test('a migration changes the map', async () => {
+test('a migration is reported while it is held, and then changes the map', async () => {
   assert.ok((await act({ do: 'choose', ns: 'shop.orders' })).ok);
   await awaitEvent('map', event => event.ns === 'shop.orders');
-  await admin.command({ moveChunk: 'shop.orders', find: { _id: 0 }, to: 'sh2' });
+  await admin.command({ shardletHold: 'migration', step: 'critical-section' });
+  const migration = admin.command({ moveRange: 'shop.orders', min: { _id: 100 }, toShard: 'sh2' });
+  const { running: [held] } = await awaitEvent('migrations', event => event.running[0]?.step === 5);
+  await admin.command({ shardletRelease: 1 });
+  await migration;
+  assert.deepEqual([held.from, held.to, held.min[1], held.max[1]], ['sh1', 'sh2', '100', 'Max']);
   await awaitEvent('map_change', event => event.ns === 'shop.orders' && JSON.stringify(event).includes('"sh2"'));
 });
 

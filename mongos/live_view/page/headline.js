@@ -1,0 +1,106 @@
+// Selects and writes the headline that explains the current picture.
+import { repairAdvice } from './advice.js';
+import { faultSentences, outageSentences } from './conditions.js';
+import { activeHold, holdText } from './holds.js';
+import { duration, many, ownRouter, rangeText, rejectionText, routerText, shardsOf } from './words.js';
+/** @import { Sentence } from './conditions.js' */
+/** @import { Procedure } from './procedures.js' */
+/** @import { Collection, Moment, Move, Request } from './state.js' */
+/**
+ * @typedef {{moment: Moment, collection: Collection | null, move: Move | null, step: number, ask: Request | null, askStep: number, at: number,
+ *   showing: string, procedure: Procedure | null}} Scene
+ */
+
+/** @param {Collection} c */
+const keyNames = c => Object.entries(c.key).map(([name, kind]) => (kind === 'hashed' ? `the hash of ${name}` : name)).join(', ');
+
+/** The headline of a rejection must outlast the animation of the migration that caused it. */
+const rejectionMs = 15000;
+
+/** Returns the headline of a recent rejection, unless a member has failed since. @param {Moment} moment @param {number} at @returns {[string, string] | null} */
+function rejectionSentence(moment, at) {
+  const e = moment.rejection;
+  if (!e || at - e.time > rejectionMs || Object.values(moment.members).some(m => m.fault && m.fault.at > e.time)) return null;
+  return [`${e.details.shard} replied ${e.details.error} to ${routerText(moment, e)}`, rejectionText(moment, e)];
+}
+
+/** @param {Move} move @param {number} step @returns {[string, string]} */
+function moveSentence(move, step) {
+  const range = rangeText(move.min, move.max), blocked = move.steps.length ? ` for ${duration((move.steps[4] ?? 0) + (move.steps[5] ?? 0))}` : '';
+  return [`A chunk migrates from ${move.from} to ${move.to}`, [
+    `The donor ${move.from} accepts the migration of the chunk ${range}.`, `The donor checks that it owns the chunk ${range}.`,
+    `The recipient ${move.to} creates the indexes and starts to copy.`, `The recipient copies the documents. Reads and writes still go to the donor ${move.from}.`,
+    `In the critical section, writes are blocked${blocked} while the recipient applies the last changes.`,
+    `The config servers record ${move.to} as the owner, but they notify no router. The donor’s copies are now orphans.`,
+  ][step]];
+}
+
+/** @type {Record<string, [string, string]>} */
+const demoSentences = {
+  sample: ['Loading the sample data', 'The collection live_view.orders has the shard key customerId and receives 20,000 orders.'],
+  increasing: ['An increasing shard key overloads one shard', 'Each new customer has the highest ID so far, so every insert goes to the last chunk. No other shard receives any.'],
+  hashed: ['A hashed shard key spreads the writes', 'The IDs still increase, but their hashes are spread over all chunks, and so are the inserts.'],
+  bulk: ['Comparing bulk inserts', 'The same 30 documents are inserted in three ways. The second run delays every reply of one shard by 50 ms.'],
+  fill: ['A chunk grows', 'A split divides the chunk in two. It changes only the routing table, and no document moves.'],
+};
+
+/** Describes the operation that the map shows, if there is one. @param {Scene} scene @returns {Sentence | null} */
+function activitySentence({ moment, collection, move, step, ask, askStep, at, procedure }) {
+  const { demo } = moment;
+  if (procedure) return procedure.sentence;
+  if (move) return moveSentence(move, step);
+  if (ask) return askSentence(ask, askStep, collection, shardsOf(moment).length);
+  if (demo && !moment.collections?.includes('live_view.orders')) return demoSentences.sample;
+  if (demo && demo !== 'sample' && demo in demoSentences) return demoSentences[demo];
+  return rejectionSentence(moment, at);
+}
+
+/** Describes a cluster without faults. @param {Scene} scene @returns {Sentence} */
+function calmSentence({ moment, collection: c, showing }) {
+  if (!moment.collections || !moment.surveyed || !moment.routers.length) return ['Loading the state of the cluster', 'The router is contacting the other daemons.'];
+  if (!c) {
+    return moment.collections.length
+      ? [`Loading the routing table of ${showing}`, 'You can select another collection at the top.']
+      : ['No collection is sharded yet', 'Run sh.shardCollection("shop.orders", {customerId: 1}), or load the sample data.'];
+  }
+  const draining = moment.cluster?.shards.find((/** @type {any} */ s) => s.draining)?.name, jumbo = c.ranges.filter(r => r.jumbo).length;
+  if (draining) {
+    const left = c.ranges.filter(r => r.shard === draining).length, share = c.sampled ? '' : `It owns ${many(left, 'chunk')} of this collection. `;
+    const balancer = moment.balancer ? 'The command removeShard reports what must still move.' : 'The balancer is stopped, so it moves no chunk.';
+    return [`${draining} is draining`, share + balancer];
+  }
+  const health = jumbo ? `The balancer cannot migrate ${many(jumbo, 'jumbo chunk')}.` : 'All members are healthy.';
+  return [`${many(c.chunks, 'chunk')} on ${many(new Set(c.ranges.map(r => r.shard)).size, 'shard')}`,
+    `${health} The shard key (${keyNames(c)}) increases from left to right. Each row is a shard, and each block is a chunk.`];
+}
+
+/** Returns the main sentence, and the headlines of the faults that it does not cover. @param {Scene} scene @returns {{main: Sentence, others: string[]}} */
+export function headline(scene) {
+  const { moment, procedure } = scene, outages = outageSentences(moment), faults = faultSentences(moment);
+  if (moment.reachesNobody && !moment.hello.launcher && outages.length) return { main: outages[0], others: [] };
+  const main = moment.narration ?? outages[0] ?? activitySentence(scene) ?? faults[0] ?? calmSentence(scene);
+  const hold = main === procedure?.sentence && procedure.isHold ? '' : holdText(activeHold(moment));
+  return { main, others: [hold, ...[...outages, ...faults].filter(s => s !== main).map(([text]) => text)].filter(Boolean) };
+}
+
+/** @param {Moment} moment @param {number} ms since the last event @param {boolean} silent @returns {Sentence} */
+export function lostSentence(moment, ms, silent) {
+  const own = ownRouter(moment);
+  return [`No connection to ${own?.name ?? 'the router'} for ${Math.round(ms / 1000)} s`,
+    `The page shows the last known state, and it reconnects when the router responds. ${own ? repairAdvice(moment, own, silent) : ''}`];
+}
+
+/** @param {Request} ask @param {number} step @param {Collection | null} c @param {number} shards @returns {[string, string]} */
+function askSentence(ask, step, c, shards) {
+  const text = `${ask.op}(${ask.text.replace(/^\{ /, '{').replace(/ \}$/, '}')})`, stale = ask.legs.find(leg => leg[3] === 'stale');
+  const asked = [...new Set(ask.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]))], headline = `The operation is targeted to ${asked.length} of ${many(shards, 'shard')}`;
+  if (ask.error) return ['The operation failed', `${text} returned an error: ${ask.error}`];
+  if (stale) {
+    return step < 3
+      ? ['The router’s routing table is stale', `The router sends ${text} to ${stale[0]}${step ? ', which rejects the outdated version with StaleConfig.' : '.'}`]
+      : ['The router refreshes its routing table and retries', `The router sends ${text} to ${asked.join(', ')}. The client sees no error and waits ${duration(ask.us / 1000)}.`];
+  }
+  if (ask.from && ask.from[0] === ask.to?.[0]) return [headline, `${text} contains the shard key, and the routing table assigns that value to ${asked.join(', ')}.`];
+  if (ask.from) return [headline, `${text} restricts the shard key to a range, whose chunks are on ${asked.join(' and ')}.`];
+  return ['The operation is broadcast', `${text} does not restrict the shard key${c ? ` (${keyNames(c)})` : ''}, so the router queries every shard that owns a chunk.`];
+}
