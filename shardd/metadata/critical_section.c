@@ -120,7 +120,8 @@ static bool wait_for_end(struct operation *op, struct ns_metadata *n, bool write
     if (ms <= 0)
       return error_set(err, ERR_ExceededTimeLimit, "The critical section for %s is acquired with reason: %s, and %s",
                        n->ns, n->section.reason,
-                       n->section.unknown_since_ms ? "the outcome of its commit is not known yet" : "it takes long");
+                       n->section.unknown_since_ms ? "the outcome of its commit is not known yet"
+                                                   : "the time limit has expired");
     bool timed_out = false;
     if (!event_wait_for(op, &n->section.changed, ms, &timed_out, err) && !timed_out) return false;
   }
