@@ -55,8 +55,13 @@ export function resources() {
 
 export function removeCluster() {
   const { containers, volumes, networks } = resources();
-  if (containers.length) spawnSync('docker', ['rm', '--force', '--volumes', ...containers]);
-  if (volumes.length) spawnSync('docker', ['volume', 'rm', ...volumes]);
+  if (containers.length) {
+    // A recreated router inherits an anonymous volume, which has no label and which `docker rm --volumes` keeps.
+    const { stdout } = spawnSync('docker', ['inspect', '--format', '{{range .Mounts}}{{.Name}} {{end}}', ...containers], { encoding: 'utf8' });
+    volumes.push(...stdout.match(/\S+/g) ?? []);
+    spawnSync('docker', ['rm', '--force', ...containers]);
+  }
+  if (volumes.length) spawnSync('docker', ['volume', 'rm', ...new Set(volumes)]);
   if (networks.length) spawnSync('docker', ['network', 'rm', ...networks]);
 }
 
