@@ -48,6 +48,7 @@ struct lookup {
   uv_getaddrinfo_t request;
   struct loop *loop;
   char *name;
+  int64_t began_ms;
   struct event done_event;
   struct addrinfo *found;
   int status;
@@ -84,7 +85,8 @@ static struct lookup *lookup_join(struct loop *loop, const char *name, int *rc) 
   }
   struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
   l = object_new(sizeof *l);
-  *l = (struct lookup){.loop = loop, .name = bson_strdup(name), .refs = 2, .next = loop->lookups};
+  *l = (struct lookup){
+      .loop = loop, .name = bson_strdup(name), .began_ms = loop_now_ms(loop), .refs = 2, .next = loop->lookups};
   l->request.data = l;
   *rc = uv_getaddrinfo(loop_uv(loop), &l->request, on_found, name, NULL, &hints);
   if (*rc) {
@@ -94,6 +96,12 @@ static struct lookup *lookup_join(struct loop *loop, const char *name, int *rc) 
   }
   loop->lookups = l;
   return l;
+}
+
+bool address_lookup_precedes(const struct loop *loop, int64_t time_ms) {
+  for (const struct lookup *l = loop->lookups; l; l = l->next)
+    if (l->began_ms < time_ms) return true;
+  return false;
 }
 
 static void take_addresses(const struct addrinfo *found, int port, struct addresses *out) {

@@ -21,5 +21,8 @@ bool address_resolve(struct operation *op, const char *host, int64_t until_ms, s
 // Returns true if a call has failed in the lookup of a name. The code does not show that after a timeout, which a name
 // server can cause for the name of a stopped container.
 bool address_is_unresolved(const struct error *err);
+// Returns true if a lookup that began before `time_ms` (as loop_now_ms()) is still running. Later calls for the same name
+// share its result. Does not yield.
+bool address_lookup_precedes(const struct loop *loop, int64_t time_ms);
 
 #endif

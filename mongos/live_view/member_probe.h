@@ -27,6 +27,7 @@ struct member_list {
   size_t n;
   bson_t *shards;         // {NAME: connection string}
   int64_t reconnected_ms; // the first reply since the router reached nobody, or 0
+  int64_t recheck_ms;     // the time after that reply from which a failed probe counts, or 0
   struct last_event roster, hold, observer;
 };
 

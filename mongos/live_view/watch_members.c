@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/net/address.h"
 #include "common/service/control/requests.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/service/faults/holds.h"
@@ -44,10 +45,14 @@ static void tell_observer(struct member_list *l, struct view *v) {
   }
   if (!any_reply && !oldest_failure_ms) return; // a first probe is still running
   if (!any_reply)
-    l->reconnected_ms = 0;
+    l->reconnected_ms = l->recheck_ms = 0;
   else if (!l->reconnected_ms)
     l->reconnected_ms = loop_now_ms(v->rt->loop);
-  s->reaches_nobody = !any_reply || (s->reaches_nobody && oldest_failure_ms < l->reconnected_ms);
+  // A name lookup from the time of the disconnection can still make a later probe fail.
+  if (any_reply && !l->recheck_ms && !address_lookup_precedes(v->rt->loop, l->reconnected_ms))
+    l->recheck_ms = loop_now_ms(v->rt->loop);
+  s->reaches_nobody =
+      !any_reply || (s->reaches_nobody && oldest_failure_ms < (l->recheck_ms ? l->recheck_ms : INT64_MAX));
   buf_printf(&text, ",\"reachesNobody\":%s", s->reaches_nobody ? "true" : "false");
   view_tell_state(v, "observer", &text, &l->observer);
 }
