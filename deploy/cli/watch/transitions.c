@@ -26,7 +26,7 @@ struct reported_set {
   int64_t last_reply_ms;              // of that primary if it has failed, and otherwise 0
   int64_t waits_since_ms;             // for the cause of an election, or 0
   int64_t unwritable_since_ms;        // or 0
-  bool outage_reported, outage_had_primary;
+  bool outage_reported, has_primary;
 };
 
 struct transitions {
@@ -170,17 +170,17 @@ static void report_election(struct transitions *t, struct arena *a, struct repor
 // The line about a set's only member needs no addition.
 static void report_outage(struct transitions *t, struct arena *a, struct reported_set *s, const char *set) {
   struct set_health h = set_health(t->picture, set);
-  if (h.is_writable) {
+  // The loss or the election of a primary changes the kind of an outage.
+  if (h.is_writable || s->has_primary != (h.primary != NULL)) {
     s->unwritable_since_ms = 0;
     s->outage_reported = false;
-    return;
   }
+  s->has_primary = h.primary != NULL;
+  if (h.is_writable) return;
   if (!s->unwritable_since_ms) s->unwritable_since_ms = clock_mono_ms();
   bool is_certain = (!h.primary && !h.can_elect) || clock_mono_ms() - s->unwritable_since_ms >= ELECTION_WAIT_MS;
-  bool is_new = !s->outage_reported || (s->outage_had_primary && !h.primary);
-  if (!is_new || !is_certain || (h.members == 1 && h.failed_voters)) return;
+  if (s->outage_reported || !is_certain || (h.members == 1 && h.failed_voters)) return;
   s->outage_reported = true;
-  s->outage_had_primary = h.primary != NULL;
   bson_t *fields = arena_bson(a);
   BSON_APPEND_UTF8(fields, "set", set);
   output_event(t->out, "outage", fields, "%s", set_outage_text(a, t->picture, set));

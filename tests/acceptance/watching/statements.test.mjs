@@ -68,11 +68,11 @@ test('a majority consists of the votes that a member can reach', async t => {
   await admin.command({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 1 } });
   await admin.command({ addShard: `sh1/${members[0].hostPort}` });
   const w = await watch(t, '--uri', uri);
+  await cluster.client.db('app').collection('c').insertOne({}, { writeConcern: { w: 4 } });
   for (const line of ['cut sh1-1 --from sh1', 'cut sh1-2 --from sh1-3']) await run(line);
   await w.event('outage', { text: includes('because no member can reach a majority') });
+  await members[0].stop('SIGKILL');
   await run('join');
-  await w.event('election');
-  await members[1].stop('SIGKILL');
   await w.event('outage', { text: includes('too few members for a majority write') });
   await members[2].stop('SIGKILL');
   await w.event('outage', { text: includes('2 of 3 voting members') });
