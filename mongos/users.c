@@ -47,19 +47,40 @@ const struct command router_user_commands[] = {
 
 // --- for access control ---
 
-// A user must be able to log in to repair a cut between this router and the config servers. The primary comes first.
+struct config_poll {
+  struct arena *arena;
+  struct remote_command command;
+  const char **hosts;
+  size_t n, replies;
+  const bson_t *newest;
+  uint64_t newest_time;
+};
+
+static void poll_config_server(struct operation *op, size_t i, void *ctx) {
+  struct config_poll *p = ctx;
+  const bson_t *reply;
+  struct error ignored;
+  uint64_t time = 0;
+  if (!remote_call(op, control_remotes(op->loop), p->hosts[i], &p->command, &reply, &ignored)) return;
+  (void)doc_timestamp(reply, "operationTime", &time);
+  if (!p->newest || time > p->newest_time) {
+    p->newest = doc_copy(p->arena, reply);
+    p->newest_time = time;
+  }
+  if (2 * ++p->replies > p->n && p->n > 1) op_end_siblings(op);
+}
+
+// A user must be able to log in to repair a cut between this router and the config servers. A member behind a cut may
+// still have a dropped user. The newest reply of a majority therefore counts.
 static bool call_across_cuts(struct operation *op, struct router *rt, const bson_t *body, const bson_t **reply,
                              struct error *err) {
   enum { MEMBER_MS = 1500 };
-  const char *name, **hosts, *primary = replica_set_primary(rt->config);
-  size_t n;
-  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = MEMBER_MS};
-  if (primary && remote_call(op, control_remotes(op->loop), arena_strdup(op->arena, primary), &cmd, reply, err))
-    return true;
-  if (!replica_set_parse(op->arena, replica_set_string(rt->config), &name, &hosts, &n, err)) return false;
-  for (size_t i = 0; i < n; i++)
-    if (remote_call(op, control_remotes(op->loop), hosts[i], &cmd, reply, err)) return true;
-  return false;
+  struct config_poll p = {.arena = op->arena, .command = {.db = "admin", .body = body, .timeout_ms = MEMBER_MS}};
+  const char *name;
+  if (!replica_set_parse(op->arena, replica_set_string(rt->config), &name, &p.hosts, &p.n, err)) return false;
+  op_parallel(op, p.n, poll_config_server, &p);
+  *reply = p.newest;
+  return 2 * p.replies > p.n;
 }
 
 // A secondary will do: people log in during an election, too.

@@ -50,18 +50,9 @@ int64_t reply_date(const bson_t *doc, const char *field) {
   return doc_get(doc, field, &it) && BSON_ITER_HOLDS_DATE_TIME(&it) ? bson_iter_date_time(&it) : 0;
 }
 
-const bson_t *view_read_catalog(struct operation *op, const struct view *v, const char *collection, const char *order,
-                                int direction, int limit) {
-  if (!v->survey->catalog_host) return NULL;
-  bson_t *body = arena_bson(op->arena);
-  BCON_APPEND(body, "find", BCON_UTF8(collection), "sort", "{", order, BCON_INT32(direction), "}", "batchSize",
-              BCON_INT32(limit), "singleBatch", BCON_BOOL(true));
-  BCON_APPEND(body, "readConcern", "{", "level", "local", "}", "$readPreference", "{", "mode", "nearest", "}");
-  struct remote_command command = {.db = "config", .body = body, .timeout_ms = VIEW_SILENT_MS};
-  const char *host = arena_strdup(op->arena, v->survey->catalog_host);
-  const bson_t *reply;
-  struct error ignored;
-  return control_call(op, host, false, &command, &reply, &ignored) ? reply : NULL;
+const bson_t *view_read_catalog(struct operation *op, const struct view *v, enum catalog_list list) {
+  const char *host = v->survey->catalog_host;
+  return host ? discovery_read_catalog(op, arena_strdup(op->arena, host), list) : NULL;
 }
 
 // A paused process keeps its faults. Its links can be repaired meanwhile, so only their other ends report them.

@@ -5,6 +5,7 @@
 #ifndef SHARDLET_MONGOS_LIVE_VIEW_DAEMONS_H
 #define SHARDLET_MONGOS_LIVE_VIEW_DAEMONS_H
 
+#include "common/service/control/discovery.h"
 #include "mongos/live_view/internal.h"
 
 enum { SURVEY_POLL_MS = 20 }; // between two checks by a watcher that waits for another one
@@ -33,10 +34,8 @@ const bson_t *view_probe(struct operation *op, struct view *v, const char *id, b
 const bson_t *probe_command(struct arena *a, const char *name);
 // Returns a date in milliseconds since 1970, or 0 if the field is no date.
 int64_t reply_date(const bson_t *doc, const char *field);
-// Reads a collection of the database `config` from `catalog_host`, sorted by the field `order`. Returns the reply of the
-// find in op's arena, or NULL.
-const bson_t *view_read_catalog(struct operation *op, const struct view *v, const char *collection, const char *order,
-                                int direction, int limit);
+// Runs discovery_read_catalog() on `catalog_host`. Returns NULL if there is no such host.
+const bson_t *view_read_catalog(struct operation *op, const struct view *v, enum catalog_list list);
 
 // Updates *kept, which the caller owns, with a daemon's reply to _shardletFaults. If `reply` is NULL, *kept retains only
 // the faults that outlast the `failure` of the probe.

@@ -10,6 +10,7 @@
 
 enum {
   LAG_ROUNDING_MS = 250, // keeps a lag of three seconds from alternating between 2 and 3
+  TRANSITION_MS = 5000,  // the usual limit of a member's start or shutdown
   HEARD_MS = 1200,       // members exchange heartbeats at least once per second
 };
 
@@ -137,8 +138,7 @@ void member_probe(struct operation *op, struct member_watch *m) {
 
 static bool is_local(const struct router *rt, const char *host) {
   size_t own = strcspn(rt->host_port, ":") + 1;
-  return !strncmp(host, "127.", 4) || !strncmp(host, "localhost:", 10) || !strncmp(host, "[::1]:", 6) ||
-         !strncmp(host, rt->host_port, own);
+  return is_loopback_host(host) || !strncmp(host, rt->host_port, own);
 }
 
 static bool votes(const struct member_watch *m) {
@@ -177,6 +177,15 @@ void member_await_peers(struct operation *op, const struct member_watch *m) {
     bool is_first_round = !m->told.keyframe && !best_of_set(m);
     if (heard_ms ? heard_ms > m->failed_ms : !is_first_round) return;
   }
+}
+
+bool member_is_in_transition(struct member_watch *m) {
+  int64_t now_ms = loop_now_ms(m->view->rt->loop);
+  if (strcmp(m->role, "unreachable") != 0 || !role_seen_by_peers(m))
+    m->doubted_ms = 0;
+  else if (!m->doubted_ms)
+    m->doubted_ms = now_ms;
+  return m->doubted_ms && now_ms - m->doubted_ms < TRANSITION_MS;
 }
 
 void member_tell(struct member_watch *m) {

@@ -15,7 +15,6 @@ enum {
   ASK_MS = 400,   // and each member is asked; with many members they share MOST_A_SECOND
   MOST_A_SECOND = 50,
   ROUND_MS = 100,
-  MAX_SHARDS = 10000,
 };
 
 // --- conclusions from all members ---
@@ -92,7 +91,7 @@ static void ask(struct operation *op, void *arg) {
       survey_await_cause(op, v, m->failed_ms);
       member_await_peers(op, m);
     }
-    member_tell(m);
+    if (!member_is_in_transition(m)) member_tell(m);
     // Before the first roster, the member that has the hold may not have replied yet.
     if (m->list->roster.keyframe) tell_hold(op->arena, m->list, v);
   } while (m->wanted && view_pause(op, v, pause_of(m->list)));
@@ -184,7 +183,7 @@ static bool tell_roster(struct arena *a, struct member_list *l, struct view *v) 
 
 // Without the config servers, the last list remains in use. The first one comes from the router's own cache.
 static void read_shards(struct operation *op, struct member_list *l, struct view *v) {
-  const bson_t *reply = view_read_catalog(op, v, "shards", "_id", 1, MAX_SHARDS);
+  const bson_t *reply = view_read_catalog(op, v, CATALOG_SHARDS);
   bson_t row;
   if (!l->shards) l->shards = bson_copy(router_discovery_seeds(op, v->rt, false).shards);
   if (!reply) return;

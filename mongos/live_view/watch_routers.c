@@ -73,19 +73,6 @@ void watch_own_rejections(struct operation *op, struct view *v) {
 
 // --- the probes ---
 
-// The address of a former router may belong to another cluster by now.
-static bool serves_other_cluster(struct arena *a, const struct router *rt, const bson_t *state) {
-  const char *set, **hosts, **own;
-  size_t n, n_own;
-  if (!replica_set_parse(a, doc_str(state, "config", ""), &set, &hosts, &n, NULL) ||
-      !replica_set_parse(a, replica_set_string(rt->config), &set, &own, &n_own, NULL))
-    return false;
-  for (size_t i = 0; i < n; i++)
-    for (size_t k = 0; k < n_own; k++)
-      if (!strcmp(hosts[i], own[k])) return false;
-  return true;
-}
-
 static const char *role_of(const bson_t *faults) {
   return doc_bool(faults, "isolated", false) ? "cut off" : "router";
 }
@@ -101,7 +88,7 @@ static void probe_peer(struct operation *op, size_t i, void *ctx) {
               BCON_INT64(p->last_rejection));
   p->role = "unreachable";
   const bson_t *reply = view_probe(op, v, p->name, true, body, &p->role), *faults = NULL;
-  if (reply && !serves_other_cluster(op->arena, v->rt, reply))
+  if (reply && !router_serves_other_cluster(op->arena, replica_set_string(v->rt->config), reply))
     faults = view_probe(op, v, p->name, true, probe_command(op->arena, "_shardletFaults"), &p->role);
   faults_keep(&p->faults, faults, p->role);
   p->replies = faults != NULL;
@@ -166,7 +153,7 @@ static void add_declared_peers(struct operation *op, struct peers *peers) {
 static void find_peers(struct operation *op, struct peers *peers) {
   struct view *v = peers->view;
   struct view_survey *s = v->survey;
-  const bson_t *reply = view_read_catalog(op, v, "mongos", "ping", -1, MAX_ROUTERS);
+  const bson_t *reply = view_read_catalog(op, v, CATALOG_ROUTERS);
   int64_t since_ms = launcher_there() ? clock_wall_ms() : v->rt->started_ms;
   bson_t row;
   if (reply) {

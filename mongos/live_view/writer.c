@@ -31,6 +31,7 @@ struct write_loop {
   char *shard;
   int64_t acknowledged;   // its first so many orders are
   int64_t looked, missed; // of these, how many were looked for in this round, and not found
+  int64_t round_end;      // the number of acknowledged orders at the start of this round
   int64_t checked, lost;  // the same of the last whole round, or of this one while that has not ended
   int64_t begun_ms;       // of the one under way; 0 = none
   bool runs;
@@ -237,7 +238,7 @@ static void restart_counts(struct writer *w) {
   w->restarts += w->acknowledged > 0;
   w->sent = w->acknowledged = w->failed = w->checked = w->lost = w->first_ms = 0;
   for (struct write_loop *l = w->loops; l < w->loops + MOST_LOOPS; l++)
-    l->acknowledged = l->looked = l->missed = l->checked = l->lost = 0;
+    l->acknowledged = l->round_end = l->looked = l->missed = l->checked = l->lost = 0;
 }
 
 // Restarts the counts if the collection was replaced, and stops the writer if it was dropped.
@@ -279,8 +280,11 @@ static void check_some(struct operation *op, struct writer *w) {
   struct error err;
   if (w->avoided[0]) return;
   for (int i = 0; i < MOST_LOOPS && !l->acknowledged; i++) l = &w->loops[w->next_check++ % MOST_LOOPS];
-  if (l->looked >= l->acknowledged) l->looked = l->missed = 0;
-  int64_t from = l->looked, to = l->acknowledged - from > CHECKED_AT_ONCE ? from + CHECKED_AT_ONCE : l->acknowledged;
+  if (l->looked >= l->round_end) {
+    l->looked = l->missed = 0;
+    l->round_end = l->acknowledged;
+  }
+  int64_t from = l->looked, to = BSON_MIN(from + CHECKED_AT_ONCE, l->round_end);
   if (from == to) return;
   w->checks = true;
   bool counted =
@@ -292,8 +296,8 @@ static void check_some(struct operation *op, struct writer *w) {
   if (found < to - from && !confirm_loss(op, w)) return;
   l->looked = to;
   if (found < to - from) l->missed += to - from - found;
-  if (l->looked == l->acknowledged || l->looked > l->checked) l->checked = l->looked;
-  if (l->looked == l->acknowledged || l->missed > l->lost) l->lost = l->missed;
+  if (l->looked == l->round_end || l->looked > l->checked) l->checked = l->looked;
+  if (l->looked == l->round_end || l->missed > l->lost) l->lost = l->missed;
   w->checked = w->lost = 0;
   for (int i = 0; i < MOST_LOOPS; i++) {
     w->checked += w->loops[i].checked;

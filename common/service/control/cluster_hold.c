@@ -2,10 +2,11 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/service/control/late_repair.h"
 #include "common/service/control/requests.h"
 #include "common/service/faults/holds.h"
 
-enum { CALL_MS = 3000, POLL_MS = 20 };
+enum { CALL_MS = 3000, SILENT_CALL_MS = 250, POLL_MS = 20, POLL_MS_PER_MEMBER = 5 };
 
 // The highest state among the members is the state of the cluster.
 enum hold_state { HOLD_NONE, HOLD_WAITING, HOLD_FINISHED, HOLD_ADVANCING, HOLD_HELD, HOLD_STATES };
@@ -19,7 +20,7 @@ struct holder {
 
 struct cluster_hold {
   struct daemon_list members; // of all shards
-  struct holder *holders;     // the members that respond
+  struct holder *holders;     // the members that respond, or may do so later
   size_t n;
   int state;
   struct holder *at; // a member that is in this state; NULL for HOLD_NONE
@@ -67,10 +68,12 @@ static void call_holder(struct operation *op, size_t i, void *ctx) {
   const struct broadcast *b = ctx;
   struct holder *m = &b->to[i];
   const bson_t *reply;
-  m->reply = daemon_call(op, m->daemon, b->command, CALL_MS, &reply, &m->error) ? doc_copy(b->arena, reply) : NULL;
+  m->reply = daemon_call(op, m->daemon, b->command, m->daemon->silent ? SILENT_CALL_MS : CALL_MS, &reply, &m->error)
+                 ? doc_copy(b->arena, reply)
+                 : NULL;
 }
 
-// Fails if no member accepts the command, or if a primary allows no faults.
+// Fails if all members are down, or if a primary allows no faults.
 static bool send_action(struct operation *op, struct holder *to, size_t n, const char *action,
                         const struct hold_step *step, struct error *err) {
   bson_t *command = arena_bson(op->arena);
@@ -79,7 +82,7 @@ static bool send_action(struct operation *op, struct holder *to, size_t n, const
   if (n) op_parallel(op, n, call_holder, &(struct broadcast){op->arena, to, command});
   if (!op_check(op, err)) return false;
   bool any = false;
-  for (size_t i = 0; i < n; i++) any |= to[i].reply != NULL;
+  for (size_t i = 0; i < n; i++) any |= to[i].reply || to[i].daemon->silent;
   for (const struct holder *m = to; m < to + n; m++) {
     if (!m->reply && (!any || (m->error.code == ERR_CommandNotFound && daemon_is(m->daemon, "primary"))))
       return error_set(err, m->error.code, "%s: %s", m->daemon->name, m->error.message);
@@ -109,7 +112,7 @@ static bool begin(struct operation *op, const struct roster *r, struct cluster_h
     struct roster_daemon *d = r->all.items[i];
     if (d->is_router || d->is_config || d->retired) continue;
     daemon_list_add(op->arena, &h->members, d);
-    if (d->responds) h->holders[h->n++].daemon = d;
+    if (d->responds || d->silent) h->holders[h->n++].daemon = d;
   }
   if (h->members.n && !h->n) return error_set(err, ERR_HostUnreachable, "No member of any shard responds.");
   return read_state(op, h, err);
@@ -119,7 +122,7 @@ static bool poll_once(struct operation *op, void *ctx, bool *more, struct error 
   struct cluster_hold *h = ctx;
   if (!read_state(op, h, err)) return false;
   *more = h->state == HOLD_WAITING || h->state == HOLD_ADVANCING;
-  return !*more || op_sleep(op, POLL_MS, err);
+  return !*more || op_sleep(op, BSON_MAX(POLL_MS, POLL_MS_PER_MEMBER * (int64_t)h->n), err);
 }
 
 // Waits until an operation is held or has finished, or until the hold is released. The replies of a poll are freed with
@@ -151,6 +154,9 @@ static const char *append_state(struct arena *a, const struct cluster_hold *h, b
   BSON_APPEND_UTF8(hold, "state", state_names[HOLD_NONE]);
   if (h->at) cluster_hold_merge(hold, h->at->reply, h->at->daemon->set, h->at->daemon->id);
   const char *text = cluster_hold_text(a, hold);
+  struct daemon_list silent = daemon_list_silent(a, &h->members);
+  if (silent.n && !h->at)
+    text = arena_printf(a, "%s did not respond. No other member holds an operation.", daemon_list_text(a, &silent));
   (void)bson_concat(reply, hold);
   BSON_APPEND_UTF8(reply, "text", text);
   return text;
@@ -187,7 +193,8 @@ static bool set_hold(struct operation *op, struct cluster_hold *h, const char *o
   if (h->state >= HOLD_ADVANCING)
     return error_set(err, ERR_ConflictingOperationInProgress, "A %s is already held on %s. Release it first.",
                      doc_str(h->at->reply, "operation", ""), h->at->daemon->set);
-  return send_action(op, h->holders, h->n, "set", step, err) && read_state(op, h, err);
+  if (!send_action(op, h->holders, h->n, "set", step, err) || !read_state(op, h, err)) return false;
+  return h->state != HOLD_NONE || error_set(err, ERR_HostUnreachable, "No member of any shard has accepted the hold.");
 }
 
 bool request_hold(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
@@ -217,7 +224,10 @@ bool request_release(struct operation *op, const struct controller *c, const bso
   if (advances) return send_action(op, h.at, 1, "next", NULL, err) && report_stop(op, c, &h, reply, err);
   if (!send_action(op, h.holders, h.n, "release", NULL, err)) return false;
   BCON_APPEND(reply, "state", BCON_UTF8(state_names[HOLD_NONE]), "released", BCON_BOOL(h.state == HOLD_HELD));
-  const char *text = with_silent_daemons(op->arena, cluster_hold_text(op->arena, reply), &h.members);
+  bson_t *release = arena_bson(op->arena);
+  BSON_APPEND_UTF8(release, "_shardletHold", "release");
+  const char *text = cluster_hold_text(op->arena, reply), *later = repair_later(op, &h.members, release);
+  if (later) text = h.state == HOLD_HELD ? arena_printf(op->arena, "%s %s", text, later) : later;
   if (h.state == HOLD_HELD) controller_announce(c, "released", NULL, text);
   return BSON_APPEND_UTF8(reply, "text", text);
 }

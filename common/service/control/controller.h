@@ -12,6 +12,7 @@
 struct controller {
   struct roster *roster;
   void *ctx;
+  bool keeps_cuts; // it knows and changes the cuts of a daemon that does not respond
   // Takes a daemon off the network, or puts it back. Fails with HostUnreachable if the daemon is out of reach.
   bool (*isolate)(struct operation *op, struct roster_daemon *d, bool isolated, struct error *err);
   // Changes a link in both directions, so that roster->is_cut() returns `cut`.
@@ -31,7 +32,5 @@ typedef bool fault_request(struct operation *op, const struct controller *c, con
 
 void controller_announce(const struct controller *c, const char *event, const struct roster_daemon *d,
                          const char *text);
-// Returns the text of a repair, with a warning about the daemons of `asked` that could not be reached.
-const char *with_silent_daemons(struct arena *a, const char *text, const struct daemon_list *asked);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/control/late_repair.h"
 #include "common/service/control/requests.h"
 #include "common/service/control/target.h"
 
@@ -100,7 +101,7 @@ static bool isolate(struct operation *op, struct change *x, struct roster_daemon
   const char *effect =
       isolated ? "is cut off the network. It keeps running, but cannot communicate" : "is on the network again";
   controller_announce(x->controller, isolated ? "cut" : "joined", d, arena_printf(op->arena, "%s %s", d->name, effect));
-  note_disturbed(op->arena, x, d);
+  if (!d->retired) note_disturbed(op->arena, x, d);
   return true;
 }
 
@@ -178,11 +179,15 @@ bool request_join(struct operation *op, const struct controller *c, const bson_t
     if (line && d->votes) note_disturbed(a, &x, d); // the reply names the set's primary in any case
     any_link |= line != NULL;
   }
-  if (!x.changed.n && what) return fail_not_cut(a, &asked, err);
+  bson_t *join = arena_bson(a);
+  BSON_APPEND_UTF8(join, "_shardletNetwork", "join");
+  const char *later = c->keeps_cuts ? NULL : repair_later(op, &asked, join);
+  if (!x.changed.n && what && !later) return fail_not_cut(a, &asked, err);
   if (any_link)
     text = with_remaining_cuts(c->roster,
                                arena_printf(a, "The links of %s are repaired", daemon_list_text(a, &x.changed)));
   else if (x.changed.n)
     text = arena_printf(a, "%s on the network again", subject(a, &x.changed));
-  return finish(op, &x, request, with_silent_daemons(a, text, &asked), reply);
+  if (later) text = x.changed.n ? arena_printf(a, "%s\n%s", later, text) : later;
+  return finish(op, &x, request, text, reply);
 }

@@ -18,7 +18,9 @@ static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated
   if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s", d->name, d->state);
   bson_t *command = arena_bson(op->arena);
   BSON_APPEND_UTF8(command, "_shardletNetwork", isolated ? "cut" : "join");
-  return daemon_call(op, d, command, CALL_MS, NULL, err) || error_prefix(err, "%s", d->name);
+  if (!daemon_call(op, d, command, CALL_MS, NULL, err)) return error_prefix(err, "%s", d->name);
+  discovery_note_cut(d, isolated);
+  return true;
 }
 
 // An end that does not respond learns of the change from the other end (cut_state.h).
@@ -45,7 +47,11 @@ static bool set_link(struct operation *op, struct roster_daemon *a, struct roste
   // The clock supersedes the version of an end that does not respond.
   int64_t now = clock_wall_ms(), next = BSON_MAX(next_link_version(a), next_link_version(b)),
           version = BSON_MAX(now, next);
-  return set_link_end(op, a, b, cut, version, err) && set_link_end(op, b, a, cut, version, err);
+  struct error ignored;
+  if (!set_link_end(op, a, b, cut, version, err)) return false;
+  if (set_link_end(op, b, a, cut, version, err)) return true;
+  if (cut) (void)set_link_end(op, a, b, false, version + 1, &ignored);
+  return false;
 }
 
 // --- elections ---
@@ -114,5 +120,8 @@ bool daemon_controller_command(struct request *r, const struct discovery_seeds *
     return error_set(err, ERR_BadValue, "%s takes 'step-down', 'cut', 'join', 'delay', 'lag', 'hold' or 'release'.",
                      r->name);
   if (!faults_are_allowed()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
-  return daemon_controller_run(r->op, seeds, run, r->body, reply, err);
+  if (daemon_controller_run(r->op, seeds, run, r->body, reply, err)) return true;
+  // With a member's own code, the client would conclude that this daemon lacks shardletFault.
+  if (err->code == ERR_CommandNotFound) err->code = ERR_IllegalOperation;
+  return false;
 }

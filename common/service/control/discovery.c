@@ -7,6 +7,7 @@
 #include "common/bson/doc_array.h"
 #include "common/net/address.h"
 #include "common/net/remote/replica_set.h"
+#include "common/service/control/target.h"
 #include "common/service/faults/daemon_names.h"
 
 enum {
@@ -18,6 +19,8 @@ enum {
 
 // The last reply from config.mongos. With it, `join` finds the other routers while all config servers are down.
 static bson_t *known_routers;
+// The names of the members that this process has cut off, by id.
+static struct map *cut_members;
 
 static void free_map(void *map) {
   map_free(map, NULL);
@@ -61,6 +64,12 @@ static const bson_t *probe(struct operation *op, struct roster_daemon *d, const 
   return reply;
 }
 
+// Like probe(), but a failure leaves the daemon's state unchanged. Version 0.4 applies an injected delay to such commands.
+static const bson_t *ask_detail(struct operation *op, const struct roster_daemon *d, const char *command) {
+  struct roster_daemon copy = *d;
+  return probe(op, &copy, command);
+}
+
 static const char *role_of(const struct roster_daemon *d, const bson_t *hello) {
   if (d->isolated) return "cut off";
   if (d->is_router) return "router";
@@ -75,7 +84,7 @@ static const bson_t *read_state(struct operation *op, struct roster_daemon *d) {
   if (!d->responds) return NULL;
   d->isolated = doc_bool(faults, "isolated", false);
   d->state = role_of(d, hello);
-  const bson_t *status = daemon_is(d, "primary") ? probe(op, d, "replSetGetStatus") : NULL;
+  const bson_t *status = daemon_is(d, "primary") ? ask_detail(op, d, "replSetGetStatus") : NULL;
   d->term = status ? doc_i64(status, "term", 0) : 0;
   return faults;
 }
@@ -96,7 +105,7 @@ static void visit_daemon(struct operation *op, size_t i, void *ctx) {
   found->faults = doc_copy(v->arena, faults);
   for (struct array_reader peers = array_at(faults, "cutFrom"); array_next_str(&peers, &peer);)
     (void)map_puts(found->cut_from, peer, found);
-  const bson_t *reply = d->is_router ? NULL : probe(op, d, "replSetGetConfig");
+  const bson_t *reply = d->is_router ? NULL : ask_detail(op, d, "replSetGetConfig");
   if (reply && doc_doc(reply, "config", &config)) found->config = doc_copy(v->arena, &config);
 }
 
@@ -138,6 +147,7 @@ static struct daemon_list configured_members(struct operation *op, struct arena 
     if (!d) daemon_list_add(a, &unvisited, d = daemon_new(a, seeds->items[0]->set, host));
     d->name = member_name(a, doc_str(config, "_id", ""), d->id, (size_t)doc_i64(&row, "_id", 0), n);
     d->votes = doc_i64(&row, "votes", 1) > 0;
+    d->hidden = doc_bool(&row, "hidden", false) || doc_bool(&row, "arbiterOnly", false);
     daemon_list_add(a, &members, d);
   }
   visit_all(op, a, &unvisited);
@@ -167,24 +177,28 @@ static struct daemon_list discover_set(struct operation *op, struct arena *a, co
 
 // --- the catalog ---
 
-// Returns the reply of the best config server that has one, or NULL.
-static const bson_t *read_catalog(struct operation *op, const struct daemon_list *servers, const char *collection,
-                                  const char *order, int direction, int limit) {
-  static const char *const preferred[] = {"primary", "secondary", "cut off"};
+const bson_t *discovery_read_catalog(struct operation *op, const char *host, enum catalog_list list) {
   bson_t *body = arena_bson(op->arena);
-  BCON_APPEND(body, "find", BCON_UTF8(collection), "sort", "{", order, BCON_INT32(direction), "}", "batchSize",
-              BCON_INT32(limit), "singleBatch", BCON_BOOL(true));
-  BCON_APPEND(body, "readConcern", "{", "level", "local", "}", "$readPreference", "{", "mode", "nearest", "}");
+  if (list == CATALOG_SHARDS)
+    BCON_APPEND(body, "find", "shards", "sort", "{", "_id", BCON_INT32(1), "}", "batchSize", BCON_INT32(MAX_SHARDS));
+  else
+    BCON_APPEND(body, "find", "mongos", "sort", "{", "ping", BCON_INT32(-1), "}", "batchSize", BCON_INT32(MAX_ROUTERS));
+  BCON_APPEND(body, "singleBatch", BCON_BOOL(true), "readConcern", "{", "level", "local", "}", "$readPreference", "{",
+              "mode", "nearest", "}");
   struct remote_command command = {.db = "config", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *reply;
   struct error ignored;
-  for (size_t p = 0; p < sizeof preferred / sizeof *preferred; p++) {
-    for (size_t i = 0; i < servers->n; i++) {
-      const struct roster_daemon *d = servers->items[i];
-      if (daemon_is(d, preferred[p]) && control_call(op, d->id, false, &command, &reply, &ignored)) return reply;
-    }
-  }
-  return NULL;
+  return control_call(op, host, false, &command, &reply, &ignored) ? reply : NULL;
+}
+
+// Returns the reply of the best config server that has one, or NULL.
+static const bson_t *read_catalog(struct operation *op, const struct daemon_list *servers, enum catalog_list list) {
+  static const char *const preferred[] = {"primary", "secondary", "cut off"};
+  const bson_t *reply = NULL;
+  for (size_t p = 0; p < sizeof preferred / sizeof *preferred; p++)
+    for (size_t i = 0; !reply && i < servers->n; i++)
+      if (daemon_is(servers->items[i], preferred[p])) reply = discovery_read_catalog(op, servers->items[i]->id, list);
+  return reply;
 }
 
 // The shards, and then the routers. They are visited in parallel.
@@ -205,7 +219,7 @@ static void add_group(struct groups *g, const char *shard, const char *connectio
 }
 
 static void list_shards(struct operation *op, struct groups *g) {
-  const bson_t *reply = read_catalog(op, &g->config_servers, "shards", "_id", 1, MAX_SHARDS);
+  const bson_t *reply = read_catalog(op, &g->config_servers, CATALOG_SHARDS);
   bson_t row;
   bson_iter_t it;
   if (reply) {
@@ -218,17 +232,16 @@ static void list_shards(struct operation *op, struct groups *g) {
 
 // --- the routers ---
 
-// The address of a former router may belong to another cluster by now.
-static bool serves_cluster(struct operation *op, struct roster_daemon *d, const struct daemon_list *config_servers) {
-  const bson_t *state = probe(op, d, "_shardletRouterState");
-  const char *replica_set, **hosts;
-  size_t n;
-  struct error ignored;
-  if (!state || !replica_set_parse(op->arena, doc_str(state, "config", ""), &replica_set, &hosts, &n, &ignored))
+bool router_serves_other_cluster(struct arena *a, const char *config, const bson_t *state) {
+  const char *set, **hosts, **own;
+  size_t n, n_own;
+  if (!replica_set_parse(a, doc_str(state, "config", ""), &set, &hosts, &n, NULL) ||
+      !replica_set_parse(a, config, &set, &own, &n_own, NULL))
     return false;
   for (size_t i = 0; i < n; i++)
-    if (find_id(config_servers, hosts[i])) return true;
-  return false;
+    for (size_t k = 0; k < n_own; k++)
+      if (!strcmp(hosts[i], own[k])) return false;
+  return true;
 }
 
 static struct roster_daemon *add_router(struct arena *a, struct daemon_list *routers, const char *id) {
@@ -245,7 +258,7 @@ static int compare_names(const void *left, const void *right) {
 // A router that is cut off cannot update its row, so the old rows count too.
 static struct daemon_list discover_routers(struct operation *op, const struct groups *g) {
   struct daemon_list listed = {0}, routers = {0};
-  const bson_t *reply = read_catalog(op, &g->config_servers, "mongos", "ping", -1, MAX_ROUTERS);
+  const bson_t *reply = read_catalog(op, &g->config_servers, CATALOG_ROUTERS);
   bson_t row;
   bson_iter_t ping;
   if (reply || !known_routers) {
@@ -261,7 +274,9 @@ static struct daemon_list discover_routers(struct operation *op, const struct gr
   for (size_t i = 0; i < listed.n; i++) {
     struct roster_daemon *d = listed.items[i];
     if (d->responds) d->retired = false;
-    if (!d->responds || d->local || serves_cluster(op, d, &g->config_servers)) daemon_list_add(g->arena, &routers, d);
+    const bson_t *state = d->responds && !d->local ? ask_detail(op, d, "_shardletRouterState") : NULL;
+    if (!state || !router_serves_other_cluster(op->arena, g->seeds->config, state))
+      daemon_list_add(g->arena, &routers, d);
   }
   if (routers.n) qsort(routers.items, routers.n, sizeof *routers.items, compare_names);
   return routers;
@@ -275,17 +290,48 @@ static void visit_group(struct operation *op, size_t i, void *ctx) {
   one->daemons = one->shard ? discover_set(op, g->arena, one->shard, one->connection) : discover_routers(op, g);
 }
 
+void discovery_note_cut(const struct roster_daemon *d, bool isolated) {
+  if (!cut_members) cut_members = map_new();
+  bson_free(map_removes(cut_members, d->id));
+  if (isolated && !d->is_router) (void)map_puts(cut_members, d->id, bson_strdup(d->name));
+}
+
+static struct roster_daemon *add_retired(struct roster *r, const char *id) {
+  struct roster_daemon *d = daemon_new(r->arena, id, id);
+  d->retired = true;
+  daemon_list_add(r->arena, &r->all, d);
+  return d;
+}
+
+static bool add_if_removed(void *roster, const void *key, size_t len, void *name) {
+  struct roster *r = roster;
+  const char *id = arena_strndup(r->arena, key, len);
+  if (!find_id(&r->all, id)) add_retired(r, id)->name = arena_strdup(r->arena, name);
+  return true;
+}
+
+// Adds the members that have left the cluster while they were cut off, so that `join` still finds them.
+static void add_removed_members(struct operation *op, struct roster *r) {
+  size_t current = r->all.n;
+  if (cut_members) map_each(cut_members, add_if_removed, r);
+  struct daemon_list removed = {r->all.items + current, r->all.n - current};
+  visit_all(op, r->arena, &removed);
+  r->all.n = current;
+  for (size_t i = 0; i < removed.n; i++) {
+    if (removed.items[i]->isolated || removed.items[i]->silent)
+      r->all.items[r->all.n++] = removed.items[i];
+    else if (op_check(op, NULL))
+      discovery_note_cut(removed.items[i], false);
+  }
+}
+
 // Adds the far ends of cut links that have left the cluster, so that `join` repairs these links too.
 static void add_former_peers(struct roster *r) {
   const char *id;
   for (size_t i = 0; i < r->all.n; i++) {
     const struct discovered *found = r->all.items[i]->source;
-    for (struct array_reader peers = array_at(found->faults, "cutFrom"); array_next_str(&peers, &id);) {
-      if (find_id(&r->all, id)) continue;
-      struct roster_daemon *d = daemon_new(r->arena, id, id);
-      d->retired = true;
-      daemon_list_add(r->arena, &r->all, d);
-    }
+    for (struct array_reader peers = array_at(found->faults, "cutFrom"); array_next_str(&peers, &id);)
+      if (!find_id(&r->all, id)) (void)add_retired(r, id);
   }
 }
 
@@ -299,6 +345,18 @@ struct roster *discover_cluster(struct operation *op, const struct discovery_see
   *r = (struct roster){.arena = a, .all = g.config_servers, .is_cut = is_cut};
   for (size_t k = 0; k < g.n; k++)
     for (size_t i = 0; i < g.items[k].daemons.n; i++) daemon_list_add(a, &r->all, g.items[k].daemons.items[i]);
+  add_removed_members(op, r);
   add_former_peers(r);
+  return op_check(op, err) ? r : NULL;
+}
+
+struct roster *discover_for_target(struct operation *op, const struct discovery_seeds *seeds, const char *target,
+                                   struct error *err) {
+  struct arena *a = op->arena;
+  const char *shard = doc_has(seeds->shards, target) ? target : target_set_of_role(a, target);
+  const char *connection = shard ? doc_str(seeds->shards, shard, NULL) : NULL;
+  if (!connection) return discover_cluster(op, seeds, err);
+  struct roster *r = arena_alloc(a, sizeof *r);
+  *r = (struct roster){.arena = a, .all = discover_set(op, a, shard, connection), .is_cut = is_cut};
   return op_check(op, err) ? r : NULL;
 }

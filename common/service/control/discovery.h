@@ -25,7 +25,19 @@ struct discovered {
 
 // Returns a roster in op's arena. Returns NULL only if the operation has ended.
 struct roster *discover_cluster(struct operation *op, const struct discovery_seeds *seeds, struct error *err);
+// Does the same, but visits only one shard if the target is one of seeds->shards or a role in it. That list is required.
+struct roster *discover_for_target(struct operation *op, const struct discovery_seeds *seeds, const char *target,
+                                   struct error *err);
+// Remembers a daemon while it is cut off, so that later rosters have it even if it leaves the cluster. Does not yield.
+void discovery_note_cut(const struct roster_daemon *d, bool isolated);
 // Updates the states of the members of a set that have responded so far.
 void discover_again(struct operation *op, const struct roster *r, const char *set);
+
+enum catalog_list { CATALOG_SHARDS, CATALOG_ROUTERS };
+// Reads config.shards, or the newest rows of config.mongos, from one config server. Returns the reply of `find`, or NULL.
+const bson_t *discovery_read_catalog(struct operation *op, const char *host, enum catalog_list list);
+// Returns true if a reply of _shardletRouterState names none of the config servers in `config`. The address of a former
+// router may belong to another cluster by now. Does not yield.
+bool router_serves_other_cluster(struct arena *a, const char *config, const bson_t *state);
 
 #endif

@@ -15,9 +15,13 @@ bool step_down_primary(struct operation *op, const struct controller *c, const s
 // Returns true if the set has a secondary.
 bool step_down_has_successor(const struct roster *r, const char *set);
 
-// Sends {<command>: ms} to the daemons, and sets *done to those that accepted it. Fails if there are none.
+struct slowdown_result {
+  struct daemon_list done; // the daemons that have accepted the command
+  const char *later;       // see repair_later()
+};
+// Sends {<command>: ms} to the daemons. Fails if it reaches none, or if one that serves clients allows no faults.
 bool slowdown_send(struct operation *op, const struct daemon_list *to, const char *command, int64_t ms,
-                   struct daemon_list *done, struct error *err);
+                   struct slowdown_result *out, struct error *err);
 
 // Waits until an operation reaches the hold, ends the hold on the other members, and announces the event.
 void cluster_hold_follow(struct operation *op, const struct controller *c);

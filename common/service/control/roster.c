@@ -11,6 +11,13 @@ void daemon_list_add(struct arena *a, struct daemon_list *list, struct roster_da
   list->items[list->n++] = d;
 }
 
+struct daemon_list daemon_list_silent(struct arena *a, const struct daemon_list *list) {
+  struct daemon_list silent = {0};
+  for (size_t i = 0; i < list->n; i++)
+    if (list->items[i]->silent) daemon_list_add(a, &silent, list->items[i]);
+  return silent;
+}
+
 const char *daemon_list_text(struct arena *a, const struct daemon_list *list) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   for (size_t i = 0; i < list->n; i++) buf_printf(&text, "%s%s", i ? ", " : "", list->items[i]->name);

@@ -18,7 +18,8 @@ struct roster_daemon {
   int64_t term;      // 0 if it is unknown
   bool is_router, is_config, votes;
   bool responds;            // to commands on a control connection
-  bool silent;              // a command has timed out, and the cause is unknown
+  bool silent;              // it is paused, or a command has timed out
+  bool hidden;              // clients do not read from it, as from a hidden member or an arbiter
   bool isolated;            // it is cut off the network
   bool retired;             // it no longer belongs to the cluster
   bool external;            // the launcher did not start it, so it cannot be a target
@@ -38,6 +39,7 @@ struct roster {
 };
 
 void daemon_list_add(struct arena *a, struct daemon_list *list, struct roster_daemon *d);
+struct daemon_list daemon_list_silent(struct arena *a, const struct daemon_list *list);
 // Returns the names, separated by commas.
 const char *daemon_list_text(struct arena *a, const struct daemon_list *list);
 // Appends the names as an array.

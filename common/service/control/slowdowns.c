@@ -1,6 +1,7 @@
 // The commands `delay` and `lag`.
 #include "common/bson/doc.h"
 #include "common/service/control/duration.h"
+#include "common/service/control/late_repair.h"
 #include "common/service/control/requests.h"
 #include "common/service/control/target.h"
 
@@ -15,26 +16,31 @@ static bool read_duration(struct arena *a, const bson_t *request, int64_t *ms, s
 }
 
 bool slowdown_send(struct operation *op, const struct daemon_list *to, const char *command, int64_t ms,
-                   struct daemon_list *done, struct error *err) {
+                   struct slowdown_result *out, struct error *err) {
   bson_t *body = arena_bson(op->arena);
+  bool rejected = false;
+  struct error failure;
   BSON_APPEND_INT64(body, command, ms);
-  *done = (struct daemon_list){0};
+  *out = (struct slowdown_result){.later = ms ? NULL : repair_later(op, to, body)};
   (void)error_set(err, ERR_HostUnreachable, "%s is not running or does not respond", daemon_list_text(op->arena, to));
   for (size_t i = 0; i < to->n; i++) {
     struct roster_daemon *d = to->items[i];
     if (!d->responds) continue;
-    if (daemon_call(op, d, body, CALL_MS, NULL, err))
-      daemon_list_add(op->arena, done, d);
-    else
-      (void)error_prefix(err, "%s", d->name);
+    if (daemon_call(op, d, body, CALL_MS, NULL, &failure)) {
+      daemon_list_add(op->arena, &out->done, d);
+    } else if (!rejected) {
+      rejected = failure.code == ERR_CommandNotFound && !d->hidden;
+      (void)error_set(err, failure.code, "%s: %s", d->name, failure.message);
+    }
   }
-  return done->n > 0;
+  return !rejected && (out->done.n || out->later);
 }
 
 static const char *effect_text(struct arena *a, const struct roster_daemon *d, bool lags, long long ms) {
   if (!ms) return arena_printf(a, "%s %s", d->name, lags ? "no longer lags" : "replies without delay");
   if (!lags) return arena_printf(a, "%s delays its replies by %lld ms", d->name, ms);
-  if (daemon_is(d, "primary")) return arena_printf(a, "%s will lag by %lld ms if it becomes a secondary", d->name, ms);
+  if (!daemon_is(d, "secondary"))
+    return arena_printf(a, "%s will lag by %lld ms if it becomes a secondary", d->name, ms);
   return arena_printf(a, "%s lags behind the primary by %lld ms", d->name, ms);
 }
 
@@ -43,22 +49,24 @@ static bool slow_down(struct operation *op, const struct controller *c, bool lag
   __attribute__((cleanup(buf_cleanup))) struct buf lines = {0};
   struct arena *a = op->arena;
   const char *what = doc_str(request, "what", NULL);
-  struct daemon_list asked, done;
+  struct daemon_list asked;
+  struct slowdown_result result;
   int64_t ms = 0;
   if (!what) return error_set(err, ERR_BadValue, "The target is missing. An example is sh1-secondary.");
   if (!read_duration(a, request, &ms, err) || !target_select(c->roster, what, &asked, err)) return false;
   if (lags && (asked.items[0]->is_router || roster_set(c->roster, asked.items[0]->set).n == 1))
     return error_set(err, ERR_BadValue,
                      "%s has no secondary. Only members of a replica set with --members 2 or more can lag.", what);
-  if (!slowdown_send(op, &asked, lags ? "_shardletLag" : "_shardletDelay", ms, &done, err)) return false;
+  if (!slowdown_send(op, &asked, lags ? "_shardletLag" : "_shardletDelay", ms, &result, err)) return false;
+  struct daemon_list done = result.done;
   for (size_t i = 0; i < done.n; i++) {
     const char *line = effect_text(a, done.items[i], lags, ms);
     controller_announce(c, lags ? "lag" : "delay", done.items[i], line);
     buf_printf(&lines, "%s%s", i ? "\n" : "", line);
   }
   daemon_list_append(a, &done, "names", reply);
-  const char *text = with_silent_daemons(a, buf_str(&lines), &asked);
-  return BSON_APPEND_UTF8(reply, "text", text);
+  if (result.later) buf_printf(&lines, "%s%s", done.n ? "\n" : "", result.later);
+  return BSON_APPEND_UTF8(reply, "text", buf_str(&lines));
 }
 
 bool request_delay(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/service/control/election.h"
+#include "common/service/faults/daemon_names.h"
 
 // `shardlet status` calls the config servers "config", whatever the name of their replica set is.
 static bool is_in_set(const struct roster_daemon *d, const char *what) {
@@ -21,9 +22,8 @@ static bool is_service(const struct roster_daemon *d, const char *what) {
 
 // A router's id has the name of its machine, but users know a local router by its loopback address.
 static bool is_router_address(const struct roster_daemon *d, const char *what) {
-  const char *port = strrchr(d->id, ':');
-  bool loopback = !strncmp(what, "127.0.0.1:", 10) || !strncmp(what, "localhost:", 10);
-  return d->is_router && !d->retired && loopback && port && !strcmp(port, strrchr(what, ':'));
+  const char *port = strrchr(d->id, ':'), *wanted = strrchr(what, ':');
+  return d->is_router && !d->retired && is_loopback_host(what) && port && wanted && !strcmp(port, wanted);
 }
 
 static size_t collect(const struct roster *r, bool (*matches)(const struct roster_daemon *d, const char *what),
@@ -38,22 +38,28 @@ static size_t collect(const struct roster *r, bool (*matches)(const struct roste
 
 static struct roster_daemon *find_secondary(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
+  struct roster_daemon *best = NULL;
   for (size_t i = 0; i < members.n; i++)
-    if (daemon_is(members.items[i], "secondary")) return members.items[i];
-  return NULL;
+    if (daemon_is(members.items[i], "secondary") && (!best || best->hidden)) best = members.items[i];
+  return best;
+}
+
+const char *target_set_of_role(struct arena *a, const char *what) {
+  const char *role = strrchr(what, '-');
+  bool is_role = role && (!strcmp(role, "-primary") || !strcmp(role, "-secondary"));
+  return is_role ? arena_strndup(a, what, (size_t)(role - what)) : NULL;
 }
 
 static bool select_role(const struct roster *r, const char *what, struct daemon_list *out, struct error *err) {
-  const char *role = strrchr(what, '-');
-  bool primary = role && !strcmp(role, "-primary"), is_role = primary || (role && !strcmp(role, "-secondary"));
-  if (!is_role || !collect(r, is_in_set, arena_strndup(r->arena, what, (size_t)(role - what)), out))
+  const char *named = target_set_of_role(r->arena, what);
+  if (!named || !collect(r, is_in_set, named, out))
     return error_set(err, ERR_BadValue,
                      "there is no '%s'. Specify a daemon from 'shardlet status', a replica set (sh1) or a role "
                      "(sh1-primary, sh1-secondary).",
                      what);
-  const char *set = out->items[0]->set;
-  struct roster_daemon *d = primary ? election_primary(r, set) : find_secondary(r, set);
-  if (!d) return error_set(err, ERR_BadValue, "%s has no %s that responds at the moment", set, role + 1);
+  const char *set = out->items[0]->set, *role = what + strlen(named) + 1;
+  struct roster_daemon *d = !strcmp(role, "primary") ? election_primary(r, set) : find_secondary(r, set);
+  if (!d) return error_set(err, ERR_BadValue, "%s has no %s that responds at the moment", set, role);
   if (d->external) return error_set(err, ERR_BadValue, "%s is %s, which the launcher did not start.", what, d->id);
   out->items[0] = d;
   out->n = 1;

@@ -79,10 +79,10 @@ bool cut_run_link(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-// A signal reaches the event loops of all threads.
+// A signal reaches the event loops of all threads. The wait is limited, because a concurrent request can undo this one.
 bool cut_isolate(struct operation *op, bool isolated, struct error *err) {
   if (cut_is_active(op->loop) != isolated) (void)kill(getpid(), isolated ? CUT_SIGNAL : JOIN_SIGNAL);
-  while (cut_is_active(op->loop) != isolated)
+  for (int waited_ms = 0; waited_ms < REPLY_MS && cut_is_active(op->loop) != isolated; waited_ms++)
     if (!op_sleep(op, 1, err)) return false;
   return true;
 }

@@ -23,14 +23,17 @@ static const char *own_port(struct arena *a, const char *id) {
   return !strncmp(id, own, n) && id[n] == ':' ? id + n : NULL;
 }
 
+bool is_loopback_host(const char *host) {
+  return !strncmp(host, "127.", 4) || !strncmp(host, "localhost", 9) || !strncmp(host, "[::1]", 5);
+}
+
 const char *short_host(struct arena *a, const char *id) {
   const char *port = strrchr(id, ':');
   return port && !strcmp(port, ":27017") ? arena_strndup(a, id, (size_t)(port - id)) : id;
 }
 
 const char *member_name(struct arena *a, const char *replica_set, const char *id, size_t index, size_t members) {
-  bool loopback = !strncmp(id, "127.", 4) || !strncmp(id, "localhost:", 10) || !strncmp(id, "[::1]:", 6);
-  if (!loopback && (runs_in_container() || !own_port(a, id))) return short_host(a, id);
+  if (!is_loopback_host(id) && (runs_in_container() || !own_port(a, id))) return short_host(a, id);
   return members == 1 ? replica_set : arena_printf(a, "%s-%zu", replica_set, index + 1);
 }
 

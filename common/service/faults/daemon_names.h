@@ -10,6 +10,7 @@
 // Returns true if this process runs in the project's container image.
 bool runs_in_container(void);
 const char *own_hostname(struct arena *a);
+bool is_loopback_host(const char *host);
 // Returns the id without the default port.
 const char *short_host(struct arena *a, const char *id);
 // Names a member on this machine as the launcher does ("sh1-2"), and any other member by its host. `index` counts from 0.

@@ -109,15 +109,21 @@ static bool hold_command(struct request *r, bson_t *reply, struct error *err) {
 
 // --- cuts ---
 
+static bool check_keeps_own_cuts(const struct request *r, struct error *err) {
+  if (!getenv("SHARDLET_CONTROL")) return faults_check_allowed(r, err);
+  return error_set(err, ERR_IllegalOperation,
+                   "A launcher keeps the cuts of this daemon. Use one of its routers, or omit --uri.");
+}
+
 static bool network_command(struct request *r, bson_t *reply, struct error *err) {
-  if (!faults_check_allowed(r, err)) return false;
+  if (!check_keeps_own_cuts(r, err)) return false;
   if (!r->coll || (strcmp(r->coll, "cut") != 0 && strcmp(r->coll, "join") != 0))
     return error_set(err, ERR_BadValue, "%s takes the string 'cut' or 'join'", r->name);
   return cut_isolate(r->op, !strcmp(r->coll, "cut"), err);
 }
 
 static bool link_command(struct request *r, bson_t *reply, struct error *err) {
-  return faults_check_allowed(r, err) && cut_run_link(r, reply, err);
+  return check_keeps_own_cuts(r, err) && cut_run_link(r, reply, err);
 }
 
 // --- the state ---

@@ -48,6 +48,7 @@ static struct operation *start_follower(struct loop *l, const struct controller 
 struct controller fleet_controller(struct operation *op, struct fleet *f) {
   return (struct controller){.roster = fleet_look(op, f, NULL),
                              .ctx = f,
+                             .keeps_cuts = true,
                              .isolate = isolate,
                              .set_link = set_link,
                              .settle = settle,

@@ -75,7 +75,8 @@ static void add_daemon(struct roster *r, struct member *m) {
       .external = m->external,
       .source = m,
   };
-  d->responds = m->external ? !m->silent : m->pid && !daemon_is(d, "paused");
+  d->silent = daemon_is(d, "paused");
+  d->responds = m->external ? !m->silent : m->pid && !d->silent;
   daemon_list_add(r->arena, &r->all, d);
 }
 

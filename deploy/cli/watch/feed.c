@@ -6,6 +6,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/control.h"
+#include "common/service/faults/daemon_names.h"
 #include "deploy/cli/watch/health.h"
 
 enum {
@@ -139,8 +140,7 @@ static bool try_router(struct operation *op, struct feed *f, const char *host, c
 
 // The cluster knows a router of the observer's machine by a loopback address, which is valid only on that machine.
 static const char *address_of(const struct feed *f, const struct daemon_state *router) {
-  bool is_local = !strncmp(f->host, "127.", 4) || !strncmp(f->host, "localhost", 9) || !strncmp(f->host, "[::1]", 5);
-  return is_local ? router->host : router->id;
+  return is_loopback_host(f->host) ? router->host : router->id;
 }
 
 bool feed_connect(struct operation *op, struct feed *f, struct error *err) {

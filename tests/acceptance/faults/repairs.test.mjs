@@ -1,13 +1,15 @@
 // `shardlet join` repairs every cut, also in combination with other faults and with access control.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import os from 'node:os';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { startDaemon } from '../../support/daemon.mjs';
+import { Cluster } from '../../support/manual-cluster.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, shardlet } from '../../support/program.mjs';
-import { restart, run as runOn } from '../../support/replica-set.mjs';
+import { remove, restart, run as runOn } from '../../support/replica-set.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { commandsOn, startWithoutLauncher, timesOut } from './remote.mjs';
@@ -23,6 +25,7 @@ test('a restarted daemon learns of its cut, and a paused one learns of the repai
   await restart(router, {}, 'SIGKILL');
   await until(() => cutLinks(router));
   await timesOut(c);
+  await run(`cut ${router.hostPort}`);
   router.signal('SIGSTOP');
   assert.match((await run('join')).text, /did not respond/);
   router.signal('SIGCONT');
@@ -112,4 +115,56 @@ test("the launcher's status shows delays, lags and holds while they last", async
   assert.match(await status(), /sh1-2 .* lag 2000 ms\n.*mongos +router .* delay 5000 ms\n\nThe next commit will stop/);
   for (const line of ['delay mongos 0', 'lag sh1 0', 'release']) await run(line);
   assert.doesNotMatch(await status(), / ms\n|commit/);
+});
+
+test('a release and the end of a delay reach a paused donor when it resumes', async t => {
+  const { cluster, connect, stop } = await startForFaults(), admin = connect(cluster.uri).db('admin');
+  t.after(stop);
+  await admin.command({ enableSharding: 'app', primaryShard: 'sh1' });
+  await admin.command({ shardCollection: 'app.c', key: { _id: 1 } });
+  await cluster.hold('migration', 'cloning');
+  const migration = admin.command({ moveChunk: 'app.c', find: { _id: 1 }, to: 'sh2' });
+  await cluster.held();
+  await cluster.delay('sh1', '10m');
+  await cluster.pause('sh1');
+  for (const { text } of [await cluster.release(), await cluster.delay('sh1', 0)]) assert.match(text, /^sh1 did not respond/);
+  await cluster.continue();
+  await migration;
+});
+
+test('a role prefers a visible secondary, and join finds a member that was removed during its cut', async t => {
+  const memberConf = i => i ? { priority: 0, hidden: i === 1 } : {};
+  const { cluster, run } = await startWithoutLauncher(t, { members: 3, memberConf }), [primary, , visible] = cluster.sets.sh1.members;
+  await cluster.client.db('app').collection('c').insertOne({}, { writeConcern: { w: 3 } });
+  await until(async () => (await runOn(primary, { replSetGetStatus: 1 })).votingMembersCount === 3);
+  has(await run('cut sh1-secondary'), { names: ['sh1-3'] });
+  await remove(primary, visible);
+  has(await run('join'), { names: ['sh1-3'] });
+  await runOn(visible, { ping: 1 });
+});
+
+test('a member that allows no faults is named, and its link stays whole', async t => {
+  const { cluster, rejects } = await startWithoutLauncher(t);
+  await restart(cluster.sets.sh1.members[0], { argv: ['--replSet', 'sh1'] });
+  for (const line of ['cut mongos --from sh1', 'delay sh1 1s']) await rejects(line, /^sh1.*Faults are turned off/);
+  assert.equal(await cutLinks(cluster.routers[0]), 0);
+});
+
+test('a login across a cut does not use the users of a stale config server', async t => {
+  const keyFile = `${newFolder('key')}/key`;
+  fs.writeFileSync(keyFile, 'sharedsecret', { mode: 0o600 });
+  const cluster = await Cluster.start({ shards: 0, configMembers: 3, argv: ['--keyFile', keyFile, '--setParameter', 'enableTestCommands=1'] });
+  t.after(() => cluster.stop());
+  const [router] = cluster.routers, as = user => commandsOn(`mongodb://${user}:secret@${router.hostPort}/`);
+  const create = (admin, user) => admin.command({ createUser: user, pwd: 'secret', roles: ['root'], writeConcern: { w: user === 'recent' ? 2 : 3 } });
+  await create(cluster.client.db('admin'), 'root');
+  const admin = (await router.client({ auth: { username: 'root', password: 'secret' } })).db('admin');
+  await create(admin, 'dropped');
+  await as('root').run('step-down cfg');
+  await as('root').run('cut cfg-1');
+  await admin.command({ dropUser: 'dropped' });
+  await create(admin, 'recent');
+  await (await cluster.primary('cfg')).stop('SIGKILL');
+  await as('dropped').rejects('join', /Authentication failed/);
+  has(await as('recent').run('delay cfg-1 0'), { names: ['cfg-1'] });
 });

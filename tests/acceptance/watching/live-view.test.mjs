@@ -47,6 +47,17 @@ test('a migration is reported while it is held, and then changes the map', async
   await awaitEvent('map_change', event => event.ns === 'shop.orders' && JSON.stringify(event).includes('"sh2"'));
 });
 
+test('the writer notices the loss of an order that it has already checked', async () => {
+  assert.ok((await act({ do: 'writer', on: true })).ok);
+  const { at } = await awaitEvent('writer', event => event.acknowledged > 20);
+  await awaitEvent('writer', event => event.checked > 400);
+  const orders = cluster.client.db('live_view').collection('orders');
+  const { _id } = await orders.findOne({ orderDate: { $lte: new Date(at) } }, { sort: { orderDate: -1 } });
+  await orders.deleteOne({ _id });
+  await awaitEvent('writer', event => event.lost === 1);
+  assert.ok((await act({ do: 'writer', on: false })).ok);
+});
+
 test('an action kills a member through the launcher', async () => {
   assert.ok((await act({ do: 'kill', member: 'sh1' })).ok);
   await awaitEvent('launcher', event => JSON.stringify(event).includes('"killed"'));

@@ -125,3 +125,15 @@ test('status says what a starting router waits for', async t => {
   await config.start();
   await until(async () => (await status(t, [], container)).healthy);
 });
+
+test('a clean restart is not reported as a fault of the network', async t => {
+  const { cluster, uri } = await startWithoutLauncher(t, { members: 3 }), w = await watch(t, '--write', '--uri', uri);
+  for (const [i, member] of cluster.sets.sh1.members.entries()) {
+    await member.stop();
+    await w.event('member', { name: `sh1-${i + 1}`, state: 'unreachable' });
+    await member.start();
+    await w.event('member', { name: `sh1-${i + 1}`, text: includes('is back') });
+  }
+  assert.equal((await w.stop()).code, 0);
+  assert.deepEqual(w.events('network'), []);
+});

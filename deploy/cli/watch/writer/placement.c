@@ -25,11 +25,13 @@ static bool is_draining(const bson_t *shards, const char *name) {
 
 // Returns the first shard that can receive data, or NULL. Shards are usually removed from the end of this order.
 static const char *first_recipient(const struct watch_writer *w, const bson_t *shards, bool without_range) {
+  bson_t row;
   const struct picture *p = w->feed->picture;
   for (size_t i = 0; i < p->n; i++) {
     const char *set = p->daemons[i]->set;
     if (!picture_starts_set(p, i) || !strcmp(set, CONFIG_SET) || (without_range && map_gets(w->owners, set))) continue;
-    if (set_is_usable(p, set) && !is_draining(shards, set)) return set;
+    bool is_listed = bson_empty(shards) || array_find_doc(shards, "cursor.firstBatch", "_id", set, &row);
+    if (is_listed && set_is_usable(p, set) && !is_draining(shards, set)) return set;
   }
   return NULL;
 }
@@ -156,9 +158,19 @@ static bool hold_awaits_migration(const bson_t *hold) {
   return !strcmp(doc_str(hold, "operation", ""), "migration") && strcmp(doc_str(hold, "state", ""), "finished") != 0;
 }
 
+// Forgets the removed shards, so that a new shard with the same name gets a range.
+static void forget_removed_shards(struct watch_writer *w, const bson_t *shards) {
+  const struct picture *p = w->feed->picture;
+  bson_t row;
+  for (size_t i = 0; i < p->n; i++)
+    if (!array_find_doc(shards, "cursor.firstBatch", "_id", p->daemons[i]->set, &row))
+      (void)map_removes(w->owners, p->daemons[i]->set);
+}
+
 int64_t placement_maintain(struct operation *op, struct watch_writer *w) {
   struct error ignored;
   const bson_t *shards = read_shards(op, w);
+  if (shards) forget_removed_shards(w, shards);
   if (!shards || hold_awaits_migration(w->feed->picture->hold)) return CHECK_MS;
   bson_t *command = plan_drain(op, w, shards);
   if (!command) command = plan_spread(w, shards);
