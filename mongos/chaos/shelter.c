@@ -22,7 +22,8 @@ bool shelter_admit(struct gate *g, struct request *r, struct error *err) {
   if (!gate_hold(g, r, err)) return false;
   // The transaction has read nothing yet, so a migration for which it has waited does not conflict with it.
   struct transaction *t = r->transaction;
-  if (r->starts_transaction && t && t->placed_by && t->placed_by < rt->clock.time) t->placed_by = rt->clock.time;
+  if (r->starts_transaction && t && t->placement_time && t->placement_time < rt->clock.time)
+    t->placement_time = rt->clock.time;
   // An earlier fault may have left a stale routing table, which would abort the transaction.
   (void)statements_each(r, invalidate_routing, rt);
   return true;

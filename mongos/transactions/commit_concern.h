@@ -1,11 +1,12 @@
-// The write concern of a commit. What is committed a majority has; who asks for more waits after the decision.
+// The write concern of a commit. A commit is always stored by a majority of the voters. If the client requires more,
+// the router waits for that after the decision.
 #ifndef SHARDLET_MONGOS_COMMIT_CONCERN_H
 #define SHARDLET_MONGOS_COMMIT_CONCERN_H
 
 #include "mongos/transactions/transactions.h"
 
-// The request's transaction is committed: waits for the request's concern, or the cluster's default, on all shards that
-// wrote (if none did: that read). Appends writeConcernError.
+// Waits for the write concern of the request's committed transaction, or for the cluster's default. The wait covers the
+// shards that have written, or all participants if none has. Appends writeConcernError if it fails. May yield.
 void commit_await_concern(struct request *r, bson_t *reply);
 
 #endif

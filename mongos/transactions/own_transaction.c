@@ -1,4 +1,4 @@
-// Transactions that a router begins by itself.
+// The router's internal transactions. See own_transaction.h.
 #include "mongos/transactions/own_transaction.h"
 
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "common/bson/doc.h"
 #include "mongos/routing/placement.h"
 
-enum { COMMIT_TRIES = 4 };
+enum { COMMIT_ATTEMPTS = 4 };
 
 struct own_session {
   uint8_t id[16];
@@ -36,7 +36,7 @@ void own_sessions_free(struct own_sessions *s) {
   free(s);
 }
 
-static struct own_session *take_session(struct router *rt) {
+static struct own_session *acquire_session(struct router *rt) {
   if (rt->own_sessions == NULL) rt->own_sessions = object_new(sizeof *rt->own_sessions);
   struct own_session *s = rt->own_sessions->idle;
   if (s != NULL) {
@@ -48,33 +48,33 @@ static struct own_session *take_session(struct router *rt) {
   return s;
 }
 
-// {lsid, txnNumber} of the client's retryable write, or {}.
-static const bson_t *client_of(struct arena *a, const struct request *r, bool told) {
+// Returns the value of forClient (transaction_protocol.h), which is empty if the client's write is not retryable.
+static const bson_t *client_session(struct arena *a, const struct request *r, bool events_name_session) {
   bson_t *client = arena_bson(a);
   if (!r->has_txn_number) return client;
   doc_append_uuid(client, "lsid", r->lsid);
   bson_append_int64(client, "txnNumber", -1, r->txn_number);
-  if (told) bson_append_bool(client, "told", -1, true);
+  if (events_name_session) bson_append_bool(client, "told", -1, true);
   return client;
 }
 
-struct own_transaction *own_transaction_begin(struct request *r, bool told) {
+struct own_transaction *own_transaction_begin(struct request *r, bool events_name_session) {
   struct own_transaction *o = object_new(sizeof *o);
-  *o = (struct own_transaction){.r = r, .session = take_session(router_of(r)), .t = {.arena = arena_new()}};
+  *o = (struct own_transaction){.r = r, .session = acquire_session(router_of(r)), .t = {.arena = arena_new()}};
   bson_t lsid = BSON_INITIALIZER;
   doc_append_uuid(&lsid, "id", o->session->id);
   transaction_reset(&o->t, &lsid, ++o->session->number, TRANSACTION_OPEN, NULL);
   bson_destroy(&lsid);
-  o->t.for_client = client_of(o->t.arena, r, told);
+  o->t.for_client = client_session(o->t.arena, r, events_name_session);
   r->transaction = &o->t;
   return o;
 }
 
-// invariant: a session is used again only when no shard can still be at work for it.
-static void end(struct own_transaction *o, bool clean) {
+// Frees the transaction. Its session may be reused only if no shard can still be running a command of that session.
+static void release(struct own_transaction *o, bool reuse_session) {
   struct own_sessions *all = router_of(o->r)->own_sessions;
   o->r->transaction = NULL;
-  if (clean) {
+  if (reuse_session) {
     o->session->next = all->idle;
     all->idle = o->session;
   } else {
@@ -91,28 +91,28 @@ enum own_outcome own_transaction_commit(struct own_transaction *o, bson_t *conce
     bson_iter_t it;
     if (transaction_commit(r, reply, err)) {
       if (doc_get(reply, "writeConcernError", &it)) doc_append_iter(concern, NULL, &it);
-      end(o, true);
+      release(o, true);
       return OWN_COMMITTED;
     }
-    struct error pause;
-    bool refused = transaction_is_refused(err);
-    if (!refused && n < COMMIT_TRIES && stale_pause(r->op, n, &pause)) continue;
-    // Also when it is not known: the commit may not have gone out, and others wait for the locks. Who has begun to
-    // commit does not take an abort any more.
+    struct error ignored;
+    bool rejected = transaction_commit_was_rejected(err);
+    if (!rejected && n < COMMIT_ATTEMPTS && stale_pause(r->op, n, &ignored)) continue;
+    // The abort is sent even if the outcome is unknown, because the commit may not have arrived and other writes wait
+    // for the locks. A shard that has begun to commit rejects the abort.
     transaction_abort_later(router_of(r), &o->t);
-    end(o, false);
-    return refused ? OWN_ABORTED : OWN_UNKNOWN;
+    release(o, false);
+    return rejected ? OWN_ABORTED : OWN_UNKNOWN;
   }
 }
 
-void own_transaction_abort(struct own_transaction *o, const struct error *why) {
-  // Nobody waits for a shard that does not answer, nor does one whose operation was ended.
-  bool at_work = o->r->op->killed != 0 || error_is_network(why->code) || error_is_interruption(why->code);
-  if (at_work)
+void own_transaction_abort(struct own_transaction *o, const struct error *cause) {
+  // The router does not wait for the abort if a shard is unreachable or if the operation was interrupted.
+  bool may_be_running = o->r->op->killed != 0 || error_is_network(cause->code) || error_is_interruption(cause->code);
+  if (may_be_running)
     transaction_abort_later(router_of(o->r), &o->t);
   else
     transaction_abort_now(o->r->op, router_of(o->r), &o->t);
-  end(o, !at_work);
+  release(o, !may_be_running);
 }
 
 bool own_transaction_may_repeat(const struct error *err) {

@@ -1,34 +1,38 @@
-// Transactions that a router begins by itself, for a client's write that has to take effect on several shards at once
-// or not at all, though the client gave it outside of a transaction.
+// The router's own, internal transactions. The router starts one for a write that the client has sent outside a
+// transaction, but that must take effect on several shards atomically.
 //
-// The shards keep the records for retries for the client's session (common/service/requests/transaction_protocol.h), in the
-// entries that commit: whoever repeats the write gets its answer, or waits until it is decided.
+// The shards store the records for retries under the client's session, in the log entries that commit
+// (common/service/requests/transaction_protocol.h). A retry of the write therefore gets the recorded reply, or it waits
+// until the transaction is decided.
 #ifndef SHARDLET_MONGOS_OWN_TRANSACTION_H
 #define SHARDLET_MONGOS_OWN_TRANSACTION_H
 
 #include "mongos/transactions/transactions.h"
 
-struct own_sessions; // a router's, which it uses again and again: shards remember each for half an hour
-void own_sessions_free(struct own_sessions *s); // NULL is allowed
+// The router's pool of sessions for these transactions. They are reused, because a shard keeps each for 30 minutes.
+struct own_sessions;
+void own_sessions_free(struct own_sessions *s); // Accepts NULL.
 
 struct own_transaction;
-// From here to its end all that is sent for the request is a part of it. The request has no transaction yet.
-// told: change events name the client's session, as they do where MongoDB, too, needs a transaction.
-struct own_transaction *own_transaction_begin(struct request *r, bool told);
+// Starts a transaction for a request that has none. Until it ends, every call to a shard for this request is one of its
+// statements. If `events_name_session` is set, change events name the client's session, as they do for the writes that
+// MongoDB also runs in a transaction.
+struct own_transaction *own_transaction_begin(struct request *r, bool events_name_session);
 
 enum own_outcome {
   OWN_COMMITTED,
   OWN_ABORTED, // nothing was written
-  OWN_UNKNOWN, // a shard did not answer: a repetition by the client finds it out
+  OWN_UNKNOWN, // a shard did not reply; the client's retry finds the outcome
 };
-// Either ends it: *o is gone. concern: a bson_t to which a writeConcernError is appended.
+// Commits the transaction and frees `o`. Appends any writeConcernError to `concern`. May yield.
 enum own_outcome own_transaction_commit(struct own_transaction *o, bson_t *concern, struct error *err);
-void own_transaction_abort(struct own_transaction *o, const struct error *why);
+// Aborts the transaction after the error `cause`, and frees `o`. May yield.
+void own_transaction_abort(struct own_transaction *o, const struct error *cause);
 
-// Whether the same again, in another transaction, may succeed: a conflict, or a shard that had to end it.
+// Returns true if the write may succeed in a new transaction, because it met a conflict or a shard aborted it.
 bool own_transaction_may_repeat(const struct error *err);
-// Whether a shard was lost on the way, and the client's write is retryable: then it may be sent again, whatever became
-// of the transaction.
+// Returns true if a shard has failed or become unreachable and the client's write is retryable. The write may then be
+// sent again, whatever the transaction's outcome is.
 bool own_transaction_is_lost(const struct request *r, const struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-// A session's transaction as its router knows it.
+// The router's state of a session's transaction. See transaction.h.
 #include "mongos/transactions/transaction.h"
 
 #include <string.h>
@@ -14,27 +14,28 @@ void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number
   t->lsid = doc_copy(t->arena, lsid);
   t->read_concern = read_concern != NULL ? doc_copy(t->arena, read_concern) : NULL;
   t->for_client = NULL;
-  t->placed_by = 0;
+  t->placement_time = 0;
   t->participants = NULL;
   t->n = t->cap = 0;
   t->recovery_shard = NULL;
   transaction_times_begin(&t->times);
 }
 
-static const char *name_of(const char *shard) {
+static const char *participant_name(const char *shard) {
   return shard != NULL ? shard : CONFIG_PARTICIPANT;
 }
 
-static struct participant *find(struct transaction *t, const char *shard) {
+static struct participant *find_participant(struct transaction *t, const char *shard) {
   for (size_t i = 0; i < t->n; i++) {
-    if (strcmp(t->participants[i].shard, name_of(shard)) == 0) return &t->participants[i];
+    if (strcmp(t->participants[i].shard, participant_name(shard)) == 0) return &t->participants[i];
   }
   return NULL;
 }
 
-static void add(struct transaction *t, const char *shard, bool wrote) {
+static void add_participant(struct transaction *t, const char *shard, bool wrote) {
   t->participants = arena_grow(t->arena, t->participants, t->n, &t->cap, sizeof *t->participants);
-  t->participants[t->n++] = (struct participant){.shard = arena_strdup(t->arena, name_of(shard)), .wrote = wrote};
+  t->participants[t->n++] =
+      (struct participant){.shard = arena_strdup(t->arena, participant_name(shard)), .wrote = wrote};
 }
 
 void transaction_append_id(const struct transaction *t, bson_t *body) {
@@ -44,55 +45,56 @@ void transaction_append_id(const struct transaction *t, bson_t *body) {
 }
 
 bson_t *transaction_body(const struct transaction *t, struct arena *a, bson_t *body) {
-  if (t->for_client == NULL) return body; // it was taken off when the client's command came in
+  if (t->for_client == NULL) return body; // transactions_enter() has removed the client's fields
   bson_t *own = arena_bson(a);
   bson_copy_to_excluding_noinit(body, own, "lsid", "txnNumber", "readConcern", "writeConcern", NULL);
   bson_append_document(own, "forClient", -1, t->for_client);
   return own;
 }
 
-// invariant: a transaction does not meet a document on two shards. Without `snapshot` each has a view of its own, and
-// the second would see no conflict with what others wrote between the two. A shard that was read has heard of
-// `placed_by`, and reads end before a change of placement is committed: its time is later.
-bool transaction_may_route(struct transaction *t, uint64_t placed_at, uint64_t anew, struct error *err) {
-  if (t->placed_by == 0 || placed_at <= t->placed_by) return true;
-  if (anew != 0) t->placed_by = anew;
-  return anew != 0 ||
+// A transaction must not see one document on two shards. Without the read concern `snapshot`, each shard opens its own
+// view, so the second shard would miss conflicts with the writes between the two views. Comparing the times detects a
+// migration between the two reads. The first read has advanced its shard's clock to placement_time, and a donor blocks
+// reads before it commits, so a later migration has a later time.
+bool transaction_may_route(struct transaction *t, uint64_t placed_at, uint64_t restart_time, struct error *err) {
+  if (t->placement_time == 0 || placed_at <= t->placement_time) return true;
+  if (restart_time != 0) t->placement_time = restart_time;
+  return restart_time != 0 ||
          error_set(err, ERR_MigrationConflict,
                    "The collection has undergone a catalog change operation at time Timestamp(%u, %u) and no "
                    "longer satisfies the requirements for the current transaction which requires "
                    "Timestamp(%u, %u). Transaction will be aborted.",
-                   (unsigned)(placed_at >> 32), (unsigned)placed_at, (unsigned)(t->placed_by >> 32),
-                   (unsigned)t->placed_by);
+                   (unsigned)(placed_at >> 32), (unsigned)placed_at, (unsigned)(t->placement_time >> 32),
+                   (unsigned)t->placement_time);
 }
 
 void transaction_join(struct transaction *t, const char *shard, bson_t *body) {
   transaction_append_id(t, body);
   t->requests++;
-  if (find(t, shard) != NULL) return;
+  if (find_participant(t, shard) != NULL) return;
   t->contacted++;
-  add(t, shard, false);
+  add_participant(t, shard, false);
   bson_append_bool(body, "startTransaction", -1, true);
   if (t->read_concern != NULL) bson_append_document(body, "readConcern", -1, t->read_concern);
 }
 
 void transaction_answered(struct transaction *t, const char *shard, const bson_t *reply) {
-  struct participant *p = find(t, shard);
+  struct participant *p = find_participant(t, shard);
   if (p == NULL) return;
   p->statements++;
-  if (doc_bool(reply, "readOnly", true)) return; // not said of what cannot write
+  if (doc_bool(reply, "readOnly", true)) return; // a command that cannot write may omit the field
   p->wrote = true;
   p->written_mb = doc_i64(reply, "writtenMB", p->written_mb);
   if (t->recovery_shard == NULL) t->recovery_shard = p->shard;
 }
 
 void transaction_leave_shard(struct transaction *t, const char *shard) {
-  struct participant *p = find(t, shard);
+  struct participant *p = find_participant(t, shard);
   if (p != NULL && p->statements == 0) *p = t->participants[--t->n];
 }
 
-void transaction_found_writer(struct transaction *t, const char *shard) {
-  add(t, shard, true);
+void transaction_add_recovered_writer(struct transaction *t, const char *shard) {
+  add_participant(t, shard, true);
 }
 
 size_t transaction_writers(const struct transaction *t) {
@@ -102,14 +104,14 @@ size_t transaction_writers(const struct transaction *t) {
 }
 
 bool transaction_can_commit(struct transaction *t, struct error *err) {
-  const struct participant *config = find(t, NULL);
+  const struct participant *config = find_participant(t, NULL);
   return config == NULL || !config->wrote || transaction_writers(t) == 1 ||
          error_set(err, ERR_OperationNotSupportedInTransaction,
                    "A transaction cannot write both to the 'admin' database and to others.");
 }
 
 static void append_writers(const struct transaction *t, bson_t *body) {
-  bson_t list, one;
+  bson_t list, element;
   uint32_t n = 0;
   bson_append_array_begin(body, "participants", -1, &list);
   for (size_t i = 0; i < t->n; i++) {
@@ -118,24 +120,24 @@ static void append_writers(const struct transaction *t, bson_t *body) {
     char text[16];
     const char *key;
     size_t len = bson_uint32_to_string(n++, &key, text, sizeof text);
-    bson_append_document_begin(&list, key, (int)len, &one);
-    bson_append_utf8(&one, "shardId", -1, p->shard, -1);
-    bson_append_int64(&one, "statements", -1, p->statements);
-    if (p->written_mb) bson_append_int64(&one, "writtenMB", -1, p->written_mb);
-    bson_append_document_end(&list, &one);
+    bson_append_document_begin(&list, key, (int)len, &element);
+    bson_append_utf8(&element, "shardId", -1, p->shard, -1);
+    bson_append_int64(&element, "statements", -1, p->statements);
+    if (p->written_mb) bson_append_int64(&element, "writtenMB", -1, p->written_mb);
+    bson_append_document_end(&list, &element);
   }
   bson_append_array_end(body, &list);
 }
 
-// invariant: nothing is committed but what was answered. Each shard is told how many statements it has answered and
-// refuses another number: else a late copy of the first one, executed after a failover, would be committed alone.
+// Each request has the number of statements that the shard has acknowledged, and the shard rejects a different number
+// (rule T6). Otherwise a delayed copy of the first statement, executed after a failover, could commit alone.
 void transaction_append_commit(const struct transaction *t, const struct participant *p, bson_t *body) {
   INVARIANT(t->state == TRANSACTION_OPEN || t->state == TRANSACTION_COMMITTING);
   // Only the coordinator is sent the commit of the writes, because the recovery token names it.
   INVARIANT(!p->wrote || (t->recovery_shard != NULL && strcmp(p->shard, t->recovery_shard) == 0));
-  bool several = p->wrote && transaction_writers(t) > 1;
-  bson_append_int32(body, several ? "coordinateCommitTransaction" : "commitTransaction", -1, 1);
+  bool two_phase = p->wrote && transaction_writers(t) > 1;
+  bson_append_int32(body, two_phase ? "coordinateCommitTransaction" : "commitTransaction", -1, 1);
   bson_append_int64(body, "statements", -1, p->statements);
-  if (several) append_writers(t, body);
+  if (two_phase) append_writers(t, body);
   transaction_append_id(t, body);
 }

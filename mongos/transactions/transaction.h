@@ -1,6 +1,7 @@
-// A session's transaction as its router knows it: which shards take part, and what they have answered.
+// The router's state of a session's transaction: its participants, and the statements that they have acknowledged.
 //
-// Pure: sends nothing. transactions.h keeps one for each session, transaction_end.c commits and aborts.
+// No function here sends a request or yields. transactions.h keeps one transaction for each session, and
+// transaction_end.c commits and aborts it. shardd/transactions/coordinator.h states the safety rules.
 #ifndef SHARDLET_MONGOS_TRANSACTION_H
 #define SHARDLET_MONGOS_TRANSACTION_H
 
@@ -8,69 +9,74 @@
 #include "common/service/profiling/transaction_times.h"
 
 enum transaction_state {
-  TRANSACTION_UNKNOWN,    // this router has seen nothing of it but its end
-  TRANSACTION_OPEN,       // takes statements
-  TRANSACTION_COMMITTING, // a commit was sent; what became of it is not known yet
+  TRANSACTION_UNKNOWN,    // this router has received only its commit or abort
+  TRANSACTION_OPEN,       // accepts statements
+  TRANSACTION_COMMITTING, // a commit was sent, and its outcome is not known yet
   TRANSACTION_COMMITTED,
   TRANSACTION_ABORTED,
 };
 
-// The config servers, which keep the database `admin`, take part under this name; a `shard` NULL below means them.
+// The participant name of the config servers, which store the database `admin`. Below, a NULL `shard` stands for it.
 #define CONFIG_PARTICIPANT "config"
 
 struct participant {
   const char *shard;
-  int64_t statements; // that it has answered with ok: 1
+  int64_t statements; // the number of statements that it has acknowledged with ok: 1
   int64_t written_mb; // the size of its changes, if it has reported one
   bool wrote;
-  bool confirmed; // it only read, and has said since that all of it holds
+  bool committed_read_only; // it has only read, and it has acknowledged its commit
 };
 
 struct transaction {
-  struct arena *arena; // of what belongs to this number
+  struct arena *arena; // is reset for each new txnNumber
   int64_t number;      // txnNumber; -1 = none yet
   enum transaction_state state;
   const bson_t *lsid;
   const bson_t *read_concern; // for each shard's first statement; NULL = none
-  const bson_t *for_client;   // of a router's own one: what its statements say of the client; NULL = it is a client's
-  uint64_t placed_by; // the router's clock before it first read anything; 0: it need not care (transaction_may_route())
+  const bson_t *for_client;   // the field forClient of an internal transaction; NULL for a client's transaction
+  // The router's cluster time before the first read. It is 0 if transaction_may_route() has nothing to check.
+  uint64_t placement_time;
   struct participant *participants;
   size_t n, cap;
   int64_t contacted, requests; // shards that joined and statements sent, which the router has not counted yet
   struct transaction_times times;
-  const char *recovery_shard; // the first that wrote: it coordinates, and knows the outcome; NULL = none wrote
-  uint64_t pinned_to;         // the connection whose end aborts it (load_balancer.h); 0 = none
+  const char *recovery_shard; // the first shard that has written, which coordinates the commit; NULL = none
+  uint64_t pinned_to;         // the connection whose closing aborts it (load_balancer.h); 0 = none
   uint64_t event_time;        // of its commit, for a repeated commit (common/net/loop/event_time.h)
-  struct mutex turn;          // one command at a time
-  size_t users;               // commands that have their turn or wait for it
+  struct mutex mutex;         // admits one command at a time
+  size_t n_commands;          // the commands that hold the mutex or wait for it
 };
 
-// Forgets what there was. lsid and read_concern (may be NULL) are copied.
+// Replaces the session's previous transaction with this one. Copies lsid and read_concern, which may be
+// NULL.
 void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number, enum transaction_state state,
                        const bson_t *read_concern);
 
-// What a command for a shard has of its client's envelope gives way to the transaction's, which transaction_join()
-// adds.
+// Returns the body for a call to a shard, before transaction_join() adds the transaction's fields. In an internal
+// transaction, that is a copy in `a` in which forClient replaces the client's session and concerns.
 bson_t *transaction_body(const struct transaction *t, struct arena *a, bson_t *body);
-// Whether a statement may go by a routing table of that time. anew: the clock, when nothing that was read so far
-// counts; else 0. err MigrationConflict.
-bool transaction_may_route(struct transaction *t, uint64_t placed_at, uint64_t anew, struct error *err);
-// Makes a command the next statement of the transaction on a shard, which takes part from now on.
+// Checks that a statement may use a routing table whose placement dates from `placed_at`. Fails with MigrationConflict
+// if the placement is newer than the transaction. If the statement repeats all of the transaction's reads so far, the
+// caller passes the current cluster time as `restart_time`, and the check succeeds. Otherwise it passes 0.
+bool transaction_may_route(struct transaction *t, uint64_t placed_at, uint64_t restart_time, struct error *err);
+// Adds the fields that make `body` the transaction's next statement on a shard. The shard becomes a participant.
 void transaction_join(struct transaction *t, const char *shard, bson_t *body);
-// The shard has answered it with ok: 1.
+// Counts a statement that the shard has acknowledged with ok: 1 (rule T6), and records whether the shard has written.
 void transaction_answered(struct transaction *t, const char *shard, const bson_t *reply);
-// The shard has refused the statement as the wrong one to ask, which ended what there was on it. If it was its first
-// one the shard takes part no more: the statement, or a later one, may begin there anew.
+// Handles a statement that the shard has rejected as stale or as a read of a view. If it was the first statement there,
+// the shard has aborted the transaction. It is then no longer a participant, but a later statement may add it again.
 void transaction_leave_shard(struct transaction *t, const char *shard);
-// Of one that another router ran: this shard has committed it.
-void transaction_found_writer(struct transaction *t, const char *shard);
+// Records that this shard has committed a transaction that another router has run.
+void transaction_add_recovered_writer(struct transaction *t, const char *shard);
 
-// Whether what was written can be committed: config servers take no part in a commit of two phases. err 263.
+// Checks that the writes can be committed. Fails with OperationNotSupportedInTransaction if both the config servers and
+// a shard have written, because the config servers take no part in a two-phase commit.
 bool transaction_can_commit(struct transaction *t, struct error *err);
-size_t transaction_writers(const struct transaction *t);
-// lsid, txnNumber, autocommit: what all commands of a transaction carry.
+size_t transaction_writers(const struct transaction *t); // Returns the number of participants that have written.
+// Appends lsid, txnNumber and autocommit, which every command of a transaction carries.
 void transaction_append_id(const struct transaction *t, bson_t *body);
-// The fields of commitTransaction, or of coordinateCommitTransaction when several shards wrote, for a shard.
+// Builds the commit for a participant. That is coordinateCommitTransaction if `p` is one of several shards that have
+// written, and commitTransaction otherwise.
 void transaction_append_commit(const struct transaction *t, const struct participant *p, bson_t *body);
 
 #endif

@@ -1,4 +1,4 @@
-// Telling shards of a transaction's end. See transactions.h.
+// Sends commits and aborts to the shards. See transactions.h.
 #include <string.h>
 
 #include "mongos/routing/shard_call.h"
@@ -6,8 +6,8 @@
 
 enum { ABORT_TIMEOUT_MS = 5000 };
 
-bool transaction_ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body, int64_t timeout_ms,
-                     const bson_t **reply, struct error *err) {
+bool transaction_call_shard(struct operation *op, struct router *rt, const char *shard, const bson_t *body,
+                            int64_t timeout_ms, const bson_t **reply, struct error *err) {
   struct replica_set *set =
       !strcmp(shard, CONFIG_PARTICIPANT) ? rt->config : shard_registry_get(op, rt->shards, shard, err);
   if (set == NULL) return false;
@@ -25,7 +25,7 @@ static bson_t *abort_body(struct arena *a, const struct transaction *t) {
   return body;
 }
 
-struct aborts {
+struct abort_job {
   struct arena *arena;
   struct router *rt;
   const bson_t *body;
@@ -33,32 +33,32 @@ struct aborts {
   size_t n;
 };
 
-static void abort_branch(struct operation *op, size_t i, void *ctx) {
-  const struct aborts *j = ctx;
+static void send_abort(struct operation *op, size_t i, void *ctx) {
+  const struct abort_job *job = ctx;
   const bson_t *reply;
-  struct error ignored; // the shard ends it by its age, or has ended it
-  (void)transaction_ask(op, j->rt, j->shards[i], j->body, ABORT_TIMEOUT_MS, &reply, &ignored);
+  struct error ignored; // the shard has already aborted the transaction, or it will when the transaction expires
+  (void)transaction_call_shard(op, job->rt, job->shards[i], job->body, ABORT_TIMEOUT_MS, &reply, &ignored);
 }
 
 static void run_aborts(struct operation *op, void *arg) {
-  struct aborts *j = arg;
-  op_parallel(op, j->n, abort_branch, j);
-  arena_free(j->arena);
+  struct abort_job *job = arg;
+  op_parallel(op, job->n, send_abort, job);
+  arena_free(job->arena);
 }
 
-static struct aborts *aborts_of(struct arena *a, struct router *rt, const struct transaction *t) {
-  struct aborts *j = arena_zalloc(a, sizeof *j);
-  *j = (struct aborts){.arena = a, .rt = rt, .body = abort_body(a, t), .n = t->n};
-  j->shards = arena_zalloc(a, (t->n + 1) * sizeof *j->shards);
-  for (size_t i = 0; i < t->n; i++) j->shards[i] = arena_strdup(a, t->participants[i].shard);
-  return j;
+static struct abort_job *abort_job_new(struct arena *a, struct router *rt, const struct transaction *t) {
+  struct abort_job *job = arena_zalloc(a, sizeof *job);
+  *job = (struct abort_job){.arena = a, .rt = rt, .body = abort_body(a, t), .n = t->n};
+  job->shards = arena_zalloc(a, (t->n + 1) * sizeof *job->shards);
+  for (size_t i = 0; i < t->n; i++) job->shards[i] = arena_strdup(a, t->participants[i].shard);
+  return job;
 }
 
 void transaction_abort_later(struct router *rt, const struct transaction *t) {
   if (t->n == 0 || rt->stopping) return;
-  operation_start(rt->loop, "abort transaction", run_aborts, aborts_of(arena_new(), rt, t));
+  operation_start(rt->loop, "abort transaction", run_aborts, abort_job_new(arena_new(), rt, t));
 }
 
 void transaction_abort_now(struct operation *op, struct router *rt, const struct transaction *t) {
-  if (t->n > 0) op_parallel(op, t->n, abort_branch, aborts_of(op->arena, rt, t));
+  if (t->n > 0) op_parallel(op, t->n, send_abort, abort_job_new(op->arena, rt, t));
 }

@@ -1,4 +1,4 @@
-// Counting transactions. See transaction_counts.h.
+// The router's transaction counters. See transaction_counts.h.
 #include "mongos/transactions/transaction_counts.h"
 
 #include <stdlib.h>
@@ -26,7 +26,7 @@ void transaction_count_statements(struct transaction_counts *c, struct transacti
 void transaction_count_commit(struct transaction_counts *c, const struct transaction *t, enum commit_type type) {
   c->commits[type].initiated++;
   c->participants += (int64_t)t->n;
-  size_t writers = transaction_writers(t); // of whom one is asked
+  size_t writers = transaction_writers(t); // only one of them gets the commit from the router
   c->requests += (int64_t)(t->n - writers) + (writers > 0 || type == COMMIT_RECOVER);
 }
 

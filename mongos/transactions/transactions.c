@@ -1,4 +1,4 @@
-// The transactions of this router's sessions: beginning, going on, and what a failed statement means.
+// Starts and continues the sessions' transactions, and aborts them after a failed statement. See transactions.h.
 #include "mongos/transactions/transactions.h"
 
 #include <inttypes.h>
@@ -16,22 +16,22 @@
 #include "mongos/routing/snapshot.h"
 #include "mongos/transactions/transaction_counts.h"
 
-enum { SWEEP_FROM = 1000 };
+enum { MIN_SWEEP_SESSIONS = 1000 };
 
 struct transactions {
   struct router *rt;
   struct map *by_session;
-  size_t sweep_at; // as many sessions: those that ended are looked for
+  size_t sweep_at; // the number of sessions at which the ended ones are next removed
   struct transaction_counts counts;
 };
 
 struct transactions *router_transactions_new(struct router *rt) {
   struct transactions *all = object_new(sizeof *all);
-  *all = (struct transactions){.rt = rt, .by_session = map_new(), .sweep_at = SWEEP_FROM};
+  *all = (struct transactions){.rt = rt, .by_session = map_new(), .sweep_at = MIN_SWEEP_SESSIONS};
   return all;
 }
 
-static void free_one(void *transaction) {
+static void free_transaction(void *transaction) {
   struct transaction *t = transaction;
   arena_free(t->arena);
   free(t);
@@ -39,50 +39,51 @@ static void free_one(void *transaction) {
 
 void router_transactions_free(struct transactions *all) {
   if (all == NULL) return;
-  map_free(all->by_session, free_one);
+  map_free(all->by_session, free_transaction);
   transaction_counts_free(&all->counts);
   free(all);
 }
 
-// Its session has ended or gone on. A commit that failed may not have reached those who wrote, and others wait for
-// their locks; who has begun to commit takes no abort.
+// Aborts a transaction whose session has ended or has started a newer one. A failed commit may not have reached the
+// shards, which would keep their locks. A shard that has begun to commit rejects the abort.
 static void abandon(struct router *rt, const struct transaction *t) {
   if (t->state == TRANSACTION_OPEN || t->state == TRANSACTION_COMMITTING) transaction_abort_later(rt, t);
 }
 
-// --- sessions that ended ---
+// --- ended sessions ---
 
-struct choice {
+struct session_filter {
   struct transactions *all;
-  const uint8_t *lsid; // NULL: any
+  const uint8_t *lsid; // NULL selects all sessions
   bool ended_only;
 };
 
-static bool forget_chosen(void *ctx, const void *key, size_t len, void *value) {
-  struct choice *x = ctx;
+static bool discard_if_selected(void *ctx, const void *key, size_t len, void *value) {
+  struct session_filter *filter = ctx;
   struct transaction *t = value;
-  if (x->lsid != NULL && memcmp(x->lsid, key, len) != 0) return true;
-  if (x->ended_only && logical_sessions_idle_ms(x->all->rt->sessions, key) != INT64_MAX) return true;
-  if (t->users > 0) return true; // its command was ended as well, and ends it
-  abandon(x->all->rt, t);
-  map_remove(x->all->by_session, key, len);
-  free_one(t);
+  if (filter->lsid != NULL && memcmp(filter->lsid, key, len) != 0) return true;
+  if (filter->ended_only && logical_sessions_idle_ms(filter->all->rt->sessions, key) != INT64_MAX) return true;
+  if (t->n_commands > 0) return true; // its running command is killed too, and that aborts it
+  abandon(filter->all->rt, t);
+  map_remove(filter->all->by_session, key, len);
+  free_transaction(t);
   return true;
 }
 
 void transactions_forget(struct transactions *all, const uint8_t lsid[16]) {
-  struct choice x = {.all = all, .lsid = lsid};
-  map_each(all->by_session, forget_chosen, &x);
+  struct session_filter filter = {.all = all, .lsid = lsid};
+  map_each(all->by_session, discard_if_selected, &filter);
 }
 
 static void sweep(struct transactions *all) {
   if (map_count(all->by_session) < all->sweep_at) return;
-  struct choice x = {.all = all, .ended_only = true};
-  map_each(all->by_session, forget_chosen, &x);
-  all->sweep_at = SWEEP_FROM + 2 * map_count(all->by_session);
+  struct session_filter filter = {.all = all, .ended_only = true};
+  map_each(all->by_session, discard_if_selected, &filter);
+  all->sweep_at = MIN_SWEEP_SESSIONS + 2 * map_count(all->by_session);
 }
 
-static struct transaction *of_session(struct transactions *all, const uint8_t lsid[16]) {
+// Returns the session's last transaction, or a new structure if the session has had none.
+static struct transaction *session_transaction(struct transactions *all, const uint8_t lsid[16]) {
   struct transaction *t = map_get(all->by_session, lsid, sizeof(session_id));
   if (t != NULL) return t;
   sweep(all);
@@ -93,19 +94,19 @@ static struct transaction *of_session(struct transactions *all, const uint8_t ls
   return t;
 }
 
-// As members do it: slow ones.
-static void log_end(const struct transaction *t, enum transaction_state state) {
+// Logs a slow transaction, as a member does.
+static void log_if_slow(const struct transaction *t, enum transaction_state state) {
   int64_t open = transaction_times_open_us(&t->times), active = transaction_times_active_us(&t->times);
   if (open < SLOW_TRANSACTION_MS * 1000) return;
-  bson_t about = BSON_INITIALIZER;
-  bson_append_document(&about, "lsid", -1, t->lsid);
-  transaction_append_parameters(&about, "parameters", t->number, t->read_concern);
+  bson_t details = BSON_INITIALIZER;
+  bson_append_document(&details, "lsid", -1, t->lsid);
+  transaction_append_parameters(&details, "parameters", t->number, t->read_concern);
   log_info("TXN", "transaction",
            "transaction:b numParticipants:l coordinator:s terminationCause:s timeActiveMicros:l timeInactiveMicros:l "
            "durationMillis:l",
-           &about, (int64_t)t->n, t->recovery_shard, state == TRANSACTION_COMMITTED ? "committed" : "aborted", active,
+           &details, (int64_t)t->n, t->recovery_shard, state == TRANSACTION_COMMITTED ? "committed" : "aborted", active,
            open - active, open / 1000);
-  bson_destroy(&about);
+  bson_destroy(&details);
 }
 
 struct transaction_counts *transactions_counts(struct transactions *all) {
@@ -117,7 +118,7 @@ void transaction_set_state(struct router *rt, struct transaction *t, enum transa
   // An outcome is final, and an open transaction commits only through the state COMMITTING.
   INVARIANT(t->state != TRANSACTION_COMMITTED && t->state != TRANSACTION_ABORTED);
   INVARIANT(state == TRANSACTION_ABORTED || (state == TRANSACTION_COMMITTED && t->state != TRANSACTION_OPEN));
-  if (t->state == TRANSACTION_OPEN || t->state == TRANSACTION_COMMITTING) log_end(t, state);
+  if (t->state == TRANSACTION_OPEN || t->state == TRANSACTION_COMMITTING) log_if_slow(t, state);
   counts->committed += state == TRANSACTION_COMMITTED;
   counts->aborted += state == TRANSACTION_ABORTED;
   if (state == TRANSACTION_ABORTED) counts->requests += (int64_t)t->n;
@@ -134,7 +135,7 @@ struct closed_connection {
 static bool abort_pinned(void *ctx, const void *key, size_t len, void *value) {
   const struct closed_connection *c = ctx;
   struct transaction *t = value;
-  if (t->pinned_to != c->id || t->state != TRANSACTION_OPEN || t->users > 0) return true;
+  if (t->pinned_to != c->id || t->state != TRANSACTION_OPEN || t->n_commands > 0) return true;
   transaction_set_state(c->rt, t, TRANSACTION_ABORTED, "ClientDisconnect");
   transaction_abort_later(c->rt, t);
   return true;
@@ -144,9 +145,10 @@ void transactions_abort_pinned(struct transactions *all, uint64_t connection) {
   map_each(all->by_session, abort_pinned, &(struct closed_connection){all->rt, connection});
 }
 
-// --- beginning and going on ---
+// --- starting and continuing ---
 
-static bool check_place(const struct request *r, struct error *err) {
+// Checks that a transaction may use the request's read preference and database.
+static bool check_target(const struct request *r, struct error *err) {
   if (r->read_mode != READ_PRIMARY && !(r->command->flags & CMD_ENDS_TRANSACTION)) {
     return error_set(err, ERR_InvalidOptions, "Read preference in a transaction must be primary");
   }
@@ -156,8 +158,8 @@ static bool check_place(const struct request *r, struct error *err) {
                    "Cannot run command against the '%s' database in a transaction.", r->db);
 }
 
-// What a shard's first statement says of reading: the client's concern, the cluster's default, or the snapshot's time,
-// which is the same for all shards.
+// Returns the read concern for each shard's first statement, which is the client's or else the cluster's default. For a
+// snapshot, it has the time at which all shards read.
 static const bson_t *read_concern_of(const struct request *r) {
   struct router *rt = router_of(r);
   bson_t given;
@@ -177,14 +179,15 @@ static bool begin(struct request *r, struct transaction *t, struct error *err) {
   }
   abandon(router_of(r), t);
   transaction_reset(t, &r->lsid_doc, r->txn_number, TRANSACTION_OPEN, read_concern_of(r));
-  // Of a snapshot the shards know the time, and what came later. A clock that has heard nothing yet is before all.
+  // A snapshot needs no placement time, because the shards know its time and the later migrations. The value 0 would
+  // disable the check, so a clock that has no time yet counts as 1, which precedes every placement.
   uint64_t now = router_of(r)->clock.time;
-  if (r->read_level != LEVEL_SNAPSHOT) t->placed_by = now != 0 ? now : 1;
+  if (r->read_level != LEVEL_SNAPSHOT) t->placement_time = now != 0 ? now : 1;
   router_of(r)->transactions->counts.started++;
   return true;
 }
 
-static bool go_on(const struct request *r, const struct transaction *t, struct error *err) {
+static bool check_continuation(const struct request *r, const struct transaction *t, struct error *err) {
   if (t->number != r->txn_number) {
     return error_set(err, ERR_NoSuchTransaction, "cannot continue txnId %" PRId64 " for session %s with txnId %" PRId64,
                      t->number, doc_text(r->op->arena, &r->lsid_doc), r->txn_number);
@@ -198,58 +201,59 @@ static bool go_on(const struct request *r, const struct transaction *t, struct e
                    t->number);
 }
 
-static bool take_up(struct request *r, struct transaction *t, struct error *err) {
+static bool start_or_continue(struct request *r, struct transaction *t, struct error *err) {
   if (r->txn_number < t->number) {
     return error_set(err, ERR_TransactionTooOld,
                      "txnNumber %" PRId64 " is less than last txnNumber %" PRId64 " seen in session %s", r->txn_number,
                      t->number, doc_text(r->op->arena, &r->lsid_doc));
   }
   if (r->starts_transaction) return begin(r, t, err);
-  if (!(r->command->flags & CMD_ENDS_TRANSACTION)) return go_on(r, t, err);
+  if (!(r->command->flags & CMD_ENDS_TRANSACTION)) return check_continuation(r, t, err);
   if (t->number == r->txn_number) return true;
   abandon(router_of(r), t);
-  transaction_reset(t, &r->lsid_doc, r->txn_number, TRANSACTION_UNKNOWN, NULL); // another router had it
+  transaction_reset(t, &r->lsid_doc, r->txn_number, TRANSACTION_UNKNOWN, NULL); // another router has run it
   return true;
 }
 
-static void let_go(struct transaction *t) {
+static void release_transaction(struct transaction *t) {
   transaction_times_rest(&t->times);
-  mutex_unlock(&t->turn);
-  INVARIANT(t->users > 0);
-  t->users--;
+  mutex_unlock(&t->mutex);
+  INVARIANT(t->n_commands > 0);
+  t->n_commands--;
 }
 
-static bool take_part(struct request *r, struct transaction *t) {
-  static const char *const own[] = {"lsid", "txnNumber", "autocommit", "startTransaction", "readConcern", NULL};
+static bool attach_request(struct request *r, struct transaction *t) {
+  static const char *const transaction_fields[] = {"lsid",        "txnNumber", "autocommit", "startTransaction",
+                                                   "readConcern", NULL};
   r->transaction = t;
   if (r->conn != NULL) transaction_times_use(&t->times, r);
-  r->body = forward_body(r, own);
-  r->has_txn_number = false; // statements are no retryable writes
+  r->body = forward_body(r, transaction_fields);
+  r->has_txn_number = false; // a statement of a transaction is not a retryable write
   return true;
 }
 
 bool transactions_enter(struct request *r, struct error *err) {
   if (!r->autocommit_given) return true;
-  if (!check_place(r, err)) return false;
-  struct transaction *t = of_session(router_of(r)->transactions, r->lsid);
-  // What a command of the transaction asks for in turn ($lookup) is part of it, and has its turn.
-  if (r->conn == NULL) return go_on(r, t, err) && take_part(r, t);
-  t->users++;
-  if (!mutex_lock(r->op, &t->turn, err)) {
-    t->users--;
+  if (!check_target(r, err)) return false;
+  struct transaction *t = session_transaction(router_of(r)->transactions, r->lsid);
+  // A nested command, such as a read of $lookup, belongs to the running statement, which already holds the mutex.
+  if (r->conn == NULL) return check_continuation(r, t, err) && attach_request(r, t);
+  t->n_commands++;
+  if (!mutex_lock(r->op, &t->mutex, err)) {
+    t->n_commands--;
     return false;
   }
-  if (!take_up(r, t, err)) {
-    let_go(t);
+  if (!start_or_continue(r, t, err)) {
+    release_transaction(t);
     return false;
   }
-  return take_part(r, t);
+  return attach_request(r, t);
 }
 
 // --- the end of a command ---
 
-// A reply without an error can still say that something failed: of some statement, or of some shard.
-static bool says_failure(const bson_t *reply) {
+// Returns true if the reply of a successful command reports the failure of a statement or of a shard.
+static bool reports_failure(const bson_t *reply) {
   return doc_has(reply, "writeErrors") || doc_i64(reply, "nErrors", 0) > 0 || doc_i64(reply, "ok", 1) == 0;
 }
 
@@ -281,19 +285,19 @@ void transactions_leave(struct request *r, bson_t *reply, const struct error *er
   transaction_count_statements(&router_of(r)->transactions->counts, t);
   bool statement = !(r->command->flags & CMD_ENDS_TRANSACTION);
   if (statement && err == NULL) append_recovery_token(t, reply);
-  if (statement && (err != NULL || says_failure(reply))) {
+  if (statement && (err != NULL || reports_failure(reply))) {
     char name[24];
     const char *cause = err != NULL ? error_code_name(err->code, name) : "writeErrors";
     transaction_set_state(router_of(r), t, TRANSACTION_ABORTED, cause);
     transaction_abort_later(router_of(r), t);
   }
-  let_go(t);
+  release_transaction(t);
 }
 
 // --- currentOp ---
 
 static void describe(const struct transaction *t, bson_t *doc) {
-  bson_t list, one;
+  bson_t list, element;
   transaction_append_parameters(doc, "parameters", t->number, t->read_concern);
   transaction_times_append(&t->times, doc);
   bson_append_int32(doc, "numParticipants", -1, (int32_t)t->n);
@@ -303,11 +307,12 @@ static void describe(const struct transaction *t, bson_t *doc) {
     char text[16];
     const char *key;
     size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_document_begin(&list, key, (int)len, &one);
-    bson_append_utf8(&one, "name", -1, p->shard, -1);
-    bson_append_bool(&one, "coordinator", -1, t->recovery_shard != NULL && strcmp(t->recovery_shard, p->shard) == 0);
-    bson_append_bool(&one, "readOnly", -1, !p->wrote);
-    bson_append_document_end(&list, &one);
+    bson_append_document_begin(&list, key, (int)len, &element);
+    bson_append_utf8(&element, "name", -1, p->shard, -1);
+    bson_append_bool(&element, "coordinator", -1,
+                     t->recovery_shard != NULL && strcmp(t->recovery_shard, p->shard) == 0);
+    bson_append_bool(&element, "readOnly", -1, !p->wrote);
+    bson_append_document_end(&list, &element);
   }
   bson_append_array_end(doc, &list);
   size_t writers = transaction_writers(t);
@@ -332,11 +337,11 @@ struct listing {
 static bool append_idle(void *ctx, const void *key, size_t len, void *value) {
   const struct listing *l = ctx;
   const struct transaction *t = value;
-  if (t->users > 0 || (t->state != TRANSACTION_OPEN && t->state != TRANSACTION_COMMITTING)) return true;
-  bson_t about = BSON_INITIALIZER;
-  describe(t, &about);
-  transaction_append_idle(l->array, l->n, l->host, &t->times, t->lsid, &about);
-  bson_destroy(&about);
+  if (t->n_commands > 0 || (t->state != TRANSACTION_OPEN && t->state != TRANSACTION_COMMITTING)) return true;
+  bson_t details = BSON_INITIALIZER;
+  describe(t, &details);
+  transaction_append_idle(l->array, l->n, l->host, &t->times, t->lsid, &details);
+  bson_destroy(&details);
   return true;
 }
 
@@ -349,12 +354,12 @@ void router_transactions_append_idle(const struct transactions *all, bson_t *arr
 static bool count_open(void *ctx, const void *key, size_t len, void *value) {
   const struct transaction *t = value;
   int64_t *open = ctx;
-  if (t->state == TRANSACTION_OPEN) open[t->users > 0]++;
+  if (t->state == TRANSACTION_OPEN) open[t->n_commands > 0]++;
   return true;
 }
 
 void router_transactions_status(const struct transactions *all, bson_t *out) {
-  int64_t open[2] = {0}; // resting, at work
+  int64_t open[2] = {0}; // inactive, active
   map_each(all->by_session, count_open, open);
   bson_append_int64(out, "currentOpen", -1, open[0] + open[1]);
   bson_append_int64(out, "currentActive", -1, open[1]);

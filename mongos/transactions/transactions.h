@@ -34,13 +34,15 @@ void transactions_abort_pinned(struct transactions *all, uint64_t connection);
 void transaction_set_state(struct router *rt, struct transaction *t, enum transaction_state state, const char *cause);
 struct transaction_counts *transactions_counts(struct transactions *all);
 // Commits the request's transaction on its shards, and waits for them. After a failure, the commit may be retried
-// unless transaction_is_refused() returns true for the error.
+// unless transaction_commit_was_rejected() returns true for the error.
 bool transaction_commit(struct request *r, bson_t *reply, struct error *err);
-bool transaction_is_refused(const struct error *err);
+// Returns true if a shard's error proves that the transaction has not committed. After any other error, the transaction
+// may have committed, and the client retries the commit.
+bool transaction_commit_was_rejected(const struct error *err);
 // Sends a commit or an abort to a shard's primary and waits for the reply. Both are idempotent, because the shard
-// answers a repetition from its records.
-bool transaction_ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body, int64_t timeout_ms,
-                     const bson_t **reply, struct error *err);
+// replies to a repeated request from its records.
+bool transaction_call_shard(struct operation *op, struct router *rt, const char *shard, const bson_t *body,
+                            int64_t timeout_ms, const bson_t **reply, struct error *err);
 // Aborts the transaction on its shards and waits for them.
 void transaction_abort_now(struct operation *op, struct router *rt, const struct transaction *t);
 // Aborts the transaction on its shards in the background. A shard that misses the message aborts it when it expires.

@@ -1,4 +1,5 @@
-// Coordinating, and looking after what is undecided. See coordinator.h.
+// The coordinator of a two-phase commit, and the recovery of unfinished commits. coordinator.h states the safety rules.
+// Start at decide().
 #include "shardd/transactions/coordinator.h"
 
 #include <string.h>
@@ -15,35 +16,37 @@
 #include "shardd/peer.h"
 
 enum {
-  PREPARE_MS = 10000,      // then the transaction is aborted
-  PREPARE_MS_PER_MB = 250, // a large participant gets this much more time
-  TELL_MS = 2000, // the client's answer waits no longer for those that have to hear the decision; nor does who asks
-  ROUND_MS = 1000,
+  PREPARE_TIMEOUT_MS = 10000, // the coordinator aborts if a participant has not prepared within this time
+  PREPARE_MS_PER_MB = 250,    // a large participant gets this much more time
+  DECISION_TIMEOUT_MS = 2000, // for a request that delivers or queries a decision
+  RECOVERY_INTERVAL_MS = 1000,
 };
 
-struct member { // a shard that wrote
+// Another shard on which the transaction has written.
+struct participant {
   const char *shard;
-  int64_t statements;
+  int64_t statements; // the number that the router has counted; -1 = not specified
   uint16_t written_mb;
-  bool ok;
-  char why[256];
-  int32_t code; // of the error in `why`
+  bool ok;           // the last request to this shard has succeeded
+  char message[256]; // of the error, if the shard has failed to prepare
+  int32_t code;      // of the same error
 };
 
+// The two-phase commit of one transaction.
 struct coordination {
   struct shard *sh;
   uint8_t lsid[16];
   int64_t txn_number;
-  struct member *others;
+  struct participant *others;
   size_t n;
   uint64_t time; // of the commit
   bool commit;
-  bool unknown;        // only the log knows
-  struct arena *arena; // of tell_later(), its own; else NULL
+  bool outcome_unknown; // the decision was proposed, but only the Raft log shows whether it has committed
+  struct arena *arena;  // owns the structure during a delivery in the background; otherwise NULL
 };
 
-// {<name>: 1, lsid, txnNumber, autocommit: false}
-static bson_t *command_of(struct arena *a, const struct coordination *c, const char *name) {
+// Returns {<name>: 1, lsid, txnNumber, autocommit: false}.
+static bson_t *transaction_command(struct arena *a, const struct coordination *c, const char *name) {
   bson_t *body = arena_bson(a), lsid;
   BSON_APPEND_INT32(body, name, 1);
   BSON_APPEND_DOCUMENT_BEGIN(body, "lsid", &lsid);
@@ -55,7 +58,7 @@ static bson_t *command_of(struct arena *a, const struct coordination *c, const c
 }
 
 static const bson_t *decision_command(struct arena *a, const struct coordination *c) {
-  bson_t *body = command_of(a, c, c->commit ? "commitTransaction" : "abortTransaction");
+  bson_t *body = transaction_command(a, c, c->commit ? "commitTransaction" : "abortTransaction");
   if (c->commit)
     doc_append_ts(body, "commitTimestamp", c->time);
   else
@@ -63,27 +66,29 @@ static const bson_t *decision_command(struct arena *a, const struct coordination
   return body;
 }
 
-static void prepare_one(struct operation *op, size_t i, void *ctx) {
+static void send_prepare(struct operation *op, size_t i, void *ctx) {
   const struct coordination *c = ctx;
-  struct member *m = &c->others[i];
+  struct participant *p = &c->others[i];
   struct error err = {0};
-  bson_t *body = command_of(op->arena, c, "prepareTransaction");
+  bson_t *body = transaction_command(op->arena, c, "prepareTransaction");
   BSON_APPEND_UTF8(body, "coordinator", c->sh->name);
-  if (m->statements >= 0) BSON_APPEND_INT64(body, "statements", m->statements);
-  m->ok =
-      peer_call(op, c->sh, m->shard, "admin", body, PREPARE_MS + m->written_mb * PREPARE_MS_PER_MB, true, NULL, &err);
-  (void)snprintf(m->why, sizeof m->why, "%s", err.message);
-  m->code = err.code;
+  if (p->statements >= 0) BSON_APPEND_INT64(body, "statements", p->statements);
+  p->ok = peer_call(op, c->sh, p->shard, "admin", body, PREPARE_TIMEOUT_MS + p->written_mb * PREPARE_MS_PER_MB, true,
+                    NULL, &err);
+  (void)snprintf(p->message, sizeof p->message, "%s", err.message);
+  p->code = err.code;
 }
 
-static void tell_one(struct operation *op, size_t i, void *ctx) {
+static void send_decision(struct operation *op, size_t i, void *ctx) {
   const struct coordination *c = ctx;
-  struct member *m = &c->others[i];
+  struct participant *p = &c->others[i];
   struct error err = {0};
-  m->ok = peer_call(op, c->sh, m->shard, "admin", decision_command(op->arena, c), TELL_MS, true, NULL, &err);
+  p->ok =
+      peer_call(op, c->sh, p->shard, "admin", decision_command(op->arena, c), DECISION_TIMEOUT_MS, true, NULL, &err);
 }
 
-static const struct member *failed_one(const struct coordination *c) {
+// Returns the first participant whose last request has failed, or NULL.
+static const struct participant *first_failed(const struct coordination *c) {
   for (size_t i = 0; i < c->n; i++)
     if (!c->others[i].ok) return &c->others[i];
   return NULL;
@@ -107,35 +112,37 @@ static const bson_t *decision_document(struct arena *a, const struct coordinatio
   return doc;
 }
 
-// All have committed: the decision need not be kept any longer. If this fails, coordinator_run() does it again.
-static void forget(struct operation *op, const struct coordination *c) {
+// Deletes the decision only if every participant has acknowledged it (rule T5). If the deletion fails,
+// coordinator_run() repeats it.
+static void delete_decision_if_delivered(struct operation *op, const struct coordination *c) {
   bson_value_t id;
   struct error err = {0};
-  if (!failed_one(c) && doc_value(decision_document(op->arena, c), "_id", &id))
+  if (!first_failed(c) && doc_value(decision_document(op->arena, c), "_id", &id))
     (void)local_delete_now(op, &c->sh->node, DECISIONS_NS, &id, &err);
 }
 
-// --- the command ---
+// --- coordinateCommitTransaction ---
 
 static bool read_participants(struct request *r, struct coordination *c, const bson_t *list, struct error *err) {
   bson_iter_t it;
   c->others = arena_zalloc(r->op->arena, (bson_count_keys(list) + 1) * sizeof *c->others);
   (void)bson_iter_init(&it, list);
   while (bson_iter_next(&it)) {
-    bson_t one;
+    bson_t element;
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return error_set(err, ERR_TypeMismatch, "participants must be documents");
-    iter_doc(&one, &it);
-    const char *shard = doc_str(&one, "shardId", NULL);
+    iter_doc(&element, &it);
+    const char *shard = doc_str(&element, "shardId", NULL);
     if (!shard) return error_set(err, ERR_IDLFailedToParse, "BSON field 'participants.shardId' is missing");
     if (strcmp(shard, c->sh->name) != 0)
-      c->others[c->n++] = (struct member){.shard = arena_strdup(r->op->arena, shard),
-                                          .statements = doc_i64(&one, "statements", -1),
-                                          .written_mb = (uint16_t)doc_i64(&one, "writtenMB", 0)};
+      c->others[c->n++] = (struct participant){.shard = arena_strdup(r->op->arena, shard),
+                                               .statements = doc_i64(&element, "statements", -1),
+                                               .written_mb = (uint16_t)doc_i64(&element, "writtenMB", 0)};
   }
   return true;
 }
 
-static const bson_t *decision_of(struct request *r) {
+// Returns the decision document of the request's transaction, or NULL.
+static const bson_t *find_decision_document(struct request *r) {
   struct coordination c = {.txn_number = r->txn_number};
   const bson_t *doc;
   bson_value_t id;
@@ -145,104 +152,112 @@ static const bson_t *decision_of(struct request *r) {
   return found ? doc : NULL;
 }
 
-// The session may have gone on since; the decision stays until all have heard it.
-static bool find_decision(struct request *r, uint64_t *time) {
-  const bson_t *doc = decision_of(r);
+// Reads the commit time from the decision document. That document remains until every participant has the decision,
+// whereas the session's next transaction replaces the commit record.
+static bool find_commit_time(struct request *r, uint64_t *time) {
+  const bson_t *doc = find_decision_document(r);
   return doc && doc_timestamp(doc, "time", time);
 }
 
-static bool outcome(struct request *r, bson_t *reply, struct error *err) {
+// Succeeds if the transaction has committed. Fails with NoSuchTransaction if it can never commit (rule T4).
+static bool reply_with_outcome(struct request *r, bson_t *reply, struct error *err) {
   uint64_t time = 0;
-  bool committed = transaction_outcome(r, find_decision, &time, err);
+  bool committed = transaction_outcome(r, find_commit_time, &time, err);
   if (committed && time) doc_append_ts(reply, "commitTimestamp", time);
   if (committed) operation_note_event(r->op, time);
   return committed;
 }
 
+// Runs the first phase. Succeeds only if every other participant has logged its prepare record (rule T1).
 static bool prepare_all(struct request *r, struct coordination *c, struct error *err) {
   if (!fail_point_pause(r->op, FAIL_hangBeforeWritingParticipantList, err) ||
       !fail_point_pause(r->op, FAIL_hangBeforeSendingPrepare, err))
     return false;
-  op_parallel(r->op, c->n, prepare_one, c);
-  const struct member *refused = failed_one(c);
+  op_parallel(r->op, c->n, send_prepare, c);
+  const struct participant *failed = first_failed(c);
   // Drivers retry a transaction after NoSuchTransaction, which cannot help if it did something unsupported.
-  bool unsupported = refused && refused->code == ERR_OperationNotSupportedInTransaction;
-  if (refused)
-    return error_set(err, unsupported ? refused->code : ERR_NoSuchTransaction,
+  bool unsupported = failed && failed->code == ERR_OperationNotSupportedInTransaction;
+  if (failed)
+    return error_set(err, unsupported ? failed->code : ERR_NoSuchTransaction,
                      "Transaction %lld was aborted: shard %s could not prepare it: %s", (long long)c->txn_number,
-                     refused->shard, refused->why);
+                     failed->shard, failed->message);
   return fail_point_pause(r->op, FAIL_hangBeforeWritingDecision, err);
 }
 
-static void tell_all(struct operation *op, struct coordination *c) {
+// Runs the second phase. Sends the decision to the other participants, and deletes the document of a delivered commit.
+static void deliver_decision(struct operation *op, struct coordination *c) {
   struct error ignored;
-  INVARIANT(!c->unknown);
+  INVARIANT(!c->outcome_unknown);
   if (c->commit && !fail_point_pause(op, FAIL_hangBeforeSendingCommit, &ignored)) return;
-  op_parallel(op, c->n, tell_one, c);
-  if (c->commit && fail_point_pause(op, FAIL_hangBeforeDeletingCoordinatorDoc, &ignored)) forget(op, c);
+  op_parallel(op, c->n, send_decision, c);
+  if (c->commit && fail_point_pause(op, FAIL_hangBeforeDeletingCoordinatorDoc, &ignored))
+    delete_decision_if_delivered(op, c);
 }
 
-// What the coordinator answers to who asks for the outcome. false: it is not known yet.
-static bool take_outcome(struct coordination *c, bool committed, const bson_t *reply, const struct error *err) {
+// Reads the decision from the coordinator's reply. Returns false if the outcome is still unknown. Only
+// NoSuchTransaction proves an abort, so any other error leaves the participants prepared (rule T3).
+static bool read_outcome(struct coordination *c, bool committed, const bson_t *reply, const struct error *err) {
   c->commit = committed;
   return committed ? reply && doc_timestamp(reply, "commitTimestamp", &c->time) : err->code == ERR_NoSuchTransaction;
 }
 
-static void tell_in_background(struct operation *op, void *arg) {
+static void run_background_delivery(struct operation *op, void *arg) {
   struct coordination *c = arg;
-  bson_t *answer = arena_bson(op->arena);
+  bson_t *local_reply = arena_bson(op->arena);
   struct error err = {0};
-  const bson_t *question = command_of(op->arena, c, "coordinateCommitTransaction");
-  if (c->unknown) {
-    bool committed = dispatch_local(c->sh->node.dispatcher, op, "admin", question, answer, &err);
-    c->unknown = !take_outcome(c, committed, answer, &err);
+  const bson_t *query = transaction_command(op->arena, c, "coordinateCommitTransaction");
+  if (c->outcome_unknown) {
+    bool committed = dispatch_local(c->sh->node.dispatcher, op, "admin", query, local_reply, &err);
+    c->outcome_unknown = !read_outcome(c, committed, local_reply, &err);
   }
-  if (!c->unknown) tell_all(op, c); // else they will ask
+  if (!c->outcome_unknown) deliver_decision(op, c); // otherwise the participants will query the decision
   arena_free(c->arena);
 }
 
-// The router has gone, or its time was over, and with it the command: the others' documents are locked until they hear
-// what was decided.
-static void tell_later(const struct coordination *of) {
+// Continues in a new operation after the command was interrupted, for example by a disconnect or by maxTimeMS. The
+// participants keep their locks until they receive the decision.
+static void deliver_in_background(const struct coordination *original) {
   struct arena *a = arena_new();
   struct coordination *c = arena_alloc(a, sizeof *c);
-  *c = *of;
+  *c = *original;
   c->arena = a;
-  c->others = arena_zalloc(a, (of->n + 1) * sizeof *c->others);
-  for (size_t i = 0; i < of->n; i++) c->others[i].shard = arena_strdup(a, of->others[i].shard);
-  background_start(c->sh, "transactionDecision", tell_in_background, c);
+  c->others = arena_zalloc(a, (original->n + 1) * sizeof *c->others);
+  for (size_t i = 0; i < original->n; i++) c->others[i].shard = arena_strdup(a, original->others[i].shard);
+  background_start(c->sh, "transactionDecision", run_background_delivery, c);
 }
 
+// Prepares the other participants, logs the decision and delivers it. Returns true if the transaction has committed.
 static bool decide(struct request *r, struct coordination *c, struct transaction *t, bson_t *reply, struct error *err) {
-  struct error ended;
+  struct error interruption;
   c->sh->counters.two_phase_started++;
   if (prepare_all(r, c, err)) {
-    // invariant: later than all times at which the others prepared, which their replies carried; and no entry between
-    // it and the one that is proposed in this very step.
-    INVARIANT(!failed_one(c));
+    // The commit time is later than every prepare time, because the participants' replies have advanced this clock. The
+    // entry is proposed without a yield, so no other entry is proposed after this tick and before the decision.
+    INVARIANT(!first_failed(c));
     c->time = cluster_clock_tick(&c->sh->node.clock);
-    c->commit = transaction_decide(r, t, DECISIONS_NS, decision_document(r->op->arena, c), c->time, &c->unknown, err);
+    c->commit =
+        transaction_decide(r, t, DECISIONS_NS, decision_document(r->op->arena, c), c->time, &c->outcome_unknown, err);
   } else {
-    transaction_give_up(t);
+    transaction_abort_and_fence(t);
   }
-  INVARIANT(!c->commit || !c->unknown);
-  transaction_coordinated(t);
+  INVARIANT(!c->commit || !c->outcome_unknown);
+  transaction_end_coordination(t);
   c->sh->counters.two_phase_committed += c->commit;
-  c->sh->counters.two_phase_aborted += !c->commit && !c->unknown;
-  // invariant: once the decision is proposed only the log knows: nobody is told "abort" then.
-  if (!c->unknown && op_check(r->op, &ended)) tell_all(r->op, c);
-  if (!op_check(r->op, &ended)) tell_later(c);
-  if (c->commit && failed_one(c)) BSON_APPEND_BOOL(reply, "undelivered", true);
+  c->sh->counters.two_phase_aborted += !c->commit && !c->outcome_unknown;
+  // A proposed decision may still commit, so the participants get no abort while its outcome is unknown (rule T4).
+  if (!c->outcome_unknown && op_check(r->op, &interruption)) deliver_decision(r->op, c);
+  if (!op_check(r->op, &interruption)) deliver_in_background(c);
+  if (c->commit && first_failed(c)) BSON_APPEND_BOOL(reply, "undelivered", true);
   return c->commit;
 }
 
-static void finish(struct operation *op, struct shard *sh, const bson_t *doc);
+static void redeliver_decision(struct operation *op, struct shard *sh, const bson_t *doc);
 
-// The client's router asks once more, perhaps because some shard had not heard it.
-static void tell_again(struct request *r, bson_t *reply) {
-  const bson_t *doc = decision_of(r);
-  if (doc) finish(r->op, shard_of(r), doc);
-  if (doc && decision_of(r)) BSON_APPEND_BOOL(reply, "undelivered", true);
+// Delivers a commit again for a router that repeats its request, because a participant may have missed the decision.
+static void redeliver_for_router(struct request *r, bson_t *reply) {
+  const bson_t *doc = find_decision_document(r);
+  if (doc) redeliver_decision(r->op, shard_of(r), doc);
+  if (doc && find_decision_document(r)) BSON_APPEND_BOOL(reply, "undelivered", true);
 }
 
 static bool coordinate(struct request *r, bson_t *reply, struct error *err) {
@@ -250,13 +265,13 @@ static bool coordinate(struct request *r, bson_t *reply, struct error *err) {
   bson_t list;
   memcpy(c.lsid, r->lsid, sizeof c.lsid);
   if (!shard_require_identity(c.sh, err)) return false;
-  if (doc_bool(r->body, "peek", false)) return BSON_APPEND_BOOL(reply, "committed", decision_of(r) != NULL);
-  if (!doc_doc(r->body, "participants", &list)) return outcome(r, reply, err);
+  if (doc_bool(r->body, "peek", false)) return BSON_APPEND_BOOL(reply, "committed", find_decision_document(r) != NULL);
+  if (!doc_doc(r->body, "participants", &list)) return reply_with_outcome(r, reply, err);
   if (!read_participants(r, &c, &list, err)) return false;
-  struct transaction *t = bson_empty(&list) ? NULL : transaction_to_coordinate(r, err);
+  struct transaction *t = bson_empty(&list) ? NULL : transaction_begin_coordination(r, err);
   if (t) return decide(r, &c, t, reply, err);
-  if (!outcome(r, reply, err)) return false; // a router repeats the commit or recovers its outcome
-  tell_again(r, reply);
+  if (!reply_with_outcome(r, reply, err)) return false; // a router repeats the commit or recovers its outcome
+  redeliver_for_router(r, reply);
   return true;
 }
 
@@ -266,7 +281,7 @@ const struct command shardd_transaction_commands[] = {
     {0},
 };
 
-// --- what an earlier primary, or a silence, left undone ---
+// --- recovery after a failover or a lost message ---
 
 static bool read_id(const bson_t *doc, struct coordination *c) {
   bson_t id;
@@ -275,7 +290,8 @@ static bool read_id(const bson_t *doc, struct coordination *c) {
   return true;
 }
 
-static void finish(struct operation *op, struct shard *sh, const bson_t *doc) {
+// Sends the commit of a stored decision document to its participants.
+static void redeliver_decision(struct operation *op, struct shard *sh, const bson_t *doc) {
   struct coordination c = {.sh = sh, .commit = true};
   bson_t shards;
   bson_iter_t it;
@@ -284,85 +300,90 @@ static void finish(struct operation *op, struct shard *sh, const bson_t *doc) {
   (void)bson_iter_init(&it, &shards);
   while (bson_iter_next(&it))
     if (BSON_ITER_HOLDS_UTF8(&it)) c.others[c.n++].shard = bson_iter_utf8(&it, NULL);
-  op_parallel(op, c.n, tell_one, &c);
-  forget(op, &c);
+  op_parallel(op, c.n, send_decision, &c);
+  delete_decision_if_delivered(op, &c);
 }
 
-static void ask(struct operation *op, struct shard *sh, const bson_t *doc) {
+// Queries the coordinator about the transaction of a prepare record, and applies the decision. If the query fails, the
+// transaction stays prepared (rule T3).
+static void query_coordinator(struct operation *op, struct shard *sh, const bson_t *doc) {
   struct coordination c = {.sh = sh};
   const char *coordinator = doc_str(doc, "coordinator", NULL);
   const bson_t *reply = NULL;
   struct error err = {0};
   if (!coordinator || !read_id(doc, &c)) return;
-  bool committed = peer_call(op, sh, coordinator, "admin", command_of(op->arena, &c, "coordinateCommitTransaction"),
-                             TELL_MS, true, &reply, &err);
-  if (!take_outcome(&c, committed, reply, &err)) return;
+  bool committed =
+      peer_call(op, sh, coordinator, "admin", transaction_command(op->arena, &c, "coordinateCommitTransaction"),
+                DECISION_TIMEOUT_MS, true, &reply, &err);
+  if (!read_outcome(&c, committed, reply, &err)) return;
   log_info("TXN", "Received a query for the decision on a prepared transaction",
            "txnNumber:l committed:b coordinator:s", c.txn_number,
            c.commit ? decision_command(op->arena, &c) : arena_bson(op->arena), coordinator);
-  bson_t *answer = arena_bson(op->arena);
-  (void)dispatch_local(sh->node.dispatcher, op, "admin", decision_command(op->arena, &c), answer, &err);
+  bson_t *local_reply = arena_bson(op->arena);
+  (void)dispatch_local(sh->node.dispatcher, op, "admin", decision_command(op->arena, &c), local_reply, &err);
 }
 
+// A reader's query for a decision, which does not abort an undecided transaction (prepared_wait.h).
 struct peek {
-  struct coordination of;
+  struct coordination coordination;
   const char *coordinator;
   int64_t ms;
-  bool answered;
+  bool replied;
 };
 
-static void peek_branch(struct operation *op, size_t i, void *ctx) {
+static void send_peek(struct operation *op, size_t i, void *ctx) {
   struct peek *p = ctx;
   struct error ignored;
   const bson_t *reply;
-  bson_t *body = command_of(op->arena, &p->of, "coordinateCommitTransaction");
+  bson_t *body = transaction_command(op->arena, &p->coordination, "coordinateCommitTransaction");
   BSON_APPEND_BOOL(body, "peek", true);
   op_deadline_in(op, p->ms, ERR_ExceededTimeLimit); // also bounds the search for a primary
-  p->answered = peer_call(op, p->of.sh, p->coordinator, "admin", body, p->ms, true, &reply, &ignored);
-  p->of.commit = p->answered && doc_bool(reply, "committed", false);
+  p->replied = peer_call(op, p->coordination.sh, p->coordinator, "admin", body, p->ms, true, &reply, &ignored);
+  p->coordination.commit = p->replied && doc_bool(reply, "committed", false);
 }
 
-// The decision document exists from the commit until all participants have committed.
-static bool peek(struct operation *op, struct node *n, const char *coordinator, const uint8_t lsid[16],
-                 int64_t txn_number, int64_t ms, bool *committed) {
-  struct peek p = {.of = {.sh = n->daemon, .txn_number = txn_number}, .coordinator = coordinator, .ms = ms};
-  memcpy(p.of.lsid, lsid, sizeof p.of.lsid);
-  if (shard_enabled(p.of.sh)) op_apart(op, 1, peek_branch, &p);
-  *committed = p.of.commit;
-  return p.answered;
+// Implements decision_query. The decision document exists from the commit until all participants have committed.
+static bool peek_at_decision(struct operation *op, struct node *n, const char *coordinator, const uint8_t lsid[16],
+                             int64_t txn_number, int64_t ms, bool *committed) {
+  struct peek p = {.coordination = {.sh = n->daemon, .txn_number = txn_number}, .coordinator = coordinator, .ms = ms};
+  memcpy(p.coordination.lsid, lsid, sizeof p.coordination.lsid);
+  if (shard_enabled(p.coordination.sh)) op_apart(op, 1, send_peek, &p);
+  *committed = p.coordination.commit;
+  return p.replied;
 }
 
-struct round {
+struct recovery_pass {
   struct shard *sh;
   const bson_t **docs;
-  uint64_t before;
+  uint64_t until; // documents with a later time are skipped
   void (*fn)(struct operation *op, struct shard *sh, const bson_t *doc);
 };
 
-static void one_of_round(struct operation *op, size_t i, void *ctx) {
-  const struct round *x = ctx;
+static void recover_one(struct operation *op, size_t i, void *ctx) {
+  const struct recovery_pass *pass = ctx;
   uint64_t time;
-  if (doc_timestamp(x->docs[i], "time", &time) && time <= x->before) x->fn(op, x->sh, x->docs[i]);
+  if (doc_timestamp(pass->docs[i], "time", &time) && time <= pass->until) pass->fn(op, pass->sh, pass->docs[i]);
 }
 
-// All at once: one that has to do with a shard that does not answer holds up no other.
-static void each(struct operation *op, struct shard *sh, const char *ns, uint64_t before,
-                 void (*fn)(struct operation *op, struct shard *sh, const bson_t *doc)) {
-  struct round x = {.sh = sh, .before = before, .fn = fn};
-  size_t n = local_find(&sh->node, op->arena, ns, arena_bson(op->arena), NULL, 0, &x.docs);
-  if (n) op_parallel(op, n, one_of_round, &x);
+// Calls fn for the documents of `ns` in parallel, so that an unreachable shard does not delay the other transactions.
+static void recover_all(struct operation *op, struct shard *sh, const char *ns, uint64_t until,
+                        void (*fn)(struct operation *op, struct shard *sh, const bson_t *doc)) {
+  struct recovery_pass pass = {.sh = sh, .until = until, .fn = fn};
+  size_t n = local_find(&sh->node, op->arena, ns, arena_bson(op->arena), NULL, 0, &pass.docs);
+  if (n) op_parallel(op, n, recover_one, &pass);
 }
 
 void coordinator_run(struct operation *op, void *shard) {
   struct shard *sh = shard;
-  uint64_t last = sh->node.clock.time; // what is a round old is nobody's who is still at work
-  prepared_set_decision_query(&sh->node, peek);
-  while (op_sleep(op, ROUND_MS, NULL)) {
+  // A pass handles only the documents that predate the previous pass. A newer one usually belongs to a running command.
+  uint64_t previous_pass = sh->node.clock.time;
+  prepared_set_decision_query(&sh->node, peek_at_decision);
+  while (op_sleep(op, RECOVERY_INTERVAL_MS, NULL)) {
     arena_reset(op->arena);
     if (!shard_enabled(sh)) continue;
     uint64_t now = sh->node.clock.time;
-    each(op, sh, DECISIONS_NS, last, finish);
-    each(op, sh, PREPARED_NS, last, ask);
-    last = now;
+    recover_all(op, sh, DECISIONS_NS, previous_pass, redeliver_decision);
+    recover_all(op, sh, PREPARED_NS, previous_pass, query_coordinator);
+    previous_pass = now;
   }
 }

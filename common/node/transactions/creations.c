@@ -1,4 +1,4 @@
-// Drafts of a transaction, and the claim to their names. See creations.h.
+// Creates a transaction's draft collections, and locks their names at the commit. See creations.h.
 #include "common/node/transactions/creations.h"
 
 #include <string.h>
@@ -11,12 +11,12 @@
 #include "common/store/catalog/draft.h"
 #include "common/store/catalog/successor.h"
 
-enum { MOST_CREATIONS = 256 }; // all their files are made, and are open, while one entry is applied
+enum { MAX_CREATIONS = 256 }; // applying one log entry creates the files of all of them and keeps them open
 
 struct creation {
   struct creation *next;
   uint8_t uuid[16];
-  struct access *access; // with the name: the check of versions under which the collection belongs here
+  struct access *access; // has the namespace, and the version check that allowed the collection on this shard
 };
 
 struct collection *request_collection(const struct request *r, const char *ns) {
@@ -32,8 +32,8 @@ static bool may_add(const struct request *r, const char *ns, const bson_t *optio
   if (request_collection(r, ns) || store_view(request_node(r)->store, ns))
     return error_set(err, ERR_NamespaceExists, "Collection %s already exists.", ns);
   for (const struct creation *c = r->transaction->creations; c; c = c->next) n++;
-  return n < MOST_CREATIONS || error_set(err, ERR_TransactionTooLarge,
-                                         "A transaction can create at most %d collections on a shard", MOST_CREATIONS);
+  return n < MAX_CREATIONS || error_set(err, ERR_TransactionTooLarge,
+                                        "A transaction can create at most %d collections on a shard", MAX_CREATIONS);
 }
 
 bool creation_add(struct request *r, const char *ns, const bson_t *options, struct error *err) {
@@ -45,30 +45,30 @@ bool creation_add(struct request *r, const char *ns, const bson_t *options, stru
       !node_enter(r, t->arena, ns, true, &c->access, err))
     return false;
   if (n->hooks.may_create && !n->hooks.may_create(r->op, n->hooks.ctx, r, ns, err)) return false;
-  const bson_t *none = arena_bson(r->op->arena);
+  const bson_t *empty = arena_bson(r->op->arena);
   uint32_t file = store_next_file_id(n->store);
   uuid_new(c->uuid);
   (void)draft_new(t->arena, n->store, c->uuid, ns, options, file);
-  change_create(write_changes(w), c->uuid, ns, options, file, none, none);
+  change_create(write_changes(w), c->uuid, ns, options, file, empty, empty);
   c->next = t->creations;
   t->creations = c;
   return true;
 }
 
-// invariant: a collection is created only where its database still is, and nothing else has its name. Who drops or
-// moves the database first voids all checks of versions, and then waits for the lock of the database's name: for those
-// that were prepared before.
-static bool claim(struct transaction *t, const struct access *x) {
+// Locks the name if it is unused and the database is still on this shard. An operation that drops or moves the database
+// first invalidates all version checks, which stops later claims. It then waits for the lock on the database's name,
+// which the transactions that are already prepared hold.
+static bool claim_name(struct transaction *t, const struct access *access) {
   struct node *n = t->node;
-  struct error moved;
-  return !store_collection(n->store, x->ns) && !store_view(n->store, x->ns) && node_still(n, x, true, &moved) &&
-         write_lock_namespace(t->write, x->ns, true) &&
-         write_lock_namespace(t->write, namespace_database(t->arena, x->ns), false);
+  struct error ignored;
+  return !store_collection(n->store, access->ns) && !store_view(n->store, access->ns) &&
+         node_still(n, access, true, &ignored) && write_lock_namespace(t->write, access->ns, true) &&
+         write_lock_namespace(t->write, namespace_database(t->arena, access->ns), false);
 }
 
 bool creations_claim(struct transaction *t, struct error *err) {
   for (const struct creation *c = t->creations; c; c = c->next) {
-    if (claim(t, c->access)) continue;
+    if (claim_name(t, c->access)) continue;
     return error_set(err, ERR_WriteConflict,
                      "Caused by :: Collection namespace '%s' is already in use, or its database has changed. :: Please "
                      "retry your operation or multi-document transaction.",

@@ -1,20 +1,21 @@
-// Collections that a transaction creates. Its own statements work on drafts (common/store/catalog/draft.h); for
-// everybody else they come into being with the entry that commits it, indexes and documents included, or never.
+// The collections that a transaction creates. Its statements work on drafts (common/store/catalog/draft.h). Other
+// operations first see such a collection, with its indexes and documents, when the transaction's commit is applied.
 //
-// An open transaction has no lock on such a name, so that nobody waits for it. Whoever creates the collection first
-// wins, and the other transactions end with a write conflict when they commit, as in MongoDB.
+// An open transaction does not lock the name, so no other operation waits for it. The first creation that commits
+// succeeds. Any other transaction that creates the collection fails with WriteConflict at its commit, as in MongoDB.
 #ifndef SHARDLET_NODE_CREATIONS_H
 #define SHARDLET_NODE_CREATIONS_H
 
 #include "common/node/node.h"
 
-// The collection of this name as the request sees it: its transaction's draft, or the store's. NULL: there is none.
+// Returns the collection as the request sees it, which is its transaction's draft or else the stored collection.
+// Returns NULL if neither exists.
 struct collection *request_collection(const struct request *r, const char *ns);
-// Creates it in the request's transaction. May yield, for the check of versions. err NamespaceExists,
-// TransactionTooLarge, OperationNotSupportedInTransaction for a view.
+// Creates a draft in the request's transaction. Fails with NamespaceExists or TransactionTooLarge, or with
+// OperationNotSupportedInTransaction for a view. May yield in the version check.
 bool creation_add(struct request *r, const char *ns, const bson_t *options, struct error *err);
-// In the step that commits or prepares the transaction: locks the names of its drafts, and those of their databases
-// shared. err WriteConflict: the transaction has to end.
+// Locks the names of the drafts exclusively, and the names of their databases in shared mode. Call it in the
+// uninterrupted step that commits or prepares. If it fails with WriteConflict, the caller must abort.
 bool creations_claim(struct transaction *t, struct error *err);
 // Does the same for a transaction that has written to several shards. In strict mode it fails with
 // OperationNotSupportedInTransaction if the transaction creates a collection, as MongoDB does.

@@ -1,6 +1,7 @@
-// What a member may do when a message about ending a transaction comes, from what it knows of it: pure functions, so
-// that tests/unit/common/node/test_commit_protocol.c runs the very decisions of the daemons under every order of
-// messages, crashes and takeovers. common/service/requests/transaction_protocol.h has the messages.
+// Chooses a member's response to a message that commits, prepares or aborts a transaction. The functions are pure, so
+// tests/unit/common/node/test_commit_protocol.c can run the daemons' own logic under every order of messages, crashes
+// and failovers. common/service/requests/transaction_protocol.h specifies the messages, and
+// shardd/transactions/coordinator.h states the safety rules.
 #ifndef SHARDLET_NODE_TRANSACTION_DECISIONS_H
 #define SHARDLET_NODE_TRANSACTION_DECISIONS_H
 
@@ -8,45 +9,46 @@
 #include <stdint.h>
 
 enum transaction_message {
-  MESSAGE_PREPARE,        // from the coordinator to the others that wrote
-  MESSAGE_COMMIT,         // from a router or a client, where no other member wrote; or to learn the outcome
+  MESSAGE_PREPARE,        // from the coordinator to the other shards that have written
+  MESSAGE_COMMIT,         // from a router or a client, for a commit in one phase or to query the outcome
   MESSAGE_COORDINATE,     // from a router to the coordinator
-  MESSAGE_ASK,            // to the coordinator, from a member that is prepared and has heard nothing
+  MESSAGE_ASK,            // to the coordinator, from a prepared participant that has received no decision
   MESSAGE_DECIDED_COMMIT, // from the coordinator
-  MESSAGE_DECIDED_ABORT,
-  MESSAGE_ABORT, // from a router or a client
+  MESSAGE_DECIDED_ABORT,  // from the coordinator
+  MESSAGE_ABORT,          // from a router or a client
 };
 
-// What this member has in memory under the message's number, while no other command uses it.
+// The state in memory of the transaction with the message's number, while no other command uses it.
 enum transaction_known {
-  KNOWN_GONE, // nothing, or it has ended, one way or the other
+  KNOWN_GONE, // the transaction is unknown, or it has committed or aborted
   KNOWN_OPEN,
   KNOWN_PREPARED,
 };
 
 enum transaction_step {
-  STEP_DO,      // what the message says: prepare, commit, coordinate, abort
-  STEP_DONE,    // it is so already
-  STEP_LOG,     // what is open ends and cannot begin again; then the log is asked: transaction_by_log()
-  STEP_END,     // the same, but the answer is no, whatever the log says
-  STEP_NOT_YET, // only the coordinator decides
+  STEP_DO,      // Carry out the request: prepare, commit, coordinate or abort.
+  STEP_DONE,    // The transaction is already in the requested state.
+  STEP_LOG,     // Abort an open transaction and fence its number. Then reply according to transaction_by_log().
+  STEP_END,     // Abort and fence in the same way, but do not look for a commit record.
+  STEP_NOT_YET, // Reject the request, because the transaction is prepared and only its coordinator may decide.
 };
 
-// executed: statements that were carried out here. answered: as many as the sender had answers to; -1: it does not say.
+// Returns the next step. `executed` is the number of statements that this member has executed. `acknowledged` is the
+// number for which the sender has received a reply, or -1 if the message does not specify it.
 //
-// invariants
-// - Nothing is committed but what was answered: else a late copy of the first statement, after a failover, would make a
-//   transaction with a part of the writes.
-// - Whoever asks what became of a transaction that is open, ends it: its commit has not begun, and now never will.
-// - "Aborted" is said to those who may have heard "committed" elsewhere only by the log: a primary of the past does not
-//   know what its successor did.
+// - A transaction commits only if the two numbers are equal (rule T6). Otherwise a delayed copy of the first statement
+//   could start the transaction again after a failover, and only a part of the writes would commit.
+// - A query for the outcome aborts an open transaction. Its commit has not begun, and now it cannot (rule T4).
+// - If the transaction may have committed, only the Raft log can prove an abort. The memory of a deposed primary does
+//   not show what its successor has committed.
 enum transaction_step transaction_next(enum transaction_message m, enum transaction_known known, int64_t executed,
-                                       int64_t answered);
+                                       int64_t acknowledged);
 
-// Behind an entry of one's own, so that all that was ever committed here is known, and only if the log has no prepare
-// record of the transaction. recorded: the session's record says
-// committed; decision: the coordinator's document is there. true: committed. Presumed abort: neither = it was not, and
-// never will be.
-bool transaction_by_log(enum transaction_message m, bool recorded, bool decision);
+// Returns true if the transaction has committed. `has_commit_record` refers to the session's commit record, and
+// `has_decision` to the coordinator's decision document. If neither exists, the abort is presumed, and it is final.
+//
+// The caller must first have committed a log entry, so that all earlier entries are applied. The Raft log must have no
+// prepare record of the transaction.
+bool transaction_by_log(enum transaction_message m, bool has_commit_record, bool has_decision);
 
 #endif

@@ -1,4 +1,4 @@
-// A transaction's outcome: putting it into the log, and asking the log for it. See internal.h.
+// Writes a transaction's commit to the Raft log, and reads the outcome from it. See internal.h.
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
@@ -6,30 +6,30 @@
 
 enum { PREPARED_IN_PROGRESS = 267 }; // error code
 
-void transaction_record(struct transaction *t, uint64_t time) {
-  bson_t answer = BSON_INITIALIZER;
-  if (time) doc_append_ts(&answer, "time", time);
-  if (time) BSON_APPEND_UTF8(&answer, "decidedBy", t->coordinator ? t->coordinator : ""); // for change streams
-  if (t->for_client) BSON_APPEND_BOOL(&answer, "own", true); // a router's: its events name no transaction
-  if (t->for_client && time) BSON_APPEND_BOOL(&answer, "atDecision", true); // they have the time of the decision
-  if (t->told) BSON_APPEND_DOCUMENT(&answer, "told", t->told);
+void transaction_add_commit_record(struct transaction *t, uint64_t time) {
+  bson_t record = BSON_INITIALIZER;
+  if (time) doc_append_ts(&record, "time", time);
+  if (time) BSON_APPEND_UTF8(&record, "decidedBy", t->coordinator ? t->coordinator : ""); // for change streams
+  if (t->for_client) BSON_APPEND_BOOL(&record, "own", true);                // its change events name no transaction
+  if (t->for_client && time) BSON_APPEND_BOOL(&record, "atDecision", true); // those events have the decision's time
+  if (t->event_session) BSON_APPEND_DOCUMENT(&record, "told", t->event_session);
   // Readers of the log fetch the last part of a group to see that the group is complete, so it holds only this record.
   if (write_has_parts(t->write)) write_end_part(t->write);
-  change_session(write_changes(t->write), t->lsid, t->txn_number, -1, &answer, NULL, NULL);
-  bson_destroy(&answer);
+  change_session(write_changes(t->write), t->lsid, t->txn_number, -1, &record, NULL, NULL);
+  bson_destroy(&record);
 }
 
 bool transaction_propose(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
   bool prepared = t->state == TRANSACTION_PREPARED;
-  INVARIANT(t->user == r->op && (prepared || t->state == TRANSACTION_OPEN));
+  INVARIANT(t->active_op == r->op && (prepared || t->state == TRANSACTION_OPEN));
   if (t->view) view_end(t->view); // it would make the history keep the versions that this commit replaces
   write_release(t->write);
   bool ok = write_commit(r->op, t->write, err);
   *index = write_last_index(t->write);
-  // invariant: once the entry is proposed only the log knows what became of it: nobody is told "aborted".
+  // A proposed entry may commit even if this command fails, so the transaction does not count as aborted (rule T4).
   transaction_end(t, ok ? TRANSACTION_COMMITTED : *index || prepared ? TRANSACTION_COMMITTING : TRANSACTION_ABORTED);
-  // A refused commit has dropped the changes and their locks, but only the log can end a prepared transaction. No other
-  // fiber has run since the refusal, unless the term has ended.
+  // A rejected proposal has dropped the changes and their locks, but only a log entry may end a prepared transaction
+  // (rule T3). No other fiber has run since the rejection, unless the term has ended.
   if (prepared && !ok && !*index && t->term == repl_term(t->node->repl)) (void)transaction_recover_prepared(r);
   return ok;
 }
@@ -51,21 +51,24 @@ bool transaction_is_gone(const struct error *err) {
          err->code == ERR_TransactionTooOld;
 }
 
-bool transaction_not_yet(const struct request *r, struct error *err) {
+bool transaction_reject_as_prepared(const struct request *r, struct error *err) {
   return error_set(err, PREPARED_IN_PROGRESS, "Transaction %lld is prepared: only its coordinator decides",
                    (long long)r->txn_number);
 }
 
-bool transaction_ask_log(struct request *r, enum transaction_message m, bool (*decision)(struct request *r, uint64_t *),
-                         uint64_t *time, struct error *err) {
+bool transaction_outcome_from_log(struct request *r, enum transaction_message m,
+                                  bool (*find_decision)(struct request *r, uint64_t *), uint64_t *time,
+                                  struct error *err) {
   struct node *n = request_node(r);
-  transaction_bury(r);
+  // Rule T4: the fence stops a later commit, and the empty entry waits for an earlier one. That entry also proves that
+  // this member is still primary.
+  transaction_fence(r);
   if (!transaction_await_log(r, err)) return false;
-  if (transaction_recover_prepared(r)) return transaction_not_yet(r, err);
+  if (transaction_recover_prepared(r)) return transaction_reject_as_prepared(r, err);
   const bson_t *record = store_session_statement(n->store, r->op->arena, r->lsid, r->txn_number, -1);
   if (record) (void)doc_timestamp(record, "time", time);
-  if (transaction_by_log(m, record != NULL, !record && decision && decision(r, time))) {
-    transaction_unbury(r);
+  if (transaction_by_log(m, record != NULL, !record && find_decision && find_decision(r, time))) {
+    transaction_mark_committed(r);
     return true;
   }
   return error_set(err, ERR_NoSuchTransaction, "Transaction with { txnNumber: %lld } has been aborted.",

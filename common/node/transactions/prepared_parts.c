@@ -17,7 +17,7 @@ static bson_t *begin_part(struct arena *a, const uint8_t lsid[16], int64_t txn_n
   return doc;
 }
 
-struct storing {
+struct part_writer {
   struct operation *op;
   struct transaction *transaction;
   struct write *write;
@@ -26,7 +26,7 @@ struct storing {
 
 // Yielding between the puts is safe, because the write takes only the locks of new documents and never waits for one.
 static bool put_part(void *ctx, const bson_t *saved) {
-  const struct storing *s = ctx;
+  const struct part_writer *s = ctx;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   bson_t *doc = begin_part(a, s->transaction->lsid, s->transaction->txn_number, s->transaction->n_parts++);
   bson_concat(doc, saved);
@@ -36,7 +36,7 @@ static bool put_part(void *ctx, const bson_t *saved) {
 }
 
 bool prepared_parts_put(struct operation *op, struct transaction *t, struct write *w, struct error *err) {
-  return write_save_parts(t->write, put_part, &(struct storing){op, t, w, err});
+  return write_save_parts(t->write, put_part, &(struct part_writer){op, t, w, err});
 }
 
 // Deleting a large document takes as long as reading it, so each deletion is a part of its own.

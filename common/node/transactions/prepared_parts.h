@@ -2,9 +2,9 @@
 //
 //   config.preparedTransactionParts {_id: {lsid: UUID, txnNumber, part}, locks | c}
 //
-// The prepare record has the number of these documents in `parts`, and the size of the changes in `bytes`. One entry group
-// (common/store/entry_group.h) inserts them with the record, and another one deletes them with it. They therefore never
-// exist without their record.
+// The prepare record has the number of these documents in `parts`, and the size of the changes in `bytes`. One entry
+// group (common/store/entry_group.h) inserts them with the record, and another one deletes them with it. They therefore
+// never exist without their record.
 #ifndef SHARDLET_NODE_PREPARED_PARTS_H
 #define SHARDLET_NODE_PREPARED_PARTS_H
 

@@ -8,7 +8,7 @@
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/prepared_parts.h"
 
-enum { AWAIT_MS = 5 };
+enum { LOCK_RETRY_MS = 5 };
 
 void prepared_append_id(bson_t *doc, const uint8_t lsid[16], int64_t txn_number) {
   bson_t id;
@@ -18,12 +18,12 @@ void prepared_append_id(bson_t *doc, const uint8_t lsid[16], int64_t txn_number)
   bson_append_document_end(doc, &id);
 }
 
-// invariant: rids of prepared documents and file ids of prepared collections are given to no others: the commit would
-// overwrite them.
-static bool keep_numbers(void *ctx, const struct change *c) {
-  struct collection *at = store_collection_by_uuid(ctx, c->uuid);
-  if (at && c->rid) {
-    while (collection_next_rid(at) <= c->rid) continue;
+// Reserves the record ids of prepared documents and the file ids of prepared collections. If another write received one
+// of them, the commit would overwrite its data.
+static bool reserve_ids(void *ctx, const struct change *c) {
+  struct collection *collection = store_collection_by_uuid(ctx, c->uuid);
+  if (collection && c->rid) {
+    while (collection_next_rid(collection) <= c->rid) continue;
   }
   if (!strcmp(c->kind, "create")) {
     while (store_next_file_id(ctx) <= c->file) continue;
@@ -34,8 +34,8 @@ static bool keep_numbers(void *ctx, const struct change *c) {
 // Returns false if the operation is interrupted. The transaction may have been freed in that case.
 static bool restore_saved(struct operation *op, struct transaction *t, const bson_t *saved) {
   while (!write_restore(transaction_write(t), saved))
-    if (!op_sleep(op, AWAIT_MS, NULL)) return false;
-  changes_each(saved, keep_numbers, t->node->store);
+    if (!op_sleep(op, LOCK_RETRY_MS, NULL)) return false;
+  changes_each(saved, reserve_ids, t->node->store);
   return true;
 }
 
@@ -47,9 +47,9 @@ static bool restore_part(struct operation *op, struct transaction *t, int32_t nu
   return true;
 }
 
-// Yields between the parts of a large transaction only if `stepping_up` is set, because no other write can run then.
-// invariant: it has all of its locks again before this member is primary. Commands of an earlier term that are in the
-// way have been killed.
+// Restores a transaction with all of its locks (rule T2). A command of an earlier term may still hold one of them, but
+// it has been killed and will release it. The function yields between the parts of a large transaction only if
+// `stepping_up` is set, because no other write can run then.
 static void restore_one(struct operation *op, struct node *n, const bson_t *doc, bool stepping_up) {
   bson_t id;
   uint8_t lsid[16];
@@ -58,8 +58,8 @@ static void restore_one(struct operation *op, struct node *n, const bson_t *doc,
   t->coordinator = arena_strdup(t->arena, doc_str(doc, "coordinator", ""));
   t->for_client = doc_bool(doc, "forClient", false);
   (void)doc_timestamp(doc, "time", &t->prepared_at);
-  bson_t told;
-  if (doc_doc(doc, "told", &told)) t->told = doc_copy(t->arena, &told);
+  bson_t session;
+  if (doc_doc(doc, "told", &session)) t->event_session = doc_copy(t->arena, &session);
   t->n_parts = (int32_t)doc_i64(doc, "parts", 0);
   if (!restore_saved(op, t, doc)) return;
   for (int32_t i = 0; i < t->n_parts; i++)
@@ -72,7 +72,7 @@ void prepared_restore(struct operation *op, struct node *n) {
   for (size_t i = 0; i < found && op_check(op, NULL); i++) restore_one(op, n, docs[i], true);
 }
 
-static const bson_t *record_of(const struct request *r) {
+static const bson_t *find_record(const struct request *r) {
   bson_t *key = arena_bson(r->op->arena);
   const bson_t *doc;
   bson_value_t id;
@@ -82,12 +82,12 @@ static const bson_t *record_of(const struct request *r) {
 }
 
 bool prepared_has_record(const struct request *r) {
-  return record_of(r) != NULL;
+  return find_record(r) != NULL;
 }
 
 bool transaction_recover_prepared(struct request *r) {
   struct node *n = request_node(r);
-  const bson_t *doc = record_of(r);
+  const bson_t *doc = find_record(r);
   const struct transaction *t = transaction_find(n, r->lsid);
   bool in_memory = t && t->txn_number == r->txn_number && t->state == TRANSACTION_PREPARED;
   if (doc && !in_memory && repl_in_office(n->repl)) restore_one(r->op, n, doc, false);

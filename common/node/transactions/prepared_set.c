@@ -10,20 +10,18 @@
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/prepared_parts.h"
 
-// The changes of a larger transaction are not listed, because they are copied in one step of the event loop.
-
 struct cached {
   struct prepared prepared; // first, so that a pointer to it is a pointer to the whole
   struct arena *arena;      // holds this structure and the record
   struct map *documents;    // the set of struct document_name; NULL until prepared_changes() needs it
   size_t refs;
-  uint64_t round; // the last refresh that found the record
+  uint64_t last_seen; // the refresh_count of the last refresh that found the record
 };
 
 struct prepared_set {
   struct node *node;
   struct map *by_record; // record id and _id key -> struct cached
-  uint64_t round;
+  uint64_t refresh_count;
   size_t count; // of the records at the last refresh
   bool stale;   // records were added or removed since the last refresh
   struct event changed;
@@ -76,7 +74,8 @@ static bool parse_change(void *ctx, const struct change *c) {
   return true;
 }
 
-// Lists the changes that are stored outside the record. Returns false if they are too large or if a part is missing.
+// Lists the changes that are stored outside the record. Returns false if a part is missing, or if the changes are too
+// large to be copied in one step of the event loop.
 static bool parse_parts(struct node *n, const struct prepared *p, const bson_t *record, struct parser *parser) {
   int32_t n_parts = (int32_t)doc_i64(record, "parts", 0);
   if (doc_i64(record, "bytes", 0) > tunables.prepared_listed_bytes) return false;
@@ -123,7 +122,7 @@ bool prepared_set_any(const struct prepared_set *s) {
   return count_records(s) > 0;
 }
 
-static void visit_records(struct prepared_set *s, struct collection *c, bool loads) {
+static void visit_records(struct prepared_set *s, struct collection *c, bool load_new) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   struct scan *scan = scan_open(a, c, &(struct scan_spec){.index = c->indexes[0]});
@@ -134,30 +133,30 @@ static void visit_records(struct prepared_set *s, struct collection *c, bool loa
     buf_add(&key, &row.rid, sizeof row.rid);
     buf_add(&key, row.key.data, row.key.len);
     struct cached *found = map_get(s->by_record, key.data, key.len);
-    const bson_t *record = found || !loads ? NULL : scan_document(scan, &row);
+    const bson_t *record = found || !load_new ? NULL : scan_document(scan, &row);
     if (record) {
       found = load(s->node, record);
       (void)map_put(s->by_record, key.data, key.len, found);
     }
-    if (found) found->round = s->round;
+    if (found) found->last_seen = s->refresh_count;
   }
 }
 
 static bool drop_if_ended(void *ctx, const void *key, size_t len, void *value) {
   struct prepared_set *s = ctx;
   struct cached *c = value;
-  if (c->round == s->round) return true;
+  if (c->last_seen == s->refresh_count) return true;
   c->prepared.ended = true;
   (void)map_remove(s->by_record, key, len);
   release(c);
   return true;
 }
 
-// Drops the transactions whose records are gone. If `loads` is set, also reads the records that are new.
-static void refresh(struct prepared_set *s, bool loads) {
+// Drops the transactions whose records are gone. If `load_new` is set, also reads the new records.
+static void refresh(struct prepared_set *s, bool load_new) {
   struct collection *c = store_collection(s->node->store, PREPARED_NS);
-  s->round++;
-  if (c) visit_records(s, c, loads);
+  s->refresh_count++;
+  if (c) visit_records(s, c, load_new);
   map_each(s->by_record, drop_if_ended, s);
   s->count = count_records(s);
   s->stale = false;

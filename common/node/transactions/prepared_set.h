@@ -25,9 +25,9 @@ struct prepared {
   const bson_t *namespaces; // array of the names that it has locked
   const struct prepared_change *changes;
   size_t n_changes;
-  bool large;           // its changes are not listed, so it may change any document of its namespaces
-  bool ended;           // the log has committed or aborted it
-  int64_t silent_at_ms; // when the coordinator last failed to answer a reader; 0 = never
+  bool large;                 // its changes are not listed, so it may change any document of its namespaces
+  bool ended;                 // the log has committed or aborted it
+  int64_t unresponsive_at_ms; // the loop time at which a reader's query to the coordinator last failed; 0 = never
 };
 
 struct prepared_set;
@@ -39,17 +39,18 @@ struct prepared_set *prepared_set_of(const struct node *n);
 // Returns the number of prepared transactions, and in *out an array of them. The array and the transactions stay valid
 // over yields until `a` is freed. Does not yield.
 size_t prepared_set_list(struct prepared_set *s, struct arena *a, struct prepared ***out);
-// Returns whether any transaction is prepared. Is cheap enough to be called for every statement.
+// Returns true if any transaction is prepared. It is cheap enough to be called for every statement.
 bool prepared_set_any(const struct prepared_set *s);
-// Returns whether the transaction changes the document.
+// Returns true if the transaction changes the document.
 bool prepared_changes(struct prepared *p, const uint8_t collection[16], int64_t rid);
 // Waits until the transaction has ended, but no longer than `ms` if that is not negative. Returns false only if the
 // operation is interrupted.
 bool prepared_set_await(struct operation *op, struct prepared_set *s, const struct prepared *p, int64_t ms,
                         struct error *err);
 
-void prepared_set_applied(struct prepared_set *s);    // must be called after each log entry
-void prepared_set_invalidate(struct prepared_set *s); // must be called when the store is replaced
-void prepared_set_trim(struct prepared_set *s);       // frees the transactions that have ended
+// Notices added and removed prepare records. Call it after each log entry is applied.
+void prepared_set_applied(struct prepared_set *s);
+void prepared_set_invalidate(struct prepared_set *s); // Call it when the store is replaced.
+void prepared_set_trim(struct prepared_set *s);       // Frees the transactions that have ended.
 
 #endif

@@ -13,14 +13,14 @@
 #include "common/query/geo/near.h"
 
 enum {
-  DECISION_MS = 20,    // a decision usually arrives within this time, so the coordinator is asked only after it
-  ANSWER_MS = 1000,    // a read waits this long for the coordinator's answer
-  DELIVERY_MS = 10000, // a read waits this long for a commit that the coordinator has decided
-  SILENCE_MS = 5000,   // a coordinator that did not answer is not asked again for this long
+  QUERY_DELAY_MS = 20,         // a read queries the coordinator only after this time, in which most decisions arrive
+  QUERY_TIMEOUT_MS = 1000,     // a read waits this long for the coordinator's reply
+  DELIVERY_TIMEOUT_MS = 10000, // a read waits this long for a commit that the coordinator has decided
+  UNRESPONSIVE_MS = 5000,      // a coordinator that has not replied is not queried again for this long
 };
 
 void prepared_set_decision_query(struct node *n, decision_query query) {
-  n->own->transactions->ask_coordinator = query;
+  n->own->transactions->query_coordinator = query;
 }
 
 struct prepared_horizon prepared_horizon_of_read(const struct request *r) {
@@ -29,9 +29,10 @@ struct prepared_horizon prepared_horizon_of_read(const struct request *r) {
   if (!prepared_set_any(prepared_set_of(n))) return (struct prepared_horizon){0};
   bool for_write = r->has_shard_version && doc_has(r->body, "$_forWrite");
   if (for_write || r->read_level == LEVEL_LINEARIZABLE) return (struct prepared_horizon){.waits = now};
-  return (struct prepared_horizon){.waits = r->after_cluster_time, .asks = repl_in_office(n->repl) ? now : 0};
+  return (struct prepared_horizon){.waits = r->after_cluster_time, .queries = repl_in_office(n->repl) ? now : 0};
 }
 
+// A snapshot waits for the transactions that were prepared at or before its time (rule T7).
 struct prepared_horizon prepared_horizon_of_view(const struct view *v) {
   return (struct prepared_horizon){.waits = view_time(v)};
 }
@@ -59,7 +60,7 @@ static bool has_namespace(const struct prepared *p, const char *ns) {
 }
 
 static bool is_relevant(const struct search *s, const struct prepared *p) {
-  return !p->ended && (p->time <= s->horizon.waits || p->time <= s->horizon.asks) && has_namespace(p, s->ns);
+  return !p->ended && (p->time <= s->horizon.waits || p->time <= s->horizon.queries) && has_namespace(p, s->ns);
 }
 
 // A failed evaluation stays in its match. The search parses a copy, so that a version that the query never reads cannot
@@ -129,35 +130,37 @@ bool prepared_changes_document(struct node *n, const struct collection *c, int64
 
 // --- resolving them ---
 
-// An undecided transaction or a silent coordinator must not make a read exceed its maxTimeMS.
-static int64_t affordable(const struct operation *op, int64_t ms) {
+// Limits a wait to half of the remaining time. An undecided transaction or an unresponsive coordinator must not make a
+// read exceed its maxTimeMS.
+static int64_t limit_wait(const struct operation *op, int64_t ms) {
   int64_t half = (op->deadline_ms - loop_now_ms(op->loop)) / 2;
   return half < 1 ? 1 : half < ms ? half : ms;
 }
 
+// Queries the coordinator, and waits for the transaction only if it has committed there.
 static bool await_if_committed(struct operation *op, struct node *n, struct prepared *p, struct error *err) {
-  decision_query ask = n->own->transactions->ask_coordinator;
+  decision_query query = n->own->transactions->query_coordinator;
   bool committed = false;
-  if (p->silent_at_ms && loop_now_ms(op->loop) - p->silent_at_ms < SILENCE_MS) return true;
-  if (!prepared_set_await(op, prepared_set_of(n), p, affordable(op, DECISION_MS), err)) return false;
-  if (p->ended || !ask) return true;
-  int64_t ms = affordable(op, ANSWER_MS);
-  bool answered = ask(op, n, p->coordinator, p->lsid, p->txn_number, ms, &committed);
+  if (p->unresponsive_at_ms && loop_now_ms(op->loop) - p->unresponsive_at_ms < UNRESPONSIVE_MS) return true;
+  if (!prepared_set_await(op, prepared_set_of(n), p, limit_wait(op, QUERY_DELAY_MS), err)) return false;
+  if (p->ended || !query) return true;
+  int64_t ms = limit_wait(op, QUERY_TIMEOUT_MS);
+  bool replied = query(op, n, p->coordinator, p->lsid, p->txn_number, ms, &committed);
   if (!op_check(op, err)) return false;
-  if (!answered && ms == ANSWER_MS) p->silent_at_ms = loop_now_ms(op->loop);
-  return !committed || prepared_set_await(op, prepared_set_of(n), p, DELIVERY_MS, err);
+  if (!replied && ms == QUERY_TIMEOUT_MS) p->unresponsive_at_ms = loop_now_ms(op->loop);
+  return !committed || prepared_set_await(op, prepared_set_of(n), p, DELIVERY_TIMEOUT_MS, err);
 }
 
-// Spares the other transactions of a silent coordinator the same wait.
-static void share_silence(const struct prepared *p, struct prepared **list, size_t count) {
+// Spares the read the same wait for the other transactions of an unresponsive coordinator.
+static void share_unresponsiveness(const struct prepared *p, struct prepared **list, size_t count) {
   for (size_t i = 0; i < count; i++)
-    if (p->silent_at_ms > list[i]->silent_at_ms && !strcmp(p->coordinator, list[i]->coordinator))
-      list[i]->silent_at_ms = p->silent_at_ms;
+    if (p->unresponsive_at_ms > list[i]->unresponsive_at_ms && !strcmp(p->coordinator, list[i]->coordinator))
+      list[i]->unresponsive_at_ms = p->unresponsive_at_ms;
 }
 
 bool prepared_await(struct operation *op, struct node *n, const char *ns, const struct query *q,
                     struct prepared_horizon h, struct error *err) {
-  if ((!h.waits && !h.asks) || !prepared_set_any(prepared_set_of(n))) return true;
+  if ((!h.waits && !h.queries) || !prepared_set_any(prepared_set_of(n))) return true;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct search s = {.op = op, .node = n, .ns = ns, .query = q, .horizon = h, .yields = true, .arena = a};
   struct prepared **list;
@@ -165,11 +168,12 @@ bool prepared_await(struct operation *op, struct node *n, const char *ns, const 
   for (size_t i = 0; i < count; i++) {
     struct prepared *p = list[i];
     if (!conflicts(&s, p)) continue;
+    // A transaction that was prepared up to h.waits may commit before that time, so the wait has no limit (rule T7).
     if (p->time <= h.waits ? !prepared_set_await(op, prepared_set_of(n), p, -1, err)
                            : !await_if_committed(op, n, p, err))
       return wait_failed(op, err, "the decision on a prepared transaction that changes %s (coordinator: shard %s)", ns,
                          p->coordinator);
-    share_silence(p, list, count);
+    share_unresponsiveness(p, list, count);
   }
   return op_check(op, err);
 }

@@ -1,4 +1,4 @@
-// Beginning, using and ending transactions. See transaction.h.
+// Starts, continues and ends the transactions of this member. See transaction.h. Start at transaction_enter().
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,9 +18,10 @@ enum {
   PREPARED_IN_PROGRESS = 267,
   AWAIT_DECISION_MS = 5,
   LIFETIME_S = 60,
-  // Of a router's own: without its connection (which may be closed for other reasons), and without a word.
+  // A router's internal transaction is aborted after it has been idle for ABANDONED_MS if its connection has closed,
+  // and after MAX_IDLE_MS in any case. The first delay exists because a running router may close a connection too.
   ABANDONED_MS = 1000,
-  SILENT_MS = 10000,
+  MAX_IDLE_MS = 10000,
 };
 
 struct transactions *transactions_new(struct node *n) {
@@ -50,7 +51,7 @@ struct prepared_set *prepared_set_of(const struct node *n) {
   return n->own->transactions->prepared_set;
 }
 
-// --- its end ---
+// --- ending a transaction ---
 
 void transaction_end(struct transaction *t, enum transaction_state state) {
   struct transactions *all = t->node->own->transactions;
@@ -61,7 +62,7 @@ void transaction_end(struct transaction *t, enum transaction_state state) {
   if (!t->arena) return;
   transaction_log_end(t, state);
   cursors_kill_transaction(t->node, t->lsid, t->txn_number);
-  arena_free(t->arena); // and with it the locks
+  arena_free(t->arena); // releases the locks
   t->arena = NULL;
   t->view = NULL;
   t->write = NULL;
@@ -79,19 +80,19 @@ void transaction_drop_view(struct transaction *t) {
   t->view = NULL;
 }
 
-static void use(struct transaction *t, const struct request *r) {
-  INVARIANT(!t->user && t->arena);
-  t->user = r->op;
+static void mark_checked_out(struct transaction *t, const struct request *r) {
+  INVARIANT(!t->active_op && t->arena);
+  t->active_op = r->op;
   transaction_times_use(&t->times, r);
 }
 
-void transaction_give_back(struct transaction *t) {
-  INVARIANT(t->user);
-  t->user = NULL;
+void transaction_check_in(struct transaction *t) {
+  INVARIANT(t->active_op);
+  t->active_op = NULL;
   transaction_times_rest(&t->times);
-  t->rested_ms = loop_now_ms(t->node->loop);
+  t->idle_since_ms = loop_now_ms(t->node->loop);
   t->ending = false;
-  event_signal(&t->freed);
+  event_signal(&t->checked_in);
   if (t->replaced) free_transaction(t);
 }
 
@@ -103,7 +104,7 @@ bool transaction_wrote(const struct transaction *t) {
   return t->write && !write_is_empty(t->write);
 }
 
-// --- using it ---
+// --- starting and continuing a transaction ---
 
 struct transaction *transaction_find(const struct node *n, const uint8_t lsid[16]) {
   return map_get(n->own->transactions->by_lsid, lsid, 16);
@@ -113,22 +114,24 @@ static const char *session_text(const struct request *r) {
   return doc_text(r->op->arena, &r->lsid_doc);
 }
 
-// invariant: of a transaction nothing is committed but in the term in which all of it was evaluated.
-static void end_if_past(struct transaction *t) {
+// Ends a transaction of an earlier term, because it may commit only in the term in which its statements ran. A prepared
+// transaction only leaves memory. The next primary restores it from its prepare record (rules T2 and T3).
+static void end_if_term_changed(struct transaction *t) {
   const struct repl *repl = t->node->repl;
-  bool past = t->term != repl_term(repl);
-  if (t->state == TRANSACTION_OPEN && (past || !repl_in_office(repl))) transaction_end(t, TRANSACTION_ABORTED);
-  if (t->state == TRANSACTION_PREPARED && past) transaction_end(t, TRANSACTION_COMMITTING); // its document has all
+  bool term_changed = t->term != repl_term(repl);
+  if (t->state == TRANSACTION_OPEN && (term_changed || !repl_in_office(repl))) transaction_end(t, TRANSACTION_ABORTED);
+  if (t->state == TRANSACTION_PREPARED && term_changed) transaction_end(t, TRANSACTION_COMMITTING);
 }
 
-static bool too_old(const struct request *r, int64_t newest, struct error *err) {
+static bool reject_as_too_old(const struct request *r, int64_t newest, struct error *err) {
   return error_set(err, ERR_TransactionTooOld,
                    "Cannot start transaction with { txnNumber: %lld } on session %s because a newer transaction or "
                    "retryable write with txnNumber %lld has already started on this session.",
                    (long long)r->txn_number, session_text(r), (long long)newest);
 }
 
-static bool not_open(const struct request *r, const struct transaction *t, int64_t newest, struct error *err) {
+static bool reject_as_not_open(const struct request *r, const struct transaction *t, int64_t newest,
+                               struct error *err) {
   struct node *n = request_node(r);
   bool same = t && t->txn_number == r->txn_number;
   bool committed = same ? t->state == TRANSACTION_COMMITTED
@@ -148,9 +151,10 @@ static bool not_open(const struct request *r, const struct transaction *t, int64
 
 // Waits until no other command uses the session's transaction.
 static bool await_session(struct request *r, struct transaction **t, struct error *err) {
-  while ((*t = transaction_find(request_node(r), r->lsid)) && (*t)->user)
-    if (!event_wait(r->op, &(*t)->freed, err)) return wait_failed(r->op, err, "another command of the same session");
-  if (*t) end_if_past(*t);
+  while ((*t = transaction_find(request_node(r), r->lsid)) && (*t)->active_op)
+    if (!event_wait(r->op, &(*t)->checked_in, err))
+      return wait_failed(r->op, err, "another command of the same session");
+  if (*t) end_if_term_changed(*t);
   return true;
 }
 
@@ -159,36 +163,37 @@ static int64_t newest_number(const struct request *r, const struct transaction *
   return t && t->txn_number > recorded ? t->txn_number : recorded;
 }
 
-struct transaction *transaction_take(struct request *r, struct error *err) {
+struct transaction *transaction_check_out(struct request *r, struct error *err) {
   struct transaction *t;
   if (!await_session(r, &t, err)) return NULL;
   int64_t newest = newest_number(r, t);
-  // invariant: a prepared one waits for its decision, whatever records came to its session since, with a chunk.
+  // A prepared transaction accepts its decision even if a migration has brought newer records of its session (rule T3).
   bool prepared = t && t->txn_number == r->txn_number && t->state == TRANSACTION_PREPARED;
   if (newest > r->txn_number && !prepared) {
-    too_old(r, newest, err);
+    reject_as_too_old(r, newest, err);
     return NULL;
   }
   if (!t || t->txn_number != r->txn_number || !t->arena) {
-    not_open(r, t, newest, err);
+    reject_as_not_open(r, t, newest, err);
     return NULL;
   }
-  use(t, r);
+  mark_checked_out(t, r);
   t->ending = r->command->flags & CMD_ENDS_TRANSACTION;
   return t;
 }
 
-// A router may begin anew what it has ended: under the same number, when no statement could be answered.
+// Checks that the request's number may start a transaction. A router may reuse the number of an aborted transaction, so
+// that it can retry a first statement that was rejected as stale. It may not reuse a fenced number (rule T4).
 static bool may_begin(const struct request *r, const struct transaction *t, int64_t newest, struct error *err) {
   if (newest < r->txn_number) return true;
-  if (newest > r->txn_number) return too_old(r, newest, err);
+  if (newest > r->txn_number) return reject_as_too_old(r, newest, err);
   bool routed = r->has_shard_version || r->has_database_version;
-  if (routed && t && t->txn_number == newest && t->state == TRANSACTION_ABORTED && !t->given_up) return true;
+  if (routed && t && t->txn_number == newest && t->state == TRANSACTION_ABORTED && !t->fenced) return true;
   return error_set(err, ERR_ConflictingOperationInProgress,
                    "Only servers in a sharded cluster can start a new transaction at the active transaction number");
 }
 
-static struct transaction *find_or_make(struct node *n, const uint8_t lsid[16]) {
+static struct transaction *find_or_create(struct node *n, const uint8_t lsid[16]) {
   struct transaction *t = transaction_find(n, lsid);
   if (t) return t;
   t = object_new(sizeof *t);
@@ -198,22 +203,22 @@ static struct transaction *find_or_make(struct node *n, const uint8_t lsid[16]) 
   return t;
 }
 
-static void open_anew(struct transaction *t, int64_t txn_number) {
-  INVARIANT(!t->user && !t->arena);
+static void reset_and_open(struct transaction *t, int64_t txn_number) {
+  INVARIANT(!t->active_op && !t->arena);
   t->txn_number = txn_number;
   t->state = TRANSACTION_OPEN;
   t->arena = arena_new();
   t->term = repl_term(t->node->repl);
   t->started_ms = loop_now_ms(t->node->loop);
   transaction_times_begin(&t->times);
-  t->read_concern = t->told = NULL;
+  t->read_concern = t->event_session = NULL;
   t->coordinator = NULL;
-  t->failed = t->given_up = t->prepared = t->confirmed = t->for_client = false;
+  t->failed = t->fenced = t->prepared = t->committed_read_only = t->for_client = false;
   t->statements = t->n_parts = 0;
   t->counted_bytes = 0;
 }
 
-// Waits while the session's transaction is prepared: the client may have heard of a decision that has yet to come here.
+// Waits while the session's transaction is prepared. The client may know the decision before this participant does.
 static bool await_decision(struct request *r, struct transaction **t, struct error *err) {
   for (;;) {
     if (!await_session(r, t, err)) return false;
@@ -223,13 +228,13 @@ static bool await_decision(struct request *r, struct transaction **t, struct err
   }
 }
 
-// Others ran while it waited for its time: the session may have gone on, and the office may be lost.
+// Repeats the checks after a yield, during which the session may have advanced or the member may have stepped down.
 static bool may_still_begin(const struct request *r, struct error *err) {
   const struct node *n = request_node(r);
   const struct transaction *t = transaction_find(n, r->lsid);
   if (!repl_in_office(n->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
   if (!may_begin(r, t, newest_number(r, t), err)) return false;
-  return !t || (!t->user && !t->arena) ||
+  return !t || (!t->active_op && !t->arena) ||
          error_set(err, ERR_ConflictingOperationInProgress, "The session has begun another transaction meanwhile");
 }
 
@@ -241,12 +246,12 @@ static struct transaction *begin(struct request *r, struct error *err) {
   if (t && t->state == TRANSACTION_OPEN) transaction_end(t, TRANSACTION_ABORTED);
   if (!node_await_times(r, err)) return NULL;
   if (!may_still_begin(r, err)) return NULL;
-  t = find_or_make(n, r->lsid);
-  open_anew(t, r->txn_number);
+  t = find_or_create(n, r->lsid);
+  reset_and_open(t, r->txn_number);
   bson_t client;
   t->for_client = r->has_shard_version && doc_doc(r->body, "forClient", &client);
-  if (t->for_client && doc_bool(&client, "told", false)) t->told = doc_copy(t->arena, &client);
-  use(t, r);
+  if (t->for_client && doc_bool(&client, "told", false)) t->event_session = doc_copy(t->arena, &client);
+  mark_checked_out(t, r);
   bson_t concern;
   if (doc_doc(r->body, "readConcern", &concern)) t->read_concern = doc_copy(t->arena, &concern);
   n->own->transactions->started++;
@@ -255,45 +260,45 @@ static struct transaction *begin(struct request *r, struct error *err) {
 
 struct transaction *transaction_restore(struct node *n, const uint8_t lsid[16], int64_t txn_number) {
   struct transaction *t = transaction_find(n, lsid);
-  if (t && t->user) {
+  if (t && t->active_op) {
     (void)map_remove(n->own->transactions->by_lsid, t->lsid, sizeof t->lsid);
     t->replaced = true;
   } else if (t) {
     transaction_end(t, TRANSACTION_COMMITTING);
   }
-  t = find_or_make(n, lsid);
-  open_anew(t, txn_number);
+  t = find_or_create(n, lsid);
+  reset_and_open(t, txn_number);
   t->state = TRANSACTION_PREPARED;
   t->prepared = true;
   return t;
 }
 
-void transaction_bury(struct request *r) {
+void transaction_fence(struct request *r) {
   struct node *n = request_node(r);
   struct transaction *t = transaction_find(n, r->lsid);
-  if (t && (t->txn_number > r->txn_number || t->user || t->arena)) return;
-  t = find_or_make(n, r->lsid);
+  if (t && (t->txn_number > r->txn_number || t->active_op || t->arena)) return;
+  t = find_or_create(n, r->lsid);
   t->txn_number = r->txn_number;
   t->state = TRANSACTION_ABORTED;
-  t->given_up = true;
+  t->fenced = true;
 }
 
-void transaction_unbury(struct request *r) {
+void transaction_mark_committed(struct request *r) {
   struct transaction *t = transaction_find(request_node(r), r->lsid);
-  if (t && t->txn_number == r->txn_number && !t->user && !t->arena) t->state = TRANSACTION_COMMITTED;
+  if (t && t->txn_number == r->txn_number && !t->active_op && !t->arena) t->state = TRANSACTION_COMMITTED;
 }
 
-// A retryable write of a higher number ends the session's transaction.
+// Aborts the session's transaction if a retryable write has a higher number. If it is prepared, waits for its decision.
 static bool end_older(struct request *r, struct error *err) {
   struct transaction *t = transaction_find(request_node(r), r->lsid);
   if (!t || t->txn_number >= r->txn_number) return true;
   if (t->state == TRANSACTION_PREPARED) return await_decision(r, &t, err);
-  if (t->state == TRANSACTION_OPEN && t->user) transaction_fail(t);
-  if (t->state == TRANSACTION_OPEN && !t->user) transaction_end(t, TRANSACTION_ABORTED);
+  if (t->state == TRANSACTION_OPEN && t->active_op) transaction_fail(t);
+  if (t->state == TRANSACTION_OPEN && !t->active_op) transaction_end(t, TRANSACTION_ABORTED);
   return true;
 }
 
-// ... also when a router carries it out in a transaction of its own.
+// Does the same for the client's session if a router runs the retryable write in an internal transaction.
 static bool end_older_of_client(const struct request *r, struct error *err) {
   bson_t given;
   struct request client = *r;
@@ -303,11 +308,12 @@ static bool end_older_of_client(const struct request *r, struct error *err) {
   return end_older(&client, err);
 }
 
-// What a statement asks for in turn ($lookup, a view's pipeline) is a part of it, and has its turn.
+// Admits a nested command, such as a read of $lookup or of a view. It belongs to the running statement, which has
+// already checked the transaction out.
 static bool enter_nested(struct request *r, struct error *err) {
   struct transaction *t = transaction_find(request_node(r), r->lsid);
-  if (!t || t->txn_number != r->txn_number || t->state != TRANSACTION_OPEN || !t->user)
-    return not_open(r, t, newest_number(r, t), err);
+  if (!t || t->txn_number != r->txn_number || t->state != TRANSACTION_OPEN || !t->active_op)
+    return reject_as_not_open(r, t, newest_number(r, t), err);
   r->transaction = t;
   return true;
 }
@@ -318,9 +324,9 @@ bool transaction_enter(struct request *r, struct error *err) {
   if (!repl_in_office(request_node(r)->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
   if (!r->conn) return enter_nested(r, err);
   if (!end_older_of_client(r, err)) return false;
-  struct transaction *t = r->starts_transaction ? begin(r, err) : transaction_take(r, err);
+  struct transaction *t = r->starts_transaction ? begin(r, err) : transaction_check_out(r, err);
   if (t && t->state == TRANSACTION_PREPARED) {
-    transaction_give_back(t);
+    transaction_check_in(t);
     return error_set(err, PREPARED_IN_PROGRESS, "Transaction %lld is prepared: it takes no more statements",
                      (long long)r->txn_number);
   }
@@ -332,24 +338,24 @@ void transaction_leave(struct request *r, bson_t *reply, const struct error *err
   struct transaction *t = r->transaction;
   if (!t) return;
   r->transaction = NULL;
-  if (!r->conn) return; // the statement that asked goes on
-  // Config servers, which check no versions, get none from a router.
+  if (!r->conn) return; // the enclosing statement continues
+  // Only a router needs readOnly. Its requests have a version, except on the config servers, which check none.
   if (!err && (r->has_shard_version || r->has_database_version || !t->node->hooks.enter))
     BSON_APPEND_BOOL(reply, "readOnly", !transaction_wrote(t));
   uint32_t changes;
   bool routed_write = (r->has_shard_version || r->has_database_version) && r->command->flags & CMD_WRITE;
   if (!err && routed_write && t->write && write_has_parts(t->write))
     BSON_APPEND_INT32(reply, "writtenMB", (int32_t)(write_bytes(t->write, &changes) >> 20));
-  // What is a view comes back as a statement on its collection.
+  // This error does not abort the earlier statements, because the router repeats the read on the view's collection.
   bool is_view = err && err->code == ERR_CommandOnShardedViewNotSupportedOnMongod && t->statements;
   if ((err && !is_view) || t->failed)
     transaction_end(t, TRANSACTION_ABORTED);
   else if (!err)
-    t->statements++;
-  transaction_give_back(t);
+    t->statements++; // the commit must specify this number (rule T6)
+  transaction_check_in(t);
 }
 
-// --- what a statement needs ---
+// --- the view and the write of a transaction ---
 
 struct view *transaction_view(struct transaction *t, struct request *r, struct error *err) {
   if (!t->view) {
@@ -396,56 +402,58 @@ bool transactions_have_namespace(const struct node *n, const char *ns, int64_t b
   return s.found;
 }
 
-// --- those that nobody ends ---
+// --- expiry and killed sessions ---
 
-// invariant: a router that is gone holds up nobody: a client's write that it had begun is not in the client's hands,
-// and other writers, the client's own repetition among them, wait for its locks.
+// Returns true if the router of an internal transaction seems to have failed. The client cannot abort that transaction,
+// and other writes wait for its locks, including the client's own retry.
 static bool is_abandoned(const struct transaction *t) {
-  int64_t rests = loop_now_ms(t->node->loop) - t->rested_ms;
-  if (!t->for_client || t->user || rests < ABANDONED_MS) return false;
-  return rests > SILENT_MS || !server_has_connection(t->node->server, t->times.connection);
+  int64_t idle_ms = loop_now_ms(t->node->loop) - t->idle_since_ms;
+  if (!t->for_client || t->active_op || idle_ms < ABANDONED_MS) return false;
+  return idle_ms > MAX_IDLE_MS || !server_has_connection(t->node->server, t->times.connection);
 }
 
-static bool look_after(void *ctx, const void *key, size_t len, void *value) {
+// Aborts an open transaction that has expired, was abandoned or blocks a namespace lock. A prepared transaction never
+// expires (rule T3). Frees an ended transaction if its session has ended too.
+static bool expire_one(void *ctx, const void *key, size_t len, void *value) {
   struct node *n = ctx;
   struct transaction *t = value;
-  // What an earlier term's command still does comes to nothing, and its locks may be in the way.
-  if (t->user && t->arena && t->term != repl_term(n->repl)) {
-    operation_kill(t->user, ERR_InterruptedDueToReplStateChange);
+  // A command of an earlier term can no longer commit, and its locks may block the new term's work.
+  if (t->active_op && t->arena && t->term != repl_term(n->repl)) {
+    operation_kill(t->active_op, ERR_InterruptedDueToReplStateChange);
     return true;
   }
   if (t->state == TRANSACTION_PREPARED) {
-    if (!t->user) end_if_past(t);
+    if (!t->active_op) end_if_term_changed(t);
     return true;
   }
   if (t->state != TRANSACTION_OPEN) {
-    if (t->user || t->freed.first || logical_sessions_idle_ms(n->sessions, t->lsid) < INT64_MAX) return true;
+    if (t->active_op || t->checked_in.first || logical_sessions_idle_ms(n->sessions, t->lsid) < INT64_MAX) return true;
     (void)map_remove(n->own->transactions->by_lsid, key, len);
     free_transaction(t);
     return true;
   }
-  // invariant: nobody hears that a transaction was too old whose entry may be in the log.
+  // A running commit may have proposed its entry, so the client must not be told that the transaction has expired.
   if (t->ending) return true;
   bool expired = loop_now_ms(n->loop) - t->started_ms > n->own->transactions->lifetime_s * 1000;
-  bool unwanted = t->write && write_is_unwanted(t->write), abandoned = is_abandoned(t);
-  if (expired || unwanted || abandoned) {
+  bool blocks_others = t->write && write_is_unwanted(t->write), abandoned = is_abandoned(t);
+  if (expired || blocks_others || abandoned) {
     log_info("TXN",
              expired     ? "Aborting transaction because it has been running for longer than "
                            "'transactionLifetimeLimitSeconds'"
              : abandoned ? "Aborting transaction because the router that began it does not go on with it"
                          : "Aborting transaction because others waited too long for a collection that it uses",
              "txnNumber:l statements:l", t->txn_number, (int64_t)t->statements);
-    if (t->user) operation_kill(t->user, EXCEEDED_LIFETIME);
-    if (!t->user) transaction_end(t, TRANSACTION_ABORTED);
-  } else if (!t->user) {
-    end_if_past(t);
+    if (t->active_op) operation_kill(t->active_op, EXCEEDED_LIFETIME);
+    if (!t->active_op) transaction_end(t, TRANSACTION_ABORTED);
+  } else if (!t->active_op) {
+    end_if_term_changed(t);
   }
   return true;
 }
 
 void transactions_tick(struct node *n) {
-  if (!n->own->transactions) return; // the node ends: its role is the last to go
-  map_each(n->own->transactions->by_lsid, look_after, n);
+  if (!n->own->transactions) return; // the last role change of a shutdown follows transactions_free()
+  map_each(n->own->transactions->by_lsid, expire_one, n);
   prepared_set_trim(n->own->transactions->prepared_set);
 }
 
@@ -457,15 +465,15 @@ void transactions_store_replaced(struct node *n) {
   if (n->own->transactions) prepared_set_invalidate(n->own->transactions->prepared_set);
 }
 
-struct choice {
+struct session_filter {
   const uint8_t *lsid;
 };
 
 static bool kill_one(void *ctx, const void *key, size_t len, void *value) {
-  const struct choice *x = ctx;
+  const struct session_filter *filter = ctx;
   struct transaction *t = value;
-  if (t->state != TRANSACTION_OPEN || (x->lsid && memcmp(x->lsid, t->lsid, sizeof t->lsid) != 0)) return true;
-  if (t->user)
+  if (t->state != TRANSACTION_OPEN || (filter->lsid && memcmp(filter->lsid, t->lsid, sizeof t->lsid) != 0)) return true;
+  if (t->active_op)
     transaction_fail(t);
   else
     transaction_end(t, TRANSACTION_ABORTED);
@@ -473,5 +481,5 @@ static bool kill_one(void *ctx, const void *key, size_t len, void *value) {
 }
 
 void transactions_kill_session(struct node *n, const uint8_t lsid[16]) {
-  map_each(n->own->transactions->by_lsid, kill_one, &(struct choice){lsid});
+  map_each(n->own->transactions->by_lsid, kill_one, &(struct session_filter){lsid});
 }

@@ -1,58 +1,63 @@
-// Transactions on this member: statements of a session that read through one view and whose changes are proposed
-// together or not at all. They form one entry, or an entry group (common/store/entry_group.h) if they are large.
+// The transactions of this member. The statements of a transaction read through one view, and their changes are
+// proposed atomically, as one log entry or as an entry group (common/store/entry_group.h).
 //
-// A transaction is a proposal that is not sent yet: its changes are in its write, with their locks; its own statements
-// see them by its view. Committing sends the entry, which also has the session's record "committed", by which a
-// repeated commit is answered. Whatever goes wrong in a statement ends the transaction, and with it all of its locks.
+// An open transaction is a proposal that has not been sent. Its write holds its changes and their locks, and its
+// statements see those changes through its view. The commit's entry also contains the session's commit record, by which
+// a repeated commit is recognized. An error in a statement aborts the transaction and releases its locks.
 //
-// invariants
-// - A transaction belongs to the term that it began in: what a later primary does may contradict what it read.
-// - It is used by one command at a time; another one of the session waits.
-// - It ends by itself: after transactionLifetimeLimitSeconds, with its session, when a higher txnNumber comes, and when
-//   somebody has waited too long for a namespace that it has (write_is_unwanted()).
+// Invariants
+// - An open transaction can commit only in the term in which it began, because a later primary may change what it read.
+// - One command uses a transaction at a time. Other commands of the session wait.
+// - An open transaction is aborted after transactionLifetimeLimitSeconds, when its session ends, when the session uses
+//   a higher txnNumber, and when another write has waited too long for one of its namespaces (write_is_unwanted()).
+//
+// prepared.h describes the transactions that write on several shards.
 #ifndef SHARDLET_NODE_TRANSACTION_H
 #define SHARDLET_NODE_TRANSACTION_H
 
 #include "common/node/node.h"
 
-struct transactions; // all of a node
+struct transactions; // all transactions of a node
 
 struct transactions *transactions_new(struct node *n);
-void transactions_free(struct transactions *all); // NULL is allowed
+void transactions_free(struct transactions *all); // Accepts NULL.
 
-// The dispatcher's hooks. Before a command: r->transaction, when it is a statement of one. May wait for another command
-// of the session. err: NoSuchTransaction, TransactionTooOld, TransactionCommitted...
+// Admits a command, and sets r->transaction if the command is a statement of a transaction. May wait for another
+// command of the session. Fails with errors such as NoSuchTransaction, TransactionTooOld and TransactionCommitted.
 bool transaction_enter(struct request *r, struct error *err);
-// After it, when it was let in; err NULL = it went well. Appends readOnly to a router's reply.
+// Finishes an admitted command. `err` is NULL if it has succeeded. Appends readOnly to the reply for a router.
 void transaction_leave(struct request *r, bson_t *reply, const struct error *err);
 
-// The view that its statements read through: opened by the first one. NULL with err SnapshotTooOld.
+// Returns the view through which the statements read. The first call opens it. Fails with SnapshotTooOld.
 struct view *transaction_view(struct transaction *t, struct request *r, struct error *err);
-bool transaction_reads_snapshot(const struct transaction *t); // whether its read concern level is "snapshot"
-// The write that collects its changes.
+bool transaction_reads_snapshot(const struct transaction *t); // Returns true for the read concern `snapshot`.
+// Returns the write that collects the transaction's changes.
 struct write *transaction_write(struct transaction *t);
-// Whether it has the namespace's lock, and so keeps it from moving, being dropped...
+// Returns true if the transaction holds the namespace lock, which delays migrations and DDL operations.
 bool transaction_has_namespace(const struct transaction *t, const char *ns);
-// Any of them, open or prepared, that began by then (loop time).
+// Returns true if an open or prepared transaction holds that lock and began at or before the loop time `by_ms`.
 bool transactions_have_namespace(const struct node *n, const char *ns, int64_t by_ms);
-// Checks that the transaction may add a change. Fails with TransactionTooLargeForCache if it has reached the memory limit
-// alone, and with WriteConflict if all transactions together have. Can also fail with OutOfDiskSpace, and with
+// Checks that the transaction may add a change. Fails with TransactionTooLargeForCache if it has reached the memory
+// limit alone, and with WriteConflict if all transactions together have. Can also fail with OutOfDiskSpace, and with
 // TransactionTooLarge in a router's internal transaction.
 bool transaction_has_room(struct transaction *t, struct error *err);
-// A statement's error that is in the reply of a command which succeeds (writeErrors) ends the transaction, too.
+// Aborts the transaction when its running command finishes. Call it if a successful reply contains writeErrors.
 void transaction_fail(struct transaction *t);
 
-// A retryable write has answered so many of its statements from their records.
+// Counts a retried write that has found the records of this many statements.
 void transactions_count_retry(struct node *n, uint32_t statements);
 
-void transactions_applied(struct node *n);                                  // is called after each log entry
-void transactions_store_replaced(struct node *n);                           // is called after an initial sync
-void transactions_tick(struct node *n);                                     // ends those whose time is over
-void transactions_kill_session(struct node *n, const uint8_t lsid[16]);     // NULL: of all sessions
-void transactions_status(const struct node *n, bson_t *out);                // `transactions` of serverStatus
-void transactions_append_idle(struct node *n, bson_t *array, uint32_t *at); // rows of currentOp
-void transaction_describe(const struct request *r, bson_t *doc);            // of an operation in one: `transaction`
+void transactions_applied(struct node *n);        // Call it after each log entry is applied.
+void transactions_store_replaced(struct node *n); // Call it after an initial sync.
+void transactions_tick(struct node *n);           // Aborts the expired transactions. Call it periodically.
+// Aborts the open transaction of a session, or of all sessions if `lsid` is NULL.
+void transactions_kill_session(struct node *n, const uint8_t lsid[16]);
+void transactions_status(const struct node *n, bson_t *out); // Appends the fields of serverStatus.transactions.
+// Appends the $currentOp documents of idle transactions.
+void transactions_append_idle(struct node *n, bson_t *array, uint32_t *at);
+// Appends the field `transaction` for an operation that runs in one.
+void transaction_describe(const struct request *r, bson_t *doc);
 
-extern const struct command node_transaction_commands[]; // commitTransaction abortTransaction
+extern const struct command node_transaction_commands[]; // commitTransaction, abortTransaction, prepareTransaction
 
 #endif

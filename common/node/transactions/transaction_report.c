@@ -1,4 +1,4 @@
-// What there is to say of transactions: serverStatus, currentOp, the log.
+// Reports transactions in serverStatus, in $currentOp and in the server log.
 #include <string.h>
 
 #include "common/base/log.h"
@@ -6,14 +6,14 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
 
-// --- one ---
+// --- one transaction ---
 
 static void describe(const struct transaction *t, bson_t *doc) {
   transaction_append_parameters(doc, "parameters", t->txn_number, t->read_concern);
   doc_append_ts(doc, "readTimestamp", t->view ? view_time(t->view) : 0);
   transaction_times_append(&t->times, doc);
   if (t->state == TRANSACTION_PREPARED) {
-    BSON_APPEND_BOOL(doc, "prepared", true); // it has no time to end by itself
+    BSON_APPEND_BOOL(doc, "prepared", true); // a prepared transaction has no expiry time
     return;
   }
   int64_t lifetime_ms = t->node->own->transactions->lifetime_s * 1000;
@@ -31,19 +31,19 @@ void transaction_describe(const struct request *r, bson_t *doc) {
 void transaction_log_end(const struct transaction *t, enum transaction_state state) {
   int64_t open = transaction_times_open_us(&t->times), active = transaction_times_active_us(&t->times);
   if (open < SLOW_TRANSACTION_MS * 1000) return;
-  bson_t about = BSON_INITIALIZER;
-  doc_append_uuid(&about, "lsid", t->lsid);
-  transaction_append_parameters(&about, "parameters", t->txn_number, t->read_concern);
+  bson_t details = BSON_INITIALIZER;
+  doc_append_uuid(&details, "lsid", t->lsid);
+  transaction_append_parameters(&details, "parameters", t->txn_number, t->read_concern);
   const char *cause = state == TRANSACTION_COMMITTED ? "committed"
                       : state == TRANSACTION_ABORTED ? "aborted"
                                                      : "unknown";
   log_info("TXN", "transaction",
            "transaction:b terminationCause:s timeActiveMicros:l timeInactiveMicros:l wasPrepared:o durationMillis:l",
-           &about, cause, active, open - active, t->prepared, open / 1000);
-  bson_destroy(&about);
+           &details, cause, active, open - active, t->prepared, open / 1000);
+  bson_destroy(&details);
 }
 
-// --- all ---
+// --- all transactions ---
 
 struct listing {
   const char *host;
@@ -54,13 +54,13 @@ struct listing {
 static bool append_idle(void *ctx, const void *key, size_t len, void *value) {
   const struct listing *l = ctx;
   const struct transaction *t = value;
-  if (t->user || !t->arena) return true;
-  bson_t lsid = BSON_INITIALIZER, about = BSON_INITIALIZER;
+  if (t->active_op || !t->arena) return true;
+  bson_t lsid = BSON_INITIALIZER, details = BSON_INITIALIZER;
   doc_append_uuid(&lsid, "id", t->lsid);
-  describe(t, &about);
-  transaction_append_idle(l->array, l->n, l->host, &t->times, &lsid, &about);
+  describe(t, &details);
+  transaction_append_idle(l->array, l->n, l->host, &t->times, &lsid, &details);
   bson_destroy(&lsid);
-  bson_destroy(&about);
+  bson_destroy(&details);
   return true;
 }
 
@@ -77,7 +77,7 @@ static bool count_one(void *ctx, const void *key, size_t len, void *value) {
   const struct transaction *t = value;
   if (!t->arena) return true;
   n->prepared += t->state == TRANSACTION_PREPARED;
-  if (t->user)
+  if (t->active_op)
     n->active++;
   else
     n->inactive++;

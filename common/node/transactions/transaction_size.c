@@ -6,7 +6,7 @@
 
 enum {
   DEFAULT_MEMORY_MB = 2048,
-  LEAST_DEFAULT_MEMORY_MB = 16,
+  MIN_DEFAULT_MEMORY_MB = 16,
   INTERNAL_BYTES = 16 << 20, // the limit for a router's internal transaction, which is always one entry
   VERSION_BYTES = 96,        // the memory that a view needs for each change outside its arena
   RECOUNT_CHANGES = 64,      // the memory of all transactions is added up after this many changes,
@@ -16,7 +16,7 @@ enum {
 
 void transactions_add_size_parameters(struct transactions *all, struct parameters *to) {
   int64_t half = (int64_t)(memory_of_process() >> 21);
-  all->memory_limit_mb = half < LEAST_DEFAULT_MEMORY_MB ? LEAST_DEFAULT_MEMORY_MB : half;
+  all->memory_limit_mb = half < MIN_DEFAULT_MEMORY_MB ? MIN_DEFAULT_MEMORY_MB : half;
   if (all->memory_limit_mb > DEFAULT_MEMORY_MB) all->memory_limit_mb = DEFAULT_MEMORY_MB;
   all->part_bytes = PART_BYTES_DEFAULT;
   // The upper bound keeps the number of changes within the 24 bits that a resume token has for it.

@@ -1,51 +1,61 @@
-// Transactions as clients, routers and members speak of them: MongoDB's own fields, and what this cluster adds.
+// The messages of transactions between clients, routers and members: MongoDB's fields, and those that shardlet adds.
 //
-// Every statement carries {lsid, txnNumber, autocommit: false}; the first one that a member gets also startTransaction:
-// true and, if the client gave one, readConcern {level, afterClusterTime | atClusterTime}. A member's reply says
-// readOnly: true as long as the transaction wrote nothing there. For a large transaction, it also has writtenMB. The
-// router copies that field into `participants`, and the coordinator allows the participant more time to prepare.
-// On `admin`, with the same fields:
+// Statements
+// Every statement carries {lsid, txnNumber, autocommit: false}. The first statement that a member receives also has
+// startTransaction: true, and it may have readConcern: {level, afterClusterTime | atClusterTime}. The member's reply to
+// a router has readOnly: true until the transaction has written on that member. For a large transaction, the reply also
+// has writtenMB. The router copies that field into `participants`, and the coordinator then allows the participant more
+// time to prepare.
 //
-//   {commitTransaction: 1, statements: n}    where at most one member wrote. With statements: 0 it asks the one that
-//                                            coordinates for the outcome: an open transaction has some, and ends by it
+// Commit and abort
+// These commands run on `admin`, and they also carry lsid, txnNumber and autocommit.
+//
+//   {commitTransaction: 1, statements: n}
+//       Commits on a member that has only read, or on the only member that has written. With statements: 0, it queries
+//       the outcome. An open transaction has executed at least one statement, so that query aborts it.
 //   {abortTransaction: 1}
+//       Aborts a transaction that is not prepared.
 //   {coordinateCommitTransaction: 1, statements: n, participants: [{shardId, statements: n}, ...]}
-//                                            to one that wrote; participants are all that did, itself among them.
-//                                            undelivered: true in the reply: it is committed, but some have not heard
-//                                            so yet, and do not show it. Asked once more, it tells them again.
-//                                            With participants: [] it recovers the outcome and tells them too. Without
-//                                            the field it only recovers the outcome. With peek: true it changes nothing
-//                                            and replies committed: whether a commit is still being delivered.
-//   {prepareTransaction: 1, statements: n}   from the coordinator to the others
+//       Starts a two-phase commit. `participants` lists all shards that have written, including the receiver. If the
+//       reply has undelivered: true, the transaction has committed, but a participant has not acknowledged the
+//       decision. A repeated request delivers the decision again.
+//       With participants: [], the command recovers the outcome and delivers it. Without that field, it only recovers
+//       the outcome. With peek: true, it changes nothing, and `committed` in the reply is true if a commit is still
+//       being delivered.
+//   {prepareTransaction: 1, coordinator: shard, statements: n}
+//       The coordinator sends this command to the other participants.
+//   {commitTransaction: 1, commitTimestamp} and {abortTransaction: 1, decided: true}
+//       The coordinator sends its decision with these commands.
 //
-// A router runs some writes that a client gave outside of a transaction in one of its own. Their statements carry
+// `statements` is the number of the transaction's commands for which the router has received ok: 1 from that member. If
+// the member has executed a different number, it rejects the request with NoSuchTransaction (rule T6 of
+// shardd/transactions/coordinator.h). Otherwise a delayed copy of the first statement could start the transaction again
+// after a failover, and only a part of the writes would commit. A client that is connected directly omits the field.
 //
-//   forClient: {lsid: UUID, txnNumber}       the records for retries are those of that session; {}: there are none.
-//                                            With told: true in it, change events name that session
+// Internal transactions
+// A router runs some writes in an internal transaction, although the client has sent them outside a transaction. The
+// statements of such a transaction carry this field:
 //
-// In any transaction an update or findAndModify of one statement may carry
+//   forClient: {lsid: UUID, txnNumber, told?}
+//       The member stores the records for retries under this session. The document is empty if the write is not
+//       retryable. With told: true, the change events also name this session.
 //
-//   takesMoved: true                         the reply may have moved: {document, answer}
-//
-// The new document belongs to another shard then, and the old one, if there was any, was deleted. The router inserts it
-// there, in the same transaction, with recordedAs: answer, by which a retry is answered from either shard. For
-// findAndModify the answer is the reply itself, which may exceed the usual size limit by the moved document.
-//
-// invariant: nothing is committed but what was answered. `statements` says how many commands of the transaction the
-// member has answered with ok: 1; when it has executed another number, it refuses with NoSuchTransaction. Without that
-// a late copy of the first statement, after a failover, would make a transaction with a part of the writes. Clients
-// that are connected to a member directly do not send it.
+// Updates of the shard key
+// In any transaction, a findAndModify or an update with one statement may carry takesMoved: true. If the new document
+// belongs to another shard, the member then deletes the old one, if it exists, and replies with moved: {document,
+// answer}. The router inserts the document on the other shard in the same transaction, with recordedAs: answer. Either
+// shard can then reply to a retry. For findAndModify, `answer` is the reply itself, which may exceed the usual size
+// limit by the size of the moved document.
 #ifndef SHARDLET_SERVICE_TRANSACTION_PROTOCOL_H
 #define SHARDLET_SERVICE_TRANSACTION_PROTOCOL_H
 
 #include "common/service/requests/command.h"
 
-// Whether a member that answers a commit with this error says that nothing of the transaction is, or will be,
-// committed.
+// Returns true if this error from a commit proves that the transaction has not committed and never will.
 bool transaction_is_undone(int32_t code);
 
-// The errorLabel that the failure of a transaction's command gets: TransientTransactionError when all of the
-// transaction may be tried again, RetryableWriteError when the same commit or abort may; NULL: none.
+// Returns the error label for a failed command of a transaction, or NULL if it has none. TransientTransactionError lets
+// the driver retry the whole transaction. RetryableWriteError lets it retry the same commit or abort.
 const char *transaction_error_label(const struct command *c, int32_t code);
 
 #endif
