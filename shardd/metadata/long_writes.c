@@ -1,11 +1,12 @@
-// Statements that change many documents, and ranges that move.
+// Orders multi-document writes and migrations. See long_writes.h.
 #include "shardd/metadata/long_writes.h"
 
 #include "common/net/loop/wait_reason.h"
 #include "shardd/metadata/critical_section.h"
 
-// How long others are kept from beginning. Less than they wait for a section (critical_section.c).
-enum { AWAIT_MS = 20000 };
+// The longest time for which new multi-document writes are held back. It is shorter than a request's wait for a
+// critical section (critical_section.c).
+enum { MAX_WAIT_MS = 20000 };
 
 bool long_writes_since(struct shard *sh, const char *ns, int64_t ms) {
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, ns);
@@ -16,12 +17,12 @@ bool long_writes_since(struct shard *sh, const char *ns, int64_t ms) {
 
 bool long_writes_await(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
   struct ns_metadata *n = metadata_ns(sh->metadata, ns);
-  int64_t end = loop_now_ms(op->loop) + AWAIT_MS;
+  int64_t deadline = loop_now_ms(op->loop) + MAX_WAIT_MS;
   bool ok = true, timed_out = false;
   metadata_pin(n);
   n->section.near++;
   while (ok && !timed_out && long_writes_since(sh, ns, INT64_MAX)) {
-    int64_t left = end - loop_now_ms(op->loop);
+    int64_t left = deadline - loop_now_ms(op->loop);
     if (left <= 0) break;
     ok = event_wait_for(op, &n->section.changed, left, &timed_out, err) || timed_out;
   }
@@ -37,26 +38,31 @@ void long_writes_end(struct shard *sh, const char *ns, struct key min, struct ke
     if (u->many_since_ms && metadata_user_owns_part(u, min, max)) u->ended = ERR_QueryPlanKilled;
 }
 
-static bool begin(void *ctx, struct access *a) {
+// --- the hooks, whose contracts are in common/node/node.h ---
+
+// Holds a new statement back if a critical section is about to begin (rule M9). The exception is a transaction that
+// already holds the namespace lock, because the running statements may be waiting for that transaction.
+static bool begin_statement(void *ctx, struct access *a) {
   const struct shard *sh = ctx;
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, a->ns);
-  if (n && n->section.near && !a->inside) return false; // those at work may wait for a transaction that is inside
+  if (n && n->section.near && !a->inside) return false;
   a->many_since_ms = loop_now_ms(sh->loop);
   return true;
 }
 
-static void end(void *ctx, struct access *a) {
+static void end_statement(void *ctx, struct access *a) {
   const struct shard *sh = ctx;
   struct ns_metadata *n = metadata_find_ns(sh->metadata, a->ns);
   a->many_since_ms = 0;
   if (n) event_signal(&n->section.changed);
 }
 
-// One that is at work waits for sections only: who is about to enter one waits for it.
-static bool wait(struct operation *op, void *ctx, const struct access *a, struct error *err) {
+// A running statement waits only for a critical section that has begun. It must not wait for one that is about to
+// begin, because that section is waiting for the statement.
+static bool wait_until_allowed(struct operation *op, void *ctx, const struct access *a, struct error *err) {
   struct shard *sh = ctx;
   struct ns_metadata *n = metadata_ns(sh->metadata, a->ns);
-  if (a->view) return a->inside || section_wait_briefly(op, n, true, !a->many_since_ms, err); // of a transaction
+  if (a->view) return a->inside || section_wait_briefly(op, n, true, !a->many_since_ms, err); // in a transaction
   bool ok = true;
   metadata_pin(n);
   while (ok && !a->many_since_ms && n->section.near)
@@ -67,7 +73,7 @@ static bool wait(struct operation *op, void *ctx, const struct access *a, struct
 }
 
 void long_writes_hooks(struct node_hooks *hooks) {
-  hooks->many_begin = begin;
-  hooks->many_end = end;
-  hooks->many_wait = wait;
+  hooks->many_begin = begin_statement;
+  hooks->many_end = end_statement;
+  hooks->many_wait = wait_until_allowed;
 }

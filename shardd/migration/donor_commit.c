@@ -1,4 +1,5 @@
-// The donor and the config server: telling it of the move, finding out what became of that, knowing the new placement.
+// Commits a migration on the config server, determines the outcome if that request fails, and updates the donor's
+// metadata. donor.h has the contracts, and migrations.h states the safety rules.
 #include "shardd/migration/donor.h"
 
 #include "common/base/log.h"
@@ -7,7 +8,7 @@
 #include "shardd/metadata/metadata.h"
 #include "shardd/peer.h"
 
-enum { FINISH_RETRY_MS = 500 }; // between attempts to learn a commit's outcome
+enum { OUTCOME_RETRY_MS = 500 }; // between the attempts to determine a commit's outcome
 
 bool commit_tell(struct operation *op, struct migration_donor *d, const bson_t **reply, struct error *err) {
   bson_t *cmd = arena_bson(op->arena), chunk;
@@ -15,29 +16,31 @@ bool commit_tell(struct operation *op, struct migration_donor *d, const bson_t *
   BSON_APPEND_UTF8(cmd, "fromShard", d->sh->name);
   BSON_APPEND_UTF8(cmd, "toShard", d->request.to);
   BSON_APPEND_DOCUMENT_BEGIN(cmd, "migratedChunk", &chunk);
-  chunk_version_append(&chunk, "lastmod", &d->doc.before); // invariant: the version that the migration started from
+  // The config server rejects the commit if the chunk's version has changed since the migration began (rule M5).
+  chunk_version_append(&chunk, "lastmod", &d->doc.before);
   BSON_APPEND_DOCUMENT(&chunk, "min", d->doc.min);
   BSON_APPEND_DOCUMENT(&chunk, "max", d->doc.max);
   bson_append_document_end(cmd, &chunk);
   chunk_version_append(cmd, "fromShardCollectionVersion", &d->collection_version);
   append_majority(cmd);
-  d->commit_begun = true;
+  d->commit_begun = true; // from here on, the donor may abort only after decision_find() (rule M5)
   if (!config_call(op, d->sh, cmd, reply, err)) return false;
   if (!fail_point_fires(FAIL_migrationCommitNetworkError)) return true;
   *reply = NULL;
   return error_set(err, ERR_HostUnreachable, "The fail point migrationCommitNetworkError discarded the reply");
 }
 
-// Until the outcome is known nobody may read or write the collection here. Ends without it only with this member's
-// role.
+// The critical section blocks reads and writes during this loop (rule M4). The loop ends without an outcome only if the
+// operation is killed. The donor then invalidates its metadata, so that the next request determines the outcome.
 bool commit_find_outcome(struct operation *op, struct migration_donor *d, struct error *err) {
-  struct error why = {0};
+  struct error attempt_error = {0};
   log_warn("MIGRATE", "Error occurred while committing the migration; reading its outcome back",
            "namespace:s migrationId:s error:e", d->request.ns, d->id_text, err);
-  while (!decision_find(op, d->sh, &d->doc, &why)) {
+  while (!decision_find(op, d->sh, &d->doc, &attempt_error)) {
     log_warn("MIGRATE", "The outcome of the migration is not known yet", "namespace:s migrationId:s error:e",
-             d->request.ns, d->id_text, &why);
-    if (!op_sleep(op, FINISH_RETRY_MS, &why)) return error_prefix(err, "The outcome of the commit is unknown");
+             d->request.ns, d->id_text, &attempt_error);
+    if (!op_sleep(op, OUTCOME_RETRY_MS, &attempt_error))
+      return error_prefix(err, "The outcome of the commit is unknown");
   }
   if (d->doc.decision == DECISION_COMMITTED) {
     *err = (struct error){0};
@@ -46,8 +49,9 @@ bool commit_find_outcome(struct operation *op, struct migration_donor *d, struct
   return error_prefix(err, "Migration was not committed on the config server");
 }
 
-// The table that the commit made of the one known here: its reply says what it changed in which version.
-static bool learn_from_reply(struct operation *op, struct migration_donor *d, const bson_t *reply) {
+// Applies the changed chunks in the commit's reply to the cached routing table, which saves a refresh. Returns false if
+// the reply has no chunks, or if the cached table does not have the version on which the commit was based.
+static bool update_from_reply(struct operation *op, struct migration_donor *d, const bson_t *reply) {
   const struct ns_metadata *n = metadata_find_ns(d->sh->metadata, d->request.ns);
   const struct routing *known = n ? n->routing : NULL;
   struct chunk_version previous;
@@ -57,18 +61,19 @@ static bool learn_from_reply(struct operation *op, struct migration_donor *d, co
       !doc_doc(reply, "collection", &row) || !doc_doc(reply, "chunks", &chunks) ||
       !chunk_version_parse(&version, &previous, &err))
     return false;
-  struct chunk_version ours = chunk_map_version(known->chunks);
+  struct chunk_version cached = chunk_map_version(known->chunks);
   struct routing *next;
-  return chunk_version_same_generation(&ours, &previous) && chunk_version_compare(&ours, &previous) == 0 &&
+  return chunk_version_same_generation(&cached, &previous) && chunk_version_compare(&cached, &previous) == 0 &&
          catalog_routing_after(known, &row, &chunks, &next, &err) &&
          metadata_advance(d->sh->metadata, d->request.ns, known, next);
 }
 
 void commit_learn(struct operation *op, struct migration_donor *d, const bson_t *reply) {
   struct error err = {0};
-  bool known = (reply && learn_from_reply(op, d, reply)) || metadata_refresh(op, d->sh->metadata, d->request.ns, &err);
-  if (!known) {
-    metadata_invalidate(d->sh->metadata, d->request.ns); // who comes next refreshes first
+  bool updated =
+      (reply && update_from_reply(op, d, reply)) || metadata_refresh(op, d->sh->metadata, d->request.ns, &err);
+  if (!updated) {
+    metadata_invalidate(d->sh->metadata, d->request.ns); // the next request must refresh first (rule M4)
     log_warn("MIGRATE", "Failed to refresh metadata after the migration committed; it is unknown now",
              "namespace:s migrationId:s error:e", d->request.ns, d->id_text, &err);
     return;
