@@ -1,4 +1,5 @@
-// What routers ask of a database's primary shard about shard keys; and the two changes that copy nothing.
+// The commands that routers send to a database's primary shard to change a shard key. This file also implements the two
+// changes that copy no documents. Start at change_command().
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -8,59 +9,62 @@
 #include "shardd/reshard/redistribute.h"
 #include "shardd/reshard/switch.h"
 
-// --- refining, untracking ---
+// --- refineCollectionShardKey and untrackUnshardedCollection ---
 
-static bool refine_attempt(struct operation *op, struct lead *l, struct error *err) {
+static bool refine_attempt(struct operation *op, struct lead *co, struct error *err) {
   struct arena *a = op->arena;
   struct shard_key key;
   bson_t pattern, *outcome = arena_bson(a);
-  if (!l->routing->tracked && !ddl_namespace(l->sh->node.store, l->r->ns))
-    return error_set(err, ERR_NamespaceNotFound, "Collection %s does not exist", l->r->ns);
-  if (!lead_check_sharded(l, err) || !request_required_doc(l->r, "key", &pattern, err) ||
+  if (!co->routing->tracked && !ddl_namespace(co->sh->node.store, co->r->ns))
+    return error_set(err, ERR_NamespaceNotFound, "Collection %s does not exist", co->r->ns);
+  if (!reshard_check_sharded(co, err) || !request_required_doc(co->r, "key", &pattern, err) ||
       !shard_key_parse(a, &pattern, &key, err))
     return false;
-  const struct shard_key *old = chunk_map_key(l->routing->chunks);
+  const struct shard_key *old = chunk_map_key(co->routing->chunks);
   if (!shard_key_leads(old, key.pattern))
     return error_set(err, ERR_InvalidOptions,
                      "refineCollectionShardKey shard key %s does not extend the current shard key %s",
                      doc_text(a, key.pattern), doc_text(a, old->pattern));
   if (key.n == old->n) return true;
   BSON_APPEND_DOCUMENT(outcome, "shardKey", key.pattern);
-  lead_event(l, l->command, key.pattern, NULL, outcome);
-  return lead_begin(op, l, key.pattern, err) && lead_step(op, l, "indexOrphans", NULL, err) &&
-         switch_over(op, l, lead_commit(a, l, "_configsvrCommitRefineCollectionShardKey", key.pattern), outcome, err);
+  reshard_append_event(co, co->command, key.pattern, NULL, outcome);
+  return reshard_begin_attempt(op, co, key.pattern, err) && reshard_send_step(op, co, "indexOrphans", NULL, err) &&
+         switch_over(op, co, reshard_commit_command(a, co, "_configsvrCommitRefineCollectionShardKey", key.pattern),
+                     outcome, err);
 }
 
-static bool untrack_attempt(struct operation *op, struct lead *l, struct error *err) {
-  const struct routing *r = l->routing;
+static bool untrack_attempt(struct operation *op, struct lead *co, struct error *err) {
+  const struct routing *r = co->routing;
   bson_t *commit = arena_bson(op->arena), *outcome = arena_bson(op->arena);
   if (!r->tracked) return true;
   if (!r->collection.unsplittable)
     return error_set(err, ERR_InvalidNamespace, "Collection %s must not be sharded", r->ns);
-  if (!chunk_map_shard_count(r->chunks, l->sh->name))
+  if (!chunk_map_shard_count(r->chunks, co->sh->name))
     return error_set(err, ERR_OperationFailed,
-                     "%s must be on its database's primary shard: moveCollection takes it to %s", r->ns, l->sh->name);
+                     "%s must be on its database's primary shard: moveCollection takes it to %s", r->ns, co->sh->name);
   BSON_APPEND_UTF8(commit, "_configsvrCommitDropCollection", r->ns);
   doc_append_uuid(commit, "uuid", r->collection.uuid);
   BSON_APPEND_BOOL(commit, "keepZones", true);
-  BSON_APPEND_UTF8(outcome, "onlyOn", l->sh->name);
-  if (!lead_begin(op, l, NULL, err) || !switch_over(op, l, commit, outcome, err)) return false;
-  log_change_soon(op, l->sh, "untrackUnshardedCollection.end", r->ns, arena_bson(op->arena));
+  BSON_APPEND_UTF8(outcome, "onlyOn", co->sh->name);
+  if (!reshard_begin_attempt(op, co, NULL, err) || !switch_over(op, co, commit, outcome, err)) return false;
+  log_change_soon(op, co->sh, "untrackUnshardedCollection.end", r->ns, arena_bson(op->arena));
   return true;
 }
 
-// --- all four ---
+// --- starting a change ---
 
-static bool lead_change(struct request *r, bson_t *reply, struct error *err) {
-  if (!strcmp(r->name, "_shardsvrReshardCollection")) return lead_run(r, "reshardCollection", reshard_attempt, err);
-  if (!strcmp(r->name, "_shardsvrUnshardCollection")) return lead_run(r, "unshardCollection", unshard_attempt, err);
+static bool coordinate_change(struct request *r, bson_t *reply, struct error *err) {
+  if (!strcmp(r->name, "_shardsvrReshardCollection"))
+    return reshard_coordinate(r, "reshardCollection", reshard_attempt, err);
+  if (!strcmp(r->name, "_shardsvrUnshardCollection"))
+    return reshard_coordinate(r, "unshardCollection", unshard_attempt, err);
   if (!strcmp(r->name, "_shardsvrRefineCollectionShardKey"))
-    return lead_run(r, "refineCollectionShardKey", refine_attempt, err);
-  return lead_run(r, "untrackUnshardedCollection", untrack_attempt, err);
+    return reshard_coordinate(r, "refineCollectionShardKey", refine_attempt, err);
+  return reshard_coordinate(r, "untrackUnshardedCollection", untrack_attempt, err);
 }
 
-// With a reshardingUUID the client says itself which commands are one: it takes the place of the router's key.
-static bool change(struct request *r, bson_t *reply, struct error *err) {
+// A client's reshardingUUID identifies the retries of its command, so it replaces the router's clientOperationKey.
+static bool change_command(struct request *r, bson_t *reply, struct error *err) {
   if (doc_has(r->body, "reshardingUUID")) {
     bson_t *body = arena_bson(r->op->arena);
     uint8_t key[16];
@@ -71,18 +75,18 @@ static bool change(struct request *r, bson_t *reply, struct error *err) {
     r->body = body;
   }
   return shard_require_identity(shard_of(r), err) && request_needs_collection(r, err) &&
-         ddl_run(r, lead_change, reply, err);
+         ddl_run(r, coordinate_change, reply, err);
 }
 
-// --- one that runs ---
+// --- commands for a running change ---
 
-// NULL: err.
-static struct lead *running(struct request *r, const char *command, struct error *err) {
+// Returns the coordinator that runs `command` on the request's collection. Fails with NULL if there is none.
+static struct lead *find_running(struct request *r, const char *command, struct error *err) {
   struct shard *sh = shard_of(r);
   struct routing *routing;
   if (!request_needs_collection(r, err) || !version_check_database(r->op, sh, r, r->db, err)) return NULL;
-  struct lead *l = lead_of(sh, r->ns);
-  if (l && !strcmp(l->command, command)) return l;
+  struct lead *co = reshard_find_coordinator(sh, r->ns);
+  if (co && !strcmp(co->command, command)) return co;
   if (!metadata_load(r->op, sh->metadata, r->ns, &routing, err)) return NULL;
   error_set(err, routing->tracked ? ERR_NoSuchReshardCollection : ERR_NamespaceNotFound, "No %s of %s is in progress",
             command, r->ns);
@@ -90,13 +94,14 @@ static struct lead *running(struct request *r, const char *command, struct error
   return NULL;
 }
 
+// Requests the abort, and waits until the coordinator has finished. A decided change cannot be aborted (rule S4).
 static bool abort_running(struct request *r, const char *command, struct error *err) {
   struct shard *sh = shard_of(r);
-  struct lead *l = running(r, command, err);
-  if (!l) return false;
-  if (l->decided)
+  struct lead *co = find_running(r, command, err);
+  if (!co) return false;
+  if (co->decided)
     return error_set(err, ERR_ReshardCollectionCommitted, "%s of %s is decided and cannot be aborted", command, r->ns);
-  for (l->aborted = true; l && l->aborted; l = lead_of(sh, r->ns))
+  for (co->aborted = true; co && co->aborted; co = reshard_find_coordinator(sh, r->ns))
     if (!event_wait(r->op, &sh->changed, err)) return false;
   return true;
 }
@@ -109,41 +114,43 @@ static bool abort_unshard(struct request *r, bson_t *reply, struct error *err) {
   return abort_running(r, "unshardCollection", err);
 }
 
-static bool hurry(struct request *r, bson_t *reply, struct error *err) {
-  struct lead *l = running(r, "reshardCollection", err);
-  if (l) l->hurried = true;
-  return l != NULL;
+// Makes the coordinator block writes without waiting for a small backlog.
+static bool commit_reshard(struct request *r, bson_t *reply, struct error *err) {
+  struct lead *co = find_running(r, "reshardCollection", err);
+  if (co) co->commit_requested = true;
+  return co != NULL;
 }
 
-// The janitor does it unasked.
+// Only checks that no resharding is running, because the janitor cleans up automatically (janitor.h).
 static bool clean_up(struct request *r, bson_t *reply, struct error *err) {
-  if (!running(r, "reshardCollection", err)) return err->code == ERR_NoSuchReshardCollection;
+  if (!find_running(r, "reshardCollection", err)) return err->code == ERR_NoSuchReshardCollection;
   return error_set(err, ERR_ReshardCollectionInProgress,
                    "%s is being resharded; use abortReshardCollection to cancel the resharding", r->ns);
 }
 
-static bool is_led(struct request *r, bson_t *reply, struct error *err) {
+// Succeeds if this shard still coordinates the attempt. The janitors of the participants send this query.
+static bool check_attempt_running(struct request *r, bson_t *reply, struct error *err) {
   uint8_t id[16];
   if (!doc_uuid(r->body, r->name, id)) return error_set(err, ERR_BadValue, "%s needs a UUID", r->name);
-  for (const struct lead *l = shard_of(r)->leads; l; l = l->next)
-    if (!memcmp(l->id, id, sizeof id)) return true;
+  for (const struct lead *co = shard_of(r)->leads; co; co = co->next)
+    if (!memcmp(co->id, id, sizeof id)) return true;
   return error_set(err, ERR_NoSuchReshardCollection, "This attempt is over");
 }
 
 enum { INTERNAL = CMD_WRITE | CMD_INTERNAL };
 
 const struct command shardd_reshard_commands[] = {
-    {"_shardsvrReshardCollection", NULL, INTERNAL, change, "Distributes a collection anew."},
-    {"_shardsvrUnshardCollection", NULL, INTERNAL, change, "Brings a sharded collection to one shard."},
-    {"_shardsvrRefineCollectionShardKey", NULL, INTERNAL, change, "Adds fields to a shard key."},
-    {"_shardsvrUntrackUnshardedCollection", NULL, INTERNAL, change,
+    {"_shardsvrReshardCollection", NULL, INTERNAL, change_command, "Distributes a collection anew."},
+    {"_shardsvrUnshardCollection", NULL, INTERNAL, change_command, "Brings a sharded collection to one shard."},
+    {"_shardsvrRefineCollectionShardKey", NULL, INTERNAL, change_command, "Adds fields to a shard key."},
+    {"_shardsvrUntrackUnshardedCollection", NULL, INTERNAL, change_command,
      "Lets the config server forget an unsharded collection."},
     {"_shardsvrAbortReshardCollection", NULL, INTERNAL, abort_reshard, "Ends a resharding that is not decided."},
     {"_shardsvrAbortUnshardCollection", NULL, INTERNAL, abort_unshard, "Ends an unsharding that is not decided."},
-    {"_shardsvrCommitReshardCollection", NULL, INTERNAL, hurry,
+    {"_shardsvrCommitReshardCollection", NULL, INTERNAL, commit_reshard,
      "Lets a resharding block writes without catching up first."},
     {"_shardsvrCleanupReshardCollection", NULL, INTERNAL, clean_up, "Tells whether a resharding is over."},
-    {"_shardsvrReshardIsLed", NULL, INTERNAL | CMD_ADMIN_ONLY, is_led,
+    {"_shardsvrReshardIsLed", NULL, INTERNAL | CMD_ADMIN_ONLY, check_attempt_running,
      "Tells whether a change of a shard key goes on."},
     {0},
 };

@@ -1,59 +1,65 @@
 // The coordinator of a shard key change, which runs on the database's primary shard. It makes attempts, sends each step
-// to all shards and reports progress. lead_run() and the functions that take an operation may yield.
+// to all shards and reports progress. README.md describes the steps, and switch.h states the safety rules.
+// reshard_coordinate() and the functions that take an operation may yield.
 #ifndef SHARDLET_SHARDD_RESHARD_COORDINATOR_H
 #define SHARDLET_SHARDD_RESHARD_COORDINATOR_H
 
 #include "shardd/ddl/ddl_coordinator.h"
 
+// The coordinator of one running command. `struct shard` lists them in `leads`.
 struct lead {
   struct request *r; // the request from ddl_run(); r->ns is the collection
   struct shard *sh;
-  const char *command;         // the client's command, such as "reshardCollection"
-  bool aborted, hurried;       // set by abortReshardCollection and commitReshardCollection
-  bool decided;                // the operation can no longer be aborted
-  int64_t since_ms, logged_ms; // loop time
-  bson_t *about;               // for currentOp
+  const char *command;            // the client's command, such as "reshardCollection"
+  bool aborted, commit_requested; // set by abortReshardCollection and commitReshardCollection
+  bool decided;                   // the operation can no longer be aborted
+  int64_t started_ms, logged_ms;  // loop time
+  bson_t *about;                  // the description for currentOp
   struct lead *next;
 
   // The state of the current attempt.
   uint8_t id[16];
   struct routing *routing; // the routing table when the attempt began
-  struct shard_list all;
-  const bson_t **replies; // the replies of `all` to the last step, in the arena that this step used
-  bool copies;
-  bool verifies;     // documents are copied, and all shards can compute checksums
-  const char *state; // MongoDB's name for the state
+  struct shard_list shards;
+  const bson_t **replies; // the replies of `shards` to the last step, in the arena that this step used
+  bool copies;            // the change copies the documents, as resharding and unsharding do
+  bool verifies;          // documents are copied, and all shards can compute checksums
+  const char *state;      // MongoDB's name for the state
   struct progress {
-    int64_t all_documents, all_bytes, documents, bytes, changes;
+    int64_t total_documents, total_bytes, documents, bytes, changes;
   } progress;
 };
 
-// lead_run() calls attempt(), and retries a few times if a failover or another change of the collection interferes. It
-// fails with ConflictingOperationInProgress if this shard already coordinates a change of the collection.
-typedef bool (*lead_attempt)(struct operation *op, struct lead *l, struct error *err);
-bool lead_run(struct request *r, const char *command, lead_attempt attempt, struct error *err);
+// reshard_coordinate() calls attempt(), and retries a few times if a failover or another change of the collection
+// interferes. It fails with ConflictingOperationInProgress if this shard already coordinates such a change.
+typedef bool (*reshard_attempt_fn)(struct operation *op, struct lead *co, struct error *err);
+bool reshard_coordinate(struct request *r, const char *command, reshard_attempt_fn attempt, struct error *err);
 // Returns the coordinator for `ns`, or NULL. It is valid until the next yield.
-struct lead *lead_of(const struct shard *sh, const char *ns);
+struct lead *reshard_find_coordinator(const struct shard *sh, const char *ns);
 
 // Checks that the collection is sharded and matches the request's collectionUUID.
-bool lead_check_sharded(const struct lead *l, struct error *err);
+bool reshard_check_sharded(const struct lead *co, struct error *err);
 
 // Starts the attempt on every shard. Each shard checks its collection against `key`, which is NULL if the collection
 // gets no shard key.
-bool lead_begin(struct operation *op, struct lead *l, const bson_t *key, struct error *err);
+bool reshard_begin_attempt(struct operation *op, struct lead *co, const bson_t *key, struct error *err);
 // Sends a step (steps.c) to all shards in parallel, without retries. `fields` may be NULL. Fails with the first shard's
 // error, or with ReshardCollectionAborted.
-bool lead_step(struct operation *op, struct lead *l, const char *step, const bson_t *fields, struct error *err);
-int64_t lead_sum(const struct lead *l, const char *field);  // Returns the sum of a field over the replies.
-bool lead_goes_on(const struct lead *l, struct error *err); // Fails if the operation was aborted.
+bool reshard_send_step(struct operation *op, struct lead *co, const char *step, const bson_t *fields,
+                       struct error *err);
+// Returns the sum of a field over the replies to the last step.
+int64_t reshard_sum_replies(const struct lead *co, const char *field);
+// Fails with ReshardCollectionAborted if a client has aborted the operation.
+bool reshard_check_not_aborted(const struct lead *co, struct error *err);
 
 // Reports the state and the progress in currentOp, the server log and config.changelog.
-void lead_report(struct operation *op, struct lead *l, const char *state);
+void reshard_report_state(struct operation *op, struct lead *co, const char *state);
 
 // Starts the commit command for the config server: {<command>: ns, key, oldEpoch, newEpoch}.
-bson_t *lead_commit(struct arena *a, const struct lead *l, const char *command, const bson_t *key);
-// Adds the change stream event to an outcome (swap.h). `more` has the fields of its description besides the keys, and
+bson_t *reshard_commit_command(struct arena *a, const struct lead *co, const char *command, const bson_t *key);
+// Adds the change stream event to an outcome (swap.h). `extra` has the fields of its description besides the keys, and
 // may be NULL.
-void lead_event(const struct lead *l, const char *type, const bson_t *key, const bson_t *more, bson_t *outcome);
+void reshard_append_event(const struct lead *co, const char *type, const bson_t *key, const bson_t *extra,
+                          bson_t *outcome);
 
 #endif

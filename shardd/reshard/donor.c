@@ -1,4 +1,4 @@
-// Reading what a donor sends.
+// Reads the documents, records and changes that a donor sends. See donor.h. Start at donor_send().
 #include "shardd/reshard/donor.h"
 
 #include "common/base/clock.h"
@@ -14,28 +14,29 @@
 enum {
   SAMPLE_MS = 250,
   SAMPLE_REPLY_BYTES = 1 << 20,
-  SAMPLE_KEY_BYTES = 800, // longer keys become no bounds: all chunks have to fit into one command
+  SAMPLE_KEY_BYTES = 800, // a longer key is not sampled, because the bounds of all chunks must fit into one command
 };
 
 struct donor {
-  struct arena *arena, *scratch; // scratch: of one document
+  struct arena *arena, *scratch; // `scratch` is reset for each document
   struct store *store;
   struct collection *collection; // referenced for the capture
   struct capture *capture;
-  struct outbox *outbox; // NULL until it is prepared
+  struct outbox *outbox; // NULL before donor_prepare()
   struct walk sample, clone;
-  struct tally *tally;          // of the owned documents; NULL until the clone is over
+  struct tally *tally;          // the checksum of the owned documents; NULL until the clone has finished
   uint8_t successor[16];        // the UUID of the new collection
   struct session_scan *records; // NULL until the first ones are sent
   bool first;                   // this donor has the number 0
   bool defers_records;          // see donor_defer_records()
-  bool records_read;            // all that there were; new ones are in the capture
+  bool records_read;            // all stored records are sent; the capture has the newer ones
   bool sends_groups;            // the `_id` is not unique, and the recipients append documents (recipient.h)
   enum donor_round round;
   int64_t until_ms; // when the round ends, by clock_mono_ms()
   int64_t documents, bytes, changes;
 };
 
+// The capture starts in the same step that fixes the end of the clone, so no change is missed (rule S1).
 struct donor *donor_new(struct shard *sh, struct collection *c, const struct routing *routing) {
   struct arena *a = arena_new();
   struct donor *d = arena_alloc(a, sizeof *d);
@@ -79,8 +80,8 @@ void donor_defer_records(struct donor *d, bool defer) {
   d->defers_records = defer && !d->first;
 }
 
-// Between two documents.
-static bool goes_on(struct donor *d) {
+// Frees the memory of the previous document. Returns false if the round's time is over.
+static bool next_if_time_remains(struct donor *d) {
   arena_reset(d->scratch);
   return clock_mono_ms() < d->until_ms;
 }
@@ -89,16 +90,16 @@ bool donor_sample(struct operation *op, struct donor *d, const struct shard_key 
                   struct error *err) {
   struct bson_array keys = {.bson = arena_bson(op->arena)};
   d->until_ms = clock_mono_ms() + SAMPLE_MS;
-  while (!d->sample.over && keys.bytes < SAMPLE_REPLY_BYTES && goes_on(d)) {
-    const bson_t *doc, *its;
+  while (!d->sample.finished && keys.bytes < SAMPLE_REPLY_BYTES && next_if_time_remains(d)) {
+    const bson_t *doc, *value;
     if (!walk_next(op, &d->sample, share, d->scratch, &doc, err)) return false;
-    // The clone says which document has none.
-    if (doc && shard_key_of_document(key, d->scratch, doc, &its, err) && its->len <= SAMPLE_KEY_BYTES)
-      bson_array_add(&keys, its);
+    // A document without a valid key is skipped here. The clone reports it with its _id.
+    if (doc && shard_key_of_document(key, d->scratch, doc, &value, err) && value->len <= SAMPLE_KEY_BYTES)
+      bson_array_add(&keys, value);
   }
   walk_save(&d->sample);
   BSON_APPEND_ARRAY(reply, "keys", keys.bson);
-  BSON_APPEND_INT32(reply, "more", !d->sample.over);
+  BSON_APPEND_INT32(reply, "more", !d->sample.finished);
   return true;
 }
 
@@ -106,16 +107,16 @@ bool donor_sample(struct operation *op, struct donor *d, const struct shard_key 
 
 static bool flush(struct operation *op, struct donor *d, struct error *err) {
   walk_save(&d->clone);
-  return outbox_send(op, d->outbox, d->round == ROUND_LAST, err);
+  return outbox_send(op, d->outbox, d->round == ROUND_REJECTED, err);
 }
 
-static bool make_room(struct operation *op, struct donor *d, size_t bytes, struct error *err) {
+static bool flush_if_full(struct operation *op, struct donor *d, size_t bytes, struct error *err) {
   return !outbox_is_full(d->outbox, bytes) || flush(op, d, err);
 }
 
 // Finds the owned document with this _id; *doc is NULL if there is none. Fails if there are several, as a time series
 // collection allows, because a recipient of an older release would keep only one of them.
-static bool find_only(struct donor *d, const bson_value_t *id, const bson_t **doc, struct error *err) {
+static bool find_single(struct donor *d, const bson_value_t *id, const bson_t **doc, struct error *err) {
   struct collection *c = walk_collection(&d->clone, err);
   if (!c) return false;
   if (collection_id_is_unique(c)) {
@@ -135,20 +136,20 @@ static bool find_only(struct donor *d, const bson_value_t *id, const bson_t **do
                    value_text(d->scratch, id));
 }
 
-static bool check_only(struct donor *d, const bson_t *doc, struct error *err) {
+static bool check_single(struct donor *d, const bson_t *doc, struct error *err) {
   const struct collection *c = walk_collection(&d->clone, err);
   const bson_t *ignored;
   bson_value_t id;
-  return c && (collection_id_is_unique(c) || !doc_value(doc, "_id", &id) || find_only(d, &id, &ignored, err));
+  return c && (collection_id_is_unique(c) || !doc_value(doc, "_id", &id) || find_single(d, &id, &ignored, err));
 }
 
 static bool send_clone(struct operation *op, struct donor *d, struct error *err) {
-  while (!d->clone.over && goes_on(d)) {
+  while (!d->clone.finished && next_if_time_remains(d)) {
     const bson_t *doc;
     if (!walk_next(op, &d->clone, 1, d->scratch, &doc, err)) return false;
     if (!doc) continue;
-    if (!d->sends_groups && !check_only(d, doc, err)) return false;
-    if (!make_room(op, d, doc->len, err) || !outbox_document(d->outbox, d->scratch, doc, false, err)) return false;
+    if (!d->sends_groups && !check_single(d, doc, err)) return false;
+    if (!flush_if_full(op, d, doc->len, err) || !outbox_document(d->outbox, d->scratch, doc, false, err)) return false;
     d->documents++;
     d->bytes += doc->len;
   }
@@ -176,7 +177,7 @@ bool donor_append_checksum(const struct donor *d, bson_t *reply, struct error *e
   return true;
 }
 
-// Its session has gone on: it is not kept here either.
+// Returns true if the record's session has a newer transaction number. This shard does not keep such a record either.
 static bool is_outdated(const struct donor *d, const bson_t *record) {
   uint8_t lsid[16];
   return doc_uuid(record, "l", lsid) && doc_i64(record, "t", 0) < store_session_txn_number(d->store, lsid);
@@ -184,7 +185,7 @@ static bool is_outdated(const struct donor *d, const bson_t *record) {
 
 static bool send_record(struct operation *op, struct donor *d, const bson_t *record, struct error *err) {
   if (is_outdated(d, record)) return op_yield_if_due(op, err);
-  if (!make_room(op, d, record->len, err)) return false;
+  if (!flush_if_full(op, d, record->len, err)) return false;
   // The recipients would give the record the temporary name of the new collection.
   outbox_record(d->outbox, d->scratch, session_record_with_name(d->scratch, record, d->clone.routing->ns));
   return op_yield_if_due(op, err);
@@ -193,17 +194,17 @@ static bool send_record(struct operation *op, struct donor *d, const bson_t *rec
 static bool begin_records(struct donor *d, struct error *err) {
   const struct collection *c = walk_collection(&d->clone, err);
   if (!c) return false;
-  capture_records(d->capture); // invariant: in the step that creates the scan
+  capture_records(d->capture); // starts in the same step as the scan, so that no record is missed (rule S1)
   d->records = session_scan_range(d->arena, d->store, c, (struct key){0}, (struct key){0});
   // A donor that has sent a record to this shard has sent it to all recipients, or else the attempt fails.
   session_scan_omit(d->records, d->successor);
   return true;
 }
 
-static bool send_old_records(struct operation *op, struct donor *d, struct error *err) {
+static bool send_stored_records(struct operation *op, struct donor *d, struct error *err) {
   if (d->defers_records) return true;
   if (!d->records && !begin_records(d, err)) return false;
-  while (!d->records_read && goes_on(d)) {
+  while (!d->records_read && next_if_time_remains(d)) {
     bson_t *page = arena_bson(d->scratch), record;
     bson_iter_t it;
     d->records_read = !session_scan_next(d->records, page);
@@ -236,12 +237,12 @@ static bool send_group(struct operation *op, struct donor *d, const bson_value_t
   struct bson_array group = {.bson = arena_bson(d->scratch)};
   bson_iter_t it;
   bson_t doc;
-  if (!read_group(d, id, &group, err) || !make_room(op, d, 0, err)) return false;
+  if (!read_group(d, id, &group, err) || !flush_if_full(op, d, 0, err)) return false;
   d->changes++;
   outbox_deletion(d->outbox, d->scratch, id);
   for (bson_iter_init(&it, group.bson); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
-    if (!make_room(op, d, doc.len, err) || !outbox_document(d->outbox, d->scratch, &doc, false, err)) return false;
+    if (!flush_if_full(op, d, doc.len, err) || !outbox_document(d->outbox, d->scratch, &doc, false, err)) return false;
   }
   return true;
 }
@@ -250,15 +251,15 @@ static bool send_change(struct operation *op, struct donor *d, const bson_value_
   if (d->sends_groups) return send_group(op, d, id, err);
   uint64_t unread = store_unread(d->store);
   const bson_t *doc;
-  if (!find_only(d, id, &doc, err)) return false;
-  if (!store_all_read(d->store, unread, err) || !make_room(op, d, doc ? doc->len : 0, err)) return false;
+  if (!find_single(d, id, &doc, err)) return false;
+  if (!store_all_read(d->store, unread, err) || !flush_if_full(op, d, doc ? doc->len : 0, err)) return false;
   d->changes++;
   if (doc) return outbox_document(d->outbox, d->scratch, doc, true, err);
   outbox_deletion(d->outbox, d->scratch, id);
   return true;
 }
 
-static bool send_new_records(struct operation *op, struct donor *d, int64_t until_ms, struct error *err) {
+static bool send_captured_records(struct operation *op, struct donor *d, int64_t until_ms, struct error *err) {
   for (bson_t *record; clock_mono_ms() < until_ms && (record = capture_take_record(d->capture));) {
     arena_reset(d->scratch);
     bool ok = send_record(op, d, record, err);
@@ -268,26 +269,28 @@ static bool send_new_records(struct operation *op, struct donor *d, int64_t unti
   return true;
 }
 
-// Records and documents each get half of the round, and the time that the others do not need.
-// invariant: each document once before the next flush, for a recipient applies deletions first.
+// Sends the captured records and documents. Each kind gets half of the round, and any time that the other does not
+// need. A batch must contain each document at most once, because a recipient applies its deletions first.
 static bool send_changes(struct operation *op, struct donor *d, struct error *err) {
-  if (!send_new_records(op, d, (clock_mono_ms() + d->until_ms) / 2, err)) return false;
+  if (!send_captured_records(op, d, (clock_mono_ms() + d->until_ms) / 2, err)) return false;
   capture_begin_batch(d->capture);
-  for (bson_value_t id; goes_on(d) && capture_take(d->capture, d->scratch, &id, NULL);)
+  for (bson_value_t id; next_if_time_remains(d) && capture_take(d->capture, d->scratch, &id, NULL);)
     if (!send_change(op, d, &id, err) || !op_yield_if_due(op, err)) return false;
-  return send_new_records(op, d, d->until_ms, err);
+  return send_captured_records(op, d, d->until_ms, err);
 }
 
+// Continues the current phase: the clone, the checksum, the stored records, or the changes.
 static bool send_next(struct operation *op, struct donor *d, struct error *err) {
-  bool ok = !d->clone.over     ? send_clone(op, d, err)
+  bool ok = !d->clone.finished ? send_clone(op, d, err)
             : !is_tallied(d)   ? advance_tally(op, d, err)
-            : !d->records_read ? send_old_records(op, d, err)
+            : !d->records_read ? send_stored_records(op, d, err)
                                : send_changes(op, d, err);
   walk_save(&d->clone);
   return ok && flush(op, d, err);
 }
 
-static bool is_sound(const struct donor *d, struct error *err) {
+// Checks that the capture still has every change (rule S1).
+static bool check_capture(const struct donor *d, struct error *err) {
   if (!capture_saw_catalog_change(d->capture)) return capture_ok(d->capture, err);
   return error_set(err, ERR_ConflictingOperationInProgress,
                    "The name, indexes or options of %s changed while it was copied", d->clone.routing->ns);
@@ -295,14 +298,14 @@ static bool is_sound(const struct donor *d, struct error *err) {
 
 bool donor_send(struct operation *op, struct donor *d, enum donor_round round, int64_t ms, bson_t *reply,
                 struct error *err) {
-  if (!d->outbox || (round != ROUND_SOME && !d->records_read))
+  if (!d->outbox || (round != ROUND_COPY && !d->records_read))
     return error_set(err, ERR_IllegalOperation, "The resharding has not come to this step");
   d->round = round;
   d->until_ms = clock_mono_ms() + ms;
-  // The first one may only have finished the capture's batch of the round before.
-  if (!send_next(op, d, err) || (round != ROUND_SOME && !send_next(op, d, err)) || !is_sound(d, err)) return false;
+  // The final rounds send twice, because the first call may only finish the capture's batch of the previous round.
+  if (!send_next(op, d, err) || (round != ROUND_COPY && !send_next(op, d, err)) || !check_capture(d, err)) return false;
   int64_t left = (int64_t)capture_count(d->capture);
-  if (round == ROUND_REST && !goes_on(d) && (left || capture_has_records(d->capture)))
+  if (round == ROUND_BLOCKED && !next_if_time_remains(d) && (left || capture_has_records(d->capture)))
     BSON_APPEND_INT32(reply, "busy", 1);
   BSON_APPEND_INT32(reply, "cloning", !d->records_read);
   BSON_APPEND_INT32(reply, "firstCloning", d->first && !d->records_read);

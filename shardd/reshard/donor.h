@@ -1,8 +1,8 @@
-// A shard that has documents of a collection that is resharded: it sends all of them, then the records of retryable
-// writes, then what has changed meanwhile, again and again.
+// The donor of a resharding, which is a shard that owns documents of the old collection. It sends all of them, then the
+// records of retryable writes, and then the changes in rounds. Only the functions that take an operation may yield.
 //
-// Invariant: changes are captured from before the first document is read, and a changed document is read when it is
-// sent. So when nobody writes and nothing is left, the recipients have exactly what is here.
+// The capture starts before the first document is read (rule S1 of switch.h), and a changed document is read when it is
+// sent. If writes are blocked and no change remains, the recipients therefore have exactly the donor's documents.
 #ifndef SHARDLET_SHARDD_RESHARD_DONOR_H
 #define SHARDLET_SHARDD_RESHARD_DONOR_H
 
@@ -11,26 +11,29 @@
 
 struct donor;
 
-// Begins to capture. routing: outlives it, and this shard's ranges stay as they are there.
+// Starts to capture changes. `routing` must outlive the donor, and this shard's ranges must not
+// change.
 struct donor *donor_new(struct shard *sh, struct collection *c, const struct routing *routing);
-void donor_free(struct donor *d); // NULL is allowed; no call may be running
-void donor_applied(struct donor *d, const bson_t *entry);
+void donor_free(struct donor *d);                         // Accepts NULL. No other call may be running.
+void donor_applied(struct donor *d, const bson_t *entry); // Captures a log entry that was just applied.
 
-// {keys, more}: the next ones of about this share of the documents.
+// Continues to sample the new shard key, from each document with the probability `share`. Appends {keys, more}.
 bool donor_sample(struct operation *op, struct donor *d, const struct shard_key *key, double share, bson_t *reply,
                   struct error *err);
 
-bool donor_prepare(struct donor *d, const bson_t *plan, struct error *err); // as for outbox_new()
-// Makes every donor but the first one wait with its stored records of retryable writes. After an earlier resharding, all
-// donors have the same records, and a donor omits those that it has received from the first one.
+// Prepares to send documents according to `plan`, which outbox_new() describes.
+bool donor_prepare(struct donor *d, const bson_t *plan, struct error *err);
+// Makes every donor but the first one wait with its stored records of retryable writes. After an earlier resharding,
+// all donors have the same records, and a donor omits those that it has received from the first one.
 void donor_defer_records(struct donor *d, bool defer);
 
 enum donor_round {
-  ROUND_SOME, // as much as the time allows
-  ROUND_REST, // writes are blocked: all that is left; answers `busy` where the time does not allow that
-  ROUND_LAST, // every donor has sent its rest: what recipients have refused so far
+  ROUND_COPY,     // Send as much as the time allows.
+  ROUND_BLOCKED,  // Writes are blocked. Send all remaining changes, or reply `busy` if the time does not suffice.
+  ROUND_REJECTED, // Every donor has sent all changes. Send the documents that the recipients have rejected.
 };
-// Appends the remaining work {cloning, firstCloning, left, leftBytes, leftRecords} and the totals {documents, bytes, changes}.
+// Sends data for about `ms` milliseconds. Appends the remaining work {cloning, firstCloning, left, leftBytes,
+// leftRecords} and the totals {documents, bytes, changes}.
 bool donor_send(struct operation *op, struct donor *d, enum donor_round round, int64_t ms, bson_t *reply,
                 struct error *err);
 

@@ -1,4 +1,4 @@
-// Asking leaders, and dropping collections that stand aside.
+// Queries the coordinators of the participants, and drops the collections that have a temporary name. See janitor.h.
 #include "shardd/reshard/janitor.h"
 
 #include <stdlib.h>
@@ -14,12 +14,15 @@
 #include "shardd/reshard/part.h"
 
 enum {
-  LOOK_MS = 500,
-  ANSWER_MS = 10000,
-  SECONDARIES_SECS = 10, // for their readers, of which nothing is known here; orphanCleanupDelaySecs where that is less
+  INTERVAL_MS = 500,
+  QUERY_TIMEOUT_MS = 10000,
+  // A replaced collection is kept this long for readers on secondaries, which the primary cannot see. A smaller
+  // orphanCleanupDelaySecs shortens the time.
+  SECONDARY_READERS_SECS = 10,
 };
 
-struct names { // copied, for others run between two of them
+// A copy of ids and names, which stays valid if the janitor yields between two of them.
+struct names {
   struct arena *arena;
   struct named {
     uint8_t id[16];
@@ -28,73 +31,77 @@ struct names { // copied, for others run between two of them
   size_t n, cap;
 };
 
-static void add_name(struct names *l, const uint8_t id[16], const char *name) {
-  l->list = arena_grow(l->arena, l->list, l->n, &l->cap, sizeof *l->list);
-  memcpy(l->list[l->n].id, id, 16);
-  l->list[l->n++].name = arena_strdup(l->arena, name);
+static void add_name(struct names *names, const uint8_t id[16], const char *name) {
+  names->list = arena_grow(names->arena, names->list, names->n, &names->cap, sizeof *names->list);
+  memcpy(names->list[names->n].id, id, 16);
+  names->list[names->n++].name = arena_strdup(names->arena, name);
 }
 
-static void end_leaderless(struct operation *op, struct shard *sh) {
-  struct names leaders = {.arena = op->arena};
-  for (const struct part *p = sh->parts->first; p; p = p->next) add_name(&leaders, p->id, p->leader);
-  for (size_t i = 0; i < leaders.n; i++) {
+static void end_abandoned_participants(struct operation *op, struct shard *sh) {
+  struct names attempts = {.arena = op->arena};
+  for (const struct reshard_participant *p = sh->parts->first; p; p = p->next)
+    add_name(&attempts, p->id, p->coordinator);
+  for (size_t i = 0; i < attempts.n; i++) {
     struct error err = {0};
     bson_t *cmd = arena_bson(op->arena);
-    doc_append_uuid(cmd, "_shardsvrReshardIsLed", leaders.list[i].id);
-    if (!peer_call(op, sh, leaders.list[i].name, "admin", cmd, ANSWER_MS, true, NULL, &err))
-      part_end(part_find(sh, leaders.list[i].id));
+    doc_append_uuid(cmd, "_shardsvrReshardIsLed", attempts.list[i].id);
+    if (!peer_call(op, sh, attempts.list[i].name, "admin", cmd, QUERY_TIMEOUT_MS, true, NULL, &err))
+      participant_end(participant_find(sh, attempts.list[i].id));
   }
 }
 
-static bool is_read(struct shard *sh, const struct retired *r) {
+static bool may_have_readers(struct shard *sh, const struct retired *r) {
   int64_t secs = sh->parameters.orphan_cleanup_delay_secs;
-  if (loop_now_ms(sh->loop) - r->since_ms < (secs < SECONDARIES_SECS ? secs : SECONDARIES_SECS) * 1000) return true;
+  if (loop_now_ms(sh->loop) - r->since_ms < (secs < SECONDARY_READERS_SECS ? secs : SECONDARY_READERS_SECS) * 1000)
+    return true;
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, r->ns);
   for (const struct access *u = n ? n->users : NULL; u; u = u->next)
     if (u->token <= r->seq) return true;
   return false;
 }
 
-// invariant: a copy takes over only where its section is in the log, and only a part puts it there.
+// A copy replaces the collection only on a shard that has logged the critical section, and only a participant logs it
+// (rule S2). Without either of them, the copy can therefore be dropped.
 static bool is_needed(struct arena *a, struct shard *sh, const struct named *c) {
   const struct retired *r = map_get(sh->parts->retired, c->id, sizeof c->id);
-  bson_t *its_section = arena_bson(a);
-  BSON_APPEND_UTF8(its_section, "reason.owner", ddl_owner(a, KEY_CHANGE, c->id));
-  return part_find(sh, c->id) || local_count(&sh->node, SECTIONS_NS, its_section) || (r && is_read(sh, r));
+  bson_t *section_filter = arena_bson(a);
+  BSON_APPEND_UTF8(section_filter, "reason.owner", ddl_owner(a, KEY_CHANGE, c->id));
+  return participant_find(sh, c->id) || local_count(&sh->node, SECTIONS_NS, section_filter) ||
+         (r && may_have_readers(sh, r));
 }
 
-static bool add_if_aside(void *names, struct collection *c) {
+static bool add_if_temporary(void *names, struct collection *c) {
   if (namespace_is_aside(c->ns)) add_name(names, c->uuid, c->ns);
   return true;
 }
 
-static bool forget_if_dropped(void *shard, const void *uuid, size_t len, void *retired) {
+static bool remove_if_dropped(void *shard, const void *uuid, size_t len, void *retired) {
   struct shard *sh = shard;
   if (!store_collection_by_uuid(sh->node.store, uuid)) free(map_remove(sh->parts->retired, uuid, len));
   return true;
 }
 
 static void drop_unneeded(struct operation *op, struct shard *sh) {
-  struct names aside = {.arena = op->arena};
-  store_each_collection(sh->node.store, add_if_aside, &aside);
-  sh->parts->untidy = aside.n || sh->parts->first;
-  for (size_t i = 0; i < aside.n; i++) {
-    const struct named *c = &aside.list[i];
+  struct names temporary = {.arena = op->arena};
+  store_each_collection(sh->node.store, add_if_temporary, &temporary);
+  sh->parts->needs_cleanup = temporary.n || sh->parts->first;
+  for (size_t i = 0; i < temporary.n; i++) {
+    const struct named *c = &temporary.list[i];
     struct error err = {0};
     if (!is_needed(op->arena, sh, c) && !local_collection_drop(op, sh, c->name, c->id, &err))
       log_warn("RESHARD", "Failed to drop the temporary collection of a resharding; retrying", "namespace:s error:e",
                c->name, &err);
   }
-  map_each(sh->parts->retired, forget_if_dropped, sh);
+  map_each(sh->parts->retired, remove_if_dropped, sh);
 }
 
 void janitor_run(struct operation *op, void *shard) {
   struct shard *sh = shard;
   struct parts *all = sh->parts;
   do {
-    end_leaderless(op, sh);
+    end_abandoned_participants(op, sh);
     drop_unneeded(op, sh);
     arena_reset(op->arena);
-  } while ((all->untidy || event_wait(op, &all->changed, NULL)) && op_sleep(op, LOOK_MS, NULL));
-  while (all->first) part_end(all->first);
+  } while ((all->needs_cleanup || event_wait(op, &all->changed, NULL)) && op_sleep(op, INTERVAL_MS, NULL));
+  while (all->first) participant_end(all->first);
 }

@@ -1,11 +1,11 @@
-// What changes of shard keys leave behind on a shard: parts whose leader is gone, copies that will not take over, and
-// replaced collections once nobody reads them.
+// Cleans up after shard key changes. It ends the participants whose coordinator has disappeared, and it drops the
+// copies of failed attempts. It also drops each replaced collection after its last reader has finished.
 #ifndef SHARDLET_SHARDD_RESHARD_JANITOR_H
 #define SHARDLET_SHARDD_RESHARD_JANITOR_H
 
 #include "shardd/shard.h"
 
-// The primary's worker. It rests while there is none of these; when it is killed all parts end.
+// Runs while this member is primary, and sleeps if it has no work. Ends all participants when it is killed.
 void janitor_run(struct operation *op, void *shard);
 
 #endif

@@ -1,4 +1,4 @@
-// Sorting documents by their new owners, and sending them.
+// Groups documents by their new owners and sends them. See outbox.h.
 #include "shardd/reshard/outbox.h"
 
 #include <string.h>
@@ -9,15 +9,16 @@
 #include "common/bson/array.h"
 #include "shardd/peer.h"
 
-// For all recipients together. A client's write stands in a recipient's log behind a batch of every donor.
+// The limit applies to all recipients together. It is small, because a client's write on a recipient may wait in the
+// Raft log for one batch of every donor.
 enum { BATCH_BYTES = 512 * 1024 };
-// A record goes to every recipient, but it counts for at most this many. Otherwise the messages would become smaller with
-// each shard, and their number would grow with the square of the shards.
+// A record goes to every recipient, but it counts for at most this many. Otherwise the messages would become smaller
+// with each shard, and their number would grow with the square of the shards.
 enum { COUNTED_COPIES = 8 };
 
 enum list { DELETED, DOCUMENTS, RECORDS, LISTS };
 
-struct parcel {
+struct batch {
   const char *shard;
   struct bson_array lists[LISTS];
 };
@@ -26,13 +27,13 @@ struct outbox {
   struct arena *arena;
   struct shard *sh;
   struct capture *capture;
-  bson_t *head; // of every batch
+  bson_t *header; // the fields with which every batch starts
   struct chunk_map *map;
-  struct parcel *parcels;
+  struct batch *batches;
   size_t n, cap, bytes, documents;
 };
 
-// --- from the plan ---
+// --- reading the plan ---
 
 static struct chunk_map *map_of(struct arena *a, const bson_t *key, const bson_t *list, struct error *err) {
   struct chunk *chunks = arena_zalloc(a, bson_count_keys(list) * sizeof *chunks);
@@ -42,7 +43,7 @@ static struct chunk_map *map_of(struct arena *a, const bson_t *key, const bson_t
   bson_iter_t it;
   for (bson_iter_init(&it, list); bson_iter_next(&it);) {
     iter_doc(&row, &it);
-    if (!doc_doc(&row, "min", &min) || !doc_doc(&row, "max", &max)) continue; // the gap is an error
+    if (!doc_doc(&row, "min", &min) || !doc_doc(&row, "max", &max)) continue; // chunk_map_make() rejects the gap
     chunks[n++] = (struct chunk){.min = bound_key(a, &min),
                                  .max = bound_key(a, &max),
                                  .max_doc = doc_copy(a, &max),
@@ -56,12 +57,12 @@ static void release_map(void *map) {
   chunk_map_unref(map);
 }
 
-static bool add_parcel(void *outbox, const char *shard) {
+static bool add_batch(void *outbox, const char *shard) {
   struct outbox *o = outbox;
-  o->parcels = arena_grow(o->arena, o->parcels, o->n, &o->cap, sizeof *o->parcels);
-  struct parcel *p = &o->parcels[o->n++];
-  p->shard = shard;
-  for (int i = 0; i < LISTS; i++) p->lists[i] = (struct bson_array){.bson = arena_bson(o->arena)};
+  o->batches = arena_grow(o->arena, o->batches, o->n, &o->cap, sizeof *o->batches);
+  struct batch *b = &o->batches[o->n++];
+  b->shard = shard;
+  for (int i = 0; i < LISTS; i++) b->lists[i] = (struct bson_array){.bson = arena_bson(o->arena)};
   return true;
 }
 
@@ -76,26 +77,26 @@ struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *cap
   }
   struct outbox *o = arena_alloc(a, sizeof *o);
   *o = (struct outbox){
-      .arena = a, .sh = sh, .capture = capture, .head = arena_bson(a), .map = map_of(a, &key, &chunks, err)};
+      .arena = a, .sh = sh, .capture = capture, .header = arena_bson(a), .map = map_of(a, &key, &chunks, err)};
   if (!o->map) return NULL;
   arena_on_free(a, release_map, o->map);
-  chunk_map_shards(o->map, add_parcel, o);
-  BSON_APPEND_INT32(o->head, "_shardsvrReshardReceive", 1);
-  doc_append_uuid(o->head, "id", id);
-  BSON_APPEND_INT64(o->head, "donor", doc_i64(&donors, sh->name, -1));
-  BSON_APPEND_INT64(o->head, "donors", bson_count_keys(&donors));
-  if (appends) BSON_APPEND_BOOL(o->head, "appends", true);
+  chunk_map_shards(o->map, add_batch, o);
+  BSON_APPEND_INT32(o->header, "_shardsvrReshardReceive", 1);
+  doc_append_uuid(o->header, "id", id);
+  BSON_APPEND_INT64(o->header, "donor", doc_i64(&donors, sh->name, -1));
+  BSON_APPEND_INT64(o->header, "donors", bson_count_keys(&donors));
+  if (appends) BSON_APPEND_BOOL(o->header, "appends", true);
   return o;
 }
 
-// --- filling ---
+// --- filling the batches ---
 
 bool outbox_is_full(const struct outbox *o, size_t bytes) {
   return o->documents >= (size_t)tunables.reshard_batch_documents || (o->bytes && o->bytes + bytes > BATCH_BYTES);
 }
 
-static void add(struct outbox *o, size_t parcel, enum list list, const bson_t *doc) {
-  bson_array_add(&o->parcels[parcel].lists[list], doc);
+static void add(struct outbox *o, size_t batch, enum list list, const bson_t *doc) {
+  bson_array_add(&o->batches[batch].lists[list], doc);
   o->bytes += doc->len;
 }
 
@@ -114,69 +115,69 @@ bool outbox_document(struct outbox *o, struct arena *scratch, const bson_t *doc,
     return error_prefix(err, "The document with _id %s cannot have the new shard key", value_text(scratch, &id));
   chunk_map_find(o->map, at, &owner);
   o->documents++;
-  const bson_t *gone = changed ? id_document(scratch, &id) : NULL;
+  const bson_t *deletion = changed ? id_document(scratch, &id) : NULL;
   for (size_t i = 0; i < o->n; i++) {
-    if (!strcmp(o->parcels[i].shard, owner.shard))
+    if (!strcmp(o->batches[i].shard, owner.shard))
       add(o, i, DOCUMENTS, doc);
-    else if (gone)
-      add(o, i, DELETED, gone);
+    else if (deletion)
+      add(o, i, DELETED, deletion);
   }
   return true;
 }
 
 void outbox_deletion(struct outbox *o, struct arena *scratch, const bson_value_t *id) {
-  const bson_t *gone = id_document(scratch, id);
+  const bson_t *deletion = id_document(scratch, id);
   o->documents++;
-  for (size_t i = 0; i < o->n; i++) add(o, i, DELETED, gone);
+  for (size_t i = 0; i < o->n; i++) add(o, i, DELETED, deletion);
 }
 
 void outbox_record(struct outbox *o, struct arena *scratch, const bson_t *record) {
   bson_t *keyless = arena_bson(scratch);
   bson_copy_to_excluding_noinit(record, keyless, "sk", "u", NULL);
-  for (size_t i = 0; i < o->n; i++) bson_array_add(&o->parcels[i].lists[RECORDS], keyless);
+  for (size_t i = 0; i < o->n; i++) bson_array_add(&o->batches[i].lists[RECORDS], keyless);
   o->bytes += keyless->len * BSON_MIN(o->n, COUNTED_COPIES);
 }
 
 // --- sending ---
 
-struct sending {
+struct send_state {
   struct outbox *o;
   bool last;
-  struct error error; // the first one
+  struct error error; // the first error
 };
 
-static void note_refused(struct outbox *o, const bson_t *reply) {
+static void capture_rejected(struct outbox *o, const bson_t *reply) {
   bson_t ids;
   bson_iter_t it;
   if (!doc_doc(reply, "refused", &ids)) return;
   for (bson_iter_init(&it, &ids); bson_iter_next(&it);) capture_note(o->capture, bson_iter_value(&it));
 }
 
-static void send_parcel(struct operation *op, size_t i, void *ctx) {
+static void send_batch(struct operation *op, size_t i, void *ctx) {
   static const char *const names[LISTS] = {"deleted", "documents", "records"};
-  struct sending *s = ctx;
-  struct parcel *p = &s->o->parcels[i];
+  struct send_state *s = ctx;
+  struct batch *b = &s->o->batches[i];
   struct error err = {0};
   const bson_t *reply;
-  if (!p->lists[DELETED].n && !p->lists[DOCUMENTS].n && !p->lists[RECORDS].n) return;
+  if (!b->lists[DELETED].n && !b->lists[DOCUMENTS].n && !b->lists[RECORDS].n) return;
   bson_t *cmd = arena_bson(op->arena);
-  bson_concat(cmd, s->o->head);
+  bson_concat(cmd, s->o->header);
   BSON_APPEND_BOOL(cmd, "last", s->last);
   for (int k = 0; k < LISTS; k++) {
-    doc_append_array(cmd, names[k], p->lists[k].bson);
-    bson_reinit(p->lists[k].bson);
-    p->lists[k] = (struct bson_array){.bson = p->lists[k].bson};
+    doc_append_array(cmd, names[k], b->lists[k].bson);
+    bson_reinit(b->lists[k].bson);
+    b->lists[k] = (struct bson_array){.bson = b->lists[k].bson};
   }
-  if (peer_call(op, s->o->sh, p->shard, "admin", cmd, PEER_TIMEOUT_MS, false, &reply, &err))
-    note_refused(s->o, reply);
+  if (peer_call(op, s->o->sh, b->shard, "admin", cmd, PEER_TIMEOUT_MS, false, &reply, &err))
+    capture_rejected(s->o, reply);
   else if (!s->error.code)
     s->error = err;
 }
 
 static bool send_all(struct operation *op, void *ctx, bool *more, struct error *err) {
-  struct sending *s = ctx;
+  struct send_state *s = ctx;
   *more = false;
-  op_parallel(op, s->o->n, send_parcel, s);
+  op_parallel(op, s->o->n, send_batch, s);
   *err = s->error;
   return !err->code;
 }
@@ -184,5 +185,6 @@ static bool send_all(struct operation *op, void *ctx, bool *more, struct error *
 bool outbox_send(struct operation *op, struct outbox *o, bool last, struct error *err) {
   if (!o->bytes) return true;
   o->bytes = o->documents = 0;
-  return op_in_batches(op, send_all, &(struct sending){.o = o, .last = last}, err); // for an arena of its own
+  // op_in_batches() gives the call a temporary arena.
+  return op_in_batches(op, send_all, &(struct send_state){.o = o, .last = last}, err);
 }

@@ -1,6 +1,7 @@
-// What a donor has for the recipients, a batch each (recipient.h), sent to all of them at once.
+// Collects a donor's data in one batch for each recipient (recipient.h), and sends the batches in parallel. Only
+// outbox_send() may yield.
 //
-// Invariant: a batch is applied before the next one is sent, and none is sent twice: after an error the copy is void.
+// A batch is applied before the next one is sent, and no batch is sent twice. Any error therefore ends the attempt.
 #ifndef SHARDLET_SHARDD_RESHARD_OUTBOX_H
 #define SHARDLET_SHARDD_RESHARD_OUTBOX_H
 
@@ -9,21 +10,26 @@
 
 struct outbox;
 
-// plan: {id, key, chunks: [{min, max, shard}], donors: {name: number}}. Documents that a recipient cannot take yet are
-// noted in `capture` again. Lives in `a`. NULL: err. `appends` is sent with each batch (recipient.h).
+// Creates an outbox in `a`, or returns NULL if the plan is invalid. The plan is {id, key, chunks: [{min, max, shard}],
+// donors: {name: number}}. If a recipient rejects a document, the outbox adds it to `capture`, so that it is sent
+// again. `appends` is sent with each batch (recipient.h).
 struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *capture, const bson_t *plan, bool appends,
                           struct error *err);
 
-// Whether so many bytes more should wait for outbox_send().
+// Returns true if outbox_send() must be called before this many bytes are added.
 bool outbox_is_full(const struct outbox *o, size_t bytes);
 
-// For its new owner. changed: the others delete what they have of it. err: it has no such key.
+// Adds a document for its new owner. If `changed` is set, the other recipients delete any earlier version of it. Fails
+// if the document has no valid value for the new shard key.
 bool outbox_document(struct outbox *o, struct arena *scratch, const bson_t *doc, bool changed, struct error *err);
+// Adds a deletion for all recipients.
 void outbox_deletion(struct outbox *o, struct arena *scratch, const bson_value_t *id);
-// Of a retryable write. It does not tell the new key of its document: all get it, without a key.
+// Adds the record of a retryable write for all recipients, because the record does not show its document's new key. The
+// old key is removed from it.
 void outbox_record(struct outbox *o, struct arena *scratch, const bson_t *record);
 
-// last: no recipient has an old version of anything, so that what it cannot take is an error, DuplicateKey.
+// Sends the batches and waits for the replies. `last` means that no recipient has an outdated document any more. A
+// conflicting key is then a true duplicate, and the call fails with DuplicateKey.
 bool outbox_send(struct operation *op, struct outbox *o, bool last, struct error *err);
 
 #endif

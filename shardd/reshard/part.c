@@ -1,4 +1,4 @@
-// The parts of this shard: their beginning and their end.
+// Creates and ends the participants of this shard. See part.h.
 #include "shardd/reshard/part.h"
 
 #include <stdlib.h>
@@ -21,48 +21,49 @@ void parts_free(struct parts *all) {
 }
 
 void parts_applied(struct parts *all, const bson_t *entry) {
-  for (struct part *p = all->first; p; p = p->next)
+  for (struct reshard_participant *p = all->first; p; p = p->next)
     if (p->donor) donor_applied(p->donor, entry);
 }
 
-void parts_call_janitor(struct parts *all) {
-  all->untidy = true;
+void parts_wake_janitor(struct parts *all) {
+  all->needs_cleanup = true;
   event_signal(&all->changed);
 }
 
-struct part *part_new(struct shard *sh, const char *ns, const uint8_t id[16], const bson_t *request) {
-  struct part *p = sh->parts->first;
+struct reshard_participant *participant_new(struct shard *sh, const char *ns, const uint8_t id[16],
+                                            const bson_t *request) {
+  struct reshard_participant *p = sh->parts->first;
   while (p && strcmp(p->ns, ns) != 0) p = p->next;
-  part_end(p);
+  participant_end(p);
   struct arena *a = arena_new();
   p = arena_alloc(a, sizeof *p);
-  *p = (struct part){.sh = sh,
-                     .arena = a,
-                     .ns = arena_strdup(a, ns),
-                     .leader = arena_strdup(a, doc_str(request, "leader", "")),
-                     .owner = ddl_owner(a, KEY_CHANGE, id),
-                     .request = doc_copy(a, request),
-                     .metadata = metadata_ns(sh->metadata, ns),
-                     .next = sh->parts->first};
+  *p = (struct reshard_participant){.sh = sh,
+                                    .arena = a,
+                                    .ns = arena_strdup(a, ns),
+                                    .coordinator = arena_strdup(a, doc_str(request, "leader", "")),
+                                    .owner = ddl_owner(a, KEY_CHANGE, id),
+                                    .request = doc_copy(a, request),
+                                    .metadata = metadata_ns(sh->metadata, ns),
+                                    .next = sh->parts->first};
   memcpy(p->id, id, sizeof p->id);
   metadata_pin(p->metadata);
   sh->parts->first = p;
-  parts_call_janitor(sh->parts);
+  parts_wake_janitor(sh->parts);
   return p;
 }
 
-struct part *part_find(const struct shard *sh, const uint8_t id[16]) {
-  struct part *p = sh->parts->first;
+struct reshard_participant *participant_find(const struct shard *sh, const uint8_t id[16]) {
+  struct reshard_participant *p = sh->parts->first;
   while (p && memcmp(p->id, id, sizeof p->id) != 0) p = p->next;
   return p;
 }
 
-void part_hold_long_writes(struct part *p) {
+void participant_hold_long_writes(struct reshard_participant *p) {
   p->metadata->section.near += !p->holds_long_writes;
   p->holds_long_writes = true;
 }
 
-void part_let_writes_in(struct part *p) {
+void participant_admit_writes(struct reshard_participant *p) {
   struct critical_section *s = &p->metadata->section;
   s->near -= p->holds_long_writes;
   p->holds_long_writes = s->closed = false;
@@ -70,18 +71,18 @@ void part_let_writes_in(struct part *p) {
   event_signal(&s->changed);
 }
 
-void part_end(struct part *p) {
+void participant_end(struct reshard_participant *p) {
   if (!p) return;
   struct shard *sh = p->sh;
   if (!p->ended) {
-    struct part **at = &sh->parts->first;
+    struct reshard_participant **at = &sh->parts->first;
     while (*at != p) at = &(*at)->next;
     *at = p->next;
     p->ended = true;
-    part_let_writes_in(p);
+    participant_admit_writes(p);
   }
-  if (p->step) {
-    operation_kill(p->step, ERR_Interrupted);
+  if (p->running_step) {
+    operation_kill(p->running_step, ERR_Interrupted);
     return;
   }
   if (p->holds_migrations) migrations_release(sh->migrations, p->ns);
@@ -90,5 +91,5 @@ void part_end(struct part *p) {
   routing_unref(p->routing);
   metadata_unpin(p->metadata);
   arena_free(p->arena);
-  parts_call_janitor(sh->parts);
+  parts_wake_janitor(sh->parts);
 }

@@ -1,55 +1,64 @@
-// A shard's part in one attempt at changing a shard key, in its primary's memory.
+// The state of a shard that participates in one attempt to change a shard key. It exists only in the primary's memory.
+// No function here yields.
 //
-// Invariant: a part may be ended at any time. Its next step fails then, and with it the attempt; what its last step has
-// promised is kept by the critical section in the log, which only swap.h ends.
+// A participant may be ended at any time. Its next step then fails, and so does the attempt. If it has completed the
+// step "block", its logged critical section remains until swap_finish() ends it (rule S2 of switch.h).
 #ifndef SHARDLET_SHARDD_RESHARD_PART_H
 #define SHARDLET_SHARDD_RESHARD_PART_H
 
 #include "shardd/metadata/metadata.h"
 #include "shardd/reshard/donor.h"
 
-#define KEY_CHANGE "changeShardKey" // the type of its leader's document (ddl/ddl_coordinator.h)
+#define KEY_CHANGE "changeShardKey" // the operationType of the coordinator document (ddl/ddl_coordinator.h)
 
-struct part {
+struct reshard_participant {
   struct shard *sh;
   struct arena *arena;
-  uint8_t id[16];                  // of the attempt; the UUID of the new collection, where there is one
-  const char *ns, *leader, *owner; // owner: of its critical section
-  const bson_t *request;           // of the first step
-  struct ns_metadata *metadata;    // pinned
-  struct routing *routing;         // of when migrations were held; NULL: not yet
-  struct donor *donor;             // NULL: it sends nothing
-  struct tally *received;          // of the new collection; NULL if this shard is no recipient
-  struct operation *step;          // the one that runs; NULL = none
+  uint8_t id[16];                 // of the attempt; also the UUID of the new collection, if the change copies
+  const char *ns, *coordinator;   // the collection, and the name of the coordinating shard
+  const char *owner;              // of its critical section
+  const bson_t *request;          // of the step "begin"
+  struct ns_metadata *metadata;   // pinned
+  struct routing *routing;        // the table at the time when migrations were stopped; NULL before that
+  struct donor *donor;            // NULL if this shard sends no documents
+  struct tally *received;         // the checksum of the new collection; NULL if this shard is not a recipient
+  struct operation *running_step; // NULL = none
   bool holds_migrations, holds_long_writes, ended;
-  struct part *next;
+  struct reshard_participant *next;
 };
 
-struct retired {    // a collection that was replaced, and may still be read
-  uint64_t seq;     // by those who were let in with this table or an earlier one
-  int64_t since_ms; // loop time
-  char ns[];        // that it had
+// A collection that a resharding has replaced, and that may still have readers.
+struct retired {
+  uint64_t seq;     // its readers were admitted with this routing table or an earlier one
+  int64_t since_ms; // the loop time of the replacement
+  char ns[];        // its former name
 };
 
+// All participants and replaced collections of a shard.
 struct parts {
-  struct part *first;
+  struct reshard_participant *first;
   struct map *retired; // UUID -> struct retired
-  bool untidy;         // there may be something for the janitor
+  bool needs_cleanup;  // the janitor may have work
   struct event changed;
 };
 
 struct parts *parts_new(void);
-void parts_free(struct parts *all); // all have ended
-void parts_applied(struct parts *all, const bson_t *entry);
-void parts_call_janitor(struct parts *all);
+void parts_free(struct parts *all);                         // All participants must have ended.
+void parts_applied(struct parts *all, const bson_t *entry); // Passes an applied log entry to the donors.
+void parts_wake_janitor(struct parts *all);
 
-// Ends another one of the same namespace: its leader has given it up.
-struct part *part_new(struct shard *sh, const char *ns, const uint8_t id[16], const bson_t *request);
-struct part *part_find(const struct shard *sh, const uint8_t id[16]); // NULL = none
-// Frees it; while a step runs, that is killed, and calls this again when it is over. NULL is allowed.
-void part_end(struct part *p);
+// Creates a participant. Ends any earlier one of the namespace, because the coordinator has abandoned that attempt.
+struct reshard_participant *participant_new(struct shard *sh, const char *ns, const uint8_t id[16],
+                                            const bson_t *request);
+// Returns the participant of an attempt, or NULL.
+struct reshard_participant *participant_find(const struct shard *sh, const uint8_t id[16]);
+// Frees the participant. If a step is running, kills it instead, and the step's command calls this function again.
+// Accepts NULL.
+void participant_end(struct reshard_participant *p);
 
-void part_hold_long_writes(struct part *p); // none begins
-void part_let_writes_in(struct part *p);    // undoes that, `brake_ms` and `closed`
+// Prevents new multi-document writes on the collection.
+void participant_hold_long_writes(struct reshard_participant *p);
+// Admits multi-document writes and transactions again, and ends the throttling of writes.
+void participant_admit_writes(struct reshard_participant *p);
 
 #endif

@@ -1,4 +1,4 @@
-// One batch of a donor, as entries of this shard's log that change streams leave out.
+// Applies one batch of a donor, in log entries that change streams omit. See recipient.h. Start at recipient_receive().
 #include "shardd/reshard/recipient.h"
 
 #include "common/bson/doc.h"
@@ -12,145 +12,147 @@
 #include "shardd/migration/recipient.h"
 #include "shardd/ranges/id_group.h"
 
-enum { MOST_DONORS = 100000 };
+enum { MAX_DONORS = 100000 };
 
-struct receiving {
+struct receiver {
   struct operation *op;
   struct node *node;
   struct write *w;
-  struct arena *scratch; // of one element
+  struct arena *scratch; // is reset for each element of the batch
   uint8_t uuid[16];
   int64_t donor, donors;
   bool last, appends;
-  bson_t *refused;
-  uint32_t n_refused;
+  bson_t *rejected;
+  uint32_t n_rejected;
 };
 
-struct present { // what is here under an element's _id
+// The stored document that has the same _id as an element of the batch. `own` and `foreign` are false if none exists.
+struct existing {
   bson_value_t id;
   struct key key;
   uint32_t file;
   int64_t rid;
-  bool own, foreign; // of this donor, of another one
+  bool own, foreign; // it came from this donor, or from another one
 };
 
-static enum step find_present(struct receiving *x, struct collection *c, const bson_t *doc, struct present *p,
-                              struct error *err) {
+static enum step find_existing(struct receiver *rx, struct collection *c, const bson_t *doc, struct existing *old,
+                               struct error *err) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  *p = (struct present){0};
-  if (!doc_value(doc, "_id", &p->id)) {
+  *old = (struct existing){0};
+  if (!doc_value(doc, "_id", &old->id)) {
     error_set(err, ERR_NoSuchKey, "A document of the batch has no _id");
     return STEP_FAILED;
   }
-  collection_id_key(c, &key, &p->id);
-  p->key = key_copy(x->scratch, &key);
-  if (!write_lock_unique(x->w, c, 0, p->key)) return STEP_WAIT;
-  if (!store_find_unique(c, c->indexes[0], p->key, &p->file, &p->rid)) return STEP_DONE;
-  p->own = p->rid % x->donors == x->donor;
-  p->foreign = !p->own;
+  collection_id_key(c, &key, &old->id);
+  old->key = key_copy(rx->scratch, &key);
+  if (!write_lock_unique(rx->w, c, 0, old->key)) return STEP_WAIT;
+  if (!store_find_unique(c, c->indexes[0], old->key, &old->file, &old->rid)) return STEP_DONE;
+  old->own = old->rid % rx->donors == rx->donor;
+  old->foreign = !old->own;
   return STEP_DONE;
 }
 
 // It needs no lock, because only this donor writes these documents, and its previous batch has been applied.
-static bool delete_group(struct receiving *x, struct collection *c, const bson_t *doc, struct error *err) {
+static bool delete_group(struct receiver *rx, struct collection *c, const bson_t *doc, struct error *err) {
   bson_value_t id;
   struct scan_row row;
   if (!doc_value(doc, "_id", &id)) return error_set(err, ERR_NoSuchKey, "A deleted document has no _id");
-  struct id_group group = id_group_open(x->scratch, c, &id, 0);
+  struct id_group group = id_group_open(rx->scratch, c, &id, 0);
   while (id_group_next(&group, &row, err))
-    if (row.rid % x->donors == x->donor) change_delete(write_changes(x->w), c, row.file, row.rid, &id);
+    if (row.rid % rx->donors == rx->donor) change_delete(write_changes(rx->w), c, row.file, row.rid, &id);
   id_group_close(&group);
   return !err->code;
 }
 
-static enum step delete_document(struct receiving *x, struct collection *c, const bson_t *doc, struct error *err) {
-  if (x->appends) return delete_group(x, c, doc, err) ? STEP_DONE : STEP_FAILED;
-  struct present p;
-  enum step step = find_present(x, c, doc, &p, err);
-  if (step == STEP_DONE && p.own) change_delete(write_changes(x->w), c, p.file, p.rid, &p.id);
+static enum step delete_document(struct receiver *rx, struct collection *c, const bson_t *doc, struct error *err) {
+  if (rx->appends) return delete_group(rx, c, doc, err) ? STEP_DONE : STEP_FAILED;
+  struct existing old;
+  enum step step = find_existing(rx, c, doc, &old, err);
+  if (step == STEP_DONE && old.own) change_delete(write_changes(rx->w), c, old.file, old.rid, &old.id);
   return step;
 }
 
-// STEP_FAILED with DuplicateKey: another document has one of its keys.
-static enum step claim_keys(struct receiving *x, struct collection *c, const bson_t *doc, const struct present *p,
+// Locks the document's unique keys. Fails with DuplicateKey if another document has one of them.
+static enum step claim_keys(struct receiver *rx, struct collection *c, const bson_t *doc, const struct existing *old,
                             struct error *err) {
-  if (p->foreign) {
-    duplicate_error(err, x->op->arena, c->ns, c->indexes[0], doc, p->key);
+  if (old->foreign) {
+    duplicate_error(err, rx->op->arena, c->ns, c->indexes[0], doc, old->key);
     return STEP_FAILED;
   }
   for (size_t n = 1; n < c->n_indexes; n++) {
     const struct index *i = c->indexes[n];
     struct index_keys keys = {0};
-    if (i->unique && !index_keys_in(i, x->scratch, doc, &keys, err)) return STEP_FAILED;
+    if (i->unique && !index_keys_in(i, rx->scratch, doc, &keys, err)) return STEP_FAILED;
     for (size_t k = 0; k < keys.n; k++) {
       uint32_t file;
       int64_t rid;
-      if (!write_lock_unique(x->w, c, i->id, keys.keys[k])) return STEP_WAIT;
-      if (!store_find_unique(c, i, keys.keys[k], &file, &rid) || (p->own && rid == p->rid)) continue;
-      duplicate_error(err, x->op->arena, c->ns, i, doc, keys.keys[k]);
+      if (!write_lock_unique(rx->w, c, i->id, keys.keys[k])) return STEP_WAIT;
+      if (!store_find_unique(c, i, keys.keys[k], &file, &rid) || (old->own && rid == old->rid)) continue;
+      duplicate_error(err, rx->op->arena, c->ns, i, doc, keys.keys[k]);
       return STEP_FAILED;
     }
   }
   return STEP_DONE;
 }
 
-static int64_t new_rid(const struct receiving *x, struct collection *c) {
+// Returns an unused record id that identifies this donor.
+static int64_t new_rid(const struct receiver *rx, struct collection *c) {
   int64_t rid = collection_next_rid(c);
-  while (rid % x->donors != x->donor) rid = collection_next_rid(c);
+  while (rid % rx->donors != rx->donor) rid = collection_next_rid(c);
   return rid;
 }
 
-static enum step put_document(struct receiving *x, struct collection *c, const bson_t *doc, struct error *err) {
-  struct present p = {0};
-  enum step step = x->appends ? STEP_DONE : find_present(x, c, doc, &p, err);
+static enum step put_document(struct receiver *rx, struct collection *c, const bson_t *doc, struct error *err) {
+  struct existing old = {0};
+  enum step step = rx->appends ? STEP_DONE : find_existing(rx, c, doc, &old, err);
   if (step == STEP_DONE && !indexes_check_limits(c, doc, err)) return STEP_FAILED;
-  if (step == STEP_DONE) step = claim_keys(x, c, doc, &p, err);
-  if (step == STEP_FAILED && err->code == ERR_DuplicateKey && !x->last) {
-    doc_append_value(x->refused, arena_printf(x->scratch, "%u", x->n_refused++), &p.id);
-    if (p.own) change_delete(write_changes(x->w), c, p.file, p.rid, &p.id);
+  if (step == STEP_DONE) step = claim_keys(rx, c, doc, &old, err);
+  if (step == STEP_FAILED && err->code == ERR_DuplicateKey && !rx->last) {
+    doc_append_value(rx->rejected, arena_printf(rx->scratch, "%u", rx->n_rejected++), &old.id);
+    if (old.own) change_delete(write_changes(rx->w), c, old.file, old.rid, &old.id);
     return STEP_DONE;
   }
   if (step != STEP_DONE) return step;
-  if (p.own)
-    change_replace(write_changes(x->w), c, p.file, p.rid, doc);
+  if (old.own)
+    change_replace(write_changes(rx->w), c, old.file, old.rid, doc);
   else
-    change_put(write_changes(x->w), c, c->files[0]->id, new_rid(x, c), doc); // its only file
+    change_put(write_changes(rx->w), c, c->files[0]->id, new_rid(rx, c), doc); // the collection has one file
   return STEP_DONE;
 }
 
-static enum step put_record(struct receiving *x, struct collection *c, const bson_t *record, struct error *err) {
-  records_add(x->w, c, &(struct record_list){.docs = &record, .n = 1});
+static enum step put_record(struct receiver *rx, struct collection *c, const bson_t *record, struct error *err) {
+  records_add(rx->w, c, &(struct record_list){.docs = &record, .n = 1});
   return STEP_DONE;
 }
 
-typedef enum step (*element_fn)(struct receiving *x, struct collection *c, const bson_t *element, struct error *err);
+typedef enum step (*element_fn)(struct receiver *rx, struct collection *c, const bson_t *element, struct error *err);
 
-static bool take_element(struct receiving *x, const bson_t *element, element_fn fn, struct error *err) {
+static bool apply_element(struct receiver *rx, const bson_t *element, element_fn fn, struct error *err) {
   for (;;) {
-    struct collection *c = store_collection_by_uuid(x->node->store, x->uuid);
+    struct collection *c = store_collection_by_uuid(rx->node->store, rx->uuid);
     if (!c || !namespace_is_aside(c->ns))
       return error_set(err, ERR_NoSuchReshardCollection, "The recipient has given up this resharding");
-    arena_reset(x->scratch);
-    struct filter_job *job = fn == put_document ? indexes_next_job(x->scratch, c, element) : NULL;
+    arena_reset(rx->scratch);
+    struct filter_job *job = fn == put_document ? indexes_next_job(rx->scratch, c, element) : NULL;
     if (job) {
-      if (!write_propose(x->w, err) || !filter_job_run(job, work_yielding(x->op), err)) return false;
+      if (!write_propose(rx->w, err) || !filter_job_run(job, work_yielding(rx->op), err)) return false;
       continue;
     }
-    enum step step = write_lock_namespace(x->w, c->ns, false) ? fn(x, c, element, err) : STEP_WAIT;
+    enum step step = write_lock_namespace(rx->w, c->ns, false) ? fn(rx, c, element, err) : STEP_WAIT;
     if (step != STEP_WAIT) return step == STEP_DONE;
-    if (!write_wait(x->op, x->w, err)) return false;
+    if (!write_wait(rx->op, rx->w, err)) return false;
   }
 }
 
-static bool take_list(struct receiving *x, const bson_t *batch, const char *name, element_fn fn, struct error *err) {
+static bool apply_list(struct receiver *rx, const bson_t *batch, const char *name, element_fn fn, struct error *err) {
   bson_t list, element;
   bson_iter_t it;
   if (!doc_doc(batch, name, &list)) return error_set(err, ERR_NoSuchKey, "The batch has no %s", name);
   for (bson_iter_init(&it, &list); bson_iter_next(&it);) {
     iter_doc(&element, &it);
-    const bson_t *received = fn == put_document ? corrupt_if_requested(x->op->arena, &element) : &element;
-    if (received && !take_element(x, received, fn, err)) return false;
-    if (op_yield_due(x->op) && !(write_propose(x->w, err) && op_yield(x->op, err))) return false;
+    const bson_t *received = fn == put_document ? corrupt_if_requested(rx->op->arena, &element) : &element;
+    if (received && !apply_element(rx, received, fn, err)) return false;
+    if (op_yield_due(rx->op) && !(write_propose(rx->w, err) && op_yield(rx->op, err))) return false;
   }
   return true;
 }
@@ -159,7 +161,7 @@ bool recipient_receive(struct request *r, bson_t *reply, struct error *err) {
   if (!fail_point_pause(r->op, FAIL_reshardingPauseRecipientDuringCloning, err)) return false;
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct node *n = &shard_of(r)->node;
-  struct receiving x = {.op = r->op,
+  struct receiver rx = {.op = r->op,
                         .node = n,
                         .w = write_begin(r->op, n->repl),
                         .scratch = scratch,
@@ -167,17 +169,18 @@ bool recipient_receive(struct request *r, bson_t *reply, struct error *err) {
                         .donors = doc_i64(r->body, "donors", 0),
                         .last = doc_bool(r->body, "last", false),
                         .appends = doc_bool(r->body, "appends", false),
-                        .refused = arena_bson(r->op->arena)};
-  if (!doc_uuid(r->body, "id", x.uuid) || x.donor < 0 || x.donor >= x.donors || x.donors > MOST_DONORS)
+                        .rejected = arena_bson(r->op->arena)};
+  if (!doc_uuid(r->body, "id", rx.uuid) || rx.donor < 0 || rx.donor >= rx.donors || rx.donors > MAX_DONORS)
     return error_set(err, ERR_BadValue, "A batch needs the id of its resharding and the number of its donor");
-  write_of_move(x.w);
+  write_of_move(rx.w);
   uint64_t unread = store_unread(n->store);
-  // invariant: what was not found is not from the past, nor in a file that could not be read
-  if (!write_admit(r->op, n->repl, err) || !take_list(&x, r->body, "deleted", delete_document, err) ||
-      !take_list(&x, r->body, "documents", put_document, err) || !take_list(&x, r->body, "records", put_record, err) ||
-      !write_commit(r->op, x.w, err) || (!write_last_index(x.w) && !repl_barrier(r->op, n->repl, err)) ||
-      !store_all_read(n->store, unread, err))
+  // A lookup that finds nothing must be reliable. The commit or the barrier proves that this member is not a deposed
+  // primary, and store_all_read() proves that no file was unreadable.
+  if (!write_admit(r->op, n->repl, err) || !apply_list(&rx, r->body, "deleted", delete_document, err) ||
+      !apply_list(&rx, r->body, "documents", put_document, err) ||
+      !apply_list(&rx, r->body, "records", put_record, err) || !write_commit(r->op, rx.w, err) ||
+      (!write_last_index(rx.w) && !repl_barrier(r->op, n->repl, err)) || !store_all_read(n->store, unread, err))
     return false;
-  BSON_APPEND_ARRAY(reply, "refused", x.refused);
+  BSON_APPEND_ARRAY(reply, "refused", rx.rejected);
   return true;
 }

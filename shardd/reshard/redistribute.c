@@ -1,4 +1,4 @@
-// What the new collection is like: its indexes, its chunks and zones.
+// Plans the new collection of a resharding or an unsharding: its indexes, chunks and zones. Start at reshard_attempt().
 #include "shardd/reshard/redistribute.h"
 
 #include <string.h>
@@ -20,7 +20,7 @@ struct layout {
   size_t n_chunks;
 };
 
-// --- from the shards' first answers ---
+// --- planning from the replies to the step "begin" ---
 
 static bool add_key_index(struct arena *a, const bson_t *key, const bson_t **indexes, struct error *err) {
   struct bson_array all = {.bson = arena_bson(a)};
@@ -43,108 +43,113 @@ static bool add_key_index(struct arena *a, const bson_t *key, const bson_t **ind
   return true;
 }
 
-// Options and indexes are those of the donor with the first chunk, which listIndexes asks, too.
-static bool begin_plan(struct operation *op, struct lead *l, struct layout *x, struct error *err) {
+// Starts the attempt and the plan. The options and indexes are those of the donor with the first chunk, because
+// listIndexes reads them from that shard too.
+static bool begin_plan(struct operation *op, struct lead *co, struct layout *layout, struct error *err) {
   struct arena *a = op->arena;
   struct collection_plan model;
   struct chunk first;
   bson_t *donors = arena_bson(a);
   int32_t n = 0;
   size_t chosen = 0;
-  l->copies = true;
-  if (!lead_begin(op, l, x->unsplittable ? NULL : x->key.pattern, err)) return false;
-  chunk_map_find(l->routing->chunks, bound_point(a, shard_key_global_min(chunk_map_key(l->routing->chunks), a)),
+  co->copies = true;
+  if (!reshard_begin_attempt(op, co, layout->unsplittable ? NULL : layout->key.pattern, err)) return false;
+  chunk_map_find(co->routing->chunks, bound_point(a, shard_key_global_min(chunk_map_key(co->routing->chunks), a)),
                  &first);
-  for (size_t i = 0; i < l->all.n; i++) {
-    if (!doc_has(l->replies[i], "uuid")) continue;
-    if (!n || !strcmp(l->all.names[i], first.shard)) chosen = i;
-    BSON_APPEND_INT32(donors, l->all.names[i], n++);
+  for (size_t i = 0; i < co->shards.n; i++) {
+    if (!doc_has(co->replies[i], "uuid")) continue;
+    if (!n || !strcmp(co->shards.names[i], first.shard)) chosen = i;
+    BSON_APPEND_INT32(donors, co->shards.names[i], n++);
   }
-  if (!collection_plan_parse(a, l->r->ns, l->replies[chosen], &model, err) ||
-      (lead_sum(l, "unindexed") && !add_key_index(a, x->key.pattern, &model.indexes, err)))
+  if (!collection_plan_parse(a, co->r->ns, co->replies[chosen], &model, err) ||
+      (reshard_sum_replies(co, "unindexed") && !add_key_index(a, layout->key.pattern, &model.indexes, err)))
     return false;
-  l->progress.all_documents = lead_sum(l, "documents");
-  l->progress.all_bytes = lead_sum(l, "bytes");
-  l->verifies = lead_sum(l, "verifies") == (int64_t)l->all.n;
-  if (!l->verifies)
+  co->progress.total_documents = reshard_sum_replies(co, "documents");
+  co->progress.total_bytes = reshard_sum_replies(co, "bytes");
+  co->verifies =
+      reshard_sum_replies(co, "verifies") == (int64_t)co->shards.n; // an older release computes no checksum (rule S3)
+  if (!co->verifies)
     log_warn("RESHARD", "Resharding without verification, because a shard runs an older release", "namespace:s",
-             l->r->ns);
-  x->plan = arena_bson(a);
-  BSON_APPEND_BOOL(x->plan, "verifies", l->verifies);
-  doc_append_uuid(x->plan, "uuid", l->id);
-  BSON_APPEND_DOCUMENT(x->plan, "key", x->key.pattern);
-  BSON_APPEND_DOCUMENT(x->plan, "options", model.options);
-  BSON_APPEND_ARRAY(x->plan, "indexes", model.indexes);
-  BSON_APPEND_DOCUMENT(x->plan, "donors", donors);
+             co->r->ns);
+  layout->plan = arena_bson(a);
+  BSON_APPEND_BOOL(layout->plan, "verifies", co->verifies);
+  doc_append_uuid(layout->plan, "uuid", co->id);
+  BSON_APPEND_DOCUMENT(layout->plan, "key", layout->key.pattern);
+  BSON_APPEND_DOCUMENT(layout->plan, "options", model.options);
+  BSON_APPEND_ARRAY(layout->plan, "indexes", model.indexes);
+  BSON_APPEND_DOCUMENT(layout->plan, "donors", donors);
   return true;
 }
 
-// --- once the chunks are known ---
+// --- copying into the chosen chunks ---
 
-static const bson_t *commit_of(struct arena *a, const struct lead *l, const struct layout *x, const bson_t *chunks) {
-  bson_t *commit = lead_commit(a, l, "_configsvrCommitReshardCollection", x->key.pattern);
+static const bson_t *make_commit(struct arena *a, const struct lead *co, const struct layout *layout,
+                                 const bson_t *chunks) {
+  bson_t *commit = reshard_commit_command(a, co, "_configsvrCommitReshardCollection", layout->key.pattern);
   struct bson_array zones = {.bson = arena_bson(a)};
-  for (size_t i = 0; i < x->distribution.n_zones; i++) {
-    struct tag_type zone = x->distribution.zones[i];
-    zone.ns = l->r->ns;
+  for (size_t i = 0; i < layout->distribution.n_zones; i++) {
+    struct tag_type zone = layout->distribution.zones[i];
+    zone.ns = co->r->ns;
     bson_array_add(&zones, tag_type_doc(a, &zone));
   }
-  doc_append_uuid(commit, "uuid", l->id);
-  BSON_APPEND_BOOL(commit, "unique", x->unique);
-  BSON_APPEND_BOOL(commit, "unsplittable", x->unsplittable);
+  doc_append_uuid(commit, "uuid", co->id);
+  BSON_APPEND_BOOL(commit, "unique", layout->unique);
+  BSON_APPEND_BOOL(commit, "unsplittable", layout->unsplittable);
   BSON_APPEND_ARRAY(commit, "chunks", chunks);
   BSON_APPEND_ARRAY(commit, "zones", zones.bson);
   return commit;
 }
 
-static const bson_t *outcome_of(struct arena *a, const struct lead *l, const struct layout *x) {
-  bson_t *outcome = arena_bson(a), *told = arena_bson(a);
+static const bson_t *make_outcome(struct arena *a, const struct lead *co, const struct layout *layout) {
+  bson_t *outcome = arena_bson(a), *description = arena_bson(a);
   bson_iter_t it;
-  BSON_APPEND_BOOL(told, "unique", x->unique);
-  if (x->distribution.n_chunks) BSON_APPEND_INT64(told, "numInitialChunks", (int64_t)x->distribution.n_chunks);
-  if (doc_get(l->r->body, "collation", &it)) doc_append_iter(told, NULL, &it);
-  if (x->distribution.n_zones && doc_get(l->r->body, "zones", &it)) doc_append_iter(told, NULL, &it);
+  BSON_APPEND_BOOL(description, "unique", layout->unique);
+  if (layout->distribution.n_chunks)
+    BSON_APPEND_INT64(description, "numInitialChunks", (int64_t)layout->distribution.n_chunks);
+  if (doc_get(co->r->body, "collation", &it)) doc_append_iter(description, NULL, &it);
+  if (layout->distribution.n_zones && doc_get(co->r->body, "zones", &it)) doc_append_iter(description, NULL, &it);
   BSON_APPEND_BOOL(outcome, "replace", true);
-  lead_event(l, "reshardCollection", x->key.pattern, told, outcome);
+  reshard_append_event(co, "reshardCollection", layout->key.pattern, description, outcome);
   return outcome;
 }
 
-static bool carry_out(struct operation *op, struct lead *l, const struct layout *x, struct error *err) {
+static bool copy_and_switch(struct operation *op, struct lead *co, const struct layout *layout, struct error *err) {
   struct arena *a = op->arena;
-  const bson_t *chunks = initial_chunks_array(a, x->chunks, x->n_chunks);
+  const bson_t *chunks = initial_chunks_array(a, layout->chunks, layout->n_chunks);
   bson_t *recipients = arena_bson(a);
-  BSON_APPEND_BOOL(recipients, l->sh->name, true); // a database's primary shard knows all of its collections
-  for (size_t i = 0; i < x->n_chunks; i++)
-    if (!doc_has(recipients, x->chunks[i].shard)) BSON_APPEND_BOOL(recipients, x->chunks[i].shard, true);
-  BSON_APPEND_DOCUMENT(x->plan, "recipients", recipients);
-  BSON_APPEND_ARRAY(x->plan, "chunks", chunks);
-  if (!lead_step(op, l, "prepare", x->plan, err)) return false;
-  // invariant: a shard that gets chunks takes part, also if it was removed and added while they were chosen
-  if (lead_sum(l, "receives") != bson_count_keys(recipients))
+  BSON_APPEND_BOOL(recipients, co->sh->name, true); // a database's primary shard has all of its collections
+  for (size_t i = 0; i < layout->n_chunks; i++)
+    if (!doc_has(recipients, layout->chunks[i].shard)) BSON_APPEND_BOOL(recipients, layout->chunks[i].shard, true);
+  BSON_APPEND_DOCUMENT(layout->plan, "recipients", recipients);
+  BSON_APPEND_ARRAY(layout->plan, "chunks", chunks);
+  if (!reshard_send_step(op, co, "prepare", layout->plan, err)) return false;
+  // Every shard that gets chunks must participate. It might not if the cluster's shards changed while they were chosen.
+  if (reshard_sum_replies(co, "receives") != bson_count_keys(recipients))
     return error_set(err, ERR_ConflictingOperationInProgress, "A shard was removed meanwhile");
-  lead_report(op, l, "cloning");
+  reshard_report_state(op, co, "cloning");
   return fail_point_pause(op, FAIL_reshardingPauseCoordinatorBeforeCloning, err) &&
-         switch_over(op, l, commit_of(a, l, x, chunks), outcome_of(a, l, x), err);
+         switch_over(op, co, make_commit(a, co, layout, chunks), make_outcome(a, co, layout), err);
 }
 
-static bool check_tracked(const struct lead *l, struct error *err) {
-  return l->routing->tracked || error_set(err, ERR_NamespaceNotFound, "Expected collection %s to be tracked", l->r->ns);
+static bool check_tracked(const struct lead *co, struct error *err) {
+  return co->routing->tracked ||
+         error_set(err, ERR_NamespaceNotFound, "Expected collection %s to be tracked", co->r->ns);
 }
 
 // --- reshardCollection ---
 
-static bool choose_chunks(struct operation *op, struct lead *l, struct layout *x, struct error *err) {
+static bool choose_chunks(struct operation *op, struct lead *co, struct layout *layout, struct error *err) {
   struct arena *a = op->arena;
-  size_t wanted = distribution_sample_size(&x->distribution), n = 0, cap = 0;
+  size_t wanted = distribution_sample_size(&layout->distribution), n = 0, cap = 0;
   const bson_t **sample = NULL;
   bson_t *fields = arena_bson(a), keys, key;
-  int64_t all = l->progress.all_documents;
+  int64_t all = co->progress.total_documents;
   BSON_APPEND_DOUBLE(fields, "share", all > (int64_t)wanted ? (double)wanted / (double)all : 1);
-  for (bool more = wanted > 0; more; more = lead_sum(l, "more") > 0) {
-    if (!lead_step(op, l, "sample", fields, err)) return false;
-    for (size_t i = 0; i < l->all.n; i++) {
+  for (bool more = wanted > 0; more; more = reshard_sum_replies(co, "more") > 0) {
+    if (!reshard_send_step(op, co, "sample", fields, err)) return false;
+    for (size_t i = 0; i < co->shards.n; i++) {
       bson_iter_t it;
-      if (!doc_doc(l->replies[i], "keys", &keys)) continue;
+      if (!doc_doc(co->replies[i], "keys", &keys)) continue;
       for (bson_iter_init(&it, &keys); bson_iter_next(&it);) {
         iter_doc(&key, &it);
         sample = arena_grow(a, sample, n, &cap, sizeof(const bson_t *));
@@ -152,68 +157,70 @@ static bool choose_chunks(struct operation *op, struct lead *l, struct layout *x
       }
     }
   }
-  return distribution_chunks(a, &x->distribution, sample, n, &x->chunks, &x->n_chunks, err);
+  return distribution_chunks(a, &layout->distribution, sample, n, &layout->chunks, &layout->n_chunks, err);
 }
 
-// Zones stay where the key does; for another key they have to be said, if only as [].
-static bool read_distribution(struct operation *op, const struct lead *l, bool same_key, struct distribution *d,
+// Reads the requested distribution. The collection keeps its zones if the key stays the same. If it has zones and gets
+// another key, the request must specify `zones`, which may be empty.
+static bool read_distribution(struct operation *op, const struct lead *co, bool same_key, struct distribution *d,
                               struct error *err) {
   struct shard_type *shards;
   bson_t given;
-  if (!catalog_load_shards(op, l->sh->config, &shards, &d->n_shards, err)) return false;
+  if (!catalog_load_shards(op, co->sh->config, &shards, &d->n_shards, err)) return false;
   d->shards = shards;
-  if (!distribution_parse(op->arena, l->r->body, d, err)) return false;
-  if (doc_doc(l->r->body, "zones", &given)) return true;
-  return ddl_zones_of(op, l->sh, l->r->ns, &d->zones, &d->n_zones, err) &&
+  if (!distribution_parse(op->arena, co->r->body, d, err)) return false;
+  if (doc_doc(co->r->body, "zones", &given)) return true;
+  return ddl_zones_of(op, co->sh, co->r->ns, &d->zones, &d->n_zones, err) &&
          (same_key || !d->n_zones || error_set(err, ERR_BadValue, "Must specify value for zones field"));
 }
 
-bool reshard_attempt(struct operation *op, struct lead *l, struct error *err) {
-  const bson_t *body = l->r->body;
-  struct layout x = {.distribution = {.key = &x.key}};
+bool reshard_attempt(struct operation *op, struct lead *co, struct error *err) {
+  const bson_t *body = co->r->body;
+  struct layout layout = {.distribution = {.key = &layout.key}};
   bson_t key, collation;
-  if (!check_tracked(l, err) || !lead_check_sharded(l, err) || !request_required_doc(l->r, "key", &key, err) ||
-      !shard_key_parse(op->arena, &key, &x.key, err))
+  if (!check_tracked(co, err) || !reshard_check_sharded(co, err) || !request_required_doc(co->r, "key", &key, err) ||
+      !shard_key_parse(op->arena, &key, &layout.key, err))
     return false;
   if (doc_bool(body, "unique", false)) return error_set(err, ERR_BadValue, "The unique field must be false");
   if (doc_doc(body, "collation", &collation) && strcmp(doc_str(&collation, "locale", ""), "simple") != 0)
     return error_set(err, ERR_BadValue, "The collation for reshardCollection must be {locale: 'simple'}, but found: %s",
                      doc_text(op->arena, &collation));
-  bool same_key = shard_key_equal_patterns(&key, l->routing->collection.key);
-  x.unique = same_key && l->routing->collection.unique;
-  if (!read_distribution(op, l, same_key, &x.distribution, err)) return false;
+  bool same_key = shard_key_equal_patterns(&key, co->routing->collection.key);
+  layout.unique = same_key && co->routing->collection.unique;
+  if (!read_distribution(op, co, same_key, &layout.distribution, err)) return false;
   if (same_key && !doc_bool(body, "forceRedistribution", false)) return true;
-  return begin_plan(op, l, &x, err) && choose_chunks(op, l, &x, err) && carry_out(op, l, &x, err);
+  return begin_plan(op, co, &layout, err) && choose_chunks(op, co, &layout, err) &&
+         copy_and_switch(op, co, &layout, err);
 }
 
 // --- unshardCollection ---
 
-// By the shards' first answers.
-static bool find_least_loaded(struct operation *op, const struct lead *l, const char **out, struct error *err) {
+// Chooses the shard with the least data that may receive the collection, from the replies to the step "begin".
+static bool find_least_loaded(struct operation *op, const struct lead *co, const char **out, struct error *err) {
   int64_t least = INT64_MAX;
-  for (size_t i = 0; i < l->all.n; i++) {
-    int64_t load = doc_i64(l->replies[i], "load", 0);
-    if (load >= least || !ddl_check_target(op, l->sh, l->all.names[i], err)) continue;
+  for (size_t i = 0; i < co->shards.n; i++) {
+    int64_t load = doc_i64(co->replies[i], "load", 0);
+    if (load >= least || !ddl_check_target(op, co->sh, co->shards.names[i], err)) continue;
     least = load;
-    *out = l->all.names[i];
+    *out = co->shards.names[i];
   }
   return *out != NULL;
 }
 
-bool unshard_attempt(struct operation *op, struct lead *l, struct error *err) {
-  struct initial_chunk whole = {.shard = doc_str(l->r->body, "toShard", NULL)};
-  struct layout x = {.unsplittable = true, .distribution = {.n_chunks = 1}, .chunks = &whole, .n_chunks = 1};
+bool unshard_attempt(struct operation *op, struct lead *co, struct error *err) {
+  struct initial_chunk whole = {.shard = doc_str(co->r->body, "toShard", NULL)};
+  struct layout layout = {.unsplittable = true, .distribution = {.n_chunks = 1}, .chunks = &whole, .n_chunks = 1};
   bson_t *key = arena_bson(op->arena);
   BSON_APPEND_INT32(key, "_id", 1);
-  if (!check_tracked(l, err) || !shard_key_parse(op->arena, key, &x.key, err) ||
-      (whole.shard && !ddl_check_target(op, l->sh, whole.shard, err)))
+  if (!check_tracked(co, err) || !shard_key_parse(op->arena, key, &layout.key, err) ||
+      (whole.shard && !ddl_check_target(op, co->sh, whole.shard, err)))
     return false;
-  if (l->routing->collection.unsplittable)
-    return !whole.shard || chunk_map_shard_count(l->routing->chunks, whole.shard) ||
+  if (co->routing->collection.unsplittable)
+    return !whole.shard || chunk_map_shard_count(co->routing->chunks, whole.shard) ||
            error_set(err, ERR_NamespaceNotSharded, "%s is unsharded already: moveCollection takes it to another shard",
-                     l->r->ns);
-  whole.min = shard_key_global_min(&x.key, op->arena);
-  whole.max = shard_key_global_max(&x.key, op->arena);
-  return begin_plan(op, l, &x, err) && (whole.shard || find_least_loaded(op, l, &whole.shard, err)) &&
-         carry_out(op, l, &x, err);
+                     co->r->ns);
+  whole.min = shard_key_global_min(&layout.key, op->arena);
+  whole.max = shard_key_global_max(&layout.key, op->arena);
+  return begin_plan(op, co, &layout, err) && (whole.shard || find_least_loaded(op, co, &whole.shard, err)) &&
+         copy_and_switch(op, co, &layout, err);
 }

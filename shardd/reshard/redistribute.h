@@ -1,10 +1,10 @@
-// The changes that copy every document: one attempt at reshardCollection, or at unshardCollection (lead_run()).
+// The shard key changes that copy every document. Each function makes one attempt (coordinator.h), and may yield.
 #ifndef SHARDLET_SHARDD_RESHARD_REDISTRIBUTE_H
 #define SHARDLET_SHARDD_RESHARD_REDISTRIBUTE_H
 
 #include "shardd/reshard/coordinator.h"
 
-bool reshard_attempt(struct operation *op, struct lead *l, struct error *err);
-bool unshard_attempt(struct operation *op, struct lead *l, struct error *err);
+bool reshard_attempt(struct operation *op, struct lead *co, struct error *err);
+bool unshard_attempt(struct operation *op, struct lead *co, struct error *err);
 
 #endif

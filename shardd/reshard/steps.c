@@ -1,4 +1,5 @@
-// What the leader of a change of a shard key asks of every shard, step by step (README.md).
+// The steps of a shard key change that the coordinator requests from every shard. README.md describes them, and
+// switch.h states the safety rules. Start at step_command().
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -17,40 +18,41 @@
 #include "shardd/reshard/recipient.h"
 #include "shardd/reshard/swap.h"
 
-enum { LOOK_MS = 2 }; // for the end of transactions and multi-updates
+enum { POLL_MS = 2 }; // between the checks whether transactions and multi-document writes have finished
 
-// The step is to be tried again later.
-static bool answer_busy(bson_t *reply) {
+// Makes the coordinator try the step again later.
+static bool reply_busy(bson_t *reply) {
   return BSON_APPEND_INT32(reply, "busy", 1);
 }
 
-// How long the step may take.
-static int64_t millis_of(const struct request *r) {
+// Returns the time that the coordinator allows for the step.
+static int64_t time_limit_ms(const struct request *r) {
   return (int32_t)doc_i64(r->body, "millis", INT32_MAX);
 }
 
-static struct collection *collection_of(const struct part *p) {
+static struct collection *collection_of(const struct reshard_participant *p) {
   return store_collection_by_uuid(p->sh->node.store, p->routing->collection.uuid);
 }
 
-static struct collection *new_collection(const struct part *p, struct error *err) {
+static struct collection *new_collection(const struct reshard_participant *p, struct error *err) {
   struct collection *c = store_collection_by_uuid(p->sh->node.store, p->id);
   if (!c) error_set(err, ERR_ConflictingOperationInProgress, "The copy of %s was dropped", p->ns);
   return c;
 }
 
-static bool has_chunks(const struct part *p) {
+static bool has_chunks(const struct reshard_participant *p) {
   return chunk_map_shard_count(p->routing->chunks, p->sh->name) > 0;
 }
 
-static bool new_key(struct arena *a, const struct part *p, struct shard_key *out, struct error *err) {
+static bool new_key(struct arena *a, const struct reshard_participant *p, struct shard_key *out, struct error *err) {
   bson_t pattern;
   if (!doc_doc(p->request, "key", &pattern)) return error_set(err, ERR_NoSuchKey, "The first step has named no key");
   return shard_key_parse(a, doc_copy(a, &pattern), out, err);
 }
 
-// Whether the collection here may have the new key, if there is one. Answers `unindexed` where a copy needs an index.
-static bool check_key(struct arena *a, const struct part *p, bson_t *reply, struct error *err) {
+// Checks that the local collection can have the new key, if the change has one. Appends `unindexed` if the copy needs a
+// new index on that key.
+static bool check_key(struct arena *a, const struct reshard_participant *p, bson_t *reply, struct error *err) {
   struct buf why __attribute__((cleanup(buf_cleanup))) = {0};
   struct shard_collection x = {.ns = p->ns,
                                .simple_collation = true,
@@ -67,10 +69,10 @@ static bool check_key(struct arena *a, const struct part *p, bson_t *reply, stru
                    buf_str(&why));
 }
 
-// --- the beginning ---
+// --- starting an attempt ---
 
-// invariant: from here to the part's end no range of the collection comes to this shard or leaves it.
-static bool fix_ranges(struct operation *op, struct part *p, struct error *err) {
+// Stops the collection's migrations. Until the participant ends, no range of it reaches or leaves this shard (rule S5).
+static bool stop_migrations(struct operation *op, struct reshard_participant *p, struct error *err) {
   bson_oid_t epoch;
   struct routing *r;
   if (p->routing) return true;
@@ -86,9 +88,9 @@ static bool add_bytes(void *sum, struct collection *c) {
   return true;
 }
 
-static bool begin(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+static bool begin(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   int64_t load = 0;
-  if (!fix_ranges(r->op, p, err) || !check_key(r->op->arena, p, reply, err)) return false;
+  if (!stop_migrations(r->op, p, err) || !check_key(r->op->arena, p, reply, err)) return false;
   const struct collection *named = store_collection(p->sh->node.store, p->ns);
   if (named && named != collection_of(p) && doc_bool(p->request, "copies", false))
     return error_set(err, ERR_InvalidUUID, "This shard has another collection with the name %s", p->ns);
@@ -98,10 +100,11 @@ static bool begin(struct request *r, struct part *p, bson_t *reply, struct error
   if (!doc_bool(p->request, "copies", false) || !has_chunks(p)) return true;
   struct collection *c = collection_of(p);
   struct collection_stats stats;
-  donor_free(p->donor); // another shard was busy
+  donor_free(p->donor); // the coordinator repeats this step if any shard was busy
   p->donor = NULL;
-  if (index_is_being_built(c)) return answer_busy(reply);
-  p->donor = donor_new(p->sh, c, p->routing); // invariant: it sees any change of what is described here
+  if (index_is_being_built(c)) return reply_busy(reply);
+  // The capture starts in the step that describes the collection, so it sees every later change (rule S1).
+  p->donor = donor_new(p->sh, c, p->routing);
   collection_plan_append(reply, c);
   collection_stats(c, &stats);
   BSON_APPEND_INT64(reply, "documents", stats.count - range_deleter_orphans(p->sh->deleter, c->uuid));
@@ -109,25 +112,26 @@ static bool begin(struct request *r, struct part *p, bson_t *reply, struct error
   return true;
 }
 
-// Orphans are deleted by the index of the shard key, and a shard without chunks was not asked to build the new one.
-static bool index_orphans(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+// Builds an index on the refined key if this shard has orphans, because the range deleter uses that index. A shard
+// without chunks has not received the client's createIndexes.
+static bool index_orphans(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   const struct collection *c = collection_of(p);
   struct shard_key key;
   if (!new_key(r->op->arena, p, &key, err)) return false;
   if (!c || !range_deleter_has_any(p->sh->deleter, c->uuid) || shard_index_find(c, &key, NULL)) return true;
-  (void)local_create_index(r->op, p->sh, p->ns, key.pattern, false, err); // without it their deletion takes longer
+  (void)local_create_index(r->op, p->sh, p->ns, key.pattern, false, err); // a failure only slows the deletion down
   return true;
 }
 
-// --- the copy ---
+// --- copying ---
 
-static bool sample(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+static bool sample(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   struct shard_key key;
   return !p->donor || (new_key(r->op->arena, p, &key, err) &&
                        donor_sample(r->op, p->donor, &key, doc_double(r->body, "share", 1), reply, err));
 }
 
-static bool send_earlier_records(struct operation *op, const struct part *p, const bson_t *recipients,
+static bool send_earlier_records(struct operation *op, const struct reshard_participant *p, const bson_t *recipients,
                                  struct error *err) {
   struct shard_list to = {.names = arena_alloc(op->arena, (bson_count_keys(recipients) + 1) * sizeof *to.names)};
   bson_iter_t it;
@@ -135,7 +139,7 @@ static bool send_earlier_records(struct operation *op, const struct part *p, con
   return retry_records_send_earlier(op, p->sh, p->ns, p->routing->collection.uuid, &to, err);
 }
 
-static bool prepare(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+static bool prepare(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
   struct ddl d = {.op = r->op, .node = &p->sh->node, .quiet = true};
   struct collection_plan plan;
@@ -154,69 +158,73 @@ static bool prepare(struct request *r, struct part *p, bson_t *reply, struct err
   return c != NULL;
 }
 
-static bool copy(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+static bool copy(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   p->metadata->section.brake_ms = (uint16_t)doc_i64(r->body, "brakeMillis", 0);
   if (!p->donor) return true;
   donor_defer_records(p->donor, doc_bool(r->body, "deferRecords", false));
-  return donor_send(r->op, p->donor, ROUND_SOME, millis_of(r), reply, err);
+  return donor_send(r->op, p->donor, ROUND_COPY, time_limit_ms(r), reply, err);
 }
 
-// --- towards the critical section ---
+// --- entering the critical section ---
 
-// What has been at work for so long will hardly end in a moment: nobody is kept waiting for it.
-static bool look(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  int64_t then = loop_now_ms(r->op->loop) - millis_of(r);
-  return !(long_writes_since(p->sh, p->ns, then) || transactions_have_namespace(&p->sh->node, p->ns, then)) ||
-         answer_busy(reply);
+// Implements the step "look". Replies `busy` if a transaction or multi-document write has run for longer than the given
+// time. It is unlikely to finish soon, so other writes are not held back for it.
+static bool check_long_operations(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+  int64_t started_by = loop_now_ms(r->op->loop) - time_limit_ms(r);
+  return !(long_writes_since(p->sh, p->ns, started_by) ||
+           transactions_have_namespace(&p->sh->node, p->ns, started_by)) ||
+         reply_busy(reply);
 }
 
-static bool await_those_at_work(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  int64_t until = loop_now_ms(r->op->loop) + millis_of(r);
+static bool await_running_operations(struct request *r, struct reshard_participant *p, bson_t *reply,
+                                     struct error *err) {
+  int64_t until = loop_now_ms(r->op->loop) + time_limit_ms(r);
   while (long_writes_since(p->sh, p->ns, INT64_MAX) ||
          (p->metadata->section.closed && transactions_have_namespace(&p->sh->node, p->ns, INT64_MAX))) {
-    if (loop_now_ms(r->op->loop) >= until) return answer_busy(reply);
-    if (!op_sleep(r->op, LOOK_MS, err)) return false;
+    if (loop_now_ms(r->op->loop) >= until) return reply_busy(reply);
+    if (!op_sleep(r->op, POLL_MS, err)) return false;
   }
   return true;
 }
 
-static bool await_long_writes(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  part_hold_long_writes(p);
-  return await_those_at_work(r, p, reply, err);
+static bool await_long_writes(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+  participant_hold_long_writes(p);
+  return await_running_operations(r, p, reply, err);
 }
 
-static bool await_transactions(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+static bool await_transactions(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   p->metadata->section.closed = true;
   event_signal(&p->metadata->section.changed);
-  return await_those_at_work(r, p, reply, err);
+  return await_running_operations(r, p, reply, err);
 }
 
-struct blocking {
-  struct part *p;
+struct block_state {
+  struct reshard_participant *p;
   int64_t ms;
   bson_t *reply;
-  struct error error; // the first one
+  struct error error; // the first error
 };
 
-// Both at once, for writes wait.
-static void record_or_send(struct operation *op, size_t i, void *ctx) {
-  struct blocking *b = ctx;
-  const struct part *p = b->p;
+// Logs the critical section and sends the last changes in parallel, because writes are blocked meanwhile.
+static void log_section_or_send(struct operation *op, size_t i, void *ctx) {
+  struct block_state *b = ctx;
+  const struct reshard_participant *p = b->p;
   struct error err = {0};
-  bool ok = i ? donor_send(op, p->donor, ROUND_REST, b->ms, b->reply, &err)
+  bool ok = i ? donor_send(op, p->donor, ROUND_BLOCKED, b->ms, b->reply, &err)
               : op_check(op, &err) && local_put_now(op, &p->sh->node, SECTIONS_NS,
                                                     section_document(op->arena, p->ns, p->owner, p->owner, true), &err);
   if (!ok && !b->error.code) b->error = err;
 }
 
-// invariant: who answers this, and is not busy, serves nobody until it is told the outcome, whoever is primary.
-static bool block(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  struct blocking b = {.p = p, .ms = millis_of(r), .reply = reply};
-  part_let_writes_in(p); // as far as the section, which is there before they run
+// Enters and logs the critical section (rule S2). After a reply without `busy`, this shard serves no request for the
+// collection until it receives the outcome, even across a failover.
+static bool block(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+  struct block_state b = {.p = p, .ms = time_limit_ms(r), .reply = reply};
+  participant_admit_writes(p); // the critical section begins before the waiting writes can run
   if (!section_enter(r->op, p->sh, p->ns, p->owner, p->owner, false, err))
-    return err->code == ERR_LockTimeout && answer_busy(reply);
-  if (long_writes_since(p->sh, p->ns, INT64_MAX)) return answer_busy(reply);
-  if (check_key(r->op->arena, p, reply, &b.error)) op_parallel(r->op, p->donor ? 2 : 1, record_or_send, &b);
+    return err->code == ERR_LockTimeout && reply_busy(reply);
+  if (long_writes_since(p->sh, p->ns, INT64_MAX)) return reply_busy(reply);
+  if (check_key(r->op->arena, p, reply, &b.error)) op_parallel(r->op, p->donor ? 2 : 1, log_section_or_send, &b);
   section_block_reads(p->sh, p->ns, p->owner);
   if (!b.error.code) return true;
   section_leave(p->sh, p->ns, p->owner);
@@ -224,11 +232,12 @@ static bool block(struct request *r, struct part *p, bson_t *reply, struct error
   return false;
 }
 
-static bool send_refused(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  return !p->donor || donor_send(r->op, p->donor, ROUND_LAST, millis_of(r), reply, err);
+static bool send_rejected(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+  return !p->donor || donor_send(r->op, p->donor, ROUND_REJECTED, time_limit_ms(r), reply, err);
 }
 
-static bool report_checksums(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+// Reports the checksums that the coordinator compares (rule S3).
+static bool report_checksums(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
   if (p->donor && !donor_append_checksum(p->donor, reply, err)) return false;
   if (!p->received) return true;
   const struct collection *c = new_collection(p, err);
@@ -240,16 +249,17 @@ static bool report_checksums(struct request *r, struct part *p, bson_t *reply, s
   return true;
 }
 
-static bool reopen(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  part_let_writes_in(p);
+// Leaves the critical section after a switch that must be tried again.
+static bool reopen(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err) {
+  participant_admit_writes(p);
   return swap_finish(r->op, p->sh, p->ns, p->id, NULL, err);
 }
 
 // --- the commands ---
 
-typedef bool (*step_fn)(struct request *r, struct part *p, bson_t *reply, struct error *err);
+typedef bool (*step_fn)(struct request *r, struct reshard_participant *p, bson_t *reply, struct error *err);
 
-static step_fn step_named(const char *name) {
+static step_fn find_step(const char *name) {
   static const struct {
     const char *name;
     step_fn run;
@@ -259,11 +269,11 @@ static step_fn step_named(const char *name) {
       {"sample", sample},
       {"prepare", prepare},
       {"copy", copy},
-      {"look", look},
+      {"look", check_long_operations},
       {"awaitLongWrites", await_long_writes},
       {"awaitTransactions", await_transactions},
       {"block", block},
-      {"sendRefused", send_refused},
+      {"sendRefused", send_rejected},
       {"checksum", report_checksums},
       {"reopen", reopen},
   };
@@ -278,7 +288,7 @@ static bool read_attempt(const struct request *r, uint8_t id[16], struct error *
   return shard_require_identity(shard_of(r), err) && namespace_valid(r->coll, err);
 }
 
-static bool given_up(const struct request *r, struct error *err) {
+static bool reject_as_ended(const struct request *r, struct error *err) {
   return error_set(err, ERR_NoSuchReshardCollection, "This shard has given up its part in the change of %s", r->coll);
 }
 
@@ -287,20 +297,20 @@ static bool step_command(struct request *r, bson_t *reply, struct error *err) {
   const char *name = doc_str(r->body, "step", "");
   uint8_t id[16];
   if (!read_attempt(r, id, err) || !shard_wait_recovered(r->op, sh, err)) return false;
-  struct part *p = part_find(sh, id);
+  struct reshard_participant *p = participant_find(sh, id);
   if (!strcmp(name, "end")) {
-    part_end(p);
+    participant_end(p);
     return true;
   }
-  step_fn run = step_named(name);
+  step_fn run = find_step(name);
   if (!run) return error_set(err, ERR_BadValue, "Unknown step '%s'", name);
-  if (!p && run == begin && !sh->stopping) p = part_new(sh, r->coll, id, r->body);
-  if (!p || p->step) return given_up(r, err);
-  p->step = r->op;
+  if (!p && run == begin && !sh->stopping) p = participant_new(sh, r->coll, id, r->body);
+  if (!p || p->running_step) return reject_as_ended(r, err);
+  p->running_step = r->op;
   bool ok = run(r, p, reply, err);
-  p->step = NULL;
-  if (p->ended) ok = given_up(r, err);
-  if (!ok) part_end(p);
+  p->running_step = NULL;
+  if (p->ended) ok = reject_as_ended(r, err);
+  if (!ok) participant_end(p);
   return ok;
 }
 
@@ -309,7 +319,7 @@ static bool finish(struct request *r, bson_t *reply, struct error *err) {
   uint8_t id[16];
   bson_t outcome;
   if (!read_attempt(r, id, err)) return false;
-  part_end(part_find(sh, id));
+  participant_end(participant_find(sh, id));
   return swap_finish(r->op, sh, r->coll, id, doc_doc(r->body, "outcome", &outcome) ? &outcome : NULL, err);
 }
 

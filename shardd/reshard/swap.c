@@ -1,4 +1,4 @@
-// The one entry in which a shard changes over.
+// Builds the log entry in which a shard switches to the new shard key. See swap.h.
 #include "shardd/reshard/swap.h"
 
 #include <stdlib.h>
@@ -19,7 +19,7 @@ static bool has_section(struct arena *a, struct shard *sh, const char *ns, const
          !strcmp(doc_str(&reason, "owner", ""), owner);
 }
 
-static void announce(const struct shard *sh, struct write *w, const char *ns, const bson_t *outcome) {
+static void log_event(const struct shard *sh, struct write *w, const char *ns, const bson_t *outcome) {
   bson_t event, about;
   uint8_t uuid[16];
   if (doc_doc(outcome, "event", &event) && !strcmp(doc_str(&event, "shard", ""), sh->name) &&
@@ -27,7 +27,7 @@ static void announce(const struct shard *sh, struct write *w, const char *ns, co
     change_announce(write_changes(w), doc_str(&event, "type", ""), uuid, ns, &about);
 }
 
-// Those who are in it read it to their end; who writes asks anew.
+// Gives the old collection a temporary name. Its running readers continue, but its writers repeat the version check.
 static void retire(struct arena *a, struct shard *sh, struct write *w, const struct collection *old) {
   const char *name = aside_namespace(a, old->ns, old->uuid);
   struct ns_metadata *n = metadata_ns(sh->metadata, old->ns);
@@ -47,11 +47,11 @@ static void add_outcome(struct arena *a, struct shard *sh, struct write *w, cons
                           *copy = store_collection_by_uuid(sh->node.store, id);
   bson_t key;
   if (old && !successor_related(old->uuid, id)) old = NULL; // a client created it directly on this shard
-  announce(sh, w, ns, outcome);
-  write_of_move(w); // nothing else is an event
+  log_event(sh, w, ns, outcome);
+  write_of_move(w); // the following changes produce no change events
   if (doc_bool(outcome, "replace", false)) {
     if (old) retire(a, sh, w, old);
-    // A view of this name is of a time when this was the database's primary shard.
+    // A view with this name can remain from a time when this shard was the database's primary shard.
     if (copy) change_rename(write_changes(w), id, copy->ns, ns, view ? view->uuid : NULL);
   } else if (old && doc_doc(outcome, "shardKey", &key)) {
     change_shard_key(write_changes(w), old->uuid, &key);
@@ -60,12 +60,13 @@ static void add_outcome(struct arena *a, struct shard *sh, struct write *w, cons
   }
 }
 
-static bool lock(struct operation *op, struct shard *sh, struct write *w, const char *ns, bool alone,
-                 struct error *err) {
+// Locks the critical section's document, and also the namespace if `exclusive` is set.
+static bool lock_section(struct operation *op, struct shard *sh, struct write *w, const char *ns, bool exclusive,
+                         struct error *err) {
   bson_value_t section = value_str(ns);
-  for (;;) { // a wait for one frees the other
+  for (;;) { // a wait for one lock releases the other
     if (!local_lock(op, &sh->node, w, SECTIONS_NS, &section, err)) return false;
-    if (!alone || write_lock_namespace(w, ns, true)) return true;
+    if (!exclusive || write_lock_namespace(w, ns, true)) return true;
     if (!write_wait(op, w, err)) return false;
   }
 }
@@ -76,16 +77,17 @@ bool swap_finish(struct operation *op, struct shard *sh, const char *ns, const u
   bson_value_t section = value_str(ns);
   struct write *w = write_begin(op, sh->node.repl);
   write_atomic(w);
-  if (!lock(op, sh, w, ns, outcome && has_section(op->arena, sh, ns, owner), err)) return false;
+  if (!lock_section(op, sh, w, ns, outcome && has_section(op->arena, sh, ns, owner), err)) return false;
+  // One entry applies the outcome and removes the critical section (rule S2). A repeated request finds no section.
   if (has_section(op->arena, sh, ns, owner)) {
     if (outcome) add_outcome(op->arena, sh, w, ns, id, outcome);
     if (!local_delete(&sh->node, w, SECTIONS_NS, &section, err)) return false;
   } else {
-    change_noop(write_changes(w)); // a primary of the past might not know of the section
+    change_noop(write_changes(w)); // a deposed primary might not know the section, and this entry fails on it
   }
   if (!write_commit(op, w, err)) return false;
   if (outcome) metadata_invalidate(sh->metadata, ns);
   section_leave(sh, ns, owner);
-  parts_call_janitor(sh->parts);
+  parts_wake_janitor(sh->parts);
   return true;
 }

@@ -1,4 +1,5 @@
-// File by file, each in the order of insertion. What files are merged into meanwhile is one more file.
+// Scans one file after another, each in the order of insertion. The result of a concurrent merge counts as a further
+// file. See walk.h.
 #include "shardd/reshard/walk.h"
 
 #include "common/base/clock.h"
@@ -27,25 +28,26 @@ static void end_file(struct walk *w) {
 
 void walk_free(struct walk *w) {
   end_file(w);
-  id_set_free(&w->begun);
-  id_set_free(&w->given);
+  id_set_free(&w->visited_files);
+  id_set_free(&w->returned);
 }
 
 static bool next_file(struct walk *w, struct error *err) {
   struct collection *c = walk_collection(w, err);
   if (!c) return false;
   for (size_t i = 0; i < c->n_files && !w->scan; i++) {
-    if (c->files[i]->state != FILE_ACTIVE || !id_set_add(&w->begun, c->files[i]->id)) continue;
+    if (c->files[i]->state != FILE_ACTIVE || !id_set_add(&w->visited_files, c->files[i]->id)) continue;
     w->file = c->files[i]->id;
     w->arena = arena_new();
     w->scan = scan_open(w->arena, c, &(struct scan_spec){.only_file = w->file});
   }
-  w->over = !w->scan;
+  w->finished = !w->scan;
   return true;
 }
 
-// A file that is gone had only orphans, or has an heir.
-static bool has_ended_well(const struct walk *w, struct error *err) {
+// Checks why a file's scan has ended. It is no error if the file was removed, because it then had only orphans or was
+// merged into another file.
+static bool check_end_of_file(const struct walk *w, struct error *err) {
   if (err->code != ERR_QueryPlanKilled) return !err->code;
   const struct collection *c = walk_collection(w, err);
   return c && !collection_file(c, w->file);
@@ -62,10 +64,10 @@ bool walk_next(struct operation *op, struct walk *w, double share, struct arena 
   if (!w->scan) return next_file(w, err);
   if (!scan_next(w->scan, &row, err) || row.rid >= w->end_rid) {
     end_file(w);
-    return has_ended_well(w, err);
+    return check_end_of_file(w, err);
   }
   if (share < 1 && (double)(uint32_t)random_u64() >= share * UINT32_MAX) return true;
   const bson_t *found = scan_document(w->scan, &row);
-  if (found && walk_owns(w, a, found) && (!w->once || id_set_add(&w->given, row.rid))) *doc = doc_copy(a, found);
+  if (found && walk_owns(w, a, found) && (!w->once || id_set_add(&w->returned, row.rid))) *doc = doc_copy(a, found);
   return true;
 }
