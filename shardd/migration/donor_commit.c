@@ -34,11 +34,11 @@ bool commit_tell(struct operation *op, struct migration_donor *d, const bson_t *
 // operation is killed. The donor then invalidates its metadata, so that the next request determines the outcome.
 bool commit_find_outcome(struct operation *op, struct migration_donor *d, struct error *err) {
   struct error attempt_error = {0};
-  log_warn("MIGRATE", "Error occurred while committing the migration; reading its outcome back",
+  log_warn("MIGRATE", "Failed to confirm the migration's commit; reading its outcome from the config server",
            "namespace:s migrationId:s error:e", d->request.ns, d->id_text, err);
   while (!decision_find(op, d->sh, &d->doc, &attempt_error)) {
-    log_warn("MIGRATE", "The outcome of the migration is not known yet", "namespace:s migrationId:s error:e",
-             d->request.ns, d->id_text, &attempt_error);
+    log_warn("MIGRATE", "Failed to determine the outcome of the migration; retrying",
+             "namespace:s migrationId:s error:e", d->request.ns, d->id_text, &attempt_error);
     if (!op_sleep(op, OUTCOME_RETRY_MS, &attempt_error))
       return error_prefix(err, "The outcome of the commit is unknown");
   }
@@ -74,7 +74,7 @@ void commit_learn(struct operation *op, struct migration_donor *d, const bson_t 
       (reply && update_from_reply(op, d, reply)) || metadata_refresh(op, d->sh->metadata, d->request.ns, &err);
   if (!updated) {
     metadata_invalidate(d->sh->metadata, d->request.ns); // the next request must refresh first (rule M4)
-    log_warn("MIGRATE", "Failed to refresh metadata after the migration committed; it is unknown now",
+    log_warn("MIGRATE", "Failed to refresh metadata after the migration committed; the next request will refresh it",
              "namespace:s migrationId:s error:e", d->request.ns, d->id_text, &err);
     return;
   }

@@ -41,7 +41,8 @@ static bool untrack_attempt(struct operation *op, struct lead *co, struct error 
     return error_set(err, ERR_InvalidNamespace, "Collection %s must not be sharded", r->ns);
   if (!chunk_map_shard_count(r->chunks, co->sh->name))
     return error_set(err, ERR_OperationFailed,
-                     "%s must be on its database's primary shard: moveCollection takes it to %s", r->ns, co->sh->name);
+                     "%s must be on its database's primary shard; use moveCollection to move it to %s", r->ns,
+                     co->sh->name);
   BSON_APPEND_UTF8(commit, "_configsvrCommitDropCollection", r->ns);
   doc_append_uuid(commit, "uuid", r->collection.uuid);
   BSON_APPEND_BOOL(commit, "keepZones", true);
@@ -100,7 +101,8 @@ static bool abort_running(struct request *r, const char *command, struct error *
   struct lead *co = find_running(r, command, err);
   if (!co) return false;
   if (co->decided)
-    return error_set(err, ERR_ReshardCollectionCommitted, "%s of %s is decided and cannot be aborted", command, r->ns);
+    return error_set(err, ERR_ReshardCollectionCommitted, "%s of %s is committing and can no longer be aborted",
+                     command, r->ns);
   for (co->aborted = true; co && co->aborted; co = reshard_find_coordinator(sh, r->ns))
     if (!event_wait(r->op, &sh->changed, err)) return false;
   return true;
@@ -131,26 +133,26 @@ static bool clean_up(struct request *r, bson_t *reply, struct error *err) {
 // Succeeds if this shard still coordinates the attempt. The janitors of the participants send this query.
 static bool check_attempt_running(struct request *r, bson_t *reply, struct error *err) {
   uint8_t id[16];
-  if (!doc_uuid(r->body, r->name, id)) return error_set(err, ERR_BadValue, "%s needs a UUID", r->name);
+  if (!doc_uuid(r->body, r->name, id)) return error_set(err, ERR_BadValue, "%s requires a UUID", r->name);
   for (const struct lead *co = shard_of(r)->leads; co; co = co->next)
     if (!memcmp(co->id, id, sizeof id)) return true;
-  return error_set(err, ERR_NoSuchReshardCollection, "This attempt is over");
+  return error_set(err, ERR_NoSuchReshardCollection, "This attempt to change a shard key has ended");
 }
 
 enum { INTERNAL = CMD_WRITE | CMD_INTERNAL };
 
 const struct command shardd_reshard_commands[] = {
-    {"_shardsvrReshardCollection", NULL, INTERNAL, change_command, "Distributes a collection anew."},
-    {"_shardsvrUnshardCollection", NULL, INTERNAL, change_command, "Brings a sharded collection to one shard."},
+    {"_shardsvrReshardCollection", NULL, INTERNAL, change_command, "Redistributes a collection by a new shard key."},
+    {"_shardsvrUnshardCollection", NULL, INTERNAL, change_command, "Moves a sharded collection to one shard."},
     {"_shardsvrRefineCollectionShardKey", NULL, INTERNAL, change_command, "Adds fields to a shard key."},
     {"_shardsvrUntrackUnshardedCollection", NULL, INTERNAL, change_command,
-     "Lets the config server forget an unsharded collection."},
-    {"_shardsvrAbortReshardCollection", NULL, INTERNAL, abort_reshard, "Ends a resharding that is not decided."},
-    {"_shardsvrAbortUnshardCollection", NULL, INTERNAL, abort_unshard, "Ends an unsharding that is not decided."},
+     "Removes an unsharded collection from the config server's metadata."},
+    {"_shardsvrAbortReshardCollection", NULL, INTERNAL, abort_reshard, "Aborts an undecided resharding."},
+    {"_shardsvrAbortUnshardCollection", NULL, INTERNAL, abort_unshard, "Aborts an undecided unsharding."},
     {"_shardsvrCommitReshardCollection", NULL, INTERNAL, commit_reshard,
-     "Lets a resharding block writes without catching up first."},
-    {"_shardsvrCleanupReshardCollection", NULL, INTERNAL, clean_up, "Tells whether a resharding is over."},
+     "Makes a resharding block writes without catching up first."},
+    {"_shardsvrCleanupReshardCollection", NULL, INTERNAL, clean_up, "Checks that no resharding is running."},
     {"_shardsvrReshardIsLed", NULL, INTERNAL | CMD_ADMIN_ONLY, check_attempt_running,
-     "Tells whether a change of a shard key goes on."},
+     "Checks that an attempt to change a shard key is still running."},
     {0},
 };

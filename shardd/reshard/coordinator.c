@@ -138,8 +138,8 @@ static bool check_all_owners_participate(struct operation *op, const struct lead
     covered += chunk_map_shard_count(current->chunks, co->shards.names[i]);
   bool complete = current->tracked && covered == chunk_map_count(current->chunks);
   routing_unref(current);
-  return complete ||
-         error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped, or came to a new shard", co->r->ns);
+  return complete || error_set(err, ERR_ConflictingOperationInProgress,
+                               "%s was dropped, or one of its chunks has migrated to a new shard", co->r->ns);
 }
 
 bool reshard_begin_attempt(struct operation *op, struct lead *co, const bson_t *key, struct error *err) {
@@ -169,7 +169,8 @@ bool reshard_check_sharded(const struct lead *co, struct error *err) {
   const struct routing *r = co->routing;
   uint8_t expected[16];
   if (!r->tracked || r->collection.unsplittable)
-    return error_set(err, ERR_NamespaceNotSharded, "%s needs a sharded collection, and %s is none", co->command, r->ns);
+    return error_set(err, ERR_NamespaceNotSharded, "%s requires a sharded collection, but %s is not sharded",
+                     co->command, r->ns);
   return !doc_has(co->r->body, "collectionUUID") ||
          (doc_uuid(co->r->body, "collectionUUID", expected) && !memcmp(expected, r->collection.uuid, 16)) ||
          error_set(err, ERR_CollectionUUIDMismatch, "Collection UUID does not match that specified");
@@ -258,7 +259,7 @@ static bool run_attempt(struct operation *op, void *ctx, bool *more, struct erro
   if (*more) return op_sleep(op, RETRY_MS << attempts->n, err);
   // Another shard's error code must not reach the router, which could mistake it for a failure of this member.
   err->code = ERR_ConflictingOperationInProgress;
-  return error_prefix(err, "Given up after %d attempts", MAX_ATTEMPTS);
+  return error_prefix(err, "Failed after %d attempts", MAX_ATTEMPTS);
 }
 
 bool reshard_coordinate(struct request *r, const char *command, reshard_attempt_fn attempt, struct error *err) {

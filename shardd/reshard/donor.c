@@ -172,7 +172,7 @@ static bool advance_tally(struct operation *op, struct donor *d, struct error *e
 }
 
 bool donor_append_checksum(const struct donor *d, bson_t *reply, struct error *err) {
-  if (!is_tallied(d)) return error_set(err, ERR_IllegalOperation, "The resharding has not come to this step");
+  if (!is_tallied(d)) return error_set(err, ERR_IllegalOperation, "The resharding has not reached this step");
   checksum_append(reply, "donated", tally_checksum(d->tally));
   return true;
 }
@@ -299,7 +299,7 @@ static bool check_capture(const struct donor *d, struct error *err) {
 bool donor_send(struct operation *op, struct donor *d, enum donor_round round, int64_t ms, bson_t *reply,
                 struct error *err) {
   if (!d->outbox || (round != ROUND_COPY && !d->records_read))
-    return error_set(err, ERR_IllegalOperation, "The resharding has not come to this step");
+    return error_set(err, ERR_IllegalOperation, "The resharding has not reached this step");
   d->round = round;
   d->until_ms = clock_mono_ms() + ms;
   // The final rounds send twice, because the first call may only finish the capture's batch of the previous round.

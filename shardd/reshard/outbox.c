@@ -72,7 +72,7 @@ struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *cap
   uint8_t id[16];
   if (!doc_uuid(plan, "id", id) || !doc_doc(plan, "key", &key) || !doc_doc(plan, "chunks", &chunks) ||
       !doc_doc(plan, "donors", &donors)) {
-    error_set(err, ERR_NoSuchKey, "The plan of a resharding needs id, key, chunks and donors");
+    error_set(err, ERR_NoSuchKey, "The plan of a resharding requires id, key, chunks and donors");
     return NULL;
   }
   struct outbox *o = arena_alloc(a, sizeof *o);

@@ -131,7 +131,7 @@ static bool apply_element(struct receiver *rx, const bson_t *element, element_fn
   for (;;) {
     struct collection *c = store_collection_by_uuid(rx->node->store, rx->uuid);
     if (!c || !namespace_is_aside(c->ns))
-      return error_set(err, ERR_NoSuchReshardCollection, "The recipient has given up this resharding");
+      return error_set(err, ERR_NoSuchReshardCollection, "The recipient has aborted this resharding");
     arena_reset(rx->scratch);
     struct filter_job *job = fn == put_document ? indexes_next_job(rx->scratch, c, element) : NULL;
     if (job) {
@@ -171,7 +171,7 @@ bool recipient_receive(struct request *r, bson_t *reply, struct error *err) {
                         .appends = doc_bool(r->body, "appends", false),
                         .rejected = arena_bson(r->op->arena)};
   if (!doc_uuid(r->body, "id", rx.uuid) || rx.donor < 0 || rx.donor >= rx.donors || rx.donors > MAX_DONORS)
-    return error_set(err, ERR_BadValue, "A batch needs the id of its resharding and the number of its donor");
+    return error_set(err, ERR_BadValue, "A batch requires the id of its resharding and the number of its donor");
   write_of_move(rx.w);
   uint64_t unread = store_unread(n->store);
   // A lookup that finds nothing must be reliable. The commit or the barrier proves that this member is not a deposed

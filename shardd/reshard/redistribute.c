@@ -125,7 +125,7 @@ static bool copy_and_switch(struct operation *op, struct lead *co, const struct 
   if (!reshard_send_step(op, co, "prepare", layout->plan, err)) return false;
   // Every shard that gets chunks must participate. It might not if the cluster's shards changed while they were chosen.
   if (reshard_sum_replies(co, "receives") != bson_count_keys(recipients))
-    return error_set(err, ERR_ConflictingOperationInProgress, "A shard was removed meanwhile");
+    return error_set(err, ERR_ConflictingOperationInProgress, "A recipient shard was removed during the operation");
   reshard_report_state(op, co, "cloning");
   return fail_point_pause(op, FAIL_reshardingPauseCoordinatorBeforeCloning, err) &&
          switch_over(op, co, make_commit(a, co, layout, chunks), make_outcome(a, co, layout), err);
@@ -217,8 +217,8 @@ bool unshard_attempt(struct operation *op, struct lead *co, struct error *err) {
     return false;
   if (co->routing->collection.unsplittable)
     return !whole.shard || chunk_map_shard_count(co->routing->chunks, whole.shard) ||
-           error_set(err, ERR_NamespaceNotSharded, "%s is unsharded already: moveCollection takes it to another shard",
-                     co->r->ns);
+           error_set(err, ERR_NamespaceNotSharded,
+                     "%s is already unsharded; use moveCollection to move it to another shard", co->r->ns);
   whole.min = shard_key_global_min(&layout.key, op->arena);
   whole.max = shard_key_global_max(&layout.key, op->arena);
   return begin_plan(op, co, &layout, err) && (whole.shard || find_least_loaded(op, co, &whole.shard, err)) &&

@@ -46,7 +46,8 @@ static bool has_chunks(const struct reshard_participant *p) {
 
 static bool new_key(struct arena *a, const struct reshard_participant *p, struct shard_key *out, struct error *err) {
   bson_t pattern;
-  if (!doc_doc(p->request, "key", &pattern)) return error_set(err, ERR_NoSuchKey, "The first step has named no key");
+  if (!doc_doc(p->request, "key", &pattern))
+    return error_set(err, ERR_NoSuchKey, "The step 'begin' has specified no key");
   return shard_key_parse(a, doc_copy(a, &pattern), out, err);
 }
 
@@ -59,7 +60,7 @@ static bool check_key(struct arena *a, const struct reshard_participant *p, bson
                                .enforce_uniqueness_check = doc_bool(p->request, "enforceUniquenessCheck", true)};
   const struct collection *c = collection_of(p);
   if (!has_chunks(p)) return true;
-  if (!c) return error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped meanwhile", p->ns);
+  if (!c) return error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped during the operation", p->ns);
   if (!doc_has(p->request, "key")) return true;
   if (!new_key(a, p, &x.key, err) || !shard_collection_check_key(a, &x, c, err)) return false;
   if (shard_index_find(c, &x.key, &why)) return true;
@@ -284,12 +285,13 @@ static step_fn find_step(const char *name) {
 
 static bool read_attempt(const struct request *r, uint8_t id[16], struct error *err) {
   if (!doc_uuid(r->body, "id", id) || !r->coll)
-    return error_set(err, ERR_BadValue, "%s needs a namespace and an id", r->name);
+    return error_set(err, ERR_BadValue, "%s requires a namespace and an id", r->name);
   return shard_require_identity(shard_of(r), err) && namespace_valid(r->coll, err);
 }
 
 static bool reject_as_ended(const struct request *r, struct error *err) {
-  return error_set(err, ERR_NoSuchReshardCollection, "This shard has given up its part in the change of %s", r->coll);
+  return error_set(err, ERR_NoSuchReshardCollection, "This shard no longer participates in the shard key change of %s",
+                   r->coll);
 }
 
 static bool step_command(struct request *r, bson_t *reply, struct error *err) {
@@ -330,9 +332,10 @@ static bool finish_command(struct request *r, bson_t *reply, struct error *err) 
 enum { INTERNAL = CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL };
 
 const struct command shardd_reshard_part_commands[] = {
-    {"_shardsvrReshardStep", NULL, INTERNAL, step_command, "One step of this shard in a change of a shard key."},
+    {"_shardsvrReshardStep", NULL, INTERNAL, step_command, "Runs one step of a shard key change on this shard."},
     {"_shardsvrReshardReceive", NULL, INTERNAL, recipient_receive,
-     "Takes documents of a collection that is resharded."},
-    {"_shardsvrReshardFinish", NULL, INTERNAL, finish_command, "Carries out or undoes a change of a shard key here."},
+     "Receives documents of a collection that is being resharded."},
+    {"_shardsvrReshardFinish", NULL, INTERNAL, finish_command,
+     "Completes or rolls back a shard key change on this shard."},
     {0},
 };

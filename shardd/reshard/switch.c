@@ -75,7 +75,7 @@ bool switch_resume(struct operation *op, struct shard *sh, const char *ns, const
   (void)local_find_id(&sh->node, op->arena, DDL_NS, &id, &doc); // the stored document may have a decision by now
   if (!doc_doc(doc, "decided", &decided) || !doc_doc(&decided, "commit", &commit) ||
       !doc_doc(&decided, "outcome", &outcome)) {
-    error_set(rejection, ERR_ConflictingOperationInProgress, "The change of %s was undone", ns);
+    error_set(rejection, ERR_ConflictingOperationInProgress, "The shard key change of %s was rolled back", ns);
     return roll_back(op, sh, ns, doc, err);
   }
   // After the decision, only a rejection by the config server rolls back. Any other error is retried (rule S4).
@@ -266,7 +266,8 @@ static bool check_collection_unchanged(struct operation *op, const struct lead *
   // An unsharded collection must also be on the same shard.
   return (co->routing->collection.unsplittable ? chunk_version_compatible(&before, &after)
                                                : chunk_version_same_generation(&before, &after)) ||
-         error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped, renamed or moved meanwhile", co->r->ns);
+         error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped, renamed or moved during the operation",
+                   co->r->ns);
 }
 
 // Records the switch, blocks all shards, and then decides or abandons the try. The caller holds the database's lock.
@@ -296,7 +297,8 @@ static bool back_off(struct operation *op, struct switch_state *s, int64_t ms, s
   }
   int64_t waited = clock_mono_ms() - s->first_try_ms;
   if (waited > MAX_WAIT_MS)
-    return error_set(err, ERR_LockTimeout, "%s is never without a long transaction or multi-update", s->co->r->ns);
+    return error_set(err, ERR_LockTimeout,
+                     "Timed out waiting for the transactions and multi-document writes on %s to finish", s->co->r->ns);
   // The step "look" reports operations that are older than twice this limit. The limit grows more slowly than a
   // transaction ages, so that step keeps reporting a transaction that stays open, and no write is held back for it.
   if (waited > DRAIN_GROWS_AFTER_MS)

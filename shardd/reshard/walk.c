@@ -8,7 +8,7 @@
 
 struct collection *walk_collection(const struct walk *w, struct error *err) {
   struct collection *c = store_collection_by_uuid(w->sh->node.store, w->routing->collection.uuid);
-  if (!c) error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped meanwhile", w->routing->ns);
+  if (!c) error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped during the operation", w->routing->ns);
   return c;
 }
 

@@ -316,7 +316,7 @@ static void query_coordinator(struct operation *op, struct shard *sh, const bson
       peer_call(op, sh, coordinator, "admin", transaction_command(op->arena, &c, "coordinateCommitTransaction"),
                 DECISION_TIMEOUT_MS, true, &reply, &err);
   if (!read_outcome(&c, committed, reply, &err)) return;
-  log_info("TXN", "Received a query for the decision on a prepared transaction",
+  log_info("TXN", "Received the decision on a prepared transaction after querying its coordinator",
            "txnNumber:l committed:b coordinator:s", c.txn_number,
            c.commit ? decision_command(op->arena, &c) : arena_bson(op->arena), coordinator);
   bson_t *local_reply = arena_bson(op->arena);

@@ -52,7 +52,7 @@ bool transaction_is_gone(const struct error *err) {
 }
 
 bool transaction_reject_as_prepared(const struct request *r, struct error *err) {
-  return error_set(err, PREPARED_IN_PROGRESS, "Transaction %lld is prepared: only its coordinator decides",
+  return error_set(err, PREPARED_IN_PROGRESS, "Transaction %lld is prepared, so only its coordinator can end it",
                    (long long)r->txn_number);
 }
 

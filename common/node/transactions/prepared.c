@@ -75,7 +75,8 @@ bool prepare_run(struct request *r, bson_t *reply, struct error *err) {
   // first one may have been interrupted before that.
   bool ok = step == STEP_DONE ? transaction_await_log(r, err) : step == STEP_DO && prepare(r, t, coordinator, err);
   if (step == STEP_END && t) {
-    (void)error_set(err, ERR_NoSuchTransaction, "Transaction %lld has executed %d statements here, not %lld",
+    (void)error_set(err, ERR_NoSuchTransaction,
+                    "Transaction %lld has executed %d statements here, but the router has counted %lld",
                     (long long)r->txn_number, t->statements, (long long)doc_i64(r->body, "statements", -1));
     transaction_end(t, TRANSACTION_ABORTED);
   }

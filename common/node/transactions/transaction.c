@@ -235,7 +235,7 @@ static bool may_still_begin(const struct request *r, struct error *err) {
   if (!repl_in_office(n->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
   if (!may_begin(r, t, newest_number(r, t), err)) return false;
   return !t || (!t->active_op && !t->arena) ||
-         error_set(err, ERR_ConflictingOperationInProgress, "The session has begun another transaction meanwhile");
+         error_set(err, ERR_ConflictingOperationInProgress, "The session has started another transaction concurrently");
 }
 
 static struct transaction *begin(struct request *r, struct error *err) {
@@ -327,7 +327,7 @@ bool transaction_enter(struct request *r, struct error *err) {
   struct transaction *t = r->starts_transaction ? begin(r, err) : transaction_check_out(r, err);
   if (t && t->state == TRANSACTION_PREPARED) {
     transaction_check_in(t);
-    return error_set(err, PREPARED_IN_PROGRESS, "Transaction %lld is prepared: it takes no more statements",
+    return error_set(err, PREPARED_IN_PROGRESS, "Transaction %lld is prepared and accepts no more statements",
                      (long long)r->txn_number);
   }
   r->transaction = t;
@@ -440,8 +440,8 @@ static bool expire_one(void *ctx, const void *key, size_t len, void *value) {
     log_info("TXN",
              expired     ? "Aborting transaction because it has been running for longer than "
                            "'transactionLifetimeLimitSeconds'"
-             : abandoned ? "Aborting transaction because the router that began it does not go on with it"
-                         : "Aborting transaction because others waited too long for a collection that it uses",
+             : abandoned ? "Aborting an internal transaction because its router has abandoned it"
+                         : "Aborting transaction because another operation has waited too long for its collection",
              "txnNumber:l statements:l", t->txn_number, (int64_t)t->statements);
     if (t->active_op) operation_kill(t->active_op, EXCEEDED_LIFETIME);
     if (!t->active_op) transaction_end(t, TRANSACTION_ABORTED);

@@ -24,7 +24,7 @@ static const struct {
     {"A resharding commits", "The shard key has changed"},
     {"A database moves", "Changed the primary shard"},
     {"A participant fails to prepare", "could not prepare it"},
-    {"A prepared participant queries the decision", "query for the decision on a prepared"},
+    {"A prepared participant queries the decision", "after querying its coordinator"},
     {"A daemon gives up waiting for a primary", "Could not find host matching read preference"},
 };
 enum { SITUATIONS = sizeof situations / sizeof *situations };
