@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/arguments.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/base/memory_shares.h"
@@ -300,7 +301,7 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   struct error err = {0};
   struct process p = {.daemon = d, .ready_fd = -1};
   const struct option *table = options_join(a, d->own_options, option_table(a, !strcmp(d->program, "mongos")));
-  p.options = options_parse(a, table, argc, argv, &err);
+  p.options = options_parse(a, table, argc, arguments_hide_passwords(a, argc, argv), &err);
   if (!p.options) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (print_information(a, d, table, p.options)) return 0;
   if (!options_normalize(a, p.options, &err)) return refuse(d, err.message, EXIT_BAD_OPTIONS);
@@ -310,7 +311,6 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   if (options_has(p.options, "mongod")) (void)prctl(PR_SET_NAME, "mongod");
   p.security = security_from_options(a, p.options, &err);
   if (!p.security) return refuse(d, err.message, EXIT_BAD_OPTIONS);
-  security_hide_passwords(p.options);
   if (options_int(p.options, "port", -1) == 0) options_set(p.options, "port", any_port(a));
   const char *log_path = options_string(p.options, "logpath", NULL);
   bool background = options_has(p.options, "fork");

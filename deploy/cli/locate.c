@@ -79,11 +79,7 @@ static bool locate(const struct command_line *line, bool with_config_servers, st
   if (options_has(line->options, "uri") && selects_launcher(line->options))
     return error_set(err, ERR_BadValue, "--uri cannot be combined with --data or --port.");
   const char *text = direct_uri(line, with_config_servers);
-  if (!text) return ask_launcher(line, uri, err);
-  if (!uri_parse(line->arena, text, uri, err)) return false;
-  // Other users of the machine can read the command line for as long as the command runs.
-  if (uri->password || strcasestr(text, "Password=")) memset((char *)text, 'x', strlen(text));
-  return true;
+  return text ? uri_parse(line->arena, text, uri, err) : ask_launcher(line, uri, err);
 }
 
 bool locate_routers(const struct command_line *line, struct uri *uri, struct error *err) {

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/arguments.h"
 #include "common/base/version.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/cluster/fault_commands.h"
@@ -155,6 +156,7 @@ static const struct launcher_command *find_command(const char *name) {
 
 int main(int argc, char **argv) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  argv = arguments_hide_passwords(a, argc, argv);
   if (argc > 0 && !strcmp(basename(argv[0]), OWN_SERVER_PROGRAM)) return own_server_main(a, argc, argv);
   const char *name = argc > 1 ? argv[1] : "help";
   const struct launcher_command *c = find_command(name);

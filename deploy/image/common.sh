@@ -16,6 +16,20 @@ fail() {
   exit 1
 }
 
+# hide_arguments ARGUMENT...: sets the array `arguments` to the script's arguments. Bash cannot change its entry in the process
+# list. If an argument may contain a password, this function therefore restarts the script with the arguments in its environment.
+# shellcheck disable=SC2034 # the caller uses the array
+hide_arguments() {
+  local text=" $*"
+  arguments=("$@")
+  if [[ $# -eq 0 && -n ${SHARDLET_HIDDEN_ARGUMENTS:-} ]]; then
+    eval "arguments=($SHARDLET_HIDDEN_ARGUMENTS)"
+    unset SHARDLET_HIDDEN_ARGUMENTS
+  elif [[ ${text,,} =~ password|://.*@|\ -p ]]; then
+    SHARDLET_HIDDEN_ARGUMENTS=${*@Q} exec "$0"
+  fi
+}
+
 # as_shardlet COMMAND...: replaces this process, which must be root's, with the command as the server's user. The
 # variable server_gid selects another group.
 as_shardlet() {

@@ -197,6 +197,8 @@ run_daemon() {
   exec "$@"
 }
 
+hide_arguments "$@"
+set -- "${arguments[@]}"
 [[ $# -gt 0 ]] || set -- cluster
 [[ $1 != -* ]] || set -- mongod "$@"
 arguments=("$@")

@@ -1,6 +1,6 @@
 # Runs the files in /docker-entrypoint-initdb.d on a new data folder. entrypoint.sh sources this file.
 # A temporary server listens on the loopback address only, so that no application sees incomplete data.
-# shellcheck shell=bash disable=SC2154 # entrypoint.sh sets arguments, root_name and root_password
+# shellcheck shell=bash disable=SC2154 # entrypoint.sh sets arguments and root_name
 
 INIT_FOLDER=/docker-entrypoint-initdb.d
 # This file is in the data folder until the first script starts. If it is left, the next start repeats the initialization.
@@ -58,7 +58,7 @@ run_scripts() {
   local file files
   # A .sh file is sourced, as in MongoDB's image, and may use this array to start mongosh.
   local mongo=(mongosh --host 127.0.0.1 --port "$1" --quiet)
-  [[ -z $root_name ]] || mongo+=(--username="$root_name" --password="$root_password" --authenticationDatabase=admin)
+  [[ -z $root_name ]] || mongo=(mongosh --asRootUser "${mongo[@]:1}" --username="$root_name" --authenticationDatabase=admin)
   files=("$INIT_FOLDER"/*)
   mv "$2/$PENDING" "$2/$UNFINISHED"
   for file in "${files[@]}"; do

@@ -7,4 +7,5 @@ hosts=${ROUTERS:-}
 for word; do
   case $word in --host | --host=* | --nodb | mongodb://* | mongodb+srv://*) hosts= ;; esac
 done
-exec /opt/mongosh/node /opt/mongosh/node_modules/mongosh/bin/mongosh.js ${hosts:+--host "$hosts"} "$@"
+# The title removes the arguments, which may contain a password, from the process list.
+exec /opt/mongosh/node --title=mongosh /opt/mongosh/node_modules/mongosh/bin/mongosh.js ${hosts:+--host "$hosts"} "$@"

@@ -120,14 +120,6 @@ const struct security *security_from_options(struct arena *a, const struct optio
   return s;
 }
 
-void security_hide_passwords(const struct options *o) {
-  for (const struct option *x = security_options; x->name; x++) {
-    size_t n = 0;
-    const char *const *given = strstr(x->name, "Password") ? options_list(o, x->name, &n) : NULL;
-    for (size_t i = 0; i < n; i++) memset((char *)given[i], 'x', strlen(given[i]));
-  }
-}
-
 void loop_secure(struct loop *l, const struct security *s) {
   l->security = s;
 }

@@ -24,8 +24,6 @@ extern const struct option security_options[]; // --auth, --keyFile, --tls...; e
 
 // Reads the files that the options name; lives in `a`. NULL: err is BadValue and says what to do.
 const struct security *security_from_options(struct arena *a, const struct options *o, struct error *err);
-// Overwrites the passwords among the options, also in the process's command line, which others can see.
-void security_hide_passwords(const struct options *o);
 
 // All connections of a loop, incoming and outgoing, are secured alike. Before the first one; s outlives the loop.
 void loop_secure(struct loop *l, const struct security *s);

@@ -19,8 +19,8 @@ struct contexts {
 struct tls {
   enum tls_mode mode;
   const struct options *options;
-  const char *password, *cluster_password; // copies: those among the options get overwritten
-  pthread_mutex_t *lock;                   // of `current`; a session keeps the context that it began with
+  const char *password, *cluster_password;
+  pthread_mutex_t *lock; // of `current`; a session keeps the context that it began with
   struct contexts current;
   BIO_METHOD *buffers;
   bool any_host_name;
@@ -190,8 +190,8 @@ static bool tls_new(struct arena *a, const struct options *o, enum tls_mode mode
   struct tls *t = arena_zalloc(a, sizeof *t);
   t->mode = mode;
   t->options = o;
-  t->password = arena_strdup(a, options_string(o, own_password, ""));
-  t->cluster_password = arena_strdup(a, options_string(o, "tlsClusterPassword", ""));
+  t->password = options_string(o, own_password, "");
+  t->cluster_password = options_string(o, "tlsClusterPassword", "");
   t->lock = arena_alloc(a, sizeof(pthread_mutex_t));
   (void)pthread_mutex_init(t->lock, NULL);
   t->buffers = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "buffers");

@@ -136,9 +136,7 @@ bool access_read(struct arena *a, struct options *o, const char *folder, struct 
   s->uri_options = tls_mode(s->security->tls) == TLS_REQUIRED ? "?tls=true" : "";
   if (!s->security->access_control && !s->security->tls) return true;
   s->config_file = settings;
-  bool ok = write_settings(settings, o, err);
-  security_hide_passwords(o);
-  return ok;
+  return write_settings(settings, o, err);
 }
 
 bool access_create_root(struct operation *op, struct remotes *r, const char *config, const struct access_settings *s,

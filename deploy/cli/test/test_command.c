@@ -124,19 +124,6 @@ static int conclude(const struct test_run *t, const bson_t *report) {
 
 // --- runs ---
 
-// Overwrites the passwords in the process's arguments. The next run needs copies of them.
-static void hide_passwords(const struct test_run *t) {
-  struct options *o = t->line->options;
-  bson_t *copies = arena_bson(t->arena);
-  bson_iter_t it;
-  for (const struct option *x = security_group.options; x->name; x++) {
-    if (strstr(x->name, "Password") && options_has(o, x->name))
-      BSON_APPEND_UTF8(copies, x->name, options_string(o, x->name, ""));
-  }
-  security_hide_passwords(o);
-  for (bson_iter_init(&it, copies); bson_iter_next(&it);) options_set(o, bson_iter_key(&it), bson_iter_utf8(&it, NULL));
-}
-
 // Runs the command on a new cluster, and sets t->report.exit_code. Returns NULL if there is no report.
 static const bson_t *run_once(struct test_run *t) {
   char **original = environment_copy(t->arena);
@@ -144,7 +131,6 @@ static const bson_t *run_once(struct test_run *t) {
   hooks_name_sources();
   t->report.exit_code = test_cluster_start(&t->cluster);
   if (t->report.exit_code) return NULL;
-  hide_passwords(t);
   environment_set(t->line, &t->cluster);
   install_helpers(t);
   announce(t);
