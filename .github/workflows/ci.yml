@@ -23,7 +23,7 @@ jobs:
     steps:
       - name: Install git, because the linters list the files with it
         run: apt-get update -q && apt-get install -q -y --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Build, test and lint
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -37,7 +37,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: make run
         run: |
           make run &
@@ -59,7 +59,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Run the commands of the README and of the Docker tutorial
         run: node tests/docs/docker.mjs
       - run: docker build -f deploy/Dockerfile -t shardlet .

@@ -23,7 +23,7 @@ jobs:
       options: --init --privileged
     steps:
       - run: apt-get update -q && apt-get install -q -y --no-install-recommends git make ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make ${{ matrix.tier }}
       - if: failure()

@@ -17,7 +17,7 @@ jobs:
       options: --init
     steps:
       - run: apt-get update -q && apt-get install -q -y --no-install-recommends make npm ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Check that the tag names the version
         run: test "$GITHUB_REF_NAME" = "v$(make -s version)"
       - name: Build the tarballs and packages
@@ -31,7 +31,7 @@ jobs:
           done
       - name: Test the x86-64 tarball
         run: tests/packages/release.sh
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: build/release/shardlet*
@@ -47,7 +47,7 @@ jobs:
     env:
       ARCHITECTURE: ${{ matrix.architecture }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Build and test the images
         run: |
           version=${GITHUB_REF_NAME#v}
@@ -56,7 +56,7 @@ jobs:
           tests/packages/image.sh "shardlet:$version" "shardlet:$version-slim"
           docker save "shardlet:$version" | gzip >"shardlet-$version-image-$ARCHITECTURE.tar.gz"
           docker save "shardlet:$version-slim" | gzip >"shardlet-$version-slim-image-$ARCHITECTURE.tar.gz"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: images-${{ matrix.architecture }}
           path: shardlet-*.tar.gz
@@ -67,7 +67,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - name: Attach the files to a draft release

@@ -11,7 +11,7 @@ runs:
       run: |
         shopt -s nullglob
         tar -czf logs.tar.gz --files-from /dev/null /tmp/shardlet-job.* build*/{simulator/runs,chaos-runs,soak-*,corpus,pictures}
-    - uses: actions/upload-artifact@v4
+    - uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.name }}
         path: logs.tar.gz
