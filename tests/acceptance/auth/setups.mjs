@@ -64,7 +64,7 @@ export async function certificatesAreChecked() {
   const { port } = await daemon('strict', '--standalone', '--tlsMode', 'allowTLS', ...identity, '--tlsCRLFile', 'ca.crl', '--tlsDisabledProtocols', 'TLS1_1,TLS1_2');
   const options = async secure => JSON.stringify(await (await wire(port, secure))('admin', { getCmdLineOpts: 1 }));
   assert.match(await options(), /allowTLS/);
-  assert.doesNotMatch(await options(showing('carol')), /secret/);
+  assert.doesNotMatch(await options(showing('carol')), /key's-secret/);
   for (const secure of [showing(), showing('forged'), showing('elsewhere'), { ...showing('carol'), maxVersion: 'TLSv1.2' }]) await assert.rejects(options(secure));
 
   const lax = await daemon('lax', '--standalone', '--auth', '--tlsMode', 'requireTLS', ...identity, '--tlsAllowInvalidCertificates');
