@@ -1,4 +1,5 @@
 // Checks that every relative link in the Markdown files leads to a file, and to a heading if it names one.
+// Also checks that the architecture guide lists every safety rule, and that the functions in its two tables exist.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -8,18 +9,48 @@ const prose = file => fs.readFileSync(file, 'utf8').replace(/^```[^]*?^```/gm, '
 const anchors = file => [...prose(file).matchAll(/^#+ (.*)$/gm)].map(([, title]) => title.toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-'));
 
 let passed = 0, failed = 0;
+function check(ok, failure) {
+  if (ok) {
+    passed++;
+  } else {
+    failed++;
+    console.log(`NOT OK  ${failure}`);
+  }
+}
+
 for (const name of execFileSync('git', ['ls-files', '*.md'], { cwd: root, encoding: 'utf8' }).trim().split('\n')) {
   const page = path.join(root, name);
   for (const [, link] of prose(page).replace(/`[^`\n]*`/g, '').matchAll(/\]\(([^)\s]+)\)/g)) {
     if (/^[a-z]+:/.test(link)) continue;
     const [file, anchor] = link.split('#'), target = file ? path.resolve(path.dirname(page), file) : page;
-    if (fs.existsSync(target) && (!anchor || anchors(target).includes(anchor))) {
-      passed++;
-    } else {
-      failed++;
-      console.log(`NOT OK  ${name}: ${link}`);
-    }
+    check(fs.existsSync(target) && (!anchor || anchors(target).includes(anchor)), `${name}: ${link}`);
   }
 }
+
+const GUIDE = 'common/ARCHITECTURE.md', guide = prose(path.join(root, GUIDE));
+// Returns the cells of the table rows in a section of the guide whose first cell matches the pattern.
+const rowsOf = (title, pattern) => (guide.split(/^## /m).find(section => section.startsWith(`${title}\n`)) ?? '').split('\n')
+  .map(line => line.split('|').slice(1, -1).map(cell => cell.trim())).filter(([first]) => pattern.test(first));
+
+// Checks that each linked file defines or declares each named function. Only such lines start in the first column.
+function checkFunctions(row, text) {
+  const names = [...text.matchAll(/`(\w+)\(\)`/g)], links = [...text.matchAll(/\]\(([^)]+)\)/g)];
+  check(names.length && links.length, `${GUIDE}: ${row} must name a function and its file`);
+  for (const [, link] of links) {
+    const file = path.resolve(root, 'common', link), source = fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '';
+    for (const [, name] of names) check(new RegExp(`^\\w[\\w *]*[ *]${name}\\(`, 'm').test(source), `${GUIDE}: ${row} names ${name}(), which ${link} lacks`);
+  }
+}
+
+const stated = execFileSync('git', ['grep', '-hoE', '^// [A-Z][0-9]+\\. ', '--', '*.h'], { cwd: root, encoding: 'utf8' }).match(/[A-Z]\d+/g);
+const rules = rowsOf('Safety rules', /^[A-Z]\d+$/), steps = rowsOf('Reading order', /^\d+$/);
+for (const rule of stated) check(rules.some(([listed]) => listed === rule), `${GUIDE}: the table of safety rules omits ${rule}`);
+for (const [rule, , enforcers] of rules) {
+  check(stated.includes(rule), `${GUIDE}: no header states the rule ${rule}`);
+  for (const group of enforcers.split(';')) checkFunctions(rule, group);
+}
+check(steps.length, `${GUIDE}: the reading order has no rows`);
+for (const [number, files, start] of steps) checkFunctions(`row ${number} of the reading order`, `${files} ${start}`);
+
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed || !passed ? 1 : 0;
