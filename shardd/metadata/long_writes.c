@@ -15,6 +15,7 @@ bool long_writes_since(struct shard *sh, const char *ns, int64_t ms) {
   return false;
 }
 
+// Rule M9: the donor first waits for the running statements. `near` keeps new ones from starting meanwhile.
 bool long_writes_await(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
   struct ns_metadata *n = metadata_ns(sh->metadata, ns);
   int64_t deadline = loop_now_ms(op->loop) + MAX_WAIT_MS;
@@ -32,6 +33,7 @@ bool long_writes_await(struct operation *op, struct shard *sh, const char *ns, s
   return ok;
 }
 
+// Rule M9: the donor kills the statements that have outlasted its wait.
 void long_writes_end(struct shard *sh, const char *ns, struct key min, struct key max) {
   struct ns_metadata *n = metadata_find_ns(sh->metadata, ns);
   for (struct access *u = n ? n->users : NULL; u; u = u->next)

@@ -201,6 +201,7 @@ static bool begin_records(struct donor *d, struct error *err) {
   return true;
 }
 
+// A recipient needs the records of retryable writes before it serves their keys (rule R4 of write_batch.h).
 static bool send_stored_records(struct operation *op, struct donor *d, struct error *err) {
   if (d->defers_records) return true;
   if (!d->records && !begin_records(d, err)) return false;

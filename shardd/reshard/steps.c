@@ -132,6 +132,7 @@ static bool sample(struct request *r, struct reshard_participant *p, bson_t *rep
                        donor_sample(r->op, p->donor, &key, doc_double(r->body, "share", 1), reply, err));
 }
 
+// Sends the records of retryable writes on earlier collections with this name (rule R4 of write_batch.h).
 static bool send_earlier_records(struct operation *op, const struct reshard_participant *p, const bson_t *recipients,
                                  struct error *err) {
   struct shard_list to = {.names = arena_alloc(op->arena, (bson_count_keys(recipients) + 1) * sizeof *to.names)};

@@ -55,9 +55,9 @@ bool creation_add(struct request *r, const char *ns, const bson_t *options, stru
   return true;
 }
 
-// Locks the name if it is unused and the database is still on this shard. An operation that drops or moves the database
-// first invalidates all version checks, which stops later claims. It then waits for the lock on the database's name,
-// which the transactions that are already prepared hold.
+// Locks the name if it is unused and the version check still holds (rule V3 of version_check.h). An operation that
+// drops or moves the database first invalidates all version checks, which stops later claims. It then waits for the
+// lock on the database's name, which the transactions that are already prepared hold.
 static bool claim_name(struct transaction *t, const struct access *access) {
   struct node *n = t->node;
   struct error ignored;
