@@ -24,7 +24,9 @@ export function writeSettings(more = {}) {
 export function checkOut() {
   const git = (cwd, ...words) => execFileSync('git', words, { cwd, encoding: 'utf8' }).trim();
   git(root, 'clone', '--quiet', '--shared', '--no-checkout', '-c', 'core.autocrlf=true', '-c', 'core.symlinks=false', '.', clone);
-  git(clone, 'checkout', '--quiet', git(root, 'stash', 'create') || 'HEAD');
+  // `stash create` fails if files differ from the index only in their times, and `status` updates the index.
+  const hasChanges = git(root, 'status', '--porcelain', '--untracked-files=no');
+  git(clone, 'checkout', '--quiet', hasChanges ? git(root, 'stash', 'create') : 'HEAD');
   for (const name of git(clone, 'ls-files', '-z').split('\0').filter(Boolean)) fs.chmodSync(path.join(clone, name), 0o644);
   const certificates = 'deploy/image/extra-ca.pem';
   if (fs.existsSync(`${root}/${certificates}`)) fs.copyFileSync(`${root}/${certificates}`, `${clone}/${certificates}`);
