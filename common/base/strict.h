@@ -21,4 +21,8 @@ int64_t strict_mode_stamp(void); // the latest adopted stamp, or 0
 // collection is newer than the transaction's snapshot, but on MongoDB the transaction would have created it itself.
 #define CREATED_BY_RULE_FIELD "$_createdByRule"
 
+// A router adds this field to a two-phase commit if a migration of chaos may be the reason for its several shards. The
+// coordinator passes it on to the participants, which then let the transaction create collections.
+#define DISPLACED_FIELD "$_displaced"
+
 #endif

@@ -55,6 +55,7 @@ struct chaos *chaos_new(struct router *rt) {
 void chaos_free(struct chaos *c) {
   if (!c) return;
   fault_history_clear(&c->faults.history);
+  migrated_clear(&c->faults.migrated);
   free(c->faults.gate.users);
   free(c->faults.gate.holds);
   map_free(c->risky_writes, free);
@@ -219,6 +220,14 @@ bool chaos_migrates(const struct router *rt) {
   return rt->chaos->faults.history.enabled & (1u << FAULT_MIGRATION | 1u << FAULT_STALE_ROUTER);
 }
 
+bool chaos_displaced(const struct request *r) {
+  const struct chaos *c = router_of(r)->chaos;
+  const struct attempt *x = c->kinds && shelter_covers(r) ? attempt_of(r) : NULL;
+  for (size_t i = 0; x && i < x->n; i++)
+    if (x->steps[i].method >= METHOD_INSERT && fault_migration_of(&c->faults, x->steps[i].ns)) return true;
+  return false;
+}
+
 // --- after a request ---
 
 static void record_error(struct chaos *c, const struct request *r, const char *detail) {
@@ -334,17 +343,46 @@ static int32_t error_code_of(const bson_t *reply, const struct error *err) {
   return doc_i64(reply, "nErrors", 0) > 0 ? ERR_OperationFailed : 0;
 }
 
-// Records an error that the last fault has caused, unless the driver retries the request.
+struct migration_search {
+  const struct fault_runner *faults;
+  const char *found;
+};
+
+static bool find_migration(void *ctx, const struct statement *s) {
+  struct migration_search *search = ctx;
+  search->found = fault_migration_of(search->faults, s->ns);
+  return !search->found;
+}
+
+// Returns the description of a migration that chaos has injected into one of the request's collections, or NULL.
+static const char *migration_for(const struct chaos *c, const struct request *r) {
+  struct migration_search search = {.faults = &c->faults};
+  (void)statements_each(r, find_migration, &search);
+  return search.found;
+}
+
+// A routing table stays stale until its next use, and a fault also hits the transactions of other sessions.
+static void attribute_abort(struct chaos *c, const struct request *r, const bson_t *reply, int32_t code,
+                            bool is_recent) {
+  const struct fault_runner *f = &c->faults;
+  bool was_target = is_recent && has_number(&c->aimed_at, r);
+  const char *cause = NULL;
+  if (code == ERR_StaleConfig || code == ERR_MigrationConflict)
+    cause = migration_for(c, r);
+  else if (was_target || (is_recent && error_is_retriable(code)))
+    cause = f->text;
+  if (!cause) return;
+  suspect_retry(r);
+  // A router that has injected no fault has learned of the migration from another router.
+  follow_aborted(c, r, reply, cause, was_target, f->other_routers > 0 || !*f->text);
+}
+
+// Records an error that a fault has caused, unless the driver retries the request.
 static void attribute_error(struct chaos *c, const struct request *r, const bson_t *reply, int32_t code) {
   const struct fault_runner *f = &c->faults;
-  if (!*f->text) return;
-  bool is_recent = f->running || loop_now_ms(r->op->loop) <= f->ended_ms + AFTERMATH_MS;
+  bool is_recent = *f->text && (f->running || loop_now_ms(r->op->loop) <= f->ended_ms + AFTERMATH_MS);
   if (r->autocommit_given) {
-    // A routing table stays stale until its next use, and a fault also hits the transactions of other sessions.
-    bool is_stale = code == ERR_StaleConfig || code == ERR_MigrationConflict;
-    if (!is_stale && !(is_recent && (has_number(&c->aimed_at, r) || error_is_retriable(code)))) return;
-    suspect_retry(r);
-    follow_aborted(c, r, reply, f->text, is_recent && has_number(&c->aimed_at, r), f->other_routers > 0);
+    attribute_abort(c, r, reply, code, is_recent);
     return;
   }
   if (!is_recent) return;
@@ -404,7 +442,7 @@ static bool run_history(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool run_gate(struct request *r, bson_t *reply, struct error *err) {
-  gate_answer(&router_of(r)->chaos->faults.gate, r, reply);
+  fault_answer(&router_of(r)->chaos->faults, r, reply);
   return true;
 }
 

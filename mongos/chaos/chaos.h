@@ -17,6 +17,9 @@ bool chaos_admit(struct request *r, struct error *err);
 bool chaos_finish(struct request *r, bson_t *reply, const struct error *err);
 // Returns whether chaos may have left orphans, because it injects migrations or has done so since the last report.
 bool chaos_migrates(const struct router *rt);
+// Returns whether the request's transaction is spared and has written to a collection in which chaos has migrated a
+// range. Without that migration, it might have written to only one shard. Does not yield.
+bool chaos_displaced(const struct request *r);
 // Notes that the application has retried the transaction of a session, although the retry has sent no statement.
 void chaos_note_retry(struct router *rt, const uint8_t lsid[16]);
 

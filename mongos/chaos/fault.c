@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/bson/doc.h"
 #include "mongos/chaos/inject.h"
 #include "mongos/live_view/live_view.h"
 #include "mongos/routing/placement.h"
@@ -67,7 +68,6 @@ static bool inject(struct operation *op, struct fault_runner *f, struct error *e
   struct router *rt = f->rt;
   enum fault_kind kind = f->event.kind;
   if (is_migration(kind)) {
-    set_target(op, f, f->ns);
     if (!inject_migration(op, rt, f->ns, &f->random, f->keep_orphans, &f->event.detail, err)) return false;
     // Otherwise the router keeps its old routing table until a shard rejects it.
     if (kind == FAULT_MIGRATION) routing_cache_invalidate(rt->cache, f->ns, NULL, NULL);
@@ -90,21 +90,60 @@ static void note_failure(struct fault_runner *f, const struct error *err) {
   schedule_owe(&f->schedule, kind);
 }
 
+// --- the migrations of other routers ---
+// A router names its migration when it closes the other gates. If the migration succeeds, the router adds the
+// collection's epoch when it opens them.
+
+static void announce_migration(struct operation *op, struct fault_runner *f, bson_t *news) {
+  set_target(op, f, f->ns);
+  BCON_APPEND(news, "ns", BCON_UTF8(f->ns), "migration", BCON_UTF8(f->text));
+}
+
+static void confirm_migration(struct fault_runner *f, bson_t *news) {
+  const bson_oid_t *epoch = cached_epoch(f->rt, f->ns);
+  if (!epoch) return;
+  migrated_add(&f->migrated, epoch, f->text);
+  BSON_APPEND_OID(news, "epoch", epoch);
+}
+
+void fault_answer(struct fault_runner *f, const struct request *r, bson_t *reply) {
+  const char *text = doc_str(r->body, "migration", "");
+  bson_oid_t epoch;
+  if (doc_oid(r->body, "epoch", &epoch)) migrated_add(&f->migrated, &epoch, text);
+  gate_answer(&f->gate, r, reply);
+  if (f->gate.owner != doc_i64(r->body, "owner", 0)) return;
+  bson_strncpy(f->remote_ns, doc_str(r->body, "ns", ""), sizeof f->remote_ns);
+  bson_strncpy(f->remote_text, text, sizeof f->remote_text);
+}
+
+const char *fault_migration_of(const struct fault_runner *f, const char *ns) {
+  bool is_own = f->gate.owner == f->owner;
+  const char *running_ns = is_own ? f->ns : f->remote_ns, *text = is_own ? f->text : f->remote_text;
+  return f->gate.state == GATE_MIGRATION && *text && !strcmp(running_ns, ns) ? text
+                                                                             : migrated_find(&f->migrated, f->rt, ns);
+}
+
+// --- running a fault ---
+
 static void run(struct operation *op, void *arg) {
   struct fault_runner *f = arg;
   struct error err = {0};
   enum fault_kind kind = f->event.kind;
-  f->succeeded = gate_tell_others(op, f->rt, gate_state_of(kind), f->owner, &f->other_routers)
-                     ? inject(op, f, &err)
-                     : error_set(&err, ERR_ConflictingOperationInProgress, "another router was busy");
+  bson_t *news = arena_bson(op->arena);
+  if (is_migration(kind)) announce_migration(op, f, news);
+  bool may_start = gate_tell_others(op, f->rt, gate_state_of(kind), f->owner, news, &f->other_routers);
+  if (!may_start) f->text[0] = 0; // no error may be attributed to it
+  f->succeeded =
+      may_start ? inject(op, f, &err) : error_set(&err, ERR_ConflictingOperationInProgress, "another router was busy");
   if (f->succeeded) {
     fault_history_add(&f->history, &f->event);
     view_chaos_injected(f->rt, fault_names[kind].action, f->event.target, f->event.detail);
     f->backoff[kind] = 0;
+    if (is_migration(kind)) confirm_migration(f, news);
   } else {
     note_failure(f, &err);
   }
-  if (f->other_routers) (void)gate_tell_others(op, f->rt, GATE_OPEN, f->owner, &f->other_routers);
+  if (f->other_routers) (void)gate_tell_others(op, f->rt, GATE_OPEN, f->owner, news, &f->other_routers);
   gate_open(&f->gate, f->owner);
   f->running = false;
   f->ended_ms = loop_now_ms(op->loop);

@@ -5,6 +5,7 @@
 
 #include "mongos/chaos/gate.h"
 #include "mongos/chaos/history.h"
+#include "mongos/chaos/migrated.h"
 
 enum { FAULT_TEXT_BYTES = 400 };
 
@@ -13,6 +14,7 @@ struct fault_runner {
   struct schedule schedule;
   struct gate gate;
   struct fault_history history;
+  struct migrated_collections migrated;
   uint64_t random;      // for targets; separate from the schedule's, so that the data cannot change the sequence
   bool keep_orphans;    // the application reads from secondaries, whose cursors an early range deletion would end
   size_t other_routers; // as of the last fault
@@ -29,6 +31,9 @@ struct fault_runner {
   char ns[FAULT_TEXT_BYTES];    // "" if the triggering request has none
   char shard[FAULT_TEXT_BYTES]; // a participant of the triggering transaction, or ""
   char text[FAULT_TEXT_BYTES];  // "the failover of sh1 at 10:42:07.310 UTC"
+
+  // The fault for which another router has last closed the gate. Both strings are empty unless it is a migration.
+  char remote_ns[FAULT_TEXT_BYTES], remote_text[FAULT_TEXT_BYTES];
 };
 
 // Returns a bit for each kind that fault_start() can start now for a request on `ns`, which may be NULL.
@@ -38,6 +43,11 @@ void fault_start(struct fault_runner *f, const struct request *r, const char *ns
                  enum moment moment);
 // Waits until the running fault has ended, but at most until `ms` after its start.
 bool fault_await(struct fault_runner *f, struct operation *op, int64_t ms, struct error *err);
+// Returns the description of the running or else the last migration that chaos has injected into a collection on any
+// router. Returns NULL if there is none. The result is valid until the next yield.
+const char *fault_migration_of(const struct fault_runner *f, const char *ns);
+// Runs the command with which a router announces the start or the end of its fault.
+void fault_answer(struct fault_runner *f, const struct request *r, bson_t *reply);
 // Formats a wall-clock time as "10:42:07.310 UTC".
 const char *time_of_day(struct arena *a, int64_t at_ms);
 

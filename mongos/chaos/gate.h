@@ -54,7 +54,9 @@ bool gate_close(struct gate *g, struct loop *l, enum gate_state state, int64_t o
 void gate_open(struct gate *g, int64_t owner);
 
 // Closes or opens the gates of the other routers. Returns false if one of them refuses. Sets *others to their number.
-bool gate_tell_others(struct operation *op, struct router *rt, enum gate_state state, int64_t owner, size_t *others);
+// The fields of `news` are added to the command.
+bool gate_tell_others(struct operation *op, struct router *rt, enum gate_state state, int64_t owner, const bson_t *news,
+                      size_t *others);
 // Runs the command that gate_tell_others() sends.
 void gate_answer(struct gate *g, const struct request *r, bson_t *reply);
 

@@ -39,6 +39,7 @@ struct collection_entry {
   uint64_t unversioned;    // counts the invalidations without a wanted version
   bool has_wanted;
   struct chunk_version wanted; // the highest version that a shard has reported since the last refresh
+  uint64_t ignored_placement;  // a table with this placement time or an earlier one is loaded with the time 0
   struct refreshes refreshes;
   size_t users; // the fibers that keep this struct across a yield
 };
@@ -210,6 +211,7 @@ static bool refresh_once(struct operation *op, struct routing_cache *c, const ch
     log_refresh(op, ns, before, now, started);
     if (e->routing != NULL) routing_unref(e->routing);
     e->routing = now;
+    if (now->placed_at <= e->ignored_placement) now->placed_at = 0;
     if (is_current(e, now, invalidations, unversioned)) e->invalidated = e->has_wanted = false;
   } else {
     routing_unref(now);
@@ -261,6 +263,13 @@ bool routing_cache_get(struct operation *op, struct routing_cache *c, const char
   e->users--;
   if (ok) *out = routing_ref(e->routing);
   return ok;
+}
+
+void routing_cache_ignore_placement(struct routing_cache *c, const char *ns) {
+  struct collection_entry *e = map_gets(c->collections, ns);
+  if (e == NULL || e->routing == NULL || e->routing->placed_at == 0) return;
+  e->ignored_placement = e->routing->placed_at;
+  e->routing->placed_at = 0;
 }
 
 struct routing *routing_cache_peek(struct routing_cache *c, const char *ns) {

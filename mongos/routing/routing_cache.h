@@ -21,6 +21,9 @@ void routing_cache_follow(struct routing_cache *c, struct shard_registry *shards
 // Gets the collection's routing table, and refreshes a missing or invalidated entry first. The caller owns a reference.
 bool routing_cache_get(struct operation *op, struct routing_cache *c, const char *ns, struct routing **out,
                        struct error *err);
+// Sets the placement time of the cached table to 0, so that older transactions may use it. Refreshes keep that time
+// until a chunk migrates or the collection is replaced.
+void routing_cache_ignore_placement(struct routing_cache *c, const char *ns);
 // Returns the cached table, even if it is invalidated, or NULL. It takes no reference.
 struct routing *routing_cache_peek(struct routing_cache *c, const char *ns);
 // Returns true if the next operation on the collection will refresh its cached table first.

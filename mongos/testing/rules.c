@@ -190,7 +190,7 @@ static void admit_open_transactions(struct operation *op, struct router *rt, con
   struct routing *routing;
   struct error ignored;
   if (!routing_cache_get(op, rt->cache, ns, &routing, &ignored)) return;
-  routing->placed_at = 0;
+  routing_cache_ignore_placement(rt->cache, ns);
   routing_unref(routing);
 }
 

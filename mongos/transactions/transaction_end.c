@@ -12,8 +12,10 @@
 
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
+#include "mongos/chaos/chaos.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/commit_concern.h"
@@ -91,6 +93,7 @@ static bool commit_writes(struct request *r, bson_t *reply, struct error *err) {
     if (t->recovery_shard == NULL || strcmp(p->shard, t->recovery_shard) != 0) continue;
     bson_t *body = arena_bson(r->op->arena);
     transaction_append_commit(t, p, body);
+    if (transaction_writers(t) > 1 && chaos_displaced(r)) BSON_APPEND_BOOL(body, DISPLACED_FIELD, true);
     return call_and_forward(r, p->shard, body, reply, err);
   }
   INVARIANT(transaction_writers(t) == 0);

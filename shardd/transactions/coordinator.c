@@ -6,6 +6,7 @@
 
 #include "common/base/invariant.h"
 #include "common/base/log.h"
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/operation_internal.h"
@@ -41,6 +42,7 @@ struct coordination {
   size_t n;
   uint64_t time; // of the commit
   bool commit;
+  bool displaced;       // the router has sent DISPLACED_FIELD
   bool outcome_unknown; // the decision was proposed, but only the Raft log shows whether it has committed
   struct arena *arena;  // owns the structure during a delivery in the background; otherwise NULL
 };
@@ -73,6 +75,7 @@ static void send_prepare(struct operation *op, size_t i, void *ctx) {
   bson_t *body = transaction_command(op->arena, c, "prepareTransaction");
   BSON_APPEND_UTF8(body, "coordinator", c->sh->name);
   if (p->statements >= 0) BSON_APPEND_INT64(body, "statements", p->statements);
+  if (c->displaced) BSON_APPEND_BOOL(body, DISPLACED_FIELD, true);
   p->ok = peer_call(op, c->sh, p->shard, "admin", body, PREPARE_TIMEOUT_MS + p->written_mb * PREPARE_MS_PER_MB, true,
                     NULL, &err);
   (void)snprintf(p->message, sizeof p->message, "%s", err.message);
@@ -261,7 +264,8 @@ static void redeliver_for_router(struct request *r, bson_t *reply) {
 }
 
 static bool coordinate(struct request *r, bson_t *reply, struct error *err) {
-  struct coordination c = {.sh = shard_of(r), .txn_number = r->txn_number};
+  struct coordination c = {
+      .sh = shard_of(r), .txn_number = r->txn_number, .displaced = doc_has(r->body, DISPLACED_FIELD)};
   bson_t list;
   memcpy(c.lsid, r->lsid, sizeof c.lsid);
   if (!shard_require_identity(c.sh, err)) return false;

@@ -77,8 +77,8 @@ bool creations_claim(struct transaction *t, struct error *err) {
   return true;
 }
 
-bool creations_claim_distributed(struct transaction *t, struct error *err) {
-  if (t->creations && !t->for_client && strict_mode())
+bool creations_claim_distributed(const struct request *r, struct transaction *t, struct error *err) {
+  if (t->creations && !t->for_client && strict_mode() && !doc_has(r->body, DISPLACED_FIELD))
     return error_set(err, ERR_OperationNotSupportedInTransaction,
                      "Cannot create new collections inside distributed transactions");
   return creations_claim(t, err);

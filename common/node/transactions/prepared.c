@@ -50,7 +50,7 @@ static bool prepare(struct request *r, struct transaction *t, const char *coordi
   bool proposed;
   INVARIANT(t->state == TRANSACTION_OPEN && t->active_op == r->op);
   (void)transaction_write(t);
-  if (!creations_claim_distributed(t, err)) {
+  if (!creations_claim_distributed(r, t, err)) {
     transaction_abort_and_fence(t);
     return false;
   }
@@ -129,7 +129,7 @@ bool transaction_decide(struct request *r, struct transaction *t, const char *ns
     transaction_abort_and_fence(t);
     return error_set(err, ERR_NotWritablePrimary, "not primary");
   }
-  if (!creations_claim_distributed(t, err) || !local_put(t->node, transaction_write(t), ns, doc, err)) {
+  if (!creations_claim_distributed(r, t, err) || !local_put(t->node, transaction_write(t), ns, doc, err)) {
     transaction_abort_and_fence(t);
     return false;
   }
