@@ -35,6 +35,7 @@ struct analysis {
   struct files *files;
   struct queries *queries;
   struct query_sources sources;
+  struct hidden_bias hidden_bias;
   struct member **all;
   size_t n_members, members_cap;
   struct dump **dumps, *current;
@@ -75,8 +76,8 @@ static struct study *study_of(struct analysis *x, struct dump_collection *c) {
   if (m->study) return m->study;
   int64_t sharing = ++x->open_studies;
   size_t bytes = (size_t)(SAMPLE_MEMORY / BSON_MAX(sharing, x->current->parallel));
-  m->study = study_begin(x->plan, m->name.ns, m->metadata, queries_find(x->queries, m->name.ns),
-                         BSON_MIN(BSON_MAX(bytes, MIN_SAMPLE_BYTES), MAX_SAMPLE_BYTES));
+  m->study =
+      study_begin(x->plan, m->name.ns, m->metadata, BSON_MIN(BSON_MAX(bytes, MIN_SAMPLE_BYTES), MAX_SAMPLE_BYTES));
   m->study->has_data = true;
   return m->study;
 }
@@ -103,6 +104,7 @@ static void end_collection(void *ctx, struct dump_collection *c) {
   struct analysis *x = ctx;
   struct member *m = c->user;
   m->is_read = true;
+  if (m->profile) entries_finish(&m->profile->entries);
   x->has_late_profile |= m->profile && x->plan->n_collections > 0;
   if (is_read_first(c)) return;
   study_finish(study_of(x, c), x->plan, x->n_collections);
@@ -185,8 +187,9 @@ static bool open_dumps(struct analysis *x, const char *const *paths, struct erro
 
 // Reads the logs and the profiles. A second call replaces the results of the first.
 static bool read_queries(struct analysis *x, const char *const *paths, struct error *err) {
+  if (x->queries) queries_free_examples(x->queries);
   x->plan->queries = x->queries = queries_new(x->arena);
-  x->sources = (struct query_sources){x->queries, x->scratch, x->files, &x->progress, x->dumped_files};
+  x->sources = (struct query_sources){x->queries, x->scratch, x->files, &x->progress, x->dumped_files, &x->hidden_bias};
   for (size_t i = 0; i < x->n_members; i++) {
     struct member *m = x->all[i];
     const char *ns = m->name.queried_as, *db = arena_strndup(x->arena, ns, strcspn(ns, "."));
@@ -220,7 +223,9 @@ static bool match_names(struct analysis *x, const char *const *query_paths, stru
   if (must_reread && has_pipe)
     plan_note(x->plan, "The queries were read before the names were matched, so the dump's views and default "
                        "collations were not applied to them. Pass the queries as a file.");
-  return !must_reread || has_pipe || read_queries(x, query_paths, err);
+  bool may_hide_bias = query_sources_may_hide_bias(&x->sources);
+  x->plan->may_hide_bias = may_hide_bias && has_pipe;
+  return !(must_reread || may_hide_bias) || has_pipe || read_queries(x, query_paths, err);
 }
 
 // --- the analysis ---
@@ -228,7 +233,7 @@ static bool match_names(struct analysis *x, const char *const *query_paths, stru
 static bool register_member(struct analysis *x, struct member *m, struct error *err) {
   const struct dump_collection *c = m->name.collection;
   const char *ns = m->name.ns;
-  struct collection_queries *queries = queries_find(x->queries, m->name.queried_as);
+  struct queried_collection *queries = queries_find(x->queries, m->name.queried_as);
   if (queries) (void)map_puts(x->queries->by_ns, ns, queries);
   const struct member *earlier = map_puts(x->members, m->name.queried_as, m);
   m->is_skipped = !m->metadata && map_gets(x->queries->time_series, m->name.queried_as); // its fields are unknown
@@ -244,12 +249,13 @@ static bool register_member(struct analysis *x, struct member *m, struct error *
 
 static void study_queried_collections(struct analysis *x) {
   for (size_t i = 0; i < x->queries->n; i++) {
-    const struct collection_queries *q = x->queries->collections[i];
-    if (!q->count || map_gets(x->members, q->ns)) continue;
-    if (map_gets(x->queries->time_series, q->ns))
-      note_time_series(x->plan, q->ns);
+    const char *ns = x->queries->collections[i]->ns;
+    const struct collection_queries *q = evidence_choose(x->queries, ns, NULL);
+    if (!q || !q->count || map_gets(x->members, ns)) continue;
+    if (map_gets(x->queries->time_series, ns))
+      note_time_series(x->plan, ns);
     else
-      study_finish(study_begin(x->plan, q->ns, NULL, q, MIN_SAMPLE_BYTES), x->plan, x->n_collections + x->queries->n);
+      study_finish(study_begin(x->plan, ns, NULL, MIN_SAMPLE_BYTES), x->plan, x->n_collections + x->queries->n);
   }
 }
 
@@ -278,7 +284,8 @@ bool plan_analyze(struct plan *p, const char *const *dumps, const char *const *q
                        .files = files_new(p->arena),
                        .members = map_in_arena(p->arena),
                        .time_series = map_in_arena(p->arena),
-                       .dumped_files = map_in_arena(p->arena)};
+                       .dumped_files = map_in_arena(p->arena),
+                       .hidden_bias = {.filtered = map_in_arena(p->arena)}};
   progress_start(&x.progress);
   bool ok = run(&x, dumps, query_files, err);
   progress_clear(&x.progress);

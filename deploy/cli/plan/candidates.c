@@ -175,8 +175,9 @@ static void free_names(void *names) {
   map_free(names, NULL);
 }
 
-struct study *study_begin(const struct plan *plan, const char *ns, const bson_t *metadata,
-                          const struct collection_queries *queries, size_t sample_bytes) {
+struct study *study_begin(const struct plan *plan, const char *ns, const bson_t *metadata, size_t sample_bytes) {
+  struct evidence evidence;
+  const struct collection_queries *queries = evidence_choose(plan->queries, ns, &evidence);
   const struct plan_settings *settings = &plan->settings;
   const bson_t *current_key = current_keys_find(plan, ns);
   struct arena *a = arena_new();
@@ -188,7 +189,8 @@ struct study *study_begin(const struct plan *plan, const char *ns, const bson_t 
                       .indexes = part_at(a, metadata, "indexes"),
                       .options = part_at(a, metadata, "options"),
                       .queries = queries && queries->count ? queries : NULL,
-                      .inserts = queries ? queries->inserts : 0};
+                      .inserts = queries ? queries->inserts : 0,
+                      .evidence = evidence};
   arena_on_free(a, free_names, s->seen_fields = map_new());
   sample_init(&s->sample, a, sample_bytes);
   (void)time_series_of(s->options, &s->series);

@@ -192,6 +192,7 @@ static int conclude(struct plan *p, const struct outputs *outputs) {
     if (!code) code = rehearsal_run(p, &rehearsal);
     rehearsal_format_terminal(p, &text);
   }
+  if (!outputs->as_json) plan_format_summary(p, &text);
   code = first_failure(code, write_files(p, outputs, &text));
   if (outputs->as_json)
     print_report(&(struct full_report){p, FORMAT_JSON}, stdout);

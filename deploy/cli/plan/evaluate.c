@@ -326,6 +326,7 @@ void study_finish(struct study *s, struct plan *plan, size_t n_collections) {
                               .queries = s->queries ? s->queries->count : 0,
                               .writes = s->queries ? s->queries->writes : 0,
                               .inserts = s->inserts,
+                              .evidence = s->evidence,
                               .has_buckets = s->has_buckets,
                               .has_own_ids = s->sample.has_own_ids,
                               .is_capped = doc_bool(s->options, "capped", false)};

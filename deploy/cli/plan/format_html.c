@@ -189,6 +189,9 @@ static void add_verdict(const struct page *p, const struct collection_plan *c) {
   buf_printf(p->out, "<p class=\"reason\"><b>%s</b> %s</p>\n", text_html(a, verdict_text(a, c)),
              c->verdict == VERDICT_LEAVE_UNSHARDED ? "" : text_html(a, c->reason));
   if (c->warning) buf_printf(p->out, "<p class=\"notes\">%s</p>\n", text_html(a, c->warning));
+  if (c->remedy)
+    buf_printf(p->out, "<p>%s</p>\n<p><code>%s</code></p>\n", text_html(a, c->remedy->instructions),
+               text_html(a, c->remedy->command));
 }
 
 static void add_collection(struct page *p, const struct collection_plan *c) {
@@ -235,8 +238,9 @@ static void add_summary_table(const struct page *p, size_t start, size_t end) {
   for (size_t i = start; i < end; i++, arena_reset(a)) {
     const struct collection_plan *c = &p->plan->collections[i];
     if (is_drawn(p->plan, i))
-      buf_printf(p->out, "<tr><td><a href=\"#c%zu\">%s</a></td><td>%s</td><td><b>%s</b></td></tr>\n", i,
-                 text_html(a, c->ns), collection_facts(a, c), text_html(a, verdict_text(a, c)));
+      buf_printf(p->out, "<tr><td><a href=\"#c%zu\">%s</a></td><td>%s</td><td><b>%s</b>%s</td></tr>\n", i,
+                 text_html(a, c->ns), collection_facts(a, c), text_html(a, verdict_text(a, c)),
+                 c->warning_labels ? arena_printf(a, " Warning: %s.", c->warning_labels) : "");
     else
       buf_printf(p->out, "<tr><td>%s</td><td>%s</td><td>%s</td></tr>\n", text_html(a, c->ns), collection_facts(a, c),
                  text_html(a, verdict_paragraph(a, c)));

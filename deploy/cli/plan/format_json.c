@@ -6,6 +6,7 @@
 #include "deploy/cli/plan/formats.h"
 #include "deploy/cli/plan/input_notes.h"
 #include "deploy/cli/plan/rehearsal/rehearsal.h"
+#include "deploy/cli/plan/wording.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/text.h"
 
@@ -120,6 +121,7 @@ static void append_optional(bson_t *doc, const char *name, const bson_t *value) 
 static void append_verdict(struct arena *a, const struct plan *p, bson_t *doc, const struct collection_plan *c) {
   static const char *const names[VERDICTS] = {"recommended", "choice", "no-good-key", "not-enough-evidence",
                                               "leave-unsharded"};
+  static const char *const biases[BIASES] = {NULL, "slow-queries", "filtered-queries", "shard", "secondary"};
   struct bson_array choices = {.bson = arena_bson(a)};
   BCON_APPEND(doc, "mix", "{", "reads", BCON_INT64(c->queries - c->writes), "writes", BCON_INT64(c->writes), "inserts",
               BCON_INT64(c->inserts), "}");
@@ -130,6 +132,9 @@ static void append_verdict(struct arena *a, const struct plan *p, bson_t *doc, c
   append_optional(doc, "currentKey", c->current_key);
   append_optional(doc, "blocked", c->blocked ? candidate_document(a, p, c->blocked, true) : NULL);
   if (c->warning) BSON_APPEND_UTF8(doc, "warning", c->warning);
+  if (c->evidence.bias) BSON_APPEND_UTF8(doc, "bias", biases[c->evidence.bias]);
+  if (c->remedy) BSON_APPEND_UTF8(doc, "samplingCommand", c->remedy->command);
+  BSON_APPEND_INT64(doc, "ignoredQueries", c->evidence.ignored_slow + c->evidence.ignored_of_shards);
 }
 
 // Appends a document on one line, and omits its last `dropped` characters so that the caller can continue it.
@@ -163,7 +168,7 @@ void plan_format_json(const struct plan *p, struct buf *out, FILE *file) {
     BSON_APPEND_INT64(doc, "queries", c->queries);
     append_verdict(a, p, doc, c);
     BSON_APPEND_UTF8(doc, "advice", c->should_shard ? "shard" : "leave-unsharded");
-    BSON_APPEND_UTF8(doc, "reason", c->reason);
+    BSON_APPEND_UTF8(doc, "reason", reason_with_remedy(a, c));
     BSON_APPEND_BOOL(doc, "enlarged", c->is_enlarged);
     add_line(a, out, i ? ",\n    " : "\n    ", doc, 1);
     add_candidates(p, out, "candidates", c->candidates, c->n_candidates, true);

@@ -40,6 +40,12 @@ static void add_wrapped(struct arena *a, struct buf *out, const char *indent, co
   text_add_wrapped(out, text_plain(a, text), strlen(indent), WIDTH);
 }
 
+// The command has a line of its own, so that the user can copy it.
+void remedy_format_terminal(struct arena *a, const struct remedy *r, struct buf *out) {
+  add_wrapped(a, out, "  ", r->instructions);
+  buf_printf(out, "\n    %s\n\n", r->command);
+}
+
 static void add_row(struct arena *a, const struct plan *p, struct buf *out, const struct collection_plan *c,
                     const struct candidate *x, int width) {
   const char *key = text_plain(a, x->text), *remarks = text_plain(a, row_remarks(a, p, c, x));
@@ -78,6 +84,7 @@ static void add_table(struct arena *a, const struct plan *p, struct buf *out, co
   add_wrapped(a, out, "  ", verdict_text(a, c));
   if (c->verdict != VERDICT_LEAVE_UNSHARDED) add_wrapped(a, out, "  ", c->reason);
   if (c->warning) add_wrapped(a, out, "  Warning: ", c->warning);
+  if (c->remedy) remedy_format_terminal(a, c->remedy, out);
   add_wrapped(a, out, "  ", mix_text(a, c));
   buf_printf(out, "\n  %*s           largest share of one shard:   targeted\n", width, "");
   buf_printf(out, "  %-*s  shards   data  inserts  queries  work   queries  remarks\n", width, "key");
@@ -95,7 +102,7 @@ static void add_table(struct arena *a, const struct plan *p, struct buf *out, co
   buf_add_byte(out, '\n');
 }
 
-static void add_summary(struct arena *a, struct buf *out, const struct collection_plan *c) {
+static void add_brief_verdict(struct arena *a, struct buf *out, const struct collection_plan *c) {
   buf_printf(out, "%s   %s. %s\n", text_plain(a, c->ns), collection_facts(a, c), text_plain(a, verdict_text(a, c)));
   if (c->verdict == VERDICT_NO_GOOD_KEY || c->verdict == VERDICT_CHOICE) add_wrapped(a, out, "  ", c->reason);
   if (c->warning) add_wrapped(a, out, "  Warning: ", c->warning);
@@ -107,10 +114,11 @@ void plan_format_terminal(const struct plan *p, struct buf *out) {
   int64_t tables = 0, others = 0;
   for (size_t i = 0; i < p->n_collections; i++, arena_reset(a)) {
     const struct collection_plan *c = &p->collections[i];
+    if (is_empty_collection(c)) continue; // the summary counts them
     if (is_worth_comparing(c) && tables++ < SHOWN_TABLES)
       add_table(a, p, out, c);
     else if (others++ < SHOWN_LINES)
-      add_summary(a, &lines, c);
+      add_brief_verdict(a, &lines, c);
   }
   if (others > SHOWN_LINES)
     buf_printf(&lines, "A full report (--report FILE) has %s.\n",

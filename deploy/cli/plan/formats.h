@@ -8,6 +8,8 @@
 #include "deploy/cli/plan/plan.h"
 
 void plan_format_terminal(const struct plan *p, struct buf *out); // shortens long lists
+void plan_format_summary(const struct plan *p, struct buf *out);  // the end of the report in the terminal
+void remedy_format_terminal(struct arena *a, const struct remedy *r, struct buf *out);
 
 // A full report can have hundreds of megabytes, so these functions move `out` to the file after each collection.
 // The end of the report remains in `out`.

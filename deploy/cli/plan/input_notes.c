@@ -3,10 +3,11 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "deploy/cli/plan/warnings.h"
 #include "deploy/cli/plan/wording.h"
 #include "deploy/cli/text.h"
 
-enum { LINE_REASONS = 4, NAMED_FILES = 10, FEW_QUERIES = 100, CHUNKS_FOR_AN_EVEN_SHARD = 10, SLOW_THRESHOLD_MS = 20 };
+enum { LINE_REASONS = 4, NAMED_FILES = 10, CHUNKS_FOR_AN_EVEN_SHARD = 10 };
 
 // The reasons of entries.h are followed by those of json_records.h.
 static const struct {
@@ -73,15 +74,18 @@ static void note_affected(struct plan *p, const struct affected *x, const char *
 }
 
 struct weaknesses {
-  struct affected slow, truncated, no_filters, from_shard, no_values, test_report, old_lines, cut;
+  struct affected slow, partly_slow, filtered, truncated, no_filters, from_shard, no_values, test_report, old_lines,
+      cut;
 };
 
 static void find_weaknesses(struct arena *a, const struct query_file *f, struct weaknesses *w) {
   const struct entries *e = &f->entries;
-  affect(a, &w->slow, f->name, e->timed && (e->fastest_ms >= SLOW_THRESHOLD_MS || 20 * e->slow >= 19 * e->timed));
+  affect(a, &w->slow, f->name, e->slow && e->slow == e->statements);
+  affect(a, &w->partly_slow, f->name, e->slow && e->slow < e->statements);
+  affect(a, &w->filtered, f->name, e->filtered);
   affect(a, &w->truncated, f->name, e->skipped[SKIP_TRUNCATED]);
   affect(a, &w->no_filters, f->name, e->skipped[SKIP_NO_FILTERS]);
-  affect(a, &w->from_shard, f->name, e->is_from_shard);
+  affect(a, &w->from_shard, f->name, e->of_shard);
   affect(a, &w->no_values, f->name, e->without_values);
   affect(a, &w->test_report, f->name, e->is_test_report);
   affect(a, &w->old_lines, f->name, f->lines.old_log_lines);
@@ -95,16 +99,21 @@ void note_query_sources(struct plan *p, const struct query_sources *sources) {
     find_weaknesses(p->arena, sources->all[i], &w);
   }
   note_affected(p, &w.slow,
-                "holds only slow queries, which favours scans and hides cheap targeted queries. For a fair sample, run "
-                "db.setProfilingLevel(0, {slowms: 0, sampleRate: 0.01}) for a while, or export $listSampledQueries.");
+                "holds only slow queries, which favours scans and hides cheap targeted queries. They cannot support a "
+                "recommendation.");
+  note_affected(
+      p, &w.partly_slow,
+      "has periods in which a threshold selected the queries. Those periods cannot support a recommendation.");
+  note_affected(p, &w.filtered, "has queries that a profiler filter selected. They cannot support a recommendation.");
   note_affected(p, &w.truncated,
                 "has truncated commands, whose filters are unknown and were not counted. The server parameter "
                 "maxLogSizeKB raises the limit.");
   note_affected(p, &w.no_filters,
                 "lacks the filters of write commands. mongos does not log the statements of a batch, but mongod does.");
-  note_affected(p, &w.from_shard,
-                "comes from a shard. It lacks the queries that went only to other shards, and the logs of several "
-                "shards repeat each broadcast.");
+  note_affected(
+      p, &w.from_shard,
+      "comes from a shard. For a sharded collection, it lacks the queries that went only to other shards, and "
+      "the logs of several shards repeat each broadcast.");
   note_affected(p, &w.no_values,
                 "has no values, so its queries were classified by shape and a frequently queried value would go "
                 "unnoticed.");

@@ -4,6 +4,7 @@
 #define SHARDLET_LAUNCHER_PLAN_PLAN_H
 
 #include "common/workload/key_traits.h"
+#include "deploy/cli/plan/input/evidence.h"
 #include "deploy/cli/test/rules.h"
 
 enum { MAX_LAYOUTS = 4, MAX_PLANNED_SHARDS = 64, LARGEST_VALUES = 8, COMMON_VALUES = 5, LISTED_SHAPES = 20 };
@@ -100,6 +101,10 @@ enum verdict {
   VERDICTS
 };
 
+struct remedy {                       // how to record a fair sample of the queries
+  const char *instructions, *command; // `command` is for mongosh
+};
+
 struct collection_plan {
   const char *ns;
   enum verdict verdict;
@@ -121,8 +126,11 @@ struct collection_plan {
   bool has_collated_queries;
   bool is_enlarged; // it is too small to be balanced, so the layouts show how a larger one would be distributed
   int64_t documents, bytes, queries;
-  int64_t writes, inserts;      // the updates and deletes among the queries, and the logged inserts in documents
+  int64_t writes, inserts; // the updates and deletes among the queries, and the logged inserts in documents
+  struct evidence evidence;
   const char *reason, *warning; // about the verdict; `warning` may be NULL
+  const char *warning_labels;   // a few words for each warning, or NULL
+  const struct remedy *remedy;  // NULL unless the verdict needs better queries
   struct candidate *candidates; // the best comes first
   size_t n_candidates;
   struct candidate *excluded; // keys that MongoDB would reject
@@ -142,7 +150,8 @@ struct plan {
   size_t n_collections, collections_cap;
   struct map *current_keys; // see current_keys.h
   const struct queries *queries;
-  struct spool *spool;               // receives the documents if the plan will be rehearsed; otherwise NULL
+  bool may_hide_bias;  // see query_sources_may_hide_bias(); the queries came from a pipe, so they were read only once
+  struct spool *spool; // receives the documents if the plan will be rehearsed; otherwise NULL
   const struct rehearsal *rehearsal; // NULL until a rehearsal has finished
   struct source_summary *sources;
   size_t n_sources, sources_cap;

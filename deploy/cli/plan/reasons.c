@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/query/time_series.h"
 #include "common/workload/shape.h"
 #include "common/workload/statements.h"
+#include "deploy/cli/plan/verdict.h"
+#include "deploy/cli/plan/warnings.h"
 #include "deploy/cli/plan/wording.h"
 #include "deploy/cli/text.h"
 
@@ -101,14 +102,23 @@ static void explain_lack_of_key(struct arena *a, const char **text, const struct
 }
 
 static void explain_lack_of_evidence(struct arena *a, const char **text, const struct collection_plan *c) {
+  static const char *const biases[BIASES] = {
+      [BIAS_SLOW] = "The input has only slow queries on it, which say little about the frequent ones.",
+      [BIAS_FILTER] = "The input has only the queries on it that a profiler filter selected.",
+      [BIAS_SHARD] = "Its queries were recorded on shards, which cannot justify another key. Each shard sees every "
+                     "broadcast, but only its own part of the targeted queries.",
+      [BIAS_SECONDARY] = "Its queries appear to come only from a secondary. Add a sample from the primary."};
+  if (c->evidence.bias)
+    add_sentence(a, text, "%s", biases[c->evidence.bias]);
+  else if (!has_enough_operations(c))
+    add_sentence(a, text, "%s has %s on it, and a verdict needs %d.",
+                 c->evidence.ignored_slow ? "The fair sample" : "The input", queries_text(a, c->queries),
+                 ENOUGH_OPERATIONS);
   if (!c->has_data)
     add_sentence(a, text, "Its size, its values and its indexes are unknown. Pass a dump of it with --dump.");
   else if (c->documents < ENOUGH_SAMPLES)
     add_sentence(a, text, "The dump has only %s, and a verdict needs %d.", text_count(a, c->documents, "document"),
                  ENOUGH_SAMPLES);
-  else
-    add_sentence(a, text, "The input has %s on it, and a verdict needs %d. Pass a log of typical work with --queries.",
-                 queries_text(a, c->queries), ENOUGH_OPERATIONS);
   if (c->should_shard) add_sentence(a, text, "So far, %s ranks first.", c->candidates[0].text);
 }
 
@@ -131,33 +141,46 @@ static void compare_with_current(struct arena *a, const char **text, const struc
     add_assessment(a, text, c, c->current);
 }
 
-static void warn_about(struct arena *a, const char **text, const struct collection_plan *c, const struct candidate *x) {
-  struct time_series series;
-  bool is_id = bson_count_keys(x->key) == 1 && path_starts_with(x->first_path, "_id");
-  if (time_series_of(c->options, &series)) {
-    if (doc_has(x->key, series.time_field))
-      add_sentence(a, text, "%s contains the timeField, which MongoDB 8.0 accepts but deprecates.", x->text);
-  } else if (c->has_own_ids && !is_id) {
-    add_sentence(
-        a, text,
-        "The application generates its own _id values. With %s, MongoDB keeps _id unique only within each shard.",
-        x->text);
-  }
+// --- the remedy ---
+
+#define SAMPLE_SETTINGS "slowms: 0, sampleRate: 0.01"
+#define AFTERWARDS                                                                                                     \
+  "After a period of typical work, pass the logs with --queries, and restore the slowms and sampleRate of the "        \
+  "command's reply. If the server has little traffic, use a higher sampleRate."
+
+static const struct remedy *remedy_for(struct arena *a, const struct collection_plan *c) {
+  static const struct remedy
+      anywhere =
+          {"To record a fair sample, run the following command on each router or, if there is none, on each member "
+           "that serves queries. " AFTERWARDS,
+           "db.setProfilingLevel(0, {" SAMPLE_SETTINGS "})"},
+      at_router = {"Pass an export of $listSampledQueries, or the log of each router (mongos). To record a fair sample "
+                   "there, run the following command on each router. " AFTERWARDS,
+                   "db.setProfilingLevel(0, {" SAMPLE_SETTINGS "})"};
+  if (c->evidence.bias != BIAS_FILTER) return c->current_key || c->evidence.bias == BIAS_SHARD ? &at_router : &anywhere;
+  __attribute__((cleanup(buf_cleanup))) struct buf db = {0};
+  struct remedy *r = arena_memdup(a, &anywhere, sizeof anywhere);
+  text_add_quoted(&db, arena_strndup(a, c->evidence.ns, strcspn(c->evidence.ns, ".")));
+  r->command = arena_printf(a, "db.getSiblingDB(%s).setProfilingLevel(0, {" SAMPLE_SETTINGS ", filter: \"unset\"})",
+                            buf_str(&db));
+  return r;
 }
 
-static void warn_about_growth(struct arena *a, const char **text, const struct plan *p, const struct candidate *x) {
-  if (!x || !x->values_grow || !x->n_largest) return;
-  if (2 * x->largest[0].future_bytes <= (double)p->settings.chunk_bytes) return;
-  add_sentence(a, text,
-               "The largest value of %s fills %s of a chunk and cannot be split. If it grows further, the key needs a "
-               "suffix. Check that with a larger --growth.",
-               x->text, percent_text(a, x->largest[0].future_bytes / (double)p->settings.chunk_bytes));
+static void keep_warnings(struct arena *a, const struct plan *p, struct collection_plan *c) {
+  struct warnings w = warnings_of_verdict(a, p, c);
+  const char *text = NULL, *labels = NULL;
+  for (size_t i = 0; i < w.n; i++) {
+    const char *label = w.all[i].label;
+    add_sentence(a, &text, "%s", w.all[i].text);
+    if (label && !(labels && strstr(labels, label))) labels = labels ? arena_printf(a, "%s, %s", labels, label) : label;
+  }
+  c->warning = text ? arena_strdup(p->arena, text) : NULL;
+  c->warning_labels = labels ? arena_strdup(p->arena, labels) : NULL;
 }
 
 void explain_verdict(const struct plan *p, struct collection_plan *c) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  const struct candidate *keys[MAX_FEATURED];
-  const char *reason = NULL, *warning = NULL;
+  const char *reason = NULL;
   switch (c->verdict) {
   case VERDICT_RECOMMENDED: explain_recommendation(a, &reason, c); break;
   case VERDICT_CHOICE: explain_choice(a, &reason, c); break;
@@ -173,9 +196,8 @@ void explain_verdict(const struct plan *p, struct collection_plan *c) {
     }
     add_sentence(a, &reason, "%s", c->blocked->change);
   }
-  for (size_t i = 0, n = featured_keys(c, keys); i < n && !warning; i++) warn_about(a, &warning, c, keys[i]);
-  warn_about_growth(a, &warning, p, c->recommended ? c->recommended : c->choices[0]);
-  warn_about_growth(a, &warning, p, c->choices[1]);
   c->reason = arena_strdup(p->arena, reason);
-  c->warning = warning ? arena_strdup(p->arena, warning) : NULL;
+  if (c->verdict == VERDICT_NOT_ENOUGH_EVIDENCE && (c->evidence.bias || !has_enough_operations(c)))
+    c->remedy = remedy_for(p->arena, c);
+  keep_warnings(a, p, c);
 }

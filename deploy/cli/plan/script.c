@@ -6,6 +6,8 @@
 
 #include "common/bson/doc.h"
 #include "deploy/cli/plan/sharding_commands.h"
+#include "deploy/cli/plan/warnings.h"
+#include "deploy/cli/plan/wording.h"
 #include "deploy/cli/text.h"
 
 // --- JavaScript literals ---
@@ -105,9 +107,11 @@ static void add_commands(struct buf *out, const struct sharding_commands *s) {
   buf_printf(out, "}\n");
 }
 
-static void add_warnings(struct arena *a, struct buf *out, const struct collection_plan *c,
+static void add_warnings(struct arena *a, const struct plan *p, struct buf *out, const struct collection_plan *c,
                          const struct candidate *key) {
+  struct warnings w = warnings_of_key(a, p, c, key);
   if (key != c->recommended) add_comment(a, out, "This key was requested. The plan does not recommend it.");
+  for (size_t i = 0; i < w.n; i++) add_comment(a, out, arena_printf(a, "Warning: %s", w.all[i].text));
   for (int kind = 0; kind < PROBLEM_KINDS; kind++) {
     if (key->problems[kind]) add_comment(a, out, arena_printf(a, "Warning: %s", key->problems[kind]));
   }
@@ -128,12 +132,14 @@ static bool add_collection(const struct plan *p, struct buf *out, const struct c
   if (!key || is_current_key(c, key)) {
     const char *why = key ? "It already has the key." : why_not;
     add_comment(a, out, arena_printf(a, "Collection %s is not changed. %s", c->ns, why));
+    if (lacks_fair_sample(c)) add_comment(a, out, verdict_text(a, c));
+    if (c->warning) add_comment(a, out, arena_printf(a, "Warning: %s", c->warning));
     return false;
   }
   struct sharding_commands s =
       c->current_key ? commands_to_reshard(a, c, key, c->documents) : commands_to_shard(a, c, key->key);
   add_comment(a, out, arena_printf(a, "Collection %s", c->ns));
-  add_warnings(a, out, c, key);
+  add_warnings(a, p, out, c, key);
   add_comment(a, out, s.index_reason);
   add_commands(out, &s);
   buf_printf(out, "print(");

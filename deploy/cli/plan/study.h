@@ -4,7 +4,7 @@
 
 #include "common/query/time_series.h"
 #include "common/workload/names.h"
-#include "deploy/cli/plan/input/queries.h"
+#include "deploy/cli/plan/input/evidence.h"
 #include "deploy/cli/plan/plan.h"
 #include "deploy/cli/plan/sample.h"
 
@@ -34,7 +34,8 @@ struct study {
   const bson_t *indexes, *options;          // empty if unknown
   const struct collection_queries *queries; // NULL if the input has no query on the collection
   int64_t inserts;                          // the documents that the logs show as inserted
-  struct time_series series;                // its time_field is NULL for other kinds of collection
+  struct evidence evidence;
+  struct time_series series; // its time_field is NULL for other kinds of collection
   bool has_data, has_buckets;
   struct field_traits traits[MAX_FIELDS];
   struct map *seen_fields; // the names in the first documents
@@ -52,8 +53,7 @@ static inline double study_insert_share(const struct study *s) {
 
 // candidates.c
 // Proposes keys from the settings, the queries and the indexes. `metadata` may be NULL.
-struct study *study_begin(const struct plan *plan, const char *ns, const bson_t *metadata,
-                          const struct collection_queries *queries, size_t sample_bytes);
+struct study *study_begin(const struct plan *plan, const char *ns, const bson_t *metadata, size_t sample_bytes);
 void study_add(struct study *s, const uint8_t *doc, size_t len);
 // Adds a key of two sampled fields, unless it is proposed already. `hashed` is the position of the hashed field, or -1.
 void study_propose_pair(struct study *s, const struct proposal *first, const char *second, int hashed);

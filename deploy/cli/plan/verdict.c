@@ -116,21 +116,28 @@ static void prefer_current_key(const struct plan_settings *settings, const struc
   *f = (struct finalists){.best = current};
 }
 
-static bool has_enough_operations(const struct collection_plan *c) {
+bool has_enough_operations(const struct collection_plan *c) {
   return c->queries >= ENOUGH_OPERATIONS || c->inserts >= ENOUGH_SAMPLES;
+}
+
+// The logs of shards understate the targeting of the current key. If that key still wins, the bias has not decided.
+static bool is_decided_by_bias(const struct collection_plan *c, const struct finalists *f) {
+  if (c->evidence.bias != BIAS_SHARD) return c->evidence.bias != BIAS_NONE;
+  return !f->best || f->rival || f->best != find_key(c, c->current_key) || !serves_operations(c, f->best);
 }
 
 static enum verdict verdict_of(const struct collection_plan *c, const struct finalists *f) {
   if (c->is_capped || c->is_enlarged) return VERDICT_LEAVE_UNSHARDED;
   if (c->has_data && (!c->n_candidates || c->candidates[0].is_rejected)) return VERDICT_NO_GOOD_KEY;
   if (c->documents < ENOUGH_SAMPLES || !has_enough_operations(c)) return VERDICT_NOT_ENOUGH_EVIDENCE;
+  if (is_decided_by_bias(c, f)) return VERDICT_NOT_ENOUGH_EVIDENCE;
   if (f->rival) return VERDICT_CHOICE;
   return f->best && serves_operations(c, f->best) ? VERDICT_RECOMMENDED : VERDICT_NO_GOOD_KEY;
 }
 
 static bool blocked_key_matters(const struct plan_settings *settings, const struct collection_plan *c,
                                 const struct candidate *best) {
-  if (!c->blocked || c->verdict == VERDICT_LEAVE_UNSHARDED) return false;
+  if (!c->blocked || c->verdict == VERDICT_LEAVE_UNSHARDED || c->evidence.bias) return false;
   return !best || c->verdict == VERDICT_NO_GOOD_KEY || reaches_clearly_more(c->blocked, best) ||
          mean_work(settings, best) - mean_work(settings, c->blocked) >= CLEARLY_LESS_WORK;
 }
@@ -138,10 +145,11 @@ static bool blocked_key_matters(const struct plan_settings *settings, const stru
 void decide_verdict(const struct plan *p, struct collection_plan *c, bool has_dump) {
   struct finalists f = find_finalists(&p->settings, c);
   prefer_current_key(&p->settings, c, &f);
+  if (c->current_key && c->evidence.lacks_router) c->evidence.bias = BIAS_SHARD;
   c->verdict = verdict_of(c, &f);
   if (!blocked_key_matters(&p->settings, c, f.best)) c->blocked = NULL;
   c->should_shard = c->verdict == VERDICT_RECOMMENDED || c->verdict == VERDICT_CHOICE;
-  if (c->verdict == VERDICT_NOT_ENOUGH_EVIDENCE && f.best)
+  if (c->verdict == VERDICT_NOT_ENOUGH_EVIDENCE && f.best && !c->evidence.bias)
     c->should_shard = c->has_data || (!has_dump && has_enough_operations(c) && serves_operations(c, f.best));
 
   const bson_t *first = f.best ? f.best->key : NULL, *second = f.rival ? f.rival->key : NULL;

@@ -13,6 +13,7 @@ struct finalists {               // each may be NULL
 struct finalists find_finalists(const struct plan_settings *settings, const struct collection_plan *c);
 // Returns whether a key could be recommended after its `change`.
 bool is_worth_a_change(const struct collection_plan *c, const struct candidate *x);
+bool has_enough_operations(const struct collection_plan *c);
 // Sets the verdict and its keys, which move to the front of the sorted candidates.
 void decide_verdict(const struct plan *p, struct collection_plan *c, bool has_dump);
 

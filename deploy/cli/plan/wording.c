@@ -86,7 +86,15 @@ bool is_worth_comparing(const struct collection_plan *c) {
          (c->should_shard || c->has_requested_key || (c->has_data && !c->is_enlarged));
 }
 
+bool is_empty_collection(const struct collection_plan *c) {
+  return c->has_data && !c->documents && !c->has_requested_key;
+}
+
 // --- the verdict ---
+
+bool lacks_fair_sample(const struct collection_plan *c) {
+  return c->verdict == VERDICT_NOT_ENOUGH_EVIDENCE && c->evidence.bias;
+}
 
 size_t featured_keys(const struct collection_plan *c, const struct candidate *out[MAX_FEATURED]) {
   const struct candidate *keys[MAX_FEATURED] = {c->candidates, c->choices[1], c->current, c->blocked};
@@ -100,6 +108,12 @@ size_t featured_keys(const struct collection_plan *c, const struct candidate *ou
 }
 
 const char *verdict_text(struct arena *a, const struct collection_plan *c) {
+  static const char *const lacks[BIASES] = {[BIAS_NONE] = "Not enough evidence.",
+                                            [BIAS_SLOW] = "Not enough evidence. Only slow queries were recorded.",
+                                            [BIAS_FILTER] = "Not enough evidence. A filter selected the queries.",
+                                            [BIAS_SHARD] = "Not enough evidence. The queries come from shards.",
+                                            [BIAS_SECONDARY] =
+                                                "Not enough evidence. The queries come from a secondary."};
   switch (c->verdict) {
   case VERDICT_RECOMMENDED:
     if (c->recommended == c->current) return arena_printf(a, "Recommended: keep the current key %s.", c->current->text);
@@ -107,15 +121,20 @@ const char *verdict_text(struct arena *a, const struct collection_plan *c) {
   case VERDICT_CHOICE: return arena_printf(a, "A choice between %s and %s.", c->choices[0]->text, c->choices[1]->text);
   case VERDICT_NO_GOOD_KEY:
     return c->blocked ? arena_printf(a, "No good key, unless a change allows %s.", c->blocked->text) : "No good key.";
-  case VERDICT_NOT_ENOUGH_EVIDENCE: return "Not enough evidence.";
+  case VERDICT_NOT_ENOUGH_EVIDENCE: return lacks[c->evidence.bias];
   default: return c->reason;
   }
+}
+
+const char *reason_with_remedy(struct arena *a, const struct collection_plan *c) {
+  return c->remedy ? arena_printf(a, "%s %s %s", c->reason, c->remedy->instructions, c->remedy->command) : c->reason;
 }
 
 const char *verdict_paragraph(struct arena *a, const struct collection_plan *c) {
   const char *text = verdict_text(a, c);
   if (c->verdict != VERDICT_LEAVE_UNSHARDED) add_sentence(a, &text, "%s", c->reason);
   if (c->warning) add_sentence(a, &text, "%s", c->warning);
+  if (c->remedy) add_sentence(a, &text, "%s %s", c->remedy->instructions, c->remedy->command);
   return text;
 }
 
@@ -126,10 +145,17 @@ const char *small_percent_text(struct arena *a, double share) {
 const char *mix_text(struct arena *a, const struct collection_plan *c) {
   double all = (double)(c->queries + c->inserts);
   if (all == 0) return "No operations are logged, so the work consists only of inserts.";
-  return arena_printf(a, "Logged mix: %s reads, %s updates and deletes, %s inserts.",
-                      small_percent_text(a, (double)(c->queries - c->writes) / all),
-                      c->writes ? small_percent_text(a, (double)c->writes / all) : "no",
-                      c->inserts ? small_percent_text(a, (double)c->inserts / all) : "no");
+  const char *text = arena_printf(a, "Logged mix: %s reads, %s updates and deletes, %s inserts.",
+                                  small_percent_text(a, (double)(c->queries - c->writes) / all),
+                                  c->writes ? small_percent_text(a, (double)c->writes / all) : "no",
+                                  c->inserts ? small_percent_text(a, (double)c->inserts / all) : "no");
+  if (c->evidence.ignored_slow)
+    add_sentence(a, &text, "Only the fair sample counts, and not the %s that a threshold or a filter selected.",
+                 queries_text(a, c->evidence.ignored_slow));
+  if (c->evidence.ignored_of_shards)
+    add_sentence(a, &text, "The mix omits the %s that shards recorded.",
+                 queries_text(a, c->evidence.ignored_of_shards));
+  return text;
 }
 
 const char *status_text(struct arena *a, const struct collection_plan *c, const struct candidate *x) {

@@ -20,12 +20,16 @@ bool is_prominent(const struct collection_plan *c, size_t position);
 // Returns whether the short reports show the candidates of a collection.
 bool is_worth_comparing(const struct collection_plan *c);
 
+bool is_empty_collection(const struct collection_plan *c); // It has no documents, and the user has named no key.
+bool lacks_fair_sample(const struct collection_plan *c);   // Returns whether biased queries have prevented a verdict.
+
 enum { MAX_FEATURED = 4 };
 // Finds the keys that the verdict is about, and returns their number.
 size_t featured_keys(const struct collection_plan *c, const struct candidate *out[MAX_FEATURED]);
 const char *verdict_text(struct arena *a, const struct collection_plan *c);      // "Recommended key: {a: 1}."
 const char *verdict_paragraph(struct arena *a, const struct collection_plan *c); // adds the reason and the warning
-const char *mix_text(struct arena *a, const struct collection_plan *c); // Returns a sentence on the logged operations.
+const char *reason_with_remedy(struct arena *a, const struct collection_plan *c);
+const char *mix_text(struct arena *a, const struct collection_plan *c); // Describes the logged operations.
 // Returns a key's place in the verdict, such as "Recommended. Current key.", or "".
 const char *status_text(struct arena *a, const struct collection_plan *c, const struct candidate *x);
 const char *small_percent_text(struct arena *a, double share);              // "26%" or "<1%"

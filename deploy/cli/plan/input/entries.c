@@ -5,7 +5,7 @@
 
 #include "common/bson/doc.h"
 
-enum { SLOW_QUERY_ID = 51803, DEFAULT_SLOW_MS = 100 };
+enum { SLOW_QUERY_ID = 51803 };
 static const int64_t MAX_COUNT = INT64_C(1) << 40; // keeps sums of the counts in a file from overflowing
 
 struct entry {
@@ -51,8 +51,13 @@ static bool take_statement(void *ctx, const struct statement *s) {
     return true;
   }
   x->result = queries_add(x->all->queries, s, x->count, x->has_values) ? SKIP_NONE : SKIP_TOO_MANY_SHAPES;
+  if (x->result != SKIP_NONE) queries_count_unread(x->all->queries, s->ns, UNREAD_TOO_MANY_SHAPES);
   if (x->result != SKIP_NONE || s->method == METHOD_INSERT) return true;
+  const struct provenance *from = &x->all->queries->provenance;
   x->all->statements += x->count;
+  x->all->filtered += from->is_filtered;
+  x->all->slow += from->channel == CHANNEL_SLOW && !from->is_filtered;
+  x->all->of_shard += from->channel == CHANNEL_SHARD;
   x->all->without_values += x->has_values ? 0 : x->count;
   return true;
 }
@@ -136,8 +141,55 @@ static bool reveals_time_series(const struct entry *x, const bson_t *attr) {
                  !bson_empty(part_at(x->arena, attr, "command.timeseries")));
 }
 
+static void skip_unread(struct entry *x, enum skip_reason reason) {
+  x->result = reason;
+  if (is_application_collection(x->ns))
+    queries_count_unread(x->all->queries, x->ns, reason == SKIP_TRUNCATED ? UNREAD_TRUNCATED : UNREAD_NO_FILTERS);
+}
+
+static bool is_write_statement(const bson_t *attr) {
+  const char *type = doc_str(attr, "type", doc_str(attr, "op", ""));
+  return !strcmp(type, "update") || !strcmp(type, "remove");
+}
+
+// The version of an unsharded collection has an epoch of zeros, and the version of its database accompanies it.
+static bool has_sharded_version(const bson_t *command) {
+  static const bson_oid_t unsharded;
+  bson_t version;
+  bson_oid_t epoch;
+  if (doc_has(command, "databaseVersion")) return false;
+  return !doc_doc(command, "shardVersion", &version) || !doc_oid(&version, "e", &epoch) ||
+         !bson_oid_equal(&epoch, &unsharded);
+}
+
+static enum server_role role_of_reader(const struct entries *all, const bson_t *command) {
+  bson_t preference;
+  if (all->is_from_router || all->settings.state == STATE_PRIMARY) return SERVER_PRIMARY;
+  if (!doc_doc(command, "$readPreference", &preference)) return SERVER_PRIMARY;
+  const char *mode = doc_str(&preference, "mode", "");
+  if (!strcmp(mode, "primary")) return SERVER_PRIMARY;
+  bool prefers_secondary = !strncmp(mode, "secondary", strlen("secondary"));
+  return prefers_secondary || all->settings.state == STATE_OTHER ? SERVER_SECONDARY : SERVER_UNKNOWN;
+}
+
+// Completes the provenance of an operation. Many entries do not show the kind of their server, so earlier ones decide.
+static void find_server(const struct entry *x, const bson_t *command, bool has_shards, bool is_statement) {
+  struct entries *all = x->all;
+  struct provenance *from = &all->queries->provenance;
+  bool has_version = !has_shards && doc_has(command, "shardVersion");
+  all->is_from_shard |= has_version;
+  if (has_shards || has_version) all->is_from_router = has_shards;
+  bool is_of_shard = (all->is_from_shard || all->settings.is_shard) && (is_statement || !all->is_from_router);
+  if (is_of_shard && from->channel == CHANNEL_DIRECT) from->channel = CHANNEL_SHARD;
+  from->is_of_mongod |= is_statement && !has_shards;
+  from->role = is_statement ? SERVER_PRIMARY : role_of_reader(all, command);
+  if (has_version && has_sharded_version(command) && is_application_collection(x->ns))
+    queries_mark_sharded(all->queries, x->ns);
+}
+
 // mongod logs each statement of a write and then the command. mongos logs only the command, with the field nShards.
 static void take_operation(struct entry *x, const bson_t *attr, bool is_truncated) {
+  bool has_shards = doc_has(attr, "nShards");
   const bson_t *command = part_at(x->arena, attr, "command");
   bson_iter_t value;
   const char *name = command_name(command, &value),
@@ -150,12 +202,12 @@ static void take_operation(struct entry *x, const bson_t *attr, bool is_truncate
   bool names_database = !dot || !strcmp(dot, ".$cmd");
   bool is_statement = doc_has(command, "q") || !strcmp(type, "update") || !strcmp(type, "remove") ||
                       ((is_write || is_insert) && !strcmp(type, "msg")) || ((is_write || is_insert) && !coll);
-  bool repeats = x->all->has_statement_lines && !is_statement && (is_write || is_bulk) && !doc_has(attr, "nShards");
+  bool repeats = x->all->has_statement_lines && !is_statement && (is_write || is_bulk) && !has_shards;
   x->all->has_statement_lines |= is_statement;
   x->has_values = !is_redacted(command);
-  x->all->is_from_shard |= doc_has(command, "shardVersion") && !doc_has(attr, "nShards");
   if (names_database && coll && x->has_values)
     x->ns = arena_printf(x->arena, "%.*s.%s", (int)strcspn(x->ns, "."), x->ns, coll);
+  find_server(x, command, has_shards, is_statement);
   if (reveals_time_series(x, attr)) queries_mark_time_series(x->all->queries, x->ns);
   if (repeats)
     x->result = SKIP_REPEATED;
@@ -169,32 +221,113 @@ static void take_operation(struct entry *x, const bson_t *attr, bool is_truncate
   else if (is_insert && is_application_collection(x->ns))
     take_inserts(x, doc_has(attr, "ninserted") ? count_at(attr, "ninserted") : 1);
   else if (is_truncated || doc_has(command, "$truncated"))
-    x->result = SKIP_TRUNCATED;
+    skip_unread(x, SKIP_TRUNCATED);
   else if (is_statement && (doc_has(command, "q") || doc_has(command, "filter")))
     take_write(x, command);
   else if ((is_write && !doc_has(command, "updates") && !doc_has(command, "deletes")) ||
            (is_bulk && !doc_has(command, "ops")))
-    x->result = SKIP_NO_FILTERS;
+    skip_unread(x, SKIP_NO_FILTERS);
   else if (is_bulk)
     take_bulk(x, command);
   else if (coll && strcmp(type, "none") != 0)
     take_command(x, name, command);
 }
 
-static void take_timed(struct entry *x, const bson_t *attr, bool is_truncated, int64_t ms) {
-  struct entries *all = x->all;
-  int64_t before = all->statements;
-  take_operation(x, attr, is_truncated);
-  if (all->statements == before || ms < 0) return;
-  if (!all->timed++ || ms < all->fastest_ms) all->fastest_ms = ms;
-  all->slow += ms >= DEFAULT_SLOW_MS;
+static struct entry begin_entry(struct entries *e) {
+  arena_reset(e->scratch);
+  e->queries->provenance = (struct provenance){.channel = CHANNEL_DIRECT, .role = SERVER_PRIMARY};
+  return (struct entry){.all = e, .arena = e->scratch, .count = 1, .has_values = true, .result = SKIP_NO_QUERY};
 }
 
+struct timed_entry { // a line of a log, or an entry of a profile
+  bson_t view;
+  const bson_t *entry, *attr; // `attr` describes the operation
+  bool is_line;
+};
+
 // log_line.c lists the fields of a line that are available here.
-static void take_log_line(struct entry *x, const bson_t *line) {
-  if (doc_i64(line, "id", 0) != SLOW_QUERY_ID && strcmp(doc_str(line, "msg", ""), "Slow query") != 0) return;
-  const bson_t *attr = part_at(x->arena, line, "attr");
-  take_timed(x, attr, doc_has(part_at(x->arena, line, "truncated"), "command"), doc_i64(attr, "durationMillis", -1));
+static void view_timed(struct timed_entry *t, const bson_t *entry) {
+  t->is_line = doc_doc(entry, "attr", &t->view);
+  t->entry = entry;
+  t->attr = t->is_line ? &t->view : entry;
+}
+
+static void take_timed(struct entries *e, const struct timed_entry *t, bool is_fair, enum filter_effect filter) {
+  struct entry x = begin_entry(e);
+  struct provenance *from = &e->queries->provenance;
+  bson_t truncated;
+  from->channel = is_fair ? CHANNEL_DIRECT : CHANNEL_SLOW;
+  from->is_filtered = filter == FILTER_SELECTIVE;
+  from->is_of_mongod = !t->is_line;
+  take_operation(&x, t->attr,
+                 t->is_line && doc_doc(t->entry, "truncated", &truncated) && doc_has(&truncated, "command"));
+  e->skipped[x.result]++;
+  e->assumes_threshold |=
+      is_fair && t->is_line && x.result == SKIP_NONE && !e->settings.has_start && !e->settings.has_change;
+}
+
+// A sample from a higher verbosity of commands lacks the entries of write statements, even if the slow period had some.
+static void take_in_period(struct entries *e, const struct timed_entry *t, bool is_fair) {
+  if (is_fair && !e->was_fair) e->has_statement_lines = false;
+  e->was_fair = is_fair;
+  take_timed(e, t, is_fair, FILTER_NONE);
+}
+
+static void take_held(void *entries, const bson_t *entry, bool is_fair) {
+  struct timed_entry t;
+  view_timed(&t, entry);
+  take_in_period(entries, &t, is_fair);
+}
+
+// Only these entries count as evidence of a period, because servers log some other commands whatever their duration.
+static bool is_application_operation(const bson_t *attr) {
+  const char *ns = doc_str(attr, "ns", "");
+  bson_iter_t value;
+  bson_t command;
+  if (!doc_doc(attr, "command", &command) || is_tool(doc_str(attr, "appName", ""))) return false;
+  const char *name = command_name(&command, &value);
+  if (!strcmp(name, "bulkWrite")) return true;
+  if (namespace_is_internal(ns) || namespace_is_system(ns) || !strcmp(name, "getMore")) return false;
+  return *name || doc_has(&command, "q") || doc_has(&command, "$truncated") || is_write_statement(attr);
+}
+
+static void add_timed(struct entries *e, const bson_t *entry) {
+  struct timed_entry t;
+  view_timed(&t, entry);
+  int64_t ms = doc_i64(t.attr, t.is_line ? "durationMillis" : "millis", e->periods.threshold_ms);
+  enum filter_effect filter = t.is_line ? log_settings_filter(&e->settings, doc_str(t.attr, "ns", "")) : FILTER_NONE;
+  if (filter == FILTER_UNSTATED && !e->assumes_filter) e->assumes_filter = is_application_operation(t.attr);
+  if (filter == FILTER_NEUTRAL || filter == FILTER_SELECTIVE) {
+    take_timed(e, &t, filter == FILTER_NEUTRAL, filter);
+  } else if (periods_continues(&e->periods, ms)) {
+    take_in_period(e, &t, periods_is_fair(&e->periods));
+  } else if (!is_application_operation(t.attr)) {
+    take_timed(e, &t, false, filter);
+  } else { // a higher verbosity of writes adds their statements to the log, but it adds no reads
+    periods_add(&e->periods, entry, ms, !e->periods.threshold_ms || !is_write_statement(t.attr));
+  }
+}
+
+static void start_period(struct entries *e) {
+  const struct log_settings *s = &e->settings;
+  int64_t threshold = s->threshold_ms, hidden = s->has_start || s->has_change ? 0 : s->hidden->threshold_ms;
+  periods_start(&e->periods, hidden && (threshold == UNKNOWN_THRESHOLD || hidden < threshold) ? hidden : threshold);
+}
+
+bool entries_reads_id(int64_t id) {
+  return id == SLOW_QUERY_ID || log_settings_are_in(id);
+}
+
+static void add_log_line(struct entries *e, const bson_t *line) {
+  int64_t id = doc_i64(line, "id", 0);
+  if (id == SLOW_QUERY_ID || !strcmp(doc_str(line, "msg", ""), "Slow query")) {
+    add_timed(e, line);
+    return;
+  }
+  e->skipped[SKIP_NO_QUERY]++;
+  if (!log_settings_are_in(id)) return;
+  periods_flush(&e->periods); // the held entries belong to the earlier settings
+  if (log_settings_apply(&e->settings, line)) start_period(e);
 }
 
 // --- samples and statistics ---
@@ -285,6 +418,7 @@ static void take_reported_collection(struct entry *x, const bson_t *c) {
 static void take_test_report(struct entry *x, const bson_t *report) {
   bson_iter_t it;
   bson_t one;
+  x->all->queries->provenance.is_of_test_report = true;
   for (bson_iter_init(&it, part_at(x->arena, report, "collections")); bson_iter_next(&it);) {
     iter_doc(&one, &it);
     if (is_application_collection(x->ns = doc_str(&one, "ns", ""))) take_reported_collection(x, &one);
@@ -304,14 +438,9 @@ void entries_skip(struct entries *e, enum skip_reason reason) {
   e->skipped[reason]++;
 }
 
-void entries_add(struct entries *e, const bson_t *entry) {
-  struct entry x = {.all = e, .arena = e->scratch, .count = 1, .has_values = true, .result = SKIP_NO_QUERY};
-  arena_reset(e->scratch);
-  if (doc_has(entry, "msg") && doc_has(entry, "id") && (doc_has(entry, "t") || doc_has(entry, "attr")))
-    take_log_line(&x, entry);
-  else if (doc_has(entry, "op") && doc_has(entry, "ns") && doc_has(entry, "command"))
-    take_timed(&x, entry, false, doc_i64(entry, "millis", -1));
-  else if (doc_has(entry, "cmdName") && doc_has(entry, "cmd"))
+static void add_untimed(struct entries *e, const bson_t *entry) {
+  struct entry x = begin_entry(e);
+  if (doc_has(entry, "cmdName") && doc_has(entry, "cmd"))
     take_sampled(&x, entry);
   else if (!bson_empty(part_at(x.arena, entry, "key.queryShape")))
     take_statistics(&x, entry);
@@ -319,5 +448,33 @@ void entries_add(struct entries *e, const bson_t *entry) {
     take_test_report(&x, entry);
   else
     x.result = SKIP_FOREIGN;
-  entries_skip(e, x.result);
+  e->skipped[x.result]++;
+}
+
+void entries_add(struct entries *e, const bson_t *entry) {
+  e->total++;
+  if (doc_has(entry, "msg") && doc_has(entry, "id") && (doc_has(entry, "t") || doc_has(entry, "attr")))
+    add_log_line(e, entry);
+  else if (doc_has(entry, "op") && doc_has(entry, "ns") && doc_has(entry, "command"))
+    add_timed(e, entry);
+  else
+    add_untimed(e, entry);
+}
+
+static void free_held_entries(void *entries) {
+  buf_free(&((struct entries *)entries)->periods.held);
+}
+
+void entries_begin(struct entries *e, struct queries *q, struct arena *scratch, struct hidden_bias *hidden) {
+  *e = (struct entries){.queries = q,
+                        .scratch = scratch,
+                        .settings = {.arena = q->arena, .hidden = hidden, .threshold_ms = UNKNOWN_THRESHOLD},
+                        .periods = {.take = take_held, .ctx = e}};
+  arena_on_free(q->arena, free_held_entries, e);
+  start_period(e);
+}
+
+void entries_finish(struct entries *e) {
+  periods_flush(&e->periods);
+  free_held_entries(e);
 }

@@ -14,7 +14,7 @@
 enum { MAX_DEPTH = 32, MAX_INTEGER_DIGITS = 18, OID_DIGITS = 24, UUID_BYTES = 16, UUID_CHARACTERS = 36 };
 
 // The part of the line that a document is.
-enum part { PART_LINE, PART_ATTRIBUTES, PART_COMMAND, PART_VALUE, PART_PRESENCE, PART_IGNORED };
+enum part { PART_LINE, PART_ATTRIBUTES, PART_COMMAND, PART_VERSION, PART_VALUE, PART_PRESENCE, PART_IGNORED };
 
 struct name {
   const char *at;
@@ -28,7 +28,8 @@ struct name {
 static enum part part_of_line(struct name n) {
   if (NAME_IS(n, "attr")) return PART_ATTRIBUTES;
   if (NAME_IS(n, "t")) return PART_PRESENCE;
-  return NAME_IS(n, "id") || NAME_IS(n, "msg") || NAME_IS(n, "truncated") ? PART_VALUE : PART_IGNORED;
+  bool is_read = NAME_IS(n, "id") || NAME_IS(n, "ctx") || NAME_IS(n, "msg") || NAME_IS(n, "truncated");
+  return is_read ? PART_VALUE : PART_IGNORED;
 }
 
 static enum part part_of_attributes(struct name n) {
@@ -36,20 +37,24 @@ static enum part part_of_attributes(struct name n) {
   bool is_read = NAME_IS(n, "type") || NAME_IS(n, "op") || NAME_IS(n, "ns") || NAME_IS(n, "appName") ||
                  NAME_IS(n, "collectionType") || NAME_IS(n, "resolvedViews") || NAME_IS(n, "nShards") ||
                  NAME_IS(n, "ninserted") || NAME_IS(n, "durationMillis");
-  return is_read ? PART_VALUE : PART_IGNORED;
+  bool is_setting = NAME_IS(n, "options") || NAME_IS(n, "from") || NAME_IS(n, "to") || NAME_IS(n, "db") ||
+                    NAME_IS(n, "newState") || NAME_IS(n, "memberState");
+  return is_read || is_setting ? PART_VALUE : PART_IGNORED;
 }
 
 static enum part part_of_command(struct name n) {
-  if (NAME_IS(n, "shardVersion") || NAME_IS(n, "$truncated")) return PART_PRESENCE;
+  if (NAME_IS(n, "shardVersion")) return PART_VERSION;
+  if (NAME_IS(n, "databaseVersion") || NAME_IS(n, "$truncated")) return PART_PRESENCE;
+  if (NAME_IS(n, "$readPreference")) return PART_VALUE;
   bool is_ignored = *n.at == '$' || NAME_IS(n, "lsid") || NAME_IS(n, "documents") || NAME_IS(n, "readConcern") ||
-                    NAME_IS(n, "writeConcern") || NAME_IS(n, "databaseVersion") || NAME_IS(n, "clientOperationKey") ||
-                    NAME_IS(n, "runtimeConstants");
+                    NAME_IS(n, "writeConcern") || NAME_IS(n, "clientOperationKey") || NAME_IS(n, "runtimeConstants");
   return is_ignored ? PART_IGNORED : PART_VALUE;
 }
 
 static enum part part_of_field(enum part parent, struct name n) {
   if (parent == PART_LINE) return part_of_line(n);
   if (parent == PART_ATTRIBUTES) return part_of_attributes(n);
+  if (parent == PART_VERSION) return NAME_IS(n, "e") ? PART_VALUE : PART_IGNORED;
   return parent == PART_COMMAND ? part_of_command(n) : PART_VALUE;
 }
 
@@ -252,7 +257,7 @@ static const char *read_element(const char *at, struct name name, enum part part
   buf_add_byte(out, 0);
   buf_add(out, name.at, name.len);
   buf_add_byte(out, 0);
-  if (part == PART_PRESENCE) {
+  if (part == PART_PRESENCE || (part == PART_VERSION && *at != '{')) {
     end = skip_value(at);
   } else if (*at == '[' || (*at == '{' && !may_be_extended(at))) {
     type = *at == '[' ? BSON_TYPE_ARRAY : BSON_TYPE_DOCUMENT;

@@ -9,6 +9,7 @@
 #include "common/workload/names.h"
 #include "common/workload/shape.h"
 #include "deploy/cli/plan/hash.h"
+#include "deploy/cli/test/reading.h"
 
 enum {
   MAX_SHAPE_MEMORY = 24 << 20,
@@ -22,16 +23,33 @@ enum {
   MAX_VIEW_DEPTH = 20, // MongoDB's limit
 };
 
+static void free_example(struct queries *q, uint8_t *example) {
+  uint32_t len;
+  memcpy(&len, example, sizeof len);
+  q->example_bytes -= le32toh(len) + EXAMPLE_OVERHEAD;
+  free(example);
+}
+
+static void free_examples(struct queries *q, const struct collection_queries *c) {
+  for (size_t i = 0; c && i < c->n_shapes; i++) {
+    struct query_shape *s = c->shapes[i];
+    while (s->n_examples) free_example(q, s->examples[--s->n_examples]);
+    free(s->examples);
+    s->examples = NULL;
+    s->cap = 0;
+    s->with_values = 0;
+  }
+}
+
+void queries_free_examples(struct queries *q) {
+  for (size_t i = 0; i < q->n; i++) {
+    for (int channel = 0; channel < CHANNELS; channel++) free_examples(q, q->collections[i]->records[channel]);
+  }
+}
+
 static void free_queries(void *queries) {
   struct queries *q = queries;
-  for (size_t i = 0; i < q->n; i++) {
-    struct collection_queries *c = q->collections[i];
-    for (size_t j = 0; j < c->n_shapes; j++) {
-      for (size_t k = 0; k < c->shapes[j]->n_examples; k++) free(c->shapes[j]->examples[k]);
-      free(c->shapes[j]->examples);
-    }
-    map_free(c->updates, NULL);
-  }
+  queries_free_examples(q);
   map_free(q->by_ns, NULL);
   map_free(q->by_shape, NULL);
   map_free(q->views, NULL);
@@ -96,7 +114,7 @@ void queries_resolve_views(struct queries *q) {
   q->views = r.resolved;
 }
 
-struct collection_queries *queries_find(const struct queries *q, const char *ns) {
+struct queried_collection *queries_find(const struct queries *q, const char *ns) {
   return map_gets(q->by_ns, ns);
 }
 
@@ -122,27 +140,51 @@ void queries_mark_time_series(struct queries *q, const char *ns) {
     (void)map_puts(q->time_series, buf_str(&name), q);
 }
 
-static struct collection_queries *collection_of(struct queries *q, const char *ns) {
-  struct collection_queries *c = queries_find(q, ns);
+static struct queried_collection *collection_of(struct queries *q, const char *ns) {
+  struct queried_collection *c = queries_find(q, ns);
   if (c || !reserve(q, strlen(ns))) return c;
   c = arena_alloc(q->arena, sizeof *c);
-  *c = (struct collection_queries){.ns = arena_strdup(q->arena, ns), .updates = map_new()};
-  q->collections = arena_grow(q->arena, q->collections, q->n, &q->cap, sizeof(struct collection_queries *));
+  *c = (struct queried_collection){.ns = arena_strdup(q->arena, ns)};
+  q->collections = arena_grow(q->arena, q->collections, q->n, &q->cap, sizeof(struct queried_collection *));
   (void)map_puts(q->by_ns, ns, q->collections[q->n++] = c);
   return c;
 }
 
-static struct query_shape *count_shape(struct queries *q, const char *ns, const struct query_shape *like,
-                                       int64_t count) {
-  __attribute__((cleanup(buf_cleanup))) struct buf name = {0};
-  struct collection_queries *c = collection_of(q, ns);
+// Returns the record for the current provenance. Returns NULL if `c` is NULL.
+static struct collection_queries *record_of(struct queries *q, struct queried_collection *c) {
   if (!c) return NULL;
+  struct collection_queries **record = &c->records[q->provenance.channel];
+  if (!*record) {
+    *record = arena_alloc(q->arena, sizeof **record);
+    **record = (struct collection_queries){.updates = map_in_arena(q->arena)};
+  }
+  return *record;
+}
+
+static void count_provenance(struct queries *q, struct queried_collection *collection, int64_t count) {
+  const struct provenance *from = &q->provenance;
+  struct collection_queries *c = collection->records[from->channel];
+  if (from->is_filtered) c->filtered += count;
+  if (from->is_of_mongod) c->of_mongod += count;
+  if (from->is_of_test_report) c->of_test_report += count;
+  if (from->role == SERVER_SECONDARY) c->of_secondary += count;
+  if (from->channel == CHANNEL_SLOW) return;
+  q->has_sample_of_primary |= from->role == SERVER_PRIMARY;
+  if (!collection->has_fair_sample) free_examples(q, collection->records[CHANNEL_SLOW]);
+  collection->has_fair_sample = true;
+}
+
+static struct query_shape *count_shape(struct queries *q, struct queried_collection *collection,
+                                       const struct query_shape *like, int64_t count) {
+  __attribute__((cleanup(buf_cleanup))) struct buf name = {0};
   const uint8_t kind[] = {(uint8_t)like->method, like->has_method, like->is_upsert, like->is_collated,
                           like->is_distinct_in_transaction};
+  struct collection_queries *c = record_of(q, collection);
+  if (!c) return NULL;
   buf_add(&name, kind, sizeof kind);
   buf_add(&name, bson_get_data(like->shape), like->shape->len);
   if (like->written) buf_add(&name, bson_get_data(like->written), like->written->len);
-  buf_add(&name, ns, strlen(ns));
+  buf_add(&name, &c, sizeof(struct collection_queries *));
   struct query_shape *s = map_get(q->by_shape, name.data, name.len);
   if (!s) {
     if (!reserve(q, name.len)) return NULL;
@@ -154,18 +196,12 @@ static struct query_shape *count_shape(struct queries *q, const char *ns, const 
   }
   s->count += count;
   c->count += count;
+  count_provenance(q, collection, count);
   if (s->method > METHOD_INSERT) c->writes += count;
   return s;
 }
 
 // --- examples ---
-
-static void free_example(struct queries *q, uint8_t *example) {
-  uint32_t len;
-  memcpy(&len, example, sizeof len);
-  q->example_bytes -= le32toh(len) + EXAMPLE_OVERHEAD;
-  free(example);
-}
 
 static bool trim_examples(void *queries, const void *key, size_t len, void *value) {
   struct queries *q = queries;
@@ -230,8 +266,8 @@ static bool writes_several_fields(const bson_t *written) {
   return n == 2;
 }
 
-static void count_updates(struct queries *q, const struct statement *s, const bson_t *written, int64_t count) {
-  struct map *updates = queries_find(q, s->ns)->updates;
+static void count_updates(struct queries *q, struct map *updates, const struct statement *s, const bson_t *written,
+                          int64_t count) {
   bool writes_several = writes_several_fields(written), certain = false;
   bson_iter_t it;
   for (bson_iter_init(&it, written); bson_iter_next(&it);) {
@@ -262,7 +298,7 @@ static void count_out_stage(struct queries *q, const struct statement *s, int64_
     const char *name = BSON_ITER_HOLDS_UTF8(&stage) ? bson_iter_utf8(&stage, NULL) : doc_str(&target, "coll", "");
     buf_printf(&ns, "%.*s.%s", (int)strcspn(db, "."), db, name);
   }
-  struct collection_queries *c = ns.len ? collection_of(q, buf_str(&ns)) : NULL;
+  struct collection_queries *c = ns.len ? record_of(q, collection_of(q, buf_str(&ns))) : NULL;
   if (c) c->out_stages += count;
 }
 
@@ -283,21 +319,38 @@ bool queries_add(struct queries *q, const struct statement *s, int64_t count, bo
   shape_append(&bytes, s->filter, like.is_collated);
   doc_view(&shape, bytes.data, bytes.len);
   statement_each_change(s, add_written_path, &written);
-  struct query_shape *record = count_shape(q, s->ns, &like, count);
+  struct queried_collection *collection = collection_of(q, s->ns);
+  struct query_shape *record = count_shape(q, collection, &like, count);
   if (!record) return false;
-  bool is_join = s->method == METHOD_LOOKUP || s->method == METHOD_GRAPH_LOOKUP; // its filter has a placeholder
+  struct collection_queries *c = collection->records[q->provenance.channel];
+  if (!has_values) c->without_values += count;
+  if (q->provenance.channel == CHANNEL_SLOW && collection->has_fair_sample) return true; // only its count is needed
+  bool is_join = s->method == METHOD_LOOKUP || s->method == METHOD_GRAPH_LOOKUP;         // its filter has a placeholder
   if (has_values && !is_join && s->filter->len <= MAX_EXAMPLE_BYTES) offer_example(q, record, s->filter);
   if (s->method == METHOD_AGGREGATE) count_out_stage(q, s, count);
-  if (!bson_empty(&written)) count_updates(q, s, &written, count);
+  if (!bson_empty(&written)) count_updates(q, c->updates, s, &written, count);
   return true;
 }
 
 bool queries_add_shape(struct queries *q, const char *ns, const bson_t *shape, int64_t count) {
-  return count <= 0 || count_shape(q, ns, &(struct query_shape){.shape = shape}, count);
+  return count <= 0 || count_shape(q, collection_of(q, ns), &(struct query_shape){.shape = shape}, count);
 }
 
 bool queries_add_inserts(struct queries *q, const char *ns, int64_t documents) {
-  struct collection_queries *c = collection_of(q, ns);
-  if (c) c->inserts += documents;
-  return c != NULL;
+  struct queried_collection *collection = collection_of(q, ns);
+  struct collection_queries *c = record_of(q, collection);
+  if (!c) return false;
+  c->inserts += documents;
+  if (documents) count_provenance(q, collection, documents);
+  return true;
+}
+
+void queries_mark_sharded(struct queries *q, const char *ns) {
+  struct queried_collection *c = collection_of(q, ns);
+  if (c) c->is_sharded = true;
+}
+
+void queries_count_unread(struct queries *q, const char *ns, enum unread_reason reason) {
+  struct collection_queries *c = record_of(q, collection_of(q, ns));
+  if (c) c->unread[reason]++;
 }

@@ -1,5 +1,6 @@
 #include "deploy/cli/plan/input/query_file.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -8,10 +9,6 @@
 #include "deploy/cli/plan/input/unsupported.h"
 
 enum { MAX_FOREIGN_DOCUMENTS = 1000 }; // at the start of a BSON file, which may be a large collection
-
-void query_file_begin(struct query_file *f, const char *name, struct queries *q, struct arena *scratch) {
-  *f = (struct query_file){.name = name, .entries = {.queries = q, .scratch = scratch}};
-}
 
 // Docker's log files and `journalctl -o json` store each line as a string inside their own document.
 static const char *wrapped_line(const bson_t *doc) {
@@ -40,7 +37,8 @@ static bool take_log_reply(struct query_file *f, const bson_t *doc) {
 static void take_text(void *ctx, const char *text, size_t len) {
   struct query_file *f = ctx;
   // Most lines of a log are about something else, and parsing them would take most of the time.
-  if (json_is_log_line(text) && !strstr(text, "51803") && !strstr(text, "Slow query")) {
+  const char *id = json_is_log_line(text) ? strstr(text, "\"id\":") : NULL;
+  if (id && !entries_reads_id(strtoll(id + strlen("\"id\":"), NULL, 10)) && !strstr(text, "Slow query")) {
     entries_skip(&f->entries, SKIP_NO_QUERY);
     return;
   }
@@ -103,6 +101,7 @@ bool query_file_read(struct query_file *f, struct input *s, struct error *err) {
     if (!read_text(f, s, err)) return false;
     if (f->is_cut) guess = "is incomplete, because its compressed data ends before the first entry.";
   }
+  entries_finish(&f->entries);
   if (!has_entries(f)) f->unusable = why_no_entries(f, guess);
   return true;
 }

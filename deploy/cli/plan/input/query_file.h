@@ -14,7 +14,6 @@ struct query_file {
   bool is_cut; // the compressed data ends too early
 };
 
-void query_file_begin(struct query_file *f, const char *name, struct queries *q, struct arena *scratch);
 // Reads JSON text or BSON documents. Fails if the file is damaged.
 bool query_file_read(struct query_file *f, struct input *s, struct error *err);
 

@@ -18,7 +18,8 @@ struct search {
 struct query_file *query_sources_add(struct query_sources *s, const char *name) {
   struct arena *a = s->files->arena;
   struct query_file *f = arena_alloc(a, sizeof *f);
-  query_file_begin(f, arena_strdup(a, name), s->queries, s->scratch);
+  *f = (struct query_file){.name = arena_strdup(a, name)};
+  entries_begin(&f->entries, s->queries, s->scratch, s->hidden);
   s->all = arena_grow(a, s->all, s->n, &s->cap, sizeof(struct query_file *));
   s->all[s->n++] = f;
   return f;
@@ -66,6 +67,15 @@ static bool read_found(void *search, const struct found_file *found, struct erro
     files_use(s->files, f->name);
   }
   return true;
+}
+
+bool query_sources_may_hide_bias(const struct query_sources *s) {
+  for (size_t i = 0; i < s->n; i++) {
+    const struct entries *e = &s->all[i]->entries;
+    if (e->assumes_threshold && s->hidden->threshold_ms) return true;
+    if (e->assumes_filter && e->slow + e->filtered < e->statements && map_count(s->hidden->filtered)) return true;
+  }
+  return false;
 }
 
 bool query_sources_read(struct query_sources *s, const char *const *paths, bool accepts_empty, struct error *err) {

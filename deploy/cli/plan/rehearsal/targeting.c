@@ -130,7 +130,7 @@ static bool route_without_values(struct tally *t, const char *ns, struct error *
 }
 
 bool measure_targeting(struct session *s, struct rehearsed_collection *c, struct error *err) {
-  const struct collection_queries *queries = queries_find(s->plan->queries, c->plan->ns);
+  const struct collection_queries *queries = evidence_choose(s->plan->queries, c->plan->ns, NULL);
   struct arena *a = s->plan->arena;
   if (!queries || !queries->count) return true;
   struct tally t = {.session = s,
