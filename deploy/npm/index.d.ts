@@ -81,7 +81,7 @@ export interface Member {
   host: string;
   /** The process id, or 0 if the daemon is not running. */
   pid: number;
-  state: 'primary' | 'secondary' | 'router' | 'starting' | 'paused' | 'cut off' | 'killed' | 'ended' | 'not started' | 'stopping' | 'removed';
+  state: 'primary' | 'secondary' | 'arbiter' | 'router' | 'starting' | 'paused' | 'cut off' | 'killed' | 'ended' | 'not started' | 'stopping' | 'removed';
   /** The daemons to which its links are cut. It is missing if there are none. */
   cutFrom?: string[];
   /** The injected delay of its replies. It is missing if there is none. */
@@ -104,6 +104,8 @@ export interface Outcome {
   leads?: string;
   /** The time until that result was known, in milliseconds. */
   afterMs?: number;
+  /** Set by `restart()` if a replica set had no primary during the restart. */
+  warnings?: string[];
 }
 
 /** The steps at which each kind of operation can be held, in the order in which they occur. */

@@ -73,7 +73,12 @@ static void call_holder(struct operation *op, size_t i, void *ctx) {
                  : NULL;
 }
 
-// Fails if all members are down, or if a primary allows no faults.
+static bool is_primary_without_faults(const struct holder *m) {
+  return !m->reply && m->error.code == ERR_CommandNotFound && daemon_is(m->daemon, "primary");
+}
+
+// Fails if all members are down, or if a primary allows no faults. An external primary prevents only a new hold, so
+// that the other members can always be released.
 static bool send_action(struct operation *op, struct holder *to, size_t n, const char *action,
                         const struct hold_step *step, struct error *err) {
   bson_t *command = arena_bson(op->arena);
@@ -84,7 +89,7 @@ static bool send_action(struct operation *op, struct holder *to, size_t n, const
   bool any = false;
   for (size_t i = 0; i < n; i++) any |= to[i].reply || to[i].daemon->silent;
   for (const struct holder *m = to; m < to + n; m++) {
-    if (!m->reply && (!any || (m->error.code == ERR_CommandNotFound && daemon_is(m->daemon, "primary"))))
+    if ((!m->reply && !any) || (is_primary_without_faults(m) && !m->daemon->external))
       return error_set(err, m->error.code, "%s: %s", m->daemon->name, m->error.message);
   }
   return true;
@@ -193,6 +198,8 @@ static bool set_hold(struct operation *op, struct cluster_hold *h, const char *o
   if (h->state >= HOLD_ADVANCING)
     return error_set(err, ERR_ConflictingOperationInProgress, "A %s is already held on %s. Release it first.",
                      doc_str(h->at->reply, "operation", ""), h->at->daemon->set);
+  for (const struct holder *m = h->holders; m < h->holders + h->n; m++)
+    if (is_primary_without_faults(m)) return error_set(err, m->error.code, "%s: %s", m->daemon->name, m->error.message);
   if (!send_action(op, h->holders, h->n, "set", step, err) || !read_state(op, h, err)) return false;
   return h->state != HOLD_NONE || error_set(err, ERR_HostUnreachable, "No member of any shard has accepted the hold.");
 }

@@ -147,6 +147,7 @@ static struct daemon_list configured_members(struct operation *op, struct arena 
     if (!d) daemon_list_add(a, &unvisited, d = daemon_new(a, seeds->items[0]->set, host));
     d->name = member_name(a, doc_str(config, "_id", ""), d->id, (size_t)doc_i64(&row, "_id", 0), n);
     d->votes = doc_i64(&row, "votes", 1) > 0;
+    d->passive = doc_double(&row, "priority", 1) <= 0;
     d->hidden = doc_bool(&row, "hidden", false) || doc_bool(&row, "arbiterOnly", false);
     daemon_list_add(a, &members, d);
   }

@@ -42,7 +42,8 @@ bool election_is_possible(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
   for (size_t i = 0; i < members.n; i++) {
     const struct roster_daemon *d = members.items[i];
-    if (daemon_is_available(d) && (d->is_router || (d->votes && is_majority(count_votes(r, set, d))))) return true;
+    if (!daemon_is_available(d) || d->passive) continue;
+    if (d->is_router || (d->votes && is_majority(count_votes(r, set, d)))) return true;
   }
   return false;
 }
@@ -56,6 +57,13 @@ int64_t election_limit_ms(int64_t failover_ms) {
   return FAST_FAILOVER_LIMIT_MS + 2 * failover_ms;
 }
 
+static bool has_candidate(const struct roster *r, const char *set) {
+  struct daemon_list members = roster_set(r, set);
+  for (size_t i = 0; i < members.n; i++)
+    if (daemon_is_available(members.items[i]) && members.items[i]->votes && !members.items[i]->passive) return true;
+  return false;
+}
+
 static const char *explain_no_primary(const struct roster *r, const char *set, double seconds) {
   struct votes votes = count_votes(r, set, NULL);
   if (election_is_possible(r, set))
@@ -63,6 +71,8 @@ static const char *explain_no_primary(const struct roster *r, const char *set, d
                         votes.all ? "%s still has no primary after %.0f s" : "%s is still not available after %.0f s",
                         set, seconds);
   if (votes.all <= 1) return "no other daemon can replace it";
+  if (!has_candidate(r, set) && is_majority(votes))
+    return arena_printf(r->arena, "%s has no primary, because no available member is electable", set);
   if (is_majority(votes))
     return arena_printf(r->arena, "%s has no primary, because no member can reach a majority", set);
   return arena_printf(r->arena, "%s has no primary. An election needs a majority, and %d of %d members are available",

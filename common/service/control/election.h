@@ -13,7 +13,7 @@ struct election {
 
 // Returns the primary, or NULL. A primary that is cut from the majority does not count, because it will step down.
 struct roster_daemon *election_primary(const struct roster *r, const char *set);
-// Returns true if some available member can reach a majority.
+// Returns true if some available, electable member can reach a majority.
 bool election_is_possible(const struct roster *r, const char *set);
 // Returns true if the set has several voters.
 bool election_has_voters(const struct roster *r, const char *set);

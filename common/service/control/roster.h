@@ -20,6 +20,7 @@ struct roster_daemon {
   bool responds;            // to commands on a control connection
   bool silent;              // it is paused, or a command has timed out
   bool hidden;              // clients do not read from it, as from a hidden member or an arbiter
+  bool passive;             // its priority is 0, so it cannot become primary
   bool isolated;            // it is cut off the network
   bool retired;             // it no longer belongs to the cluster
   bool external;            // the launcher did not start it, so it cannot be a target

@@ -11,7 +11,8 @@ enum { STEP_DOWN_SECONDS = 15, CALL_MS = 20000, VOTE_MS = 5000, POLL_MS = 20 };
 bool step_down_has_successor(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
   for (size_t i = 0; i < members.n; i++)
-    if (daemon_is(members.items[i], "secondary")) return true;
+    if (daemon_is(members.items[i], "secondary") && !members.items[i]->passive && !members.items[i]->retired)
+      return true;
   return false;
 }
 
@@ -42,6 +43,9 @@ bool request_step_down(struct operation *op, const struct controller *c, const b
   struct daemon_list asked;
   struct election outcome = {0};
   if (!what) return error_set(err, ERR_BadValue, "The replica set is missing. An example is sh1.");
+  // The primary can be an external member, which is not a target.
+  const char *named = target_set_of_role(op->arena, what);
+  if (named && !strcmp(what + strlen(named), "-primary")) what = named;
   if (!target_select(c->roster, what, &asked, err)) return false;
   if (asked.items[0]->is_router)
     return error_set(err, ERR_BadValue, "A router cannot step down. Specify a replica set, such as sh1 or cfg.");

@@ -36,11 +36,17 @@ static size_t collect(const struct roster *r, bool (*matches)(const struct roste
   return out->n;
 }
 
+// Returns a higher number for a secondary that is a better target.
+static int rank_secondary(const struct roster_daemon *d) {
+  return 2 * !d->external + !d->hidden;
+}
+
 static struct roster_daemon *find_secondary(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
   struct roster_daemon *best = NULL;
   for (size_t i = 0; i < members.n; i++)
-    if (daemon_is(members.items[i], "secondary") && (!best || best->hidden)) best = members.items[i];
+    if (daemon_is(members.items[i], "secondary") && (!best || rank_secondary(members.items[i]) > rank_secondary(best)))
+      best = members.items[i];
   return best;
 }
 
@@ -68,6 +74,10 @@ static bool select_role(const struct roster *r, const char *what, struct daemon_
 
 bool target_select(const struct roster *r, const char *what, struct daemon_list *out, struct error *err) {
   if (collect(r, is_in_set, what, out) || !what || collect(r, has_name, what, out)) return true;
+  for (size_t i = 0; i < r->all.n; i++)
+    if (has_name(r->all.items[i], what))
+      return error_set(err, ERR_BadValue, "%s is a member of %s that the launcher did not start.", what,
+                       r->all.items[i]->set);
   if (!collect(r, is_service, what, out) && !collect(r, is_router_address, what, out))
     return select_role(r, what, out, err);
   return out->n == 1 ||

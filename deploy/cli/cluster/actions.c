@@ -111,6 +111,7 @@ static const struct {
 } requests[] = {
     {"add-shard", shard_add},
     {"remove-shard", shard_remove},
+    {"check-restart", maintenance_check_restart},
     {"restart", maintenance_restart},
 };
 

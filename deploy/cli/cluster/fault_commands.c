@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/control/duration.h"
 #include "common/service/faults/holds.h"
 #include "deploy/cli/cluster/ask.h"
@@ -43,7 +43,18 @@ static int send_and_print(const struct command_line *line, const bson_t *request
   return 0;
 }
 
+// Ignores errors, because the restart reports them, and because an older launcher does not know the request.
+static void warn_before_restart(const struct command_line *line) {
+  struct error ignored;
+  const bson_t *reply;
+  const char *folder = running_cluster(line->arena, line->options, &ignored), *text;
+  if (!folder || !launcher_request(line->arena, folder, request_for("check-restart", line), &reply, &ignored)) return;
+  for (struct array_reader warnings = array_at(reply, "warnings"); array_next_str(&warnings, &text);)
+    (void)fprintf(stderr, "Warning: %s\n", text);
+}
+
 int command_on_target(const char *name, struct command_line *line) {
+  if (!strcmp(name, "restart") && !locate_bypasses_launcher(line)) warn_before_restart(line);
   bson_t *request = request_for(name, line);
   if (options_has(line->options, "from")) BSON_APPEND_UTF8(request, "from", options_string(line->options, "from", ""));
   // After a fault, the user wants to know the new primary. After a restart, there is no reason to wait.

@@ -10,13 +10,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/base/buf.h"
 #include "common/net/remote/links.h"
+#include "common/service/faults/daemon_names.h"
+#include "deploy/cli/cluster/daemon_command.h"
 #include "deploy/cli/cluster/diagnostics.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/ports.h"
 
-enum { END_MS = 30000, POLL_MS = 20, MAX_ARGUMENTS = 32 };
+enum { END_MS = 30000, POLL_MS = 20 };
 
 // --- the members ---
 
@@ -55,101 +56,53 @@ bool member_ask(struct operation *op, const struct member *m, const char *comman
   return member_call(op, m, "admin", body, timeout_ms, reply, err);
 }
 
-static const char *hosts_from(const struct fleet *f, int port) {
+int port_of_host(const char *host) {
+  const char *colon = strrchr(host, ':');
+  return colon ? (int)strtol(colon + 1, NULL, 10) : 0;
+}
+
+const struct member *fleet_daemon_at(const struct fleet *f, const char *host) {
+  for (const struct member *m = f->members; m < f->members + f->n; m++)
+    if (m->port == port_of_host(host) && is_loopback_host(host)) return m;
+  return NULL;
+}
+
+const char *set_own_hosts(struct arena *a, const struct set *set) {
   const char *hosts = "";
-  for (int i = 0; i < f->settings.members; i++) {
-    hosts = arena_printf(f->arena, "%s%s127.0.0.1:%d", hosts, i ? "," : "", port + i);
-  }
+  for (struct member *m = NULL; (m = fleet_next(set->fleet, m, set));)
+    hosts = arena_printf(a, "%s%s%s", hosts, *hosts ? "," : "", m->host);
   return hosts;
 }
 
-static void add_arguments(struct member *m, const char *const more[4]) {
-  const char **end = (const char **)m->argv;
-  while (*end) end++;
-  for (size_t i = 0; i < 4 && more[i]; i++) *end++ = more[i];
+static void add_member(struct fleet *f, struct set *set, int position, int count, int port) {
+  f->members[f->n++] = (struct member){
+      .name = count == 1 ? set->name : arena_printf(f->arena, "%s-%d", set->name, position + 1),
+      .set = set,
+      .host = arena_printf(f->arena, "127.0.0.1:%d", port),
+      .port = port,
+      .how = -1,
+  };
 }
 
-// Adds the security settings and the server parameters to a daemon's command line.
-static void add_settings(const struct settings *s, struct member *m, const char *program) {
-  // Temporary data does not outlive the machine. The user's parameters come later and take precedence.
-  if (s->temporary && !is_router(m))
-    add_arguments(m, (const char *const[]){"--setParameter", "syncFiles=false", NULL, NULL});
-  if (s->long_periods && !is_router(m))
-    add_arguments(m, (const char *const[]){"--setParameter", "minBackgroundPeriodMillis=500", NULL, NULL});
-  if (s->failover_ms) {
-    const char *pace = arena_printf(m->set->fleet->arena, "failoverTimeMillis=%lld", (long long)s->failover_ms);
-    add_arguments(m, (const char *const[]){"--setParameter", pace, NULL, NULL});
-  }
-  for (const char *const *p = server_parameters_of(&s->parameters, program); *p; p++)
-    add_arguments(m, (const char *const[]){"--setParameter", *p, NULL, NULL});
-  if (!s->access.config_file) return;
-  add_arguments(m, (const char *const[]){"--config", s->access.config_file, NULL, NULL});
-  // A shard never gets a user of its own here, so its localhost exception would never end.
-  if (!is_router(m) || s->access.root_name)
-    add_arguments(m, (const char *const[]){"--setParameter", "enableLocalhostAuthBypass=false", NULL, NULL});
-}
-
-static struct member *add_member(struct fleet *f, const char *program, struct set *set, const char *name, int port) {
-  struct arena *a = f->arena;
-  struct member *m = &f->members[f->n++];
-  const char **argv = arena_zalloc(a, (MAX_ARGUMENTS + 2 * f->settings.parameters.n) * sizeof *argv);
-  const char *data = f->settings.data;
-  *m = (struct member){.name = name, .set = set, .port = port, .argv = argv, .how = -1};
-  m->host = arena_printf(a, "127.0.0.1:%d", port);
-  const char *const shared[] = {arena_printf(a, "%s/%s", f->settings.programs, program),
-                                "--port",
-                                arena_printf(a, "%d", port),
-                                "--bind_ip",
-                                strcmp(program, "mongos") != 0 ? "127.0.0.1" : f->settings.bind,
-                                "--logpath",
-                                arena_printf(a, "%s/%s.log", data, name),
-                                "--logappend",
-                                "--pidfilepath",
-                                arena_printf(a, "%s/%s.pid", data, name)};
-  memcpy(argv, shared, sizeof shared);
-  add_settings(&f->settings, m, program);
-  return m;
-}
-
-static void add_set(struct fleet *f, const char *program, const char *name_of_set, int port) {
+static struct set *add_set(struct fleet *f, const char *name, int port) {
   struct set *set = &f->sets[f->n_sets++];
-  *set = (struct set){.fleet = f, .name = name_of_set, .config_version = 1};
-  for (int i = 0; i < f->settings.members; i++) {
-    const char *name = f->settings.members == 1 ? set->name : arena_printf(f->arena, "%s-%d", set->name, i + 1);
-    struct member *m = add_member(f, program, set, name, port + i);
-    add_arguments(m, (const char *const[]){"--replSet", set->name, "--dbpath",
-                                           arena_printf(f->arena, "%s/%s", f->settings.data, name)});
-    add_arguments(m, (const char *const[]){"--initiate", hosts_from(f, port), NULL, NULL});
-  }
+  *set = (struct set){.fleet = f, .name = name, .config_version = 1};
+  for (int i = 0; i < f->settings.members; i++) add_member(f, set, i, f->settings.members, port + i);
+  return set;
 }
 
-// Only the first router adds the shards. The ports of further routers count downwards, so that the port of a shard does
-// not depend on the number of routers.
-static void add_routers(struct fleet *f, const char *shards) {
+// The ports of further routers count downwards, so that the port of a shard does not depend on the number of routers.
+static void add_routers(struct fleet *f) {
   const struct settings *s = &f->settings;
   struct set *set = &f->sets[f->n_sets++];
-  const char *hosts = "";
   *set = (struct set){.fleet = f, .name = "mongos"};
-  for (int i = 0; i < s->routers; i++) {
-    const char *name = s->routers == 1 ? set->name : arena_printf(f->arena, "%s-%d", set->name, i + 1);
-    struct member *m = add_member(f, "mongos", set, name, !i && s->router_port ? s->router_port : s->port - i);
-    add_arguments(m, (const char *const[]){"--configdb", f->config, i ? NULL : "--addShards", shards});
-    if (s->view_forwarded) add_arguments(m, (const char *const[]){"--liveViewForwarded", NULL, NULL, NULL});
-    hosts = arena_printf(f->arena, "%s%s%s", hosts, i ? "," : "", m->host);
-  }
-  f->uri = arena_printf(f->arena, "mongodb://%s/%s", hosts, s->access.uri_options);
+  for (int i = 0; i < s->routers; i++)
+    add_member(f, set, i, s->routers, !i && s->router_port ? s->router_port : s->port - i);
+  f->uri = arena_printf(f->arena, "mongodb://%s/%s", set_own_hosts(f->arena, set), s->access.uri_options);
 }
 
-static int port_of_shard(const struct settings *s, int number) {
-  return s->port + 1 + number * s->members;
-}
-
-// Returns the shard's connection string.
-static const char *add_shard(struct fleet *f, int number) {
-  const char *name = arena_printf(f->arena, "sh%d", number);
-  int port = port_of_shard(&f->settings, number);
-  add_set(f, "shardd", name, port);
-  return arena_printf(f->arena, "%s/%s", name, hosts_from(f, port));
+static struct set *add_shard(struct fleet *f, int number) {
+  return add_set(f, arena_printf(f->arena, "sh%d", number), settings_shard_port(&f->settings, number));
 }
 
 // The arrays have room for the largest cluster, so that adding a shard invalidates no pointer.
@@ -159,17 +112,14 @@ void fleet_plan(struct fleet *f) {
   f->members = arena_zalloc(f->arena, n * sizeof *f->members);
   f->sets = arena_zalloc(f->arena, (MAX_SHARDS + 2) * sizeof *f->sets);
   f->links = links_create(n, &f->links_fd);
-  add_set(f, "configsvr", "cfg", s->port + 1);
-  const char *shards = "";
-  for (int i = 1; i <= s->shards; i++)
-    shards = arena_printf(f->arena, "%s%s%s", shards, i > 1 ? ";" : "", add_shard(f, i));
-  f->config = arena_printf(f->arena, "cfg/%s", hosts_from(f, s->port + 1));
-  add_routers(f, shards);
+  (void)add_set(f, "cfg", s->port + 1);
+  for (int i = 1; i <= s->shards; i++) (void)add_shard(f, i);
+  add_routers(f);
 }
 
-struct set *fleet_add_shard(struct fleet *f, const char **address, struct error *err) {
+struct set *fleet_add_shard(struct fleet *f, struct error *err) {
   struct settings *s = &f->settings;
-  int port = port_of_shard(s, s->shards + 1);
+  int port = settings_shard_port(s, s->shards + 1);
   if (s->shards == MAX_SHARDS) {
     (void)error_set(err, ERR_BadValue, "The launcher runs at most %d shards.", MAX_SHARDS);
     return NULL;
@@ -179,25 +129,14 @@ struct set *fleet_add_shard(struct fleet *f, const char **address, struct error 
                     port, port + s->members - 1);
     return NULL;
   }
-  *address = add_shard(f, ++s->shards);
-  return settings_keep_shape(s, err) ? &f->sets[f->n_sets - 1] : NULL;
+  struct set *set = add_shard(f, ++s->shards);
+  return settings_keep_shape(s, err) ? set : NULL;
 }
 
 // --- starting ---
 
-// Writes the command line to NAME.command, so that a user can read it or start the daemon by hand.
-static void write_command(struct fleet *f, const struct member *m) {
-  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
-  for (const char *const *word = m->argv; *word; word++) {
-    buf_printf(&text, "'");
-    for (const char *c = *word; *c; c++) buf_printf(&text, *c == '\'' ? "'\\'%c" : "%c", *c);
-    buf_printf(&text, "' ");
-  }
-  (void)file_replace(arena_printf(f->arena, "%s.command", m->name), text.data, text.len, false);
-}
-
 // Runs in the child after fork(), so it may make only system calls.
-static _Noreturn void become(const struct member *m, int out, pid_t launcher, char *const *environment) {
+static _Noreturn void become(const struct member *m, const char *const *argv, int out, pid_t launcher) {
   sigset_t none;
   (void)sigemptyset(&none);
   for (int number = 1; number <= SIGTERM; number++) (void)signal(number, SIG_DFL);
@@ -211,7 +150,7 @@ static _Noreturn void become(const struct member *m, int out, pid_t launcher, ch
   (void)dup2(out, 1);
   (void)dup2(out, 2);
   if (m->set->fleet->links) (void)fcntl(m->set->fleet->links_fd, F_SETFD, 0);
-  (void)execve(m->argv[0], (char *const *)m->argv, environment);
+  (void)execve(argv[0], (char *const *)argv, environ);
   static const char failed[] = "cannot be executed\n";
   (void)!write(2, failed, sizeof failed - 1);
   _exit(127);
@@ -220,7 +159,9 @@ static _Noreturn void become(const struct member *m, int out, pid_t launcher, ch
 bool member_start(struct fleet *f, struct member *m, struct error *err) {
   if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
   if (!is_router(m) && mkdir(m->name, 0700) == 0) m->created = true;
-  write_command(f, m);
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const char *const *argv = daemon_command(a, m);
+  if (!f->checking) daemon_command_write(a, m, argv);
   int out = open(arena_printf(f->arena, "%s.out", m->name), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
   if (out < 0) return error_set(err, ERR_OperationFailed, "Cannot write to %s.", f->settings.shown);
   (void)setenv("SHARDLET_CONTROL", "control.sock", 1); // see control.h
@@ -230,7 +171,7 @@ bool member_start(struct fleet *f, struct member *m, struct error *err) {
   (void)sigfillset(&all);
   (void)sigprocmask(SIG_SETMASK, &all, &before);
   pid_t launcher = getpid(), pid = fork();
-  if (pid == 0) become(m, out, launcher, environ);
+  if (pid == 0) become(m, argv, out, launcher);
   (void)sigprocmask(SIG_SETMASK, &before, NULL);
   (void)close(out);
   if (pid < 0) return error_set(err, ERR_OperationFailed, "Cannot start %s: no process can be created.", m->name);

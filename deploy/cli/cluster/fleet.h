@@ -11,8 +11,7 @@
 struct member {
   const char *name; // "sh1-1"; "sh1" in a set of one; "mongos"
   struct set *set;
-  const char *host;        // "127.0.0.1:27019"
-  const char *const *argv; // ends with NULL; [0] is the program's path
+  const char *host; // "127.0.0.1:27019"
   int port;
   pid_t pid;                              // 0 if the daemon is not running
   int how;                                // the wait status of its last exit; -1 if it never exited
@@ -23,9 +22,13 @@ struct member {
   int64_t restarted_ms, restart_delay_ms; // of the last automatic restart
   bool created;                           // this launcher has created the member's directory
   bool removed;                           // the configuration of its replica set no longer lists it
-  bool nonvoting;
-  bool external; // a user has started it and added it to the set, so it has no pid and no argv
-  bool silent;   // of an external member: it did not reply to the last hello
+  bool nonvoting, arbiter;
+  bool hidden;           // clients do not see it, which also applies to an arbiter
+  bool passive;          // its priority is 0
+  const char *listed_as; // while its set is moving: its host in the configuration, or "" if it has none
+  bool empty;            // it had no data at the last survey (survey.h)
+  bool external;         // a user has started it and added it to the set, so it has no pid
+  bool silent;           // of an external member: it did not reply to the last hello
 };
 
 struct client; // control.c
@@ -44,6 +47,11 @@ struct set {
   int64_t config_version;  // of the newest configuration that the launcher has read
   struct member *external; // the members of that configuration that the launcher did not start
   size_t n_external;
+  const bson_t *config; // that configuration; NULL if the set still has the members of its first start
+  int pending_votes;    // the number of configured voters that have not received their votes yet
+  bool moving;          // the members may run at other addresses than the configured ones
+  bool isolated;        // the members are started so that they contact no other set
+  bool unfinished;      // a change of ports or members waits for this set (port_change.h)
 };
 
 struct fleet {
@@ -51,7 +59,6 @@ struct fleet {
   struct arena *arena; // for as long as the process lives
   struct settings settings;
   struct remotes *remotes;
-  const char *config;     // "cfg/host,host"
   const char *uri;        // the connection string, which names every router
   struct member *members; // the config servers, the shards, the routers, and then the shards of add-shard
   size_t n;
@@ -59,8 +66,11 @@ struct fleet {
   struct set *sets;   // the same order
   size_t n_sets;
   bool up, stopping;
-  bool restarting;        // a request "restart" is running
-  struct link_row *links; // a row for each member (cut_links.h); NULL if the table could not be created
+  bool checking;            // the members run only for change_check()
+  bool config_is_read_only; // the config servers could not elect a primary when a router last started
+  bool routers_wait;        // the routers cannot start until the config servers are repaired
+  bool restarting;          // a request "restart" is running
+  struct link_row *links;   // a row for each member (cut_links.h); NULL if the table could not be created
   int links_fd;
   size_t n_cut_links;
   uv_pipe_t *control;
@@ -71,8 +81,8 @@ struct fleet {
 // Creates the members from the settings, without starting them.
 void fleet_plan(struct fleet *f);
 // Creates the members of one more shard without starting them, reserves their ports, and records the new size in the
-// data directory. Sets *address to the shard's connection string. Returns NULL after an error.
-struct set *fleet_add_shard(struct fleet *f, const char **address, struct error *err);
+// data directory. Returns NULL after an error.
+struct set *fleet_add_shard(struct fleet *f, struct error *err);
 bool member_start(struct fleet *f, struct member *m, struct error *err);
 // Collects the children that have exited, and calls on_end() for each.
 void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *m));
@@ -90,6 +100,11 @@ bool member_ask(struct operation *op, const struct member *m, const char *comman
 
 struct member *fleet_next(struct fleet *f, struct member *m, const struct set *set); // m NULL: its first
 struct member *fleet_router(struct fleet *f);                                        // returns the first router
+// Returns the launcher's daemon that has this address, or NULL.
+const struct member *fleet_daemon_at(const struct fleet *f, const char *host);
+// Returns the addresses of the launcher's members of the set, separated by commas.
+const char *set_own_hosts(struct arena *a, const struct set *set);
+int port_of_host(const char *host); // returns 0 if the host has no port
 bool is_router(const struct member *m);
 bool set_is_shard(const struct set *set);
 bool member_reachable(const struct member *m); // running, not paused and not cut off

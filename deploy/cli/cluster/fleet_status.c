@@ -54,7 +54,7 @@ void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
   struct array_writer own = {arena_bson(op->arena)}, external = {arena_bson(op->arena)};
   op_parallel(op, r->all.n, read_faults, &s);
   if (f->up) (void)membership_follow_shards(op, f);
-  bool healthy = f->up;
+  bool healthy = f->up && !f->routers_wait;
   for (size_t i = 0; i < r->all.n; i++) {
     const struct member *m = r->all.items[i]->source;
     healthy &= !m->failed;

@@ -4,9 +4,11 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/leaders.h"
+#include "deploy/cli/cluster/membership.h"
 
-enum { CALL_MS = 60000, PATIENCE_MS = 60000, POLL_MS = 50 };
+enum { CALL_MS = 60000, PATIENCE_MS = 60000, POLL_MS = 50, MAX_VOTERS = 7 };
 
 struct addition {
   struct member *member;
@@ -51,6 +53,9 @@ static bool advance(struct operation *op, struct member *m, bool *done, struct e
   int64_t voters = 0;
   for (struct array_reader rows = array_at(&config, "members"); array_next_doc(&rows, &row);)
     voters += doc_i64(&row, "votes", 1);
+  // An external member that was lost before it caught up never gets its vote.
+  for (size_t i = 0; i < m->set->n_external; i++)
+    voters -= m->set->external[i].silent && !m->set->external[i].nonvoting;
   *done =
       doc_i64(status, "votingMembersCount", 0) >= voters && (m == primary || !strcmp(member_state(op, m), "secondary"));
   return true;
@@ -63,6 +68,7 @@ static bool add_step(struct operation *op, void *ctx, bool *more, struct error *
   bool done = false;
   for (struct member *m = NULL; (m = fleet_next(f, m, x->member->set));)
     if (!m->pid || f->stopping) return error_set(err, ERR_OperationFailed, "%s has exited", m->name);
+  if (!check_set_now(op, x->member->set, err)) return false;
   if (advance(op, x->member, &done, err))
     x->until_ms = loop_now_ms(op->loop) + PATIENCE_MS;
   else if (loop_now_ms(op->loop) > x->until_ms + f->settings.failover_ms)
@@ -71,24 +77,33 @@ static bool add_step(struct operation *op, void *ctx, bool *more, struct error *
   return done || op_sleep(op, POLL_MS, err);
 }
 
-static bool grow_set(struct operation *op, struct fleet *f, const struct set *set, struct error *err) {
+bool growth_check_voters(const struct set *set, struct error *err) {
+  const struct growth *g = &set->fleet->settings.growth;
+  const struct member *first = fleet_next(set->fleet, NULL, set);
+  int voters = membership_voters(set);
+  for (const struct member *m = first + g->from; m < first + g->to; m++) voters += m->removed;
+  return voters <= MAX_VOTERS ||
+         error_set(err, ERR_InvalidReplicaSetConfig,
+                   "%s would have %d voting members, including those that you added, but the limit is %d.", set->name,
+                   voters, MAX_VOTERS);
+}
+
+bool growth_add_members(struct operation *op, struct set *set, struct error *err) {
+  struct fleet *f = set->fleet;
+  struct settings *s = &f->settings;
   struct member *first = fleet_next(f, NULL, set);
-  for (struct member *m = first + f->settings.growth.from; m < first + f->settings.members; m++) {
+  if (!growth_check_voters(set, err)) return false;
+  if (!s->growth.adding) {
+    struct growth next = s->growth;
+    next.adding = true;
+    if (!growth_write(op->arena, s->data, &next, err)) return false;
+    s->growth = next;
+  }
+  for (struct member *m = first + s->growth.from; m < first + s->members; m++) {
     struct addition x = {m, loop_now_ms(op->loop) + PATIENCE_MS};
-    if (!op_in_batches(op, add_step, &x, err))
-      return error_prefix(err, "Cannot add %s. See its log in %s/, and start the cluster again", m->name,
-                          f->settings.shown);
+    if (!op_in_batches(op, add_step, &x, err)) return error_prefix(err, "Cannot add %s", m->name);
     if (!f->settings.json) (void)printf("  %s has copied the data of %s.\n", m->name, set->name);
     (void)fflush(stdout);
   }
   return true;
-}
-
-bool growth_add_members(struct operation *op, struct fleet *f, struct error *err) {
-  struct settings *s = &f->settings;
-  s->growth.adding = true;
-  if (!growth_write(op->arena, s->data, &s->growth, err)) return false;
-  for (int i = 0; i <= s->shards; i++) // the config servers come first
-    if (!grow_set(op, f, &f->sets[i], err)) return false;
-  return growth_end(err);
 }

@@ -19,12 +19,12 @@ bool growth_read(struct arena *a, const char *folder, struct growth *g) {
   // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the widths exclude an overflow
   if (!text || sscanf(text, "FROM=%1d TO=%1d ADDING=%1d", &from, &to, &adding) != 3) return false;
   if (from < 1 || to <= from || to > MAX_MEMBERS) return false;
-  *g = (struct growth){from, to, adding != 0};
+  *g = (struct growth){from, to, adding != 0, strstr(text, "CHECKED=1") != NULL};
   return true;
 }
 
 bool growth_write(struct arena *a, const char *folder, const struct growth *g, struct error *err) {
-  const char *text = arena_printf(a, "FROM=%d TO=%d ADDING=%d\n", g->from, g->to, g->adding);
+  const char *text = arena_printf(a, "FROM=%d TO=%d ADDING=%d CHECKED=%d\n", g->from, g->to, g->adding, g->checked);
   return file_replace(arena_printf(a, "%s/%s", folder, MARKER), text, strlen(text), true) ||
          error_set(err, ERR_OperationFailed, "Cannot write to %s: %s.", folder, strerror(errno));
 }

@@ -11,6 +11,7 @@
 struct growth {
   int from, to; // the numbers of members; 0 if the cluster does not grow
   bool adding;  // the sets' configurations may already list new members
+  bool checked; // release 0.4.0 did not write this field
 };
 
 // Reads cluster.growing. Returns false if no growth is pending.

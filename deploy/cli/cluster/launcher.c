@@ -9,6 +9,8 @@
 #include "common/bson/doc.h"
 #include "common/net/remote/control.h"
 #include "deploy/cli/cluster/balancing.h"
+#include "deploy/cli/cluster/change_check.h"
+#include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/control.h"
 #include "deploy/cli/cluster/demo.h"
 #include "deploy/cli/cluster/diagnostics.h"
@@ -20,12 +22,13 @@
 #include "deploy/cli/cluster/membership.h"
 #include "deploy/cli/cluster/port_change.h"
 #include "deploy/cli/cluster/process_watch.h"
+#include "deploy/cli/cluster/recovery.h"
 #include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/test/publish.h"
 #include "deploy/cli/test/router_requests.h"
 #include "deploy/cli/text.h"
 
-enum { START_MS = 60000, LOOK_AGAIN_MS = 5, N_SIGNALS = 4 };
+enum { LOOK_AGAIN_MS = 5, N_SIGNALS = 4 };
 
 struct launcher {
   struct fleet fleet;
@@ -173,7 +176,7 @@ static void describe_member(const struct fleet *f, const struct member *m) {
 static void describe(const struct fleet *f) {
   const struct settings *s = &f->settings;
   const char *kept = s->temporary ? "Stop the cluster and delete its data." : "Stop the cluster and keep its data.";
-  (void)printf("\nThe cluster is up:  %s\n\n", f->uri);
+  (void)printf("\nThe cluster is up%s:  %s\n\n", f->routers_wait ? " without its routers" : "", f->uri);
   for (size_t i = 0; i < f->n; i++)
     if (is_router(&f->members[i])) describe_member(f, &f->members[i]);
   for (size_t i = 0; i < f->n; i++)
@@ -237,56 +240,61 @@ static void leave_terminal(struct launcher *l) {
   l->ready_fd = -1;
 }
 
-static bool await_member(struct operation *op, struct fleet *f, const struct member *m, struct error *err) {
-  int64_t until = loop_now_ms(op->loop) + START_MS;
-  while (!member_answers(op, f, m)) {
-    if (!m->pid) {
-      const char *said = file_text(op->arena, arena_printf(op->arena, "%s.out", m->name));
-      return error_set(err, ERR_OperationFailed, "%s\n%s did not start. See %s/%s.log.", said ? said : "", m->name,
-                       f->settings.shown, m->name);
-    }
-    if (loop_now_ms(op->loop) > until)
-      return error_set(err, ERR_OperationFailed, "%s did not respond within %d seconds. See %s/%s.log.", m->name,
-                       START_MS / 1000, f->settings.shown, m->name);
-    if (!op_sleep(op, LOOK_AGAIN_MS, err)) return false;
-  }
-  return true;
-}
-
 // Before the router starts: who finds its port open can log in.
 static bool create_root(struct operation *op, struct fleet *f, struct error *err) {
   const struct access_settings *s = &f->settings.access;
-  return !s->root_name ||
-         (await_member(op, f, f->members, err) && access_create_root(op, f->remotes, f->config, s, err));
+  return !s->root_name || f->config_is_read_only ||
+         (member_await(op, f->members, err) &&
+          access_create_root(op, f->remotes, membership_address(op->arena, f->sets), s, err));
 }
 
-static bool change_ports(struct operation *op, struct fleet *f, struct error *err) {
-  const struct member *first_router = fleet_router(f);
-  if (!port_change_is_pending()) return true;
-  if (!f->settings.json && f->settings.growth.to)
-    (void)printf("Growing each replica set to %d members ...\n", f->settings.members);
-  else if (!f->settings.json)
-    (void)printf("Moving the cluster to port %d ...\n", f->settings.port);
-  (void)fflush(stdout);
-  for (struct member *m = f->members; m < first_router; m++)
-    if (!port_change_start(f, m, err)) return false;
-  for (const struct member *m = f->members; m < first_router; m++)
-    if (!await_member(op, f, m, err)) return false;
-  return port_change_finish(op, f, err);
+// Applies the settings to the directory. Changes nothing if they cannot be applied to the replica sets.
+static bool apply_settings(struct operation *op, struct fleet *f, struct error *err) {
+  const struct settings *s = &f->settings;
+  if (s->needs_check && !change_check(op, f, err)) return false;
+  if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
+  if (s->moves && !port_change_begin(op->arena, s, err)) return false;
+  if (!s->inferred && !settings_keep_shape(s, err)) return false;
+  return !s->moves || port_change_run(op, f, err);
 }
 
-// All at once: the router listens only after it has found the config servers and added the shards.
+// The first router listens only after it has found the config servers and added the shards.
 static bool start_all(struct operation *op, struct fleet *f, struct error *err) {
   const struct member *first_router = fleet_router(f);
-  for (struct member *m = f->members; m < f->members + f->n; m++) {
-    if (m == first_router && !create_root(op, f, err)) return false;
-    if (m == first_router + 1 && !await_member(op, f, first_router, err)) return false;
+  for (struct member *m = f->members; m < first_router; m++)
     if (!m->set->removed && !member_start(f, m, err)) return false;
+  if (!f->settings.first) {
+    for (struct member *m = NULL; (m = fleet_next(f, m, f->sets));)
+      if (!member_await(op, m, err)) return false;
+    f->routers_wait = !routers_can_start(op, f);
   }
-  for (size_t i = 0; i < f->n; i++) {
-    if (!f->members[i].set->removed && !await_member(op, f, &f->members[i], err)) return false;
-  }
+  if (!create_root(op, f, err) || (!f->routers_wait && !routers_start(op, f, err))) return false;
+  for (const struct member *m = f->members; m < first_router; m++)
+    if (!m->set->removed && !member_await(op, m, err)) return false;
   return true;
+}
+
+// A cluster whose config servers have no majority must start, so that the user can repair it.
+static bool configure(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
+  struct error cause;
+  *in_force = NULL;
+  if (!f->config_is_read_only && !f->routers_wait)
+    return balancing_set_chunk_size(op, f, err) && router_configure(op, f, in_force, err);
+  if (!f->settings.chunk_mb && !f->settings.configure) return true;
+  return error_set(err, ERR_OperationFailed,
+                   "%s Start the cluster without --chunkSize and the options of sharding tests, and repair it first.",
+                   check_set_now(op, f->sets, &cause) ? "The routers cannot start yet." : cause.message);
+}
+
+static void warn_of_lost_majorities(struct operation *op, struct fleet *f) {
+  const struct roster *r = fleet_look(op, f, NULL);
+  struct error cause;
+  for (const struct set *set = f->sets; set < fleet_router(f)->set; set++) {
+    if (set->removed || check_electable(r, set, &cause)) continue;
+    (void)fprintf(stderr, "Warning: %s Start the missing members, or remove them with a forced reconfiguration.\n",
+                  cause.message);
+  }
+  if (f->routers_wait) (void)fprintf(stderr, "Warning: The routers will start when cfg has a primary.\n");
 }
 
 // Starts the shards that were skipped as removed, if the config servers list them again or cannot be asked.
@@ -299,7 +307,7 @@ static bool start_returned_shards(struct operation *op, struct fleet *f, struct 
   for (size_t i = 0; i < f->n; i++) {
     struct member *m = &f->members[i];
     if (!skipped[i] || m->pid || (known && m->set->removed)) continue;
-    if (!member_start(f, m, err) || !await_member(op, f, m, err)) return false;
+    if (!member_start(f, m, err) || !member_await(op, m, err)) return false;
   }
   return true;
 }
@@ -310,12 +318,12 @@ static void start(struct operation *op, void *arg) {
   struct error err = {0};
   if (f->stopping) return;
   const bson_t *in_force;
-  if (change_ports(op, f, &err) && start_all(op, f, &err) && start_returned_shards(op, f, &err) &&
+  if (apply_settings(op, f, &err) && start_all(op, f, &err) && start_returned_shards(op, f, &err) &&
       settings_keep_shape(&f->settings, &err) && fleet_await_primaries(op, f, &err) &&
-      balancing_set_chunk_size(op, f, &err) && router_configure(op, f, &in_force, &err)) {
+      configure(op, f, &in_force, &err)) {
     if (f->stopping) return;
     f->up = true;
-    (void)fleet_look(op, f, NULL); // who leads
+    warn_of_lost_majorities(op, f);
     if (f->settings.json)
       describe_as_json(op, f);
     else
@@ -325,6 +333,7 @@ static void start(struct operation *op, void *arg) {
     if (f->settings.demo) demo_start(f);
     leave_terminal(l);
     log_rotation_start(f);
+    recovery_start(f);
   } else if (!f->stopping) {
     (void)fprintf(stderr, "%s\n", err.message + strspn(err.message, "\n"));
     l->failed = true;
@@ -337,7 +346,7 @@ static bool prepare(struct launcher *l, struct options *o, struct error *err) {
   if (!settings_read(f->arena, o, &f->settings, err)) return false;
   if (chdir(f->settings.data) != 0)
     return error_set(err, ERR_InvalidPath, "Cannot enter the directory %s.", f->settings.shown);
-  return f->settings.inferred || settings_keep_shape(&f->settings, err);
+  return !f->settings.first || settings_keep_shape(&f->settings, err);
 }
 
 // Returns in the child, with the descriptor on which it says that it is up. The parent ends here, as the child's start

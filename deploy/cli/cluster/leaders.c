@@ -8,9 +8,10 @@
 #include "common/bson/doc.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
+#include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/membership.h"
 
-enum { HELLO_MS = 1000, LOOK_AGAIN_MS = 20, FIRST_ELECTION_MS = 10000 };
+enum { HELLO_MS = 1000, LOOK_AGAIN_MS = 20, FIRST_ELECTION_MS = 10000, START_MS = 60000, START_POLL_MS = 5 };
 
 // Returns NULL if the daemon does not reply in time.
 static const bson_t *hello(struct operation *op, struct fleet *f, const struct member *m) {
@@ -26,6 +27,23 @@ static const bson_t *hello(struct operation *op, struct fleet *f, const struct m
 
 bool member_answers(struct operation *op, struct fleet *f, const struct member *m) {
   return member_reachable(m) && hello(op, f, m);
+}
+
+bool member_await(struct operation *op, const struct member *m, struct error *err) {
+  struct fleet *f = m->set->fleet;
+  int64_t until = loop_now_ms(op->loop) + START_MS;
+  while (!member_answers(op, f, m)) {
+    if (!m->pid) {
+      const char *said = file_text(op->arena, arena_printf(op->arena, "%s.out", m->name));
+      return error_set(err, ERR_OperationFailed, "%s\n%s did not start. See %s/%s.log.", said ? said : "", m->name,
+                       f->settings.shown, m->name);
+    }
+    if (loop_now_ms(op->loop) > until)
+      return error_set(err, ERR_OperationFailed, "%s did not respond within %d seconds. See %s/%s.log.", m->name,
+                       START_MS / 1000, f->settings.shown, m->name);
+    if (!op_sleep(op, START_POLL_MS, err)) return false;
+  }
+  return true;
 }
 
 static const char *state_of_ended(const struct member *m) {
@@ -44,13 +62,14 @@ const char *member_state(struct operation *op, struct member *m) {
   const char *condition = process_condition(m);
   if (condition) return condition;
   const bson_t *reply = hello(op, m->set->fleet, m);
+  if (reply && m->external && strcmp(doc_str(reply, "setName", m->set->name), m->set->name) != 0) reply = NULL;
   m->silent = !reply;
   if (!reply) return m->external ? "unreachable" : m->stop_signal ? "stopping" : "starting";
-  if (m->set->fleet->up) membership_follow_set(op, m, reply); // before that, it may name former ports
+  membership_follow_set(op, m, reply);
   if (is_router(m)) return "router";
-  return doc_bool(reply, "isWritablePrimary", false) ? "primary"
-         : doc_bool(reply, "secondary", false)       ? "secondary"
-                                                     : "starting";
+  if (doc_bool(reply, "isWritablePrimary", false)) return "primary";
+  if (doc_bool(reply, "secondary", false)) return "secondary";
+  return doc_bool(reply, "arbiterOnly", false) ? "arbiter" : "starting";
 }
 
 // --- rosters ---
@@ -70,6 +89,8 @@ static void add_daemon(struct roster *r, struct member *m) {
       .is_router = is_router(m),
       .is_config = m->set == m->set->fleet->sets,
       .votes = !is_router(m) && !m->removed && !m->nonvoting,
+      .hidden = m->hidden,
+      .passive = m->passive,
       .isolated = m->pid && m->cut,
       .retired = m->removed || m->set->removed,
       .external = m->external,
@@ -80,13 +101,26 @@ static void add_daemon(struct roster *r, struct member *m) {
   daemon_list_add(r->arena, &r->all, d);
 }
 
+// A member that was added but has never caught up has no vote yet, so its absence costs no majority.
+static void discount_pending_votes(struct roster *r, const struct set *set) {
+  int pending = set->pending_votes;
+  for (size_t i = r->all.n; pending && i-- > 0;) {
+    struct roster_daemon *d = r->all.items[i];
+    if (((struct member *)d->source)->set != set || !d->external || !d->votes || d->responds) continue;
+    d->votes = false;
+    pending--;
+  }
+}
+
 struct roster *fleet_roster(struct arena *a, struct fleet *f, const struct set *only) {
   struct roster *r = arena_alloc(a, sizeof *r);
   *r = (struct roster){.arena = a, .is_cut = is_cut};
   for (struct member *m = f->members; m < f->members + f->n; m++)
     if (!only || m->set == only) add_daemon(r, m);
-  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++)
+  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
     for (size_t i = 0; (!only || set == only) && i < set->n_external; i++) add_daemon(r, &set->external[i]);
+    discount_pending_votes(r, set);
+  }
   return r;
 }
 
@@ -94,7 +128,9 @@ static void look_at(struct operation *op, size_t i, void *ctx) {
   struct roster_daemon *d = ((struct roster *)ctx)->all.items[i];
   struct member *m = d->source;
   d->state = member_state(op, m);
-  if (m->external) d->responds = !m->silent;
+  if (!m->external) return;
+  d->responds = !m->silent;
+  d->votes = !m->nonvoting; // until fleet_look() discounts the pending votes again
 }
 
 static int64_t sum_of_config_versions(const struct fleet *f) {
@@ -116,6 +152,7 @@ struct roster *fleet_look(struct operation *op, struct fleet *f, const struct se
     r = fleet_roster(op->arena, f, only);
     op_parallel(op, r->all.n, look_at, r);
   } while (versions != sum_of_config_versions(f));
+  for (const struct set *set = f->sets; set < f->sets + f->n_sets; set++) discount_pending_votes(r, set);
   for (struct set *set = f->sets; !only && set < f->sets + f->n_sets; set++) {
     const struct member *primary = primary_in(r, set);
     if (primary) set->leader = primary;

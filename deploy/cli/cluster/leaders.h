@@ -9,13 +9,15 @@
 struct roster *fleet_roster(struct arena *a, struct fleet *f, const struct set *only);
 // Returns the same with the daemons' current states, in op's arena. If `only` is NULL, also updates each set->leader.
 struct roster *fleet_look(struct operation *op, struct fleet *f, const struct set *only);
-// Returns "primary", "secondary", "router", "starting" (running, but not yet serving), "paused", "cut off", "killed",
+// Returns "primary", "secondary", "arbiter", "router", "starting" (running, but not yet serving), "paused", "cut off", "killed",
 // "ended", "stopping" or "not started". An external member that does not reply is "unreachable".
 const char *member_state(struct operation *op, struct member *m);
 // Returns the current primary of a set, which may be an external member. Returns NULL if the set has none. A primary
 // that is cut from the majority does not count, because it is about to step down.
 struct member *set_leader(struct operation *op, struct fleet *f, struct set *set);
 bool member_answers(struct operation *op, struct fleet *f, const struct member *m);
+// Waits until a daemon that was just started responds. Fails if it exits, or after a minute.
+bool member_await(struct operation *op, const struct member *m, struct error *err);
 // Waits up to ten seconds until each running set has a primary. A timeout is not an error, because a user must be able
 // to start a damaged set in order to repair it.
 bool fleet_await_primaries(struct operation *op, struct fleet *f, struct error *err);

@@ -3,8 +3,9 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/control/requests.h"
+#include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/fleet_controller.h"
@@ -45,8 +46,11 @@ static bool relieve(struct operation *op, struct fleet *f, struct member *m, str
 // Waits until the member serves again, so that its replica set can spare the next one.
 static bool await_ready(struct operation *op, struct fleet *f, struct member *m, int64_t begun_us, struct error *err) {
   int64_t until = loop_now_ms(op->loop) + READY_MS;
-  while (is_in_state(op, m, "starting") && !m->removed && loop_now_ms(op->loop) < until)
+  while (is_in_state(op, m, "starting") && !m->removed && loop_now_ms(op->loop) < until) {
+    struct error ignored;
+    if (!check_set_now(op, m->set, &ignored)) break; // the member may need a primary to become a secondary
     if (!op_sleep(op, POLL_MS, err)) return false;
+  }
   if (!member_reachable(m) || loop_now_ms(op->loop) >= until)
     return error_set(err, ERR_OperationFailed, "%s is not ready after its restart. See %s/%s.log.", m->name,
                      f->settings.shown, m->name);
@@ -96,6 +100,7 @@ static void add_in_order(struct operation *op, struct set *set, const struct tar
 static bool plan_restart(struct operation *op, struct fleet *f, const char *what, struct targets *order,
                          struct error *err) {
   struct targets all;
+  (void)fleet_look(op, f, NULL); // finds the removed members
   if (!targets_find(op, f, what, &all, err)) return false;
   struct targets asked = {.members = all.members};
   for (size_t i = 0; i < all.n; i++) {
@@ -108,7 +113,62 @@ static bool plan_restart(struct operation *op, struct fleet *f, const char *what
   for (struct set *set = f->sets; set < f->sets + f->n_sets; set++)
     if (set != routers) add_in_order(op, set, &asked, order);
   add_in_order(op, routers, &asked, order);
-  return order->n || error_set(err, ERR_BadValue, "The launcher runs no current member of this replica set.");
+  if (!order->n) return error_set(err, ERR_BadValue, "The launcher runs no current member of this replica set.");
+  return !is_router(order->members[order->n - 1]) || routers_can_start(op, f) ||
+         error_set(err, ERR_HostUnreachable,
+                   "A router could not start again, because no config server is available to it.");
+}
+
+// Returns a warning if the member's set has a primary only with this member, and NULL otherwise.
+static const char *warning_for(struct roster *r, const struct member *m) {
+  struct daemon_list members = roster_set(r, m->set->name);
+  struct roster_daemon *d = NULL;
+  size_t voters = 0, others = 0;
+  for (size_t i = 0; i < members.n; i++) {
+    if (members.items[i]->source == m) d = members.items[i];
+    voters += members.items[i]->votes;
+    others += members.items[i]->votes && members.items[i]->source != m && daemon_is_available(members.items[i]);
+  }
+  if (!d || !d->responds || d->is_router || d->retired || !election_is_possible(r, d->set)) return NULL;
+  d->responds = false;
+  bool survives = election_is_possible(r, d->set);
+  d->responds = true;
+  if (survives) return NULL;
+  if (2 * others > voters)
+    return arena_printf(r->arena,
+                        "%s will have no primary while %s restarts, because no other available member is electable.",
+                        d->set, d->name);
+  return arena_printf(r->arena, "%s will lose its majority while %s restarts, and it will accept no writes meanwhile.",
+                      d->set, d->name);
+}
+
+// Appends the array `warnings` with at most one string for each set, unless it would be empty.
+static void append_warnings(struct operation *op, struct fleet *f, const char *what, const struct targets *order,
+                            bson_t *reply) {
+  struct roster *r = fleet_roster(op->arena, f, NULL);
+  struct array_writer warnings = {arena_bson(op->arena)};
+  const struct set *warned = NULL;
+  for (size_t i = 0; i < order->n; i++) {
+    const struct member *m = order->members[i];
+    // A user who restarts a whole cluster of single members expects an outage.
+    if (m->set == warned || (!what && roster_set(r, m->set->name).n == 1)) continue;
+    const char *text = warning_for(r, m);
+    if (!text) continue;
+    array_add_str(&warnings, text);
+    warned = m->set;
+  }
+  if (warnings.n) BSON_APPEND_ARRAY(reply, "warnings", warnings.array);
+}
+
+bool maintenance_check_restart(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply,
+                               struct error *err) {
+  const char *what = doc_str(request, "what", NULL);
+  struct targets order;
+  if (!plan_restart(op, f, what, &order, err)) return false;
+  for (size_t i = 0; i < order.n; i++)
+    if (!check_undisturbed(order.members[i], err)) return false;
+  append_warnings(op, f, what, &order, reply);
+  return true;
 }
 
 static bool restart_all(struct operation *op, struct fleet *f, const struct targets *order, struct error *err) {
@@ -131,7 +191,9 @@ bool maintenance_restart(struct operation *op, struct fleet *f, const bson_t *re
   if (!f->up) return error_set(err, ERR_NotYetInitialized, "The cluster is still starting.");
   if (f->restarting) return error_set(err, ERR_ConflictingOperationInProgress, "Another restart is in progress.");
   f->restarting = true;
-  bool ok = plan_restart(op, f, what, &order, err) && restart_all(op, f, &order, err);
+  bool ok = plan_restart(op, f, what, &order, err);
+  if (ok) append_warnings(op, f, what, &order, reply);
+  ok = ok && restart_all(op, f, &order, err);
   f->restarting = false;
   if (!ok) return false;
   int64_t ms = loop_now_ms(op->loop) - begun_ms;
@@ -143,6 +205,9 @@ bool maintenance_restart(struct operation *op, struct fleet *f, const bson_t *re
     text = arena_printf(a, "%s; %s is the primary", text, primary->name);
     BSON_APPEND_UTF8(reply, "leads", primary->name);
   }
+  struct error cause;
+  if (what && !primary && !check_set_now(op, order.members[0]->set, &cause))
+    text = arena_printf(a, "%s; %s", text, cause.message);
   BSON_APPEND_INT64(reply, "afterMs", ms);
   targets_append_outcome(a, &order, text, NULL, reply);
   return true;

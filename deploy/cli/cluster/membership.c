@@ -10,43 +10,90 @@ enum { CALL_MS = 1000 };
 
 // --- members ---
 
-// Returns whether `host` is the daemon's address, by number or as localhost.
+// Returns whether a configuration's `host` is the daemon, by number or as localhost.
 static bool member_has_host(const struct member *m, const char *host) {
   static const char local[] = "localhost";
-  if (!strncmp(host, local, strlen(local))) return !strcmp(host + strlen(local), strchr(m->host, ':'));
-  return !strcmp(host, m->host);
+  if (m->set->moving && !m->empty) return !strcmp(host, m->listed_as);
+  const char *own = m->set->moving ? m->listed_as : m->host;
+  return !strcmp(host, own) ||
+         (*own && !strncmp(host, local, strlen(local)) && !strcmp(host + strlen(local), strchr(own, ':')));
+}
+
+struct member *membership_find(const struct set *set, const char *host) {
+  struct member *m = fleet_next(set->fleet, NULL, set);
+  while (m && !member_has_host(m, host)) m = fleet_next(set->fleet, m, set);
+  return m;
 }
 
 // Allocates the external members again, because other fibers may still point to the former ones.
-static void adopt_config(struct set *set, const bson_t *config) {
+void membership_adopt(struct set *set, const bson_t *config) {
   struct fleet *f = set->fleet;
   bson_t list, row;
   if (!doc_doc(config, "members", &list)) return;
+  set->config = doc_copy(f->arena, config);
   set->config_version = doc_i64(config, "version", 0);
   set->external = arena_zalloc(f->arena, bson_count_keys(&list) * sizeof *set->external);
   set->n_external = 0;
+  set->pending_votes = 0;
   for (struct member *m = NULL; (m = fleet_next(f, m, set));) m->removed = true;
-  for (struct array_reader rows = array_at(config, "members"); array_next_doc(&rows, &row);) {
+  for (struct array_reader rows = array_at(set->config, "members"); array_next_doc(&rows, &row);) {
     const char *host = doc_str(&row, "host", "");
-    struct member *m = fleet_next(f, NULL, set);
-    while (m && !member_has_host(m, host)) m = fleet_next(f, m, set);
+    struct member *m = membership_find(set, host);
     if (!m) {
-      host = arena_strdup(f->arena, host);
       m = &set->external[set->n_external++];
       *m = (struct member){.name = host, .host = host, .set = set, .external = true};
     }
     m->removed = false;
     m->nonvoting = doc_i64(&row, "votes", 1) == 0;
+    m->arbiter = doc_bool(&row, "arbiterOnly", false);
+    m->hidden = m->arbiter || doc_bool(&row, "hidden", false);
+    m->passive = m->arbiter || doc_double(&row, "priority", 1) <= 0;
   }
 }
 
+int membership_voters(const struct set *set) {
+  int voters = 0;
+  for (struct member *m = NULL; (m = fleet_next(set->fleet, m, set));) voters += !m->removed && !m->nonvoting;
+  for (size_t i = 0; i < set->n_external; i++) voters += !set->external[i].nonvoting;
+  return voters;
+}
+
+void membership_count_voters(struct operation *op, const struct member *m) {
+  struct set *set = m->set;
+  const bson_t *status;
+  struct error ignored;
+  int64_t version = set->config_version;
+  if (!set->n_external || !member_ask(op, m, "replSetGetStatus", CALL_MS, &status, &ignored)) return;
+  int voters = membership_voters(set);
+  if (version == set->config_version)
+    set->pending_votes = BSON_MAX(0, voters - (int)doc_i64(status, "votingMembersCount", voters));
+}
+
 void membership_follow_set(struct operation *op, const struct member *m, const bson_t *hello) {
+  struct set *set = m->set;
   const bson_t *reply;
   bson_t config;
   struct error ignored;
-  if (doc_i64(hello, "setVersion", 0) <= m->set->config_version) return;
+  if (set->moving || is_router(m)) return;
+  // A member that a forced configuration has excluded reports no version, but it knows the other members.
+  int64_t version = doc_i64(hello, "setVersion", INT64_MAX);
+  if (version == set->config_version && set->pending_votes) membership_count_voters(op, m);
+  if (version <= set->config_version) return;
   if (!member_ask(op, m, "replSetGetConfig", CALL_MS, &reply, &ignored) || !doc_doc(reply, "config", &config)) return;
-  if (doc_i64(&config, "version", 0) > m->set->config_version) adopt_config(m->set, &config);
+  if (set->moving || doc_i64(&config, "version", 0) <= set->config_version) return;
+  membership_adopt(set, &config);
+  membership_count_voters(op, m);
+}
+
+const char *membership_address(struct arena *a, const struct set *set) {
+  const char *hosts = "";
+  bson_t row;
+  if (!set->config) return arena_printf(a, "%s/%s", set->name, set_own_hosts(a, set));
+  for (struct array_reader rows = array_at(set->config, "members"); array_next_doc(&rows, &row);) {
+    if (doc_bool(&row, "hidden", false) || doc_bool(&row, "arbiterOnly", false)) continue;
+    hosts = arena_printf(a, "%s%s%s", hosts, *hosts ? "," : "", doc_str(&row, "host", ""));
+  }
+  return arena_printf(a, "%s/%s", set->name, hosts);
 }
 
 // --- shards ---

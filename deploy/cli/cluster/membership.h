@@ -9,6 +9,16 @@
 
 // Reads the set's configuration from the member if its hello names a newer version. Ignores errors. May yield.
 void membership_follow_set(struct operation *op, const struct member *m, const bson_t *hello);
+// Updates the roles of the launcher's members and the list of external members from a configuration. Does not yield.
+void membership_adopt(struct set *set, const bson_t *config);
+// Reads set->pending_votes from the member. A new member gets its vote only when it has caught up. May yield.
+void membership_count_voters(struct operation *op, const struct member *m);
+// Returns the number of configured voters.
+int membership_voters(const struct set *set);
+// Returns the launcher's member that a host of the configuration names, or NULL.
+struct member *membership_find(const struct set *set, const char *host);
+// Returns the set's connection string. It includes external members, and omits arbiters and hidden members.
+const char *membership_address(struct arena *a, const struct set *set);
 
 // Sets set->removed for all shards from the files.
 void membership_load_shards(struct fleet *f);

@@ -5,13 +5,46 @@
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/leaders.h"
 
-enum { START_MS = 30000, LOOK_AGAIN_MS = 10, FIRST_DELAY_MS = 1000, MAX_DELAY_MS = 30000, STABLE_MS = 60000 };
+enum {
+  START_MS = 30000,
+  BLOCKED_START_MS = 1000,
+  LOOK_AGAIN_MS = 10,
+  FIRST_DELAY_MS = 1000,
+  MAX_DELAY_MS = 30000,
+  STABLE_MS = 60000
+};
+
+bool routers_can_start(struct operation *op, struct fleet *f) {
+  const struct roster *r = fleet_look(op, f, f->sets);
+  bool readable = false;
+  f->config_is_read_only = !election_is_possible(r, f->sets->name);
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct roster_daemon *d = r->all.items[i];
+    readable |= daemon_is_available(d) && !d->hidden && !d->retired;
+  }
+  // Isolated config servers may still name the shards' former ports, which can belong to another cluster.
+  return readable && !f->sets->isolated;
+}
+
+bool routers_start(struct operation *op, struct fleet *f, struct error *err) {
+  struct member *first = fleet_router(f);
+  if (!member_start(f, first, err) || !member_await(op, first, err)) return false;
+  for (struct member *m = first; (m = fleet_next(f, m, first->set));)
+    if (!member_start(f, m, err)) return false;
+  for (struct member *m = first; (m = fleet_next(f, m, first->set));)
+    if (!member_await(op, m, err)) return false;
+  return true;
+}
 
 bool member_revive(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
   struct error ignored;
+  if (is_router(m) && f->routers_wait)
+    return error_set(err, ERR_IllegalOperation, "The routers will start by themselves when cfg has a primary.");
+  bool blocked = is_router(m) && !routers_can_start(op, f);
+  if (m->pid) return true; // another request has started it meanwhile
   if (!member_start(f, m, err)) return false;
   const pid_t pid = m->pid;
-  int64_t until = loop_now_ms(op->loop) + START_MS; // a router may still be waiting for other daemons after this
+  int64_t until = loop_now_ms(op->loop) + (blocked ? BLOCKED_START_MS : START_MS);
   while (m->pid == pid && !member_answers(op, f, m) && loop_now_ms(op->loop) < until) {
     if (!op_sleep(op, LOOK_AGAIN_MS, &ignored)) break;
   }
@@ -21,7 +54,8 @@ bool member_revive(struct operation *op, struct fleet *f, struct member *m, stru
                      f->settings.shown, m->name);
   }
   m->failed = false;
-  event_say(f, "revived", m, "%s runs again (pid %ld)", m->name, (long)m->pid);
+  event_say(f, "revived", m, "%s runs again (pid %ld)%s", m->name, (long)m->pid,
+            blocked ? ", but it waits for a config server" : "");
   return true;
 }
 
@@ -36,6 +70,12 @@ static void restart(struct operation *op, void *arg) {
   m->restarted_ms = loop_now_ms(op->loop);
   int64_t begun_us = clock_mono_us();
   if (member_revive(op, f, m, &ignored)) set_unsettle(f, m->set, begun_us);
+}
+
+bool fleet_is_restarting(const struct fleet *f) {
+  for (size_t i = 0; f->settings.restart && i < f->n; i++)
+    if (f->members[i].failed) return true;
+  return f->restarting;
 }
 
 void member_restart_later(struct fleet *f, struct member *m) {

@@ -1,11 +1,19 @@
-// Restarts daemons, on request and for --restart.
+// Starts the routers, and restarts daemons on request and for --restart.
 #ifndef SHARDLET_LAUNCHER_RESTART_H
 #define SHARDLET_LAUNCHER_RESTART_H
 
 #include "deploy/cli/cluster/fleet.h"
 
-// Starts a daemon that has exited, and waits until it responds or for 30 seconds. Fails if it exits again. May yield.
+// Reads the configuration of the config servers for the routers' command lines. Returns false if a router could not
+// read a current catalog from any of them. May yield.
+bool routers_can_start(struct operation *op, struct fleet *f);
+// Starts all routers, and waits until they respond. The first one adds the shards before the others start. May yield.
+bool routers_start(struct operation *op, struct fleet *f, struct error *err);
+// Starts a daemon that has exited, and waits until it responds or for 30 seconds. Fails if it exits again. Does not
+// wait for a router that has no config server to read from. May yield.
 bool member_revive(struct operation *op, struct fleet *f, struct member *m, struct error *err);
+// Returns true if `restart` or --restart is about to bring back a daemon, so that an outage will end by itself.
+bool fleet_is_restarting(const struct fleet *f);
 // Restarts a failed daemon in a fiber of its own. The delay grows if the daemon fails repeatedly.
 void member_restart_later(struct fleet *f, struct member *m);
 

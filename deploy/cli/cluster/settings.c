@@ -19,6 +19,10 @@ int settings_ports(const struct settings *s) {
   return (s->shards + 1) * s->members + s->routers;
 }
 
+int settings_shard_port(const struct settings *s, int number) {
+  return s->port + 1 + number * s->members;
+}
+
 // --- the folder ---
 
 static bool make_folder(struct arena *a, struct settings *s, struct error *err) {
@@ -51,9 +55,18 @@ static bool take_folder(struct arena *a, struct settings *s, struct error *err) 
 // Compares --members with the `kept` members of each replica set, and sets s->growth.
 static bool check_members(struct arena *a, const struct options *o, struct settings *s, int kept, struct error *err) {
   bool growing = growth_read(a, s->data, &s->growth);
+  s->resumes = growing || port_change_is_pending(a, s);
   if (growing) kept = s->growth.to;
   if (!options_has(o, "members")) s->members = kept;
   if (s->members == kept) return true;
+  // Release 0.4.0 began a growth without a check, so its user may be trying to get the former cluster back.
+  if (s->resumes && !s->growth.checked && s->members < kept) {
+    (void)fprintf(stderr,
+                  "Warning: --members %d is ignored, because the cluster in %s has begun to grow to %d members.\n",
+                  s->members, s->shown, kept);
+    s->members = kept;
+    return true;
+  }
   if (growing)
     return error_set(err, ERR_BadValue,
                      "The cluster in %s was interrupted while it grew. Start it with --members %d to complete that.",
@@ -63,13 +76,13 @@ static bool check_members(struct arena *a, const struct options *o, struct setti
                      "The cluster in %s has %d members in each replica set, and --members cannot reduce them. Omit the "
                      "option, or choose another directory with --data DIR.",
                      s->shown, kept);
-  s->growth = (struct growth){.from = kept, .to = s->members};
+  s->growth = (struct growth){.from = kept, .to = s->members, .checked = true};
+  s->needs_check = !s->inferred;
   return growth_check(a, s->data, s->shards, &s->growth, err);
 }
 
-// Completes the settings from the folder's cluster, and sets *former_port to its port, or to 0 if that is unknown.
-static bool check_shape(struct arena *a, const struct options *o, struct settings *s, int *former_port,
-                        struct error *err) {
+// Completes the settings from the folder's cluster, and sets s->former.
+static bool check_shape(struct arena *a, const struct options *o, struct settings *s, struct error *err) {
   struct cluster_shape kept;
   if (!shape_read(a, s->data, &kept)) {
     s->inferred = shape_infer(a, s->data, &kept);
@@ -78,7 +91,7 @@ static bool check_shape(struct arena *a, const struct options *o, struct setting
     // The directory of a set's last member may be lost too.
     if (kept.members > 1 && options_has(o, "members") && s->members > kept.members) kept.members = s->members;
   }
-  *former_port = kept.port;
+  s->former = kept;
   // What was not asked for is as it was.
   if (!options_has(o, "port") && kept.port) s->port = kept.port;
   if (!options_has(o, "routers") && kept.routers) s->routers = kept.routers;
@@ -100,8 +113,8 @@ bool settings_keep_shape(const struct settings *s, struct error *err) {
          error_set(err, ERR_OperationFailed, "Cannot write to %s: %s.", s->shown, strerror(errno));
 }
 
-static bool take_ports(struct settings *s, int former_port, struct error *err) {
-  int below = s->routers - 1;
+static bool take_ports(struct settings *s, struct error *err) {
+  int below = s->routers - 1, former_port = s->former.port;
   struct error taken;
   if (!s->port && former_port > below && ports_take(former_port - below, settings_ports(s), &taken)) {
     s->port = former_port;
@@ -159,13 +172,13 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                      options_string(o, "programs", "the directory of this program"));
   if (!server_parameters_read(a, o, s->programs, &s->parameters, err)) return false;
   set_hints(a, o, s);
-  int former_port = 0;
-  if (!make_folder(a, s, err) || !take_folder(a, s, err) || !check_shape(a, o, s, &former_port, err) ||
-      !take_ports(s, former_port, err))
+  if (!make_folder(a, s, err) || !take_folder(a, s, err) || !check_shape(a, o, s, err) || !take_ports(s, err))
     return false;
   set_hints(a, o, s); // with the port that was found
   if (!programs_link(a, &s->programs, s->data, err) || !access_read(a, o, s->data, &s->access, err)) return false;
-  if (s->growth.to && !growth_begin(a, s->data, s->shards, &s->growth, err)) return false;
-  bool moves = !s->first && (s->port != former_port || s->growth.to);
-  return !moves || port_change_begin(a, s, err);
+  s->moves = !s->first && (s->port != s->former.port || s->growth.to || s->resumes);
+  bool changes = s->moves || s->shards > s->former.shards || s->routers > s->former.routers;
+  // An unfinished change is not checked, because any port must be able to complete or undo it.
+  s->needs_check |= changes && !s->first && !s->inferred && !s->resumes;
+  return true;
 }

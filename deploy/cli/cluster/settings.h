@@ -6,6 +6,7 @@
 #include "deploy/cli/cluster/growth_files.h"
 #include "deploy/cli/option_tables.h"
 #include "deploy/cli/cluster/server_parameters.h"
+#include "deploy/cli/cluster/shape.h"
 
 struct settings {
   const char *data;      // absolute; the process works in there
@@ -23,11 +24,15 @@ struct settings {
   int chunk_mb;        // 0 keeps the stored chunk size
   int64_t failover_ms; // 0 = as fast as possible
   struct growth growth;
-  long with;         // the process that the cluster ends with; 0 = none
-  bool temporary;    // the folder goes with the cluster
-  bool first;        // the folder keeps no cluster yet
-  bool inferred;     // cluster.shape was missing or damaged, and only a successful start confirms the shape
-  bool long_periods; // the members wake up less often while they are idle
+  struct cluster_shape former; // of the existing cluster; its port is 0 if it is unknown
+  bool moves;                  // the members get other ports, or the sets grow
+  bool resumes;                // an earlier start has left a change of ports or a growth unfinished
+  bool needs_check;            // change_check() must precede any change of the directory
+  long with;                   // the process that the cluster ends with; 0 = none
+  bool temporary;              // the folder goes with the cluster
+  bool first;                  // the folder keeps no cluster yet
+  bool inferred;               // cluster.shape was missing or damaged, and only a successful start confirms the shape
+  bool long_periods;           // the members wake up less often while they are idle
   bool detach, restart, json, demo, view_forwarded;
   int lock; // held on the folder's cluster.pid for as long as the process lives
 };
@@ -36,6 +41,8 @@ struct settings {
 bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err);
 // Returns the number of daemons, each of which uses one port.
 int settings_ports(const struct settings *s);
+// Returns the port of the first member of a shard. The shards are numbered from 1.
+int settings_shard_port(const struct settings *s, int number);
 // Writes down what the folder is bound to. Forgotten again when the first start has failed.
 bool settings_keep_shape(const struct settings *s, struct error *err);
 

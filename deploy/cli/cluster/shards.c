@@ -4,9 +4,11 @@
 
 #include "common/bson/doc.h"
 #include "deploy/cli/cluster/balancing.h"
+#include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
+#include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/cluster/targets.h"
 #include "deploy/cli/test/router_requests.h"
 
@@ -34,13 +36,22 @@ static bool await_primary(struct operation *op, struct fleet *f, struct set *set
   return true;
 }
 
+static bool check_addition(struct operation *op, struct fleet *f, struct error *err) {
+  const struct settings *s = &f->settings;
+  const bson_t *result;
+  return check_electable(fleet_look(op, f, NULL), f->sets, err) &&
+         check_ports_unlisted(f, settings_shard_port(s, s->shards + 1), s->members, err) &&
+         call_with_name(op, f, "ping", "", &result, err);
+}
+
 bool shard_add(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply, struct error *err) {
-  const char *address;
   const bson_t *result;
   struct targets started;
   if (!f->up) return error_set(err, ERR_NotYetInitialized, "The cluster is still starting.");
-  struct set *set = fleet_add_shard(f, &address, err);
+  if (!check_addition(op, f, err)) return false;
+  struct set *set = fleet_add_shard(f, err);
   if (!set || !targets_find(op, f, set->name, &started, err)) return false;
+  const char *address = membership_address(op->arena, set);
   for (size_t i = 0; i < started.n; i++)
     if (!member_start(f, started.members[i], err)) return false;
   event_say(f, "adding", started.members[0], "%s is starting as %s", set->name, address);
@@ -129,12 +140,29 @@ static const char *progress_text(struct arena *a, const struct set *set, const b
                       (long long)doc_i64(&remaining, "collectionsToMove", 0), (long long)doc_i64(&remaining, "dbs", 0));
 }
 
+// Checks that the config servers, the shard and a destination for its data can elect primaries.
+static bool check_removal(struct operation *op, const struct removal *x, struct error *err) {
+  struct fleet *f = x->fleet;
+  const struct roster *r = fleet_look(op, f, NULL);
+  bool others = false;
+  if (fleet_is_restarting(f)) return true;
+  if (!check_electable(r, f->sets, err)) return false;
+  if (x->set->removed) return true;
+  if (!check_electable(r, x->set, err)) return false;
+  for (const struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
+    if (!set_is_shard(set) || set == x->set || set->removed) continue;
+    if (check_electable(r, set, err)) return true;
+    others = true;
+  }
+  return !others; // removeShard rejects the last shard
+}
+
 static bool drain_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   const struct removal *x = ctx;
   struct fleet *f = x->fleet;
   const bson_t *status;
   bson_t remaining;
-  if (!call_with_name(op, f, "removeShard", x->set->name, &status, err)) return false;
+  if (!check_removal(op, x, err) || !call_with_name(op, f, "removeShard", x->set->name, &status, err)) return false;
   const char *state = doc_str(status, "state", ""), *text = progress_text(op->arena, x->set, status);
   bool completed = !strcmp(state, "completed"), ongoing = doc_doc(status, "remaining", &remaining);
   if (completed) membership_mark_shard(x->set, true);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/bson/doc.h"
+#include "deploy/cli/cluster/checks.h"
 
 // This file in the data directory spares a cluster that was never configured a command at every start.
 static const char configured_mark[] = "cluster.testing";
@@ -78,7 +79,11 @@ bool router_request_run(struct operation *op, struct fleet *f, const bson_t *req
   const bson_t *result;
   if (!f->up || f->stopping)
     return error_set(err, ERR_ShutdownInProgress, "The cluster is %s.", f->stopping ? "stopping" : "still starting");
-  bool is_report = !strcmp(doc_str(request, "do", ""), "report");
+  const char *name = doc_str(request, "do", "");
+  // These commands write to every shard, so they would otherwise fail late and leave their work half done.
+  bool resets = !strcmp(name, "reset");
+  if ((resets || !strcmp(name, "expire")) && !check_cluster_now(op, f, resets, err)) return false;
+  bool is_report = !strcmp(name, "report");
   bool ok = is_report && doc_bool(request, "final", false)
                 ? router_final_report(op, f, &result, err)
                 : router_call(op, f, router_command_for(op->arena, request), &result, err);

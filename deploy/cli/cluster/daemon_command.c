@@ -1,0 +1,86 @@
+#include "deploy/cli/cluster/daemon_command.h"
+
+#include "common/base/buf.h"
+#include "deploy/cli/cluster/folder.h"
+#include "deploy/cli/cluster/membership.h"
+
+struct words {
+  struct arena *arena;
+  const char **items;
+  size_t n, capacity;
+};
+
+static void add_word(struct words *w, const char *word) {
+  w->items = arena_grow(w->arena, w->items, w->n, &w->capacity, sizeof *w->items);
+  w->items[w->n++] = word;
+}
+
+static void add_option(struct words *w, const char *name, const char *value) {
+  add_word(w, name);
+  add_word(w, value);
+}
+
+// Adds the security settings and the server parameters.
+static void add_settings(struct words *w, const struct settings *s, const struct member *m, const char *program) {
+  // Temporary data does not outlive the machine. The user's parameters come later and take precedence.
+  if (s->temporary && !is_router(m)) add_option(w, "--setParameter", "syncFiles=false");
+  if (s->long_periods && !is_router(m)) add_option(w, "--setParameter", "minBackgroundPeriodMillis=500");
+  if (s->failover_ms)
+    add_option(w, "--setParameter", arena_printf(w->arena, "failoverTimeMillis=%lld", (long long)s->failover_ms));
+  for (const char *const *p = server_parameters_of(&s->parameters, program); *p; p++)
+    add_option(w, "--setParameter", *p);
+  if (!s->access.config_file) return;
+  add_option(w, "--config", s->access.config_file);
+  // A shard never gets a user of its own here, so its localhost exception would never end.
+  if (!is_router(m) || s->access.root_name) add_option(w, "--setParameter", "enableLocalhostAuthBypass=false");
+}
+
+static void add_member_options(struct words *w, struct fleet *f, const struct member *m) {
+  add_option(w, "--replSet", m->set->name);
+  add_option(w, "--dbpath", arena_printf(w->arena, "%s/%s", f->settings.data, m->name));
+  if (!f->checking) add_option(w, "--initiate", set_own_hosts(w->arena, m->set));
+  if (m->set->isolated) add_option(w, "--setParameter", "skipShardingConfigurationChecks=true");
+}
+
+static void add_router_options(struct words *w, struct fleet *f, const struct member *m) {
+  add_option(w, "--configdb", membership_address(w->arena, f->sets));
+  // A router does not listen until it has added the shards, which requires a primary of the config servers.
+  if (m == fleet_router(f) && !f->config_is_read_only) {
+    const char *shards = "";
+    // The shards of add-shard come after the routers, and that command adds them itself.
+    for (struct set *set = f->sets + 1; set < m->set; set++)
+      shards = arena_printf(w->arena, "%s%s%s", shards, *shards ? ";" : "", membership_address(w->arena, set));
+    add_option(w, "--addShards", shards);
+  }
+  if (f->settings.view_forwarded) add_word(w, "--liveViewForwarded");
+}
+
+const char *const *daemon_command(struct arena *a, struct member *m) {
+  struct fleet *f = m->set->fleet;
+  const struct settings *s = &f->settings;
+  const char *program = is_router(m) ? "mongos" : set_is_shard(m->set) ? "shardd" : "configsvr";
+  struct words w = {.arena = a};
+  add_word(&w, arena_printf(a, "%s/%s", s->programs, program));
+  add_option(&w, "--port", arena_printf(a, "%d", m->port));
+  add_option(&w, "--bind_ip", is_router(m) ? s->bind : "127.0.0.1");
+  add_option(&w, "--logpath", arena_printf(a, "%s/%s.log", s->data, m->name));
+  add_word(&w, "--logappend");
+  add_option(&w, "--pidfilepath", arena_printf(a, "%s/%s.pid", s->data, m->name));
+  add_settings(&w, s, m, program);
+  if (is_router(m))
+    add_router_options(&w, f, m);
+  else
+    add_member_options(&w, f, m);
+  add_word(&w, NULL);
+  return w.items;
+}
+
+void daemon_command_write(struct arena *a, const struct member *m, const char *const *argv) {
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  for (const char *const *word = argv; *word; word++) {
+    buf_printf(&text, "'");
+    for (const char *c = *word; *c; c++) buf_printf(&text, *c == '\'' ? "'\\'%c" : "%c", *c);
+    buf_printf(&text, "' ");
+  }
+  (void)file_replace(arena_printf(a, "%s.command", m->name), text.data, text.len, false);
+}

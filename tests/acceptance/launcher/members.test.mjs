@@ -1,0 +1,110 @@
+// The launcher follows changed replica sets. member-matrix.test.mjs has all combinations of commands and members.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { describe, test } from 'node:test';
+import { reservePorts } from '../../support/ports.mjs';
+import { until } from '../../support/wait.mjs';
+import { ChangedCluster, KINDS, PORTS } from './changed-sets.mjs';
+
+const NO_PRIMARY = /cannot elect a primary, because 127\.0\.0\.1:\d+ is not available/;
+const otherPort = async () => ['--port', await reservePorts(PORTS)];
+
+// The cases mostly wait for elections.
+describe('changed replica sets', { concurrency: 4 }, () => {
+  for (const [set, title, words] of [
+    ['sh1', 'an external primary', () => ['--members', 2]],
+    ['cfg', 'an external replacement', otherPort],
+    ['sh1', 'an external replacement', otherPort],
+  ]) {
+    test(`up changes a cluster whose ${set} has ${title}`, async t => {
+      const c = await new ChangedCluster(t, set).start(1), name = await c.change(KINDS[title]);
+      await c.down();
+      await c.up(...await words());
+      await c.checkData();
+      await c.awaitState(name, 'primary');
+    });
+  }
+
+  for (const [title, warning] of [
+    ['an arbiter', /sh1 will lose its majority while sh1-. restarts/],
+    ['a hidden member', /sh1 will lose its majority/],
+    ['a member without a vote', /sh1 will lose its majority/],
+  ]) {
+    test(`${title} is no successor, and it keeps its role on other ports`, async t => {
+      const c = await new ChangedCluster(t, 'sh1').start(2), name = await c.change(KINDS[title]);
+      const { code, stderr } = await c.attempt('restart', 'sh1');
+      assert.equal(code, 0, stderr);
+      assert.match(stderr, warning);
+      assert.match((await c.attempt('step-down', 'sh1')).stderr, /no secondary that could take over/);
+      await c.down();
+      await c.up(...await otherPort());
+      await c.checkData();
+      await c.awaitState(name, KINDS[title].state);
+      const [shard] = (await c.use((_, admin) => admin.command({ listShards: 1 }))).shards;
+      assert.equal(shard.host.split(',').length, KINDS[title].own.votes === 0 ? 2 : 1);
+    });
+  }
+
+  test('restart warns only if the set needs the member, and kill does not wait for a passive member', async t => {
+    const c = await new ChangedCluster(t, 'sh1').start(3), { name, host } = await c.find('primary');
+    assert.equal((await c.attempt('restart', 'sh1-secondary')).stderr, '');
+    await c.reconfigure(members => members.map(m => m.host === host ? m : { ...m, priority: 0 }));
+    assert.match(JSON.parse(await c.run('restart', name, '--json')).warnings[0], /no other available member is electable/);
+    assert.match(await c.run('kill', name), /no available member is electable/);
+  });
+
+  test('a member that was removed while it was down does not replace the member that got its _id', async t => {
+    const c = await new ChangedCluster(t, 'sh1').start(3), { name, host } = await c.find('secondary');
+    const { _id } = (await c.config()).members.find(m => m.host === host), external = await c.startExternal();
+    await c.run('kill', name);
+    await c.reconfigure(members => members.filter(m => m.host !== host));
+    await c.reconfigure(members => [...members, { _id, host: external, priority: 0 }]);
+    await c.down();
+    await c.up(...await otherPort());
+    await c.awaitState(name, 'removed');
+    await c.awaitState(external, 'secondary');
+  });
+
+  test('a change that needs the port or the vote of an added member is rejected', async t => {
+    const c = await new ChangedCluster(t, 'sh1').start(1);
+    await c.reconfigure(members => [...members, { _id: 9, host: `127.0.0.1:${c.port + 3}` }], { pendingVotes: 1 });
+    assert.match((await c.attempt('add-shard')).stderr, /is needed, but sh1 has a member there/);
+    await c.run('reset'); // the added member has never run, so the set does not need its vote
+    await c.down();
+    await c.expectRejected(['--members', 2], /is needed, but sh1 has a member there/);
+    await c.expectRejected(['--members', 7], /would have 8 voting members/);
+  });
+
+  test('a copy does not take over the added member of a running cluster', async t => {
+    const c = await new ChangedCluster(t, 'sh1').start(1), copy = new ChangedCluster(t, 'sh1');
+    await c.change(KINDS['an external primary']);
+    await c.down();
+    fs.cpSync(c.file('.'), copy.file('.'), { recursive: true });
+    await c.up();
+    await copy.expectRejected(await otherPort(), /is a copy of the cluster that runs/);
+    await c.checkData();
+  });
+
+  for (const set of ['sh1', 'cfg']) {
+    test(`${set} without a majority rejects changes, and an unfinished change completes after its repair`, async t => {
+      const c = await new ChangedCluster(t, set).start(1);
+      await c.change(KINDS['an external primary']);
+      await c.external.stop('SIGKILL');
+      for (const words of [['reset'], ['remove-shard', 'sh1']]) assert.match((await c.attempt(...words)).stderr, NO_PRIMARY);
+      await c.down();
+      await c.expectRejected(await otherPort(), NO_PRIMARY);
+      await c.expectRejected(['--members', 2], NO_PRIMARY);
+      // Release 0.4.0 wrote these files before it looked at the sets.
+      fs.writeFileSync(c.file('cluster.growing'), 'FROM=1 TO=2 ADDING=0\n');
+      fs.writeFileSync(c.file('cluster.moving'), '');
+      const { code, stderr } = await c.attemptUp('--members', 1, ...await otherPort());
+      assert.equal(code, 0, stderr);
+      assert.match(stderr, NO_PRIMARY);
+      assert.equal((await c.status()).healthy, set !== 'cfg');
+      await c.forceSurvivor();
+      await until(() => !c.markers.length);
+      await c.checkData();
+      assert.equal((await c.config()).members.length, 2);
+    });
+  }
+});
