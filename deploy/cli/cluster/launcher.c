@@ -243,7 +243,7 @@ static void leave_terminal(struct launcher *l) {
 // Before the router starts: who finds its port open can log in.
 static bool create_root(struct operation *op, struct fleet *f, struct error *err) {
   const struct access_settings *s = &f->settings.access;
-  return !s->root_name || f->config_is_read_only ||
+  return !s->root_name || f->config_is_read_only || f->routers_wait ||
          (member_await(op, f->members, err) &&
           access_create_root(op, f->remotes, membership_address(op->arena, f->sets), s, err));
 }

@@ -8,22 +8,32 @@
 enum {
   START_MS = 30000,
   BLOCKED_START_MS = 1000,
+  SECONDARY_MS = 1000,
   LOOK_AGAIN_MS = 10,
   FIRST_DELAY_MS = 1000,
   MAX_DELAY_MS = 30000,
   STABLE_MS = 60000
 };
 
+static bool has_visible(const struct roster *r, const char *state) {
+  for (size_t i = 0; i < r->all.n; i++)
+    if (daemon_is(r->all.items[i], state) && !r->all.items[i]->hidden && !r->all.items[i]->retired) return true;
+  return false;
+}
+
+// A member becomes a secondary soon after its start, unless it has crashed. It then needs a primary to recover.
 bool routers_can_start(struct operation *op, struct fleet *f) {
-  const struct roster *r = fleet_look(op, f, f->sets);
-  bool readable = false;
-  f->config_is_read_only = !election_is_possible(r, f->sets->name);
-  for (size_t i = 0; i < r->all.n; i++) {
-    const struct roster_daemon *d = r->all.items[i];
-    readable |= daemon_is_available(d) && !d->hidden && !d->retired;
-  }
+  int64_t until = loop_now_ms(op->loop) + SECONDARY_MS;
+  const struct roster *r;
+  struct error ignored;
   // Isolated config servers may still name the shards' former ports, which can belong to another cluster.
-  return readable && !f->sets->isolated;
+  if (f->sets->isolated) return false;
+  do {
+    r = fleet_look(op, f, f->sets);
+    f->config_is_read_only = !election_is_possible(r, f->sets->name);
+    if (!f->config_is_read_only || has_visible(r, "secondary") || has_visible(r, "primary")) return true;
+  } while (has_visible(r, "starting") && loop_now_ms(op->loop) < until && op_sleep(op, LOOK_AGAIN_MS, &ignored));
+  return false;
 }
 
 bool routers_start(struct operation *op, struct fleet *f, struct error *err) {

@@ -85,6 +85,19 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     await c.checkData();
   });
 
+  test('the routers wait for config servers that have crashed and lost their majority', async t => {
+    const c = await new ChangedCluster(t, 'cfg').start(1);
+    await c.change(KINDS['an external secondary']);
+    await c.external.stop('SIGKILL');
+    await c.run('kill', 'cfg');
+    await c.down();
+    const { code, stderr } = await c.attemptUp();
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, NO_PRIMARY);
+    await c.startExternal();
+    await c.checkData();
+  });
+
   for (const set of ['sh1', 'cfg']) {
     test(`${set} without a majority rejects changes, and an unfinished change completes after its repair`, async t => {
       const c = await new ChangedCluster(t, set).start(1);
