@@ -5,11 +5,12 @@
 #include "deploy/cli/plan/wording.h"
 #include "deploy/cli/text.h"
 
-enum { WIDTH = 120, MAX_NAME_WIDTH = 36, BYTES_WIDTH = 9, MAX_ROW_LINES = 22, MAX_NAMES_LENGTH = 70 };
+enum { WIDTH = 120, MAX_NAME_WIDTH = 36, BYTES_WIDTH = 9, MAX_ROW_LINES = 22, MAX_NAMES_LENGTH = 60 };
 
 struct tally {
   int64_t unlisted[VERDICTS], small, empty;
   const char *small_names;
+  bool has_cut_names;
 };
 
 static bool has_row(const struct collection_plan *c) {
@@ -35,6 +36,8 @@ static int name_width(struct arena *a, const struct plan *p) {
 
 static void add_row(struct arena *a, struct buf *out, const struct collection_plan *c, int width) {
   const char *text = verdict_text(a, c);
+  if (c->verdict == VERDICT_NOT_ENOUGH_EVIDENCE && !c->evidence.bias)
+    add_sentence(a, &text, "The input has too few %s.", c->remedy ? "queries" : "documents");
   if (c->warning_labels) add_sentence(a, &text, "Warning: %s.", c->warning_labels);
   buf_printf(out, "  %-*s %*s  ", width, text_plain(a, c->ns), BYTES_WIDTH,
              c->has_data ? size_text(a, (double)c->bytes) : "-");
@@ -46,11 +49,11 @@ static void count_unsharded(struct arena *a, struct tally *t, const struct colle
     t->empty++;
     return;
   }
-  const char *before = t->small_names, *names = arena_printf(a, "%s%s%s", before, t->small ? ", " : ": ", c->ns);
-  bool is_cut = strstr(before, ", ...") != NULL;
-  if (!is_cut)
-    t->small_names = strlen(names) <= MAX_NAMES_LENGTH || !t->small ? names : arena_printf(a, "%s, ...", before);
   t->small++;
+  if (t->has_cut_names) return;
+  t->has_cut_names = t->small > 1 && strlen(t->small_names) + strlen(c->ns) > MAX_NAMES_LENGTH;
+  t->small_names =
+      arena_printf(a, "%s%s %s", t->small_names, t->small > 1 ? "," : ":", t->has_cut_names ? "..." : c->ns);
 }
 
 static void add_unlisted(struct arena *a, struct buf *out, const struct tally *t) {

@@ -103,11 +103,10 @@ static void explain_lack_of_key(struct arena *a, const char **text, const struct
 
 static void explain_lack_of_evidence(struct arena *a, const char **text, const struct collection_plan *c) {
   static const char *const biases[BIASES] = {
-      [BIAS_SLOW] = "The input has only slow queries on it, which say little about the frequent ones.",
-      [BIAS_FILTER] = "The input has only the queries on it that a profiler filter selected.",
-      [BIAS_SHARD] = "Its queries were recorded on shards, which cannot justify another key. Each shard sees every "
-                     "broadcast, but only its own part of the targeted queries.",
-      [BIAS_SECONDARY] = "Its queries appear to come only from a secondary. Add a sample from the primary."};
+      [BIAS_SLOW] = "Slow queries say little about the frequent ones, so they cannot justify a key.",
+      [BIAS_FILTER] = "The queries that a profiler filter selects cannot justify a key.",
+      [BIAS_SHARD] = "A shard sees every broadcast, but only its part of the targeted queries.",
+      [BIAS_SECONDARY] = "The reads of a secondary cannot justify a key. Add a sample from the primary."};
   if (c->evidence.bias)
     add_sentence(a, text, "%s", biases[c->evidence.bias]);
   else if (!has_enough_operations(c))

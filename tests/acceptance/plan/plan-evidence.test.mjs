@@ -91,6 +91,7 @@ test('a sample counts completely if its settings are stated, even if most querie
 test('a small sample is not replaced by the slow queries', async () => {
   const c = await planOf(defaultLog + change({ slowms: 100 }, { slowms: 0 }) + byCustomer(4));
   assert.deepEqual([c.verdict, c.queries, c.samplingCommand], ['not-enough-evidence', 4, COMMAND]);
+  assert.match(await expectExit(0, ['plan', ...withDump]), /\nSummary\n.*app.orders .*too few queries.*setProfilingLevel/s);
 });
 
 test('a filter is a bias unless it selects by namespace or by chance', async () => {

@@ -134,11 +134,15 @@ static bool is_redacted(const bson_t *command) {
 // The entry of a write looks the same for a time series collection, so any other entry must reveal the kind.
 static bool reveals_time_series(const struct entry *x, const bson_t *attr) {
   const char *dot = strchr(x->ns, '.');
+  bson_t command, options;
+  if (!dot) return false;
+  if (time_series_of_buckets(dot + 1) || !strcmp(doc_str(attr, "collectionType", ""), "timeseries")) return true;
+  if (doc_doc(attr, "command", &command) && doc_doc(&command, "timeseries", &options) && !bson_empty(&options))
+    return true;
+  if (!doc_has(attr, "resolvedViews")) return false; // this is much faster than looking up the path
   const bson_t *chain = part_at(x->arena, attr, "resolvedViews.0.dependencyChain"); // a view may also come from $lookup
   const char *below = time_series_of_buckets(doc_str(chain, "1", ""));
-  return dot && (time_series_of_buckets(dot + 1) || (below && !strcmp(below, dot + 1)) ||
-                 !strcmp(doc_str(attr, "collectionType", ""), "timeseries") ||
-                 !bson_empty(part_at(x->arena, attr, "command.timeseries")));
+  return below && !strcmp(below, dot + 1);
 }
 
 static void skip_unread(struct entry *x, enum skip_reason reason) {
