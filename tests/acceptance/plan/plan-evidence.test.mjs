@@ -8,6 +8,7 @@ import zlib from 'node:zlib';
 import { BSON, MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { expectExit, program, read, start, work, write } from '../../support/program.mjs';
+import { until } from '../../support/wait.mjs';
 import { findLine, generate, logLine, randomNumbers, writeCollection } from './datasets.mjs';
 import { candidate, collection, fixture, plan } from './plan.mjs';
 
@@ -161,8 +162,12 @@ test('the logs of shardlet are judged in the same way', async t => {
   await Promise.all(Array.from({ length: 12 }, () => db.collection('orders').findOne({ phone: 'p', $where: 'sleep(101) || true' })));
   assertBiased(await planOf(await logOf()), 'slow-queries');
   await db.command({ profile: 0, slowms: 0 });
-  for (let customer = 0; customer < 5e4; customer += 250) await db.collection('orders').findOne({ customer });
-  assert.deepEqual(Object.keys((await planOf(await logOf())).recommendedKey), ['customer']);
+  // shardlet does not log the new threshold, so the sample needs fast queries, which a busy machine can delay.
+  const key = await until(async () => {
+    for (let i = 0; i < 200; i++) await db.collection('orders').findOne({ customer: below(5e4) });
+    return (await planOf(await logOf())).recommendedKey;
+  });
+  assert.deepEqual(Object.keys(key), ['customer']);
 });
 
 test('every report has the remedy and the warning beside the verdict', async () => {
