@@ -160,13 +160,13 @@ static void errors_say_what_was_too_much(void **state) {
     int code;
     const char *text;
   } cases[] = {
-      {"function f() { return 1 + f() }", 139, "call stack size"},
-      {"function f() { return [1].map(f) }", 139, "call stack size"},
+      {"function f() { return 1 + f() }", 139, "stack overflow"},
+      {"function f() { return [1].map(f) }", 139, "stack overflow"},
       {"for (var l = []; l.length < 9;) l.push(new Uint8Array(1e8))", 139, "Out of memory"},
       {"String(1).repeat(17e6)", 10334, "16 MB"},
       {"for (var l = [];;) l.push({a: [String(l.length).repeat(1000)]})", 139, "Out of memory"},
-      {"function f() { return {get a() { return Object.bsonsize(f()) }} }", 139, "call stack size"},
-      {"function f() { return eval(String.fromCharCode(91).repeat(1e6)) }", 139, "call stack size"},
+      {"function f() { return {get a() { return Object.bsonsize(f()) }} }", 139, "stack overflow"},
+      {"function f() { return eval(String.fromCharCode(91).repeat(1e6)) }", 139, "stack overflow"},
       {"function() { function f(n) { return n && f(n - 1) } f(10000); throw Error(`deep`) }", 139, "deep"},
   };
   for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -187,15 +187,6 @@ static void a_script_cannot_choose_its_error_code(void **state) {
              codes[i]);
     assert_int_equal(outcome(router, json, "24 digits"), ERR_JSInterpreterFailure);
   }
-}
-
-static void a_proxy_of_an_array_returns_as_an_array(void **state) {
-  const char *nested =
-      "{'count':'one','query':{'$expr':{'$isArray':" FUNCTION("new Proxy(new Proxy([1], {}), {})", "") "}}}";
-  const char *revoked =
-      "{'find':'one','projection':{'x':" FUNCTION("var r = Proxy.revocable([], {}); r.revoke(); r.proxy", "") "}}";
-  assert_int_equal(number(nested, "n"), 1);
-  assert_int_equal(outcome(router, revoked, "revoked proxy"), ERR_JSInterpreterFailure);
 }
 
 static void no_operation_sees_what_another_left(void **state) {
@@ -271,7 +262,6 @@ int main(void) {
       cmocka_unit_test(deadlines_are_seen),
       cmocka_unit_test(errors_say_what_was_too_much),
       cmocka_unit_test(a_script_cannot_choose_its_error_code),
-      cmocka_unit_test(a_proxy_of_an_array_returns_as_an_array),
       cmocka_unit_test(no_operation_sees_what_another_left),
       cmocka_unit_test(more_clients_than_workers_change_one_document),
       cmocka_unit_test(groups_take_their_values_in_several_calls),

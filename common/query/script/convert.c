@@ -16,10 +16,8 @@ static void free_original(JSRuntime *runtime, JSValue object) {
 
 void convert_begin(JSContext *js, JSValue *hooks) {
   static const JSClassDef definition = {.class_name = "Object", .finalizer = free_original};
-  JSRuntime *runtime = JS_GetRuntime(js);
-  document_class = sealed_class = JS_INVALID_CLASS_ID; // each runtime assigns its own numbers
-  JS_NewClass(runtime, JS_NewClassID(runtime, &document_class), &definition);
-  JS_NewClass(runtime, JS_NewClassID(runtime, &sealed_class), &definition);
+  JS_NewClass(JS_GetRuntime(js), JS_NewClassID(&document_class), &definition);
+  JS_NewClass(JS_GetRuntime(js), JS_NewClassID(&sealed_class), &definition);
   LOCAL_VALUE(plain, JS_NewObject(js));
   JS_SetClassProto(js, document_class, JS_GetPrototype(js, plain));
   JS_SetContextOpaque(js, hooks);
@@ -43,7 +41,7 @@ static bool fail(JSContext *js, int code, const char *message) {
 // --- into JavaScript ---
 
 static JSValue new_object_of(JSContext *js, JSClassID class, const bson_value_t *doc) {
-  LOCAL_VALUE(object, JS_NewObjectClass(js, class));
+  LOCAL_VALUE(object, JS_NewObjectClass(js, (int)class));
   void *copy = JS_IsException(object) ? NULL : js_malloc(js, doc->value.v_doc.data_len);
   if (!copy) return JS_EXCEPTION;
   JS_SetOpaque(object, memcpy(copy, doc->value.v_doc.data, doc->value.v_doc.data_len));
@@ -318,22 +316,10 @@ static bson_type_t type_if(bool ok, bson_type_t type) {
   return ok ? type : BSON_TYPE_EOD;
 }
 
-// Returns 1 for an array or a proxy of an array, 0 for any other object, and -1 for a revoked proxy.
-static int is_array(JSContext *js, JSValue object) {
-  JSValue target = JS_DupValue(js, object);
-  while (JS_IsProxy(target)) {
-    LOCAL_VALUE(proxy, target);
-    target = JS_GetProxyTarget(js, proxy);
-  }
-  int array = JS_IsException(target) ? -1 : JS_IsArray(target);
-  JS_FreeValue(js, target);
-  return array;
-}
-
 static bson_type_t put_object(struct writer *w, JSValue object) {
   JSContext *js = w->js;
   bson_value_t sealed;
-  int array = is_array(js, object);
+  int array = JS_IsArray(js, object);
   if (array) return type_if(array > 0 && put_container(w, object, true), BSON_TYPE_ARRAY);
   if (original_of(object, sealed_class, &sealed))
     return type_if(put(w, sealed.value.v_doc.data, sealed.value.v_doc.data_len), BSON_TYPE_DOCUMENT);

@@ -31,7 +31,6 @@ struct engine {
   JSContext *js;
   JSValue hooks;
   size_t stack_bytes;  // the part of the stack that scripts may use
-  size_t heap_bytes;   // the memory that QuickJS has allocated
   bool exhausted;      // memory was refused during this call
   struct buf compiled; // the library
   bson_t setup, call;
@@ -43,34 +42,26 @@ static size_t usable_size(const void *p) {
   return malloc_usable_size((void *)p);
 }
 
-static void release(void *engine, void *p) {
-  ((struct engine *)engine)->heap_bytes -= usable_size(p);
+static void release(JSMallocState *heap, void *p) {
+  heap->malloc_size -= usable_size(p);
   free(p);
 }
 
-static void *resize(void *engine, void *p, size_t size) {
+static void *resize(JSMallocState *heap, void *p, size_t size) {
   const size_t limit = (size_t)HEAP_MB << 20;
-  struct engine *e = engine;
   if (!size) {
-    release(e, p);
+    release(heap, p);
     return NULL;
   }
-  size_t others = e->heap_bytes - usable_size(p);
+  size_t others = heap->malloc_size - usable_size(p);
   void *moved = size <= limit && others + size <= limit ? realloc(p, size) : NULL;
-  if (moved) e->heap_bytes = others + usable_size(moved);
-  e->exhausted |= !moved;
+  if (moved) heap->malloc_size = others + usable_size(moved);
+  ((struct engine *)heap->opaque)->exhausted |= !moved;
   return moved;
 }
 
-static void *allocate(void *engine, size_t size) {
-  return resize(engine, NULL, size ?: 1);
-}
-
-static void *allocate_zeroed(void *engine, size_t count, size_t size) {
-  size_t bytes;
-  if (__builtin_mul_overflow(count, size, &bytes)) bytes = SIZE_MAX;
-  void *p = allocate(engine, bytes);
-  return p ? memset(p, 0, bytes) : NULL;
+static void *allocate(JSMallocState *heap, size_t size) {
+  return resize(heap, NULL, size ?: 1);
 }
 
 // --- natives ---
@@ -158,9 +149,10 @@ static const JSCFunctionListEntry NATIVES[] = {
 static void compile_library(struct engine *e) {
   JSContext *js = e->js;
   size_t len;
+  JS_SetStripInfo(JS_GetRuntime(js), JS_STRIP_DEBUG);
   LOCAL_VALUE(program, JS_Eval(js, engine_library, strlen(engine_library), "library", JS_EVAL_FLAG_COMPILE_ONLY));
-  int flags = JS_WRITE_OBJ_BYTECODE | JS_WRITE_OBJ_STRIP_SOURCE | JS_WRITE_OBJ_STRIP_DEBUG;
-  uint8_t *bytes = JS_IsException(program) ? NULL : JS_WriteObject(js, &len, program, flags);
+  JS_SetStripInfo(JS_GetRuntime(js), 0);
+  uint8_t *bytes = JS_IsException(program) ? NULL : JS_WriteObject(js, &len, program, JS_WRITE_OBJ_BYTECODE);
   if (!bytes) _exit(1);
   buf_add(&e->compiled, bytes, len);
   js_free(js, bytes);
@@ -173,26 +165,11 @@ static void free_heap(struct engine *e) {
   JS_FreeRuntime(runtime);
 }
 
-// Returns NULL if memory runs out. JS_NewContext() would also add the browser's `performance`, `atob` and `btoa`.
-static JSContext *new_context(JSRuntime *runtime) {
-  static int (*const intrinsics[])(JSContext *) = {
-      JS_AddIntrinsicBaseObjects, JS_AddIntrinsicDate,    JS_AddIntrinsicEval,   JS_AddIntrinsicRegExp,
-      JS_AddIntrinsicJSON,        JS_AddIntrinsicProxy,   JS_AddIntrinsicMapSet, JS_AddIntrinsicTypedArrays,
-      JS_AddIntrinsicPromise,     JS_AddIntrinsicWeakRef,
-  };
-  JSContext *js = JS_NewContextRaw(runtime);
-  for (size_t i = 0; js && i < sizeof intrinsics / sizeof *intrinsics; i++) {
-    if (intrinsics[i](js) != 0) return NULL;
-  }
-  return js;
-}
-
 static void new_heap(struct engine *e) {
-  static const JSMallocFunctions allocator = {allocate_zeroed, allocate, release, resize, usable_size};
+  static const JSMallocFunctions allocator = {allocate, release, resize, usable_size};
   if (e->js) free_heap(e);
-  e->heap_bytes = 0; // memory that an earlier heap has leaked must not count against this one
   JSRuntime *runtime = JS_NewRuntime2(&allocator, e);
-  JSContext *js = e->js = runtime ? new_context(runtime) : NULL;
+  JSContext *js = e->js = runtime ? JS_NewContext(runtime) : NULL;
   if (!js) _exit(1);
   JS_SetMaxStackSize(runtime, e->stack_bytes);
   convert_begin(js, &e->hooks);
