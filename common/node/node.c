@@ -13,6 +13,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/period.h"
 #include "common/net/remote/failover_time.h"
+#include "common/net/remote/realistic.h"
 #include "common/net/remote/isolation.h"
 #include "common/node/catalog/ddl_fence.h"
 #include "common/repl/members/addresses.h"
@@ -250,6 +251,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   parameters_add_cursor_timeout(&n->parameters, &n->cursor_timeout_ms);
   parameters_add_slow_step(&n->parameters);
   parameters_add_int(&n->parameters, "failoverTimeMillis", &failover_time_ms, 0, FAILOVER_TIME_LIMIT_MS, false);
+  parameters_add_bool(&n->parameters, "realisticFailures", &realistic_failures, false);
   fail_points_init(&n->parameters, !strcmp(o->program, "configsvr") ? ON_CONFIG : ON_SHARD);
   query_stats_add_parameter(&n->parameters, &n->own->query_stats_rate);
   n->spill_files = spill_files_new(n->own->arena, l, options_string(o->options, "dbpath", NULL), &n->parameters);

@@ -1,0 +1,3 @@
+#include "common/net/remote/realistic.h"
+
+bool realistic_failures;

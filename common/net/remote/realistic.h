@@ -1,0 +1,19 @@
+// The parameter realisticFailures, with which a client sees a failure as it does on MongoDB. It changes only at the start.
+//
+// It changes only waits and errors. The rules for commits and stored data stay the same, and the cluster still recovers
+// from every fault by itself. These are all its effects:
+//
+// - A failover takes MongoDB's time, unless failoverTimeMillis is set.
+// - A client's request that has reached a frozen primary waits until that member resumes or the request's limit ends.
+// - A router gives up on a replica set when MongoDB's router does, with the same error code and labels.
+//
+// - A client's majority write waits until a majority has applied it.
+// - An index build waits for all voting members that store data.
+#ifndef SHARDLET_NET_REMOTE_REALISTIC_H
+#define SHARDLET_NET_REMOTE_REALISTIC_H
+
+#include <stdbool.h>
+
+extern bool realistic_failures;
+
+#endif
