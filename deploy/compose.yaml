@@ -43,7 +43,7 @@ services:
     hostname: ${CLUSTER:-shardlet}-cfg1
     command: &cfg >-
       configsvr --replSet cfg --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
-      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
       --initiate ${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
     volumes: ["cfg1:/data"]
 
@@ -67,7 +67,7 @@ services:
     hostname: ${CLUSTER:-shardlet}-sh1a
     command: &sh1 >-
       shardd --replSet sh1 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
-      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
       --initiate ${CLUSTER:-shardlet}-sh1a:27017,${CLUSTER:-shardlet}-sh1b:27017,${CLUSTER:-shardlet}-sh1c:27017
     volumes: ["sh1a:/data"]
 
@@ -91,7 +91,7 @@ services:
     hostname: ${CLUSTER:-shardlet}-sh2a
     command: &sh2 >-
       shardd --replSet sh2 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
-      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
       --initiate ${CLUSTER:-shardlet}-sh2a:27017,${CLUSTER:-shardlet}-sh2b:27017,${CLUSTER:-shardlet}-sh2c:27017
     volumes: ["sh2a:/data"]
 
@@ -116,7 +116,7 @@ services:
     hostname: ${CLUSTER:-shardlet}-sh3a
     command: &sh3 >-
       shardd --replSet sh3 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
-      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
       --initiate ${CLUSTER:-shardlet}-sh3a:27017,${CLUSTER:-shardlet}-sh3b:27017,${CLUSTER:-shardlet}-sh3c:27017
     volumes: ["sh3a:/data"]
 
@@ -142,7 +142,7 @@ services:
     hostname: ${CLUSTER:-shardlet}-mongos1
     command: &mongos >-
       mongos --port 27017 --bind_ip_all --liveViewForwarded --setParameter enableTestCommands=${FAULTS:-1}
-      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
       --configdb cfg/${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
       --addShards "sh1/${CLUSTER:-shardlet}-sh1a:27017,${CLUSTER:-shardlet}-sh1b:27017,${CLUSTER:-shardlet}-sh1c:27017;sh2/${CLUSTER:-shardlet}-sh2a:27017,${CLUSTER:-shardlet}-sh2b:27017,${CLUSTER:-shardlet}-sh2c:27017"
     ports: ["127.0.0.1:${PORT:-27017}:27017"]

@@ -11,6 +11,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
+#include "common/net/server/connection_limit.h"
 #include "common/service/aggregation/spill_files.h"
 #include "common/service/faults/fail_command.h"
 #include "common/service/faults/faults.h"
@@ -281,6 +282,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   parameters_add_slow_step(&rt->parameters);
   parameters_add_int(&rt->parameters, "failoverTimeMillis", &failover_time_ms, 0, FAILOVER_TIME_LIMIT_MS, false);
   parameters_add_bool(&rt->parameters, "realisticFailures", &realistic_failures, false);
+  parameters_add_bool(&rt->parameters, "exemptInternalConnections", &exempt_internal_connections, false);
   query_stats_add_parameter(&rt->parameters, &rt->query_stats_rate);
   fail_points_init(&rt->parameters, ON_ROUTER);
   rt->spill_files = spill_files_new(rt->arena, rt->loop, NULL, &rt->parameters);

@@ -12,9 +12,14 @@ static const struct option cluster_options[] = {
            "Number of members in each replica set, from 1 to 7 (default: 1, or 3 with --chaos)."),
     NUMBER("routers", "N", 1, MAX_ROUTERS, "Number of routers, from 1 to 16 (default: 1)."),
     NUMBER("chunkSize", "MB", 1, 1024, "Chunk size in megabytes. The cluster keeps it (default: 128)."),
+    NUMBER("oplogSize", "MB", 1, 1 << 20,
+           "Size of the log that each member keeps for change streams, in megabytes (default: 256)."),
+    NUMBER("maxConns", "N", 5, 1000000,
+           "Maximum number of client connections to each router. The cluster's own connections do not count."),
+    FLAG("realistic", "Make a failure look to a client as it does on MongoDB, with its waits and its errors."),
     STRING("failoverTime", "TIME",
            "Time in which a replica set replaces a failed primary, from 1s to 10m. MongoDB needs about 10s (default: "
-           "as fast as possible)."),
+           "as fast as possible, or 10s with --realistic)."),
     NUMBER("port", "N", 0, 65000,
            "Port of the first router. The other daemons use neighboring ports. 0 finds free ports (default: 27017 for "
            "up, 0 for test)."),
@@ -108,6 +113,9 @@ const struct option_variable option_variables[] = {
     {"saveKeys", "SHARDLET_SAVE_KEYS"},
     {"chunkSize", "SHARDLET_CHUNK_SIZE"},
     {"failoverTime", "SHARDLET_FAILOVER_TIME"},
+    {"realistic", "SHARDLET_REALISTIC"},
+    {"oplogSize", "SHARDLET_OPLOG_SIZE"},
+    {"maxConns", "SHARDLET_MAX_CONNS"},
     {0},
 };
 

@@ -5,6 +5,7 @@
 #   mongod ARG..., -ARG...  one server, with the data in /data/db and listening on all addresses
 #   anything else           that command
 #
+# REALISTIC=1 sets the parameter realisticFailures of every server. shardlet.sh passes it to `shardlet up` and `shardlet test`.
 # If it starts as root, it gives the data folder to the user shardlet and continues as that user.
 set -euo pipefail
 # shellcheck source=deploy/image/common.sh
@@ -166,6 +167,11 @@ run_cluster() {
   exec "${arguments[@]}"
 }
 
+# The option comes first, so that the user's own value takes precedence.
+add_realistic_parameter() {
+  [[ -z ${REALISTIC:-} ]] || arguments=("${arguments[0]}" --setParameter "realisticFailures=$REALISTIC" "${arguments[@]:1}")
+}
+
 run_server() {
   local data
   data=$(setting dbpath dbPath)
@@ -185,16 +191,18 @@ run_server() {
   if needs_initialization "$data" has_server_data "$data"; then initialize_server "$data"; fi
   [[ ! -e $data/$PROVISIONAL ]] || export SHARDLET_PROVISIONAL_SET=$data/$PROVISIONAL
   unset MONGO_INITDB_ROOT_USERNAME MONGO_INITDB_ROOT_PASSWORD
+  add_realistic_parameter
   exec "${arguments[@]}"
 }
 
-# Runs mongos, shardd or configsvr with exactly the given options.
+# Runs mongos, shardd or configsvr with the given options.
 run_daemon() {
   select_server_user
   become_shardlet "$(option_value --dbpath)" "$@"
   [[ -z $root_name ]] || say "MONGO_INITDB_ROOT_USERNAME is ignored: only mongod and the default cluster create that user."
   [[ -z $(init_scripts) ]] || say "The files in $INIT_FOLDER are ignored: only mongod and the default cluster run them."
-  exec "$@"
+  add_realistic_parameter
+  exec "${arguments[@]}"
 }
 
 hide_arguments "$@"

@@ -3,6 +3,7 @@
 # `docker exec CONTAINER shardlet status` would not find the cluster. This script therefore runs it as the cluster's user.
 # shellcheck source=deploy/image/common.sh
 . /usr/lib/shardlet/image/common.sh
+[[ -z ${REALISTIC:-} ]] || export SHARDLET_REALISTIC=${SHARDLET_REALISTIC:-$REALISTIC}
 if [[ $EUID -eq 0 ]]; then
   pid=$(launcher_pid)
   # The group must match too, and `--user 1000` alone keeps the group 0.

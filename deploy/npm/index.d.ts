@@ -42,6 +42,12 @@ export interface Options extends ReportFileOptions {
   chunkSize?: number;
   /** The time in which a replica set replaces a failed primary, in milliseconds or as a text from "1s" to "10m". MongoDB needs about "10s". */
   failoverTime?: number | string;
+  /** Makes a failure look to a client as it does on MongoDB, with its waits and its errors. A failover then takes 10 seconds, unless `failoverTime` is set. */
+  realistic?: boolean;
+  /** The size of the log that each member keeps for change streams, in megabytes. The default is 256. */
+  oplogSize?: number;
+  /** The maximum number of client connections to each router, at least 5. The cluster's own connections do not count. */
+  maxConns?: number;
   /** The port of the first router. The other daemons use neighboring ports. The default, 0, finds free ports. */
   port?: number;
   /** The addresses on which the routers listen, separated by commas. The default is 127.0.0.1. */

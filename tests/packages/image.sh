@@ -57,6 +57,16 @@ rejects() {
   remove
 }
 
+case_realistic() {
+  local command
+  for command in cluster mongod 'shardd --replSet sh1 --dbpath /data --port 27017 --bind_ip_all' 'shardlet up --temporary --bind 0.0.0.0'; do
+    # shellcheck disable=SC2086 # the command has several words
+    start -e REALISTIC=1 "$full" $command
+    prints true 'db.adminCommand({getParameter: 1, realisticFailures: 1}).realisticFailures'
+    remove
+  done
+}
+
 case_cluster() {
   echo 'db.items.insertOne({})' >"$work/init/1.js"
   # shellcheck disable=SC2016
@@ -249,7 +259,7 @@ case_bitnami() {
   [[ $(docker logs "$name" 2>&1) == *'MONGODB_ROOT_PASSWORD is ignored'* ]] || fail "a password was ignored without a warning"
 }
 
-[[ $# -gt 0 ]] || set -- paths bitnami health small_container tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster
+[[ $# -gt 0 ]] || set -- paths bitnami health small_container tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster realistic
 for case; do
   reset
   "case_$case"

@@ -18,6 +18,7 @@
 #include "common/net/remote/control.h"
 #include "common/net/security/security.h"
 #include "common/net/server/balanced.h"
+#include "common/net/server/connection_limit.h"
 #include "common/net/server/cut.h"
 #include "proto/reply.h"
 
@@ -74,10 +75,20 @@ static bool passes_cut(struct connection *c, const bson_t *request) {
 }
 
 // Logs a connection at its first request, so that other daemons and checks of the port stay out of the default log.
-static void announce(struct connection *c, const bson_t *first_request) {
+// Returns false if the connection exceeds the limit for applications (connection_limit.h).
+static bool announce(struct connection *c, const bson_t *first_request) {
+  struct server *s = c->server;
   c->announced = true;
-  c->from_application = !is_from_daemon(first_request);
+  if (!is_from_daemon(first_request)) {
+    s->n_from_applications++;
+    if (exempt_internal_connections && server_exceeds_limit(s)) {
+      s->n_from_applications--;
+      return false;
+    }
+    c->from_application = true;
+  }
   log_connection(c, "Connection accepted");
+  return true;
 }
 
 void connection_begin(struct connection *c) {
@@ -95,6 +106,7 @@ static void connection_free(struct connection *c) {
   else
     s->connections = c->next;
   s->n_connections--;
+  s->n_from_applications -= c->from_application;
   if (c->on_close) c->on_close(c->upgrade_ctx);
   if (c->balanced && !s->closing) s->on_balanced_close(s->ctx, c->id);
   log_connection(c, "Connection ended");
@@ -282,12 +294,11 @@ static void answer(struct connection *c, struct operation *op) {
     refuse(c, m.request_id, m.opcode, whole, &err);
     return;
   }
-  if (!passes_cut(c, &m.body)) {
+  if (!passes_cut(c, &m.body) || (!c->announced && !announce(c, &m.body))) {
     c->ending = true;
     return;
   }
   op->control = c->control;
-  if (!c->announced) announce(c, &m.body);
   if (!c->tls && tls_mode(loop_security(s->loop)->tls) == TLS_REQUIRED) {
     (void)error_set(&err, ERR_ProtocolError, "This server takes TLS only: add tls=true to the connection string");
     refuse(c, m.request_id, m.opcode, false, &err);

@@ -18,7 +18,7 @@ struct server {
   int port;
   void (*on_balanced_close)(void *ctx, uint64_t connection); // balanced.h
   struct connection *connections;
-  size_t n_connections, n_created;
+  size_t n_connections, n_from_applications, n_created;
   bool closing;
   int32_t closing_code; // what the requests that still run were killed with
   struct event changed; // a connection has gone
@@ -79,6 +79,9 @@ struct connection {
 };
 
 extern const struct buffer_hooks connection_buffer_hooks;
+
+// Returns true, and logs the rejection, if the connection that was counted last exceeds --maxConns.
+bool server_exceeds_limit(const struct server *s);
 
 // Takes over an accepted socket; the server knows it until it is freed.
 struct connection *connection_new(struct server *s);

@@ -1,6 +1,7 @@
 #include "deploy/cli/cluster/daemon_command.h"
 
 #include "common/base/buf.h"
+#include "common/base/tunables.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/membership.h"
 
@@ -20,6 +21,18 @@ static void add_option(struct words *w, const char *name, const char *value) {
   add_word(w, value);
 }
 
+static void add_limits(struct words *w, const struct settings *s, const struct member *m) {
+  if (s->max_connections && is_router(m)) {
+    add_option(w, "--maxConns", arena_printf(w->arena, "%d", s->max_connections));
+    add_option(w, "--setParameter", "exemptInternalConnections=true");
+  }
+  if (!s->oplog_mb || is_router(m)) return;
+  // Only a snapshot shortens the log, so a small log needs more frequent snapshots.
+  int snapshot_kb = BSON_MIN(s->oplog_mb * 1024 / 2, (int)LOG_KB_DEFAULT);
+  add_option(w, "--oplogSize", arena_printf(w->arena, "%d", s->oplog_mb));
+  add_option(w, "--setParameter", arena_printf(w->arena, "logSizeKB=%d", snapshot_kb));
+}
+
 // Adds the security settings and the server parameters.
 static void add_settings(struct words *w, const struct settings *s, const struct member *m, const char *program) {
   // Temporary data does not outlive the machine. The user's parameters come later and take precedence.
@@ -27,6 +40,8 @@ static void add_settings(struct words *w, const struct settings *s, const struct
   if (s->long_periods && !is_router(m)) add_option(w, "--setParameter", "minBackgroundPeriodMillis=500");
   if (s->failover_ms)
     add_option(w, "--setParameter", arena_printf(w->arena, "failoverTimeMillis=%lld", (long long)s->failover_ms));
+  if (s->realistic) add_option(w, "--setParameter", "realisticFailures=true");
+  add_limits(w, s, m);
   for (const char *const *p = server_parameters_of(&s->parameters, program); *p; p++)
     add_option(w, "--setParameter", *p);
   if (!s->access.config_file) return;

@@ -21,8 +21,9 @@ struct settings {
   int port; // of the first router. The replica sets use the ports above it, and further routers the ports below it.
   int router_port; // replaces `port` for the first router; 0 if it does not
   int shards, members, routers;
-  int chunk_mb;        // 0 keeps the stored chunk size
-  int64_t failover_ms; // 0 = as fast as possible
+  int chunk_mb;                  // 0 keeps the stored chunk size
+  int64_t failover_ms;           // 0 = as fast as possible
+  int oplog_mb, max_connections; // 0 keeps the daemons' default
   struct growth growth;
   struct cluster_shape former; // of the existing cluster; its port is 0 if it is unknown
   bool moves;                  // the members get other ports, or the sets grow
@@ -33,7 +34,7 @@ struct settings {
   bool first;                  // the folder keeps no cluster yet
   bool inferred;               // cluster.shape was missing or damaged, and only a successful start confirms the shape
   bool long_periods;           // the members wake up less often while they are idle
-  bool detach, restart, json, demo, view_forwarded;
+  bool detach, restart, json, demo, view_forwarded, realistic;
   int lock; // held on the folder's cluster.pid for as long as the process lives
 };
 

@@ -21,8 +21,8 @@ static const char settings_file[] = "server.bson", running_suffix[] = ".running"
 // --- shardlet test ---
 
 bool own_servers_offer(const struct command_line *line, const bson_t *configure, const char *run) {
-  static const char *const inherited[] = {"shards",   "members",   "chaos",       "setParameter",
-                                          "programs", "chunkSize", "failoverTime"};
+  static const char *const inherited[] = {"shards",    "members",      "chaos",     "setParameter", "programs",
+                                          "chunkSize", "failoverTime", "realistic", "oplogSize",    "maxConns"};
   struct arena *a = line->arena;
   char self[PATH_MAX] = "", absolute[PATH_MAX];
   bson_t *settings = arena_bson(a), *options = arena_bson(a);
