@@ -1,6 +1,6 @@
 // The shard server's process: a node with the version check as its hooks, and the work of a shard around it.
 //
-// A member becomes primary in this order: stepping_up() forgets all metadata and restores critical sections from the
+// A member becomes primary in this order: stepping_up() makes all metadata unknown and restores critical sections from the
 // log, before anything is served; take_over() then drops what an earlier primary had received in vain, and starts the
 // range deleter and the recovery of migrations and DDL operations.
 #include <stdlib.h>
@@ -55,7 +55,7 @@ static const struct command *const tables[] = {
 
 static void stepping_up(struct operation *op, void *ctx) {
   struct shard *sh = ctx;
-  metadata_forget_all(sh->metadata);
+  metadata_step_up(sh->metadata);
   identity_load(sh);
   range_deleter_load(sh->deleter);
   migration_restore_sections(sh);
@@ -93,7 +93,10 @@ static void role_changed(void *ctx, enum member_state state, int64_t term) {
     background_start(sh, "takeOver", take_over, sh);
   } else {
     background_kill(sh, ERR_InterruptedDueToReplStateChange);
-    metadata_forget_all(sh->metadata);
+    if (state == MEMBER_SECONDARY)
+      metadata_step_down(sh->metadata);
+    else
+      metadata_forget_all(sh->metadata);
   }
   event_signal(&sh->changed);
 }
@@ -125,10 +128,20 @@ static struct collection *collection_of(struct applying *a, const uint8_t uuid[1
 
 // On a secondary what the primary writes to config.cache.* ends what is known here; so does a critical section.
 static void cache_changed(struct shard *sh, const char *ns, const bson_value_t *id) {
-  if (repl_is_primary(sh->node.repl) || id->value_type != BSON_TYPE_UTF8) return;
+  if (id->value_type != BSON_TYPE_UTF8) return;
   if (!strcmp(ns, CACHE_COLLECTIONS_NS) || !strcmp(ns, SECTIONS_NS))
-    metadata_invalidate(sh->metadata, id->value.v_utf8.str);
-  if (!strcmp(ns, CACHE_DATABASES_NS)) metadata_invalidate_database(sh->metadata, id->value.v_utf8.str);
+    metadata_change_applied(sh->metadata, id->value.v_utf8.str);
+  if (!strcmp(ns, CACHE_DATABASES_NS)) metadata_database_change_applied(sh->metadata, id->value.v_utf8.str);
+}
+
+// A former primary can know a database that has no row in config.cache.databases. It learns of a movePrimary or a
+// dropDatabase from the coordinator document instead.
+static void coordinator_changed(struct shard *sh, const bson_value_t *id) {
+  if (id->value_type != BSON_TYPE_DOCUMENT) return;
+  bson_t fields;
+  doc_view(&fields, id->value.v_doc.data, id->value.v_doc.data_len);
+  const char *name = doc_str(&fields, "namespace", NULL);
+  if (name && !strchr(name, '.')) metadata_database_change_applied(sh->metadata, name);
 }
 
 static bool change_applied(void *ctx, const struct change *c) {
@@ -147,6 +160,8 @@ static bool change_applied(void *ctx, const struct change *c) {
     range_deleter_applied(a->sh->deleter, &c->id, put ? &c->doc : NULL);
   else if (!strcmp(coll->ns, IDENTITY_NS) && put)
     identity_applied(a->sh, &c->doc);
+  else if (!strcmp(coll->ns, DDL_NS))
+    coordinator_changed(a->sh, &c->id);
   else
     cache_changed(a->sh, coll->ns, &c->id);
   return true;

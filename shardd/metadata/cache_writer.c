@@ -191,9 +191,9 @@ static bool flush_routing(struct operation *op, struct shard *sh, const struct r
   return fresh || l.n > BATCH_ROWS ? write_in_batches(op, sh, r, &l, fresh, err) : write_at_once(op, sh, r, &l, err);
 }
 
-// A secondary knows the table of a sharded collection only from these rows, and it asks for them if it knows nothing. If
-// there are none, no secondary has a table that could be outdated. Whatever it knew before the collection was sharded
-// or renamed, it forgot at that operation's critical section.
+// A secondary asks for these rows if it does not know the table of a sharded collection. If there are none, only a former
+// primary can have the table. It discards that table at a critical section or a range deletion, as it does whatever it
+// knew before the collection was sharded or renamed.
 static bool is_unwanted(struct operation *op, struct shard *sh, const struct routing *r) {
   return r->tracked && !r->collection.unsplittable && !read_cached(sh, op->arena, r->ns).exists;
 }

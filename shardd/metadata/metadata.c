@@ -10,6 +10,7 @@
 #include "common/base/memory.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/net/remote/failover_time.h"
+#include "shardd/background.h"
 #include "shardd/metadata/metadata_secondary.h"
 
 enum {
@@ -39,6 +40,7 @@ static void free_ns(void *p) {
   struct ns_metadata *n = p;
   routing_unref(n->routing);
   routing_unref(n->base);
+  routing_unref(n->confirmed);
   free(n->section.owner);
   free(n->section.reason);
   free(n->ns);
@@ -116,10 +118,21 @@ void metadata_unpin(struct ns_metadata *n) {
 
 // --- forgetting ---
 
-static void forget_routing(struct ns_metadata *n) {
+static void set_confirmed(struct ns_metadata *n, struct routing *r) {
+  struct routing *old = n->confirmed;
+  n->confirmed = r ? routing_ref(r) : NULL;
+  routing_unref(old);
+}
+
+static void make_unknown(struct ns_metadata *n) {
   refresh_invalidate(&n->refresh);
   routing_unref(n->routing);
   n->routing = NULL;
+}
+
+static void forget_routing(struct ns_metadata *n) {
+  make_unknown(n);
+  set_confirmed(n, NULL);
 }
 
 void metadata_invalidate(struct metadata *m, const char *ns) {
@@ -129,7 +142,7 @@ void metadata_invalidate(struct metadata *m, const char *ns) {
 
 static void forget_database(struct db_metadata *d) {
   refresh_invalidate(&d->refresh);
-  d->known = false;
+  d->known = d->confirmed = false;
 }
 
 struct prefix {
@@ -144,6 +157,7 @@ static bool forget_if_in_database(void *ctx, const void *key, size_t len, void *
   struct ns_metadata *n = value;
   if (len <= p->len || memcmp(key, p->text, p->len) != 0) return true;
   if (!p->untracked_only || (n->routing && !n->routing->tracked)) forget_routing(n);
+  if (n->confirmed && !n->confirmed->tracked) set_confirmed(n, NULL);
   // The entries of dropped databases would make each later pass slower.
   if (!p->untracked_only && !n->base) (void)drop_if_idle(p->m, key, len, n);
   return true;
@@ -165,6 +179,19 @@ void metadata_invalidate_database(struct metadata *m, const char *db) {
   forget_namespaces(m, db, false);
 }
 
+void metadata_change_applied(struct metadata *m, const char *ns) {
+  struct ns_metadata *n = metadata_find_ns(m, ns);
+  if (!n) return;
+  if (!repl_is_primary(m->sh->node.repl)) forget_routing(n);
+  if (!n->routing) set_confirmed(n, NULL);
+}
+
+void metadata_database_change_applied(struct metadata *m, const char *db) {
+  if (!repl_is_primary(m->sh->node.repl)) metadata_invalidate_database(m, db);
+  struct db_metadata *d = map_gets(m->databases, db);
+  if (d && !d->known) d->confirmed = false;
+}
+
 static bool invalidate_db(void *ctx, const void *key, size_t len, void *value) {
   forget_database(value);
   return true;
@@ -184,9 +211,21 @@ void section_end(struct critical_section *s) {
   event_signal(&s->changed);
 }
 
-static bool forget_ns(void *ctx, const void *key, size_t len, void *value) {
+void metadata_invalidate_everything(struct metadata *m) {
+  map_each(m->namespaces, invalidate_ns, NULL);
+  map_each(m->databases, invalidate_db, NULL);
+}
+
+// --- changes of role ---
+
+static struct chunk_version shard_version(const struct metadata *m, const struct routing *r) {
+  return r->tracked ? chunk_map_shard_version(r->chunks, m->sh->name) : chunk_version_unsharded();
+}
+
+static bool reset_ns(void *ctx, const void *key, size_t len, void *value) {
   struct ns_metadata *n = value;
-  forget_routing(n);
+  make_unknown(n);
+  if (n->section.owner) set_confirmed(n, NULL); // the change may have been committed (rule V8)
   routing_unref(n->base);
   n->base = NULL;
   // Another primary may have moved its ranges away and back.
@@ -196,22 +235,92 @@ static bool forget_ns(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
-static bool forget_db(void *ctx, const void *key, size_t len, void *value) {
+static bool reset_db(void *ctx, const void *key, size_t len, void *value) {
   struct db_metadata *d = value;
-  forget_database(d);
-  d->blocked = false;
+  refresh_invalidate(&d->refresh);
+  if (d->blocked) d->confirmed = false;
+  d->known = d->blocked = false;
   event_signal(&d->unblocked);
   return true;
 }
 
-void metadata_forget_all(struct metadata *m) {
-  map_each(m->namespaces, forget_ns, NULL);
-  map_each(m->databases, forget_db, NULL);
+static void reset_all(struct metadata *m) {
+  map_each(m->namespaces, reset_ns, NULL);
+  map_each(m->databases, reset_db, NULL);
 }
 
-void metadata_invalidate_everything(struct metadata *m) {
-  map_each(m->namespaces, invalidate_ns, NULL);
-  map_each(m->databases, invalidate_db, NULL);
+void metadata_forget_all(struct metadata *m) {
+  reset_all(m);
+  metadata_invalidate_everything(m);
+}
+
+void metadata_step_up(struct metadata *m) {
+  reset_all(m);
+}
+
+static bool restore_ns(void *ctx, const void *key, size_t len, void *value) {
+  struct metadata *m = ctx;
+  struct ns_metadata *n = value;
+  if (!n->confirmed) return true;
+  n->routing = routing_ref(n->confirmed);
+  n->version = shard_version(m, n->routing);
+  n->seq = ++m->last_seq;
+  return true;
+}
+
+static bool restore_db(void *ctx, const void *key, size_t len, void *value) {
+  struct db_metadata *d = value;
+  d->known = d->confirmed;
+  return true;
+}
+
+void metadata_step_down(struct metadata *m) {
+  reset_all(m);
+  map_each(m->namespaces, restore_ns, m);
+  map_each(m->databases, restore_db, NULL);
+}
+
+// --- confirming a primary's metadata ---
+
+struct confirmation {
+  struct metadata *m;
+  uint64_t seq; // of the entry that was loaded
+  char name[];  // a namespace or a database
+};
+
+// If the barrier succeeds, no other member was primary when the entry was loaded.
+static void confirm(struct operation *op, void *confirmation) {
+  struct confirmation *c = confirmation;
+  struct error err = {0};
+  if (repl_barrier(op, c->m->sh->node.repl, &err)) {
+    struct ns_metadata *n = metadata_find_ns(c->m, c->name);
+    struct db_metadata *d = map_gets(c->m->databases, c->name);
+    if (n && n->routing && n->seq == c->seq) set_confirmed(n, n->routing);
+    if (d && d->known && d->seq == c->seq) d->confirmed = true;
+  }
+  free(c);
+}
+
+// Runs in the background, so that a refresh does not wait for a majority.
+static void confirm_soon(struct metadata *m, const char *name, uint64_t seq) {
+  size_t size = strlen(name) + 1;
+  struct confirmation *c = object_new(sizeof *c + size);
+  c->m = m;
+  c->seq = seq;
+  memcpy(c->name, name, size);
+  background_start(m->sh, "confirmMetadata", confirm, c);
+}
+
+// Confirms the table that was just installed. An equal shard version proves that this shard has the same ranges in it
+// as in the confirmed table.
+static void confirm_table(struct metadata *m, struct ns_metadata *n) {
+  bool proved = !repl_in_office(m->sh->node.repl);
+  if (!proved && n->confirmed) {
+    struct chunk_version before = shard_version(m, n->confirmed);
+    proved = chunk_version_compatible(&before, &n->version);
+  }
+  set_confirmed(n, proved ? n->routing : NULL);
+  if (!proved) confirm_soon(m, n->ns, n->seq);
 }
 
 // --- a namespace's refresh ---
@@ -249,9 +358,8 @@ static bool load_from_config(struct operation *op, struct metadata *m, struct ns
 
 // Takes over the caller's reference.
 static void install(struct metadata *m, struct ns_metadata *n, struct routing *r) {
-  struct chunk_version v = r->tracked ? chunk_map_version(r->chunks) : chunk_version_unsharded();
   if (n->routing && n->routing->tracked && r->tracked) {
-    struct chunk_version old = chunk_map_version(n->routing->chunks);
+    struct chunk_version v = chunk_map_version(r->chunks), old = chunk_map_version(n->routing->chunks);
     // invariant: metadata only moves forward
     if (chunk_version_same_generation(&old, &v) && chunk_version_compare(&v, &old) <= 0) {
       routing_unref(r);
@@ -262,8 +370,9 @@ static void install(struct metadata *m, struct ns_metadata *n, struct routing *r
   routing_unref(n->base);
   n->routing = r;
   n->base = r->tracked ? routing_ref(r) : NULL;
-  n->version = r->tracked ? chunk_map_shard_version(r->chunks, m->sh->name) : v;
+  n->version = shard_version(m, r);
   n->seq = ++m->last_seq;
+  confirm_table(m, n);
 }
 
 // Of the primary, when this member is not that; it may become it meanwhile.
@@ -291,7 +400,9 @@ static bool refresh_ns(struct operation *op, struct metadata *m, struct ns_metad
     } else {
       routing_unref(r);
     }
-    if (!ok) return false;
+    if (ok) continue;
+    refresh_share_failure(op, &n->refresh, err);
+    return false;
   }
 }
 
@@ -351,15 +462,20 @@ static bool read_database(struct operation *op, struct shard *sh, const char *na
 static bool load_database(struct operation *op, struct metadata *m, struct db_metadata *d, struct error *err) {
   struct database_type t = {0};
   bool exists = false, ok = read_database(op, m->sh, d->name, &t, &exists, err);
+  if (!ok) refresh_share_failure(op, &d->refresh, err);
   if (!refresh_end(&d->refresh, ok)) return ok;
   // invariant: that a collection is untracked is known for one version of its database. Under another primary it may
   // have been sharded, of which only that one heard.
-  if (!exists || !database_version_equal(&d->version, &t.version)) forget_namespaces(m, d->name, true);
+  bool same = exists && database_version_equal(&d->version, &t.version);
+  if (!same) forget_namespaces(m, d->name, true);
   free(d->primary);
   d->primary = exists ? string_new("%s", t.primary) : NULL;
   d->version = exists ? t.version : (struct database_version){0};
   d->exists = exists;
   d->known = true;
+  d->seq = ++m->last_seq;
+  d->confirmed = !repl_in_office(m->sh->node.repl) || (d->confirmed && same);
+  if (!d->confirmed && exists) confirm_soon(m, d->name, d->seq);
   return true;
 }
 

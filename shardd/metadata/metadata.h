@@ -3,10 +3,13 @@
 // may yield.
 //
 // Invariants
-// - All metadata is unknown after start and after every step-up. A primary learns it only by reading the config server
-//   after a barrier. A secondary reads the copy that its primary has written to config.cache.*.
-// - One refresh runs for a namespace at a time, and other operations wait for it. A refresh that began before an
-//   invalidation satisfies no waiter.
+// - All metadata is unknown after start and after every step-up. A primary learns it only by reading the config server.
+//   A secondary reads the copy that its primary has written to config.cache.*.
+// - After a step-down, the member continues with its confirmed metadata (rule V8 of version_check.h). A secondary's
+//   metadata is confirmed when it is loaded. A primary's is confirmed by a later barrier, because a deposed primary can
+//   read a table with ranges that only its successor has received.
+// - One refresh runs for a namespace at a time, and other operations wait for it and share its failure. A refresh that
+//   began before an invalidation satisfies no waiter.
 // - The fact that a collection is untracked holds for only one version of its database. If the collection becomes
 //   sharded, only the primary shard of that time is notified.
 // - Within a collection generation, an older version never replaces a newer one.
@@ -22,6 +25,7 @@
 struct refresh {
   uint64_t asked, served, begun, floor; // a refresh that began before the ticket `floor` is discarded
   bool running;
+  struct refresh_waiter *waiters;
   struct event ended;
 };
 
@@ -46,6 +50,7 @@ struct ns_metadata {
   struct chunk_version version; // this shard's version, or UNSHARDED if untracked; valid while `routing` is set
   uint64_t seq;                 // a unique number for each table that is installed in `routing`
   struct routing *base;         // the last known table, which is the base of the next incremental refresh
+  struct routing *confirmed;    // the table that remains usable after a step-down, or NULL; it survives a step-up
   struct refresh refresh;
   struct critical_section section;
   struct access *users; // the requests and cursors that were checked against any table of this namespace
@@ -55,8 +60,10 @@ struct ns_metadata {
 struct db_metadata {
   char *name;
   bool known, exists;
+  bool confirmed; // the entry remains usable after a step-down; this survives a step-up, unlike `known`
   char *primary;
   struct database_version version;
+  uint64_t seq; // a unique number for each load
   bool blocked; // it is being dropped or moved, so requests with its version wait
   struct event unblocked;
   struct refresh refresh;
@@ -76,8 +83,12 @@ struct metadata_hooks {
 // Copies `hooks`.
 struct metadata *metadata_new(struct shard *sh, const struct metadata_hooks *hooks);
 void metadata_free(struct metadata *m); // Accepts NULL.
-// Makes all metadata unknown and leaves all critical sections, at step-up and step-down.
+// These three functions end all critical sections and discard the results of running refreshes. The first discards all
+// metadata. The second makes it unknown, but saves the confirmed entries. The third makes the confirmed entries known,
+// except those that a critical section was blocking.
 void metadata_forget_all(struct metadata *m);
+void metadata_step_up(struct metadata *m);
+void metadata_step_down(struct metadata *m);
 
 // Returns the struct of a namespace, and creates it if necessary. It is valid until the next yield unless it is pinned.
 struct ns_metadata *metadata_ns(struct metadata *m, const char *ns);
@@ -91,6 +102,10 @@ void section_end(struct critical_section *s); // Ends a critical section regardl
 void metadata_invalidate(struct metadata *m, const char *ns);
 void metadata_invalidate_database(struct metadata *m, const char *db); // Also invalidates the database's namespaces.
 void metadata_invalidate_everything(struct metadata *m);
+// Reports that a log entry with a change of placement was applied (rule V7). A secondary invalidates its metadata. A
+// primary makes such changes itself, so it only discards an entry that it has saved at its step-up.
+void metadata_change_applied(struct metadata *m, const char *ns);
+void metadata_database_change_applied(struct metadata *m, const char *db);
 
 // Waits for a refresh that begins after this call. Fails with the error of the config server or the network.
 bool metadata_refresh(struct operation *op, struct metadata *m, const char *ns, struct error *err);
@@ -131,10 +146,14 @@ size_t metadata_count(const struct metadata *m, size_t *databases);
 // --- refresh.c: the tickets, without the loading ---
 uint64_t refresh_ask(struct refresh *f);
 void refresh_invalidate(struct refresh *f);
-// Waits until `ticket` is served. If it sets *lead, the caller must load the metadata and then call refresh_end().
+// Waits until `ticket` is served. If it sets *lead, the caller must load the metadata and then call refresh_end(). Fails
+// with the error of refresh_share_failure() if that is called during the wait.
 bool refresh_join(struct operation *op, struct refresh *f, uint64_t ticket, bool *lead, struct error *err);
 // Ends the caller's load. Returns true if the result may be installed, because the load succeeded and no invalidation
 // happened after it began.
 bool refresh_end(struct refresh *f, bool loaded);
+// Makes the current waiters fail with the error of the load in `op`. Does nothing if the error concerns
+// only that operation, such as its time limit.
+void refresh_share_failure(struct operation *op, struct refresh *f, const struct error *failure);
 
 #endif

@@ -1,6 +1,7 @@
 // A secondary's metadata: asks the primary to write what is true now, waits until that is applied here, reads it.
 //
-// A primary that does not answer leaves the secondary without: it refuses versioned reads.
+// A primary that does not answer leaves the secondary without new metadata. It then serves only the versioned reads
+// for which its metadata is still known.
 #include "shardd/metadata/metadata_secondary.h"
 
 #include <string.h>
@@ -81,6 +82,15 @@ static bool read_cached(struct operation *op, struct shard *sh, struct routing *
     return true;
   }
   return read_collection(r, row, err) && read_chunks(op, sh, r, err);
+}
+
+bool secondary_lacks_primary(const struct shard *sh) {
+  if (repl_in_office(sh->node.repl)) return false;
+  bson_t hello = BSON_INITIALIZER;
+  repl_hello(sh->node.repl, &hello);
+  bool lacks = !doc_has(&hello, "primary");
+  bson_destroy(&hello);
+  return lacks;
 }
 
 bool secondary_has_successor(struct operation *op, int64_t until_ms, struct error *err) {

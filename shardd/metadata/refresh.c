@@ -2,8 +2,16 @@
 //
 // Who needs fresh metadata takes a ticket. A load that begins serves every ticket taken until then, so that any number
 // of waiters share the next load, and none is satisfied by a load that began before it asked.
+#include <utlist.h>
+
 #include "common/net/loop/wait_reason.h"
 #include "shardd/metadata/metadata.h"
+
+struct refresh_waiter {
+  struct error *err;
+  bool failed;
+  struct refresh_waiter *prev, *next;
+};
 
 uint64_t refresh_ask(struct refresh *f) {
   return ++f->asked;
@@ -11,6 +19,23 @@ uint64_t refresh_ask(struct refresh *f) {
 
 void refresh_invalidate(struct refresh *f) {
   f->floor = ++f->asked;
+}
+
+static bool await_end(struct operation *op, struct refresh *f, struct error *err) {
+  struct refresh_waiter w = {.err = err};
+  DL_APPEND(f->waiters, &w);
+  bool woken = event_wait(op, &f->ended, err);
+  DL_DELETE(f->waiters, &w);
+  return woken ? !w.failed : wait_failed(op, err, "a refresh of the routing metadata");
+}
+
+void refresh_share_failure(struct operation *op, struct refresh *f, const struct error *failure) {
+  // A remote server can report the operation's time limit just before it expires here.
+  if (!op_check(op, NULL) || failure->code == ERR_MaxTimeMSExpired) return;
+  for (struct refresh_waiter *w = f->waiters; w; w = w->next) {
+    w->failed = true;
+    error_set(w->err, failure->code, "%s", failure->message);
+  }
 }
 
 bool refresh_join(struct operation *op, struct refresh *f, uint64_t ticket, bool *lead, struct error *err) {
@@ -22,7 +47,7 @@ bool refresh_join(struct operation *op, struct refresh *f, uint64_t ticket, bool
       *lead = true;
       return true;
     }
-    if (!event_wait(op, &f->ended, err)) return wait_failed(op, err, "a refresh of the routing metadata");
+    if (!await_end(op, f, err)) return false;
   }
   return true;
 }

@@ -9,6 +9,7 @@
 #include "common/sharding/chunk_moves.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/long_writes.h"
+#include "shardd/metadata/metadata_secondary.h"
 #include "common/service/faults/fail_points.h"
 #include "shardd/ranges/range_deleter.h"
 
@@ -30,13 +31,19 @@ static bool database_fits(const struct shard *sh, const struct db_metadata *d, c
   return d && d->exists && database_version_equal(&d->version, v) && !strcmp(d->primary, sh->name);
 }
 
+static bool is_older(const struct database_version *v, const struct db_metadata *d) {
+  if (!d || !d->exists) return false;
+  return v->timestamp != d->version.timestamp ? v->timestamp < d->version.timestamp : v->last_mod < d->version.last_mod;
+}
+
 static bool check_database(struct operation *op, struct shard *sh, const char *db, const struct database_version *v,
                            struct error *err) {
   for (bool fresh = false;; fresh = true) {
     if (!metadata_wait_database(op, sh->metadata, db, err)) return false;
     const struct db_metadata *d = metadata_database(sh->metadata, db);
     if (database_fits(sh, d, v)) return true;
-    if (fresh) return error_stale_db_version(err, op->arena, db, v, d && d->exists ? &d->version : NULL);
+    if (fresh || (is_older(v, d) && !repl_in_office(sh->node.repl)))
+      return error_stale_db_version(err, op->arena, db, v, d && d->exists ? &d->version : NULL);
     // The router's version may be newer than the cached one, so the shard refreshes once before it rejects the request.
     if (!metadata_refresh_database(op, sh->metadata, db, err)) return false;
   }
@@ -53,9 +60,11 @@ bool version_check_database(struct operation *op, struct shard *sh, const struct
 
 // --- collections ---
 
-// Returns true if the router may have newer metadata than this shard.
-static bool may_be_newer(const struct chunk_version *received, const struct chunk_version *known) {
-  if (chunk_version_is_unsharded(received) || chunk_version_is_unsharded(known)) return true; // not comparable
+// Returns true if the router may have newer metadata than this shard. UNSHARDED is not comparable with other versions.
+// A member without a primary cannot refresh, so it then assumes that the router is stale.
+static bool may_be_newer(const struct shard *sh, const struct chunk_version *received,
+                         const struct chunk_version *known) {
+  if (chunk_version_is_unsharded(received) || chunk_version_is_unsharded(known)) return !secondary_lacks_primary(sh);
   if (!chunk_version_same_generation(received, known)) return received->timestamp > known->timestamp;
   return chunk_version_compare(received, known) > 0;
 }
@@ -127,7 +136,7 @@ static enum verdict compare_versions(const struct check *c) {
   if (!n->routing) return VERDICT_REFRESH;
   if (chunk_version_is_ignored(&c->received) || chunk_version_compatible(&c->received, &n->version))
     return VERDICT_ACCEPT;
-  if (!c->refreshed && may_be_newer(&c->received, &n->version)) return VERDICT_REFRESH;
+  if (!c->refreshed && may_be_newer(c->sh, &c->received, &n->version)) return VERDICT_REFRESH;
   return VERDICT_STALE;
 }
 

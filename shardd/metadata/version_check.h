@@ -22,6 +22,8 @@
 // V5. Only the primary shard accepts a request for an untracked collection, and only with the current database version.
 // V6. A refresh that began before an invalidation does not make the metadata known (metadata.h).
 // V7. A secondary discards its metadata when it applies its primary's record of a new placement.
+// V8. A primary that steps down keeps only the metadata that matches its data. It discards an entry if a critical section
+//     was blocking it, or if no majority has confirmed this primary since the entry was loaded. Rule V7 then applies.
 #ifndef SHARDLET_SHARDD_VERSION_CHECK_H
 #define SHARDLET_SHARDD_VERSION_CHECK_H
 

@@ -50,3 +50,13 @@ test('O7: a secondary kills a cursor whose documents the range deleter removes',
   await migrate(c, { _waitForDelete: true });
   await assert.rejects(cursor.toArray(), { codeName: 'QueryPlanKilled' });
 });
+
+// This case leaves sh1 without a primary, so it must be the last one. last-member.test.mjs has the other cases of the rule.
+test('V8: a primary that steps down continues to serve reads', async () => {
+  const c = await sharded('alone');
+  const members = (await cluster.status()).filter(d => d.set === 'sh1'), primary = members.find(d => d.state === 'primary');
+  const client = new MongoClient(`mongodb://${primary.host}/`, { directConnection: true });
+  await cluster.kill(members.find(d => d !== primary).name);
+  await client.db('admin').command({ replSetStepDown: 600, secondaryCatchUpPeriodSecs: 0, force: true }).finally(() => client.close());
+  assert.equal(await c.countDocuments({}, secondary), 20);
+});
