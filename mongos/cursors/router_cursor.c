@@ -14,6 +14,7 @@
 #include "common/service/aggregation/spill_files.h"
 #include "common/service/cursors/cursor_id.h"
 #include "common/net/loop/work.h"
+#include "mongos/cursors/partial_results.h"
 #include "mongos/transactions/transaction.h"
 
 // --- making one ---
@@ -191,6 +192,16 @@ static void put_in_merge(struct router_cursor *c, struct shard_stream *s) {
   merge_put(c->merge, s->number, (struct key){.data = s->key.data, .len = s->key.len});
 }
 
+// Ends a stream of a cursor with allowPartialResults.
+static void skip_stream(struct router_cursor *c, struct shard_stream *s, const struct error *why) {
+  if (why->code == ERR_MaxTimeMSExpired) {
+    shard_cursor_kill(c->rt, s->host, s->db, s->collection, s->id, c->session.lsid);
+    c->time_is_up = true;
+  }
+  s->id = 0;
+  c->partial = true;
+}
+
 // Fetches a batch for every stream that has none and is not at its end, all at once. A batch may be empty.
 static bool fetch_missing(struct router_cursor *c, struct error *err) {
   struct arena *a = c->op->arena;
@@ -203,21 +214,29 @@ static bool fetch_missing(struct router_cursor *c, struct error *err) {
   j.batch_size = shard_batch_size(c, n);
   j.ok = arena_zalloc(a, n * sizeof *j.ok);
   j.errors = arena_zalloc(a, n * sizeof *j.errors);
+  int64_t began_ms = loop_now_ms(c->op->loop);
+  if (c->partial_allowed) c->op->deadline_ms = c->fetch_deadline_ms;
   op_parallel(c->op, n, fetch_branch, &j);
+  if (c->partial_allowed) c->op->deadline_ms = OPERATION_NO_DEADLINE;
   const struct error *failure = NULL;
   for (size_t i = 0; i < n; i++) {
     if (j.ok[i]) {
       put_in_merge(c, j.streams[i]);
-    } else if (c->partial_allowed && call_error_is_absence(&j.errors[i])) {
-      j.streams[i]->id = 0;
-      c->partial = true;
+    } else if (c->partial_allowed && partial_skips(&j.errors[i])) {
+      skip_stream(c, j.streams[i], &j.errors[i]);
     } else if (!failure || failure->code == ERR_CallbackCanceled) { // those were ended for another one's failure
       failure = &j.errors[i];
     }
   }
-  if (!failure) return op_check(c->op, err);
-  *err = *failure;
-  return false;
+  if (failure) {
+    *err = *failure;
+    return false;
+  }
+  // As in MongoDB, a sorted cursor ends here. An unsorted one reads the other shards first there, so the wait for a late
+  // shard does not use up their time.
+  if (c->time_is_up && c->merge) return error_set(err, ERR_MaxTimeMSExpired, "operation exceeded time limit");
+  if (c->time_is_up) c->time.left_ms += loop_now_ms(c->op->loop) - began_ms;
+  return op_check(c->op, err);
 }
 
 // A step of op_in_batches(): one command may read far more of the shards than fits in memory, so their replies must not
@@ -402,6 +421,7 @@ static bool fill(struct router_cursor *c, struct batch *b, bool first, int64_t b
   while (b->n < most && !c->ended) {
     // Without a size asked for, a getMore gives what has arrived rather than wait to fill 16 MiB.
     if (!first && batch_size < 0 && b->n > 0 && !at_hand(c)) return true;
+    if (c->time_is_up && !at_hand(c)) return true;
     const bson_t *doc;
     // Reading the clock takes longer than passing on a small document of a shard's batch.
     bool cheap = b->n % DOCUMENTS_PER_CHECK && c->pipeline == NULL && c->merge == NULL && c->tap == NULL;
@@ -420,6 +440,20 @@ static bool fill(struct router_cursor *c, struct batch *b, bool first, int64_t b
   return true;
 }
 
+// Fills a batch of a cursor with allowPartialResults. Documents that have arrived are returned even after the time limit.
+static bool fill_partially(struct router_cursor *c, struct batch *b, bool first, int64_t batch_size,
+                           struct error *err) {
+  c->time_is_up = false;
+  c->fetch_deadline_ms = c->op->deadline_ms;
+  c->op->deadline_ms = OPERATION_NO_DEADLINE;
+  bool ok = fill(c, b, first, batch_size, err);
+  c->op->deadline_ms = c->fetch_deadline_ms;
+  if (ok || err->code != ERR_MaxTimeMSExpired) return ok;
+  *err = (struct error){0};
+  c->ended = true;
+  return true;
+}
+
 bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool first, int64_t batch_size, bool single,
                          bson_t *reply, bool *more, struct error *err) {
   c->op = op;
@@ -427,7 +461,7 @@ bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool fir
   // A single batch does not shrink in a small container, because its reader cannot fetch the rest.
   struct batch b = {.most_bytes = single ? BATCH_MAX_BYTES : memory_for_batch(BATCH_MAX_BYTES)};
   size_t start = writer_begin(&b.array);
-  bool ok = fill(c, &b, first, batch_size, err);
+  bool ok = (c->partial_allowed ? fill_partially : fill)(c, &b, first, batch_size, err);
   *more = ok && !single && (c->has_pending || !nothing_left(c));
   if (*more) ok = *more = cursor_memory_book(&c->rt->cursor_memory, &c->booked, arena_held(c->arena), err);
   if (ok && *more && c->id == 0 && !c->killed) cursor_register(c);

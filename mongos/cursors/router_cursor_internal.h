@@ -55,6 +55,8 @@ struct router_cursor {
   bool no_timeout, killed;
   bool awaits;                   // its getMores sleep until there is something new, on the shard
   bool partial_allowed, partial; // allowPartialResults; a shard was passed over
+  bool time_is_up;               // the current command has skipped a late shard, so it must not fetch again
+  int64_t fetch_deadline_ms;     // with allowPartialResults, the command's deadline, which applies only to fetches
   int64_t last_used_ms;
   struct cursor_time time;
   size_t booked; // cursor_memory.h

@@ -7,6 +7,7 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
+#include "mongos/cursors/partial_results.h"
 #include "mongos/cursors/router_cursor_internal.h"
 #include "mongos/routing/forward.h"
 #include "mongos/transactions/transaction.h"
@@ -69,6 +70,7 @@ bool cursor_reply_direct(struct request *r, const struct shard_call *call, const
   c->ns = arena_strdup(c->arena, doc_str(&cursor, "ns", ns));
   c->direct = true;
   c->no_timeout = no_timeout;
+  c->partial_allowed = doc_bool(r->body, "allowPartialResults", false);
   cursor_register(c);
   reply_set_cursor_id(reply, c->id);
   return true;
@@ -93,6 +95,12 @@ static const bson_t *with_namespace(struct arena *a, const bson_t *answer, const
   return out;
 }
 
+// Ends a cursor with allowPartialResults whose only shard has failed.
+static void reply_without_shard(const struct router_cursor *c, bson_t *reply) {
+  BCON_APPEND(reply, "cursor", "{", "nextBatch", "[", "]", "id", BCON_INT64(0), "ns", BCON_UTF8(c->ns),
+              "partialResultsReturned", BCON_BOOL(true), "}");
+}
+
 static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *reply, bool *more, struct error *err) {
   static const char *const renewed[] = {"getMore", "collection", "lsid", "$readPreference", "readConcern", NULL};
   struct shard_stream *s = c->streams[0];
@@ -110,7 +118,10 @@ static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *
   if (!remote_call(r->op, c->rt->remotes, s->host, &cmd, &answer, err)) {
     if (stale_is(err)) err->code = ERR_QueryPlanKilled;
     call_error_for_client(err, s->shard);
-    return false;
+    if (!c->partial_allowed || !partial_skips(err)) return false;
+    *err = (struct error){0};
+    reply_without_shard(c, reply);
+    return true;
   }
   if (r->transaction != NULL) transaction_answered(r->transaction, s->shard, answer);
   note_operation_time(r, answer);

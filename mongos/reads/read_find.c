@@ -15,6 +15,7 @@
 #include "common/service/requests/known_fields.h"
 #include "common/query/match/match.h"
 #include "common/query/sort.h"
+#include "mongos/cursors/partial_results.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
@@ -108,12 +109,24 @@ static bool allows_partial(const struct find_job *j) {
   return doc_bool(j->r->body, "allowPartialResults", false);
 }
 
+static void call_shards(const struct find_job *j, struct operation *op, struct shard_call *calls, size_t n) {
+  if (!allows_partial(j)) {
+    shard_calls_run(j->r, op, calls, n, CALL_READ);
+    return;
+  }
+  int64_t deadline = partial_reserve_time(op);
+  shard_calls_run(j->r, op, calls, n, CALL_PARTIAL_READ);
+  op->deadline_ms = deadline;
+}
+
 static bool find_one(struct find_job *j, struct operation *op, struct router *rt, const struct placement *p,
                      const struct target *target, struct error *err) {
   bool partial = allows_partial(j);
   struct shard_call call = {.target = *target, .body = forward_body(j->r, partial_field)};
-  shard_call_run(j->r, op, &call, partial ? CALL_PARTIAL_READ : CALL_READ);
-  if (!call.ok && partial && call_error_is_absence(&call.err)) {
+  if (partial) calls_expect_cursors(&call, 1);
+  call_shards(j, op, &call, 1);
+  if (!call.ok && partial && partial_skips(&call.err)) {
+    calls_kill_cursors(rt, j->r, &call, 1);
     reply_empty_cursor(j->reply, p->ns, true);
     return true;
   }
@@ -138,11 +151,11 @@ static bool set_up_merge(struct find_job *j, const struct placement *p, struct r
   return true;
 }
 
-// Moves the calls to shards that are not there behind the others; returns how many others there are.
+// Moves the calls to unavailable and late shards after the others, and returns how many others there are.
 static size_t leave_out_absent(struct shard_call *calls, size_t n) {
   size_t kept = 0;
   for (size_t i = 0; i < n; i++) {
-    if (!calls[i].ok && call_error_is_absence(&calls[i].err)) continue;
+    if (!calls[i].ok && partial_skips(&calls[i].err)) continue;
     struct shard_call absent = calls[kept];
     calls[kept++] = calls[i];
     calls[i] = absent;
@@ -160,10 +173,11 @@ static bool find_many(struct find_job *j, struct operation *op, struct router *r
   }
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, find_for_shards(op->arena, r->body, &j->window));
   calls_expect_cursors(calls, n);
-  shard_calls_run(r, op, calls, n, allows_partial(j) ? CALL_PARTIAL_READ : CALL_READ);
+  call_shards(j, op, calls, n);
   if (allows_partial(j)) {
     size_t present = leave_out_absent(calls, n);
     cursor_set_partial(c, present < n);
+    calls_kill_cursors(rt, r, calls + present, n - present);
     n = present;
   }
   bool ok = shard_calls_ok(rt, p, calls, n, err);

@@ -166,6 +166,8 @@ static void run_branch(struct operation *op, size_t i, void *ctx) {
   struct parallel_calls *p = ctx;
   const struct shard_call *call = &p->calls[i];
   shard_call_run(p->r, op, &p->calls[i], p->kind);
+  // A partial read would wait for a silent shard until its time limit, and then have no time left for the retry.
+  if (p->kind == CALL_PARTIAL_READ && !call->ok && stale_is(&call->err)) op_end_siblings(op);
   // The error is the answer, however long the others would take. One of a stale placement or a guessed time is not:
   // all is asked again, and what the others say of it is learnt.
   if (p->kind != CALL_READ || call->ok || stale_is(&call->err)) return;

@@ -41,12 +41,13 @@ static bool read_reply(struct arena *a, struct buf bytes, int32_t request_id, co
 }
 
 // The other side has the same maxTimeMS, which it began to count a little later. Only its error can say what the command
-// was waiting for, so the reply is awaited briefly beyond the deadline.
+// was waiting for, so the reply is awaited briefly beyond the deadline. The caller of an optional command needs that time
+// for the other shards' replies.
 static bool receive(struct operation *op, struct channel *c, const struct remote_command *cmd, int64_t until_ms,
                     struct buf *bytes, struct error *err) {
   enum { GRACE_MS = 100 };
   int64_t deadline = op->deadline_ms;
-  if (deadline < OPERATION_NO_DEADLINE - GRACE_MS && op->deadline_code == ERR_MaxTimeMSExpired &&
+  if (deadline < OPERATION_NO_DEADLINE - GRACE_MS && op->deadline_code == ERR_MaxTimeMSExpired && !cmd->optional &&
       doc_has(cmd->body, "maxTimeMS"))
     op->deadline_ms += GRACE_MS;
   bool ok = channel_receive(op, c, until_ms, bytes, err);
