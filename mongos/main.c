@@ -294,6 +294,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->testing = testing_new(rt);
   rt->chaos = chaos_new(rt);
   if (!parameters_from_options(&rt->parameters, o, err)) return false;
+  failover_time_apply_default();
   rt->remotes = remotes_new(rt->loop, "mongos");
   remotes_set_gossip(rt->remotes, gossip_incoming, gossip_outgoing, rt);
   rt->config = replica_set_watch(rt->loop, rt->remotes, rt->config_string, err);

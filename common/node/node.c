@@ -270,6 +270,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
                      COMPUTE_MAX_THREADS, true);
   n->host_port = node_host_port(n->own->arena, n->program, o->options);
   if (!parameters_from_options(&n->parameters, o->options, err)) return false;
+  failover_time_apply_default();
   // The data may be a copy of a shard's, and its stored addresses may name a running cluster.
   if (node_is_standalone(o->options)) replica_sets_isolated = true;
   if (!open_data(op, n, o, err) || !take_role(op, n, o->options, err)) return false;

@@ -60,7 +60,7 @@ void standing_update(struct repl *r) {
   consensus_set_eligible(r->consensus, electable);
   if (failover_time_ms)
     consensus_set_failover_delay(r->consensus,
-                                 (uint32_t)(failover_time_ms + DELAYED_RANK_MS * (int64_t)standing_rank(r, 0)));
+                                 (uint32_t)(failover_duration_ms(r) + DELAYED_RANK_MS * (int64_t)standing_rank(r, 0)));
   if (changed) transport_tell(r->transport, 0);
 }
 

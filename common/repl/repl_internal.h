@@ -302,6 +302,8 @@ const char *standing_obstacle(const struct repl *r);
 size_t standing_rank(const struct repl *r, uint64_t excluded);
 
 // --- failover.c ---
+// Returns the minimum duration of a failover in this set in ms, or 0 if there is none.
+int64_t failover_duration_ms(const struct repl *r);
 void failover_connection_closed(struct repl *r, uint64_t id); // a transport_closed
 
 // --- compaction.c ---

@@ -5,9 +5,16 @@
 #ifndef SHARDLET_NET_REMOTE_FAILOVER_TIME_H
 #define SHARDLET_NET_REMOTE_FAILOVER_TIME_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 extern int64_t failover_time_ms;
 enum { FAILOVER_TIME_LIMIT_MS = 600000 };
+
+// Sets failover_time_ms to MongoDB's default election timeout if it is 0 and realisticFailures is set. Call it once,
+// after the parameters have been read.
+void failover_time_apply_default(void);
+// Returns true if failover_time_ms comes from realisticFailures and not from failoverTimeMillis.
+bool failover_time_is_implied(void);
 
 #endif

@@ -3,7 +3,7 @@
 // It changes only waits and errors. The rules for commits and stored data stay the same, and the cluster still recovers
 // from every fault by itself. These are all its effects:
 //
-// - A failover takes MongoDB's time, unless failoverTimeMillis is set.
+// - If failoverTimeMillis is 0, a failover takes MongoDB's time: 10 s, or the set's own electionTimeoutMillis.
 // - A client's request that has reached a frozen primary waits until that member resumes or the request's limit ends.
 // - A router gives up on a replica set when MongoDB's router does, with the same error code and labels.
 //

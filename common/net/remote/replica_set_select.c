@@ -6,11 +6,13 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/net/remote/failover_time.h"
+#include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_internal.h"
 
 enum {
   SELECT_TIMEOUT_MS = 15000,
-  FALLBACK_MS = 2500, // longer than an election with the default electionTimeoutMillis
+  FAILOVER_MARGIN_MS = 5000, // the time by which MongoDB's search exceeds its default election timeout
+  FALLBACK_MS = 2500,        // longer than an election with the default electionTimeoutMillis
   LATENCY_WINDOW_MS = 15,
   HEARTBEAT_MS = 10000, // what staleness is reckoned with
   MAX_ATTEMPTS = 4,     // the first and three retries
@@ -133,8 +135,13 @@ static bool try_select(struct operation *op, const struct replica_set *s, struct
   return true;
 }
 
+int64_t replica_set_search_ms(void) {
+  if (!realistic_failures) return SELECT_TIMEOUT_MS + failover_time_ms;
+  return BSON_MAX(SELECT_TIMEOUT_MS, failover_time_ms + FAILOVER_MARGIN_MS);
+}
+
 static bool await_member(struct operation *op, struct replica_set *s, struct selection *x, struct error *err) {
-  int64_t give_up = loop_now_ms(op->loop) + SELECT_TIMEOUT_MS + failover_time_ms;
+  int64_t give_up = loop_now_ms(op->loop) + replica_set_search_ms();
   do {
     int64_t left = give_up - loop_now_ms(op->loop);
     if (left <= 0) {

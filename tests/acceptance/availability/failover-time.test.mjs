@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { count, hello, insert, newCluster, primaryOf, restart, run, startSet } from '../../support/replica-set.mjs';
+import { configOf, count, hello, insert, newCluster, primaryOf, restart, run, startSet } from '../../support/replica-set.mjs';
 
 const parameter = millis => ['--setParameter', `failoverTimeMillis=${millis}`];
 
@@ -47,4 +47,26 @@ for (const [fault, millis, inject] of [
   t.diagnostic(`${waited} ms`);
   assert.ok(waited >= millis);
   assert.equal(await count(router), 3);
+});
+
+const realistic = ['--setParameter', 'realisticFailures=true'];
+
+for (const [signal, argv, electionTimeoutMillis, millis] of [
+  ['SIGKILL', parameter(0), undefined, 10000],
+  ['SIGSTOP', [], undefined, 10000],
+  ['SIGKILL', [], 13000, 13000],
+]) test(`with realisticFailures, the failover after ${signal} takes ${millis} ms`, async t => {
+  const members = await startSet(newCluster(t), [{}, {}, {}], [...realistic, ...argv]), primary = await primaryOf(members);
+  const config = await configOf(primary);
+  if (electionTimeoutMillis) await run(primary, { replSetReconfig: { ...config, version: config.version + 1, settings: { electionTimeoutMillis } } });
+  const start = performance.now();
+  await insert(primary, 3);
+  await (signal === 'SIGKILL' ? primary.stop(signal) : primary.signal(signal));
+  await primaryOf(members.filter(m => m !== primary));
+  assert.ok(performance.now() - start >= millis);
+});
+
+test('failoverTimeMillis takes precedence over realisticFailures', async t => {
+  const [member] = await startSet(newCluster(t), [{}], [...realistic, ...parameter(1500)]);
+  assert.equal((await run(member, { getParameter: 1, failoverTimeMillis: 1 })).failoverTimeMillis, 1500);
 });
