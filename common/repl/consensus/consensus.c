@@ -296,7 +296,7 @@ void consensus_timeout(struct consensus *c, uint64_t now) {
   // A leader that stood still has not read what the others answered meanwhile: their time to answer begins anew. Not
   // twice in a row, so that a slow one that is cut off still steps down. No read relies on this timer.
   c->excused = !c->excused && c->raft.state == RAFT_LEADER && c->now > filter_timer(c) + c->raft.election_timeout / 4;
-  if (c->excused) c->raft.election_timer_start = c->now;
+  if (c->excused || filter_delays_step_down(c)) c->raft.election_timer_start = c->now;
   c->last_timeout = c->now;
   // Whoever was not elected asks again before it begins another term. libraft asks only the first time, and not at all
   // after a hand-over: then the term of one whom nobody hears, or who does not stand any more, would grow for as long
@@ -419,6 +419,10 @@ void consensus_set_election_timeout(struct consensus *c, uint32_t ms) {
 
 void consensus_set_heartbeat(struct consensus *c, uint32_t ms) {
   raft_set_heartbeat_timeout(&c->raft, ms);
+}
+
+void consensus_set_step_down_delay(struct consensus *c, uint32_t ms) {
+  c->step_down.delay_ms = ms;
 }
 
 void consensus_set_failover_delay(struct consensus *c, uint32_t ms) {

@@ -205,7 +205,9 @@ void consensus_set_heartbeat(struct consensus *c, uint32_t ms);
 // Keeps a follower from standing until `ms` after the last message of its term's leader. A leadership transfer is not
 // delayed, and neither is a member that has heard no leader since its start.
 void consensus_set_failover_delay(struct consensus *c, uint32_t ms);
-// Cancels that delay until the next message of a leader.
+// Keeps a leader from stepping down until `ms` after a majority has last answered it.
+void consensus_set_step_down_delay(struct consensus *c, uint32_t ms);
+// Cancels the failover delay until the next message of a leader.
 void consensus_skip_failover_delay(struct consensus *c);
 
 // --- State ---

@@ -15,9 +15,18 @@ static void note_leader(struct consensus *c, const struct consensus_message *m) 
   c->failover.exited = 0;
 }
 
+// Replaces the member's previous answer, or the oldest answer if it has none.
+static void note_answer(struct consensus *c, uint64_t id) {
+  struct answer *all = c->step_down.answers, *slot = all;
+  for (struct answer *a = all; a < all + MAX_ANSWERS && slot->id != id; a++)
+    if (a->id == id || a->time < slot->time) slot = a;
+  *slot = (struct answer){id, c->now};
+}
+
 bool filter_incoming(struct consensus *c, const struct consensus_message *m) {
   uint64_t term = raft_current_term(&c->raft);
   if ((m->kind == RAFT_MSG_APPEND || m->kind == RAFT_MSG_SNAPSHOT) && m->term >= term) note_leader(c, m);
+  if (m->kind == RAFT_MSG_APPEND_RESULT || m->kind == RAFT_MSG_VOTE_RESULT) note_answer(c, m->peer);
   switch (m->kind) {
   case RAFT_MSG_APPEND_RESULT: {
     // Fault 1, stale rejection: a late refusal at or below the match index would move next_index to or below it.
@@ -67,6 +76,18 @@ static bool is_voter(const struct raft_configuration *of, raft_id id) {
   for (unsigned i = 0; i < of->n; i++)
     if (of->servers[i].id == id) return of->servers[i].role == RAFT_VOTER;
   return false;
+}
+
+// libraft steps down if no majority answers during one election timeout, so that time is the last part of the delay.
+bool filter_delays_step_down(const struct consensus *c) {
+  const struct raft_configuration *members = &c->raft.configuration;
+  if (c->raft.state != RAFT_LEADER || c->step_down.delay_ms <= c->raft.election_timeout) return false;
+  uint64_t window = c->step_down.delay_ms - c->raft.election_timeout;
+  size_t voters = 0, recent = is_voter(members, c->raft.id);
+  for (unsigned i = 0; i < members->n; i++) voters += members->servers[i].role == RAFT_VOTER;
+  for (const struct answer *a = c->step_down.answers; a < c->step_down.answers + MAX_ANSWERS; a++)
+    recent += a->id && c->now - a->time < window && is_voter(members, a->id);
+  return 2 * recent > voters;
 }
 
 // Who loses its vote hears of that only when it is committed. Else it could be the only one that holds the change, when

@@ -17,6 +17,8 @@ struct applied_configuration {
   struct entry *entry;
 };
 
+enum { MAX_ANSWERS = 64 }; // exceeds the number of members
+
 struct consensus {
   struct raft raft;
   struct consensus_output out;
@@ -51,6 +53,13 @@ struct consensus {
     uint64_t exited; // that leader's id if its process has exited, or 0
   } failover;
 
+  struct { // see consensus_set_step_down_delay()
+    uint32_t delay_ms;
+    struct answer {
+      uint64_t id, time;
+    } answers[MAX_ANSWERS]; // the last answer of each member
+  } step_down;
+
   // While raft_step() runs: what its arrays stand for.
   struct raft_entry *stepping;
   struct entry *const *stepping_entries;
@@ -74,6 +83,7 @@ bool filter_outgoing(struct consensus *c, struct raft_message *m);            //
 // Whether the sender has lost entries that this leader counts as its own: it was restored from a backup.
 bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m);
 bool filter_delays_failover(const struct consensus *c);
+bool filter_delays_step_down(const struct consensus *c);
 uint64_t filter_timer(const struct consensus *c);
 void filter_tick(struct consensus *c); // the caretaker's clock and its handing over
 
