@@ -205,13 +205,13 @@ static void append_self(const struct repl *r, bson_t *doc) {
 }
 
 // Why a member counts as not reachable; "" when it does not.
-static void append_contact(bson_t *doc, bool healthy, int64_t silent_ms) {
+static void append_contact(bson_t *doc, bool healthy, int64_t silent_ms, const char *mismatch) {
   char text[64] = "";
   if (!healthy && silent_ms < 0)
     (void)snprintf(text, sizeof text, "nothing was heard of it since this member started");
   else if (!healthy)
     (void)snprintf(text, sizeof text, "nothing was heard of it for %lld ms", (long long)silent_ms);
-  BSON_APPEND_UTF8(doc, "lastHeartbeatMessage", text);
+  BSON_APPEND_UTF8(doc, "lastHeartbeatMessage", !healthy && mismatch ? mismatch : text);
 }
 
 bool status_is_healthy(const struct repl *r, uint64_t id) {
@@ -237,7 +237,7 @@ static void append_other(const struct repl *r, uint64_t id, const char *host, bs
   BSON_APPEND_DATE_TIME(doc, "lastHeartbeat", date);
   BSON_APPEND_DATE_TIME(doc, "lastHeartbeatRecv", date);
   BSON_APPEND_INT64(doc, "pingMs", transport_round_trip_ms(r->transport, id));
-  append_contact(doc, healthy, heard >= 0 ? now - heard : -1);
+  append_contact(doc, healthy, heard >= 0 ? now - heard : -1, transport_mismatch(r->transport, id));
   append_sync_source(r, healthy ? told->state : MEMBER_DOWN, host, doc);
   if (healthy && told->state == MEMBER_PRIMARY && id == r->role.known_leader) append_election(r, doc);
 }

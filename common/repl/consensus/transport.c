@@ -32,6 +32,7 @@ enum {
   FORGET_MS = 30000,
   NOTE_BYTES = 16,
   PING_MS = 2000,
+  DIAGNOSE_MS = 2000,
 };
 
 struct peer {
@@ -52,6 +53,8 @@ struct peer {
   int64_t ping_at;       // loop_now_ms() at which the next ping is due
   int64_t pinged_us;     // clock_mono_us() of the last ping
   int64_t round_trip_ms; // of the last answered ping
+  int64_t diagnose_at;   // loop_now_ms() from which a failed connection is diagnosed again
+  char *mismatch;        // why the process at `host` is not this member; NULL = no such reason is known
   bool reported;
   struct report report;
 };
@@ -79,6 +82,7 @@ struct transport {
   } * held;
   size_t n_held, cap_held, held_bytes;
   struct incoming *incoming;
+  uint64_t diagnosed; // the id of the peer that a job is diagnosing, or 0
 };
 
 struct transport *transport_new(struct repl *r, transport_receiver *receive, transport_closed *closed) {
@@ -127,6 +131,42 @@ int64_t transport_round_trip_ms(const struct transport *t, uint64_t id) {
   return p ? p->round_trip_ms : 0;
 }
 
+const char *transport_mismatch(const struct transport *t, uint64_t id) {
+  const struct peer *p = find_peer(t, id);
+  return p ? p->mismatch : NULL;
+}
+
+// --- members that reject the connection ---
+
+static void set_mismatch(struct peer *p, const char *reason) {
+  if (reason && (!p->mismatch || strcmp(p->mismatch, reason) != 0))
+    log_warn("REPL", "The process at a member's address does not belong to this replica set", "host:s reason:s",
+             p->host, reason);
+  free(p->mismatch);
+  p->mismatch = reason ? string_new("%s", reason) : NULL;
+}
+
+static void diagnose(struct operation *op, void *arg) {
+  struct transport *t = arg;
+  struct peer *p = find_peer(t, t->diagnosed);
+  struct identity identity;
+  struct error err = {0};
+  bool foreign = p && !identity_ask(op, t->r, arena_strdup(op->arena, p->host), &identity, &err) &&
+                 (err.code == ERR_NewReplicaSetConfigurationIncompatible || err.code == ERR_InvalidReplicaSetConfig);
+  p = find_peer(t, t->diagnosed); // it may have been removed meanwhile
+  if (p && !p->open) set_mismatch(p, foreign ? err.message : NULL);
+  t->diagnosed = 0;
+}
+
+// Asks the process at a peer's address for its identity, after a connection has failed to open.
+static void diagnose_if_due(struct peer *p) {
+  struct transport *t = p->t;
+  int64_t now = loop_now_ms(t->r->loop);
+  if (t->diagnosed || now < p->diagnose_at || !t->r->config) return;
+  p->diagnose_at = now + DIAGNOSE_MS;
+  if (repl_job(t->r, "replDiagnose", diagnose, t)) t->diagnosed = p->id;
+}
+
 // --- sending ---
 
 static void set_format(struct peer *p, int64_t format) {
@@ -156,6 +196,7 @@ static void on_open(void *ctx) {
   int64_t format = doc_i64(stream_reply(p->out), LOG_FORMAT_FIELD, 0);
   p->open = true;
   p->connections++;
+  set_mismatch(p, NULL);
   p->reads_flags = format != 0;
   if (format) set_format(p, format);
   need_format(p);
@@ -167,6 +208,7 @@ static void on_answer(void *ctx, const uint8_t *data, size_t len) {
 
 static void peer_free(struct peer *p) {
   buf_free(&p->waiting);
+  free(p->mismatch);
   free(p->host);
   free(p);
 }
@@ -177,6 +219,7 @@ static void on_close(void *ctx) {
     peer_free(p); // the transport went before
     return;
   }
+  if (!p->open) diagnose_if_due(p);
   p->out = NULL;
   p->open = false;
   p->format = 0; // another release may answer next

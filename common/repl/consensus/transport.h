@@ -28,6 +28,8 @@ int64_t transport_heard(const struct transport *t, uint64_t id);
 bool transport_is_connected(const struct transport *t, uint64_t id);
 // Returns the last measured round-trip time to a member, or 0 if there is none.
 int64_t transport_round_trip_ms(const struct transport *t, uint64_t id);
+// Returns the reason if the process at a member's address belongs to another set, and NULL otherwise.
+const char *transport_mismatch(const struct transport *t, uint64_t id);
 
 const struct report *transport_report(const struct transport *t, uint64_t id); // the last one; NULL = none
 // Knows all members of the list, so that reports go to each; forgets members that are in no list any more and silent:

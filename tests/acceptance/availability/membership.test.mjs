@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../support/wait.mjs';
-import { add, configOf, count, hello, insert, newCluster, newStableCluster, primaryOf, remove, restart, run } from '../../support/replica-set.mjs';
+import { add, configOf, count, hello, insert, newCluster, newStableCluster, primaryOf, remove, restart, run, startSet } from '../../support/replica-set.mjs';
 
 test('two lost members of five are removed after a replacement has joined', async t => {
   const cluster = newStableCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 5), primary = await primaryOf(members);
@@ -214,4 +214,17 @@ test('a stopped member that waits for its vote does not block an addition', asyn
   const added = await cluster.daemon('shardd', 'added', ['--replSet', 'set']);
   await add(primary, 2, added);
   await until(async () => (await hello(added)).secondary);
+});
+
+test('the status names a member that has founded another set with the same name', async t => {
+  const [primary, other, lost] = await startSet(newStableCluster(t), [{}, { priority: 0 }, { priority: 0 }]);
+  await insert(primary, 3);
+  await lost.stop('SIGKILL');
+  fs.rmSync(path.join(path.dirname(lost.log), lost.name), { recursive: true });
+  for (const member of [primary, other]) member.signal('SIGSTOP');
+  await lost.start();
+  await run(lost, { replSetInitiate: { _id: 'set', members: [{ _id: 0, host: lost.hostPort }] } });
+  for (const member of [primary, other]) member.signal('SIGCONT');
+  await until(async () => /is in another set/.test((await run(primary, { replSetGetStatus: 1 })).members[2].lastHeartbeatMessage));
+  assert.match(fs.readFileSync(primary.log, 'utf8'), /does not belong to this replica set/);
 });
