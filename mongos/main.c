@@ -110,6 +110,7 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   count_operation(rt, r->command);
   client_note(r, rt->host_port);
   default_max_time_apply(rt->default_max_time_ms, r);
+  router_concern_admit(r);
   if (rt->watched) view_request_begins(rt->view, r);
   if (r->has_lsid && !logical_sessions_use(rt->sessions, r, r->lsid, err)) return false;
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {

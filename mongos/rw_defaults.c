@@ -5,6 +5,10 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
+#include "common/net/remote/realistic.h"
+#include "common/service/profiling/client.h"
+#include "common/service/requests/concern_error.h"
 #include "mongos/routing/forward.h"
 
 static bson_t *find_command(struct arena *a) {
@@ -48,10 +52,22 @@ void router_rw_defaults_load(struct operation *op, struct router *rt) {
   take(rt, &doc);
 }
 
+const bson_t *router_write_concern(const struct request *r) {
+  if (r->has_write_concern) return &r->write_concern;
+  const bson_t *custom = router_of(r)->defaults.write;
+  return custom || !realistic_failures || !operation_concern(r->op)->for_client ? custom : concern_implicit_default();
+}
+
+void router_concern_admit(const struct request *r) {
+  int64_t limit_ms = concern_commit_limit_ms(router_write_concern(r));
+  if (!(limit_ms || realistic_failures) || client_is_daemon(r)) return;
+  *operation_concern(r->op) = (struct concern_state){.for_client = true, .limit_ms = limit_ms};
+}
+
 void router_rw_defaults_append(const struct request *r, enum call_kind kind, bson_t *body) {
   const struct router *rt = router_of(r);
-  if (kind == CALL_WRITE && rt->defaults.write && !r->has_write_concern && !doc_has(body, "writeConcern"))
-    bson_append_document(body, "writeConcern", -1, rt->defaults.write);
+  const bson_t *write = kind == CALL_WRITE && !r->has_write_concern ? router_write_concern(r) : NULL;
+  if (write && !doc_has(body, "writeConcern")) bson_append_document(body, "writeConcern", -1, write);
   bool read = kind == CALL_READ || kind == CALL_PARTIAL_READ;
   if (read && rt->defaults.read && !r->has_read_concern && command_is(r->command, TRAIT_QUERIES) &&
       !doc_has(body, "readConcern"))
@@ -79,6 +95,7 @@ void router_rw_defaults_append_status(const struct router *rt, bson_t *reply) {
 static bool forward(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"writeConcern", NULL};
   bson_t *body = forward_body(r, own);
+  if (r->command->flags & CMD_WRITE) concern_append_limit(body, operation_concern(r->op)->limit_ms);
   return config_forward(r, "admin", body, reply, err);
 }
 

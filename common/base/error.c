@@ -98,5 +98,5 @@ bool error_is_stale(int32_t code) {
 bool error_is_interruption(int32_t code) {
   return code == ERR_Interrupted || code == ERR_InterruptedAtShutdown || code == ERR_InterruptedDueToReplStateChange ||
          code == ERR_MaxTimeMSExpired || code == ERR_ExceededTimeLimit || code == ERR_LockTimeout ||
-         code == ERR_ClientDisconnect;
+         code == ERR_ClientDisconnect || code == ERR_WriteConcernFailed;
 }

@@ -1,5 +1,6 @@
 // What surrounds every command on a collection: version check, write concern, and namespaces that are
 // refused.
+#include "common/net/loop/concern_state.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 
@@ -8,6 +9,7 @@
 #include "common/bson/doc.h"
 #include "common/node/transactions/transaction.h"
 #include "common/repl/breathe.h"
+#include "common/service/requests/concern_error.h"
 #include "proto/reply.h"
 
 struct held_access {
@@ -63,32 +65,14 @@ bool node_still(struct node *n, const struct access *x, bool write, struct error
   return !n->hooks.still || n->hooks.still(n->hooks.ctx, x, write, err);
 }
 
-static void append_concern(const struct request *r, bson_t *info) {
-  bson_t concern;
-  BSON_APPEND_DOCUMENT_BEGIN(info, "writeConcern", &concern);
-  bson_concat(&concern, &r->write_concern);
-  if (!doc_has(&r->write_concern, "wtimeout")) BSON_APPEND_INT32(&concern, "wtimeout", 0);
-  if (!doc_has(&r->write_concern, "provenance")) BSON_APPEND_UTF8(&concern, "provenance", "clientSupplied");
-  bson_append_document_end(info, &concern);
-}
-
 void node_write_concern(struct request *r, uint64_t index, bson_t *reply) {
-  struct node *n = request_node(r);
   if (!r->has_write_concern) return;
   struct error err = {0};
-  if (repl_wait_write_concern(r->op, n->repl, index, &r->write_concern, &err)) return;
-  char name[24];
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "writeConcernError", &doc);
-  BSON_APPEND_INT32(&doc, "code", err.code);
-  BSON_APPEND_UTF8(&doc, "codeName", error_code_name(err.code, name));
-  BSON_APPEND_UTF8(&doc, "errmsg", err.message);
-  bson_t info;
-  BSON_APPEND_DOCUMENT_BEGIN(&doc, "errInfo", &info);
-  if (err.code == ERR_WriteConcernFailed) BSON_APPEND_BOOL(&info, "wtimeout", true);
-  append_concern(r, &info);
-  bson_append_document_end(&doc, &info);
-  bson_append_document_end(reply, &doc);
+  int32_t unconfirmed = operation_concern(r->op)->unconfirmed;
+  if (unconfirmed)
+    concern_error_append_code(reply, &r->write_concern, unconfirmed);
+  else if (!repl_wait_write_concern(r->op, request_node(r)->repl, index, &r->write_concern, &err))
+    concern_error_append(reply, &r->write_concern, &err);
 }
 
 bool node_writable_namespace(const struct request *r, const char *ns, struct error *err) {

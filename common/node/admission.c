@@ -2,6 +2,7 @@
 // operationTime, errorLabels).
 #include "common/net/loop/event_time.h"
 #include "common/node/catalog/ddl_fence.h"
+#include "common/node/concern_limit.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
@@ -65,6 +66,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   }
   if (command_counter(r->command) == COUNTER_COMMAND) n->own->ops.command++;
   rw_defaults_apply(n, r);
+  concern_limit_admit(r);
   if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
   if (n->own->standalone && (!strncmp(r->command->name, "replSet", 7) || !strncmp(r->command->name, "_raft", 5)))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
@@ -114,6 +116,7 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
     bson_reinit(reply); // there is nobody to answer
     return;
   }
+  concern_limit_finish(r, reply, err);
   append_labels(n, r, reply, err);
   if (r->changed_shard_key && !err) BSON_APPEND_BOOL(reply, SHARD_KEY_CHANGED_FIELD, true);
   unsigned rejections = rejections_take(r->op);

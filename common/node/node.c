@@ -16,6 +16,7 @@
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/isolation.h"
 #include "common/node/catalog/ddl_fence.h"
+#include "common/node/concern_limit.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/standalone.h"
 #include "common/service/logical_sessions.h"
@@ -59,8 +60,10 @@ static const struct command *const node_tables[] = {
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
   int64_t period = period_effective_ms(TICK_MS);
+  struct commit_stall stall = {0};
   for (int64_t ms = period; op_sleep_periodic(op, period, NULL); ms += period) {
     arena_reset(op->arena);
+    concern_limit_tick(n, &stall, period);
     store_tick(op, n->store);
     node_topology_check(n);
     transactions_tick(n);

@@ -28,6 +28,7 @@ static bool run_shard_collection(struct request *r, bson_t *reply, struct error 
   append_majority_concern(body, r);
   const bson_t *answer;
   bool ok = primary_call(r, db, NULL, true, body, &answer, err);
+  forward_concern_error(reply, answer);
   routing_cache_invalidate(router_of(r)->cache, ns, NULL, NULL);
   if (ok) bson_append_utf8(reply, "collectionsharded", -1, ns, -1);
   return ok;
@@ -47,6 +48,7 @@ static bool run_create(struct request *r, bson_t *reply, struct error *err) {
   append_majority_concern(body, r);
   const bson_t *answer;
   bool ok = primary_call(r, r->db, NULL, true, body, &answer, err);
+  forward_concern_error(reply, answer);
   routing_cache_invalidate(router_of(r)->cache, r->ns, NULL, NULL);
   return ok;
 }
@@ -69,6 +71,7 @@ static bool run_drop(struct request *r, bson_t *reply, struct error *err) {
   append_majority_concern(body, r);
   const bson_t *answer;
   bool ok = primary_call(r, r->db, NULL, false, body, &answer, err);
+  forward_concern_error(reply, answer);
   routing_cache_forget(router_of(r)->cache, r->ns);
   if (ok && answer == NULL && !collection_uuid_check_absent(r->op->arena, r->body, r->ns, err)) return false;
   if (ok && answer == NULL) bson_append_utf8(reply, "info", -1, "database does not exist", -1);
@@ -106,6 +109,7 @@ static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
   append_majority_concern(body, r);
   const bson_t *answer;
   bool ok = primary_call(r, db, NULL, false, body, &answer, err);
+  forward_concern_error(reply, answer);
   routing_cache_forget(router_of(r)->cache, ns);
   routing_cache_forget(router_of(r)->cache, to);
   if (ok && answer == NULL && !collection_uuid_check_absent(r->op->arena, r->body, ns, err)) return false;
@@ -178,6 +182,7 @@ static bool run_move_collection(struct request *r, bson_t *reply, struct error *
   append_majority_concern(body, r);
   const bson_t *answer;
   bool ok = primary_call(r, db, "admin", false, body, &answer, err);
+  forward_concern_error(reply, answer);
   routing_cache_invalidate(router_of(r)->cache, ns, NULL, NULL);
   if (ok && answer == NULL) return error_set(err, ERR_NamespaceNotFound, "database %s not found", db);
   return ok;

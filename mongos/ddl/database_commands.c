@@ -35,6 +35,7 @@ static bool run_drop_database(struct request *r, bson_t *reply, struct error *er
   append_majority_concern(body, r);
   const bson_t *answer;
   bool ok = primary_call(r, r->db, NULL, false, body, &answer, err);
+  forward_concern_error(reply, answer);
   routing_cache_drop_database(rt->cache, r->db);
   return ok;
 }
@@ -50,6 +51,7 @@ static bool run_move_primary(struct request *r, bson_t *reply, struct error *err
   append_majority_concern(body, r);
   const bson_t *answer;
   bool ok = primary_call(r, db, "admin", false, body, &answer, err);
+  forward_concern_error(reply, answer);
   routing_cache_invalidate_database(router_of(r)->cache, db, NULL);
   return ok && (answer || error_set(err, ERR_NamespaceNotFound, "Database %s not found", db));
 }

@@ -5,9 +5,12 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/service/requests/collection_uuid.h"
+#include "common/service/requests/concern_error.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
+#include "mongos/rw_defaults.h"
 #include "proto/reply.h"
 
 void name_unsupported(const struct request *r, struct error *err) {
@@ -40,7 +43,7 @@ bool namespace_argument(struct request *r, const char **ns, const char **db, con
 
 // One key for all attempts at a client's command: a shard that has done it answers as it did then. A client's own key
 // is left out, for it may be that of several commands.
-static const bson_t *with_key(struct arena *a, const bson_t *body) {
+static bson_t *with_key(struct arena *a, const bson_t *body) {
   uint8_t key[16];
   bson_t *out = arena_bson(a);
   uuid_new(key);
@@ -178,12 +181,15 @@ static void await_shard(struct operation *op, size_t i, void *ctx) {
   struct shard_call *call = &x->calls[i];
   bson_t builds, *reply = arena_bson(r->op->arena);
   bool building = doc_doc(call->reply, "builds", &builds);
-  if (!call->ok || !(building || r->has_write_concern)) return;
+  const bson_t *concern = router_write_concern(r);
+  bson_iter_t quorum;
+  if (!call->ok || !(building || concern != NULL)) return;
   bson_copy_to_excluding_noinit(call->reply, reply, "builds", NULL);
   call->body = arena_bson(r->op->arena);
   BSON_APPEND_UTF8(call->body, "_shardsvrAwaitDefinition", r->coll);
   if (building) BSON_APPEND_DOCUMENT(call->body, "builds", &builds);
-  if (r->has_write_concern) BSON_APPEND_DOCUMENT(call->body, "writeConcern", &r->write_concern);
+  if (doc_get(r->body, "commitQuorum", &quorum)) doc_append_iter(call->body, NULL, &quorum);
+  if (concern != NULL) BSON_APPEND_DOCUMENT(call->body, "writeConcern", concern);
   shard_call_run(r, op, call, CALL_DDL);
   if (call->ok) forward_reply(reply, call->reply);
   // A shard that was removed since has handed its indexes on with its ranges.
@@ -204,6 +210,7 @@ static size_t call_through_primary(struct operation *op, const struct broadcast_
   BSON_APPEND_UTF8(call.body, "_shardsvrChangeDefinition", r->coll);
   BSON_APPEND_DOCUMENT(call.body, "command", command);
   if (doc_get(j->body, "clientOperationKey", &key)) doc_append_iter(call.body, NULL, &key);
+  concern_append_limit(call.body, operation_concern(op)->limit_ms);
   shard_call_run(r, op, &call, CALL_DDL);
   if (!call.ok) {
     *err = call.err;
@@ -304,6 +311,8 @@ static bool broadcast_attempt(struct operation *op, struct router *rt, const str
 }
 
 bool broadcast_run(struct broadcast *b, const char *ns, bson_t *reply, struct error *err) {
-  struct broadcast_job j = {.b = b, .body = with_key(b->r->op->arena, b->body), .reply = reply};
+  bson_t *body = with_key(b->r->op->arena, b->body);
+  if (b->r->command->flags & CMD_WRITE && b->r->transaction == NULL) router_rw_defaults_append(b->r, CALL_WRITE, body);
+  struct broadcast_job j = {.b = b, .body = body, .reply = reply};
   return routed_run(b->r->op, router_of(b->r), ns, b->r->name, b->create, broadcast_attempt, &j, err);
 }

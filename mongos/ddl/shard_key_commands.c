@@ -18,6 +18,7 @@ static bool run_on_primary_shard(struct request *r, bson_t *reply, struct error 
   forward_fields(body, r->body, own);
   append_majority_concern(body, r);
   bool ok = primary_call(r, db, NULL, false, body, &answer, err);
+  forward_concern_error(reply, answer);
   routing_cache_invalidate(router_of(r)->cache, ns, NULL, NULL);
   return ok && (answer != NULL || error_set(err, ERR_NamespaceNotFound, "database %s not found", db));
 }

@@ -5,7 +5,10 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/remote/provenance.h"
+#include "common/service/requests/concern_error.h"
+#include "mongos/rw_defaults.h"
 
 // Milliseconds a metadata change may wait for its majority at least.
 enum { MAJORITY_WTIMEOUT_MS = 60000 };
@@ -72,12 +75,25 @@ void note_operation_time(struct request *r, const bson_t *reply) {
   if (doc_timestamp(reply, "operationTime", &ts) && ts > r->operation_time) r->operation_time = ts;
 }
 
+void forward_concern_error(bson_t *to, const bson_t *reply) {
+  bson_iter_t it;
+  if (reply != NULL && doc_get(reply, "writeConcernError", &it)) doc_append_iter(to, NULL, &it);
+}
+
 void append_majority_concern(bson_t *to, const struct request *r) {
-  int64_t wtimeout = r->has_write_concern ? doc_i64(&r->write_concern, "wtimeout", 0) : 0;
+  const struct concern_state *state = operation_concern(r->op);
+  const bson_t *wanted = state->for_client ? router_write_concern(r) : NULL;
+  if (wanted != NULL) {
+    if (concern_is_majority(wanted))
+      BSON_APPEND_DOCUMENT(to, "writeConcern", wanted);
+    else
+      concern_append_limit(to, state->limit_ms);
+    return;
+  }
   bson_t concern;
   bson_append_document_begin(to, "writeConcern", -1, &concern);
   bson_append_utf8(&concern, "w", -1, "majority", -1);
-  bson_append_int64(&concern, "wtimeout", -1, wtimeout > MAJORITY_WTIMEOUT_MS ? wtimeout : MAJORITY_WTIMEOUT_MS);
+  bson_append_int64(&concern, "wtimeout", -1, MAJORITY_WTIMEOUT_MS);
   BSON_APPEND_UTF8(&concern, "provenance", INTERNAL_PROVENANCE);
   bson_append_document_end(to, &concern);
 }

@@ -20,7 +20,11 @@ void forward_reply(bson_t *to, const bson_t *reply);
 // Keeps the reply's operationTime for the answer to the client, if it is the latest so far.
 void note_operation_time(struct request *r, const bson_t *reply);
 
-// writeConcern as commands that change metadata forward it: at least majority, wtimeout at least a minute.
+// Appends the writeConcernError of a daemon's reply, if it has one. `reply` may be NULL.
+void forward_concern_error(bson_t *to, const bson_t *reply);
+
+// Appends the writeConcern for a command that changes metadata. Such a change always reaches a majority, so only the
+// client's "majority" and its wtimeout are passed on.
 void append_majority_concern(bson_t *to, const struct request *r);
 
 #endif

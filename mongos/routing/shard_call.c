@@ -5,7 +5,9 @@
 
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/service/profiling/client.h"
+#include "common/service/requests/concern_error.h"
 #include "common/service/requests/rejection.h"
 #include "common/sharding/chunk_moves.h"
 #include "mongos/chaos/chaos.h"
@@ -95,6 +97,23 @@ static bool transaction_allows(const struct request *r, struct shard_call *call)
   return transaction_may_route(r->transaction, call->target.placed_at, anew ? router_of(r)->clock.time : 0, &call->err);
 }
 
+// Notes an unconfirmed write. Hides a step-down from the client as call_error_for_client() does, because a driver would
+// take the router for the member that has stepped down.
+static void digest_concern_error(struct request *r, struct operation *op, struct shard_call *call) {
+  bson_t failure;
+  struct error err;
+  if (!doc_doc(call->reply, "writeConcernError", &failure)) return;
+  int32_t code = (int32_t)doc_i64(&failure, "code", ERR_WriteConcernFailed);
+  (void)error_set(&err, code, "%s", doc_str(&failure, "errmsg", ""));
+  call_error_for_client(&err, call->target.shard);
+  if (doc_has(call->reply, UNCONFIRMED_FIELD)) operation_concern(op)->unconfirmed = err.code;
+  if (err.code == code) return;
+  bson_t *reply = arena_bson(r->op->arena);
+  bson_copy_to_excluding_noinit(call->reply, reply, "writeConcernError", NULL);
+  concern_error_append(reply, router_write_concern(r), &err);
+  call->reply = reply;
+}
+
 void shard_call_run(struct request *r, struct operation *op, struct shard_call *call, enum call_kind kind) {
   struct router *rt = router_of(r);
   struct arena *keep = r->op->arena;
@@ -103,6 +122,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   struct error err;
   err.code = 0; // and not its kilobyte of text, with every call
   if (r->transaction != NULL && !transaction_allows(r, call)) return;
+  if (kind == CALL_WRITE && !operation_may_write(op, &call->err)) return;
   bool allowed = r->transaction == NULL || snapshot_may_write(r, op, &call->target, &err);
   struct replica_set *set = allowed ? set_of(op, rt, call->target.shard, &err) : NULL;
   if (set == NULL) {
@@ -143,6 +163,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
     call_error_for_client(&err, call->target.shard);
     error_copy(&call->err, &err, keep);
   }
+  if (call->ok && operation_concern(op)->for_client) digest_concern_error(r, op, call);
   stale_log_call_ends(rt->stale_log, r, call, kind);
   if (leg != NULL) view_leg_ends(rt->view, leg, call);
   if (call->reply != NULL) note_operation_time(r, call->reply);

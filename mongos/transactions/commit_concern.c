@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_status.h"
+#include "mongos/rw_defaults.h"
 
 struct concern_wait {
   struct request *r;
@@ -31,7 +33,7 @@ static bool commit_satisfies(struct request *r, const bson_t *concern) {
   bson_iter_t w;
   if (!doc_get(concern, "w", &w)) return true;
   if (iter_is_number(&w)) return iter_i64(&w) <= 1;
-  return strcmp(doc_str(concern, "w", ""), "majority") == 0 && !may_have_arbiter(r);
+  return strcmp(doc_str(concern, "w", ""), "majority") == 0 && !realistic_failures && !may_have_arbiter(r);
 }
 
 // Returns a writeConcernError for a failed wait. It never has the shard's error code, because that code could make a
@@ -70,8 +72,8 @@ static void wait_on_shard(struct operation *op, size_t i, void *ctx) {
 
 void commit_await_concern(struct request *r, bson_t *reply) {
   const struct transaction *t = r->transaction;
-  const bson_t *concern = r->has_write_concern ? &r->write_concern : router_of(r)->defaults.write;
-  if (t->n == 0 || concern == NULL) return;
+  const bson_t *concern = router_write_concern(r);
+  if (t->n == 0 || concern == NULL || doc_has(reply, "writeConcernError")) return;
   // The concern is copied, because the cluster's default may be replaced during the wait.
   struct concern_wait w = {
       .r = r, .concern = doc_copy(r->op->arena, concern), .read_only = transaction_writers(t) == 0};

@@ -96,7 +96,8 @@ enum own_outcome own_transaction_commit(struct own_transaction *o, bson_t *conce
     }
     struct error ignored;
     bool rejected = transaction_commit_was_rejected(err);
-    if (!rejected && n < COMMIT_ATTEMPTS && stale_pause(r->op, n, &ignored)) continue;
+    bool timed_out = err->code == ERR_WriteConcernFailed;
+    if (!rejected && !timed_out && n < COMMIT_ATTEMPTS && stale_pause(r->op, n, &ignored)) continue;
     // The abort is sent even if the outcome is unknown, because the commit may not have arrived and other writes wait
     // for the locks. A shard that has begun to commit rejects the abort.
     transaction_abort_later(router_of(r), &o->t);

@@ -14,10 +14,13 @@
 #include "common/base/invariant.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
+#include "common/service/requests/concern_error.h"
 #include "mongos/chaos/chaos.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
+#include "mongos/rw_defaults.h"
 #include "mongos/transactions/commit_concern.h"
 #include "mongos/transactions/transaction_counts.h"
 #include "mongos/transactions/transactions.h"
@@ -57,6 +60,7 @@ static void commit_reader(struct operation *op, size_t i, void *ctx) {
   if (p->wrote || p->committed_read_only) return;
   bson_t *body = arena_bson(op->arena);
   transaction_append_commit(t, p, body);
+  concern_append_limit(body, operation_concern(op)->limit_ms);
   const bson_t *reply;
   struct error err = {0};
   p->committed_read_only = transaction_call_shard(op, router_of(c->r), p->shard, body, 0, &reply, &err);
@@ -71,6 +75,8 @@ static bool commit_readers(struct request *r, struct error *err) {
   for (size_t i = 0; i < t->n; i++) {
     if (t->participants[i].wrote || t->participants[i].committed_read_only) continue;
     *err = c.errors[i];
+    // The participant has aborted, and the writes will never commit.
+    if (err->code == ERR_WriteConcernFailed && transaction_writers(t) > 0) err->code = ERR_NoSuchTransaction;
     return false;
   }
   return true;
@@ -79,6 +85,7 @@ static bool commit_readers(struct request *r, struct error *err) {
 // Sends a command to a shard, and copies the shard's reply into the client's.
 static bool call_and_forward(struct request *r, const char *shard, bson_t *body, bson_t *reply, struct error *err) {
   const bson_t *shard_reply;
+  concern_append_limit(body, operation_concern(r->op)->limit_ms);
   if (!transaction_call_shard(r->op, router_of(r), shard, body, 0, &shard_reply, err)) return false;
   note_operation_time(r, shard_reply);
   forward_reply(reply, shard_reply);
@@ -102,15 +109,18 @@ static bool commit_writes(struct request *r, bson_t *reply, struct error *err) {
 
 // Repeats `send` until all participants have received the commit, so that an acknowledged transaction is visible on
 // every shard. After DELIVERY_TIMEOUT_MS, the commit is acknowledged in any case. Operations on a participant that is
-// still prepared then wait for the decision (rule T7).
+// still prepared then wait for the decision (rule T7). If wtimeout expires first, the reply gets a writeConcernError.
 static bool await_delivery(struct request *r, bool (*send)(struct request *r, bson_t *reply, struct error *err),
                            bson_t *reply, struct error *err) {
   for (int64_t since = loop_now_ms(r->op->loop);;) {
     struct error ignored;
     bson_t *shard_reply = arena_bson(r->op->arena);
     if (!send(r, shard_reply, err)) return false;
-    bool done = !doc_bool(shard_reply, "undelivered", false) || loop_now_ms(r->op->loop) - since > DELIVERY_TIMEOUT_MS;
-    if (done || !op_sleep(r->op, DELIVERY_PAUSE_MS, &ignored)) {
+    int64_t waited = loop_now_ms(r->op->loop) - since, limit_ms = operation_concern(r->op)->limit_ms;
+    bool undelivered = doc_bool(shard_reply, "undelivered", false),
+         timed_out = undelivered && limit_ms && waited > limit_ms;
+    if (timed_out) concern_error_append_code(reply, router_write_concern(r), ERR_WriteConcernFailed);
+    if (!undelivered || timed_out || waited > DELIVERY_TIMEOUT_MS || !op_sleep(r->op, DELIVERY_PAUSE_MS, &ignored)) {
       bson_copy_to_excluding_noinit(shard_reply, reply, "undelivered", "writeConcernError", NULL);
       return true;
     }
@@ -129,6 +139,7 @@ static bool deliver_recovered(struct request *r, bson_t *reply, struct error *er
   bson_t *body = arena_bson(r->op->arena);
   BCON_APPEND(body, "coordinateCommitTransaction", BCON_INT32(1), "participants", "[", "]");
   transaction_append_id(t, body);
+  concern_append_limit(body, operation_concern(r->op)->limit_ms);
   for (size_t i = 0; i < t->n; i++) {
     const bson_t *shard_reply;
     const char *shard = t->participants[i].shard;
@@ -160,8 +171,10 @@ static void query_shard(struct operation *op, size_t i, void *ctx) {
   const struct outcome_search *search = ctx;
   const bson_t *reply;
   struct error err = {0};
-  if (!transaction_call_shard(op, router_of(search->r), i ? search->shards[i - 1].name : CONFIG_PARTICIPANT,
-                              outcome_query(op->arena, search->r->transaction), 0, &reply, &err))
+  bson_t *body = outcome_query(op->arena, search->r->transaction);
+  concern_append_limit(body, operation_concern(op)->limit_ms);
+  if (!transaction_call_shard(op, router_of(search->r), i ? search->shards[i - 1].name : CONFIG_PARTICIPANT, body, 0,
+                              &reply, &err))
     error_copy(&search->errors[i], &err, search->r->op->arena);
 }
 
@@ -235,6 +248,10 @@ static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
     t->event_time = operation_event_time(r->op);
     transaction_set_state(router_of(r), t, TRANSACTION_COMMITTED, NULL);
     transaction_count_committed(counts, type, clock_mono_us() - start_us);
+    return true;
+  }
+  if (err->code == ERR_WriteConcernFailed) { // the outcome is unknown, so the state does not change
+    concern_error_append_code(reply, router_write_concern(r), err->code);
     return true;
   }
   if (!transaction_commit_was_rejected(err)) return false;

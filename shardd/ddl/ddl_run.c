@@ -7,6 +7,8 @@
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
+#include "common/net/remote/realistic.h"
+#include "common/node/internal.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
@@ -102,7 +104,8 @@ static struct job *start(struct request *r, bool (*fn)(struct request *r, bson_t
   struct shard *sh = shard_of(r);
   struct arena *a = arena_new();
   struct job *j = arena_zalloc(a, sizeof *j);
-  const bson_t *body = doc_copy(a, r->body);
+  bson_t *body = arena_bson(a);
+  bson_copy_to_excluding_noinit(r->body, body, "writeConcern", NULL); // the job must not wait for it under a DDL lock
   *j = (struct job){.sh = sh,
                     .arena = a,
                     .command = r->command,
@@ -144,6 +147,8 @@ bool ddl_run(struct request *r, bool (*fn)(struct request *r, bson_t *reply, str
   if (ok) operation_note_event(r->op, j->event_time);
   ok = ok && note_done(r->op, j->sh, r->body, j->reply, err);
   unref(j);
+  struct node *n = request_node(r);
+  if (ok && realistic_failures) node_write_concern(r, repl_last_applied(n->repl).index, reply);
   return ok;
 }
 

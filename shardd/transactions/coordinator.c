@@ -8,11 +8,13 @@
 #include "common/base/log.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/node/transactions/prepared.h"
 #include "common/service/faults/fail_points.h"
 #include "common/node/transactions/prepared_wait.h"
+#include "common/service/requests/concern_error.h"
 #include "shardd/background.h"
 #include "shardd/peer.h"
 
@@ -76,6 +78,7 @@ static void send_prepare(struct operation *op, size_t i, void *ctx) {
   BSON_APPEND_UTF8(body, "coordinator", c->sh->name);
   if (p->statements >= 0) BSON_APPEND_INT64(body, "statements", p->statements);
   if (c->displaced) BSON_APPEND_BOOL(body, DISPLACED_FIELD, true);
+  concern_append_limit(body, operation_concern(op)->limit_ms);
   p->ok = peer_call(op, c->sh, p->shard, "admin", body, PREPARE_TIMEOUT_MS + p->written_mb * PREPARE_MS_PER_MB, true,
                     NULL, &err);
   (void)snprintf(p->message, sizeof p->message, "%s", err.message);
@@ -180,11 +183,15 @@ static bool prepare_all(struct request *r, struct coordination *c, struct error 
   const struct participant *failed = first_failed(c);
   // Drivers retry a transaction after NoSuchTransaction, which cannot help if it did something unsupported.
   bool unsupported = failed && failed->code == ERR_OperationNotSupportedInTransaction;
-  if (failed)
-    return error_set(err, unsupported ? failed->code : ERR_NoSuchTransaction,
-                     "Transaction %lld was aborted: shard %s could not prepare it: %s", (long long)c->txn_number,
-                     failed->shard, failed->message);
-  return fail_point_pause(r->op, FAIL_hangBeforeWritingDecision, err);
+  if (!failed) return fail_point_pause(r->op, FAIL_hangBeforeWritingDecision, err);
+  (void)error_set(err, unsupported ? failed->code : ERR_NoSuchTransaction,
+                  "Transaction %lld was aborted: shard %s could not prepare it: %s", (long long)c->txn_number,
+                  failed->shard, failed->message);
+  if (failed->code != ERR_WriteConcernFailed) return false;
+  bson_t *extra = arena_bson(r->op->arena);
+  concern_error_append_code(extra, NULL, failed->code);
+  err->extra = extra;
+  return false;
 }
 
 // Runs the second phase. Sends the decision to the other participants, and deletes the document of a delivered commit.

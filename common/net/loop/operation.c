@@ -6,6 +6,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/clock.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/timers.h"
@@ -22,6 +23,7 @@ struct operation_block {
   struct start start;
   int64_t started_us;
   uint64_t event_time;
+  struct concern_state concern;
   struct running_command command;
   char *wait_reason; // see wait_reason.h; NULL = none
   char what[];
@@ -100,6 +102,16 @@ void operation_note_event(struct operation *op, uint64_t ts) {
 
 uint64_t operation_event_time(const struct operation *op) {
   return ((const struct operation_block *)op)->event_time;
+}
+
+struct concern_state *operation_concern(struct operation *op) {
+  while (op->parent) op = op->parent;
+  return &((struct operation_block *)op)->concern;
+}
+
+bool operation_may_write(struct operation *op, struct error *err) {
+  int32_t code = operation_concern(op)->unconfirmed;
+  return !code || error_set(err, code, "the operation is incomplete, because a majority has not stored its first part");
 }
 
 void operation_keep_wait_reason(struct operation *op, const char *reason) {
@@ -219,6 +231,7 @@ static const char *kill_text(int32_t code) {
   case ERR_NetworkTimeout: return "operation timed out";
   case ERR_NotWritablePrimary: return "operation was interrupted because this member is not primary any more";
   case ERR_PrimarySteppedDown: return "operation was interrupted because the primary stepped down";
+  case ERR_WriteConcernFailed: return "waiting for replication timed out, and the operation may be incomplete";
   default: return "operation was interrupted";
   }
 }

@@ -6,10 +6,12 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/node/catalog/ddl_evaluate.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/catalog/rename_condition.h"
 #include "common/node/catalog/time_series_catalog.h"
+#include "common/node/concern_limit.h"
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/profiler.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -74,9 +76,16 @@ bool ddl_note_done(struct ddl *d, struct write *w, const bson_t *reply, struct e
 }
 
 bool ddl_commit(struct ddl *d, struct write *w, struct error *err) {
-  if (!write_commit(d->op, w, err)) return false;
+  bool router_retries = d->command && doc_has(d->command, "clientOperationKey");
+  if (!operation_may_write(d->op, err) ||
+      !(d->ends_request ? node_commit_last(d->op, w, router_retries, err) : write_commit(d->op, w, err)))
+    return false;
   d->index = write_last_index(w);
   return true;
+}
+
+static void log_change(const struct ddl *d, const char *message, const char *ns) {
+  if (!operation_concern(d->op)->unconfirmed) log_info("STORAGE", message, "namespace:s", ns);
 }
 
 void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, const struct collection *c,
@@ -147,7 +156,7 @@ bool ddl_create(struct ddl *d, const struct collection_spec *spec, struct error 
   change_create(write_changes(w), spec->uuid ? spec->uuid : uuid, spec->ns, spec->options ? spec->options : none,
                 is_view ? 0 : store_next_file_id(d->node->store), spec->shard_key ? spec->shard_key : none, indexes);
   if (!ddl_commit(d, w, err)) return false;
-  log_info("STORAGE", is_view ? "View created" : "Collection created", "namespace:s", spec->ns);
+  log_change(d, is_view ? "View created" : "Collection created", spec->ns);
   return true;
 }
 
@@ -208,7 +217,7 @@ bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed,
   *n_indexes = collection_public_indexes(c);
   add_drop(w, c);
   if (!ddl_note_done(d, w, NULL, err) || !ddl_commit(d, w, err)) return false;
-  log_info("STORAGE", "Collection dropped", "namespace:s", ns);
+  log_change(d, "Collection dropped", ns);
   return true;
 }
 
@@ -229,8 +238,10 @@ bool ddl_drop_database(struct ddl *d, const char *db, struct error *err) {
     }
     if (!write_propose(w, err) || !op_yield_if_due(d->op, err)) return false;
   }
+  // The event is proposed with the drops, because the command may stop waiting before they commit.
+  if (dropped && d->ends_request) change_tell(write_changes(w), "dropDatabase", NULL, db, NULL, NULL);
   if (dropped && !ddl_commit(d, w, err)) return false;
-  for (size_t i = 0; i < dropped; i++) log_info("STORAGE", "Collection dropped", "namespace:s", l.ns[i]);
+  for (size_t i = 0; i < dropped; i++) log_change(d, "Collection dropped", l.ns[i]);
   return true;
 }
 

@@ -14,8 +14,9 @@ struct ddl {
   struct node *node;
   struct access *access; // NULL: no version check
   const bson_t
-      *command; // whose clientOperationKey is noted with the change (ddl_retries.h); NULL: nobody sends it again
-  bool quiet;   // the change is part of an operation on several shards, whose coordinator reports the change event
+      *command;      // whose clientOperationKey is noted with the change (ddl_retries.h); NULL: nobody sends it again
+  bool ends_request; // the reply follows the change, so ddl_commit() acts like node_commit_last()
+  bool quiet;        // the change is part of an operation on several shards, whose coordinator reports the change event
   bool
       only_if_present; // ddl_create_indexes() changes nothing, and fails with IndexNotFound unless all indexes are ready
   bson_t *builds;      // index builds are described in here instead of waited for; NULL: they are waited for
@@ -36,12 +37,14 @@ struct collection *ddl_namespace(struct store *s, const char *ns);
 bool ddl_create(struct ddl *d, const struct collection_spec *spec, struct error *err);
 // Nothing to do when it is not there (*existed false) or has another uuid. uuid NULL: whatever is there.
 bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed, int32_t *n_indexes, struct error *err);
+// Also logs the event dropDatabase if d->ends_request is set.
 bool ddl_drop_database(struct ddl *d, const char *db, struct error *err);
 bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_target, struct error *err);
 
 struct create_indexes_result {
   int32_t before, after;
   bool all_existed;
+  bool built; // at least one index needed a build, because the collection has documents
 };
 // Declares the indexes that are not there, fills them in slices, waits until all are ready. specs: an array. err
 // DuplicateKey (11000) when documents violate a unique one, which is then removed again.

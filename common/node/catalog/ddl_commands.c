@@ -12,10 +12,18 @@
 #include "common/node/crud/capped.h"
 #include "common/node/crud/local_database.h"
 #include "common/node/diagnostics/system_profile.h"
+#include "common/node/indexes/commit_quorum.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
 #include "common/store/catalog/description.h"
+
+// Begins a command that has a single change. A nested command's caller relies on that change, so it waits for it.
+static bool begin_single_change(struct ddl *d, struct request *r, const char *ns, struct error *err) {
+  bool ok = ddl_begin(d, r, ns, err);
+  d->ends_request = r->conn != NULL;
+  return ok;
+}
 
 // --- create ---
 
@@ -37,7 +45,7 @@ bool create_run(struct request *r, bson_t *reply, struct error *err) {
   bool created;
   if (system_profile_is(r->ns)) return system_profile_create(r, err);
   if (!request_needs_collection(r, err) || !create_options_check(r->op->arena, r->ns, r->body, err) ||
-      !ddl_begin(&d, r, r->ns, err)) {
+      !begin_single_change(&d, r, r->ns, err)) {
     return false;
   }
   struct node *n = request_node(r);
@@ -86,7 +94,7 @@ bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   if (!request_needs_collection(r, err) || !not_the_clusters_own(r->ns, err)) return false;
   if (system_profile_is(r->ns)) return system_profile_drop(r, reply, err);
   if (virtual_is_own(request_node(r), r->ns)) return own_drop(r, reply, err);
-  if (!ddl_begin(&d, r, r->ns, err) || !ddl_drop(&d, r->ns, NULL, &existed, &n_indexes, err)) {
+  if (!begin_single_change(&d, r, r->ns, err) || !ddl_drop(&d, r->ns, NULL, &existed, &n_indexes, err)) {
     return false;
   }
   if (!existed) return true;
@@ -94,12 +102,6 @@ bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   BSON_APPEND_UTF8(reply, "ns", r->ns);
   node_write_concern(r, d.index, reply);
   return true;
-}
-
-static bool tell_dropped(struct ddl *d, const char *db, struct error *err) {
-  struct write *w = write_begin(d->op, d->node->repl);
-  change_tell(write_changes(w), "dropDatabase", NULL, db, NULL, NULL);
-  return ddl_commit(d, w, err);
 }
 
 bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
@@ -113,8 +115,8 @@ bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
   if (!strcmp(r->db, "admin") || !strcmp(r->db, "config") || !strcmp(r->db, "local")) {
     return error_set(err, ERR_IllegalOperation, "Dropping the '%s' database is prohibited.", r->db);
   }
-  struct ddl d = {.op = r->op, .node = request_node(r)};
-  if (!ddl_drop_database(&d, r->db, err) || (d.index && !tell_dropped(&d, r->db, err))) return false;
+  struct ddl d = {.op = r->op, .node = request_node(r), .ends_request = true};
+  if (!ddl_drop_database(&d, r->db, err)) return false;
   BSON_APPEND_UTF8(reply, "dropped", r->db);
   if (d.index) node_write_concern(r, d.index, reply);
   return true;
@@ -134,7 +136,8 @@ bool rename_collection_run(struct request *r, bson_t *reply, struct error *err) 
   }
   struct ddl d;
   if (!not_the_clusters_own(from, err) || !not_the_clusters_own(to, err) || !node_writable_namespace(r, to, err) ||
-      !ddl_begin(&d, r, from, err) || !ddl_rename(&d, from, to, doc_bool(r->body, "dropTarget", false), err)) {
+      !begin_single_change(&d, r, from, err) ||
+      !ddl_rename(&d, from, to, doc_bool(r->body, "dropTarget", false), err)) {
     return false;
   }
   node_write_concern(r, d.index, reply);
@@ -175,13 +178,13 @@ static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, str
   const bson_t *specs;
   struct ddl d;
   bool created;
-  struct create_indexes_result done;
+  struct create_indexes_result done = {0};
   if (!request_needs_collection(r, err) || !optional_doc(r->op->arena, r->body, "indexes", true, &specs, err)) {
     return false;
   }
   if (!specs)
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'createIndexes.indexes' is missing but a required field");
-  if (!ddl_begin(&d, r, r->ns, err)) return false;
+  if (!commit_quorum_check(r, err) || !ddl_begin(&d, r, r->ns, err)) return false;
   d.only_if_present = doc_bool(r->body, "$_onlyIfPresent", false);
   if (!create_for_indexes(r, &d, &created, err)) return false;
   d.builds = builds;
@@ -189,10 +192,14 @@ static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, str
                                                    specs, &done, err)
                            : ddl_create_indexes(&d, r->ns, specs, &done, err);
   if (!ok) return false;
+  if (done.built && !builds) {
+    node_leave(d.node, d.access);
+    if (!commit_quorum_await(r, err)) return false;
+  }
   BSON_APPEND_INT32(reply, "numIndexesBefore", done.before);
   BSON_APPEND_INT32(reply, "numIndexesAfter", done.after);
   if (created || !done.all_existed) BSON_APPEND_BOOL(reply, "createdCollectionAutomatically", created);
-  BSON_APPEND_UTF8(reply, "commitQuorum", "votingMembers");
+  commit_quorum_append(r, reply);
   if (done.all_existed) BSON_APPEND_UTF8(reply, "note", "all indexes already exist");
   if (d.only_if_present) d.index = store_applied(d.node->store); // as after a coordinated command
   if (d.index) node_write_concern(r, d.index, reply);
@@ -213,7 +220,9 @@ bool declare_indexes_run(struct request *r, bson_t *reply, struct error *err) {
 bool await_definition_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   bson_t builds;
-  if (doc_doc(r->body, "builds", &builds) && !index_builds_follow(r->op, n, &builds, err)) return false;
+  if (doc_doc(r->body, "builds", &builds) &&
+      !(index_builds_follow(r->op, n, &builds, err) && commit_quorum_await(r, err)))
+    return false;
   node_write_concern(r, store_applied(n->store), reply);
   return true;
 }
@@ -237,7 +246,7 @@ bool drop_indexes_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'dropIndexes.index' is missing but a required field");
   }
   bson_value_t which = *bson_iter_value(&it);
-  if (!ddl_begin(&d, r, r->ns, err) || !namespace_allows(d.node->store, r->ns, FEATURE_INDEXES, err) ||
+  if (!begin_single_change(&d, r, r->ns, err) || !namespace_allows(d.node->store, r->ns, FEATURE_INDEXES, err) ||
       !ddl_drop_indexes(&d, r->ns, &which, &n_was, err))
     return false;
   BSON_APPEND_INT32(reply, "nIndexesWas", n_was);

@@ -8,14 +8,17 @@
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/atomic.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/work.h"
 #include "common/node/catalog/expected_uuid.h"
+#include "common/node/concern_limit.h"
 #include "common/node/crud/pending_versions.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/node/transactions/transaction.h"
+#include "common/repl/writes/limited.h"
 #include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/draft.h"
@@ -73,7 +76,7 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   if (r->has_shard_version && doc_has(r->body, "matchedOf")) b->matched = arena_zalloc(a, b->matched_bytes);
   if (b->retryable && !session_txn_is_current(b->client, err)) return false;
   b->w = r->transaction ? transaction_write(r->transaction) : write_begin(r->op, b->n->repl);
-  return write_admit(b->op, b->n->repl, err) && enter(b, err);
+  return operation_may_write(b->op, err) && write_admit(b->op, b->n->repl, err) && enter(b, err);
 }
 
 // --- locks ---
@@ -101,7 +104,7 @@ void batch_remember(struct batch *b, const bson_t *after) {
 // A command of the same session may have executed the statement since it was looked for: under the lock that is sure.
 static enum step check_session(struct batch *b, struct error *err) {
   if (!b->retryable) return STEP_DONE;
-  if (!write_lock_session(b->w, b->client->lsid)) return STEP_WAIT;
+  if (!write_lock_retryable(b->w, b->client->lsid, b->client->txn_number)) return STEP_WAIT;
   if (!session_txn_is_current(b->client, err)) return STEP_FAILED;
   int32_t id = session_statement_id(&b->ids, b->statement);
   if (session_answer(b->client, b->scratch, id)) return STEP_WAIT;
@@ -276,7 +279,7 @@ static bool fail_command(const struct batch *b, struct error *err) {
 
 // invariant: what a statement found is not from the past, also when nothing was to be written: then a barrier takes the
 // entry's place.
-bool batch_commit(struct batch *b, struct error *err) {
+static bool commit_evaluated(struct batch *b, struct error *err) {
   end_reservation(b);
   uint64_t before = write_last_index(b->w);
   bool barrier = !b->transaction; // whose commit does that for all of its statements
@@ -287,8 +290,14 @@ bool batch_commit(struct batch *b, struct error *err) {
   return true;
 }
 
+bool batch_commit(struct batch *b, struct error *err) {
+  if (b->transaction || write_is_empty(b->w)) return commit_evaluated(b, err);
+  end_reservation(b);
+  return node_commit_last(b->op, b->w, b->retryable, err) || fail_command(b, err);
+}
+
 static bool check_again(struct batch *b, struct error *err) {
-  if (!batch_commit(b, err)) return false;
+  if (!commit_evaluated(b, err)) return false;
   bool waited = !b->many || b->n->hooks.many_wait(b->op, b->n->hooks.ctx, b->access, err);
   if (!waited && !(b->partly && err->code == ERR_ExceededTimeLimit)) return false;
   if (waited && b->many && b->partly && !b->access->ended) return true; // it goes on with what it was let in for
@@ -308,7 +317,7 @@ static enum step create_implicitly(struct batch *b, struct error *err) {
   struct node *n = b->n;
   struct write *w = b->w;
   if (b->transaction) return creation_add(b->r, b->ns, arena_bson(b->op->arena), err) ? STEP_DONE : STEP_FAILED;
-  if (!batch_commit(b, err)) return STEP_FAILED;
+  if (!commit_evaluated(b, err)) return STEP_FAILED;
   if (n->hooks.may_create && !n->hooks.may_create(b->op, n->hooks.ctx, b->r, b->ns, err)) return STEP_FAILED;
   if (!write_await_namespace(b->op, w, b->ns, true, err)) return STEP_FAILED;
   if (store_collection(n->store, b->ns)) { // somebody else was faster

@@ -172,7 +172,7 @@ void batch_wrote(struct batch *b, struct collection *c, uint32_t file, int64_t r
 // Records in `matched` whether an executed statement found a document. Does not yield.
 void batch_matched(struct batch *b, size_t i, bool found);
 
-// Proposes the remaining changes and waits until all of them are applied.
+// Ends the batch. Proposes the remaining changes and waits for them as node_commit_last() does.
 bool batch_commit(struct batch *b, struct error *err);
 // Waits for the write concern, and appends writeErrors, writeConcernError and retriedStmtIds to the reply.
 void batch_reply(struct batch *b, bson_t *reply);

@@ -320,6 +320,7 @@ bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, stru
     if (!ddl_commit(d, w, err)) return false;
     log_info("INDEX", "Indexes declared", "namespace:s count:d", ns, out->after - out->before);
   }
+  out->built = want->n_ids > 0;
   return build(d, uuid, want, err);
 }
 

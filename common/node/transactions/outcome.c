@@ -1,8 +1,10 @@
 // Writes a transaction's commit to the Raft log, and reads the outcome from it. See internal.h.
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
+#include "common/repl/writes/limited.h"
 
 enum { PREPARED_IN_PROGRESS = 267 }; // error code
 
@@ -24,7 +26,11 @@ bool transaction_propose(struct request *r, struct transaction *t, uint64_t *ind
   INVARIANT(t->active_op == r->op && (prepared || t->state == TRANSACTION_OPEN));
   if (t->view) view_end(t->view); // it would make the history keep the versions that this commit replaces
   write_release(t->write);
-  bool ok = write_commit(r->op, t->write, err);
+  // A router's internal transaction may be only a part of a batch, which must continue if the commit is merely slow.
+  int64_t limit_ms = t->for_client ? 0 : operation_concern(r->op)->limit_ms;
+  bool proposed, ok = write_commit_within(r->op, t->write, limit_ms, &proposed, err);
+  // A coordinator delivers its decision in the background only if its operation has ended.
+  if (!ok && err->code == ERR_WriteConcernFailed) operation_kill(r->op, err->code);
   *index = write_last_index(t->write);
   // A proposed entry may commit even if this command fails, so the transaction does not count as aborted (rule T4).
   transaction_end(t, ok ? TRANSACTION_COMMITTED : *index || prepared ? TRANSACTION_COMMITTING : TRANSACTION_ABORTED);

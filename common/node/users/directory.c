@@ -9,8 +9,11 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
+#include "common/node/concern_limit.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
+#include "common/service/profiling/client.h"
 
 // --- reading ---
 
@@ -108,9 +111,11 @@ bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *f
     write_abandon(e.write);
     return false;
   }
-  if (!write_commit(r->op, e.write, err)) return false;
+  if (!node_commit_last(r->op, e.write, client_is_daemon(r), err)) return false;
   auth_users_changed(n->auth);
-  log_info("ACCESS", "Users or roles were changed", "command:s name:s db:s by:s", r->name, r->coll, r->db,
+  bool confirmed = !operation_concern(r->op)->unconfirmed;
+  log_info("ACCESS", confirmed ? "Users or roles were changed" : "A change of users or roles awaits a majority",
+           "command:s name:s db:s by:s", r->name, r->coll, r->db,
            r->user ? arena_printf(a, "%s@%s", r->user->user, r->user->db) : NULL);
   node_write_concern(r, write_last_index(e.write), reply);
   return true;

@@ -164,6 +164,10 @@ static bool compatible(const struct hold *h, uint64_t writer, enum lock_mode mod
   return h->owner->writer == writer && h->mode == LOCK_OWN && mode == LOCK_OWN;
 }
 
+static bool is_superseded(const struct hold *h, const struct lock_owner *by) {
+  return by && h->owner->given_up && h->owner->given_up < by->supersedes;
+}
+
 // *own: the hold that this owner has already.
 static bool grantable(const struct lock *l, const struct lock_owner *o, uint64_t writer, enum lock_mode mode,
                       struct hold **own) {
@@ -173,7 +177,7 @@ static bool grantable(const struct lock *l, const struct lock_owner *o, uint64_t
     by_writer = by_writer || h->owner->writer == writer;
     if (h->owner == o)
       *own = h;
-    else if (!compatible(h, writer, mode))
+    else if (!compatible(h, writer, mode) && !is_superseded(h, o))
       return false;
   }
   return !l->intent || l->intent == writer || by_writer;

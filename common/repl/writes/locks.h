@@ -27,6 +27,8 @@ struct lock_owner {
   uint64_t writer; // proposals of one write have the same
   uint64_t mark;   // holds with lower numbers belong to earlier statements, whose changes are not applied
   struct hold *holds;
+  // These are a txnNumber plus 1, or 0. A request for a session ignores a hold whose `given_up` is below its `supersedes`.
+  uint64_t given_up, supersedes;
   bool held;     // of a transaction, which nobody may ever go on with
   bool unwanted; // somebody has waited too long for what it has
   bool ended;    // its term has ended, and its remaining holds keep nobody out

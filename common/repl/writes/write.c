@@ -13,11 +13,13 @@
 #include "common/base/invariant.h"
 #include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/repl/breathe.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
+#include "common/repl/writes/limited.h"
 #include "common/repl/writes/write_internal.h"
 #include "common/store/entry_events.h"
 #include "common/store/backpressure.h"
@@ -167,6 +169,14 @@ bool write_lock_unique(struct write *w, const struct collection *c, uint32_t ind
 
 bool write_lock_session(struct write *w, const uint8_t lsid[16]) {
   return write_take_lock(w, LOCK_SESSION, lsid, 16, LOCK_OWN);
+}
+
+bool write_lock_retryable(struct write *w, const uint8_t lsid[16], int64_t txn_number) {
+  open_proposal(w);
+  w->open->owner.supersedes = w->session_rank = (uint64_t)txn_number + 1;
+  bool locked = write_lock_session(w, lsid);
+  w->open->owner.supersedes = 0; // a capped collection uses the same kind of lock
+  return locked;
 }
 
 bool write_lock_namespace(struct write *w, const char *ns, bool exclusive) {
@@ -372,9 +382,12 @@ static bool is_pending(const struct proposal *p) {
   return p->state == PROPOSAL_SENT || p->state == PROPOSAL_DEFERRED;
 }
 
-static bool await_proposal(struct operation *op, struct proposal *p, struct error *err) {
+// Waits until `end_ms` at most, which is in loop time.
+static bool await_proposal(struct operation *op, struct proposal *p, int64_t end_ms, struct error *err) {
   while (is_pending(p)) {
-    if (event_wait(op, &p->done, err)) continue;
+    bool timed_out;
+    if (event_wait_for(op, &p->done, end_ms - loop_now_ms(op->loop), &timed_out, err)) continue;
+    if (timed_out) return !is_pending(p) || error_set(err, ERR_WriteConcernFailed, "waiting for replication timed out");
     return wait_failed(op, err, "%s",
                        p->state == PROPOSAL_DEFERRED ? "the end of a step-down of the primary"
                                                      : "a majority of the replica set to store the write");
@@ -383,13 +396,14 @@ static bool await_proposal(struct operation *op, struct proposal *p, struct erro
 }
 
 // Waits until the proposals are applied. Refused proposals are in no log, so they count as never proposed.
-static bool wait_sent(struct operation *op, struct write *w, struct error *err) {
+static bool wait_sent(struct operation *op, struct write *w, int64_t end_ms, struct error *err) {
   int32_t lost = 0, refused = 0;
   bool ok = true;
   if (w->n_sent) w->last_index = w->awaited_index;
   for (size_t i = 0; i < w->n_sent; i++) {
     struct proposal *p = w->sent[i];
-    ok = ok && await_proposal(op, p, err);
+    ok = ok && await_proposal(op, p, end_ms, err);
+    if (!ok && operation_concern(op)->limit_ms) p->owner.given_up = w->session_rank;
     if (p->state == PROPOSAL_APPLIED) operation_note_event(op, p->event_time);
     if (p->state == PROPOSAL_LOST) lost = p->lost_code;
     if (p->state == PROPOSAL_REFUSED)
@@ -407,18 +421,22 @@ static bool wait_sent(struct operation *op, struct write *w, struct error *err) 
   return say_failed(w, err);
 }
 
-static bool propose_and_wait(struct operation *op, struct write *w, struct error *err) {
+static bool propose_and_wait(struct operation *op, struct write *w, int64_t end_ms, bool *proposed, struct error *err) {
   struct error refusal;
-  bool proposed = write_propose(w, &refusal), applied = wait_sent(op, w, err);
-  if (!applied) return false; // unknown outweighs refused
-  if (proposed) return true;
-  return error_set(err, refusal.code, "%s", refusal.message);
+  *proposed = write_propose(w, &refusal);
+  if (!wait_sent(op, w, end_ms, err)) return false; // unknown outweighs refused
+  return *proposed || error_set(err, refusal.code, "%s", refusal.message);
+}
+
+bool write_commit_within(struct operation *op, struct write *w, int64_t limit_ms, bool *proposed, struct error *err) {
+  drop_refused(w);
+  w->atomic = w->held;
+  return propose_and_wait(op, w, limit_ms ? loop_now_ms(op->loop) + limit_ms : OPERATION_NO_DEADLINE, proposed, err);
 }
 
 bool write_commit(struct operation *op, struct write *w, struct error *err) {
-  drop_refused(w);
-  w->atomic = w->held;
-  return propose_and_wait(op, w, err);
+  bool proposed;
+  return write_commit_within(op, w, 0, &proposed, err);
 }
 
 // A transaction waits for nobody's lock, but for a short time for a namespace.
@@ -463,7 +481,8 @@ static bool wait_refused(struct operation *op, struct write *w, struct error *er
 }
 
 bool write_wait(struct operation *op, struct write *w, struct error *err) {
-  if (!propose_and_wait(op, w, err)) {
+  bool proposed;
+  if (!propose_and_wait(op, w, OPERATION_NO_DEADLINE, &proposed, err)) {
     drop_refused(w);
     return false;
   }

@@ -4,22 +4,29 @@
 // members report after applying. A named mode (settings.getLastErrorModes of the configuration) is a document {tag: n}:
 // the members that have the write must have at least n different values of that tag.
 //
-// An arbiter counts for a commit but not for a write concern, so a client's "majority" also waits if the set has one.
+// An arbiter counts for a commit but not for a write concern, so a client's "majority" also waits if the set has one. With
+// realisticFailures, it waits in every set. The commit quorum of an index build is a wait of the same kind.
 #include <string.h>
 
 #include "common/bson/doc.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/net/remote/provenance.h"
+#include "common/net/remote/realistic.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
+#include "common/repl/writes/limited.h"
 
 enum { TELL_AFTER_MS = 3 }; // as long as other writes take to come, where there are some
 
+enum { UNSATISFIABLE_COMMIT_QUORUM = 278 }; // error code
+
 struct wanted {
-  bool majority;      // of a set with an arbiter
+  bool majority;      // of the voters that are not arbiters
+  bool all_voters;    // except arbiters
   int64_t members;    // 0 = as tagged
   const bson_t *tags; // {tag: n}
+  const char *name;   // for messages
 };
 
 // Whether this member has what is at `index`; index 0: as if every member had everything.
@@ -63,16 +70,17 @@ static int64_t count_values(const struct repl *r, const char *tag, uint64_t inde
 }
 
 // The required number is computed each time, so that a reconfiguration can release the waiting writes.
-static bool majority_has(const struct repl *r, uint64_t index) {
+static bool voters_have(const struct repl *r, uint64_t index, bool all) {
   struct config_walk walk = {0};
   struct config_member m;
   int32_t n = 0;
   while (config_next_member(r->config, &walk, &m)) n += m.votes && !m.arbiter && member_has(r, m.host, index);
-  return n >= arbiter_count_votes(r).write_majority;
+  struct vote_counts votes = arbiter_count_votes(r);
+  return n >= (all ? votes.writable : votes.write_majority);
 }
 
 static bool reached(const struct repl *r, const struct wanted *w, uint64_t index) {
-  if (w->majority) return !index || majority_has(r, index);
+  if (w->majority || w->all_voters) return !index || voters_have(r, index, w->all_voters);
   if (w->members) return (int64_t)count_members(r, index) >= w->members;
   bson_iter_t it;
   if (!bson_iter_init(&it, w->tags)) return true;
@@ -102,12 +110,12 @@ static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, 
                   struct error *err) {
   bson_iter_t w;
   bson_t tags;
-  *out = (struct wanted){0};
+  *out = (struct wanted){.name = "write concern"};
   *done = !doc_get(concern, "w", &w);
   if (*done) return true;
   if (BSON_ITER_HOLDS_UTF8(&w)) {
     out->majority = !strcmp(bson_iter_utf8(&w, NULL), "majority");
-    *done = out->majority && (!r->members.has_arbiter || is_internal(concern));
+    *done = out->majority && (!(r->members.has_arbiter || realistic_failures) || is_internal(concern));
     return out->majority || (out->tags = find_mode(a, r, bson_iter_utf8(&w, NULL), err)) != NULL;
   }
   if (BSON_ITER_HOLDS_DOCUMENT(&w)) {
@@ -136,10 +144,11 @@ static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const
     }
     if (end != OPERATION_NO_DEADLINE && end - now < wait) wait = end - now;
     if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out)
-      return wait_failed(op, err, "the write concern to be satisfied");
+      return wait_failed(op, err, "the %s to be satisfied", w->name);
     if (r->shutdown.stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
     if (!r->role.leading)
-      return error_set(err, ERR_PrimarySteppedDown, "Primary stepped down while waiting for replication");
+      return error_set(err, realistic_failures ? ERR_InterruptedDueToReplStateChange : ERR_PrimarySteppedDown,
+                       "Primary stepped down while waiting for replication");
   }
   return true;
 }
@@ -153,4 +162,40 @@ bool repl_wait_write_concern(struct operation *op, struct repl *r, uint64_t inde
   if (done) return true;
   if (!reached(r, &w, 0)) return error_set(err, ERR_UnsatisfiableWriteConcern, "Not enough data-bearing nodes");
   return wait_for(op, r, index, &w, doc_i64(concern, "wtimeout", 0), err);
+}
+
+uint64_t repl_first_uncommitted(const struct repl *r) {
+  if (!r->consensus || !r->role.leading || consensus_alone(r->consensus)) return 0;
+  uint64_t commit = consensus_commit(r->consensus);
+  return consensus_last(r->consensus) > commit ? commit + 1 : 0;
+}
+
+// --- commit quorums ---
+
+static bool parse_quorum(struct arena *a, const struct repl *r, const bson_t *quorum, struct wanted *out,
+                         struct error *err) {
+  const char *name = doc_str(quorum, "w", NULL);
+  *out = (struct wanted){.name = "commit quorum"};
+  if (!name)
+    out->members = BSON_MAX(doc_i64(quorum, "w", 1), 1);
+  else if (!strcmp(name, "majority"))
+    out->majority = true;
+  else if (!strcmp(name, "votingMembers"))
+    out->all_voters = true;
+  else if (!(out->tags = find_mode(a, r, name, err)))
+    return false;
+  return reached(r, out, 0) ||
+         error_set(err, UNSATISFIABLE_COMMIT_QUORUM, "Not enough data-bearing nodes to satisfy commit quorum");
+}
+
+bool repl_check_quorum(struct arena *a, const struct repl *r, const bson_t *quorum, struct error *err) {
+  struct wanted w;
+  return !r->consensus || !r->config || parse_quorum(a, r, quorum, &w, err);
+}
+
+bool repl_wait_quorum(struct operation *op, struct repl *r, uint64_t index, const bson_t *quorum, struct error *err) {
+  struct wanted w;
+  struct error ignored;
+  if (!r->consensus || !r->config || !parse_quorum(op->arena, r, quorum, &w, &ignored)) return true;
+  return wait_for(op, r, index, &w, 0, err);
 }

@@ -25,6 +25,7 @@ struct write {
   int32_t failed; // an entry in between was refused: the code. Nothing more is proposed before the commit that says so
   struct lock *refused; // what write_wait() waits for
   enum lock_mode refused_mode;
+  uint64_t session_rank; // the txnNumber of write_lock_retryable() plus 1, or 0
   uint64_t last_index, last_ts;
   uint64_t awaited_index; // last_index before the first proposal in `sent`
 };

@@ -126,7 +126,7 @@ static bool create_target(struct merge *m, struct error *err) {
   bson_t *body = arena_bson(m->o->r->op->arena);
   const bson_t *reply;
   BSON_APPEND_UTF8(body, "create", m->o->collection);
-  if (!output_command(m->o, m->o->db, body, &reply, err) && err->code != ERR_NamespaceExists) return false;
+  if (!output_define(m->o, body, &reply, err) && err->code != ERR_NamespaceExists) return false;
   return check_target(m, err) && (m->original.exists || target_is_gone(m, err));
 }
 

@@ -39,7 +39,7 @@ static bool create(struct replacement *x, struct error *err) {
   BSON_APPEND_UTF8(body, "create", x->name);
   bson_concat(body, x->original.options);
   if (o->w->time_series && !x->original.exists) BSON_APPEND_DOCUMENT(body, "timeseries", o->w->time_series);
-  if (!output_command(o, o->db, body, &reply, err) || !target_read_options(o, o->db, x->name, &made, err)) return false;
+  if (!output_define(o, body, &reply, err) || !target_read_options(o, o->db, x->name, &made, err)) return false;
   memcpy(x->uuid, made.uuid, sizeof x->uuid);
   return true;
 }
@@ -50,7 +50,7 @@ static bool drop_automatic_index(const struct replacement *x, struct error *err)
   const bson_t *reply;
   BCON_APPEND(body, "dropIndexes", BCON_UTF8(x->name), "index", "*");
   doc_append_uuid(body, COLLECTION_UUID, x->uuid);
-  return output_command(x->o, x->o->db, body, &reply, err);
+  return output_define(x->o, body, &reply, err);
 }
 
 static bool copy_indexes(const struct replacement *x, struct error *err) {
@@ -72,7 +72,7 @@ static bool copy_indexes(const struct replacement *x, struct error *err) {
   BSON_APPEND_UTF8(body, "createIndexes", x->name);
   BSON_APPEND_ARRAY(body, "indexes", indexes.bson);
   doc_append_uuid(body, COLLECTION_UUID, x->uuid);
-  return indexes.n == 0 || output_command(o, o->db, body, &reply, err);
+  return indexes.n == 0 || output_define(o, body, &reply, err);
 }
 
 // The target must keep its contents if the new documents have not been replicated as the client asked.

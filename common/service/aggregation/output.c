@@ -4,7 +4,9 @@
 #include "common/base/memory_shares.h"
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/service/requests/collection_uuid.h"
+#include "common/service/requests/concern_error.h"
 
 enum { BATCH_DOCUMENTS = 1000, BATCH_BYTES = 8 * 1024 * 1024 };
 
@@ -30,11 +32,16 @@ bool output_command(struct pipeline_output *o, const char *db, bson_t *body, con
   return o->by->command(o->r->op, o->r->daemon, db, body, reply, err);
 }
 
+bool output_define(struct pipeline_output *o, bson_t *body, const bson_t **reply, struct error *err) {
+  if (o->r->has_write_concern) concern_append_limit(body, concern_commit_limit_ms(&o->r->write_concern));
+  return output_command(o, o->db, body, reply, err);
+}
+
 bool output_change(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply, struct error *err) {
   bson_t concern;
   uint64_t time;
   if (doc_doc(o->r->body, "writeConcern", &concern)) BSON_APPEND_DOCUMENT(body, "writeConcern", &concern);
-  if (!output_command(o, db, body, reply, err)) return false;
+  if (!operation_may_write(o->r->op, err) || !output_command(o, db, body, reply, err)) return false;
   if (doc_timestamp(*reply, "operationTime", &time) && time > o->r->operation_time) o->r->operation_time = time;
   if (doc_doc(*reply, "writeConcernError", &concern) && bson_empty(o->concern_error)) {
     bson_concat(o->concern_error, &concern);

@@ -70,3 +70,15 @@ test('failoverTimeMillis takes precedence over realisticFailures', async t => {
   const [member] = await startSet(newCluster(t), [{}], [...realistic, ...parameter(1500)]);
   assert.equal((await run(member, { getParameter: 1, failoverTimeMillis: 1 })).failoverTimeMillis, 1500);
 });
+
+for (const [name, millis, argv] of [['the election timeout', 2000, []], ['the failover time', 5000, parameter(5000)]])
+  test(`a primary without a majority stays for ${name}`, async t => {
+    const members = await startSet(newCluster(t), [{}, {}, {}], [...argv, '--setParameter', 'realisticFailures=' + (millis > 2000)]);
+    const primary = await primaryOf(members);
+    await until(async () => (await run(primary, { replSetGetStatus: 1 })).votingMembersCount === 3);
+    const start = performance.now();
+    await insert(primary, 3);
+    await Promise.all(members.filter(m => m !== primary).map(m => m.stop('SIGKILL')));
+    await assert.rejects(insert(primary, 'majority'), { code: 11602, name: millis > 2000 ? 'MongoWriteConcernError' : 'MongoServerError' });
+    assert.ok(performance.now() - start >= millis * 0.9); // the delay counts from the heartbeat before the last answer
+  });

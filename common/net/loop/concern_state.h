@@ -1,0 +1,26 @@
+// The state of a client's write concern, which the nested commands and the parallel branches of an operation share.
+// common/node/concern_limit.h explains how a member uses it. No function here yields.
+#ifndef SHARDLET_NET_CONCERN_STATE_H
+#define SHARDLET_NET_CONCERN_STATE_H
+
+#include "common/net/loop/operation.h"
+
+// A member sets this field in its reply to a router if the reply describes a write that has not committed.
+#define UNCONFIRMED_FIELD "$unconfirmed"
+
+struct concern_state {
+  int64_t limit_ms; // the longest wait for a majority; 0 = unlimited
+  // The operation runs a client's command. The flag is maintained only if there is a limit or realisticFailures is set.
+  bool for_client;
+  bool times_itself; // the current wait observes the limit, so the operation need not be killed
+  // The code of the error that has ended the wait for a proposed write, or 0. The reply reports that write's result with
+  // a writeConcernError. The operation must not write again, because a further statement would not see that write.
+  int32_t unconfirmed;
+};
+
+// Returns the state of the operation's outermost parent.
+struct concern_state *operation_concern(struct operation *op);
+// Fails if an earlier write of the operation is unconfirmed. Call it before each further write.
+bool operation_may_write(struct operation *op, struct error *err);
+
+#endif

@@ -1,0 +1,98 @@
+#include "common/node/concern_limit.h"
+
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
+#include "common/net/loop/operation_internal.h"
+#include "common/net/remote/provenance.h"
+#include "common/net/remote/realistic.h"
+#include "common/node/internal.h"
+#include "common/repl/members/arbiter.h"
+#include "common/repl/writes/limited.h"
+#include "common/service/profiling/client.h"
+#include "common/service/requests/concern_error.h"
+#include "proto/reply.h"
+
+static const bson_t *concern_of(const struct request *r) {
+  return r->has_write_concern ? &r->write_concern : NULL;
+}
+
+// A router adds a write concern to every request of a client if realisticFailures is set.
+static bool has_client_concern(const struct request *r) {
+  if (!r->has_write_concern) return !client_is_daemon(r);
+  return strcmp(doc_str(&r->write_concern, "provenance", ""), INTERNAL_PROVENANCE) != 0;
+}
+
+static void apply_implicit_default(struct request *r) {
+  if (arbiter_lowers_default(repl_config(request_node(r)->repl))) return;
+  const bson_t *concern = concern_implicit_default();
+  r->has_write_concern = bson_init_static(&r->write_concern, bson_get_data(concern), concern->len);
+}
+
+void concern_limit_admit(struct request *r) {
+  int64_t limit_ms = concern_commit_limit_ms(concern_of(r));
+  unsigned flags = r->command->flags;
+  bool may_write = flags & CMD_WRITE || command_is(r->command, TRAIT_MAY_WRITE);
+  if (!may_write || (r->autocommit_given && !(flags & CMD_ENDS_TRANSACTION))) return;
+  struct concern_state *state = operation_concern(r->op);
+  // An aggregation gets the default write concern only through its nested writes.
+  bool may_need_state = limit_ms || realistic_failures || !(flags & CMD_WRITE);
+  if (r->conn && may_need_state && has_client_concern(r)) {
+    state->for_client = !(flags & CMD_INTERNAL);
+    state->limit_ms = flags & CMD_WRITE ? limit_ms : 0;
+  }
+  if (!state->for_client || !(flags & CMD_WRITE)) return;
+  if (!state->limit_ms) state->limit_ms = limit_ms;
+  if (realistic_failures && !r->has_write_concern) apply_implicit_default(r);
+}
+
+void concern_limit_finish(struct request *r, bson_t *reply, const struct error *err) {
+  const struct concern_state *state = operation_concern(r->op);
+  bool timed_out = err && err->code == ERR_WriteConcernFailed && state->limit_ms;
+  if (!r->conn || (!timed_out && (err || !state->unconfirmed))) return;
+  if (!timed_out && client_is_daemon(r)) BSON_APPEND_BOOL(reply, UNCONFIRMED_FIELD, true);
+  // Drivers take this form for an unknown outcome. A router needs the error, because it records the outcome.
+  if (timed_out && r->command->flags & CMD_ENDS_TRANSACTION && !client_is_daemon(r)) {
+    bson_reinit(reply);
+    reply_ok(reply);
+  }
+  if (!doc_has(reply, "writeConcernError"))
+    concern_error_append_code(reply, concern_of(r), timed_out ? err->code : state->unconfirmed);
+}
+
+// A retryable write fails at a step-down instead, so that its router repeats it.
+static bool is_concern_error(int32_t code, bool retryable) {
+  if (code == ERR_WriteConcernFailed) return true;
+  return realistic_failures &&
+         (code == ERR_MaxTimeMSExpired || (code == ERR_InterruptedDueToReplStateChange && !retryable));
+}
+
+bool node_commit_last(struct operation *op, struct write *w, bool retryable, struct error *err) {
+  struct concern_state *state = operation_concern(op);
+  if (!state->for_client || write_is_empty(w)) return write_commit(op, w, err);
+  bool proposed;
+  state->times_itself = true;
+  bool applied = write_commit_within(op, w, state->limit_ms, &proposed, err);
+  state->times_itself = false;
+  if (applied || !proposed || !is_concern_error(err->code, retryable)) return applied;
+  state->unconfirmed = err->code;
+  return true;
+}
+
+static bool is_overdue(void *ctx, const struct operation *op) {
+  const struct commit_stall *stall = ctx;
+  const struct concern_state *state = operation_concern((struct operation *)op);
+  if (op->parent || !state->limit_ms || state->times_itself || state->unconfirmed) return false;
+  return stall->ms >= state->limit_ms && (clock_mono_us() - operation_started_us(op)) / 1000 >= state->limit_ms;
+}
+
+// The periods are counted instead of reading the clock. A process that was paused thus reads the waiting
+// acknowledgements before it kills an operation.
+void concern_limit_tick(struct node *n, struct commit_stall *stall, int64_t period_ms) {
+  uint64_t index = repl_first_uncommitted(n->repl);
+  stall->ms = index && index == stall->index ? stall->ms + period_ms : 0;
+  stall->index = index;
+  if (stall->ms) operations_kill(n->loop, ERR_WriteConcernFailed, is_overdue, stall);
+}

@@ -1,0 +1,23 @@
+// Waits for a majority that a client can limit or extend.
+#ifndef SHARDLET_REPL_LIMITED_H
+#define SHARDLET_REPL_LIMITED_H
+
+#include "common/repl/writes/write.h"
+
+// Like write_commit(), but fails with WriteConcernFailed after `limit_ms`, unless that is 0. The proposals then keep
+// their locks and their memory until they are applied or lost. Sets *proposed if this call has proposed the last changes.
+bool write_commit_within(struct operation *op, struct write *w, int64_t limit_ms, bool *proposed, struct error *err);
+// Like write_lock_session(), but ignores the lock of an earlier txnNumber whose command has given up after its wtimeout.
+// Drivers reuse such a session at once. The log keeps the two writes in order. Does not yield.
+bool write_lock_retryable(struct write *w, const uint8_t lsid[16], int64_t txn_number);
+
+// Returns the index of the first entry for which this primary awaits other members, or 0. Does not yield.
+uint64_t repl_first_uncommitted(const struct repl *r);
+
+// A commit quorum is the document {w: <quorum>}, with a number, "majority", "votingMembers" or the name of a mode.
+// Fails with UnsatisfiableCommitQuorum or UnknownReplWriteConcern if the set cannot satisfy it. Does not yield.
+bool repl_check_quorum(struct arena *a, const struct repl *r, const bson_t *quorum, struct error *err);
+// Waits until the quorum has applied the entry at `index`. Does not wait if the set cannot satisfy the quorum.
+bool repl_wait_quorum(struct operation *op, struct repl *r, uint64_t index, const bson_t *quorum, struct error *err);
+
+#endif
