@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_status.h"
 #include "common/sharding/catalog_client.h"
 
@@ -28,8 +29,10 @@ struct shard_registry {
   uint64_t topology_time; // the highest of theirs
   bool loaded;
   struct mutex reloading;
-  int64_t looked_ms;        // when it was looked whether a silent shard has other hosts
-  uint64_t begun, finished; // reloads: numbers of the last one begun and the last one that succeeded
+  int64_t looked_ms;         // when it was looked whether a silent shard has other hosts
+  uint64_t begun, finished;  // reloads: numbers of the last one begun and the last one that succeeded
+  uint64_t failed_searches;  // counts the reloads that found no config server
+  struct error search_error; // of the last such reload
 };
 
 struct shard_registry *shard_registry_new(struct loop *l, struct remotes *r, struct replica_set *config) {
@@ -92,13 +95,20 @@ static bool read_shards(struct operation *op, struct shard_registry *g, struct e
 }
 
 bool shard_registry_reload(struct operation *op, struct shard_registry *g, struct error *err) {
-  uint64_t seen = g->begun;
+  uint64_t seen = g->begun, failed_searches = g->failed_searches;
   if (!mutex_lock(op, &g->reloading, err)) return false;
   bool ok = true;
-  if (g->finished <= seen) {
+  if (g->finished <= seen && realistic_failures && g->failed_searches != failed_searches) {
+    // On MongoDB, the queued requests fail together and do not search one after another.
+    ok = error_set(err, g->search_error.code, "%s", g->search_error.message);
+  } else if (g->finished <= seen) {
     uint64_t mine = ++g->begun;
     ok = read_shards(op, g, err);
     if (ok) g->finished = mine;
+    if (!ok && err->code == ERR_FailedToSatisfyReadPreference) {
+      g->failed_searches++;
+      (void)error_set(&g->search_error, err->code, "%s", err->message);
+    }
   }
   mutex_unlock(&g->reloading);
   return ok;

@@ -9,6 +9,7 @@
 #include "common/service/logical_sessions.h"
 #include "mongos/cursors/partial_results.h"
 #include "mongos/cursors/router_cursor_internal.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/transactions/transaction.h"
 
@@ -112,7 +113,7 @@ static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *
   if (c->session.read_preference != NULL) {
     bson_append_document(body, "$readPreference", -1, c->session.read_preference);
   }
-  struct remote_command cmd = {.db = s->db, .body = body};
+  struct remote_command cmd = {.db = s->db, .body = body, .for_client = call_is_for_client(r->op)};
   const bson_t *answer;
   *more = false;
   if (!remote_call(r->op, c->rt->remotes, s->host, &cmd, &answer, err)) {

@@ -7,6 +7,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/writer.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/transaction.h"
 
@@ -76,7 +77,7 @@ bool stream_fetch(struct operation *op, struct router *rt, struct shard_stream *
   if (batch_size > 0) bson_append_int64(body, "batchSize", -1, batch_size);
   stream_append_session(session, s->shard, body);
   if (session->read_preference != NULL) bson_append_document(body, "$readPreference", -1, session->read_preference);
-  struct remote_command cmd = {.db = s->db, .body = body};
+  struct remote_command cmd = {.db = s->db, .body = body, .for_client = call_is_for_client(op)};
   const bson_t *reply;
   if (!remote_call(op, rt->remotes, s->host, &cmd, &reply, err)) {
     if (stale_is(err)) err->code = ERR_QueryPlanKilled; // a getMore cannot be routed anew

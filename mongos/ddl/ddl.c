@@ -6,8 +6,10 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
+#include "common/net/loop/wait_reason.h"
 #include "common/service/requests/collection_uuid.h"
 #include "common/service/requests/concern_error.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
@@ -59,7 +61,17 @@ struct primary_job {
   const char *command_db;
   const bson_t *body;
   const bson_t *reply;
+  bool waits; // see awaits_other_set()
 };
+
+enum { REPEAT_PAUSE_MS = 500 };
+
+// Returns true if a command is sent again because the primary shard could not reach another replica set. MongoDB's DDL
+// coordinators wait without a limit. The router waits instead, so that the shard holds no lock for a client that has left.
+static bool awaits_other_set(struct operation *op, struct router *rt, const struct shard_call *call) {
+  return call->reply != NULL && call->err.code == ERR_FailedToSatisfyReadPreference && call_is_for_client(op) &&
+         replica_set_answers(op, rt->config);
+}
 
 static bool primary_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
                             struct error *err) {
@@ -70,10 +82,14 @@ static bool primary_attempt(struct operation *op, struct router *rt, const struc
     return error_set(err, ERR_InvalidOptions, "'%s' is not possible in the database %s, which the config servers keep",
                      j->r->name, p->db);
   }
-  struct shard_call call = {
-      .target = target_database(p), .body = arena_bson(op->arena), .db = j->command_db != NULL ? j->command_db : p->db};
-  bson_concat(call.body, j->body);
-  shard_call_run(j->r, op, &call, CALL_DDL);
+  struct shard_call call = {.target = target_database(p), .db = j->command_db != NULL ? j->command_db : p->db};
+  for (;;) {
+    call.body = arena_bson(op->arena);
+    bson_concat(call.body, j->body);
+    shard_call_run(j->r, op, &call, CALL_DDL);
+    if (call.ok || !j->waits || !awaits_other_set(op, rt, &call)) break;
+    if (!op_sleep(op, REPEAT_PAUSE_MS, err)) return wait_failed(op, err, "another replica set: %s", call.err.message);
+  }
   if (!call.ok) *err = call.err;
   j->reply = call.reply;
   return call.ok;
@@ -82,6 +98,7 @@ static bool primary_attempt(struct operation *op, struct router *rt, const struc
 bool primary_call(struct request *r, const char *db, const char *command_db, bool create, const bson_t *body,
                   const bson_t **reply, struct error *err) {
   struct primary_job j = {.r = r, .command_db = command_db, .body = with_key(r->op->arena, body)};
+  j.waits = strcmp(r->name, "checkMetadataConsistency") != 0; // it has no coordinator on MongoDB
   bool ok = routed_run_database(r->op, router_of(r), db, r->name, create, primary_attempt, &j, err);
   if (!ok) name_unsupported(r, err);
   *reply = ok ? j.reply : NULL;
@@ -224,7 +241,8 @@ static size_t call_through_primary(struct operation *op, const struct broadcast_
   return n;
 }
 
-// Returns the number of shards if all of them have built the indexes, and otherwise 0. Changes nothing on the shards.
+// Returns the number of shards if their replies answer the command, and otherwise 0. They do if all shards have built
+// the indexes, or if the router has given up on a shard under realisticFailures. Changes nothing on the shards.
 static size_t confirm_indexes(struct operation *op, const struct broadcast_job *j, const struct placement *p,
                               struct shard_call **calls) {
   struct target *targets;
@@ -234,6 +252,12 @@ static size_t confirm_indexes(struct operation *op, const struct broadcast_job *
   BSON_APPEND_BOOL(body, "$_onlyIfPresent", true);
   *calls = shard_calls_new(op->arena, targets, n, body);
   shard_calls_run(j->b->r, op, *calls, n, CALL_DDL);
+  for (size_t i = 0; i < n; i++) {
+    const struct shard_call *call = &(*calls)[i];
+    if (call->ok || call->reply != NULL || !call_error_is_absence(&call->err) || !call_is_for_client(op)) continue;
+    (*calls)[0] = *call; // the other shards may only have reported that an index is missing
+    return 1;
+  }
   for (size_t i = 0; i < n; i++) {
     if (!(*calls)[i].ok) return 0;
   }

@@ -14,6 +14,7 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/wait_reason.h"
+#include "common/net/remote/realistic.h"
 #include "mongos/routing/shard_call.h"
 
 // Limits the entries of each kind, because a client may name any number of namespaces that do not exist.
@@ -136,10 +137,16 @@ static void *entry_of(struct map *m, bool collections, const char *name) {
 
 // --- one refresh at a time ---
 
-// Starts a refresh. The caller holds the mutex, and `arrival` is the value of `begun` when its request arrived. Fails if a
-// refresh has reached no config server since then. Otherwise each queued request would wait for a timeout of its own.
-static bool begin_refresh(struct routing_cache *c, struct refreshes *x, uint64_t arrival, struct error *err) {
-  if (x->failed > arrival) {
+// Returns the number of the first refresh whose failure applies to a request that arrives now. With realisticFailures,
+// this includes the running refresh, as on MongoDB.
+static uint64_t first_shared_refresh(const struct refreshes *x) {
+  return realistic_failures && x->mutex.held && x->begun > 0 ? x->begun : x->begun + 1;
+}
+
+// Starts a refresh. The caller holds the mutex. Fails if the refresh `first_shared` or a later one has reached no config
+// server. Otherwise each queued request would wait for a timeout of its own.
+static bool begin_refresh(struct routing_cache *c, struct refreshes *x, uint64_t first_shared, struct error *err) {
+  if (x->failed >= first_shared) {
     *err = c->unreachable;
     return false;
   }
@@ -235,7 +242,7 @@ static bool explain_timeout(struct operation *op, const char *name, struct error
 static bool refresh(struct operation *op, struct routing_cache *c, const char *ns, struct collection_entry *e,
                     struct error *err) {
   int64_t started = clock_mono_us();
-  uint64_t arrival = e->refreshes.begun;
+  uint64_t first_shared = first_shared_refresh(&e->refreshes);
   bool ok = true;
   for (int tries = 0; ok && (e->routing == NULL || e->invalidated); tries++) {
     if (tries == CACHE_REFRESH_TRIES) {
@@ -244,7 +251,7 @@ static bool refresh(struct operation *op, struct routing_cache *c, const char *n
     }
     if (!mutex_lock(op, &e->refreshes.mutex, err)) return explain_timeout(op, ns, err);
     if (e->routing == NULL || e->invalidated)
-      ok = begin_refresh(c, &e->refreshes, arrival, err) && refresh_once(op, c, ns, e, err);
+      ok = begin_refresh(c, &e->refreshes, first_shared, err) && refresh_once(op, c, ns, e, err);
     mutex_unlock(&e->refreshes.mutex);
   }
   c->wait_us += clock_mono_us() - started;
@@ -348,7 +355,7 @@ static bool database_refresh(struct operation *op, struct routing_cache *c, cons
 bool routing_cache_database(struct operation *op, struct routing_cache *c, const char *db, struct database_type *out,
                             bool *exists, struct error *err) {
   struct database_entry *e = entry_of(c->databases, false, db);
-  uint64_t arrival = e->refreshes.begun;
+  uint64_t arrival = e->refreshes.begun, first_shared = first_shared_refresh(&e->refreshes);
   *exists = true;
   bool ok = true;
   e->users++;
@@ -358,7 +365,7 @@ bool routing_cache_database(struct operation *op, struct routing_cache *c, const
     if (!e->known && e->absent > arrival)
       *exists = false; // that refresh began after this request, so another one would be no more current
     else if (!e->known || e->invalidated)
-      ok = begin_refresh(c, &e->refreshes, arrival, err) && database_refresh(op, c, db, e, exists, err);
+      ok = begin_refresh(c, &e->refreshes, first_shared, err) && database_refresh(op, c, db, e, exists, err);
     mutex_unlock(&e->refreshes.mutex);
   }
   e->users--;

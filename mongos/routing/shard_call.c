@@ -12,6 +12,7 @@
 #include "common/sharding/chunk_moves.h"
 #include "mongos/chaos/chaos.h"
 #include "mongos/live_view/live_view.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/snapshot.h"
 #include "mongos/routing/stale_log.h"
@@ -83,7 +84,8 @@ static bool call_if_answers(struct request *r, struct operation *op, struct repl
 }
 
 // Whether the command may be sent once more when it is not known what became of it.
-static bool may_repeat(const struct request *r, enum call_kind kind) {
+static bool may_repeat(const struct request *r, enum call_kind kind, bool for_client) {
+  if (for_client && kind == CALL_DDL && strcmp(r->name, "createIndexes") == 0) return false; // as in MongoDB
   return r->transaction == NULL && (kind != CALL_WRITE || r->has_txn_number);
 }
 
@@ -148,11 +150,13 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   struct remote_command cmd = {.db = call->db != NULL ? call->db : r->db,
                                .body = call->body,
                                .sequences = call->sequences,
-                               .n_sequences = call->n_sequences};
+                               .n_sequences = call->n_sequences,
+                               .for_client = call_is_for_client(op)};
   stale_log_call_begins(rt->stale_log, r, &call->target);
   struct view_leg *leg = rt->watched ? view_leg_begins(rt->view, r, call, kind) : NULL;
-  call->ok = kind == CALL_PARTIAL_READ ? call_if_answers(r, op, set, call, &cmd, &err)
-                                       : call_set(r, op, set, call, kind, may_repeat(r, kind), &cmd, &err);
+  call->ok = kind == CALL_PARTIAL_READ
+                 ? call_if_answers(r, op, set, call, &cmd, &err)
+                 : call_set(r, op, set, call, kind, may_repeat(r, kind, cmd.for_client), &cmd, &err);
   if (r->transaction != NULL && call->ok) {
     transaction_answered(r->transaction, call->target.shard, call->reply);
     call->ok = transaction_can_commit(r->transaction, &err);
@@ -239,16 +243,25 @@ bool shard_calls_ok(struct router *rt, const struct placement *p, const struct s
   return false;
 }
 
-bool config_call(struct operation *op, struct router *rt, const char *db, const bson_t *body, bool idempotent,
-                 const bson_t **reply, struct error *err) {
-  if (replica_set_call_primary(op, rt->config, db, body, 0, idempotent, reply, err)) return true;
+static bool call_config_primary(struct operation *op, struct router *rt, const struct remote_command *cmd,
+                                bool idempotent, const bson_t **reply, struct error *err) {
+  const char *host;
+  if (replica_set_call(op, rt->config, READ_PRIMARY, NULL, idempotent, cmd, reply, &host, err)) return true;
   call_error_for_client(err, NULL);
   return false;
 }
 
+bool config_call(struct operation *op, struct router *rt, const char *db, const bson_t *body, bool idempotent,
+                 const bson_t **reply, struct error *err) {
+  const bson_t *ignored;
+  struct remote_command cmd = {.db = db, .body = body};
+  return call_config_primary(op, rt, &cmd, idempotent, reply != NULL ? reply : &ignored, err);
+}
+
 bool config_forward(struct request *r, const char *db, const bson_t *body, bson_t *out, struct error *err) {
   const bson_t *reply;
-  if (!config_call(r->op, router_of(r), db, body, true, &reply, err)) return false;
+  struct remote_command cmd = {.db = db, .body = body, .for_client = call_is_for_client(r->op)};
+  if (!call_config_primary(r->op, router_of(r), &cmd, true, &reply, err)) return false;
   note_operation_time(r, reply);
   forward_reply(out, reply);
   return true;

@@ -6,8 +6,10 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/remote/failover_time.h"
+#include "common/net/remote/realistic.h"
 #include "common/service/streams/output.h"
 #include "mongos/cursors/router_cursor_internal.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/placement.h"
 #include "mongos/streams/start_time.h"
 #include "mongos/streams/removed_shards.h"
@@ -147,7 +149,8 @@ static bool open_feed(struct operation *op, struct change_stream *s, struct feed
   if (set == NULL) return false;
   bson_t *body = arena_bson(op->arena);
   make_open_command(s, f, reads, body);
-  struct remote_command cmd = {.db = is_config(f) ? "config" : s->db, .body = body};
+  struct remote_command cmd = {
+      .db = is_config(f) ? "config" : s->db, .body = body, .for_client = call_is_for_client(op)};
   const bson_t *reply;
   const char *host;
   if (!replica_set_call(op, set, is_config(f) ? READ_PRIMARY : s->mode, s->cursor->session.read_preference, true, &cmd,
@@ -170,7 +173,7 @@ static bool reopen_feed(struct operation *op, struct change_stream *s, struct fe
   struct error unknown = {0};
   size_t n;
   int64_t left = s->until_ms - loop_now_ms(op->loop);
-  op_deadline_in(op, left > OPEN_MS ? left : OPEN_MS, ERR_MaxTimeMSExpired); // this branch's own
+  op_deadline_in(op, left > OPEN_MS ? left : OPEN_MS, ERR_ExceededTimeLimit); // this branch's own
   f->removed = NULL;
   struct replica_set *set = set_of(op, s->cursor->rt, f, &unknown);
   if (!removed_shards_since(op, s->cursor->rt, f->reached.ts, &removed, &n, err)) return false;
@@ -234,7 +237,8 @@ static bool get_more(struct operation *op, struct change_stream *s, struct feed 
   BSON_APPEND_UTF8(body, "collection", f->stream->collection);
   BSON_APPEND_INT64(body, "maxTimeMS", left > 0 ? left : 1);
   append_read_fields(s, body);
-  struct remote_command cmd = {.db = f->stream->db, .body = body, .movable = true};
+  struct remote_command cmd = {
+      .db = f->stream->db, .body = body, .movable = true, .for_client = call_is_for_client(op)};
   const bson_t *reply;
   return remote_call(op, s->cursor->rt->remotes, f->stream->host, &cmd, &reply, err) && load(s, f, reply, err);
 }
@@ -269,7 +273,7 @@ static void ask(struct operation *op, size_t i, void *ctx) {
 static bool is_passing(const struct error *err) {
   return error_is_network(err->code) || error_is_not_primary(err->code) || error_is_interruption(err->code) ||
          err->code == ERR_CursorNotFound || err->code == ERR_ShutdownInProgress ||
-         err->code == ERR_FailedToSatisfyReadPreference || err->code == ERR_MaxTimeMSExpired;
+         err->code == ERR_FailedToSatisfyReadPreference;
 }
 
 static void fail_by(const struct feed *f, const struct error *why, struct error *err) {
@@ -280,12 +284,26 @@ static void fail_by(const struct feed *f, const struct error *why, struct error 
     call_error_for_client(err, f->name);
 }
 
+// Returns true if the client has to resume the stream after this error, as it has to on MongoDB.
+static bool leaves_resumption_to_client(const struct feed *f, const struct error *why) {
+  return realistic_failures && f->removed == NULL &&
+         (error_is_network(why->code) || why->code == ERR_ShutdownInProgress || why->code == ERR_InterruptedAtShutdown);
+}
+
 // A source that is away for a moment is opened anew where it was.
 static bool is_lost(struct change_stream *s, struct feed *f, struct error *why, struct error *err) {
   int64_t now = loop_now_ms(s->cursor->rt->loop);
   f->stream->id = 0;
   if (!f->away_since_ms) f->away_since_ms = now;
-  if (is_passing(why) && now - f->away_since_ms < REOPEN_MS + failover_time_ms) return false;
+  int64_t away_ms = now - f->away_since_ms,
+          limit_ms = realistic_failures ? replica_set_search_ms() : REOPEN_MS + failover_time_ms;
+  if (is_passing(why) && away_ms < limit_ms && !leaves_resumption_to_client(f, why)) return false;
+  if (why->code == ERR_ExceededTimeLimit) { // the deadline of reopen_feed() has cut the search short
+    struct error last = *why;
+    (void)error_set(why, ERR_FailedToSatisfyReadPreference,
+                    "Could not reopen the change stream on %s within %lld seconds :: caused by :: %s", f->name,
+                    (long long)(away_ms / 1000), last.message);
+  }
   fail_by(f, why, err);
   return true;
 }
@@ -426,7 +444,7 @@ static void open_branch(struct operation *op, size_t i, void *ctx) {
   struct round *r = ctx;
   struct error err = {0};
   struct feed *f = r->feeds[i];
-  if (f->removed != NULL) op_deadline_in(op, REMOVED_MS, ERR_MaxTimeMSExpired); // this branch's own
+  if (f->removed != NULL) op_deadline_in(op, REMOVED_MS, ERR_ExceededTimeLimit); // this branch's own
   r->ok[i] = open_feed(op, r->s, f, set_of(op, r->s->cursor->rt, f, &err), f->removed == NULL, &err);
   if (!r->ok[i]) error_copy(&r->errors[i], &err, r->s->cursor->op->arena);
 }

@@ -28,7 +28,7 @@ static bool look_for_write(void *ctx, struct operation *op) {
 
 static bool ask(struct operation *op, struct asking *x, size_t i, const bson_t *body, const bson_t **reply) {
   struct error ignored;
-  op_deadline_in(op, ANSWER_MS, ERR_MaxTimeMSExpired); // this branch's own
+  op_deadline_in(op, ANSWER_MS, ERR_ExceededTimeLimit); // this branch's own
   struct replica_set *set = shard_registry_at(x->rt->shards, x->shards[i].host, &ignored);
   return set != NULL && replica_set_call_primary(op, set, "admin", body, 0, true, reply, &ignored);
 }

@@ -28,6 +28,24 @@ static bool is_claimed_by(const struct testing *t, const char *ns, const struct 
   return c != NULL && c->op == op;
 }
 
+struct claim_search {
+  const struct operation *op;
+  bool found;
+};
+
+static bool match_claim(void *ctx, const void *key, size_t len, void *value) {
+  struct claim_search *search = ctx;
+  const struct claim *c = value;
+  for (const struct operation *op = search->op; op != NULL; op = op->parent) search->found |= op == c->op;
+  return !search->found;
+}
+
+bool testing_holds_claim(const struct router *rt, const struct operation *op) {
+  struct claim_search search = {.op = op};
+  map_each(rt->testing->creating, match_claim, &search);
+  return search.found;
+}
+
 static bool await_claims(struct operation *op, struct testing *t, const char *ns, struct error *err) {
   while (map_gets(t->creating, ns) != NULL) {
     if (!event_wait(op, &t->created, err)) return false;

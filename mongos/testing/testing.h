@@ -93,6 +93,8 @@ bool testing_run_index_change(struct request *r, bool (*run)(struct request *r, 
                               bson_t *reply, struct error *err);
 // Returns whether testing_before_creation() has created a collection for the request's transaction.
 bool testing_created_for_transaction(const struct request *r);
+// Returns whether the operation or an ancestor is applying a shard key rule, which blocks other requests. Never yields.
+bool testing_holds_claim(const struct router *rt, const struct operation *op);
 // Notes that the request's namespace is a view. May yield. Fails if the setting `reject` applies to the resolved read.
 bool testing_note_view(struct request *r, const struct resolved_view *view, struct error *err);
 

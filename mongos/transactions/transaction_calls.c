@@ -1,17 +1,24 @@
 // Sends commits and aborts to the shards. See transactions.h.
 #include <string.h>
 
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/transactions.h"
 
 enum { ABORT_TIMEOUT_MS = 5000 };
 
+static struct replica_set *set_of(struct operation *op, struct router *rt, const char *shard, struct error *err) {
+  return !strcmp(shard, CONFIG_PARTICIPANT) ? rt->config : shard_registry_get(op, rt->shards, shard, err);
+}
+
 bool transaction_call_shard(struct operation *op, struct router *rt, const char *shard, const bson_t *body,
                             int64_t timeout_ms, const bson_t **reply, struct error *err) {
-  struct replica_set *set =
-      !strcmp(shard, CONFIG_PARTICIPANT) ? rt->config : shard_registry_get(op, rt->shards, shard, err);
+  struct replica_set *set = set_of(op, rt, shard, err);
   if (set == NULL) return false;
-  if (replica_set_call_primary(op, set, "admin", body, timeout_ms, true, reply, err)) return true;
+  const char *host;
+  struct remote_command cmd = {.db = "admin", .body = body, .for_client = call_is_for_client(op)};
+  if (!cmd.for_client) cmd.timeout_ms = timeout_ms;
+  if (replica_set_call(op, set, READ_PRIMARY, NULL, true, &cmd, reply, &host, err)) return true;
   call_error_for_client(err, shard);
   return false;
 }
@@ -61,4 +68,21 @@ void transaction_abort_later(struct router *rt, const struct transaction *t) {
 
 void transaction_abort_now(struct operation *op, struct router *rt, const struct transaction *t) {
   if (t->n > 0) op_parallel(op, t->n, send_abort, abort_job_new(op->arena, rt, t));
+}
+
+struct primary_search {
+  struct router *rt;
+  const struct transaction *t;
+};
+
+static void await_primary(struct operation *op, size_t i, void *ctx) {
+  const struct primary_search *search = ctx;
+  const char *host;
+  struct error ignored; // the command has already failed
+  struct replica_set *set = set_of(op, search->rt, search->t->participants[i].shard, &ignored);
+  if (set != NULL) (void)replica_set_select(op, set, READ_PRIMARY, NULL, &host, &ignored);
+}
+
+void transaction_await_primaries(struct operation *op, struct router *rt, const struct transaction *t) {
+  if (t->n > 0) op_parallel(op, t->n, await_primary, &(struct primary_search){rt, t});
 }

@@ -10,6 +10,7 @@
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/realistic.h"
 #include "common/service/logical_sessions.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/placement.h"
@@ -279,7 +280,9 @@ static void append_label(const struct request *r, bson_t *reply, const struct er
 
 void transactions_leave(struct request *r, bson_t *reply, const struct error *err) {
   struct transaction *t = r->transaction;
-  if (r->autocommit_given) append_label(r, reply, err);
+  // MongoDB's router gives this error no label, so the driver repeats neither the commit nor the transaction.
+  bool gave_up = realistic_failures && err != NULL && err->code == ERR_FailedToSatisfyReadPreference;
+  if (r->autocommit_given && !gave_up) append_label(r, reply, err);
   r->transaction = NULL;
   if (t == NULL || r->conn == NULL) return;
   transaction_count_statements(&router_of(r)->transactions->counts, t);
@@ -291,6 +294,8 @@ void transactions_leave(struct request *r, bson_t *reply, const struct error *er
     transaction_set_state(router_of(r), t, TRANSACTION_ABORTED, cause);
     transaction_abort_later(router_of(r), t);
   }
+  // MongoDB's router tries to abort before it replies, unless a coordinator has taken over. Only that wait is imitated.
+  if (gave_up && (statement || transaction_writers(t) < 2)) transaction_await_primaries(r->op, router_of(r), t);
   release_transaction(t);
 }
 

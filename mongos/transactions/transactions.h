@@ -40,12 +40,14 @@ bool transaction_commit(struct request *r, bson_t *reply, struct error *err);
 // may have committed, and the client retries the commit.
 bool transaction_commit_was_rejected(const struct error *err);
 // Sends a commit or an abort to a shard's primary and waits for the reply. Both are idempotent, because the shard
-// replies to a repeated request from its records.
+// replies to a repeated request from its records. timeout_ms does not apply if call_is_for_client() is true.
 bool transaction_call_shard(struct operation *op, struct router *rt, const char *shard, const bson_t *body,
                             int64_t timeout_ms, const bson_t **reply, struct error *err);
 // Aborts the transaction on its shards and waits for them.
 void transaction_abort_now(struct operation *op, struct router *rt, const struct transaction *t);
 // Aborts the transaction on its shards in the background. A shard that misses the message aborts it when it expires.
 void transaction_abort_later(struct router *rt, const struct transaction *t);
+// Waits until each participant has a primary, or until the search for it has failed.
+void transaction_await_primaries(struct operation *op, struct router *rt, const struct transaction *t);
 
 #endif

@@ -105,6 +105,8 @@ void write_digest_reply(struct execution *x, const struct batch_child *c, const 
 
 bool write_ends_command(const struct request *r, const struct error *err) {
   if (r->transaction != NULL && transaction_error_label(r->command, err->code) != NULL) return true;
+  // A write error would tell the client that the statement has failed, and that the later ones have not run.
+  if (replica_set_outcome_is_unknown(err)) return true;
   return (error_is_network(err->code) && r->has_txn_number) || error_is_interruption(err->code);
 }
 

@@ -25,6 +25,7 @@ struct operation_block {
   uint64_t event_time;
   struct concern_state concern;
   struct running_command command;
+  bool has_connection;
   char *wait_reason; // see wait_reason.h; NULL = none
   char what[];
 };
@@ -81,6 +82,15 @@ struct running_command operation_command(const struct operation *op) {
 
 void operation_runs(struct operation *op, struct running_command command) {
   ((struct operation_block *)op)->command = command;
+}
+
+void operation_note_connection(struct operation *op) {
+  ((struct operation_block *)op)->has_connection = true;
+}
+
+bool operation_serves_client(const struct operation *op) {
+  while (op->parent) op = op->parent;
+  return ((const struct operation_block *)op)->has_connection && !op->control;
 }
 
 struct effort *operation_effort(const struct operation *op) {

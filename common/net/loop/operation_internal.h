@@ -23,6 +23,11 @@ struct running_command {
 struct running_command operation_command(const struct operation *op);
 void operation_runs(struct operation *op, struct running_command command);
 
+// Marks an operation that runs a request from a connection.
+void operation_note_connection(struct operation *op);
+// Returns true if the operation or one of its ancestors runs a request from a connection that is not a control connection.
+bool operation_serves_client(const struct operation *op);
+
 // event_wait() that neither a kill nor a deadline ends: for ends that must not be left half done.
 void event_await(struct operation *op, struct event *e);
 

@@ -25,6 +25,7 @@ struct channel {
   int connect_error;     // libuv's code if the connection attempt has failed, else 0
   bool logged_in;        // as a member of the cluster
   bool movable;          // what waits here may be asked of another host instead
+  bool patient;          // the call keeps waiting if the host stops answering
   int64_t idle_since_ms; // the loop's time when it was returned to its pool
   int32_t last_id;
   int32_t fail_code; // 0 = usable
@@ -41,6 +42,7 @@ struct channel {
 struct opening {
   struct channel *c; // NULL while a name is looked up
   bool control;      // set by the caller, to open a control connection (control.h)
+  bool patient;      // set by the caller, as in struct channel
   bool refused;      // every address that this machine can use has refused the connection
   int32_t fail_code; // given up: no other address is tried
   const char *fail_text;

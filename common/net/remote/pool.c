@@ -7,6 +7,7 @@ struct pool {
   struct channel *idle, *busy;
   struct opening *openings;
   size_t n_idle, n_busy, n_openings, n_created;
+  bool silent;
 };
 
 static void list_add(struct channel **list, struct channel *c) {
@@ -87,6 +88,7 @@ void pool_remove_opening(struct pool *p, struct opening *o) {
 void pool_check_in(struct pool *p, struct channel *c, bool usable) {
   list_remove(&p->busy, c);
   p->n_busy--;
+  if (usable) p->silent = false;
   if (usable && clean(c) && p->n_idle < POOL_IDLE_MAX) {
     c->idle_since_ms = loop_now_ms(c->loop);
     c->ctx = p;
@@ -109,10 +111,16 @@ void pool_close_unused(struct pool *p, int64_t since_ms) {
   }
 }
 
-void pool_fail_busy(struct pool *p, bool all, int32_t code, const char *text) {
+void pool_fail_busy(struct pool *p, enum pool_victims victims, int32_t code, const char *text) {
+  p->silent = true;
   for (struct channel *c = p->busy; c; c = c->next)
-    if (all || c->movable) channel_fail(c, code, text);
-  for (struct opening *o = p->openings; o; o = o->next) opening_fail(o, code, text);
+    if (victims == POOL_ALL || (!c->patient && (victims == POOL_IMPATIENT || c->movable))) channel_fail(c, code, text);
+  for (struct opening *o = p->openings; o; o = o->next)
+    if (victims == POOL_ALL || !o->patient) opening_fail(o, code, text);
+}
+
+bool pool_is_silent(const struct pool *p) {
+  return p->silent;
 }
 
 size_t pool_busy(const struct pool *p) {

@@ -25,8 +25,15 @@ void pool_remove_opening(struct pool *p, struct opening *o);
 void pool_close_idle(struct pool *p);
 // Closes the connections that have been idle since this time of the loop, or for longer.
 void pool_close_unused(struct pool *p, int64_t since_ms);
-// Busy ones, and those that are being made.
-void pool_fail_busy(struct pool *p, bool all, int32_t code, const char *text);
+// Selects the connections that pool_fail_busy() fails.
+enum pool_victims {
+  POOL_MOVABLE,   // like POOL_IMPATIENT, but a busy connection must also be movable
+  POOL_IMPATIENT, // those that are busy or being opened, unless they are patient
+  POOL_ALL,       // all that are busy or being opened
+};
+void pool_fail_busy(struct pool *p, enum pool_victims victims, int32_t code, const char *text);
+// Returns true if no call has received a reply since the last pool_fail_busy().
+bool pool_is_silent(const struct pool *p);
 size_t pool_busy(const struct pool *p);
 
 struct pool_counts {

@@ -4,8 +4,15 @@
 // from every fault by itself. These are all its effects:
 //
 // - If failoverTimeMillis is 0, a failover takes MongoDB's time: 10 s, or the set's own electionTimeoutMillis.
-// - A client's request that has reached a frozen primary waits until that member resumes or the request's limit ends.
-// - A router gives up on a replica set when MongoDB's router does, with the same error code and labels.
+// - A frozen primary receives requests until it is replaced. A client's request that has reached a frozen member waits
+//   until that member resumes or exits, or until the request's limit ends.
+// - A search for a member lasts 15 s, or failoverTimeMillis plus 5 s if that is longer. Requests that wait for the same
+//   refresh of the routing table or of the list of shards share its failure.
+// - A client gets error 133 after a failed search, even if an earlier attempt may have run. In a transaction, that error
+//   has no label, and it comes after a second search unless a two-phase commit has started.
+// - A router does not repeat a createIndexes that may have run. It repeats a DDL command for which the primary shard
+//   cannot reach another replica set, as long as a config server answers.
+// - A change stream that loses a member returns a resumable error, instead of reopening its cursor.
 //
 // - A client's majority write waits until a majority has applied it. This includes the implicit default write concern,
 //   commits of transactions, and DDL commands.

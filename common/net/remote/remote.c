@@ -43,7 +43,7 @@ struct remotes *control_remotes(struct loop *l) {
 
 static bool close_pool(void *ctx, const void *key, size_t len, void *value) {
   pool_close_idle(value);
-  pool_fail_busy(value, true, ERR_InterruptedAtShutdown, "interrupted at shutdown");
+  pool_fail_busy(value, POOL_ALL, ERR_InterruptedAtShutdown, "interrupted at shutdown");
   return true;
 }
 
@@ -65,8 +65,9 @@ void remotes_forget(struct remotes *r, const char *host) {
 void remotes_interrupt(struct remotes *r, const char *host, bool all) {
   static const char why[] = "the other side stopped answering";
   struct pool *p = map_gets(r->pools, host), *probes = map_gets(r->probes, host);
-  if (p) pool_fail_busy(p, all, ERR_HostUnreachable, why);
-  if (probes) pool_fail_busy(probes, all, ERR_HostUnreachable, why);
+  enum pool_victims victims = all ? POOL_IMPATIENT : POOL_MOVABLE;
+  if (p) pool_fail_busy(p, victims, ERR_HostUnreachable, why);
+  if (probes) pool_fail_busy(probes, victims, ERR_HostUnreachable, why);
 }
 
 size_t remotes_waiting(const struct remotes *r, const char *host) {
@@ -114,12 +115,15 @@ static bool shake_hands(struct operation *op, struct remotes *r, struct channel 
 }
 
 static struct channel *connect_new(struct operation *op, struct remotes *r, struct pool *p, const char *host,
-                                   int64_t until_ms, struct error *err) {
+                                   int64_t until_ms, bool patient, struct error *err) {
   int64_t latest = loop_now_ms(op->loop) + CONNECT_MS;
-  if (until_ms > latest) until_ms = latest;
-  struct opening o = {.control = r == r->loop->control};
+  int64_t open_until_ms = until_ms < latest ? until_ms : latest;
+  // A frozen host accepts the connection. A patient call then hangs as on a pooled one, so that its outcome does not
+  // depend on the size of the pool.
+  if (!patient) until_ms = open_until_ms;
+  struct opening o = {.control = r == r->loop->control, .patient = patient};
   pool_add_opening(p, &o);
-  struct channel *c = channel_open(op, host, r->scratch, &o, until_ms, err);
+  struct channel *c = channel_open(op, host, r->scratch, &o, open_until_ms, err);
   bool ok = c && shake_hands(op, r, c, until_ms, err) && log_in(op, r, c, host, until_ms, err);
   pool_remove_opening(p, &o);
   if (ok || !c) return c;
@@ -138,12 +142,12 @@ static struct pool *pool_of(struct map *pools, const char *host) {
 
 // A connection that nobody else uses now. *fresh: it was made for this call.
 static struct channel *check_out(struct operation *op, struct remotes *r, struct pool *p, const char *host,
-                                 int64_t until_ms, bool *fresh, struct error *err) {
+                                 int64_t until_ms, bool patient, bool *fresh, struct error *err) {
   *fresh = false;
   struct channel *c = pool_take_idle(p);
   if (c) return c;
   *fresh = true;
-  c = connect_new(op, r, p, host, until_ms, err);
+  c = connect_new(op, r, p, host, until_ms, patient, err);
   if (c && r->closed) {
     channel_close(c);
     (void)error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
@@ -151,6 +155,12 @@ static struct channel *check_out(struct operation *op, struct remotes *r, struct
   }
   if (c) pool_add_busy(p, c);
   return c;
+}
+
+// Returns true if a monitor has found that the host does not answer.
+static bool is_silent(const struct remotes *r, const char *host) {
+  const struct pool *probes = map_gets(r->probes, host);
+  return probes && pool_is_silent(probes);
 }
 
 bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
@@ -162,10 +172,12 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
   sweep_if_due(r);
   int64_t until_ms = cmd->timeout_ms ? loop_now_ms(op->loop) + cmd->timeout_ms : INT64_MAX;
   struct pool *p = pool_of(cmd->probe ? r->probes : r->pools, host);
+  bool patient = cmd->for_client && !is_silent(r, host);
   for (int attempt = 0;; attempt++) {
     bool fresh;
-    struct channel *c = check_out(op, r, p, host, until_ms, &fresh, err);
+    struct channel *c = check_out(op, r, p, host, until_ms, patient, &fresh, err);
     if (!c) return wait_failed(op, err, "a connection to %s", host);
+    c->patient = patient;
     bool ok = exchange(op, r, c, cmd, until_ms, sent, reply, err);
     pool_check_in(p, c, ok);
     if (ok) break;

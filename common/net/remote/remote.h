@@ -22,6 +22,9 @@ struct remote_command {
   bool movable;       // another host may answer it as well: it is given up as soon as this one is silent
   bool optional;      // replica_set_call() waits for a suitable member only while some member of the set answers
   bool probe;         // asks whether the host is well: on connections of its own, which no other call takes or fills
+  // The call carries a client's request, and realisticFailures is set. If the host stops answering after the call has
+  // started, the call keeps waiting.
+  bool for_client;
   bool *may_have_run; // NULL, or set by the call: false when surely nothing of the command reached the other side
 };
 
@@ -39,7 +42,8 @@ bool remote_is_refused(struct operation *op, struct remotes *r, const char *host
 // Drops a host's idle connections, after it was found dead.
 void remotes_forget(struct remotes *r, const char *host);
 // Fails the calls that wait for this host with HostUnreachable, after it stopped answering: all of them when another
-// took its place, else those that are movable and those that wait for a connection.
+// took its place, else those that are movable and those that wait for a connection. Calls with for_client continue,
+// unless they started after such an interruption and before the host's next reply to a probe.
 void remotes_interrupt(struct remotes *r, const char *host, bool all);
 size_t remotes_waiting(const struct remotes *r, const char *host); // calls that wait for an answer, without probes
 

@@ -14,6 +14,7 @@
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/isolation.h"
+#include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_internal.h"
 
 enum {
@@ -283,6 +284,13 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
   event_signal(&s->changed);
 }
 
+// Returns true if a primary keeps receiving requests although its hello has failed. MongoDB's router sends requests to a
+// frozen primary until it finds a successor, or until its monitor gives up after more than an election timeout.
+static bool stays_primary(const struct member *m, const struct error *err) {
+  return realistic_failures && m->kind == KIND_PRIMARY && err->code == ERR_NetworkTimeout &&
+         loop_now_ms(m->set->loop) - m->down_since_ms < replica_set_search_ms();
+}
+
 static void ask(struct operation *op, struct member *m) {
   struct replica_set *s = m->set;
   bson_t *hello = arena_bson(op->arena);
@@ -306,6 +314,10 @@ static void ask(struct operation *op, struct member *m) {
   }
   if (op->killed) return;
   if (!m->down_since_ms) m->down_since_ms = loop_now_ms(op->loop);
+  if (stays_primary(m, &err)) {
+    m->look_now = true;
+    return;
+  }
   if (m->kind != KIND_UNKNOWN) {
     log_warn("NETWORK", "A member of a replica set does not answer", "replicaSet:s host:s error:e", s->name, m->host,
              &err);

@@ -59,6 +59,9 @@ void replica_set_report(struct replica_set *s, const char *host, const struct er
 bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
                       bool idempotent, const struct remote_command *cmd, const bson_t **reply, const char **host,
                       struct error *err);
+// Returns true if replica_set_call() has failed with error 133 although the command may have run. That happens only
+// with for_client. Otherwise, error 133 means that the command has not run.
+bool replica_set_outcome_is_unknown(const struct error *err);
 // remote_call() on one member, without retries. A failure is reported to the monitor.
 bool replica_set_call_host(struct operation *op, struct replica_set *s, const char *host,
                            const struct remote_command *cmd, const bson_t **reply, struct error *err);

@@ -212,6 +212,29 @@ static bool awaits_successor(enum read_mode mode, int32_t code) {
   return error_is_not_primary(code) && !(of_secondary && code == ERR_NotWritablePrimary);
 }
 
+static const char outcome_field[] = "outcomeUnknown";
+
+// Reports that an earlier attempt, which failed with `unknown`, may have run before the search for a member failed with
+// *err. A daemon takes error 133 to mean that nothing was done, so it gets the earlier error. A client gets MongoDB's
+// code with a warning.
+static void report_unknown_outcome(struct arena *a, const struct remote_command *cmd, const struct error *unknown,
+                                   struct error *err) {
+  if (!cmd->for_client) {
+    *err = *unknown;
+    return;
+  }
+  struct error search = *err;
+  (void)error_set(err, search.code, "%s; an earlier attempt may have taken effect :: caused by :: %s", search.message,
+                  unknown->message);
+  bson_t *extra = arena_bson(a);
+  BSON_APPEND_BOOL(extra, outcome_field, true);
+  err->extra = extra;
+}
+
+bool replica_set_outcome_is_unknown(const struct error *err) {
+  return err->code == ERR_FailedToSatisfyReadPreference && err->extra && doc_has(err->extra, outcome_field);
+}
+
 bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
                       bool idempotent, const struct remote_command *cmd, const bson_t **reply, const char **host,
                       struct error *err) {
@@ -229,8 +252,8 @@ bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mod
     bool selected = select_member(op, s, &x, err);
     *host = x.host;
     if (!selected) {
-      // invariant: "there is no primary" means that nothing was done
-      if (err->code == ERR_FailedToSatisfyReadPreference && unknown.code) *err = unknown;
+      if (err->code == ERR_FailedToSatisfyReadPreference && unknown.code)
+        report_unknown_outcome(op->arena, cmd, &unknown, err);
       return false;
     }
     if (remote_call(op, s->remotes, *host, &sent, reply, err)) return true;

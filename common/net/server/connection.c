@@ -3,6 +3,7 @@
 // While a request runs, what arrives is kept as it is (connection.early) up to a limit, then reading stops: a client
 // that sends without reading costs a bounded amount of memory. The next request begins when little output waits.
 // buffers.h limits the memory of all connections together, and connection_client.c describes the client.
+#include "common/net/loop/operation_internal.h"
 #include "common/net/server/connection.h"
 
 #include <fcntl.h>
@@ -299,6 +300,7 @@ static void answer(struct connection *c, struct operation *op) {
     return;
   }
   op->control = c->control;
+  operation_note_connection(op);
   if (!c->tls && tls_mode(loop_security(s->loop)->tls) == TLS_REQUIRED) {
     (void)error_set(&err, ERR_ProtocolError, "This server takes TLS only: add tls=true to the connection string");
     refuse(c, m.request_id, m.opcode, false, &err);
