@@ -58,7 +58,8 @@ void standing_update(struct repl *r) {
   r->members.removed = priority < 0 || r->forced.left_behind;
   r->election.electable = electable;
   consensus_set_eligible(r->consensus, electable);
-  consensus_set_step_down_delay(r->consensus, (uint32_t)BSON_MAX((int64_t)r->election.timeout_ms, failover_time_ms));
+  consensus_set_step_down_delay(r->consensus,
+                                (uint32_t)BSON_MAX((int64_t)r->election.timeout_ms, failover_duration_ms(r)));
   if (failover_time_ms)
     consensus_set_failover_delay(r->consensus,
                                  (uint32_t)(failover_duration_ms(r) + DELAYED_RANK_MS * (int64_t)standing_rank(r, 0)));
