@@ -3,6 +3,7 @@
 
 #include "common/bson/doc_array.h"
 #include "common/net/address.h"
+#include "common/net/remote/realistic.h"
 #include "common/service/control/requests.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/service/faults/holds.h"
@@ -53,6 +54,7 @@ static void tell_observer(struct member_list *l, struct view *v) {
   s->reaches_nobody =
       !any_reply || (s->reaches_nobody && oldest_failure_ms < (l->recheck_ms ? l->recheck_ms : INT64_MAX));
   buf_printf(&text, ",\"reachesNobody\":%s", s->reaches_nobody ? "true" : "false");
+  if (realistic_failures) buf_printf(&text, ",\"realistic\":true");
   view_tell_state(v, "observer", &text, &l->observer);
 }
 

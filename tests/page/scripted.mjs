@@ -35,6 +35,16 @@ export const steps = {
       await snapSizes(`compose-${shards}`);
     }
   },
+  'with realisticFailures, the page says what clients wait for': async () => {
+    await emit({ type: 'observer', reachesNobody: false, realistic: true }, probe('sh1', 'b', 'secondary', { lagMs: 3000 }));
+    await says('body', 'An index build over existing documents waits for shardlet-sh1b.');
+    assert.doesNotMatch(await textOf('body'), /Majority writes/);
+    await emit(probe('sh1', 'c', 'secondary', { lagMs: 3000 }));
+    await says('body', 'Majority writes to sh1 wait for the lag.');
+    await emit(probe('sh1', 'a', 'unresponsive'), probe('sh1', 'b', 'primary', { term: 3 }), probe('sh1', 'c', 'secondary'));
+    await says('body', 'serves new reads and writes. A request that has reached shardlet-sh1a waits until that member resumes');
+    await openCompose(2);
+  },
   'the advice names the container': async () => {
     await press('Step through a migration');
     await says('#notice', 'FAULTS=0');

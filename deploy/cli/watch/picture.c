@@ -136,6 +136,7 @@ static void apply_member(struct picture *p, const bson_t *event) {
   d->term = doc_i64(event, "term", d->term);
   d->elected_ms = doc_i64(event, "elected", 0);
   if (!failure_text(d->probed)) d->replied_as_primary = !strcmp(d->probed, "primary");
+  if (!failure_text(d->probed)) d->replied_as_arbiter = !strcmp(d->probed, "arbiter");
   d->answered_ms = d->replied_as_primary && !d->peers_see ? doc_i64(event, "answered", 0) : 0;
 }
 
@@ -174,6 +175,11 @@ static void apply_hold(struct picture *p, const bson_t *event) {
     bson_copy_to_excluding_noinit(event, p->hold, "type", "at", NULL);
 }
 
+static void apply_observer(struct picture *p, const bson_t *event) {
+  p->reaches_nobody = doc_bool(event, "reachesNobody", false);
+  p->realistic = doc_bool(event, "realistic", false);
+}
+
 static void apply_launcher(struct picture *p, const bson_t *event) {
   bson_iter_t it;
   bson_t row;
@@ -206,7 +212,7 @@ void picture_apply(struct picture *p, const bson_t *event) {
   if (!strcmp(type, "roster")) apply_roster(p, event);
   if (!strcmp(type, "router_states")) apply_routers(p, event);
   if (!strcmp(type, "hold")) apply_hold(p, event);
-  if (!strcmp(type, "observer")) p->reaches_nobody = doc_bool(event, "reachesNobody", false);
+  if (!strcmp(type, "observer")) apply_observer(p, event);
   if (!strcmp(type, "launcher")) apply_launcher(p, event);
   bool renamed = p->n && !strcmp(type, "launcher");
   if (p->n > known || renamed) qsort(p->daemons, p->n, sizeof *p->daemons, compare_daemons);

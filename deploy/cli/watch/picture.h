@@ -6,6 +6,7 @@
 #include "common/base/map.h"
 
 enum slowdown { SLOWDOWN_DELAY, SLOWDOWN_LAG, SLOWDOWNS };
+enum { BEHIND_SECONDS = 5 }; // a busy machine causes a shorter lag
 
 // All strings live as long as the picture.
 struct daemon_state {
@@ -24,6 +25,7 @@ struct daemon_state {
   int64_t term;
   int64_t pid;             // 0 without a launcher, or if the daemon is not running
   bool replied_as_primary; // in its last reply
+  bool replied_as_arbiter; // in its last reply
   int64_t elected_ms;      // the wall time of its election, or 0
   int64_t answered_ms;     // the wall time of the last reply of a failed primary, or 0
 };
@@ -38,6 +40,7 @@ struct picture {
   const struct daemon_state *observer; // the router that reports; it is set once the picture has been complete
   bson_t *hold;                        // the fields of the event `hold`; empty if there is no hold
   bool reaches_nobody;
+  bool realistic; // the observer has the parameter realisticFailures
   bool lacks_members, lacks_routers, lacks_launcher;
 };
 

@@ -6,6 +6,7 @@
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/locate.h"
 #include "deploy/cli/text.h"
+#include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/commands.h"
 #include "deploy/cli/watch/feed.h"
 #include "deploy/cli/watch/health.h"
@@ -41,6 +42,10 @@ static void check_sets(struct arena *a, struct status *s) {
     if (!picture_starts_set(p, i)) continue;
     struct set_health h = set_health(p, p->daemons[i]->set);
     if (!h.is_writable) array_add_str(&s->notes, set_outage_text(a, p, p->daemons[i]->set));
+    for (enum client_wait kind = 0; kind < CLIENT_WAITS; kind++) {
+      const bson_t *members = client_wait_members(a, p, p->daemons[i]->set, kind);
+      if (!bson_empty(members)) array_add_str(&s->notes, client_wait_text(a, p->daemons[i]->set, kind, members));
+    }
     s->healthy &= h.primary != NULL;
   }
 }

@@ -5,13 +5,13 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "deploy/cli/text.h"
+#include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/injected.h"
 
 // An election can become known before the failure that caused it. Its report waits this long for that of the failure.
 enum { CAUSE_WAIT_MS = 3000 };
 enum { ELECTION_WAIT_MS = 8000 }; // a set that can elect a primary gets this long before its outage is reported
-enum { BEHIND_SECONDS = 5 };      // a busy machine causes a shorter lag
 
 struct reported_daemon {
   const char *state;
@@ -27,6 +27,7 @@ struct reported_set {
   int64_t waits_since_ms;             // for the cause of an election, or 0
   int64_t unwritable_since_ms;        // or 0
   bool outage_reported, has_primary;
+  bson_t *awaited[CLIENT_WAITS]; // the names of members, or NULL before the first wait
 };
 
 struct transitions {
@@ -198,6 +199,22 @@ static void report_set(struct transitions *t, struct arena *a, const char *set) 
   if (!is_new && primary == s->primary && !failure_text(primary->probed)) adopt_primary(s, primary);
 }
 
+// --- the waits of clients ---
+
+static void report_wait(struct transitions *t, struct arena *a, const char *set, enum client_wait kind) {
+  bson_t **reported = &reported_set(t, set)->awaited[kind];
+  const bson_t *members = client_wait_members(a, t->picture, set, kind);
+  if (*reported ? bson_equal(*reported, members) : bson_empty(members)) return;
+  // An outage replaces a wait, but does not end it.
+  if (kind != CLIENT_WAIT_FROZEN && !set_health(t->picture, set).is_writable) return;
+  if (!*reported) *reported = arena_bson(t->picture->arena);
+  bson_reinit(*reported);
+  (void)bson_concat(*reported, members);
+  bson_t *fields = arena_bson(a);
+  BCON_APPEND(fields, "set", BCON_UTF8(set), "kind", BCON_UTF8(client_wait_name(kind)), "names", BCON_ARRAY(*reported));
+  output_event(t->out, "waiting", fields, "%s", client_wait_text(a, set, kind, members));
+}
+
 // --- the cluster ---
 
 static void report_cluster(struct transitions *t, struct arena *a) {
@@ -243,8 +260,13 @@ bool transitions_report(struct transitions *t, struct arena *a) {
     report_reach(t, a, p->daemons[i]);
     report_lag(t, a, p->daemons[i]);
   }
-  for (size_t i = 0; i < p->n; i++)
-    if (picture_starts_set(p, i)) report_set(t, a, p->daemons[i]->set);
+  for (size_t i = 0; i < p->n; i++) {
+    if (!picture_starts_set(p, i)) continue;
+    report_set(t, a, p->daemons[i]->set);
+    // A wait follows the line about the injected fault that causes it.
+    for (enum client_wait kind = 0; is_complete && kind < CLIENT_WAITS; kind++)
+      report_wait(t, a, p->daemons[i]->set, kind);
+  }
   return is_complete;
 }
 

@@ -1,8 +1,7 @@
 // The column to the left of the map, which lists every daemon. The browser lays it out, and the map follows its rows.
-import { notableLagSeconds } from './conditions.js';
 import { cutFrom } from './cuts.js';
 import { $, element, renew } from './dom.js';
-import { isHiddenFromRouter } from './outages.js';
+import { isHiddenFromRouter, notableLagSeconds } from './outages.js';
 import { explained } from './terms.js';
 import { daemonsOf, duration, isAway, many, membersOf, primaryOf, shardsOf } from './words.js';
 /** @import { Collection, Daemon, Member, Moment, Router, RouterMap } from './state.js' */

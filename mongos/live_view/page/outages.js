@@ -4,6 +4,9 @@ import { faultText, isAway, listText, membersOf, ownRouter, primaryOf, setText }
 /** @import { Member, Moment } from './state.js' */
 /** @typedef {{kind: 'election' | 'no majority' | 'no route' | 'no write majority', headline: string, cause: string}} Outage */
 
+/** A smaller lag can result from the interval between two probes. */
+export const notableLagSeconds = 2;
+
 /** Returns true if other members reach a member, but the page's router does not. @param {Member} m */
 export const isHiddenFromRouter = m => m.role === m.peersSee;
 
@@ -38,4 +41,19 @@ export function outageOf(moment, set) {
   if (withData * 2 <= voters.length && withData < voters.filter(m => m.role !== 'arbiter').length)
     return { kind: 'no write majority', headline: `Majority writes to ${setText(set)} must wait`, cause: `${primary.name} is the primary because of an arbiter’s vote, but an arbiter stores no data.` };
   return null;
+}
+
+/**
+ * Returns the members that clients wait for under realisticFailures. Requests hang on the `frozen` members, majority writes wait for
+ * those in `majority`, and index builds wait for those in `index`.
+ * @param {Moment} moment @param {string} set @returns {{frozen: Member[], majority: Member[], index: Member[]}}
+ */
+export function awaitedMembers(moment, set) {
+  const members = moment.realistic ? membersOf(moment, set) : [], primary = primaryOf(moment, set);
+  const frozen = members.filter(m => m.role === 'paused' || m.role === 'unresponsive');
+  if (!primary || set === 'config') return { frozen, majority: [], index: [] };
+  const voters = members.filter(m => m.votes !== false), withData = voters.filter(m => m.role !== 'arbiter');
+  const reached = votersFor(moment, withData, primary), lagging = reached.filter(m => m !== primary && (m.lagMs || m.lag >= notableLagSeconds));
+  const needed = Math.min(Math.floor(voters.length / 2) + 1, withData.length);
+  return { frozen, majority: reached.length - lagging.length < needed ? lagging : [], index: withData.filter(m => !reached.includes(m) || lagging.includes(m)) };
 }

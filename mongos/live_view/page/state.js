@@ -28,7 +28,7 @@
  *   rate: Record<string, Figures>, waiting: Waiting[], writer: Writer | null, demo: string | null, news: News[],
  *   daemons: Record<string, {name: string, state: string, cutFrom: string[]}>, order: Event | null, cluster: Event | null, walk: Walk | null,
  *   narration: [string, string] | null, routers: Router[], rejection: Event | null, hold: Event | null, migrations: Migration[],
- *   cuts: Map<string, string[]>, reachesNobody: boolean, surveyed: boolean}} Moment `surveyed` is true once every member has been probed.
+ *   cuts: Map<string, string[]>, reachesNobody: boolean, realistic: boolean, surveyed: boolean}} Moment `surveyed` is true once every member has been probed.
  * @typedef {{id: number, ns: string, op: string, text: string, from: Key | null, to: Key | null, writes: boolean, us: number,
  *   legs: [string, number, number, string][], demo: string | null, error: string | null, at: number, begins: number, ends: number,
  *   listed: boolean, method?: string, shape?: object, key?: Record<string, unknown>, reach?: string, coordinator?: string | null,
@@ -57,7 +57,8 @@ const tooLate = 10000, justNow = 3000, keptMs = 10 * 60 * 1000, mostNews = 200;
 
 /** @type {Moment} */
 const nothing = { hello: null, collections: null, members: {}, balancer: null, config: true, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {},
-  order: null, cluster: null, walk: null, narration: null, routers: [], rejection: null, hold: null, migrations: [], cuts: new Map(), reachesNobody: false, surveyed: false };
+  order: null, cluster: null, walk: null, narration: null, routers: [], rejection: null, hold: null, migrations: [], cuts: new Map(), reachesNobody: false,
+  realistic: false, surveyed: false };
 
 /** @param {any[]} row @returns {Range} */
 const range = ([min, shard, major, minor, jumbo]) => ({ min, shard, major, minor, jumbo });
@@ -178,7 +179,7 @@ export class History {
       case 'writer': return { ...now, writer: /** @type {any} */ (e) };
       case 'hold': return { ...now, hold: e };
       case 'migrations': return { ...now, migrations: e.running };
-      case 'observer': return withRoles({ ...now, reachesNobody: e.reachesNobody }, e.at);
+      case 'observer': return withRoles({ ...now, reachesNobody: e.reachesNobody, realistic: e.realistic ?? false }, e.at);
       case 'member': return withCuts({ ...now, members: withMember(now, /** @type {any} */ ({ ...e, found: e.role }), e.at) });
       case 'roster': return withCuts({ ...now, surveyed: true, members: membersWhere(now, m => e.hosts.includes(m.host)) });
       case 'router_states': return withCuts({ ...now, routers: e.routers.map((/** @type {Router} */ r) => routerAfter(now, { ...r, found: r.role })) });

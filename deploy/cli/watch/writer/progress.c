@@ -4,6 +4,7 @@
 #include "common/base/clock.h"
 #include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
+#include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/writer/internal.h"
 
@@ -18,6 +19,7 @@ struct waits {
   bson_t *causes;     // the names for the field waitingFor
   bson_t *shards;     // those whose insert waits for another reason than the router
   bson_t *unstarted;  // the sets that keep the writer from starting on a shard
+  bson_t *members;    // clauses about the members that inserts wait for (client_waits.h)
   const char *reason; // a clause about the router, or NULL
   bool needs_config;
   int64_t longest_ms;
@@ -43,8 +45,10 @@ static void examine_set(struct arena *a, const struct watch_writer *w, const cha
     x->reason = observer_fault_text(a, p);
     return;
   }
-  if (unstarted && h.is_writable) return;
-  bool is_cause = !h.is_writable || h.primary->slowdown_ms[SLOWDOWN_DELAY];
+  const char *member = client_wait_of_write(a, p, set, waited_ms);
+  if (member) list_append(a, x->members, member);
+  if (unstarted && h.is_writable && !member) return;
+  bool is_cause = member || !h.is_writable || h.primary->slowdown_ms[SLOWDOWN_DELAY];
   if (!is_cause && !set_is_usable(p, CONFIG_SET)) {
     // A new router or a new primary needs the routing table.
     if (router_misses(p, p->observer, CONFIG_SET)) x->reason = observer_fault_text(a, p);
@@ -59,7 +63,7 @@ static void examine_set(struct arena *a, const struct watch_writer *w, const cha
 
 static struct waits find_waits(struct arena *a, struct watch_writer *w) {
   const struct picture *p = w->feed->picture;
-  struct waits x = {arena_bson(a), arena_bson(a), arena_bson(a)};
+  struct waits x = {arena_bson(a), arena_bson(a), arena_bson(a), arena_bson(a)};
   int64_t now = clock_mono_ms();
   for (const struct insert *i = w->inserts; i; i = i->next)
     if (i->op) x.longest_ms = BSON_MAX(x.longest_ms, now - i->began_ms);
@@ -87,6 +91,7 @@ static const char *wait_text(struct arena *a, const struct watch_writer *w, cons
   if (x->reason) text = arena_printf(a, "%s, %s %s", text, shards || !waits ? "and" : "because", x->reason);
   if (x->needs_config) text = arena_printf(a, "%s, and the config servers are unavailable", text);
   if (!bson_empty(x->unstarted)) text = arena_printf(a, "%s; waiting for %s", text, list_text(a, x->unstarted));
+  if (!bson_empty(x->members)) text = arena_printf(a, "%s; %s", text, list_text(a, x->members));
   return text;
 }
 

@@ -1,0 +1,20 @@
+// The waits that the parameter realisticFailures imposes on clients although a replica set can take writes. They follow
+// from the members' states, so they are reported whether or not a client is waiting. No function here yields.
+#ifndef SHARDLET_CLI_WATCH_CLIENT_WAITS_H
+#define SHARDLET_CLI_WATCH_CLIENT_WAITS_H
+
+#include "deploy/cli/watch/picture.h"
+
+enum client_wait { CLIENT_WAIT_FROZEN, CLIENT_WAIT_MAJORITY, CLIENT_WAIT_INDEX, CLIENT_WAITS };
+
+// Returns the wait's name in JSON.
+const char *client_wait_name(enum client_wait kind);
+// Returns the array of the names of the members that clients wait for. It is empty without realisticFailures. Only a
+// frozen member counts while the set takes no majority writes, because the outage is the cause then.
+const bson_t *client_wait_members(struct arena *a, const struct picture *p, const char *set, enum client_wait kind);
+// Returns a sentence about the wait for these members, or about its end if there are none.
+const char *client_wait_text(struct arena *a, const char *set, enum client_wait kind, const bson_t *members);
+// Returns a clause that explains why a majority write has been waiting for so long, or NULL if none of these waits does.
+const char *client_wait_of_write(struct arena *a, const struct picture *p, const char *set, int64_t waited_ms);
+
+#endif

@@ -1,0 +1,77 @@
+// With --realistic, `watch` and `status` name the members that clients wait for, and the launcher's commands still work.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { startForFaults } from '../../support/suite-cluster.mjs';
+import { status, watch } from '../../support/watching.mjs';
+
+const includes = part => text => text.includes(part);
+
+async function start(t, options) {
+  const started = await startForFaults({ shards: 1, members: 3, realistic: true, ...options }), { cluster } = started;
+  t.after(started.stop);
+  const members = (await cluster.status()).filter(m => m.set === 'sh1'), named = state => members.filter(m => m.state === state).map(m => m.name);
+  return { ...started, primary: named('primary')[0], secondaries: named('secondary'), c: started.connect(cluster.uri).db('app').collection('c') };
+}
+
+test('a write hangs on a frozen primary after the election', async t => {
+  const { cluster, primary, c } = await start(t, { waitsForElections: true, failoverTime: '3s' });
+  const writer = await watch(t, '--write', '--data', cluster.data);
+  const { leads } = await cluster.pause(primary);
+  await writer.event('election', { name: leads });
+  await c.insertOne({});
+  const late = await watch(t, '--data', cluster.data);
+  for (const w of [writer, late]) await w.event('waiting', { set: 'sh1', kind: 'frozen', names: [primary] });
+  const since = Date.now();
+  await writer.event('writes', { at: at => at > since, waitingFor: ['sh1'], text: includes(`${primary} was frozen while it was the primary`) });
+  await cluster.continue();
+  await late.event('waiting', { kind: 'frozen', names: [] });
+  await writer.event('writes', { at: at => at > since, perSecond: n => n > 0, waitingFor: undefined });
+  assert.equal((await writer.stop()).code, 0);
+});
+
+test('majority writes and index builds wait for lagging and missing members', async t => {
+  const { cluster, shardlet, secondaries, c } = await start(t), [first, second] = secondaries;
+  await c.insertOne({ a: 1 });
+  const w = await watch(t, '--write', '--data', cluster.data);
+  await shardlet('lag', first, '4s');
+  await w.event('waiting', { kind: 'index', names: [first] });
+  assert.deepEqual(w.events('waiting').map(e => e.kind), ['index']);
+  await shardlet('lag', second, '4s');
+  await w.event('waiting', { kind: 'majority', names: secondaries });
+  await w.event('writes', { waitingFor: ['sh1'], text: includes(`${first} and ${second} lag`) });
+  assert.match((await status(t, ['--uri', cluster.uri])).notes.join(), /Majority writes to sh1 wait/);
+  await shardlet('lag', 'sh1', '0');
+  await w.event('waiting', { kind: 'majority', names: [] });
+
+  await cluster.kill(second);
+  await w.event('waiting', { kind: 'index', names: [second] });
+  await assert.rejects(c.createIndex({ a: 1 }, { maxTimeMS: 1000 }), { code: 50 });
+  const since = Date.now();
+  await cluster.revive();
+  await w.event('waiting', { at: at => at >= since, kind: 'index', names: [] });
+  await c.createIndex({ a: 1 });
+  assert.ok(w.events('waiting').every(e => e.kind !== 'frozen'));
+  assert.equal((await w.stop()).code, 0);
+});
+
+test('without the switch, no wait is reported', async t => {
+  const { cluster, shardlet, secondaries } = await start(t, { realistic: false }), w = await watch(t, '--data', cluster.data);
+  await shardlet('lag', 'sh1', '4s');
+  await cluster.pause(secondaries[0]);
+  await w.event('member', { state: 'paused' });
+  await cluster.continue();
+  await w.event('member', { state: 'secondary' });
+  assert.deepEqual(w.events('waiting'), []);
+});
+
+test("the launcher's commands wait for MongoDB's failover time", async t => {
+  const { cluster, primary, c } = await start(t, { waitsForElections: true });
+  await c.insertOne({});
+  const { leads, afterMs } = await cluster.kill(primary);
+  assert.ok(leads && leads !== primary && afterMs >= 8000, `${leads} after ${afterMs} ms`);
+  await cluster.reset();
+  assert.equal(await c.countDocuments(), 0);
+  await cluster.revive();
+  await cluster.restart();
+  assert.equal((await status(t, ['--data', cluster.data])).code, 0);
+});
