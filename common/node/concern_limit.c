@@ -85,6 +85,7 @@ static bool is_overdue(void *ctx, const struct operation *op) {
   const struct commit_stall *stall = ctx;
   const struct concern_state *state = operation_concern((struct operation *)op);
   if (op->parent || !state->limit_ms || state->times_itself || state->unconfirmed) return false;
+  if (!op->waiting && !op->branches) return false; // it is still working, and may reach its last entry
   return stall->ms >= state->limit_ms && (clock_mono_us() - operation_started_us(op)) / 1000 >= state->limit_ms;
 }
 

@@ -33,7 +33,7 @@ struct commit_stall {
   uint64_t index;
   int64_t ms;
 };
-// Kills the operations whose limit the stall has reached. Call it every `period_ms`. Does not yield.
+// Kills the waiting operations whose limit the stall has reached. Call it every `period_ms`. Does not yield.
 void concern_limit_tick(struct node *n, struct commit_stall *stall, int64_t period_ms);
 
 #endif

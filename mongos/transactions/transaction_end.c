@@ -109,7 +109,7 @@ static bool commit_writes(struct request *r, bson_t *reply, struct error *err) {
 
 // Repeats `send` until all participants have received the commit, so that an acknowledged transaction is visible on
 // every shard. After DELIVERY_TIMEOUT_MS, the commit is acknowledged in any case. Operations on a participant that is
-// still prepared then wait for the decision (rule T7). If wtimeout expires first, the reply gets a writeConcernError.
+// still prepared then wait for the decision (rule T7). Fails with WriteConcernFailed if wtimeout expires first.
 static bool await_delivery(struct request *r, bool (*send)(struct request *r, bson_t *reply, struct error *err),
                            bson_t *reply, struct error *err) {
   for (int64_t since = loop_now_ms(r->op->loop);;) {
@@ -117,10 +117,10 @@ static bool await_delivery(struct request *r, bool (*send)(struct request *r, bs
     bson_t *shard_reply = arena_bson(r->op->arena);
     if (!send(r, shard_reply, err)) return false;
     int64_t waited = loop_now_ms(r->op->loop) - since, limit_ms = operation_concern(r->op)->limit_ms;
-    bool undelivered = doc_bool(shard_reply, "undelivered", false),
-         timed_out = undelivered && limit_ms && waited > limit_ms;
-    if (timed_out) concern_error_append_code(reply, router_write_concern(r), ERR_WriteConcernFailed);
-    if (!undelivered || timed_out || waited > DELIVERY_TIMEOUT_MS || !op_sleep(r->op, DELIVERY_PAUSE_MS, &ignored)) {
+    bool undelivered = doc_bool(shard_reply, "undelivered", false);
+    if (undelivered && limit_ms && waited > limit_ms)
+      return error_set(err, ERR_WriteConcernFailed, "waiting for all shards to store the commit timed out");
+    if (!undelivered || waited > DELIVERY_TIMEOUT_MS || !op_sleep(r->op, DELIVERY_PAUSE_MS, &ignored)) {
       bson_copy_to_excluding_noinit(shard_reply, reply, "undelivered", "writeConcernError", NULL);
       return true;
     }

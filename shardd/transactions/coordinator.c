@@ -255,8 +255,10 @@ static bool decide(struct request *r, struct coordination *c, struct transaction
   c->sh->counters.two_phase_committed += c->commit;
   c->sh->counters.two_phase_aborted += !c->commit && !c->outcome_unknown;
   // A proposed decision may still commit, so the participants get no abort while its outcome is unknown (rule T4).
-  if (!c->outcome_unknown && op_check(r->op, &interruption)) deliver_decision(r->op, c);
-  if (!op_check(r->op, &interruption)) deliver_in_background(c);
+  // A client whose wtimeout has expired at a participant does not wait until that participant has the abort.
+  bool timed_out = !c->commit && first_failed(c) && first_failed(c)->code == ERR_WriteConcernFailed;
+  if (!c->outcome_unknown && !timed_out && op_check(r->op, &interruption)) deliver_decision(r->op, c);
+  if (timed_out || !op_check(r->op, &interruption)) deliver_in_background(c);
   if (c->commit && first_failed(c)) BSON_APPEND_BOOL(reply, "undelivered", true);
   return c->commit;
 }

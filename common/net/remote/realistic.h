@@ -15,7 +15,7 @@
 // - A change stream that loses a member returns a resumable error, instead of reopening its cursor.
 //
 // - A client's majority write waits until a majority has applied it. This includes the implicit default write concern,
-//   commits of transactions, and DDL commands.
+//   commits of transactions, and DDL commands. A DDL command that changes nothing waits for the earlier writes.
 // - A client's index build waits for all voting members that store data, unless it has a commitQuorum.
 // - If maxTimeMS ends the wait for a proposed write, the reply has the write's result and a writeConcernError. The same
 //   holds for a step-down, unless the write is retryable.

@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
+#include "common/net/remote/realistic.h"
 #include "common/node/catalog/create_options.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -16,6 +18,7 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
+#include "common/repl/writes/limited.h"
 #include "common/store/catalog/description.h"
 
 // Begins a command that has a single change. A nested command's caller relies on that change, so it waits for it.
@@ -23,6 +26,15 @@ static bool begin_single_change(struct ddl *d, struct request *r, const char *ns
   bool ok = ddl_begin(d, r, ns, err);
   d->ends_request = r->conn != NULL;
   return ok;
+}
+
+// Waits for the write concern of the change at `index`, which is 0 if the command has changed nothing. With
+// realisticFailures, such a command waits for the earlier writes, as it does in MongoDB.
+static void await_concern(struct request *r, uint64_t index, bson_t *reply) {
+  const struct repl *repl = request_node(r)->repl;
+  if (!index && realistic_failures && !r->transaction && operation_concern(r->op)->for_client)
+    index = BSON_MAX(repl_first_uncommitted(repl), repl_last_applied(repl).index);
+  if (index) node_write_concern(r, index, reply);
 }
 
 // --- create ---
@@ -55,7 +67,7 @@ bool create_run(struct request *r, bson_t *reply, struct error *err) {
       !view_check(r->op->arena, n->store, r->ns, create_options(r->op->arena, r->body), err))
     return false;
   if (!create_unless_there(&d, r->ns, r->body, &created, err)) return false;
-  if (created) node_write_concern(r, d.index, reply);
+  await_concern(r, created ? d.index : 0, reply);
   return true;
 }
 
@@ -97,10 +109,11 @@ bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   if (!begin_single_change(&d, r, r->ns, err) || !ddl_drop(&d, r->ns, NULL, &existed, &n_indexes, err)) {
     return false;
   }
-  if (!existed) return true;
-  BSON_APPEND_INT32(reply, "nIndexesWas", n_indexes);
-  BSON_APPEND_UTF8(reply, "ns", r->ns);
-  node_write_concern(r, d.index, reply);
+  if (existed) {
+    BSON_APPEND_INT32(reply, "nIndexesWas", n_indexes);
+    BSON_APPEND_UTF8(reply, "ns", r->ns);
+  }
+  await_concern(r, d.index, reply);
   return true;
 }
 
@@ -118,7 +131,7 @@ bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
   struct ddl d = {.op = r->op, .node = request_node(r), .ends_request = true};
   if (!ddl_drop_database(&d, r->db, err)) return false;
   BSON_APPEND_UTF8(reply, "dropped", r->db);
-  if (d.index) node_write_concern(r, d.index, reply);
+  await_concern(r, d.index, reply);
   return true;
 }
 
@@ -202,7 +215,7 @@ static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, str
   commit_quorum_append(r, reply);
   if (done.all_existed) BSON_APPEND_UTF8(reply, "note", "all indexes already exist");
   if (d.only_if_present) d.index = store_applied(d.node->store); // as after a coordinated command
-  if (d.index) node_write_concern(r, d.index, reply);
+  await_concern(r, d.index, reply);
   return true;
 }
 
@@ -256,7 +269,7 @@ bool drop_indexes_run(struct request *r, bson_t *reply, struct error *err) {
                      bson_empty(c->shard_key) ? "non-_id indexes dropped for collection"
                                               : "non-_id indexes and non-shard key indexes dropped for collection");
   }
-  if (d.index) node_write_concern(r, d.index, reply);
+  await_concern(r, d.index, reply);
   return true;
 }
 

@@ -19,7 +19,9 @@ bool concern_is_majority(const bson_t *concern) {
 
 int64_t concern_commit_limit_ms(const bson_t *concern) {
   int64_t wtimeout = concern ? doc_i64(concern, "wtimeout", 0) : 0;
-  return wtimeout > 0 ? BSON_MAX(wtimeout, MIN_COMMIT_LIMIT_MS) : 0;
+  bson_iter_t w;
+  if (wtimeout <= 0 || (doc_get(concern, "w", &w) && iter_is_number(&w) && iter_i64(&w) == 0)) return 0;
+  return BSON_MAX(wtimeout, MIN_COMMIT_LIMIT_MS);
 }
 
 void concern_append_limit(bson_t *body, int64_t limit_ms) {

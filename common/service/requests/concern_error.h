@@ -10,7 +10,8 @@
 // Returns {w: "majority"} with the provenance of the implicit default. The document is never freed.
 const bson_t *concern_implicit_default(void);
 bool concern_is_majority(const bson_t *concern);
-// Returns the longest time for which a command waits for a commit, or 0 if `concern` is NULL or has no wtimeout.
+// Returns the longest time for which a command waits for a commit, or 0 if `concern` is NULL, has no wtimeout or is
+// unacknowledged.
 int64_t concern_commit_limit_ms(const bson_t *concern);
 // Appends a writeConcern that only limits the wait for the commit. Appends nothing if `limit_ms` is 0.
 void concern_append_limit(bson_t *body, int64_t limit_ms);

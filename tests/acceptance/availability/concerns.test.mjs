@@ -141,6 +141,7 @@ for (const sharded of [false, true]) {
         unconfirmed(c.insertOne({ _id: 11 }, BRIEF)),
         assert.rejects(c.insertOne({ _id: 12 }, { maxTimeMS: 500 }), { code: 50 }),
         unconfirmed(commit(writeConcern)),
+        unconfirmed(db.command({ createIndexes: 'target', indexes: [{ key: { _id: 1 }, name: '_id_' }], writeConcern })),
         unconfirmed(db.command({ drop: 'doomed', writeConcern })),
       ]);
     });
