@@ -130,12 +130,18 @@ test('V8: a secondary keeps its metadata without a primary, and through a term a
   for (const c of collections) await Promise.all([assertServes(c, second), assertServes(c, first)]);
 });
 
-test('V8: a former primary rejects the old version of a database that has moved to it', async () => {
+/** Returns an unsharded collection in a database that has left sh1 and returned. sh1 then has no row for it in config.cache.databases. */
+async function inMovedDatabase() {
   const db = `d${databases++}`, c = router.db(db).collection('c');
   await admin.command({ enableSharding: db, primaryShard: 'sh1' });
   await staleRouter.db(db).collection('c').findOne();
   for (const to of ['sh2', 'sh1']) await admin.command({ movePrimary: db, to });
   await c.insertMany(ALL.map(_id => ({ _id })));
+  return c;
+}
+
+test('V8: a former primary rejects the old version of a database that has moved to it', async () => {
+  const c = await inMovedDatabase();
   await depose(first);
   await assertServes(c, first);
 });
@@ -229,10 +235,11 @@ const recreate = async c => {
 };
 for (const [name, create, change] of [
   ['migration', sharded, c => migrate(c, { _waitForDelete: true })], ['resharding', sharded, reshard],
-  ['movePrimary', unsharded, movePrimary], ['dropDatabase', unsharded, recreate],
+  ['movePrimary', inMovedDatabase, movePrimary], ['dropDatabase', inMovedDatabase, recreate],
 ]) {
   test(`V8: a former primary discards its metadata when it applies its successor's ${name}`, async () => {
     const c = await create();
+    await staleRouter.db(c.dbName).collection('c').findOne();
     await elect(second);
     await change(c);
     await touch(c);
