@@ -211,6 +211,16 @@ static bool serves(void *access, const struct rule_key *key) {
   return !x->filtered || chunk_map_owned_by(x->owner_map, (struct shard_point){{key->bytes, RULE_KEY_BYTES}}, x->shard);
 }
 
+static void note_last_member(const struct request *r, const struct node *n) {
+  static int64_t served_term = -1; // the last term in which this process has served a request as primary
+  if (repl_in_office(n->repl)) served_term = repl_term(n->repl);
+  if (repl_in_office(n->repl) || strcmp(doc_str(r->body, "comment", ""), CONSTANTS_COMMENT) != 0) return;
+  bson_t *hello = arena_bson(r->op->arena);
+  repl_hello(n->repl, hello);
+  if (!doc_has(hello, "primary"))
+    situations_note(served_term == repl_term(n->repl) ? SITUATION_LAST_PRIMARY : SITUATION_LAST_SECONDARY);
+}
+
 // Snapshots, secondaries and former primaries may serve an earlier placement.
 bool __wrap_node_enter(struct request *r, struct arena *a, const char *ns, bool write, struct access **out,
                        struct error *err) {
@@ -218,6 +228,7 @@ bool __wrap_node_enter(struct request *r, struct arena *a, const char *ns, bool 
   struct access *x = *out;
   const struct node *n = request_node(r);
   const struct collection *c = store_collection(n->store, ns);
+  note_last_member(r, n);
   if (write || !c || !x->owner_map || x->view || !repl_is_primary(n->repl)) return true;
   struct rule_range all = range_of(c, chunk_map_key(x->owner_map)->pattern);
   if (rules_is_current(machine_current()->index, set_number(x->shard)))

@@ -26,6 +26,7 @@ struct scenario { // everything that the seed decides before the cluster starts
   int shards, members, config_members, election_ms, tuned_percent;
   int background_period_ms; // minBackgroundPeriodMillis of the members
   int failover_ms;          // failoverTimeMillis of all daemons
+  bool realistic;           // realisticFailures of all daemons
   bool arbiter;
   int episodes;           // each has a burst of operations and one fault
   int burst_turns;        // the most operations of a burst
@@ -70,6 +71,7 @@ struct member_daemon *observer_last_sender(void);
 // Holds the next operation that reaches the fail point, and returns its machine. Returns NULL after the timeout.
 struct machine *observer_hold_step(int point, int timeout_ms);
 int observer_placement_changes(void); // counts the migrations, reshardings and moves of a database
+int observer_failovers(void);
 // Waits until the sender of the last request sends that command again. Returns as observer_await_request() does.
 struct endpoint *observer_await_retry(int timeout_ms);
 // Waits for the machine's next moment of this kind, or for the timeout.

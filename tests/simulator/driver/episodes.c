@@ -60,12 +60,21 @@ static void await_placement_change(struct episodes *e) {
   awaited_protocol = 0;
 }
 
+// Leaves a replica set with only one member, which is usually its primary.
+static void leave_last_member(struct episodes *e, struct member_daemon *primary) {
+  struct member_daemon *other =
+      fleet_member(e->fleet, primary->set, rng_below(&e->rng, fleet_data_members(e->fleet, primary->set)));
+  injector_leave_alone(e->injector, rng_chance(&e->rng, 60) ? primary : other);
+}
+
 // Injects a fault on any participant of a protocol, and often on the given one.
 static void disturb(struct episodes *e, struct member_daemon *preferred) {
   struct member_daemon *d = observer_last_primary(rng_below(&e->rng, fleet_sets(e->fleet)));
   if (!d || rng_chance(&e->rng, 25)) d = preferred;
   if (preferred->set >= 0 && rng_chance(&e->rng, 15)) {
     injector_interrupt(e->injector, preferred);
+  } else if (d->set > 0 && fleet_members(e->fleet, d->set) > 1 && rng_chance(&e->rng, 25)) {
+    leave_last_member(e, d);
   } else if (e->outages_left && rng_chance(&e->rng, 50)) {
     e->outages_left--;
     injector_outage(e->injector, d);
@@ -196,13 +205,22 @@ static void interrupt_protocol_request(struct episodes *e) {
   burst(e);
 }
 
+static void lose_majority(struct episodes *e) {
+  struct member_daemon *primary = observer_last_primary(rng_between(&e->rng, 1, e->fleet->plan.shards));
+  burst(e);
+  if (primary) leave_last_member(e, primary);
+  injector_await_recovery(e->injector);
+}
+
 void episodes_run(struct run *run, uint64_t seed, uint32_t without) {
   struct episodes e = {&run->fleet, injector_start(&run->fleet, seed, without), rng_stream(seed, "episodes")};
   int held_percent = fleet_is_sharded(e.fleet) ? rng_between(&e.rng, 30, 80) : 0;
   e.outages_left = rng_chance(&e.rng, 60);
   for (int i = 0; i < scenario.episodes && !rounds_interrupted(); i++) {
     int choice = rng_below(&e.rng, 100);
-    if (!rng_chance(&e.rng, held_percent))
+    if (scenario.members > 1 && rng_chance(&e.rng, held_percent ? 15 : 5))
+      lose_majority(&e);
+    else if (!rng_chance(&e.rng, held_percent))
       injector_random_episode(e.injector);
     else if (choice < 51)
       hold_step(&e);

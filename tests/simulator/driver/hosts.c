@@ -37,14 +37,16 @@ int free_port(void) {
 }
 
 void process_launch(struct process *p) {
-  char of_member[160] = "", line[sizeof p->arguments + sizeof of_member + 150], *argv[MAX_ARGUMENTS + 1] = {0}, *rest;
+  char of_member[160] = "", line[sizeof p->arguments + sizeof of_member + 200], *argv[MAX_ARGUMENTS + 1] = {0}, *rest;
   if (strcmp(p->program, "mongos") != 0)
     (void)snprintf(of_member, sizeof of_member,
                    "--dbpath " DISK_PATH
                    " --setParameter enableTestCommands=1 --setParameter minBackgroundPeriodMillis=%d",
                    scenario.background_period_ms);
-  (void)snprintf(line, sizeof line, "%s --port %d --noscripting --setParameter failoverTimeMillis=%d %s %s", p->program,
-                 p->port, scenario.failover_ms, of_member, p->arguments);
+  (void)snprintf(line, sizeof line,
+                 "%s --port %d --noscripting --setParameter failoverTimeMillis=%d "
+                 "--setParameter realisticFailures=%d %s %s",
+                 p->program, p->port, scenario.failover_ms, scenario.realistic, of_member, p->arguments);
   int n = 0;
   for (char *word = strtok_r(line, " ", &rest); word; word = strtok_r(NULL, " ", &rest)) {
     if (n == MAX_ARGUMENTS) run_fail("%s has too many arguments", p->name);

@@ -18,6 +18,8 @@ void injector_random_episode(struct injector *in);
 void injector_strike(struct injector *in, struct member_daemon *d);
 // Injects a fault after which the member's replica set needs a new primary.
 void injector_depose(struct injector *in, struct member_daemon *d);
+// Stops all other members of this member's replica set for longer than a primary remains in office without them.
+void injector_leave_alone(struct injector *in, const struct member_daemon *d);
 // Kills most of the daemon's operations with killOp.
 void injector_interrupt(struct injector *in, struct member_daemon *d);
 // Makes the member's replica set unreachable for longer than the other daemons wait for it.

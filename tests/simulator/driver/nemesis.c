@@ -339,6 +339,16 @@ void injector_depose(struct injector *in, struct member_daemon *d) {
   inject_or(in, kind, FAULT_POWER_CUT, d, duration_ms);
 }
 
+void injector_leave_alone(struct injector *in, const struct member_daemon *d) {
+  int failover_ms = scenario.realistic && !scenario.failover_ms ? LONGEST_MS : scenario.failover_ms;
+  int duration_ms = failover_ms + 2 * in->fleet->plan.election_ms + rng_between(&in->rng, 2000, 6000);
+  for (int i = 0; i < fleet_members(in->fleet, d->set); i++) {
+    int kind = rng_chance(&in->rng, 60) ? FAULT_KILL : FAULT_STOP;
+    if (i != d->member) inject_or(in, kind, FAULT_POWER_CUT, fleet_member(in->fleet, d->set, i), duration_ms);
+  }
+  pace_burst(scenario.burst_turns / 2); // these writes reach a primary without a majority
+}
+
 void injector_interrupt(struct injector *in, struct member_daemon *d) {
   (void)inject_on(in, FAULT_KILL_OPERATIONS, d, 1);
 }

@@ -125,6 +125,10 @@ static void check_message(const struct moment *m) {
   if (m->machine == observer.last_primary[set]) rules_commit_sent(set);
 }
 
+int observer_failovers(void) {
+  return observer.elections;
+}
+
 int observer_placement_changes(void) {
   return observer.migrations + observer.other_placement_changes;
 }

@@ -4,6 +4,7 @@
 
 #include "tests/simulator/driver/driver.h"
 #include "tests/simulator/driver/storage.h"
+#include "tests/simulator/rules/situations.h"
 
 int chaos_main(int argc, char **argv);
 int administrator_main(int argc, char **argv);
@@ -97,6 +98,7 @@ int driver_main(const struct run_request *request) {
   draw_hardware(&rng);
   scenario.arbiter = scenario.members > 1 && rng_chance(&rng, 20);
   scenario.failover_ms = rng_chance(&rng, 10) ? 3000 : 0;
+  scenario.realistic = rng_chance(&rng, 20);
   char selected[80] = "", *argv[MAX_WORDS] = {(char *)w->name};
   int argc = 1;
   if (w->main == chaos_main) {
@@ -116,9 +118,10 @@ static void print_settings(const struct fleet *f) {
   const struct machine *m = &scenario.machine;
   (void)printf("cluster: %d config servers, %d sets of %d members%s, failoverTimeMillis %d, electionTimeoutMillis %d, "
                "minBackgroundPeriodMillis %d, "
-               "%d episodes\n",
+               "%d episodes%s\n",
                f->plan.config_members, f->plan.shards, f->plan.members, f->plan.arbiter ? " with an arbiter" : "",
-               scenario.failover_ms, f->plan.election_ms, scenario.background_period_ms, scenario.episodes);
+               scenario.failover_ms, f->plan.election_ms, scenario.background_period_ms, scenario.episodes,
+               scenario.realistic ? ", realisticFailures" : "");
   (void)printf("machines: step %lld ns, sync %lld us, stall %lld ms, latency %lld us, clock skew %lld ms, "
                "%d descriptors\n",
                (long long)m->step_time, (long long)(m->sync_time / MICROSECOND),
@@ -179,6 +182,8 @@ int rounds_run(const struct rounds *r) {
   for (int i = 0; i < run->fleet.n; i++) run->fleet.daemons[i].small_disk = run->fleet.daemons[i].set >= 0;
   if (started) r->work(run, r->ctx, SECONDS);
   if (!rounds_interrupted()) check_cluster(run);
+  if (!rounds_interrupted() && scenario.realistic && observer_failovers())
+    situations_note(SITUATION_REALISTIC_RECOVERY);
   if (!rounds_interrupted()) fleet_end(&run->fleet);
   observer_report();
   report_print(&run->report);

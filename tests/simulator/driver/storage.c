@@ -6,10 +6,17 @@
 #include "tests/simulator/driver/driver.h"
 
 enum { OPERATORS = 2, HEAL_MS = 60000, PERCENT_MAJORITY_LOST = 50, DATA_BYTES = 4 << 20 };
+enum { READER_PAUSE_MS = 600 }; // the reader has its own pace, because it would use up the operations of a burst
 
 static void *run_writer(void *arg) {
   struct writer *w = arg;
   for (; !atomic_load(&w->actor.run->stop); rounds_pause(0)) writer_turn(w);
+  return NULL;
+}
+
+static void *run_reader(void *arg) {
+  struct writer *w = arg;
+  for (; !atomic_load(&w->actor.run->stop); wait_ms(rng_below(&w->actor.rng, READER_PAUSE_MS))) constants_check(w);
   return NULL;
 }
 
@@ -77,12 +84,16 @@ static void work(struct run *run, void *unused, int seconds) {
   bool sharded = fleet_is_sharded(&run->fleet);
   if (sharded) mover_shard_collections(&operators[0]);
   operator_create_collections(&operators[0]);
+  actor_init(&s->reader.actor, run, "reader", 0);
+  if (sharded) constants_insert(&s->reader);
   run_writers(s);
+  if (sharded) start(&s->reader.actor, run_reader, &s->reader);
   for (int i = 0; i < OPERATORS; i++) start(&operators[i], run_operator, &operators[i]);
   rounds_disturb(run, run->seed, seconds, 0);
   atomic_store(&run->stop, true);
   if (rounds_interrupted() || !fleet_heal(&run->fleet, HEAL_MS)) return;
   join_writers(s);
+  if (sharded) (void)pthread_join(s->reader.actor.thread, NULL);
   for (int i = 0; i < OPERATORS; i++) (void)pthread_join(operators[i].thread, NULL);
   if (!sharded && !operator_restore_members(&operators[0])) return;
   for (int i = 0; i < STORAGE_WRITERS; i++) writer_check(&s->writers[i]);

@@ -53,6 +53,7 @@ struct storage_run {
   int relocation_percent;            // of the movers' turns, which move a whole collection or database
   bool may_lose_writes;              // the set has lost its majority
   struct writer writers[STORAGE_WRITERS];
+  struct writer reader; // never writes during the faults, so it continues while a shard has no primary
 };
 
 int storage_main(int argc, char **argv);
@@ -88,6 +89,13 @@ void read_from_each_primary(struct writer *w, int collection);
 void read_from_former_primary(struct writer *w, int former);
 // Reads all documents of the writer, and reports each difference from its records.
 void writer_check(struct writer *w);
+
+// --- storage_constants.c ---
+
+// Inserts documents that never change into each collection, and waits until every member has them.
+void constants_insert(struct writer *w);
+// Reads them from any member, without a read concern. The result must have each of them once, however stale it is.
+void constants_check(struct writer *w);
 
 // --- storage_operator.c ---
 

@@ -5,8 +5,9 @@
 #include "tests/chaos/client.h"
 #include "tests/simulator/driver/driver.h"
 #include "tests/simulator/driver/storage.h"
+#include "tests/simulator/rules/situations.h"
 
-enum { MAX_CHANGES = MAX_COLLECTIONS + 24, ERROR_PAUSE_MS = 30, PERCENT_OTHER_MEMBER = 8 };
+enum { MAX_CHANGES = MAX_COLLECTIONS + 24, ERROR_PAUSE_MS = 30, PERCENT_OTHER_MEMBER = 8, PERCENT_WTIMEOUT = 25 };
 
 enum change_kind { CHANGE_INSERT, CHANGE_UPDATE, CHANGE_DELETE };
 
@@ -96,6 +97,18 @@ static void repeat_batch(struct writer *w) {
   if (reply) check_reply(w, command, w->last_batch_size, reply);
 }
 
+// Sends a write with w: "majority" or w: 1 and a wtimeout. If that expires, the write may still commit.
+static const bson_t *call_with_wtimeout(struct actor *a, const char *command) {
+  const bson_t *reply = actor_call(a, STORAGE_DB, command);
+  if (reply_i64(reply, "writeConcernError.code") == ERR_WriteConcernFailed) situations_note(SITUATION_WTIMEOUT);
+  return reply;
+}
+
+static const char *draw_wtimeout(struct actor *a) {
+  return TEXT(a, "%s,'wtimeout':%d", rng_chance(&a->rng, 80) ? "'majority'" : "1",
+              (int)draw_magnitude(&a->rng, 1, 500));
+}
+
 static void write_batch(struct writer *w) {
   static const char *const concerns[] = {"'majority'", "'majority'", "1", "2,'wtimeout':2000"};
   struct actor *a = &w->actor;
@@ -106,9 +119,12 @@ static void write_batch(struct writer *w) {
   int n_concerns = sizeof concerns / sizeof *concerns - (a->run->fleet.plan.members == 1);
   const char *statements = command_of(w, changes, n);
   bool unordered = n > 1 && rng_chance(&a->rng, 40);
+  bool times_out = rng_chance(&a->rng, PERCENT_WTIMEOUT);
+  const char *concern = times_out ? draw_wtimeout(a) : concerns[rng_below(&a->rng, n_concerns)];
   const char *command = TEXT(a, "%s%s,%s,'writeConcern':{'w':%s}", statements, unordered ? ",'ordered':false" : "",
-                             session_next(a, &w->batch_session), concerns[rng_below(&a->rng, n_concerns)]);
-  const bson_t *reply = actor_call_until_known(a, STORAGE_DB, command, ERR_DuplicateKey);
+                             session_next(a, &w->batch_session), concern);
+  const bson_t *reply = times_out ? call_with_wtimeout(a, command) : NULL;
+  if (!reply || reply_code(reply)) reply = actor_call_until_known(a, STORAGE_DB, command, ERR_DuplicateKey);
   settle(w, "batch", changes, n, reply ? OUTCOME_OK : OUTCOME_UNKNOWN);
   w->last_batch.len = 0;
   if (!reply) return;
@@ -126,7 +142,9 @@ static void update_many(struct writer *w) {
   int collection = any_collection_of(w), end = run_of(w)->slots, first = rng_below(&a->rng, end / 2);
   const char *command = TEXT(a, "'update':'c%d','updates':[{'q':{%s},'u':{'$inc':{'marks':1}},'multi':true}]",
                              collection, filter_of_slots(w, first, end));
-  bool ok = !reply_code(actor_call(a, STORAGE_DB, command));
+  bool times_out = rng_chance(&a->rng, PERCENT_WTIMEOUT);
+  if (times_out) command = TEXT(a, "%s,'writeConcern':{'w':%s}", command, draw_wtimeout(a));
+  bool ok = !reply_code(times_out ? call_with_wtimeout(a, command) : actor_call(a, STORAGE_DB, command));
   report_count(&a->run->report, "update many", ok ? OUTCOME_OK : OUTCOME_UNKNOWN);
   for (int slot = first; slot < end; slot++) {
     struct record *r = &w->records[collection][slot];

@@ -11,6 +11,10 @@
 static const struct {
   const char *name, *text;
 } situations[] = {
+    [SITUATION_WTIMEOUT] = {"A wtimeout expires before a majority has the write"},
+    [SITUATION_LAST_SECONDARY] = {"A secondary without a primary serves a checked read"},
+    [SITUATION_LAST_PRIMARY] = {"A former primary without a successor serves a checked read"},
+    [SITUATION_REALISTIC_RECOVERY] = {"A cluster with realisticFailures recovers from a failover"},
     {"A shard rejects a stale shard version", "placement version mismatch"},
     {"A shard rejects a request for another generation", "timestamp mismatch detected"},
     {"The placement changes after a write's version check", "changed while the statement waited"},
@@ -37,12 +41,19 @@ void situations_start(void) {
   if (runs == MAP_FAILED) abort();
 }
 
+static void count(int i) {
+  if (!seen[i]) runs[i]++;
+  seen[i] = true;
+}
+
 void situations_scan(const char *text, size_t length) {
-  for (int i = 0; i < SITUATIONS; i++) {
-    if (seen[i] || !memmem(text, length, situations[i].text, strlen(situations[i].text))) continue;
-    seen[i] = true;
-    runs[i]++;
-  }
+  for (int i = 0; i < SITUATIONS; i++)
+    if (!seen[i] && situations[i].text && memmem(text, length, situations[i].text, strlen(situations[i].text)))
+      count(i);
+}
+
+void situations_note(enum noted_situation s) {
+  count((int)s);
 }
 
 bool situations_report(void) {

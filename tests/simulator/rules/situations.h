@@ -6,10 +6,21 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+// The situations that have no message, so that the driver or a probe must report them.
+enum noted_situation {
+  SITUATION_WTIMEOUT,
+  SITUATION_LAST_SECONDARY,
+  SITUATION_LAST_PRIMARY,
+  SITUATION_REALISTIC_RECOVERY
+};
+
+#define CONSTANTS_COMMENT "constants" // marks the reads whose results are checked even on a shard's last member
+
 // Creates the counters, which the child processes share. Call it before the first run.
 void situations_start(void);
 // Looks for the situations in a log line or an error message. Any thread may call it.
 void situations_scan(const char *text, size_t length);
+void situations_note(enum noted_situation s); // Any thread may call it.
 // Prints the counts. Returns false if a situation has not occurred.
 bool situations_report(void);
 
