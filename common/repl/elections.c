@@ -19,6 +19,12 @@ enum {
   TAKEOVER_CHECKS = 5,   // a member of higher priority has to be caught up that many times in a row
 };
 
+int64_t failover_duration_ms(const struct repl *r) {
+  // A configuration stores the default like an explicit value, so only another value counts as the set's own.
+  bool has_own_timeout = r->election.timeout_ms != DEFAULT_ELECTION_MS;
+  return failover_time_is_implied() && has_own_timeout ? (int64_t)r->election.timeout_ms : failover_time_ms;
+}
+
 // Negative: the configuration has no such member.
 static double priority_of(const struct repl *r, const char *host) {
   struct config_walk walk = {0};

@@ -19,12 +19,6 @@ enum {
   RANK_DELAY_MS = 100, // separates the candidates, so that they do not split the vote
 };
 
-int64_t failover_duration_ms(const struct repl *r) {
-  // A configuration stores the default like an explicit value, so only another value counts as the set's own.
-  bool has_own_timeout = r->election.timeout_ms != DEFAULT_ELECTION_MS;
-  return failover_time_is_implied() && has_own_timeout ? (int64_t)r->election.timeout_ms : failover_time_ms;
-}
-
 static bool follows(const struct repl *r, uint64_t leader, uint64_t term) {
   return consensus_leader(r->consensus) == leader && consensus_term(r->consensus) == term;
 }

@@ -290,6 +290,8 @@ const char *status_primary(const struct repl *r); // the primary's address; NULL
 bool status_is_healthy(const struct repl *r, uint64_t id);
 
 // --- elections.c ---
+// Returns the minimum duration of a failover in this set in ms, or 0 if there is none.
+int64_t failover_duration_ms(const struct repl *r);
 void standing_hand_over(struct repl *r); // to whoever is best and has caught up, if there is one
 void standing_start(struct repl *r);
 void standing_founded(
@@ -302,8 +304,6 @@ const char *standing_obstacle(const struct repl *r);
 size_t standing_rank(const struct repl *r, uint64_t excluded);
 
 // --- failover.c ---
-// Returns the minimum duration of a failover in this set in ms, or 0 if there is none.
-int64_t failover_duration_ms(const struct repl *r);
 void failover_connection_closed(struct repl *r, uint64_t id); // a transport_closed
 
 // --- compaction.c ---

@@ -25,7 +25,8 @@ export class Cluster {
     const conf = { _id: name, version: 1, members: members.map((d, i) => ({ _id: i, host: d.hostPort, ...memberConf(i) })) };
     if (kind === 'configsvr') conf.configsvr = true;
     if (!this.waitsForElections) conf.settings = { electionTimeoutMillis: ELECTION_TIMEOUT_MS };
-    return this.sets[name] = { name, members, conf, hosts: `${name}/${members.map(m => m.hostPort).join(',')}` };
+    const visible = conf.members.filter(m => !m.hidden); // addShard rejects the others
+    return this.sets[name] = { name, members, conf, hosts: `${name}/${visible.map(m => m.host).join(',')}` };
   }
   /** The same, initiated, with a primary. */
   async replicaSet(kind, name, n, memberConf) {

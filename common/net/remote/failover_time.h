@@ -16,5 +16,8 @@ enum { FAILOVER_TIME_LIMIT_MS = 600000 };
 void failover_time_apply_default(void);
 // Returns true if failover_time_ms comes from realisticFailures and not from failoverTimeMillis.
 bool failover_time_is_implied(void);
+// Returns how long a search for a member lasts, which is 15 s plus failoverTimeMillis. With realisticFailures, it is
+// 15 s, or failoverTimeMillis plus 5 s if that is longer.
+int64_t replica_set_search_ms(void);
 
 #endif

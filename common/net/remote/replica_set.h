@@ -36,9 +36,6 @@ bool replica_set_answers(struct operation *op, struct replica_set *s);
 bool replica_set_parse(struct arena *a, const char *connection_string, const char **name, const char ***hosts,
                        size_t *n, struct error *err);
 
-// Returns how long a search for a member lasts, which is 15 s plus failoverTimeMillis. With realisticFailures, it is
-// 15 s, or failoverTimeMillis plus 5 s if that is longer.
-int64_t replica_set_search_ms(void);
 // Selects a member. Waits for a suitable one for replica_set_search_ms(), or until the operation's deadline.
 // Fails with FailedToSatisfyReadPreference (133) if there is none. `preference` is the $readPreference document, or NULL
 // for the primary. *host stays valid for the operation.

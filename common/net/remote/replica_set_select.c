@@ -10,9 +10,7 @@
 #include "common/net/remote/replica_set_internal.h"
 
 enum {
-  SELECT_TIMEOUT_MS = 15000,
-  FAILOVER_MARGIN_MS = 5000, // the time by which MongoDB's search exceeds its default election timeout
-  FALLBACK_MS = 2500,        // longer than an election with the default electionTimeoutMillis
+  FALLBACK_MS = 2500, // longer than an election with the default electionTimeoutMillis
   LATENCY_WINDOW_MS = 15,
   HEARTBEAT_MS = 10000, // what staleness is reckoned with
   MAX_ATTEMPTS = 4,     // the first and three retries
@@ -133,11 +131,6 @@ static bool try_select(struct operation *op, const struct replica_set *s, struct
   x->host = arena_strdup(op->arena, m->host);
   x->primary = m->kind == KIND_PRIMARY;
   return true;
-}
-
-int64_t replica_set_search_ms(void) {
-  if (!realistic_failures) return SELECT_TIMEOUT_MS + failover_time_ms;
-  return BSON_MAX(SELECT_TIMEOUT_MS, failover_time_ms + FAILOVER_MARGIN_MS);
 }
 
 static bool await_member(struct operation *op, struct replica_set *s, struct selection *x, struct error *err) {

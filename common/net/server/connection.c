@@ -75,6 +75,17 @@ static bool passes_cut(struct connection *c, const bson_t *request) {
   return c->control || !c->server->loop->cut;
 }
 
+size_t connections_counted(const struct server *s) {
+  return exempt_internal_connections ? s->n_from_applications : s->n_connections;
+}
+
+bool connections_exceed_limit(const struct server *s) {
+  if (connections_counted(s) <= s->options.max_connections) return false;
+  log_warn("NETWORK", "Connection refused because there are too many connections", "connectionCount:l maxConns:l",
+           (int64_t)connections_counted(s) - 1, (int64_t)s->options.max_connections);
+  return true;
+}
+
 // Logs a connection at its first request, so that other daemons and checks of the port stay out of the default log.
 // Returns false if the connection exceeds the limit for applications (connection_limit.h).
 static bool announce(struct connection *c, const bson_t *first_request) {
@@ -82,7 +93,7 @@ static bool announce(struct connection *c, const bson_t *first_request) {
   c->announced = true;
   if (!is_from_daemon(first_request)) {
     s->n_from_applications++;
-    if (exempt_internal_connections && server_exceeds_limit(s)) {
+    if (exempt_internal_connections && connections_exceed_limit(s)) {
       s->n_from_applications--;
       return false;
     }

@@ -80,8 +80,10 @@ struct connection {
 
 extern const struct buffer_hooks connection_buffer_hooks;
 
+// Returns the number of connections to which --maxConns applies.
+size_t connections_counted(const struct server *s);
 // Returns true, and logs the rejection, if the connection that was counted last exceeds --maxConns.
-bool server_exceeds_limit(const struct server *s);
+bool connections_exceed_limit(const struct server *s);
 
 // Takes over an accepted socket; the server knows it until it is freed.
 struct connection *connection_new(struct server *s);

@@ -33,17 +33,6 @@ static bool takes_reserved_descriptor(const struct connection *c) {
   return files.rlim_cur != RLIM_INFINITY && (rlim_t)fd >= files.rlim_cur - reserved;
 }
 
-static size_t limited_connections(const struct server *s) {
-  return exempt_internal_connections ? s->n_from_applications : s->n_connections;
-}
-
-bool server_exceeds_limit(const struct server *s) {
-  if (limited_connections(s) <= s->options.max_connections) return false;
-  log_warn("NETWORK", "Connection refused because there are too many connections", "connectionCount:l maxConns:l",
-           (int64_t)limited_connections(s) - 1, (int64_t)s->options.max_connections);
-  return true;
-}
-
 static void on_connection(uv_stream_t *stream, int status) {
   struct server *s = ((struct listener *)stream->data)->server;
   if (status < 0) {
@@ -52,7 +41,7 @@ static void on_connection(uv_stream_t *stream, int status) {
   }
   struct connection *c = connection_new(s);
   c->balanced = c->may_be_proxied = ((struct listener *)stream->data)->balanced;
-  if (uv_accept(stream, (uv_stream_t *)&c->tcp) != 0 || (!exempt_internal_connections && server_exceeds_limit(s))) {
+  if (uv_accept(stream, (uv_stream_t *)&c->tcp) != 0 || (!exempt_internal_connections && connections_exceed_limit(s))) {
     connection_abort(c, ERR_ClientDisconnect);
   } else if (takes_reserved_descriptor(c)) {
     log_warn("NETWORK", "Connection refused: too few file descriptors are left", "connectionCount:l advice:s",
@@ -224,7 +213,7 @@ size_t server_connections(const struct server *s, size_t *total_created) {
 
 size_t server_connections_left(const struct server *s) {
   size_t most = s->options.max_connections;
-  return most > limited_connections(s) ? most - limited_connections(s) : 0;
+  return most > connections_counted(s) ? most - connections_counted(s) : 0;
 }
 
 void server_stop_accepting(struct server *s) {

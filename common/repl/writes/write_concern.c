@@ -19,8 +19,6 @@
 
 enum { TELL_AFTER_MS = 3 }; // as long as other writes take to come, where there are some
 
-enum { UNSATISFIABLE_COMMIT_QUORUM = 278 }; // error code
-
 struct wanted {
   bool majority;      // of the voters that are not arbiters
   bool all_voters;    // except arbiters
@@ -185,7 +183,7 @@ static bool parse_quorum(struct arena *a, const struct repl *r, const bson_t *qu
   else if (!(out->tags = find_mode(a, r, name, err)))
     return false;
   return reached(r, out, 0) ||
-         error_set(err, UNSATISFIABLE_COMMIT_QUORUM, "Not enough data-bearing nodes to satisfy commit quorum");
+         error_set(err, ERR_UnsatisfiableCommitQuorum, "Not enough data-bearing nodes to satisfy commit quorum");
 }
 
 bool repl_check_quorum(struct arena *a, const struct repl *r, const bson_t *quorum, struct error *err) {

@@ -1,0 +1,129 @@
+// Starts and stops the processes of a fleet. See fleet.h.
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/net/remote/links.h"
+#include "deploy/cli/cluster/daemon_command.h"
+#include "deploy/cli/cluster/diagnostics.h"
+#include "deploy/cli/cluster/fleet.h"
+#include "deploy/cli/cluster/folder.h"
+
+enum { END_MS = 30000, POLL_MS = 20 };
+
+// --- starting ---
+
+// Runs in the child after fork(), so it may make only system calls.
+static _Noreturn void become(const struct member *m, const char *const *argv, int out, pid_t launcher) {
+  sigset_t none;
+  (void)sigemptyset(&none);
+  for (int number = 1; number <= SIGTERM; number++) (void)signal(number, SIG_DFL);
+  (void)sigprocmask(SIG_SETMASK, &none, NULL);
+  (void)setsid(); // only the launcher gets Ctrl-C, and it stops the daemons in order
+  // A paused process would not handle SIGTERM. SIGKILL is safe, because acknowledged writes are on disk.
+  (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != launcher) _exit(1);
+  int null = open("/dev/null", O_RDONLY);
+  (void)dup2(null, 0);
+  (void)dup2(out, 1);
+  (void)dup2(out, 2);
+  if (m->set->fleet->links) (void)fcntl(m->set->fleet->links_fd, F_SETFD, 0);
+  (void)execve(argv[0], (char *const *)argv, environ);
+  static const char failed[] = "cannot be executed\n";
+  (void)!write(2, failed, sizeof failed - 1);
+  _exit(127);
+}
+
+bool member_start(struct fleet *f, struct member *m, struct error *err) {
+  if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
+  if (!is_router(m) && mkdir(m->name, 0700) == 0) m->created = true;
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const char *const *argv = daemon_command(a, m);
+  if (!f->checking) daemon_command_write(a, m, argv);
+  int out = open(arena_printf(f->arena, "%s.out", m->name), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
+  if (out < 0) return error_set(err, ERR_OperationFailed, "Cannot write to %s.", f->settings.shown);
+  (void)setenv("SHARDLET_CONTROL", "control.sock", 1); // see control.h
+  if (f->links) (void)setenv(LINKS_VARIABLE, arena_printf(f->arena, "%d:%td", f->links_fd, m - f->members), 1);
+  // The child inherits the launcher's signal handlers, which would swallow a SIGTERM that arrives before execve().
+  sigset_t all, before;
+  (void)sigfillset(&all);
+  (void)sigprocmask(SIG_SETMASK, &all, &before);
+  pid_t launcher = getpid(), pid = fork();
+  if (pid == 0) become(m, argv, out, launcher);
+  (void)sigprocmask(SIG_SETMASK, &before, NULL);
+  (void)close(out);
+  if (pid < 0) return error_set(err, ERR_OperationFailed, "Cannot start %s: no process can be created.", m->name);
+  m->pid = pid;
+  m->cut = m->kill_requested = false;
+  m->stop_signal = 0;
+  return true;
+}
+
+// --- stopping ---
+
+void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *m)) {
+  for (struct member *m = f->members; m < f->members + f->n; m++) {
+    int how;
+    if (!m->pid || waitpid(m->pid, &how, WNOHANG) != m->pid) continue;
+    m->how = how;
+    on_end(f, m);
+    m->pid = 0;
+  }
+  event_signal(&f->ended);
+}
+
+bool member_paused(const struct member *m) {
+  return m->pid && process_state(m->pid) == 'T';
+}
+
+bool member_reachable(const struct member *m) {
+  if (m->external) return !m->silent;
+  return m->pid && !m->cut && !member_paused(m);
+}
+
+static void ask_to_end(struct member *m, int signal) {
+  if (!m->pid) return;
+  (void)kill(m->pid, SIGCONT);
+  (void)kill(m->pid, signal);
+}
+
+static bool any_runs(const struct member *from, const struct member *to) {
+  for (; from < to; from++) {
+    if (from->pid) return true;
+  }
+  return false;
+}
+
+static void end_members(struct operation *op, struct fleet *f, struct member *from, struct member *to, int signal) {
+  struct error ignored;
+  bool timed_out;
+  for (struct member *m = from; m < to; m++) {
+    if (m->stop_signal == signal) continue; // a second signal would abort its shutdown
+    if (m->pid && signal == SIGKILL) diagnostics_before_kill(f, m);
+    if (m->pid && process_state(m->pid) != 'Z') m->stop_signal = signal;
+    ask_to_end(m, signal);
+  }
+  int64_t until = loop_now_ms(op->loop) + END_MS;
+  while (any_runs(from, to) && loop_now_ms(op->loop) < until)
+    (void)event_wait_for(op, &f->ended, POLL_MS, &timed_out, &ignored);
+  for (struct member *m = from; m < to; m++) ask_to_end(m, SIGKILL);
+  while (any_runs(from, to)) (void)event_wait_for(op, &f->ended, POLL_MS, &timed_out, &ignored);
+}
+
+void member_stop(struct operation *op, struct fleet *f, struct member *m) {
+  end_members(op, f, m, m + 1, SIGTERM);
+}
+
+void fleet_end(struct operation *op, struct fleet *f) {
+  struct member *router = fleet_router(f);
+  for (size_t i = 0; i < f->n; i++) ask_to_end(&f->members[i], SIGCONT); // a router may wait for a paused daemon
+  // After SIGINT, a router does not wait for its clients. Temporary data needs no clean shutdown.
+  if (!f->settings.temporary) end_members(op, f, router, router + f->settings.routers, SIGINT);
+  end_members(op, f, f->members, f->members + f->n, f->settings.temporary ? SIGKILL : SIGTERM);
+}
