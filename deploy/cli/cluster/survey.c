@@ -99,6 +99,15 @@ static const char *find_original(struct operation *op, const struct replies *own
   return runs ? former.host : NULL;
 }
 
+// A removed member has the configuration that removed it, but only a listed member accepts a reconfiguration.
+static const struct member *prefer_listed(const struct replies *own, size_t n, const struct replies *newest) {
+  struct replies listed = {0};
+  if (!newest->member->removed) return newest->member;
+  for (size_t i = 0; i < n; i++)
+    if (is_newer(&own[i], &listed) && !own[i].member->removed) listed = own[i];
+  return listed.config ? listed.member : newest->member;
+}
+
 bool survey_set(struct operation *op, struct set *set, struct survey_result *out, struct error *err) {
   struct replies own[MAX_MEMBERS] = {0}, newest = {0};
   size_t n = 0;
@@ -110,7 +119,7 @@ bool survey_set(struct operation *op, struct set *set, struct survey_result *out
   if (!newest.config) return true;
   do adopt(op, set, own, &newest);
   while (ask_external(op, set, &newest));
-  out->newest = newest.member;
+  out->newest = prefer_listed(own, n, &newest);
   for (size_t i = 0; set->n_external && !out->original && i < n; i++)
     if (own[i].config) out->original = find_original(op, &own[i]);
   return true;

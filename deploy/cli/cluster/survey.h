@@ -5,7 +5,7 @@
 #include "deploy/cli/cluster/fleet.h"
 
 struct survey_result {
-  const struct member *newest; // the member with the newest configuration; NULL if the set is not initiated
+  const struct member *newest; // has the newest configuration, and is listed if possible; NULL if none has data
   const char *original;        // an address at which another process runs on a copy of a member's data, or NULL
 };
 

@@ -65,6 +65,17 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     await c.awaitState(external, 'secondary');
   });
 
+  test('the ports change after the first member was removed', async t => {
+    const c = await new ChangedCluster(t, 'sh1').start(2), [first] = await c.members();
+    if (first.state === 'primary') await c.run('step-down', 'sh1');
+    await c.reconfigure(members => members.filter(m => m.host !== first.host));
+    await c.awaitState('sh1-1', 'removed');
+    await c.down();
+    await c.up(...await otherPort());
+    await c.checkData();
+    await c.awaitState('sh1-1', 'removed');
+  });
+
   test('a change that needs the port or the vote of an added member is rejected', async t => {
     const c = await new ChangedCluster(t, 'sh1').start(1);
     await c.reconfigure(members => [...members, { _id: 9, host: `127.0.0.1:${c.port + 3}` }], { pendingVotes: 1 });
