@@ -10,6 +10,7 @@ static bool start_existing(struct operation *op, struct fleet *f, struct error *
   const struct cluster_shape *former = &f->settings.former;
   for (struct set *set = f->sets; set <= f->sets + former->shards; set++) {
     struct member *first = fleet_next(f, NULL, set);
+    if (set->removed && !f->settings.moves) continue;
     if (former->members == 1) first->name = set->name;
     set->isolated = set->moving = true;
     for (struct member *m = first; m < first + former->members; m++)
@@ -17,7 +18,7 @@ static bool start_existing(struct operation *op, struct fleet *f, struct error *
   }
   for (const struct set *set = f->sets; set <= f->sets + former->shards; set++) {
     const struct member *first = fleet_next(f, NULL, set);
-    for (const struct member *m = first; m < first + former->members; m++)
+    for (const struct member *m = first; set->isolated && m < first + former->members; m++)
       if (!member_await(op, m, err)) return false;
   }
   return true;

@@ -3,6 +3,7 @@
 #include "common/bson/doc.h"
 #include "common/service/faults/daemon_names.h"
 #include "deploy/cli/cluster/leaders.h"
+#include "deploy/cli/cluster/membership.h"
 #include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/test/router_requests.h"
 #include "deploy/cli/text.h"
@@ -52,8 +53,18 @@ bool check_set_now(struct operation *op, struct set *set, struct error *err) {
   return check_electable(fleet_look(op, set->fleet, set), set, err);
 }
 
-bool check_cluster_now(struct operation *op, struct fleet *f, bool acknowledged, struct error *err) {
+// A client can remove a shard without the launcher. That matters only if a daemon is missing, so a healthy cluster is
+// spared the queries.
+const struct roster *check_look(struct operation *op, struct fleet *f) {
   const struct roster *r = fleet_look(op, f, NULL);
+  bool complete = true;
+  for (size_t i = 0; i < r->all.n; i++) complete &= r->all.items[i]->retired || daemon_is_available(r->all.items[i]);
+  if (!complete) (void)membership_follow_shards(op, f);
+  return r;
+}
+
+bool check_cluster_now(struct operation *op, struct fleet *f, bool acknowledged, struct error *err) {
+  const struct roster *r = check_look(op, f);
   if (fleet_is_restarting(f)) return true;
   for (const struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
     if (set == fleet_router(f)->set || set->removed) continue;

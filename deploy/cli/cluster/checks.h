@@ -4,6 +4,8 @@
 
 #include "deploy/cli/cluster/fleet.h"
 
+// Contacts all daemons, updates `removed` of the members and shards, and returns a roster for the checks. May yield.
+const struct roster *check_look(struct operation *op, struct fleet *f);
 // Checks that the set can elect a primary. The error names the unavailable voters. Does not yield.
 bool check_electable(const struct roster *r, const struct set *set, struct error *err);
 // Contacts the set's members, and then works like check_electable(). May yield.

@@ -100,7 +100,7 @@ static void add_in_order(struct operation *op, struct set *set, const struct tar
 static bool plan_restart(struct operation *op, struct fleet *f, const char *what, struct targets *order,
                          struct error *err) {
   struct targets all;
-  (void)fleet_look(op, f, NULL); // finds the removed members
+  (void)check_look(op, f);
   if (!targets_find(op, f, what, &all, err)) return false;
   struct targets asked = {.members = all.members};
   for (size_t i = 0; i < all.n; i++) {

@@ -143,7 +143,7 @@ static const char *progress_text(struct arena *a, const struct set *set, const b
 // Checks that the config servers, the shard and a destination for its data can elect primaries.
 static bool check_removal(struct operation *op, const struct removal *x, struct error *err) {
   struct fleet *f = x->fleet;
-  const struct roster *r = fleet_look(op, f, NULL);
+  const struct roster *r = check_look(op, f);
   bool others = false;
   if (fleet_is_restarting(f)) return true;
   if (!check_electable(r, f->sets, err)) return false;

@@ -86,6 +86,18 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     await c.expectRejected(['--members', 7], /would have 8 voting members/);
   });
 
+  test('a shard that a client has removed is neither required nor started', async t => {
+    const c = await new ChangedCluster(t, 'sh1').start(1);
+    await c.run('add-shard');
+    await c.use((_, admin) => until(async () => (await admin.command({ removeShard: 'sh2' })).state === 'completed'));
+    await c.run('kill', 'sh2');
+    await c.run('reset');
+    await c.down();
+    fs.rmSync(c.file('sh2'), { recursive: true });
+    await c.up('--shards', 3);
+    assert.ok(!fs.existsSync(c.file('sh2')));
+  });
+
   test('a copy does not take over the added member of a running cluster', async t => {
     const c = await new ChangedCluster(t, 'sh1').start(1), copy = new ChangedCluster(t, 'sh1');
     await c.change(KINDS['an external primary']);
