@@ -71,7 +71,7 @@ static bool add_step(struct operation *op, void *ctx, bool *more, struct error *
   if (!check_set_now(op, x->member->set, err)) return false;
   if (advance(op, x->member, &done, err))
     x->until_ms = loop_now_ms(op->loop) + PATIENCE_MS;
-  else if (loop_now_ms(op->loop) > x->until_ms + f->settings.failover_ms)
+  else if (loop_now_ms(op->loop) > x->until_ms + membership_failover_ms(x->member->set))
     return false;
   *more = !done;
   return done || op_sleep(op, POLL_MS, err);

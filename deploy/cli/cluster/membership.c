@@ -58,6 +58,13 @@ int membership_voters(const struct set *set) {
   return voters;
 }
 
+int64_t membership_failover_ms(const struct set *set) {
+  bson_t settings;
+  bool known = set->config && doc_doc(set->config, "settings", &settings);
+  int64_t configured_ms = known ? doc_i64(&settings, "electionTimeoutMillis", 0) : 0;
+  return BSON_MAX(configured_ms, set->fleet->settings.failover_ms);
+}
+
 void membership_count_voters(struct operation *op, const struct member *m) {
   struct set *set = m->set;
   const bson_t *status;

@@ -15,6 +15,8 @@ void membership_adopt(struct set *set, const bson_t *config);
 void membership_count_voters(struct operation *op, const struct member *m);
 // Returns the number of configured voters.
 int membership_voters(const struct set *set);
+// Returns the larger of --failoverTime and the set's configured election timeout.
+int64_t membership_failover_ms(const struct set *set);
 // Returns the launcher's member that a host of the configuration names, or NULL.
 struct member *membership_find(const struct set *set, const char *host);
 // Returns the set's connection string. It includes external members, and omits arbiters and hidden members.

@@ -13,7 +13,7 @@ enum { CALL_MS = 30000, READ_MS = 2000, RETRY_MS = 20 };
 // Runs an idempotent write on the set's primary, and waits for an election if one is possible. Sets *primary.
 static bool call_primary(struct operation *op, struct set *set, const bson_t *body, const struct member **primary,
                          struct error *err) {
-  int64_t until = loop_now_ms(op->loop) + election_limit_ms(set->fleet->settings.failover_ms);
+  int64_t until = loop_now_ms(op->loop) + election_limit_ms(membership_failover_ms(set));
   do {
     const struct roster *r = fleet_look(op, set->fleet, set);
     const struct roster_daemon *d = election_primary(r, set->name);
@@ -75,13 +75,18 @@ static bool read_applied(struct operation *op, const struct member *m, uint64_t 
   return true;
 }
 
-// A member contacts the stored config servers as soon as it starts. A member without data copies the current identity.
+// A member without data will copy the current identity. A member that has copied the data since the survey has the former one.
+static bool has_identity(struct operation *op, struct member *m) {
+  return !m->empty || strcmp(member_state(op, m), "starting") != 0;
+}
+
+// A member contacts the stored config servers as soon as it starts.
 static bool await_applied(struct operation *op, const struct member *primary, struct error *err) {
   int64_t until = loop_now_ms(op->loop) + CALL_MS;
   uint64_t wanted, applied;
   if (!read_applied(op, primary, &wanted, err)) return false;
   for (struct member *m = NULL; (m = fleet_next(primary->set->fleet, m, primary->set));) {
-    while (!m->removed && !m->empty && member_reachable(m)) {
+    while (!m->removed && member_reachable(m) && has_identity(op, m)) {
       if (!read_applied(op, m, &applied, err)) return false;
       if (applied >= wanted) break;
       if (loop_now_ms(op->loop) > until)

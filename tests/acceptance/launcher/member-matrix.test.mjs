@@ -1,8 +1,9 @@
 // Runs every command of the launcher against every kind of changed member, in a shard and in the config servers.
 import assert from 'node:assert/strict';
+import net from 'node:net';
 import { test } from 'node:test';
 import { reservePorts } from '../../support/ports.mjs';
-import { ChangedCluster, KINDS, PORTS } from './changed-sets.mjs';
+import { ask, ChangedCluster, KINDS, PORTS } from './changed-sets.mjs';
 
 const NO_PRIMARY = /cannot elect a primary, because 127\.0\.0\.1:\d+ is not available/;
 
@@ -79,3 +80,23 @@ for (const set of ['sh1', 'cfg']) {
     }
   }
 }
+
+test('new members do not contact the former port of the config servers', async t => {
+  const c = await new ChangedCluster(t, 'sh1').start(1);
+  await c.down();
+  let contacts = 0;
+  const former = net.createServer(socket => { contacts++; socket.destroy(); }).listen(c.port + 1, '127.0.0.1');
+  t.after(() => former.close());
+  await c.up('--members', 3, '--port', await reservePorts(PORTS));
+  await c.checkData();
+  assert.equal(contacts, 0);
+});
+
+test('a change of the ports waits for a set with a long election timeout', async t => {
+  const c = await new ChangedCluster(t, 'sh1').start(2), config = await c.config();
+  const settings = { ...config.settings, electionTimeoutMillis: 70000 };
+  await ask((await c.find('primary')).host, { replSetReconfig: { ...config, version: config.version + 1, settings } });
+  await c.down();
+  await c.up('--port', await reservePorts(PORTS));
+  assert.deepEqual(c.markers, []);
+});
