@@ -1,6 +1,6 @@
 # Runs the files in /docker-entrypoint-initdb.d on a new data folder. entrypoint.sh sources this file.
 # A temporary server listens on the loopback address only, so that no application sees incomplete data.
-# shellcheck shell=bash disable=SC2154 # entrypoint.sh sets arguments and root_name
+# shellcheck shell=bash disable=SC2154 # entrypoint.sh sets arguments, root_name and root_password
 
 INIT_FOLDER=/docker-entrypoint-initdb.d
 # This file is in the data folder until the first script starts. If it is left, the next start repeats the initialization.
@@ -58,7 +58,15 @@ run_scripts() {
   local file files
   # A .sh file is sourced, as in MongoDB's image, and may use this array to start mongosh.
   local mongo=(mongosh --host 127.0.0.1 --port "$1" --quiet)
-  [[ -z $root_name ]] || mongo=(mongosh --asRootUser "${mongo[@]:1}" --username="$root_name" --authenticationDatabase=admin)
+  if [[ -n $root_name ]]; then
+    mongo+=(--username="$root_name" --authenticationDatabase=admin)
+    # A derived image can have its own mongosh, which accepts the password only as an argument.
+    if [[ $(command -v mongosh) -ef /usr/lib/shardlet/image/mongosh.sh ]]; then
+      mongo=(mongosh --asRootUser "${mongo[@]:1}")
+    else
+      mongo+=(--password="$root_password")
+    fi
+  fi
   files=("$INIT_FOLDER"/*)
   mv "$2/$PENDING" "$2/$UNFINISHED"
   for file in "${files[@]}"; do

@@ -90,7 +90,10 @@ test('shardlet test, its launcher and its daemons hide the passwords, and the co
 
 /** Copies the image's scripts into the scratch directory. Its mongosh records its arguments, and waits for the file `continue`. */
 function imitateImage() {
-  for (const folder of ['image', 'init', 'db']) fs.mkdirSync(path.join(work, folder));
+  for (const folder of ['image', 'init', 'db']) {
+    fs.rmSync(path.join(work, folder), { recursive: true, force: true });
+    fs.mkdirSync(path.join(work, folder));
+  }
   for (const name of ['common', 'entrypoint', 'initialize', 'mongosh']) {
     const text = fs.readFileSync(path.join(root, `deploy/image/${name}.sh`), 'utf8')
       .replaceAll('/usr/lib/shardlet/image', `${work}/image`)
@@ -129,6 +132,22 @@ test("the image's scripts hide passwords during the initialization", async () =>
   } finally {
     check?.child.kill('SIGKILL');
     if (server.child.exitCode === null) process.kill(-server.child.pid, 'SIGKILL'); // the group includes the temporary server
+    await server.done;
+  }
+});
+
+test('the mongosh of a derived image gets only options that it knows', async () => {
+  const env = imitateImage();
+  fs.rmSync(`${work}/image/mongosh`);
+  fs.writeFileSync(`${work}/image/mongosh`, '#!/bin/sh\nprintf "%s\\n" "$@" >calls\n', { mode: 0o755 });
+  const options = ['--dbpath', `${work}/db`, '--port', await reservePorts(), '--bind_ip', '127.0.0.1'];
+  const server = start(`${work}/image/entrypoint.sh`, ['mongod', ...options], { env, detached: true });
+  try {
+    await until(() => read('calls').includes('users.js') || server.child.exitCode !== null);
+    assert.doesNotMatch(read('calls'), /asRootUser/);
+    assert.ok(read('calls').split('\n').includes(`--password=${rootUser.MONGO_INITDB_ROOT_PASSWORD}`), server.output.stderr);
+  } finally {
+    if (server.child.exitCode === null) process.kill(-server.child.pid, 'SIGKILL');
     await server.done;
   }
 });
