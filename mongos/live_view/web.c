@@ -150,8 +150,10 @@ static enum MHD_Result answer(struct MHD_Connection *c, unsigned status, const c
       {"X-Content-Type-Options", "nosniff"},
       {"Referrer-Policy", "no-referrer"},
       {"Cross-Origin-Resource-Policy", "same-origin"},
+      // The hash allows the inline script of index.html.
       {"Content-Security-Policy",
-       "default-src 'self'; img-src 'self' data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'"},
+       "default-src 'self'; script-src 'self' 'sha256-6sSJrK9EQyAPz45V7CG7r3xG970coB58plAWt6l8Xg0='; "
+       "img-src 'self' data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'"},
   };
   if (!r) return MHD_NO;
   (void)MHD_add_response_header(r, "Content-Type", type);

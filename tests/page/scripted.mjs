@@ -26,8 +26,16 @@ async function openCompose(shards) {
 export const stop = () => page.unrouteAll().then(() => cluster.stop());
 
 export const steps = {
-  'the names of containers fit, also with 12 shards': async () => {
+  'the page loads again if the browser abandons one of its files': async () => {
     cluster = await launchCluster({ shards: 1 });
+    for (const file of ['app.js', 'words.js', 'style.css']) {
+      await page.route(`**/${file}`, route => route.abort(), { times: 1 });
+      await page.goto(`http://127.0.0.1:${cluster.port}/`);
+      await page.waitForFunction(() => performance.getEntriesByType('navigation')[0].type === 'reload');
+      await page.getByRole('button', { name: 'Load sample data' }).waitFor();
+    }
+  },
+  'the names of containers fit, also with 12 shards': async () => {
     await page.route('**/stream.js', route => route.fulfill({ contentType: 'text/javascript', body: stream }));
     for (const shards of [12, 2]) {
       await openCompose(shards);
