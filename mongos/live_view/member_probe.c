@@ -181,7 +181,9 @@ void member_await_peers(struct operation *op, const struct member_watch *m) {
 
 bool member_is_in_transition(struct member_watch *m) {
   int64_t now_ms = loop_now_ms(m->view->rt->loop);
-  if (strcmp(m->role, "unreachable") != 0 || !role_seen_by_peers(m))
+  bool is_seen = !m->replies && role_seen_by_peers(m);
+  if (!is_seen) m->was_silent = !m->replies;
+  if (!is_seen || (strcmp(m->role, "unreachable") != 0 && !m->was_silent))
     m->doubted_ms = 0;
   else if (!m->doubted_ms)
     m->doubted_ms = now_ms;

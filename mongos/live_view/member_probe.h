@@ -11,13 +11,14 @@ struct member_watch {
   char *set, *name, *host;  // name: see member_name()
   const char *role;         // NULL before the first probe
   bool replies, wanted;
+  bool was_silent;         // since its last reply, there was a time at which its peers did not hear from it either
   bson_t *status, *config; // its last results of replSetGetStatus and replSetGetConfig, or NULL
   bson_t *faults;          // see faults_keep()
   int64_t status_ms;       // the arrival of `status`
   int64_t probed_ms;       // the start of its last complete probe
   int64_t failed_ms;       // a time during the first of the probes that have failed since its last reply, or 0
   int64_t answered_ms;     // the wall time of its last reply while it was on the network
-  int64_t doubted_ms;      // the time since which it rejects connections although its peers hear from it, or 0
+  int64_t doubted_ms;      // the start of its transition (see member_is_in_transition()), or 0
   int64_t lag_seconds;
   struct last_event told;
   struct member_watch *next;
@@ -36,7 +37,7 @@ struct member_list {
 void member_probe(struct operation *op, struct member_watch *m);
 // Waits briefly after a failed probe, until the other members have reported whether they still reach this one.
 void member_await_peers(struct operation *op, const struct member_watch *m);
-// Returns true if the member may be starting or shutting down. It then talks to its peers without accepting connections,
+// Returns true if the member may be starting, resuming or shutting down. It then talks to its peers although probes fail,
 // which looks like a fault of the network for a few seconds. Call it after each probe. Does not yield.
 bool member_is_in_transition(struct member_watch *m);
 // Adds the event `member` if the state has changed or a keyframe is due. Does not yield.

@@ -1,6 +1,7 @@
 #include "deploy/cli/watch/no_router.h"
 
 #include "common/bson/doc.h"
+#include "common/service/faults/daemon_names.h"
 #include "common/service/start_note.h"
 #include "deploy/cli/locate.h"
 
@@ -20,8 +21,17 @@ bool check_router_has_started(const struct command_line *line, struct error *err
 struct config_servers {
   struct remotes *remotes;
   struct uri uri;
-  size_t responding, primaries;
+  size_t responding, primaries, cut_off;
 };
+
+static bool is_cut_off(struct operation *op, const char *host) {
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT32(body, "_shardletFaults", 1);
+  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
+  const bson_t *reply;
+  struct error ignored;
+  return control_call(op, host, false, &command, &reply, &ignored) && doc_bool(reply, "isolated", false);
+}
 
 static void probe(struct operation *op, size_t i, void *ctx) {
   struct config_servers *c = ctx;
@@ -29,8 +39,11 @@ static void probe(struct operation *op, size_t i, void *ctx) {
   BSON_APPEND_INT32(body, "hello", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *reply;
-  struct error ignored;
-  if (!remote_call(op, c->remotes, c->uri.hosts[i], &command, &reply, &ignored)) return;
+  struct error err;
+  if (!remote_call(op, c->remotes, c->uri.hosts[i], &command, &reply, &err)) {
+    if (err.code != ERR_NetworkTimeout && is_cut_off(op, c->uri.hosts[i])) c->cut_off++;
+    return;
+  }
   c->responding++;
   c->primaries += doc_bool(reply, "isWritablePrimary", false);
 }
@@ -48,6 +61,9 @@ void explain_no_router(struct operation *op, const struct command_line *line, st
   if (!c.primaries)
     config = arena_printf(op->arena, "%zu of %zu config servers can be reached%s. " ROUTER_START_TEXT, c.responding,
                           c.uri.n_hosts, c.responding ? ", and no primary" : "");
+  if (c.cut_off)
+    config = arena_printf(op->arena, "%s %zu config %s cut off the network, and 'shardlet join' repairs that.", config,
+                          c.cut_off, c.cut_off == 1 ? "server is" : "servers are");
   (void)error_set(err, cause.code, "No router responds. %s 'docker compose ps -a' shows the containers. %s", config,
                   cause.message);
 }

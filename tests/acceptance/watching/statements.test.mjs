@@ -126,6 +126,30 @@ test('status says what a starting router waits for', async t => {
   await until(async () => (await status(t, [], container)).healthy);
 });
 
+test('status names the cut that keeps the routers from starting', async t => {
+  const { cluster, run } = await startWithoutLauncher(t), [router] = cluster.routers, [config] = cluster.sets.cfg.members;
+  const compose = { SHARDLET_CLUSTER: newFolder('no-launcher'), SHARDLET_COMPOSE_ROUTERS: router.hostPort, SHARDLET_COMPOSE_CONFIG_SERVERS: config.hostPort };
+  await run('cut cfg');
+  await router.stop('SIGKILL');
+  assert.match((await status(t, [], compose)).errors[0], /1 config server is cut off .* 'shardlet join'/);
+});
+
+test('a member that resumes slowly is not reported as a fault of the network', async t => {
+  const { cluster, uri } = await startWithoutLauncher(t, { members: 3 }), w = await watch(t, '--uri', uri), { members } = cluster.sets.sh1;
+  const primary = await cluster.primary('sh1');
+  const data = { failCommands: ['replSetGetStatus'], failInternalCommands: true, blockConnection: true, blockTimeMS: 4000 };
+  for (const member of [members.find(m => m !== primary), primary]) {
+    const name = `sh1-${members.indexOf(member) + 1}`;
+    await (await member.client()).db('admin').command({ configureFailPoint: 'failCommand', mode: { times: 1 }, data });
+    member.signal('SIGSTOP');
+    await w.event('member', { name, state: 'unresponsive' });
+    member.signal('SIGCONT');
+    await w.event('member', { name, text: includes('is back') });
+  }
+  await w.stop();
+  assert.deepEqual(w.events('network'), []);
+});
+
 test('a clean restart is not reported as a fault of the network', async t => {
   const { cluster, uri } = await startWithoutLauncher(t, { members: 3 }), w = await watch(t, '--write', '--uri', uri);
   for (const [i, member] of cluster.sets.sh1.members.entries()) {
