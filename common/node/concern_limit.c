@@ -10,7 +10,6 @@
 #include "common/net/remote/realistic.h"
 #include "common/node/internal.h"
 #include "common/repl/members/arbiter.h"
-#include "common/repl/writes/limited.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
 #include "proto/reply.h"
@@ -89,11 +88,7 @@ static bool is_overdue(void *ctx, const struct operation *op) {
   return stall->ms >= state->limit_ms && (clock_mono_us() - operation_started_us(op)) / 1000 >= state->limit_ms;
 }
 
-// The periods are counted instead of reading the clock. A process that was paused thus reads the waiting
-// acknowledgements before it kills an operation.
 void concern_limit_tick(struct node *n, struct commit_stall *stall, int64_t period_ms) {
-  uint64_t index = repl_first_uncommitted(n->repl);
-  stall->ms = index && index == stall->index ? stall->ms + period_ms : 0;
-  stall->index = index;
+  commit_stall_advance(stall, n->repl, period_ms);
   if (stall->ms) operations_kill(n->loop, ERR_WriteConcernFailed, is_overdue, stall);
 }

@@ -1,12 +1,13 @@
 // The limit that a client's wtimeout puts on the wait for a majority.
 //
-// A write is applied only after its commit, so a command can wait for a majority in two situations:
+// The limit expires if the set has committed nothing for wtimeout. A write is applied only after its commit, so a command
+// can be waiting in two situations at that time:
 //
 // - It has proposed its last entry, and its result is known. The entry keeps its locks, so the result stays true unless
-//   the entry is lost. After wtimeout, the command replies with that result and a writeConcernError (node_commit_last()).
+//   the entry is lost. The command replies with that result and a writeConcernError (node_commit_last()).
 // - It cannot continue before an entry commits. For example, it needs the lock of an earlier write, or it has to confirm
-//   that a statement matches nothing. If the log has committed nothing for wtimeout, the operation is killed with
-//   WriteConcernFailed (concern_limit_tick()). It ends as it would after killOp, and its reply contains no result.
+//   that a statement matches nothing. The operation is killed with WriteConcernFailed (concern_limit_tick()). It ends
+//   as it would after killOp, and its reply contains no result.
 //
 // Only the operation of a connection has a limit. DDL coordinators, index builds, migrations and the delivery of a
 // commit decision run in operations of their own, and they continue.
@@ -14,7 +15,7 @@
 #define SHARDLET_NODE_CONCERN_LIMIT_H
 
 #include "common/node/node.h"
-#include "common/repl/writes/write.h"
+#include "common/repl/writes/limited.h"
 
 // Sets the operation's concern_state, and the implicit default write concern if that needs a wait. Call it after the
 // cluster's default has been applied. Does not yield.
@@ -28,11 +29,6 @@ void concern_limit_finish(struct request *r, bson_t *reply, const struct error *
 // node_write_concern().
 bool node_commit_last(struct operation *op, struct write *w, bool retryable, struct error *err);
 
-// The time for which the same entry has been the first uncommitted one. It starts zeroed.
-struct commit_stall {
-  uint64_t index;
-  int64_t ms;
-};
 // Kills the waiting operations whose limit the stall has reached. Call it every `period_ms`. Does not yield.
 void concern_limit_tick(struct node *n, struct commit_stall *stall, int64_t period_ms);
 

@@ -27,6 +27,7 @@
 
 enum {
   BEHIND_MS = 5,
+  STALL_PERIOD_MS = 50,
   HELD_WAIT_MS = 1000, // of a transaction for a namespace: who has it may wait for the transaction, over other shards
   ALONE_MS = 500,      // who wants a namespace alone keeps others out so long, while transactions have it,
   LOCK_BYTES = 144,    // the memory of a lock, without its key
@@ -382,12 +383,20 @@ static bool is_pending(const struct proposal *p) {
   return p->state == PROPOSAL_SENT || p->state == PROPOSAL_DEFERRED;
 }
 
-// Waits until `end_ms` at most, which is in loop time.
-static bool await_proposal(struct operation *op, struct proposal *p, int64_t end_ms, struct error *err) {
+// Fails if the proposal awaits a majority and the set has committed nothing for `limit_ms`, unless that is 0. The time
+// that this member needs to apply the entry does not count, because a large write on a healthy set must not time out.
+static bool await_proposal(struct operation *op, const struct repl *r, struct proposal *p, int64_t limit_ms,
+                           struct error *err) {
+  struct commit_stall stall = {.index = limit_ms ? repl_first_uncommitted(r) : 0};
   while (is_pending(p)) {
+    if (limit_ms && stall.ms >= limit_ms && stall.index <= p->index)
+      return error_set(err, ERR_WriteConcernFailed, "waiting for replication timed out");
     bool timed_out;
-    if (event_wait_for(op, &p->done, end_ms - loop_now_ms(op->loop), &timed_out, err)) continue;
-    if (timed_out) return !is_pending(p) || error_set(err, ERR_WriteConcernFailed, "waiting for replication timed out");
+    if (event_wait_for(op, &p->done, limit_ms ? STALL_PERIOD_MS : INT64_MAX, &timed_out, err)) continue;
+    if (timed_out) {
+      commit_stall_advance(&stall, r, STALL_PERIOD_MS);
+      continue;
+    }
     return wait_failed(op, err, "%s",
                        p->state == PROPOSAL_DEFERRED ? "the end of a step-down of the primary"
                                                      : "a majority of the replica set to store the write");
@@ -396,13 +405,13 @@ static bool await_proposal(struct operation *op, struct proposal *p, int64_t end
 }
 
 // Waits until the proposals are applied. Refused proposals are in no log, so they count as never proposed.
-static bool wait_sent(struct operation *op, struct write *w, int64_t end_ms, struct error *err) {
+static bool wait_sent(struct operation *op, struct write *w, int64_t limit_ms, struct error *err) {
   int32_t lost = 0, refused = 0;
   bool ok = true;
   if (w->n_sent) w->last_index = w->awaited_index;
   for (size_t i = 0; i < w->n_sent; i++) {
     struct proposal *p = w->sent[i];
-    ok = ok && await_proposal(op, p, end_ms, err);
+    ok = ok && await_proposal(op, w->repl, p, limit_ms, err);
     if (!ok && operation_concern(op)->limit_ms) p->owner.given_up = w->session_rank;
     if (p->state == PROPOSAL_APPLIED) operation_note_event(op, p->event_time);
     if (p->state == PROPOSAL_LOST) lost = p->lost_code;
@@ -421,17 +430,18 @@ static bool wait_sent(struct operation *op, struct write *w, int64_t end_ms, str
   return say_failed(w, err);
 }
 
-static bool propose_and_wait(struct operation *op, struct write *w, int64_t end_ms, bool *proposed, struct error *err) {
+static bool propose_and_wait(struct operation *op, struct write *w, int64_t limit_ms, bool *proposed,
+                             struct error *err) {
   struct error refusal;
   *proposed = write_propose(w, &refusal);
-  if (!wait_sent(op, w, end_ms, err)) return false; // unknown outweighs refused
+  if (!wait_sent(op, w, limit_ms, err)) return false; // unknown outweighs refused
   return *proposed || error_set(err, refusal.code, "%s", refusal.message);
 }
 
 bool write_commit_within(struct operation *op, struct write *w, int64_t limit_ms, bool *proposed, struct error *err) {
   drop_refused(w);
   w->atomic = w->held;
-  return propose_and_wait(op, w, limit_ms ? loop_now_ms(op->loop) + limit_ms : OPERATION_NO_DEADLINE, proposed, err);
+  return propose_and_wait(op, w, limit_ms, proposed, err);
 }
 
 bool write_commit(struct operation *op, struct write *w, struct error *err) {
@@ -482,7 +492,7 @@ static bool wait_refused(struct operation *op, struct write *w, struct error *er
 
 bool write_wait(struct operation *op, struct write *w, struct error *err) {
   bool proposed;
-  if (!propose_and_wait(op, w, OPERATION_NO_DEADLINE, &proposed, err)) {
+  if (!propose_and_wait(op, w, 0, &proposed, err)) {
     drop_refused(w);
     return false;
   }

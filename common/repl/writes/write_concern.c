@@ -168,6 +168,12 @@ uint64_t repl_first_uncommitted(const struct repl *r) {
   return consensus_last(r->consensus) > commit ? commit + 1 : 0;
 }
 
+void commit_stall_advance(struct commit_stall *stall, const struct repl *r, int64_t period_ms) {
+  uint64_t index = repl_first_uncommitted(r);
+  stall->ms = index && index == stall->index ? stall->ms + period_ms : 0;
+  stall->index = index;
+}
+
 // --- commit quorums ---
 
 static bool parse_quorum(struct arena *a, const struct repl *r, const bson_t *quorum, struct wanted *out,
