@@ -307,6 +307,16 @@ static enum ddl_effect evaluate_creation(struct ddl *d, struct write *w, void *c
   return !ok ? DDL_FAILS : x->result->all_existed ? DDL_COMPATIBLE : DDL_EXCLUSIVE;
 }
 
+// Starts the builds of a command that has ended before its declaration committed. The empty entry waits for that commit.
+// If it fails, the next primary starts them.
+static void build_after_commit(struct operation *op, void *node) {
+  struct node *n = node;
+  struct error ignored;
+  struct write *w = write_begin(op, n->repl);
+  change_noop(write_changes(w));
+  if (write_commit(op, w, &ignored)) index_builds_resume(n);
+}
+
 bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, struct create_indexes_result *out,
                         struct error *err) {
   struct wanted *want = arena_zalloc(d->op->arena, sizeof *want);
@@ -317,7 +327,11 @@ bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, stru
   if (out->all_existed) {
     write_abandon(w);
   } else {
-    if (!ddl_commit(d, w, err)) return false;
+    if (!ddl_commit(d, w, err)) {
+      if (want->n_ids && write_last_index(w))
+        node_background(d->node, "start index builds", build_after_commit, d->node);
+      return false;
+    }
     log_info("INDEX", "Indexes declared", "namespace:s count:d", ns, out->after - out->before);
   }
   out->built = want->n_ids > 0;

@@ -66,9 +66,9 @@ async function deploy(t, sharded, argv = []) {
   }
   await until(async () => (await run(primary, { replSetGetStatus: 1 })).votingMembersCount === 3);
   const client = await server.client(), db = client.db('app'), c = db.collection('c');
-  for (const name of ['target', 'doomed']) await db.createCollection(name);
+  for (const name of ['target', 'doomed', 'indexed']) await db.createCollection(name);
   await c.insertMany([1, 2, 3, 4].map(_id => ({ _id, n: 0 })), { writeConcern: { w: 3 } });
-  await db.collection('target').insertOne({ _id: 0 });
+  for (const name of ['target', 'indexed']) await db.collection(name).insertOne({ _id: 0 });
   return { client, db, c, secondaries, admin: client.db('admin') };
 }
 
@@ -97,6 +97,7 @@ for (const sharded of [false, true]) {
         incomplete(db.command({ ...increment(99), writeConcern })), // cannot confirm that nothing matches
         assert.rejects(admin.command({ bulkWrite: 1, ops: ordered, nsInfo: [{ ns: 'app.c' }], writeConcern }), { code: 64 }),
         assert.rejects(db.command({ aggregate: 'c', pipeline: [{ $out: 'copy' }], cursor: {}, writeConcern }), { code: 64 }),
+        assert.rejects(db.command({ ...index('late', { writeConcern }), createIndexes: 'indexed' }), { code: 64 }),
         (sharded ? incomplete : unconfirmed)(db.command({ drop: 'doomed', writeConcern })),
         sharded || unconfirmed(db.command({ createUser: 'u', pwd: 'p', roles: [], writeConcern })),
         ...commits.map(commit => unconfirmed(commit(writeConcern)).then(() => unconfirmed(commit(writeConcern)))),
@@ -109,6 +110,8 @@ for (const sharded of [false, true]) {
     assert.deepEqual(found.map(doc => doc._id), sharded ? [-21, 1, 2, 3, 10, 11, 12, 20, 21] : [1, 2, 3, 10, 11, 12, 20]);
     assert.deepEqual(found.filter(doc => 'n' in doc).map(doc => doc.n), [1, 1, 1]);
     await until(async () => !(await db.listCollections({ name: /doomed|tmp/ }).toArray()).length);
+    await until(() => db.collection('indexed').indexExists('late'));
+    if (sharded) await c.insertOne({ _id: 22 }); // the participant has released the locks of the aborted transaction
 
     let waiting;
     await whileLagging(secondaries.slice(1), async () => {
@@ -155,3 +158,10 @@ for (const sharded of [false, true]) {
     if (sharded) await whileLagging(secondaries, () => admin.command({ moveChunk: 'app.c', find: { _id: 1 }, to: 'other' }));
   });
 }
+
+test('wtimeout does not limit the time that a primary needs to apply a large write', async t => {
+  const [member] = await startSet(newStableCluster(t), [{}], [], 'mongod'), c = (await member.client()).db('app').collection('c');
+  await c.createIndexes(['w', 'x', 'y', 'z'].map(name => ({ key: { a: 1, [name]: 1 } })));
+  await c.insertOne({ a: [...Array(200000).keys()] }, BRIEF);
+  assert.equal(await c.estimatedDocumentCount(), 1);
+});
