@@ -392,6 +392,23 @@ test('strict mode varies only the orders that MongoDB does not guarantee', async
   assert.deepEqual(await ids(db.collection('log').find()), range(20));
 });
 
+// The codes are those of MongoDB 8.0.23.
+test('strict mode rejects a commitQuorum that is invalid or that the set cannot satisfy', async () => {
+  const db = router.db('quorum'), rejected = [[50, 278], ['nope', 79], [51, 9], [-1, 9], ['', 9]];
+  const create = (createIndexes, commitQuorum) => db.command({ createIndexes, indexes: [{ key: { a: 1 }, name: 'a' }], commitQuorum });
+  await configure({ strict: true, shardAll: false });
+  await admin.command({ shardCollection: 'quorum.sharded', key: { _id: 'hashed' } });
+  for (const name of ['plain', 'sharded']) {
+    await db.collection(name).insertOne({ a: 1 });
+    for (const [quorum, code] of rejected) await fails(create(name, quorum), code);
+    assert.equal(await db.collection(name).indexExists('a'), false);
+    for (const quorum of [0, 1, 'majority', 'votingMembers']) await create(name, quorum);
+    await fails(create(name, 50), 278); // also if the index exists
+  }
+  await configure({ strict: false });
+  for (const [quorum] of rejected) await create('plain', quorum);
+});
+
 test('strict mode rejects the extensions', async () => {
   const db = router.db('strict'), sharded = db.collection('sharded'), plain = db.collection('plain');
   await sharded.insertMany(range(20).map(_id => ({ _id, a: _id })));
