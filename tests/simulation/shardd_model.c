@@ -27,6 +27,14 @@ bool repl_is_primary(const struct repl *r) {
   return true;
 }
 
+bool repl_in_office(const struct repl *r) {
+  return true;
+}
+
+bool repl_barrier(struct operation *op, struct repl *r, struct error *err) {
+  return op_check(op, err);
+}
+
 struct write *write_begin(struct operation *op, struct repl *r) {
   return NULL;
 }
