@@ -124,11 +124,13 @@ static void add_bar_remarks(const struct page *p, const struct candidate *c) {
     const char *text = NULL;
     if (l->largest[MEASURE_DATA] > limit || l->largest[MEASURE_INSERTS] > limit)
       add_sentence(p->arena, &text, "There are too few chunks or documents to fill %zu shards evenly.", l->shards);
-    if (l->largest[MEASURE_QUERIES] > limit && !problems[PROBLEM_BROADCASTS])
-      add_sentence(p->arena, &text,
-                   "One of %zu shards gets %s of the queries. The %s that are not targeted count for several shards.",
-                   l->shards, percent_text(p->arena, l->largest[MEASURE_QUERIES]),
-                   percent_text(p->arena, fmax(0, 1 - l->targeted)));
+    if (l->largest[MEASURE_QUERIES] > limit && !problems[PROBLEM_BROADCASTS]) {
+      add_sentence(p->arena, &text, "One of %zu shards gets %s of the queries.", l->shards,
+                   percent_text(p->arena, l->largest[MEASURE_QUERIES]));
+      if (l->targeted < 0.995) // a smaller remainder would be rounded away
+        add_sentence(p->arena, &text, "The %s that are not targeted count for several shards.",
+                     percent_text(p->arena, 1 - l->targeted));
+    }
     if (text) buf_printf(p->out, "<p>%s</p>\n", text);
   }
 }
