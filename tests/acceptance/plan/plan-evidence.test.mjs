@@ -123,6 +123,8 @@ test('the logs and profiles of shards justify no other key', async () => {
   assert.match(c.reason, /\$listSampledQueries.*router/);
   assert.doesNotMatch(read('shards.js'), /reshardCollection/);
   assertBiased(await planOf(a), 'shard', 'without config.collections');
+  const balancer = { op: 'command', ns: 'app.orders', command: { _shardsvrGetStatsForBalancing: 1, collections: [{ ns: 'app.orders' }] }, millis: 0 };
+  assertBiased(await planOf(`${inputs.updates}${JSON.stringify(balancer)}\n`), 'shard', 'only writes, without config.collections');
 });
 
 test('a shard can confirm the current key, and it sees all queries on an unsharded collection', async () => {

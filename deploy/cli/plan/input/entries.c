@@ -187,8 +187,9 @@ static void find_server(const struct entry *x, const bson_t *command, bool has_s
   if (is_of_shard && from->channel == CHANNEL_DIRECT) from->channel = CHANNEL_SHARD;
   from->is_of_mongod |= is_statement && !has_shards;
   from->role = is_statement ? SERVER_PRIMARY : role_of_reader(all, command);
-  if (has_version && has_sharded_version(command) && is_application_collection(x->ns))
-    queries_mark_sharded(all->queries, x->ns);
+  // The entries of writes have no version, so a profile without reads shows the sharding only in the balancer's requests.
+  bool is_sharded = (has_version && has_sharded_version(command)) || doc_has(command, "_shardsvrGetStatsForBalancing");
+  if (is_sharded && is_application_collection(x->ns)) queries_mark_sharded(all->queries, x->ns);
 }
 
 // mongod logs each statement of a write and then the command. mongos logs only the command, with the field nShards.
