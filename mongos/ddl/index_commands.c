@@ -4,6 +4,7 @@
 #include "common/bson/doc.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/testing/testing.h"
 
@@ -28,7 +29,9 @@ static bool check_unique(struct broadcast *b, const struct placement *p, struct 
 }
 
 static bool prepare_creation(struct broadcast *b, const struct placement *p, struct error *err) {
-  b->probably_done = testing_repeats_indexes(b->r, p);
+  // MongoDB's router confirms existing indexes without the config primary, and it gives up on a lost shard. The
+  // coordinator does neither, so with realisticFailures the router always asks the shards first.
+  b->probably_done = testing_repeats_indexes(b->r, p) || call_is_for_client(b->r->op);
   return check_unique(b, p, err);
 }
 

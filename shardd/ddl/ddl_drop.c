@@ -14,6 +14,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/realistic.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "shardd/change_log.h"
@@ -64,12 +65,9 @@ bool ddl_resume_drop(struct operation *op, struct shard *sh, const char *ns, con
 
 static bool drop_tracked(struct operation *op, struct shard *sh, const struct routing *r, const struct request *of,
                          struct error *err) {
-  struct shard_list all;
   bson_t *doc = ddl_document(op->arena, r->ns, DROP);
   doc_append_uuid(doc, "uuid", r->collection.uuid);
   ddl_append_key(doc, of);
-  // dropDatabase has checked that all shards answer.
-  if (of && !(ddl_all_shards(op, sh, &all, err) && ddl_check_answers(op, sh, &all, err))) return false;
   return ddl_remember(op, sh, doc, err) && ddl_carry_out(op, sh, r->ns, doc, ddl_resume_drop, err);
 }
 
@@ -107,6 +105,15 @@ static bool check_uuid(struct operation *op, struct shard *sh, const struct rout
                              r->tracked ? r->collection.uuid : local, err);
 }
 
+// Checks that all shards answer if the drop involves them. MongoDB involves them in every drop. If `of` is NULL,
+// dropDatabase has already checked them.
+static bool check_shards(struct operation *op, struct shard *sh, const struct routing *r, const struct request *of,
+                         struct error *err) {
+  struct shard_list all;
+  if (!of || !(r->tracked || realistic_failures)) return true;
+  return ddl_all_shards(op, sh, &all, err) && ddl_check_answers(op, sh, &all, err);
+}
+
 // Tracked or not, and its zones; nothing when it is not there. of: the command that asks for it, noted as done with it;
 // NULL: it is a part of another one.
 static bool drop_everywhere(struct operation *op, struct shard *sh, const char *ns, const struct request *of,
@@ -116,7 +123,8 @@ static bool drop_everywhere(struct operation *op, struct shard *sh, const char *
   bool ok = !of || check_uuid(op, sh, r, of->body, err);
   if (ok) {
     log_start(op, sh, r);
-    ok = r->tracked ? drop_tracked(op, sh, r, of, err) : drop_untracked(op, sh, ns, of, err);
+    ok = check_shards(op, sh, r, of, err) &&
+         (r->tracked ? drop_tracked(op, sh, r, of, err) : drop_untracked(op, sh, ns, of, err));
   }
   routing_unref(r);
   if (ok) log_change_later(op, sh, "dropCollection", ns, arena_bson(op->arena));

@@ -12,6 +12,8 @@
 //   has no label, and it comes after a second search unless a two-phase commit has started.
 // - A router does not repeat a createIndexes that may have run. It repeats a DDL command for which the primary shard
 //   cannot reach another replica set, as long as a config server answers.
+// - A router asks the shards before it has a createIndexes coordinated, so existing indexes need no config primary.
+// - The drop of an unsharded collection waits until all shards answer.
 // - A change stream that loses a member returns a resumable error, instead of reopening its cursor.
 //
 // - A client's majority write waits until a majority has applied it. This includes the implicit default write concern,

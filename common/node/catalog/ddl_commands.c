@@ -28,12 +28,15 @@ static bool begin_single_change(struct ddl *d, struct request *r, const char *ns
   return ok;
 }
 
-// Waits for the write concern of the change at `index`, which is 0 if the command has changed nothing. With
-// realisticFailures, such a command waits for the earlier writes, as it does in MongoDB.
+// Returns true if a command that has changed nothing waits for the earlier writes, as it does in MongoDB.
+static bool awaits_earlier_writes(struct request *r) {
+  return realistic_failures && !r->transaction && operation_concern(r->op)->for_client;
+}
+
+// Waits for the write concern of the change at `index`, which is 0 if the command has changed nothing.
 static void await_concern(struct request *r, uint64_t index, bson_t *reply) {
   const struct repl *repl = request_node(r)->repl;
-  if (!index && realistic_failures && !r->transaction && operation_concern(r->op)->for_client)
-    index = BSON_MAX(repl_first_uncommitted(repl), repl_last_applied(repl).index);
+  if (!index && awaits_earlier_writes(r)) index = BSON_MAX(repl_first_uncommitted(repl), repl_last_applied(repl).index);
   if (index) node_write_concern(r, index, reply);
 }
 
@@ -214,7 +217,8 @@ static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, str
   if (created || !done.all_existed) BSON_APPEND_BOOL(reply, "createdCollectionAutomatically", created);
   commit_quorum_append(r, reply);
   if (done.all_existed) BSON_APPEND_UTF8(reply, "note", "all indexes already exist");
-  if (d.only_if_present) d.index = store_applied(d.node->store); // as after a coordinated command
+  // A confirmation waits for at least as much as a coordinated command does.
+  if (d.only_if_present && !awaits_earlier_writes(r)) d.index = store_applied(d.node->store);
   await_concern(r, d.index, reply);
   return true;
 }

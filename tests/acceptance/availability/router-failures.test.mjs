@@ -93,15 +93,16 @@ describe('a router', { concurrency: true }, () => {
     await shard.stop('SIGKILL');
     await sleep(500); // The router notices the closed connections.
     const sharding = outcome(admin({ shardCollection: 'app.hashed', key: { _id: 'hashed' } }));
+    const dropping = outcome(x.client.db('app').dropCollection('unsharded'));
     const outcomes = await Promise.all([c.insertOne({ _id: -13 }, { session: statement }), onePhase.commitTransaction(), twoPhase.commitTransaction(),
       stream.next(), c.createIndex({ _id: 1 })].map(outcome));
     assert.deepEqual(outcomes, ['133', '133', '133', '133 ResumableChangeStreamError', '133']);
     const error = await interrupted;
     assert.deepEqual([error.code, error.errorLabels], [133, []]);
     assert.match(error.message, /an earlier attempt may have taken effect/);
-    assert.equal(await within(1, sharding, 'waits'), 'waits');
+    assert.equal(await within(1, Promise.race([sharding, dropping]), 'waits'), 'waits');
     await shard.start();
-    assert.equal(await sharding, 'ok');
+    assert.deepEqual([await sharding, await dropping], ['ok', 'ok']);
   });
 
   test('fails all requests that wait for the same refresh', async t => {
