@@ -73,7 +73,7 @@ export function allJobs(build) {
       absent: conformance ? undefined : "CONFORMANCE does not name a directory with the drivers' conformance data",
     },
     ...files.filter(file => /\/test_\w+\.c$/.test(file)).map(file => cmockaJob(build, file)),
-    ...['acceptance/limits/greedy-clients.mjs', 'acceptance/scenarios/failover.mjs', 'page/run.mjs', 'steps/run.mjs']
+    ...['acceptance/failure-matrix/run.mjs', 'acceptance/limits/greedy-clients.mjs', 'acceptance/scenarios/failover.mjs', 'page/run.mjs', 'steps/run.mjs']
       .map(name => aloneJob(`tests/${name}`)),
     { ...aloneJob('tests/docs/docker.mjs'), absent: withoutDocker },
     ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/packages/${name}`), targets: ['all', 'static-files'], absent: unpackaged })),

@@ -1,0 +1,147 @@
+// The daemons of the failure matrix, and the ways to break and repair them.
+// Collections are sharded by _id. Ids that begin with "a" are on sh1, and those that begin with "z" are on sh2, which never fails.
+import fs from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MongoClient } from 'mongodb';
+import { bin } from '../../support/environment.mjs';
+import { Cluster } from '../../support/manual-cluster.mjs';
+import { hello, run } from '../../support/replica-set.mjs';
+import { PATIENCE_MS, untilNoError, within } from '../../support/wait.mjs';
+
+// The number of members of each set. Sets that do not fail have one, to save processor time.
+const TOPOLOGIES = {
+  sharded: { cfg: 1, sh1: 3, sh2: 1 },
+  config: { cfg: 3, sh1: 3, sh2: 1 },
+  set: { sh1: 3 },
+  psa: { sh1: 3 }, // The third member is an arbiter.
+};
+const ELECTION_MS = 7000;
+
+/** Is false if BIN has the programs of MongoDB. */
+export const isShardlet = fs.existsSync(path.join(bin, 'shardlet'));
+
+export class Deployment {
+  constructor(topology, realistic) {
+    const argv = isShardlet && realistic ? ['--setParameter', 'realisticFailures=1'] : [];
+    Object.assign(this, { topology, sharded: 'cfg' in TOPOLOGIES[topology], cluster: new Cluster({ argv }) });
+  }
+
+  async start() {
+    await Promise.all(Object.keys(TOPOLOGIES[this.topology]).map(name => this.#startSet(name)));
+    await this.#healthy();
+    if (this.sharded) this.router = await this.addRouter();
+    this.client = this.connect({ socketTimeoutMS: PATIENCE_MS });
+    if (this.sharded) {
+      for (const name of ['sh1', 'sh2']) await this.admin({ addShard: this.cluster.sets[name].hosts });
+      await this.admin({ balancerStop: 1 });
+      await this.admin({ enableSharding: 'app', primaryShard: 'sh2' });
+    }
+    for (const name of ['items', 'writes', 'accounts', 'events']) await this.#spread(name);
+    const items = ['a', 'z'].flatMap(side => Array.from({ length: 10 }, (_, i) => ({ _id: side + i })));
+    await this.client.db('app').collection('items').insertMany(items);
+  }
+
+  /** Returns the program for the members of a set, followed by the arguments that only shardlet or only MongoDB needs. */
+  #command(name) {
+    const role = name === 'cfg' ? '--configsvr' : '--shardsvr';
+    if (!isShardlet) return ['mongod', '--wiredTigerCacheSizeGB', '0.5', ...this.sharded ? [role] : []];
+    // Without this parameter, shardlet by default replaces a killed primary at once, whatever the election timeout is.
+    // Routers do not get it, so that they search for a primary for 15 seconds, as MongoDB's do.
+    const pace = ['--setParameter', `failoverTimeMillis=${ELECTION_MS}`];
+    return [!this.sharded ? 'mongod' : name === 'cfg' ? 'configsvr' : 'shardd', ...pace];
+  }
+
+  async #startSet(name) {
+    const [kind, ...own] = this.#command(name);
+    // A change stream on MongoDB advances only when idle sets write a no-op, by default every ten seconds.
+    const argv = ['--replSet', name, '--setParameter', 'periodicNoopIntervalSecs=2', '--setParameter', 'diagnosticDataCollectionEnabled=false', ...own];
+    const members = await Promise.all(Array.from({ length: TOPOLOGIES[this.topology][name] }, (_, i) => this.cluster.daemon(kind, `${name}-${i}`, argv)));
+    this.cluster.sets[name] = { members, hosts: `${name}/${members.map(member => member.hostPort)}` };
+    await run(members[0], {
+      replSetInitiate: {
+        _id: name,
+        configsvr: name === 'cfg',
+        members: members.map((member, i) => ({ _id: i, host: member.hostPort, arbiterOnly: this.topology === 'psa' && i === 2 })),
+        settings: { electionTimeoutMillis: ELECTION_MS, heartbeatIntervalMillis: ELECTION_MS / 5 },
+      },
+    });
+  }
+
+  async #spread(name) {
+    if (!this.sharded) return this.client.db('app').createCollection(name);
+    await this.admin({ shardCollection: `app.${name}`, key: { _id: 1 } });
+    await this.admin({ split: `app.${name}`, middle: { _id: 'm' } });
+    await this.admin({ moveChunk: `app.${name}`, find: { _id: 'a' }, to: 'sh1' });
+  }
+
+  #healthy() {
+    return Promise.all(Object.keys(this.cluster.sets).map(name => untilNoError(async () => {
+      const { primary, secondaries } = await this.roles(name);
+      if (!primary || secondaries.length !== this.dataMembers(name) - 1) return false;
+      return (await run(primary, { replSetGetStatus: 1 })).members.every(member => [1, 2, 7].includes(member.state));
+    }, `${name} is healthy`)));
+  }
+
+  dataMembers(name) { return this.topology === 'psa' ? 2 : TOPOLOGIES[this.topology][name]; }
+
+  addRouter() {
+    return this.cluster.daemon('mongos', `mongos-${this.cluster.daemons.length}`, ['--configdb', this.cluster.sets.cfg.hosts]);
+  }
+
+  connect(settings, router = this.router) {
+    const members = this.cluster.sets.sh1.members.map(member => member.hostPort);
+    return new MongoClient(router ? `mongodb://${router.hostPort}/` : `mongodb://${members}/?replicaSet=sh1`, settings);
+  }
+
+  admin(command) { return this.client.db('admin').command(command); }
+
+  /** Returns the running members of a set, with the roles that they report. */
+  async roles(name) {
+    const members = this.cluster.sets[name].members.filter(member => !member.exit && !member.stopped);
+    const hellos = await Promise.all(members.map(member => hello(member)));
+    return { members, primary: members.find((_, i) => hellos[i].isWritablePrimary), secondaries: members.filter((_, i) => hellos[i].secondary) };
+  }
+
+  elected(name) { return untilNoError(async () => (await this.roles(name)).primary, `${name} has a primary`); }
+
+  async steppedDown(name) {
+    await sleep(ELECTION_MS);
+    await untilNoError(async () => !(await this.roles(name)).primary, `${name} has no primary`);
+  }
+
+  kill(...daemons) { return Promise.all(daemons.map(daemon => daemon.stop('SIGKILL'))); }
+
+  /** Sends SIGTERM. Does not wait for the exit, because MongoDB keeps running for 15 seconds. */
+  terminate(daemon) { this.exiting = daemon.stop('SIGTERM'); }
+
+  stepDown(daemon) { return run(daemon, { replSetStepDown: 8, secondaryCatchUpPeriodSecs: 5 }); }
+
+  pause(...daemons) {
+    for (const daemon of daemons) {
+      daemon.stopped = true;
+      daemon.signal('SIGSTOP');
+    }
+  }
+
+  /** Resumes or restarts the daemons. */
+  revive(...daemons) {
+    return Promise.all(daemons.map(daemon => {
+      daemon.stopped = false;
+      return daemon.exit ? daemon.start() : daemon.signal('SIGCONT');
+    }));
+  }
+
+  async repair() {
+    await this.exiting;
+    await this.revive(...this.cluster.daemons);
+    await this.#healthy();
+  }
+
+  /** Kills the daemons, and deletes their data. The logs remain. */
+  async destroy() {
+    await within(1000, Promise.resolve(this.client?.close()).catch(() => {}));
+    await this.kill(...this.cluster.daemons);
+    await Promise.all(this.cluster.daemons.map(daemon => fs.promises.rm(daemon.data, { recursive: true, force: true })));
+  }
+}
