@@ -1,4 +1,4 @@
-// Runs the commands in the ```console blocks of the tutorials, on free ports, and compares their output with the page.
+// Runs the commands in the ```console blocks of the tutorials and of failures.md, on free ports, and compares their output with the page.
 //
 //   node tests/docs/tutorials.mjs [PAGE...]        BIN is the directory with the programs (default: build)
 //
@@ -14,7 +14,7 @@ import { allowExit, newFolder } from '../support/outcome.mjs';
 import { reservePorts } from '../support/ports.mjs';
 import { until } from '../support/wait.mjs';
 
-const pages = process.argv.length > 2 ? process.argv.slice(2) : ['sharding', 'failures'].map(name => `${root}/deploy/docs/tutorial-${name}.md`);
+const pages = process.argv.length > 2 ? process.argv.slice(2) : ['tutorial-sharding', 'tutorial-failures', 'failures'].map(name => `${root}/deploy/docs/${name}.md`);
 const daemons = 10;
 
 const quote = text => `'${text.replaceAll("'", "'\\''")}'`;
@@ -76,7 +76,7 @@ async function failToStart(folder) {
   if (status !== 1) throw new Error(`a start without shardd exited with ${status}`);
 }
 
-const changesNothing = command => /^(mongosh|shardlet status)\b/.test(command) && !/insert|update|shardCollection|&$/.test(command);
+const changesNothing = command => /^(mongosh|shardlet status)\b/.test(command) && !/insert|update|shardCollection|rs\.(remove|reconfig)|&$/.test(command);
 
 async function check(shell, command, shown) {
   try {
@@ -94,7 +94,7 @@ async function check(shell, command, shown) {
 let passed = 0, failed = 0;
 for (const page of pages) {
   const folder = newFolder('tutorial'), port = await reservePorts(daemons);
-  const localize = text => text.replaceAll('127.0.0.1:27017', `127.0.0.1:${port}`);
+  const localize = text => text.replace(/(?<=127\.0\.0\.1:)270\d\d/g, shown => port + (shown - 27017));
   await failToStart(folder);
   const shell = new Shell(folder, { ...process.env, HOME: mongoshHome() }, `
     trap 'kill $(jobs -p) 2>/dev/null' EXIT
