@@ -124,6 +124,8 @@ static bool try_router(struct operation *op, struct feed *f, const char *host, c
   BSON_APPEND_INT32(body, "shardletWatch", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = f->host ? REPLY_MS : FIRST_REPLY_MS};
   const bson_t *reply;
+  // An idle connection can lead to a daemon that has taken the router's former address.
+  remotes_forget(f->remotes, host);
   if (f->uri.user && !log_in(op, f, f->remotes, host, err)) return explain(f, host, err);
   if (!remote_call(op, f->remotes, host, &command, &reply, err)) return explain(f, host, err);
   const char *router = doc_str(reply, "router", "");

@@ -67,8 +67,8 @@ static void change_router(struct operation *op, struct watch *w) {
   struct feed *f = &w->feed;
   const char *previous = f->host;
   struct error err;
+  if (w->writer) watch_writer_leave_router(w->writer, previous);
   bool connected = feed_connect(op, f, &err), changed = strcmp(previous, f->host) != 0;
-  if (changed && w->writer) watch_writer_leave_router(w->writer, previous);
   if (w->stopped_ms) return;
   const char *name = picture_name(f->picture, f->router, f->host);
   bson_t *fields = arena_bson(op->arena);

@@ -32,6 +32,11 @@ static bool check_write_reply(const bson_t *reply, struct error *err) {
 const bson_t *writer_call(struct operation *op, struct watch_writer *w, const char *db, const bson_t *body,
                           int64_t timeout_ms, struct error *err) {
   struct remote_command command = {.db = db, .body = body, .timeout_ms = timeout_ms};
+  // Docker can give the address of a stopped router to a shard's member, which would accept the inserts of all shards.
+  if (!w->feed->connected) {
+    (void)error_set(err, ERR_HostUnreachable, "No router is available");
+    return NULL;
+  }
   struct router_link *link = idle_link(w, op->loop);
   const bson_t *reply;
   link->busy = true;
@@ -50,7 +55,10 @@ const bson_t *writer_find(struct operation *op, struct watch_writer *w, const ch
 
 void watch_writer_leave_router(struct watch_writer *w, const char *host) {
   w->progress.router_changed_ms = clock_mono_ms();
-  for (struct router_link *link = w->links; link; link = link->next) remotes_interrupt(link->remotes, host, true);
+  for (struct router_link *link = w->links; link; link = link->next) {
+    remotes_interrupt(link->remotes, host, true);
+    remotes_forget(link->remotes, host);
+  }
 }
 
 void writer_close_links(struct watch_writer *w) {

@@ -23,7 +23,7 @@ const char *watch_writer_database(const struct watch_writer *w);
 int64_t watch_writer_acknowledged(const struct watch_writer *w);
 // Prints the rate if it is due. Call it several times a second.
 void watch_writer_report(struct watch_writer *w, struct arena *a);
-// Ends the wait for a router that the feed has given up.
+// Ends the wait for a router that the feed has given up. Later calls use new connections.
 void watch_writer_leave_router(struct watch_writer *w, const char *host);
 // Makes the writer verify its writes, print the result and drop a temporary database. A second call ends that work.
 void watch_writer_stop(struct watch_writer *w);
