@@ -76,6 +76,14 @@ static void report_migration(const struct incidents *x, struct arena *a, const b
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "ns", BCON_UTF8(ns), "range", BCON_UTF8(range), "from", BCON_UTF8(from), "to", BCON_UTF8(to),
               "ok", BCON_BOOL(ok));
+  if (doc_bool(details, "steppedDown", false)) {
+    BSON_APPEND_BOOL(fields, "steppedDown", true);
+    output_event(
+        x->out, "migration", fields,
+        "A former primary of %s has left its attempt to migrate %s %s to %s. Its successor decides the outcome.", from,
+        ns, range, to);
+    return;
+  }
   if (!ok) {
     output_event(x->out, "migration", fields, "The migration of %s %s from %s to %s failed: %s", ns, range, from, to,
                  doc_str(details, "errmsg", "it was aborted."));

@@ -79,10 +79,13 @@ static void conclude(struct arena *a, struct status *s) {
 
 // --- output ---
 
-static const bson_t *member_row(struct arena *a, const struct picture *p, const struct daemon_state *d) {
+static const bson_t *member_row(struct arena *a, const struct feed *f, const struct daemon_state *d) {
+  const struct picture *p = f->picture;
+  // A router describes itself by a loopback address, which is wrong outside its container.
+  const char *host = d == p->observer ? f->host : d->host;
   bson_t *row = arena_bson(a), *peers = arena_bson(a);
   bool is_known = d == p->observer || !picture_is_blind(p);
-  BCON_APPEND(row, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host", BCON_UTF8(d->host), "state",
+  BCON_APPEND(row, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host", BCON_UTF8(host), "state",
               BCON_UTF8(is_known ? d->state : "unknown"));
   if (!is_known) return row;
   for (size_t i = 0; i < p->n; i++)
@@ -101,7 +104,7 @@ static const bson_t *describe(struct arena *a, const struct status *s) {
   struct array_writer members = {arena_bson(a)};
   bson_t *status = arena_bson(a), *hold = arena_bson(a);
   for (size_t i = 0; i < p->n; i++)
-    if (!p->daemons[i]->removed) array_add_doc(&members, member_row(a, p, p->daemons[i]));
+    if (!p->daemons[i]->removed) array_add_doc(&members, member_row(a, &s->feed, p->daemons[i]));
   BCON_APPEND(status, "ok", BCON_BOOL(true), "uri", BCON_UTF8(arena_printf(a, "mongodb://%s/", s->feed.host)),
               "members", BCON_ARRAY(members.array), "healthy", BCON_BOOL(s->healthy));
   bson_copy_to_excluding_noinit(p->hold, hold, "description", NULL);

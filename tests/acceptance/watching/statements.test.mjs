@@ -152,6 +152,29 @@ test('a member that resumes slowly is not reported as a fault of the network', a
   assert.deepEqual(w.events('network'), []);
 });
 
+test('the attempt of a deposed donor is not reported as a failed migration', async t => {
+  const { cluster, uri, run } = await startWithoutLauncher(t, { shards: 2, members: 3, waitsForElections: true }), admin = cluster.client.db('admin');
+  await admin.command({ enableSharding: 'app', primaryShard: 'sh1' });
+  await admin.command({ shardCollection: 'app.c', key: { _id: 1 } });
+  const w = await watch(t, '--uri', uri), donor = await cluster.primary('sh1');
+  await run('hold migration cloning');
+  const move = () => admin.command({ moveChunk: 'app.c', find: { _id: 1 }, to: 'sh2' }), first = move().catch(() => {});
+  await run('hold --wait');
+  donor.signal('SIGSTOP');
+  await w.event('election', { set: 'sh1' });
+  await run('release');
+  await first;
+  await until(() => move().catch(() => false));
+  await w.event('migration', { ok: true });
+  donor.signal('SIGCONT');
+  has(await w.event('migration', { ok: false }), { steppedDown: true });
+});
+
+test('status shows its router by the address that reached it', async t => {
+  const { cluster } = await startWithoutLauncher(t), host = `localhost:${cluster.routers[0].port}`;
+  assert.equal((await status(t, ['--uri', `mongodb://${host}/`])).members.find(d => d.set === 'mongos').host, host);
+});
+
 test('the writer does not use a shard that has taken the address of its router', async t => {
   const { cluster } = await startWithoutLauncher(t, { shards: 2 }), sockets = new Set();
   let target = cluster.routers[0].port;
