@@ -64,7 +64,7 @@ export interface Options extends ReportFileOptions {
   unsharded?: string | string[];
   /** The same as `shardKeys`, also in the form of the command line: `'shop.*={customerId: 1}'`. */
   shardKey?: string | string[] | Record<string, ShardKey>;
-  /** Rejects every extension that MongoDB rejects, and varies the order of unsorted results. */
+  /** Rejects most requests that only shardlet accepts, and varies the order of unsorted results. */
   strict?: boolean;
   /** Injects faults while the application runs. `true` selects all kinds. */
   chaos?: boolean | FaultKind | FaultKind[];
