@@ -232,6 +232,8 @@ void op_deadline_in(struct operation *op, int64_t ms, int32_t code) {
 static const char *kill_text(int32_t code) {
   switch (code) {
   case ERR_ClientDisconnect: return "operation was interrupted because a client disconnected";
+  // The Node.js driver silently ends a cursor's stream if an error contains "operation was interrupted".
+  case ERR_ExceededTimeLimit:
   case ERR_MaxTimeMSExpired: return "operation exceeded time limit";
   case ERR_InterruptedAtShutdown: return "interrupted at shutdown";
   case ERR_InterruptedDueToReplStateChange:

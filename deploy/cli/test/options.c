@@ -27,7 +27,7 @@ static const struct option rules_options[] = {
     LIST("testFiles", "GLOB",
          "Treat the operations that these files send as those of the tests, which cause no findings. Replaces the "
          "default patterns. May be repeated."),
-    FLAG("strict", "Reject every extension that MongoDB rejects, and vary the order of unsorted results."),
+    FLAG("strict", "Reject most requests that only shardlet accepts, and vary the order of unsorted results."),
     LIST(
         "chaos", "[KINDS]",
         "Inject faults while the application runs: migrations, failovers, lost-replies, stale-routers, pauses, retries "
