@@ -229,28 +229,29 @@ void op_deadline_in(struct operation *op, int64_t ms, int32_t code) {
   op->deadline_code = code;
 }
 
-static const char *kill_text(int32_t code) {
+// The Node.js driver silently ends a cursor's stream if an error contains "operation was interrupted". Only the errors
+// that a client has caused may have these words, because a failure would otherwise look like the end of the results.
+const char *op_kill_text(int32_t code) {
   switch (code) {
+  case ERR_Interrupted: return "operation was interrupted";
   case ERR_ClientDisconnect: return "operation was interrupted because a client disconnected";
-  // The Node.js driver silently ends a cursor's stream if an error contains "operation was interrupted".
+  case ERR_CursorNotFound: return "operation was interrupted because its cursor was killed";
   case ERR_ExceededTimeLimit:
   case ERR_MaxTimeMSExpired: return "operation exceeded time limit";
   case ERR_InterruptedAtShutdown: return "interrupted at shutdown";
-  case ERR_InterruptedDueToReplStateChange:
-    return "operation was interrupted because the replica set member changed its state";
-  case ERR_CursorNotFound:
-  case ERR_QueryPlanKilled: return "operation was interrupted because its cursor was killed";
+  case ERR_InterruptedDueToReplStateChange: return "interrupted because the replica set member changed its state";
+  case ERR_QueryPlanKilled: return "interrupted because the query plan was killed";
   case ERR_NetworkTimeout: return "operation timed out";
-  case ERR_NotWritablePrimary: return "operation was interrupted because this member is not primary any more";
-  case ERR_PrimarySteppedDown: return "operation was interrupted because the primary stepped down";
+  case ERR_NotWritablePrimary: return "interrupted because this member is not primary any more";
+  case ERR_PrimarySteppedDown: return "interrupted because the primary stepped down";
   case ERR_WriteConcernFailed: return "waiting for replication timed out, and the operation may be incomplete";
-  default: return "operation was interrupted";
+  default: return "interrupted by the server";
   }
 }
 
 bool op_check(struct operation *op, struct error *err) {
-  if (op->killed) return error_set(err, op->killed, "%s", kill_text(op->killed));
+  if (op->killed) return error_set(err, op->killed, "%s", op_kill_text(op->killed));
   if (op->deadline_ms > loop_now_ms(op->loop)) return true;
   const char *reason = ((const struct operation_block *)op)->wait_reason;
-  return error_set(err, op->deadline_code, "%s%s", kill_text(op->deadline_code), reason ? reason : "");
+  return error_set(err, op->deadline_code, "%s%s", op_kill_text(op->deadline_code), reason ? reason : "");
 }

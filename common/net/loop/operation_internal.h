@@ -35,6 +35,9 @@ void event_await(struct operation *op, struct event *e);
 // holds only so much.
 void op_apart(struct operation *op, size_t n, void (*fn)(struct operation *op, size_t i, void *ctx), void *ctx);
 
+// Returns the static message of an operation that ends with `code`. Any thread may call it.
+const char *op_kill_text(int32_t code);
+
 #define WAIT_REASON_PREFIX " while waiting for "
 // Copies the text that op_check() appends to the error of the passed deadline. The first text stays.
 void operation_keep_wait_reason(struct operation *op, const char *reason);

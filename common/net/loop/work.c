@@ -3,6 +3,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/memory.h"
+#include "common/net/loop/operation_internal.h"
 #include "common/net/scripts/workers.h"
 
 static bool look_and_yield(struct budget *b, struct error *err) {
@@ -25,9 +26,7 @@ static bool look_from_pool(struct budget *b, struct error *err) {
   const struct operation *op = b->ctx;
   int32_t code = __atomic_load_n(&op->killed, __ATOMIC_RELAXED);
   if (!code && clock_mono_ms() >= op->deadline_ms) code = op->deadline_code;
-  if (code)
-    return error_set(err, code,
-                     code == ERR_MaxTimeMSExpired ? "operation exceeded time limit" : "operation was interrupted");
+  if (code) return error_set(err, code, "%s", op_kill_text(code));
   budget_owe(BUDGET_ROUND);
   return memory_check(err);
 }

@@ -274,7 +274,7 @@ bool batch_wait(struct batch *b, struct error *err) {
 static bool fail_command(const struct batch *b, struct error *err) {
   if (err->code != ERR_NotWritablePrimary || !write_last_index(b->w)) return false;
   return error_set(err, ERR_InterruptedDueToReplStateChange,
-                   "operation was interrupted because this member is not primary any more; a part of it was written");
+                   "interrupted because this member is not primary any more; a part of it was written");
 }
 
 // invariant: what a statement found is not from the past, also when nothing was to be written: then a barrier takes the

@@ -423,8 +423,7 @@ static bool wait_sent(struct operation *op, struct write *w, int64_t limit_ms, s
   drop_sent(w);
   if (!ok) return false;
   if (lost)
-    return error_set(err, lost,
-                     "operation was interrupted because this member is not primary any more; it may have taken effect");
+    return error_set(err, lost, "interrupted because this member is not primary any more; it may have taken effect");
   if (!refused) return true;
   w->failed = refused;
   return say_failed(w, err);

@@ -64,6 +64,27 @@ static void test_kill(void **state) {
   in_loop(killing, NULL);
 }
 
+static void reporting_kill(struct operation *op, void *arg) {
+  int32_t code = *(const int32_t *)arg;
+  struct error err;
+  operation_kill(op, code);
+  EXPECT(!op_check(op, &err) && err.code == code);
+  EXPECT((strstr(err.message, "operation was interrupted") != NULL) == (code == ERR_Interrupted));
+}
+
+// The Node.js driver takes these words for the end of a stream, so it neither resumes nor reports the error.
+static void test_failure_is_not_worded_like_kill_op(void **state) {
+  int32_t codes[] = {ERR_Interrupted,
+                     ERR_ExceededTimeLimit,
+                     ERR_InterruptedAtShutdown,
+                     ERR_ShutdownInProgress,
+                     ERR_InterruptedDueToReplStateChange,
+                     ERR_NotWritablePrimary,
+                     ERR_PrimarySteppedDown,
+                     ERR_QueryPlanKilled};
+  for (size_t i = 0; i < sizeof codes / sizeof *codes; i++) in_loop(reporting_kill, &codes[i]);
+}
+
 static void timed_events(struct operation *op, void *arg) {
   struct event e = {0};
   struct error err = {.code = 1};
@@ -319,6 +340,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_sleep_and_deadline),
       cmocka_unit_test(test_kill),
+      cmocka_unit_test(test_failure_is_not_worded_like_kill_op),
       cmocka_unit_test(test_event_timeout),
       cmocka_unit_test(test_timer_order),
       cmocka_unit_test(test_overdue_timer),
