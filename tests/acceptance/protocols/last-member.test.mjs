@@ -130,6 +130,16 @@ test('V8: a secondary keeps its metadata without a primary, and through a term a
   for (const c of collections) await Promise.all([assertServes(c, second), assertServes(c, first)]);
 });
 
+// MongoDB 8.0.23 serves the same collections after the primary and then a secondary are killed.
+test('V8: after a failover, the last member serves only the collections that it has used', async () => {
+  const used = [await unsharded(), await sharded()], unused = [await unsharded(), await sharded()];
+  await elect(second);
+  for (const c of used) await touch(c);
+  await depose(second);
+  for (const c of used) await assertServes(c, second);
+  for (const c of unused) await assertWaits(c, second);
+});
+
 /** Returns an unsharded collection in a database that has left sh1 and returned. sh1 then has no row for it in config.cache.databases. */
 async function inMovedDatabase() {
   const db = `d${databases++}`, c = router.db(db).collection('c');
