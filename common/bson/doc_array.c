@@ -33,17 +33,49 @@ bool array_find_doc(const bson_t *doc, const char *path, const char *field, cons
   return false;
 }
 
-static void add_value(struct array_writer *w, bson_value_t element) {
-  char digits[16];
-  const char *key;
-  (void)bson_uint32_to_string(w->n++, &key, digits, sizeof digits);
-  doc_append_value(w->array, key, &element);
+const bson_t **array_docs(struct arena *a, const bson_t *doc, const char *path, size_t *n) {
+  struct array_reader r = array_at(doc, path);
+  size_t count = 0;
+  for (bson_iter_t it = r.it; r.valid && bson_iter_next(&it);) count++;
+  const bson_t **list = arena_zalloc(a, (count + 1) * sizeof(bson_t *));
+  for (size_t i = 0; i < count && bson_iter_next(&r.it); i++) {
+    bson_t element;
+    iter_doc(&element, &r.it);
+    list[i] = arena_bson_view(a, bson_get_data(&element), element.len);
+  }
+  if (n) *n = count;
+  return list;
 }
 
-void array_add_doc(struct array_writer *w, const bson_t *element) {
-  add_value(w, value_doc(element));
+struct bson_array bson_array_begin(bson_t *parent, const char *name, bson_t *storage) {
+  bson_append_array_begin(parent, name, -1, storage);
+  return (struct bson_array){.bson = storage};
 }
 
-void array_add_str(struct array_writer *w, const char *element) {
-  add_value(w, value_str(element));
+void bson_array_end(bson_t *parent, struct bson_array *a) {
+  bson_append_array_end(parent, a->bson);
+}
+
+struct bson_array bson_array_resume(bson_t *array) {
+  return (struct bson_array){.bson = array, .n = bson_count_keys(array)};
+}
+
+void bson_array_add_str(struct bson_array *a, const char *s) {
+  bson_append_utf8(a->bson, bson_array_next_key(a), -1, s, -1);
+}
+
+void bson_array_add_value(struct bson_array *a, bson_value_t v) {
+  doc_append_value(a->bson, bson_array_next_key(a), &v);
+}
+
+void bson_array_add_iter(struct bson_array *a, const bson_iter_t *it) {
+  doc_append_iter(a->bson, bson_array_next_key(a), it);
+}
+
+void bson_array_begin_doc(struct bson_array *a, bson_t *doc) {
+  bson_append_document_begin(a->bson, bson_array_next_key(a), -1, doc);
+}
+
+void bson_array_end_doc(struct bson_array *a, bson_t *doc) {
+  bson_append_document_end(a->bson, doc);
 }

@@ -4,8 +4,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/query/type_names.h"
 
 // words: each with a space before and behind it.

@@ -6,8 +6,8 @@
 
 #include "common/base/invariant.h"
 #include "common/base/memory.h"
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/store/catalog/successor.h"
 #include "common/store/internal.h"
 #include "common/store/session_index.h"

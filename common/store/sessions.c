@@ -7,8 +7,8 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/elements.h"
 #include "common/bson/writer.h"
 #include "common/store/internal.h"

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "common/bson/array.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/elements.h"
 #include "common/bson/path.h"
 #include "common/workload/shape.h"

@@ -3,8 +3,8 @@
 
 #include <math.h>
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/workload/key_traits.h"
 #include "mongos/analysis/distribution.h"
 #include "mongos/analysis/key_sample.h"

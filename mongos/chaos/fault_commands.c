@@ -83,14 +83,14 @@ static bool read_target(const struct request *r, int64_t *ms, struct error *err)
 static bool send_millis(struct request *r, const char *command, int64_t ms, bson_t *reply, struct error *err) {
   struct discovery_seeds seeds = router_discovery_seeds(r->op, router_of(r), false);
   const struct roster *roster = discover_for_target(r->op, &seeds, r->coll, err);
-  struct array_writer hosts = {arena_bson(r->op->arena)};
+  struct bson_array hosts = {.bson = arena_bson(r->op->arena)};
   struct daemon_list asked;
   struct slowdown_result result;
   if (!roster || !target_select(roster, r->coll, &asked, err) ||
       !slowdown_send(r->op, &asked, command, ms, &result, err))
     return false;
-  for (size_t i = 0; i < result.done.n; i++) array_add_str(&hosts, result.done.items[i]->id);
-  return BSON_APPEND_ARRAY(reply, "hosts", hosts.array);
+  for (size_t i = 0; i < result.done.n; i++) bson_array_add_str(&hosts, result.done.items[i]->id);
+  return BSON_APPEND_ARRAY(reply, "hosts", hosts.bson);
 }
 
 static bool run_delay(struct request *r, bson_t *reply, struct error *err) {

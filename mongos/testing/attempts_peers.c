@@ -1,7 +1,7 @@
 // A driver may send the retry of a transaction to another router, and other clients may write through any router. The
 // comparison of two attempts therefore needs the first attempt and the last changes from the other routers.
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/testing/attempts.h"
 
 static void append_steps(struct arena *a, const struct attempt *x, bson_t *body) {

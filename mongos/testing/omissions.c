@@ -1,6 +1,6 @@
 // Reports the gaps in the evidence: the operations without a source line, and those that belong to the tests.
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/testing/internal.h"
 
 enum { TEST_SHAPES_BYTES = 1024 * 1024 };

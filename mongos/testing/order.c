@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "common/base/fast_hash.h"
-#include "common/bson/array.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/path.h"
 #include "mongos/testing/internal.h"
 

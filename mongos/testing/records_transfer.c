@@ -1,8 +1,8 @@
 // The form in which one router sends its records to another, and the merging of records.
 #include <string.h>
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/analysis/subject.h"
 #include "mongos/testing/records.h"
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/workload/names.h"
 #include "mongos/chaos/chaos.h"
 #include "mongos/testing/advice.h"

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "common/base/log.h"
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/workload/test_run.h"
 #include "mongos/testing/internal.h"
 

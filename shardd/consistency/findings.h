@@ -3,7 +3,7 @@
 #define SHARDLET_SHARDD_CONSISTENCY_FINDINGS_H
 
 #include "common/base/arena.h"
-#include "common/bson/array.h"
+#include "common/bson/doc_array.h"
 
 enum { FINDINGS_BYTES = 8 << 20 }; // of one database: more are not told
 

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "common/bson/array.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/query/index/index_form.h"
 #include "common/node/catalog/clustered.h"
 #include "common/node/catalog/options_news.h"

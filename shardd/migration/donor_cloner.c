@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "common/base/tunables.h"
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/store/catalog/description.h"
 #include "common/store/reads/scan.h"
 #include "shardd/migration/migration_documents.h"

@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "common/base/log.h"
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "proto/reply.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/migration/migrations.h"

@@ -2,8 +2,8 @@
 //
 // size = floor(data size / records) * (records - orphans): what the balancer compares: rounded like this, or
 // the split points of the balancer and of a shard differ.
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "shardd/ranges/range_deleter.h"
 
 static int64_t owned_size(const struct shard *sh, const uint8_t uuid[16]) {

@@ -3,10 +3,10 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/store/catalog/description.h"
 #include "common/store/session_names.h"
 #include "common/store/session_scan.h"
-#include "common/bson/array.h"
 #include "shardd/ranges/id_group.h"
 #include "shardd/reshard/outbox.h"
 #include "shardd/reshard/walk.h"

@@ -5,8 +5,8 @@
 
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/path.h"
-#include "common/bson/array.h"
 #include "shardd/peer.h"
 
 // The limit applies to all recipients together. It is small, because a client's write on a recipient may wait in the

@@ -5,8 +5,8 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/sharding/distribution.h"
-#include "common/bson/array.h"
 #include "common/service/faults/fail_points.h"
 #include "shardd/ddl/local_collection.h"
 #include "shardd/reshard/switch.h"

@@ -1,7 +1,7 @@
 // See replica_set_status.h.
 #include "common/net/remote/replica_set_status.h"
 
-#include "common/bson/array.h"
+#include "common/bson/doc_array.h"
 #include "common/net/remote/replica_set_internal.h"
 
 void replica_set_append_status(const struct replica_set *s, bson_t *out) {

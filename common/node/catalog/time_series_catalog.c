@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "common/bson/array.h"
 #include "common/bson/collation.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/storage_engine.h"
 #include "common/node/indexes/ttl.h"

@@ -5,7 +5,7 @@
 #ifndef SHARDLET_NODE_INDEX_CHECK_H
 #define SHARDLET_NODE_INDEX_CHECK_H
 
-#include "common/bson/array.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/operation.h"
 #include "common/store/store.h"
 

@@ -4,8 +4,8 @@
 
 #include "common/base/buf.h"
 #include "common/base/map.h"
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/internal.h"
 
 enum { KINDS = 3, BUCKETS = 32 };

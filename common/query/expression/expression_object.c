@@ -2,7 +2,7 @@
 // the hash of hashed shard keys; sizes in bytes.
 #include <string.h>
 
-#include "common/bson/array.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/hash.h"
 #include "common/bson/path.h"
 #include "common/query/expression/expression_families.h"

@@ -11,7 +11,7 @@
 #include "common/base/fast_hash.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
-#include "common/bson/array.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/service/requests/command.h"
 

@@ -8,8 +8,8 @@
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/base/memory.h"
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/store/entry_group.h"
 
 // Each part has this much room for the fields that it gets when it is proposed. Otherwise, adding them would copy the

@@ -2,10 +2,10 @@
 #include <string.h>
 
 #include "common/base/strict.h"
-#include "common/bson/array.h"
 #include "common/bson/collation.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/path.h"
 #include "common/bson/with_id.h"
 #include "common/service/aggregation/target.h"

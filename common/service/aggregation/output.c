@@ -2,8 +2,8 @@
 #include "common/service/aggregation/output.h"
 
 #include "common/base/memory_shares.h"
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/concern_state.h"
 #include "common/service/requests/collection_uuid.h"
 #include "common/service/requests/concern_error.h"

@@ -142,13 +142,13 @@ static void append_steps(struct arena *a, bson_t *reply) {
   bson_t *steps = arena_bson(a);
   for (const struct hold_step *s = hold_steps; s->name;) {
     const char *operation = s->operation;
-    struct array_writer list = {arena_bson(a)};
+    struct bson_array list = {.bson = arena_bson(a)};
     for (; s->name && !strcmp(s->operation, operation); s++) {
       bson_t *step = arena_bson(a);
       BCON_APPEND(step, "name", BCON_UTF8(s->name), "description", BCON_UTF8(s->description));
-      array_add_doc(&list, step);
+      bson_array_add(&list, step);
     }
-    BSON_APPEND_ARRAY(steps, operation, list.array);
+    BSON_APPEND_ARRAY(steps, operation, list.bson);
   }
   BSON_APPEND_DOCUMENT(reply, "steps", steps);
 }

@@ -25,9 +25,9 @@ const char *daemon_list_text(struct arena *a, const struct daemon_list *list) {
 }
 
 void daemon_list_append(struct arena *a, const struct daemon_list *list, const char *field, bson_t *reply) {
-  struct array_writer names = {arena_bson(a)};
-  for (size_t i = 0; i < list->n; i++) array_add_str(&names, list->items[i]->name);
-  BSON_APPEND_ARRAY(reply, field, names.array);
+  struct bson_array names = {.bson = arena_bson(a)};
+  for (size_t i = 0; i < list->n; i++) bson_array_add_str(&names, list->items[i]->name);
+  BSON_APPEND_ARRAY(reply, field, names.bson);
 }
 
 bool daemon_is(const struct roster_daemon *d, const char *state) {

@@ -88,12 +88,12 @@ bool cut_isolate(struct operation *op, bool isolated, struct error *err) {
 }
 
 void cut_append_state(struct operation *op, bson_t *reply) {
-  struct array_writer peers = {arena_bson(op->arena)};
+  struct bson_array peers = {.bson = arena_bson(op->arena)};
   int64_t version = 0;
   for (size_t i = 0; i < n_links; i++) {
-    if (links[i]->cut) array_add_str(&peers, links[i]->peer.id);
+    if (links[i]->cut) bson_array_add_str(&peers, links[i]->peer.id);
     version = BSON_MAX(version, links[i]->version);
   }
-  BCON_APPEND(reply, "isolated", BCON_BOOL(cut_is_active(op->loop)), "cutFrom", BCON_ARRAY(peers.array), "linkVersion",
+  BCON_APPEND(reply, "isolated", BCON_BOOL(cut_is_active(op->loop)), "cutFrom", BCON_ARRAY(peers.bson), "linkVersion",
               BCON_INT64(version));
 }

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/path.h"
 #include "common/service/requests/known_fields.h"
 

@@ -9,8 +9,8 @@
 
 #include "common/base/clock.h"
 #include "common/base/map.h"
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/report.h"
 #include "common/query/shape.h"

@@ -1,8 +1,8 @@
 // See bucket_insert.h.
 #include "common/service/requests/bucket_insert.h"
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/query/buckets.h"
 
 enum { BATCH_DOCUMENTS = 1000, BATCH_BYTES = 1 << 20 };

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/requests/collection_uuid.h"
 #include "common/service/requests/known_fields.h"
 

@@ -51,19 +51,19 @@ static void append_hold(const struct survey *s, bson_t *reply) {
 void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
   const struct roster *r = fleet_look(op, f, NULL);
   struct survey s = {r, arena_alloc(op->arena, r->all.n * sizeof *s.faults)};
-  struct array_writer own = {arena_bson(op->arena)}, external = {arena_bson(op->arena)};
+  struct bson_array own = {.bson = arena_bson(op->arena)}, external = {.bson = arena_bson(op->arena)};
   op_parallel(op, r->all.n, read_faults, &s);
   if (f->up) (void)membership_follow_shards(op, f);
   bool healthy = f->up && !f->routers_wait;
   for (size_t i = 0; i < r->all.n; i++) {
     const struct member *m = r->all.items[i]->source;
     healthy &= !m->failed;
-    array_add_doc(m->external ? &external : &own, member_row(r, r->all.items[i], s.faults[i]));
+    bson_array_add(m->external ? &external : &own, member_row(r, r->all.items[i], s.faults[i]));
   }
   BCON_APPEND(reply, "uri", BCON_UTF8(f->uri), "port", BCON_INT32(f->settings.port), "data",
               BCON_UTF8(f->settings.data), "pid", BCON_INT64(getpid()), "up", BCON_BOOL(f->up), "members",
-              BCON_ARRAY(own.array));
-  if (external.n) BSON_APPEND_ARRAY(reply, "externalMembers", external.array);
+              BCON_ARRAY(own.bson));
+  if (external.n) BSON_APPEND_ARRAY(reply, "externalMembers", external.bson);
   append_hold(&s, reply);
   BSON_APPEND_BOOL(reply, "healthy", healthy);
 }

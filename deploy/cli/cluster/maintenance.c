@@ -146,7 +146,7 @@ static const char *warning_for(struct roster *r, const struct member *m) {
 static void append_warnings(struct operation *op, struct fleet *f, const char *what, const struct targets *order,
                             bson_t *reply) {
   struct roster *r = fleet_roster(op->arena, f, NULL);
-  struct array_writer warnings = {arena_bson(op->arena)};
+  struct bson_array warnings = {.bson = arena_bson(op->arena)};
   const struct set *warned = NULL;
   for (size_t i = 0; i < order->n; i++) {
     const struct member *m = order->members[i];
@@ -154,10 +154,10 @@ static void append_warnings(struct operation *op, struct fleet *f, const char *w
     if (m->set == warned || (!what && roster_set(r, m->set->name).n == 1)) continue;
     const char *text = warning_for(r, m);
     if (!text) continue;
-    array_add_str(&warnings, text);
+    bson_array_add_str(&warnings, text);
     warned = m->set;
   }
-  if (warnings.n) BSON_APPEND_ARRAY(reply, "warnings", warnings.array);
+  if (warnings.n) BSON_APPEND_ARRAY(reply, "warnings", warnings.bson);
 }
 
 bool maintenance_check_restart(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply,

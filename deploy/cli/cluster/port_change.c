@@ -34,7 +34,7 @@ bool port_change_begin(struct arena *a, const struct settings *s, struct error *
 
 // Returns the surveyed configuration with the new addresses, or NULL if it has them already.
 static const bson_t *moved_config(struct arena *a, const struct set *set) {
-  struct array_writer members = {arena_bson(a)};
+  struct bson_array members = {.bson = arena_bson(a)};
   bson_t *config = arena_bson(a), row;
   bool changed = false;
   for (struct array_reader rows = array_at(set->config, "members"); array_next_doc(&rows, &row);) {
@@ -44,11 +44,11 @@ static const bson_t *moved_config(struct arena *a, const struct set *set) {
     bson_t *member = arena_bson(a);
     bson_copy_to_excluding_noinit(&row, member, "host", NULL);
     BSON_APPEND_UTF8(member, "host", moves ? m->host : host);
-    array_add_doc(&members, member);
+    bson_array_add(&members, member);
     changed |= moves;
   }
   bson_copy_to_excluding_noinit(set->config, config, "members", NULL);
-  BSON_APPEND_ARRAY(config, "members", members.array);
+  BSON_APPEND_ARRAY(config, "members", members.bson);
   return changed ? config : NULL;
 }
 

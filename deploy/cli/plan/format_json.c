@@ -1,8 +1,8 @@
 // Writes plain JSON with one line for each candidate. An unknown figure is null.
 #include <math.h>
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/plan/formats.h"
 #include "deploy/cli/plan/input_notes.h"
 #include "deploy/cli/plan/rehearsal/rehearsal.h"

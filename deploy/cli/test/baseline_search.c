@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/test/publish.h"

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/version.h"
-#include "common/bson/array.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/test/reading.h"
 #include "common/bson/doc.h"

@@ -16,7 +16,7 @@
 struct status {
   const struct command_line *line;
   struct feed feed;
-  struct array_writer notes; // sentences
+  struct bson_array notes; // sentences
   struct error err;
   bool ok, healthy;
 };
@@ -32,7 +32,7 @@ static void fetch(struct operation *op, void *ctx) {
 // --- conclusions ---
 
 static void add_problem(struct status *s, const char *text) {
-  array_add_str(&s->notes, text);
+  bson_array_add_str(&s->notes, text);
   s->healthy = false;
 }
 
@@ -41,10 +41,10 @@ static void check_sets(struct arena *a, struct status *s) {
   for (size_t i = 0; i < p->n; i++) {
     if (!picture_starts_set(p, i)) continue;
     struct set_health h = set_health(p, p->daemons[i]->set);
-    if (!h.is_writable) array_add_str(&s->notes, set_outage_text(a, p, p->daemons[i]->set));
+    if (!h.is_writable) bson_array_add_str(&s->notes, set_outage_text(a, p, p->daemons[i]->set));
     for (enum client_wait kind = 0; kind < CLIENT_WAITS; kind++) {
       const bson_t *members = client_wait_members(a, p, p->daemons[i]->set, kind);
-      if (!bson_empty(members)) array_add_str(&s->notes, client_wait_text(a, p->daemons[i]->set, kind, members));
+      if (!bson_empty(members)) bson_array_add_str(&s->notes, client_wait_text(a, p->daemons[i]->set, kind, members));
     }
     s->healthy &= h.primary != NULL;
   }
@@ -58,9 +58,9 @@ static void check_routers(struct arena *a, struct status *s) {
     any_serves |= !strcmp(p->daemons[i]->state, "router");
     any_unreachable |= p->daemons[i]->is_router && !strcmp(p->daemons[i]->state, "unreachable");
   }
-  if (fault) array_add_str(&s->notes, arena_printf(a, "%s.", fault));
+  if (fault) bson_array_add_str(&s->notes, arena_printf(a, "%s.", fault));
   if (!any_serves) add_problem(s, "No router serves clients.");
-  if (any_unreachable && !picture_primary(p, CONFIG_SET)) array_add_str(&s->notes, ROUTER_START_TEXT);
+  if (any_unreachable && !picture_primary(p, CONFIG_SET)) bson_array_add_str(&s->notes, ROUTER_START_TEXT);
 }
 
 static void conclude(struct arena *a, struct status *s) {
@@ -74,7 +74,7 @@ static void conclude(struct arena *a, struct status *s) {
   }
   check_sets(a, s);
   check_routers(a, s);
-  if (!bson_empty(p->hold)) array_add_str(&s->notes, hold_text(a, p->hold));
+  if (!bson_empty(p->hold)) bson_array_add_str(&s->notes, hold_text(a, p->hold));
 }
 
 // --- output ---
@@ -101,18 +101,18 @@ static const bson_t *member_row(struct arena *a, const struct feed *f, const str
 
 static const bson_t *describe(struct arena *a, const struct status *s) {
   const struct picture *p = s->feed.picture;
-  struct array_writer members = {arena_bson(a)};
+  struct bson_array members = {.bson = arena_bson(a)};
   bson_t *status = arena_bson(a), *hold = arena_bson(a);
   for (size_t i = 0; i < p->n; i++)
-    if (!p->daemons[i]->removed) array_add_doc(&members, member_row(a, &s->feed, p->daemons[i]));
+    if (!p->daemons[i]->removed) bson_array_add(&members, member_row(a, &s->feed, p->daemons[i]));
   BCON_APPEND(status, "ok", BCON_BOOL(true), "uri", BCON_UTF8(arena_printf(a, "mongodb://%s/", s->feed.host)),
-              "members", BCON_ARRAY(members.array), "healthy", BCON_BOOL(s->healthy));
+              "members", BCON_ARRAY(members.bson), "healthy", BCON_BOOL(s->healthy));
   bson_copy_to_excluding_noinit(p->hold, hold, "description", NULL);
   if (picture_is_blind(p))
     BSON_APPEND_BOOL(status, "reachesNobody", true);
   else if (!bson_empty(hold))
     BSON_APPEND_DOCUMENT(status, "hold", hold);
-  if (s->notes.n) BSON_APPEND_ARRAY(status, "notes", s->notes.array);
+  if (s->notes.n) BSON_APPEND_ARRAY(status, "notes", s->notes.bson);
   return status;
 }
 

@@ -2,7 +2,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "common/bson/array.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/markup.h"
 #include "deploy/cli/plan/rehearsal/rehearsal.h"
 #include "deploy/cli/plan/wording.h"
