@@ -10,6 +10,7 @@
 #include "common/auth/restrictions.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 static const char member_id[] = MEMBER_DB "." MEMBER_USER, x509[] = "MONGODB-X509";
 enum { CONVERSATION_ID = 1 }; // a connection has one at a time
@@ -213,12 +214,12 @@ static bool authenticate_run(struct request *r, bson_t *reply, struct error *err
 // --- within the handshake: what fails is left out, and the client goes the long way ---
 
 static void append_enabled(struct request *r, const bson_t *mechanisms, bson_t *reply) {
-  bson_t *enabled = arena_bson(r->op->arena);
+  struct bson_array enabled = {.bson = arena_bson(r->op->arena)};
   bson_iter_t it;
   for (bson_iter_init(&it, mechanisms); bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it) && name_set_has(&auth_of(r)->mechanisms, bson_iter_utf8(&it, NULL)))
-      doc_append_iter(enabled, arena_printf(r->op->arena, "%u", bson_count_keys(enabled)), &it);
-  doc_append_array(reply, "saslSupportedMechs", enabled);
+      bson_array_add_iter(&enabled, &it);
+  doc_append_array(reply, "saslSupportedMechs", enabled.bson);
 }
 
 static void append_mechanisms(struct request *r, const char *id, bson_t *reply) {

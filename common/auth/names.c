@@ -5,6 +5,7 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 const char *id_name(const char *id) {
   return strchr(id, '.') + 1;
@@ -60,13 +61,13 @@ bool names_parse(struct names *s, const bson_t *doc, const char *field, const ch
 }
 
 void names_append_roles(const struct names *s, const struct names *without, bson_t *doc, const char *field) {
-  bson_t array, one;
-  BSON_APPEND_ARRAY_BEGIN(doc, field, &array);
-  for (size_t i = 0, n = 0; i < s->n; i++) {
+  bson_t one;
+  struct bson_array array = BSON_ARRAY_BEGIN(doc, field);
+  for (size_t i = 0; i < s->n; i++) {
     if (without && names_have(without, s->ids[i])) continue;
-    bson_append_document_begin(&array, arena_printf(s->arena, "%zu", n++), -1, &one);
+    bson_array_begin_doc(&array, &one);
     id_append(s->ids[i], "role", &one);
-    bson_append_document_end(&array, &one);
+    bson_array_end_doc(&array, &one);
   }
-  bson_append_array_end(doc, &array);
+  bson_array_end(doc, &array);
 }

@@ -5,6 +5,7 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 static const char *const action_names[] = {
 #include "common/auth/actions.def"
@@ -173,7 +174,7 @@ bool privileges_parse(struct operation *op, struct privileges *p, const bson_t *
   return true;
 }
 
-static void append_privilege(struct arena *a, const struct privilege *one, bson_t *doc) {
+static void append_privilege(const struct privilege *one, bson_t *doc) {
   const char *dot = strchr(one->resource, '.');
   bson_t part;
   BSON_APPEND_DOCUMENT_BEGIN(doc, "resource", &part);
@@ -184,22 +185,21 @@ static void append_privilege(struct arena *a, const struct privilege *one, bson_
     BSON_APPEND_BOOL(&part, one->resource, true);
   }
   bson_append_document_end(doc, &part);
-  BSON_APPEND_ARRAY_BEGIN(doc, "actions", &part);
-  for (size_t k = 0, n = 0; k < ACTIONS; k++)
-    if (one->actions[k]) bson_append_utf8(&part, arena_printf(a, "%zu", n++), -1, action_names[k], -1);
-  bson_append_array_end(doc, &part);
+  struct bson_array actions = BSON_ARRAY_BEGIN(doc, "actions");
+  for (size_t k = 0; k < ACTIONS; k++)
+    if (one->actions[k]) bson_array_add_str(&actions, action_names[k]);
+  bson_array_end(doc, &actions);
 }
 
 void privileges_append(struct operation *op, const struct privileges *p, bson_t *doc, const char *field) {
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  bson_t array, one;
-  BSON_APPEND_ARRAY_BEGIN(doc, field, &array);
-  for (size_t i = 0, n = 0; i < p->n; i++) {
+  bson_t one;
+  struct bson_array array = BSON_ARRAY_BEGIN(doc, field);
+  for (size_t i = 0; i < p->n; i++) {
     if (!memchr(p->all[i]->actions, true, ACTIONS)) continue; // all were revoked
-    bson_append_document_begin(&array, arena_printf(a, "%zu", n++), -1, &one);
-    append_privilege(a, p->all[i], &one);
-    bson_append_document_end(&array, &one);
+    bson_array_begin_doc(&array, &one);
+    append_privilege(p->all[i], &one);
+    bson_array_end_doc(&array, &one);
     if (op) (void)op_yield_if_due(op, NULL);
   }
-  bson_append_array_end(doc, &array);
+  bson_array_end(doc, &array);
 }

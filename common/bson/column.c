@@ -10,6 +10,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/bson/array_key.h"
 #include "common/bson/doc.h"
 
 __extension__ typedef unsigned __int128 wide;
@@ -307,10 +308,10 @@ static bool append_part(struct decoder *d, const bson_t *reference, bool array, 
 }
 
 // Returns the name of the next row, or NULL if the column exceeds a limit.
-static const char *next_row(struct decoder *d, char text[16]) {
+static const char *next_row(struct decoder *d, char text[ARRAY_KEY_BYTES]) {
   const char *name;
   if (d->row == d->limits->rows || d->out->len > d->limits->bytes || !take_step(d)) return NULL;
-  bson_uint32_to_string(d->row++, &name, text, 16);
+  (void)array_key(d->row++, &name, text);
   return name;
 }
 
@@ -328,7 +329,7 @@ static bool read_section(struct decoder *d) {
   struct stream *streams = arena_alloc(d->arena, n * sizeof *streams);
   (void)begin_fields(d, &reference, streams);
   while (!needs_item(streams) || (d->at < d->end && *d->at)) {
-    char text[16];
+    char text[ARRAY_KEY_BYTES];
     const char *name = next_row(d, text);
     struct stream *next = streams;
     if (!name || !append_part(d, &reference, kind == SECTION_OF_ARRAYS, &next, name, d->out)) return false;
@@ -346,7 +347,7 @@ static bool read_items(struct decoder *d) {
       s = (struct stream){0};
       continue;
     }
-    char text[16];
+    char text[ARRAY_KEY_BYTES];
     const char *name = next_row(d, text);
     if (!name || !append_next(d, &s, name, d->out)) return false;
   }

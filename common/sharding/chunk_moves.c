@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 static bool next_move(bson_iter_t *it, bson_t *move) {
   while (bson_iter_next(it)) {
@@ -73,17 +74,13 @@ static bool names(const bson_t *move, const char *side, const char *shard) {
 
 void chunk_moves_append_for(const bson_t *moves, const char *shard, bson_t *body) {
   bson_iter_t it;
-  bson_t list, move;
-  uint32_t n = 0;
-  BSON_APPEND_ARRAY_BEGIN(body, MOVES_FIELD, &list);
+  bson_t move;
+  struct bson_array list = BSON_ARRAY_BEGIN(body, MOVES_FIELD);
   for (bool more = bson_iter_init(&it, moves); more && next_move(&it, &move);) {
     if (!names(&move, "from", shard) && !names(&move, "to", shard)) continue;
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(n++, &key, text, sizeof text);
-    BSON_APPEND_DOCUMENT(&list, key, &move);
+    bson_array_add(&list, &move);
   }
-  bson_append_array_end(body, &list);
+  bson_array_end(body, &list);
 }
 
 bool chunk_moves_reach(const bson_t *moves, const char *shard) {

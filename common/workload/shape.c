@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "common/bson/array_key.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
 
@@ -57,9 +58,9 @@ static void end_document(struct buf *to, size_t start) {
   memcpy(to->data + start, &size, sizeof size);
 }
 
-static const char *index_name(uint32_t i, char text[16]) {
+static const char *index_name(uint32_t i, char text[ARRAY_KEY_BYTES]) {
   const char *name;
-  bson_uint32_to_string(i, &name, text, 16);
+  (void)array_key(i, &name, text);
   return name;
 }
 
@@ -155,7 +156,7 @@ static void put_branches(const struct writer *w, const struct elements *list) {
   uint32_t n = 0;
   for (struct elements e = inside(list); elements_next(&e);) {
     if (type_of(&e) != BSON_TYPE_DOCUMENT) continue;
-    char text[16];
+    char text[ARRAY_KEY_BYTES];
     size_t before = to->len, branch = begin_field(to, BSON_TYPE_DOCUMENT, index_name(n, text));
     put_conditions(w, inside(&e));
     end_document(to, branch);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/commands.h"
 
@@ -70,7 +71,7 @@ static bool unknown(const struct inquiry *q, const char *why, struct error *err)
                    q->collection.ns, (unsigned)(q->time >> 32), (unsigned)q->time, why);
 }
 
-static bool append_move(const struct inquiry *q, const bson_t *row, const char *key, bson_t *list, struct error *err) {
+static bool append_move(const struct inquiry *q, const bson_t *row, struct bson_array *list, struct error *err) {
   struct shard_type donor;
   uint64_t committed = 0;
   bool found;
@@ -80,7 +81,8 @@ static bool append_move(const struct inquiry *q, const bson_t *row, const char *
   if (!found) return unknown(q, "a shard that owned a chunk has been removed", err);
   bson_t *move = arena_bson(q->arena);
   bson_copy_to_excluding_noinit(row, move, "_id", "uuid", NULL);
-  return BSON_APPEND_DOCUMENT(list, key, move);
+  bson_array_add(list, move);
+  return true;
 }
 
 static bool append_moves(const struct inquiry *q, bson_t *reply, struct error *err) {
@@ -89,13 +91,14 @@ static bool append_moves(const struct inquiry *q, bson_t *reply, struct error *e
   if (catalog_read_doc(q->cs, q->arena, MOVE_HISTORY_NS, DELETED_ID, &mark))
     (void)doc_timestamp(mark, "upTo", &deleted);
   if (deleted > q->time) return unknown(q, "that time is older than minSnapshotHistoryWindowInSeconds", err);
-  bson_t *filter = time_filter(q->arena, "_id", "$gt", q->time), *list = arena_bson(q->arena);
+  bson_t *filter = time_filter(q->arena, "_id", "$gt", q->time);
+  struct bson_array list = {.bson = arena_bson(q->arena)};
   doc_append_uuid(filter, "uuid", q->collection.uuid);
   size_t n = find_rows(q->cs, q->arena, MOVE_HISTORY_NS, filter, "_id", -1, MOST_MOVES + 1, &rows);
   for (size_t i = 0; i < n; i++)
-    if (!append_move(q, rows[i], arena_printf(q->arena, "%zu", i), list, err)) return false;
-  if (n > MOST_MOVES || list->len > MOST_BYTES) return unknown(q, "too many chunks have moved since then", err);
-  return BSON_APPEND_ARRAY(reply, "moves", list);
+    if (!append_move(q, rows[i], &list, err)) return false;
+  if (n > MOST_MOVES || list.bson->len > MOST_BYTES) return unknown(q, "too many chunks have moved since then", err);
+  return BSON_APPEND_ARRAY(reply, "moves", list.bson);
 }
 
 // Returns the namespace's last document of config.placementHistory up to `time`, or NULL.

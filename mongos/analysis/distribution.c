@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/work.h"
 #include "common/sharding/catalog_scan.h"
 #include "common/sharding/targeting.h"
@@ -109,10 +110,9 @@ static bson_t *describe(const struct distribution *d, const struct tally *t, con
   if (!t->total) return out;
   for (int i = 0; i < WIDTHS; i++)
     append_percentage(out, arena_printf(a, "percentageOf%s%s", widths[i], word), t->widths[i], t);
-  bson_append_array_begin(out, arena_printf(a, "num%sByRange", word), -1, &part);
-  for (size_t i = 0; i < chunk_map_count(d->ranges); i++)
-    bson_append_int64(&part, arena_printf(a, "%zu", i), -1, t->by_range[i]);
-  bson_append_array_end(out, &part);
+  struct bson_array counts = BSON_ARRAY_BEGIN(out, arena_printf(a, "num%sByRange", word));
+  for (size_t i = 0; i < chunk_map_count(d->ranges); i++) bson_array_add_value(&counts, value_int64(t->by_range[i]));
+  bson_array_end(out, &counts);
   return out;
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/testing/peers.h"
 
 enum { MAX_EVENTS = 10000 };
@@ -26,29 +27,26 @@ void fault_history_add(struct fault_history *h, const struct fault_event *e) {
   log_info("SHARDING", "Chaos injected a fault", "action:s target:s moment:s operation:l", action, e->target,
            moment_names[e->moment], e->operation);
   h->counts[e->kind]++;
-  if (h->n_events == MAX_EVENTS) return;
-  if (!h->events) h->events = bson_new();
-  char digits[16];
-  const char *key;
+  if (h->events.n == MAX_EVENTS) return;
+  if (!h->events.bson) h->events.bson = bson_new();
   bson_t one;
-  bson_uint32_to_string(h->n_events++, &key, digits, sizeof digits);
-  BSON_APPEND_DOCUMENT_BEGIN(h->events, key, &one);
+  bson_array_begin_doc(&h->events, &one);
   BSON_APPEND_DATE_TIME(&one, "at", e->at_ms);
   BSON_APPEND_UTF8(&one, "action", action);
   BSON_APPEND_UTF8(&one, "target", e->target);
   if (e->detail) BSON_APPEND_UTF8(&one, "detail", e->detail);
   BSON_APPEND_UTF8(&one, "moment", moment_names[e->moment]);
   doc_append_num(&one, "operation", e->operation);
-  bson_append_document_end(h->events, &one);
+  bson_array_end_doc(&h->events, &one);
 }
 
 void fault_history_clear(struct fault_history *h) {
-  bson_destroy(h->events);
+  bson_destroy(h->events.bson);
   *h = (struct fault_history){0};
 }
 
 void fault_history_export(const struct fault_history *h, bson_t *reply) {
-  if (h->events) BSON_APPEND_ARRAY(reply, "events", h->events);
+  if (h->events.bson) BSON_APPEND_ARRAY(reply, "events", h->events.bson);
   BSON_APPEND_INT64(reply, "errors", h->errors);
   BSON_APPEND_INT64(reply, "enabled", h->enabled);
   for (size_t k = 0; k < FAULT_KINDS; k++) BSON_APPEND_INT64(reply, fault_names[k].counter, h->counts[k]);
@@ -89,31 +87,24 @@ static int by_time(const void *left, const void *right) {
   return (a->position > b->position) - (a->position < b->position);
 }
 
-static void append_note(struct arena *a, bson_t *notes, size_t index, const char *text) {
-  BSON_APPEND_UTF8(notes, arena_printf(a, "%zu", index), text);
-}
-
 // A report without errors proves nothing about a kind of fault that never occurred, so it says which did not.
 static void append_notes(struct arena *a, const struct fault_history *h, const struct merged *m, bson_t *chaos) {
-  bson_t notes;
   const char *unmet = "";
-  size_t n = 0;
-  BSON_APPEND_ARRAY_BEGIN(chaos, "notes", &notes);
+  struct bson_array notes = BSON_ARRAY_BEGIN(chaos, "notes");
   for (size_t k = 0; k < FAULT_KINDS; k++) {
     const struct fault_names *kind = &fault_names[k];
     if (!(m->enabled & 1 << k) || m->counts[k] || !kind->needs) continue;
     if (*h->failures[k])
-      append_note(a, &notes, n++,
-                  arena_printf(a, "No fault of the kind '%s' was injected. The last attempt failed: %s.", kind->setting,
-                               h->failures[k]));
+      bson_array_add_str(&notes, arena_printf(a, "No fault of the kind '%s' was injected. The last attempt failed: %s.",
+                                              kind->setting, h->failures[k]));
     else
       unmet = arena_printf(a, "%s%s%s (%s)", unmet, *unmet ? ", " : "", kind->setting, kind->needs);
   }
   if (*unmet)
-    append_note(
-        a, &notes, n,
+    bson_array_add_str(
+        &notes,
         arena_printf(a, "The run was too short for these kinds of fault, or lacked what they need: %s.", unmet));
-  bson_append_array_end(chaos, &notes);
+  bson_array_end(chaos, &notes);
 }
 
 static void append_merged(struct arena *a, const struct fault_history *h, struct merged *m, int64_t seed,
@@ -122,10 +113,9 @@ static void append_merged(struct arena *a, const struct fault_history *h, struct
   if (m->n) qsort(m->events, m->n, sizeof *m->events, by_time);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "chaos", &chaos);
   doc_append_num(&chaos, "seed", seed);
-  BSON_APPEND_ARRAY_BEGIN(&chaos, "events", &part);
-  for (size_t i = 0; i < m->n && i < MAX_EVENTS; i++)
-    BSON_APPEND_DOCUMENT(&part, arena_printf(a, "%zu", i), m->events[i].event);
-  bson_append_array_end(&chaos, &part);
+  struct bson_array events = BSON_ARRAY_BEGIN(&chaos, "events");
+  for (size_t i = 0; i < m->n && i < MAX_EVENTS; i++) bson_array_add(&events, m->events[i].event);
+  bson_array_end(&chaos, &events);
   BSON_APPEND_DOCUMENT_BEGIN(&chaos, "counts", &part);
   for (size_t k = 0; k < FAULT_KINDS; k++) doc_append_num(&part, fault_names[k].counter, m->counts[k]);
   bson_append_document_end(&chaos, &part);

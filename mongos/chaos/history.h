@@ -2,6 +2,7 @@
 #ifndef SHARDLET_MONGOS_CHAOS_HISTORY_H
 #define SHARDLET_MONGOS_CHAOS_HISTORY_H
 
+#include "common/bson/doc_array.h"
 #include "mongos/chaos/schedule.h"
 #include "mongos/router.h"
 
@@ -23,8 +24,7 @@ struct fault_event {
 };
 
 struct fault_history { // all zero: empty
-  bson_t *events;
-  uint32_t n_events;
+  struct bson_array events;
   int64_t counts[FAULT_KINDS];
   int64_t errors;                  // that reached the application
   unsigned enabled;                // the kinds that were ever enabled

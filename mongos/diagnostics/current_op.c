@@ -1,4 +1,5 @@
 // currentOp, killOp and $currentOp: what the shards do, under the numbers "shard:opid", and with localOps this router.
+#include "common/bson/doc_array.h"
 #include "common/service/profiling/current_op.h"
 
 #include <stdlib.h>
@@ -31,13 +32,10 @@ static const bson_t *question(struct arena *a, const bson_t *options) {
 }
 
 // A shard's document under the cluster's names.
-static void append_row(struct arena *a, const char *shard, const bson_iter_t *row, bson_t *array, uint32_t at) {
-  char text[16];
-  const char *key;
+static void append_row(struct arena *a, const char *shard, const bson_iter_t *row, struct bson_array *array) {
   bson_t doc;
   bson_iter_t it;
-  size_t len = bson_uint32_to_string(at, &key, text, sizeof text);
-  bson_append_document_begin(array, key, (int)len, &doc);
+  bson_array_begin_doc(array, &doc);
   BSON_APPEND_UTF8(&doc, "shard", shard);
   for (bool more = bson_iter_recurse(row, &it); more && bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
@@ -47,10 +45,10 @@ static void append_row(struct arena *a, const char *shard, const bson_iter_t *ro
       doc_append_iter(&doc, strcmp(name, "client") ? NULL : "client_s", &it);
     }
   }
-  bson_append_document_end(array, &doc);
+  bson_array_end_doc(array, &doc);
 }
 
-static bool append_rows(struct arena *a, const struct shard_call *call, bson_t *array, uint32_t *n, struct error *err) {
+static bool append_rows(struct arena *a, const struct shard_call *call, struct bson_array *array, struct error *err) {
   bson_t cursor, batch;
   bson_iter_t it;
   if (!doc_doc(call->reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
@@ -60,7 +58,7 @@ static bool append_rows(struct arena *a, const struct shard_call *call, bson_t *
                      "$currentOp on that shard",
                      call->target.shard);
   for (bool more = bson_iter_init(&it, &batch); more && bson_iter_next(&it);) {
-    append_row(a, call->target.shard, &it, array, (*n)++);
+    append_row(a, call->target.shard, &it, array);
   }
   return true;
 }
@@ -68,14 +66,15 @@ static bool append_rows(struct arena *a, const struct shard_call *call, bson_t *
 bool current_operations(struct request *r, const bson_t *options, bson_t *array, struct error *err) {
   struct router *rt = router_of(r);
   struct arena *a = r->op->arena;
-  uint32_t rows = 0;
   if (doc_bool(options, "localOps", false)) {
+    uint32_t rows = 0;
     current_op_append(r->op->loop, rt->host_port, doc_bool(options, "idleConnections", false),
                       router_transaction_describe, array, &rows);
     if (doc_bool(options, "idleSessions", true)) router_transactions_append_idle(rt->transactions, array, &rows);
     if (doc_bool(options, "idleCursors", false)) router_cursors_append_idle(rt, array, &rows);
     return true;
   }
+  struct bson_array rows = {.bson = array};
   struct shard_type *shards;
   size_t n;
   if (!shard_registry_all(r->op, rt->shards, false, &shards, &n, err)) return false;
@@ -87,7 +86,7 @@ bool current_operations(struct request *r, const bson_t *options, bson_t *array,
   struct placement none = {.kind = PLACE_NOWHERE, .ns = "admin", .db = "admin"};
   if (!shard_calls_ok(rt, &none, calls, n, err)) return false;
   for (size_t i = 0; i < n; i++)
-    if (!append_rows(a, &calls[i], array, &rows, err)) return false;
+    if (!append_rows(a, &calls[i], &rows, err)) return false;
   return true;
 }
 

@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
@@ -36,27 +37,24 @@ struct demo {
 static bool insert_orders(struct operation *op, struct view *v, int64_t first, int n, int customer, int bytes,
                           struct error *err) {
   static const char *const states[] = {"open", "paid", "sent"};
-  bson_t *body = arena_bson(op->arena), documents;
+  bson_t *body = arena_bson(op->arena);
   char *note = arena_alloc(op->arena, (size_t)bytes + 1);
   memset(note, '-', (size_t)bytes);
   note[bytes] = 0;
   BSON_APPEND_UTF8(body, "insert", "orders");
-  BSON_APPEND_ARRAY_BEGIN(body, "documents", &documents);
+  struct bson_array documents = BSON_ARRAY_BEGIN(body, "documents");
   for (int i = 0; i < n; i++) {
     bson_t order;
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_document_begin(&documents, key, (int)len, &order);
+    bson_array_begin_doc(&documents, &order);
     BSON_APPEND_INT64(&order, "_id", first + i);
     BSON_APPEND_INT32(&order, "customerId", customer >= 0 ? customer : (int32_t)(random_u64() % CUSTOMERS));
     BSON_APPEND_UTF8(&order, "status", states[random_u64() % 3]);
     BSON_APPEND_DATE_TIME(&order, "orderDate", clock_wall_ms() - (int64_t)(random_u64() % 5000000000));
     BSON_APPEND_INT32(&order, "total", (int32_t)(random_u64() % 500));
     BSON_APPEND_UTF8(&order, "note", note);
-    bson_append_document_end(&documents, &order);
+    bson_array_end_doc(&documents, &order);
   }
-  bson_append_array_end(body, &documents);
+  bson_array_end(body, &documents);
   BSON_APPEND_BOOL(body, "ordered", false);
   return dispatch_local(v->rt->dispatcher, op, VIEW_DB, body, arena_bson(op->arena), err);
 }

@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
 
@@ -17,13 +18,12 @@ enum {
 };
 
 static void copy_first(struct arena *a, bson_t *to, const bson_t *from, const char *field, size_t limit) {
-  bson_t all, some;
+  bson_t all;
   bson_iter_t it;
-  size_t n = 0;
   if (!doc_doc(from, field, &all) || !bson_iter_init(&it, &all)) return;
-  BSON_APPEND_ARRAY_BEGIN(to, field, &some);
-  while (n < limit && bson_iter_next(&it)) doc_append_iter(&some, arena_printf(a, "%zu", n++), &it);
-  bson_append_array_end(to, &some);
+  struct bson_array some = BSON_ARRAY_BEGIN(to, field);
+  while (some.n < limit && bson_iter_next(&it)) bson_array_add_iter(&some, &it);
+  bson_array_end(to, &some);
   BSON_APPEND_INT64(to, arena_printf(a, "%sTotal", field), bson_count_keys(&all));
 }
 
@@ -44,7 +44,7 @@ static const bson_t *tracked_row(const bson_t **rows, size_t n, const char *ns) 
   return NULL;
 }
 
-static bool add_collections_of(struct operation *op, struct view *v, const bson_t *database, bson_t *list,
+static bool add_collections_of(struct operation *op, struct view *v, const bson_t *database, struct bson_array *list,
                                struct error *err) {
   const char *db = doc_str(database, "_id", "");
   const bson_t *reply, **rows;
@@ -58,7 +58,7 @@ static bool add_collections_of(struct operation *op, struct view *v, const bson_
     return false;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch) || !bson_iter_init(&it, &batch))
     return true;
-  for (uint32_t i = bson_count_keys(list); i < MAX_COLLECTIONS && bson_iter_next(&it); i++) {
+  while (list->n < MAX_COLLECTIONS && bson_iter_next(&it)) {
     iter_doc(&entry, &it);
     const char *ns = arena_printf(op->arena, "%s.%s", db, doc_str(&entry, "name", ""));
     const bson_t *row = tracked_row(rows, n, ns);
@@ -68,22 +68,21 @@ static bool add_collections_of(struct operation *op, struct view *v, const bson_
       BSON_APPEND_BOOL(one, "tracked", true);
     else if (row && doc_doc(row, "key", &key))
       BSON_APPEND_DOCUMENT(one, "key", &key);
-    const char *index = arena_printf(op->arena, "%u", i);
-    BSON_APPEND_DOCUMENT(list, index, one);
+    bson_array_add(list, one);
   }
   return true;
 }
 
 static bool load_collections(struct operation *op, struct view *v, bson_t *out, struct error *err) {
   const bson_t **databases;
-  bson_t *list = arena_bson(op->arena);
+  struct bson_array list = {.bson = arena_bson(op->arena)};
   size_t n;
   if (!catalog_find(op, v->rt->config, "databases", arena_bson(op->arena), NULL, MAX_DATABASES, &databases, &n, err))
     return false;
-  for (size_t i = 0; i < n && bson_count_keys(list) < MAX_COLLECTIONS; i++)
-    if (!add_collections_of(op, v, databases[i], list, err)) return false;
-  BSON_APPEND_BOOL(out, "truncated", n == MAX_DATABASES || bson_count_keys(list) == MAX_COLLECTIONS);
-  return BSON_APPEND_ARRAY(out, "collections", list);
+  for (size_t i = 0; i < n && list.n < MAX_COLLECTIONS; i++)
+    if (!add_collections_of(op, v, databases[i], &list, err)) return false;
+  BSON_APPEND_BOOL(out, "truncated", n == MAX_DATABASES || list.n == MAX_COLLECTIONS);
+  return BSON_APPEND_ARRAY(out, "collections", list.bson);
 }
 
 static void look_up(struct operation *op, struct view *v, enum view_lookup which) {

@@ -4,6 +4,7 @@
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/work.h"
 #include "common/service/logical_sessions.h"
 #include "mongos/reads/aggregate.h"
@@ -29,16 +30,11 @@ static bool produced_by_shards(const char *stage) {
 
 // All stages but the first.
 static const bson_t *without_first(struct arena *a, const bson_t *stages) {
-  bson_t *rest = arena_bson(a);
+  struct bson_array rest = {.bson = arena_bson(a)};
   bson_iter_t it;
-  uint32_t n = 0;
-  for (bool more = bson_iter_init(&it, stages) && bson_iter_next(&it); more && bson_iter_next(&it); n++) {
-    char text[16];
-    const char *key;
-    (void)bson_uint32_to_string(n, &key, text, sizeof text);
-    doc_append_iter(rest, key, &it);
-  }
-  return rest;
+  for (bool more = bson_iter_init(&it, stages) && bson_iter_next(&it); more && bson_iter_next(&it);)
+    bson_array_add_iter(&rest, &it);
+  return rest.bson;
 }
 
 static const bson_t *first_only(struct arena *a, const bson_t *stages) {

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/routing/shard_call.h"
 
@@ -10,8 +11,7 @@ struct catalog_listing {
   bool shards, tracked, balancing; // wanted
   int64_t chunk_mb;                // where a collection has no size of its own
   const char *primary;             // of the database that is being listed
-  bson_t *rows;
-  uint32_t n;
+  struct bson_array rows;
 };
 
 static bool read_options(const bson_t *options, struct catalog_listing *l, struct error *err) {
@@ -98,10 +98,7 @@ static bool append_collection(struct catalog_listing *l, const char *db, const b
   if (sharded && doc_doc(tracked, "key", &key)) BSON_APPEND_DOCUMENT(row, "shardKey", &key);
   if (l->shards && !append_shards(l, tracked, row, err)) return false;
   if (l->balancing && sharded) append_balancing(l, tracked, row);
-  char text[16];
-  const char *at;
-  size_t len = bson_uint32_to_string(l->n++, &at, text, sizeof text);
-  bson_append_document(l->rows, at, (int)len, row);
+  bson_array_add(&l->rows, row);
   return true;
 }
 
@@ -136,7 +133,7 @@ static bool list_database(struct catalog_listing *l, const char *db, struct erro
 }
 
 bool cluster_catalog(struct request *r, const bson_t *options, bson_t *array, struct error *err) {
-  struct catalog_listing l = {.r = r, .rows = array, .chunk_mb = 128};
+  struct catalog_listing l = {.r = r, .rows = {.bson = array}, .chunk_mb = 128};
   bson_t *body = arena_bson(r->op->arena), database;
   const bson_t *size;
   bson_iter_t it;

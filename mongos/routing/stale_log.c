@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/writes/write_error.h"
 
 enum {
@@ -192,16 +193,13 @@ void stale_log_call_ends(struct stale_log *log, const struct request *r, const s
 // --- the retry ---
 
 static void add_retry(struct record *x, const struct target *target) {
-  char buffer[16];
-  const char *key;
   bson_iter_t it;
-  uint32_t n = 0;
   if (target->routing && strcmp(target->routing->ns, doc_str(x->fields, "ns", "")) != 0) return;
   if (!bson_iter_init(&it, x->retried_on)) return;
-  for (; bson_iter_next(&it); n++)
+  while (bson_iter_next(&it))
     if (!strcmp(bson_iter_utf8(&it, NULL), target->shard)) return;
-  (void)bson_uint32_to_string(n, &key, buffer, sizeof buffer);
-  BSON_APPEND_UTF8(x->retried_on, key, target->shard);
+  struct bson_array shards = bson_array_resume(x->retried_on);
+  bson_array_add_str(&shards, target->shard);
 }
 
 static void close_if_old(struct stale_log *log, struct record *x) {
@@ -231,19 +229,16 @@ void stale_log_request_ends(struct stale_log *log, const struct request *r, cons
 }
 
 void stale_log_append(struct stale_log *log, int64_t after, bson_t *array) {
-  uint32_t n = 0;
+  struct bson_array entries = {.bson = array};
   for (int64_t id = log->next_id - KEPT_RECORDS; id < log->next_id; id++) {
     struct record *x = &log->records[id % KEPT_RECORDS];
     if (!x->fields || id <= after) continue;
     close_if_old(log, x);
     if (x->operation || loop_now_ms(log->loop) - x->created_ms < VISIBLE_AFTER_MS) return;
-    char buffer[16];
-    const char *key;
     bson_t entry;
-    (void)bson_uint32_to_string(n++, &key, buffer, sizeof buffer);
-    BSON_APPEND_DOCUMENT_BEGIN(array, key, &entry);
+    bson_array_begin_doc(&entries, &entry);
     (void)bson_concat(&entry, x->fields);
     if (x->retried_on) BSON_APPEND_ARRAY(&entry, "retriedOn", x->retried_on);
-    bson_append_document_end(array, &entry);
+    bson_array_end_doc(&entries, &entry);
   }
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/sharding/catalog_client.h"
 #include "mongos/reads/explain.h"
 
@@ -25,12 +26,13 @@ bool stream_request_parse(struct request *r, struct arena *a, const bson_t *stag
 
 // The shards give events; all other stages are the router's.
 static struct pipeline_split split_stages(struct arena *a, const bson_t *stages) {
-  bson_t *shards = arena_bson(a), *merger = arena_bson(a), *sort = arena_bson(a);
+  bson_t *shards = arena_bson(a), *sort = arena_bson(a);
+  struct bson_array merger = {.bson = arena_bson(a)};
   bson_iter_t it;
   if (bson_iter_init(&it, stages) && bson_iter_next(&it)) doc_append_iter(shards, "0", &it);
-  for (int i = 0; bson_iter_next(&it); i++) doc_append_iter(merger, arena_printf(a, "%d", i), &it);
+  while (bson_iter_next(&it)) bson_array_add_iter(&merger, &it);
   BSON_APPEND_INT32(sort, "_id._data", 1);
-  return (struct pipeline_split){.shards = shards, .merger = merger, .merge_sort = sort};
+  return (struct pipeline_split){.shards = shards, .merger = merger.bson, .merge_sort = sort};
 }
 
 static bson_t *explain_for_shard(struct request *r, const struct stream_spec *spec, const char *shard) {

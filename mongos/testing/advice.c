@@ -85,19 +85,21 @@ static void note_multi_update(const struct advisor *x, const struct family *fami
 }
 
 static const bson_t *warnings_about(struct arena *a, const struct collection_record *c, const struct suggestion *s) {
-  bson_t *warnings = arena_bson(a);
+  struct bson_array warnings = {.bson = arena_bson(a)};
   if (s->multi_updated != NULL)
-    append_text(warnings, arena_printf(a, "updateMany changes %s, which is not allowed for a shard key.",
-                                       s->multi_updated->path));
+    bson_array_add_str(&warnings, arena_printf(a, "updateMany changes %s, which is not allowed for a shard key.",
+                                               s->multi_updated->path));
   else if (s->updates > 0)
-    append_text(warnings, "Some updates write this key. A change of its value can move the document to another shard.");
+    bson_array_add_str(&warnings,
+                       "Some updates write this key. A change of its value can move the document to another shard.");
   if (c->sharded && key_has_few_values(c, c->key) && !key_may_have_more_values(a, c, c->key))
-    append_text(warnings, "The current key has too few values to distribute the data, however well it targets.");
+    bson_array_add_str(&warnings,
+                       "The current key has too few values to distribute the data, however well it targets.");
   const struct field_record *field = s->key.n == 1 ? map_gets(c->fields, s->key.paths[0]) : NULL;
   if (field != NULL && field->distinct <= FEW_VALUES && c->most_documents > 2 * (int64_t)FEW_VALUES &&
       field->samples > 2 * (int64_t)FEW_VALUES)
-    append_text(warnings, "The test data has few distinct values of this key. A shard key needs many.");
-  return warnings;
+    bson_array_add_str(&warnings, "The test data has few distinct values of this key. A shard key needs many.");
+  return warnings.bson;
 }
 
 static const bson_t *describe_suggestion(const struct advisor *x, const struct family *f, const struct suggestion *s,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/requests/rejection.h"
 #include "common/service/streams/resume_token.h"
 #include "mongos/cursors/router_cursor.h"
@@ -249,13 +250,13 @@ static bool check_aggregate(struct request *r, struct error *err) {
 static bool check_key_values(struct request *r, int64_t needed, struct error *err) {
   struct arena *a = r->op->arena;
   struct error ignored;
-  bson_t *fields = arena_bson(a);
+  struct bson_array fields = {.bson = arena_bson(a)};
   struct shard_key key;
   if (!shard_key_parse(a, part_at(a, r->body, "key"), &key, &ignored)) return true;
-  for (size_t i = 0; i < key.n; i++) append_text(fields, arena_printf(a, "$%s", key.paths[i]));
+  for (size_t i = 0; i < key.n; i++) bson_array_add_str(&fields, arena_printf(a, "$%s", key.paths[i]));
   bson_t *body = BCON_NEW("aggregate", BCON_UTF8(collection_name(r->coll)), "cursor", "{", "}");
-  BCON_APPEND(body, "pipeline", "[", "{", "$group", "{", "_id", BCON_ARRAY(fields), "}", "}", "{", "$count", "n", "}",
-              "]");
+  BCON_APPEND(body, "pipeline", "[", "{", "$group", "{", "_id", BCON_ARRAY(fields.bson), "}", "}", "{", "$count", "n",
+              "}", "]");
   const bson_t *reply = command_on(r->op, router_of(r), r->coll, body, &ignored);
   int64_t n = reply != NULL ? doc_i64(part_at(a, reply, "cursor.firstBatch.0"), "n", 0) : 0;
   return n == 0 || n >= needed ||

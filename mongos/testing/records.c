@@ -8,6 +8,7 @@
 
 #include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 enum { MAX_LABEL_BYTES = 200, MAX_UNIQUE_INDEXES = 64 };
 
@@ -45,13 +46,6 @@ size_t label_length(const char *label) {
   size_t n = strnlen(label, MAX_LABEL_BYTES);
   while (n > 0 && (label[n] & 0xC0) == 0x80) n--;
   return n;
-}
-
-void append_text(bson_t *array, const char *text) {
-  char digits[16];
-  const char *name;
-  bson_uint32_to_string(bson_count_keys(array), &name, digits, sizeof digits);
-  BSON_APPEND_UTF8(array, name, text);
 }
 
 // Baselines store the ids of findings, so this function must not change.
@@ -207,15 +201,9 @@ void records_adopt_tests(struct records *all) {
 }
 
 void names_append(const struct names *names, const char *field, bson_t *out) {
-  bson_t list;
-  BSON_APPEND_ARRAY_BEGIN(out, field, &list);
-  for (uint32_t i = 0; i < names->n; i++) {
-    char digits[16];
-    const char *name;
-    bson_uint32_to_string(i, &name, digits, sizeof digits);
-    BSON_APPEND_UTF8(&list, name, names->list[i]);
-  }
-  bson_append_array_end(out, &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, field);
+  for (uint32_t i = 0; i < names->n; i++) bson_array_add_str(&list, names->list[i]);
+  bson_array_end(out, &list);
 }
 
 void finding_append(const struct finding *f, bson_t *out) {

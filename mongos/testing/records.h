@@ -136,8 +136,7 @@ const char *finding_kind_name(enum finding_kind kind);
 bool finding_kind_parse(const char *name, enum finding_kind *out);
 // Returns the length in bytes to which a label is cut. The cut never divides a UTF-8 sequence.
 size_t label_length(const char *label);
-struct map *map_owned_by(struct arena *a); // Returns an empty map that is freed with the arena.
-void append_text(bson_t *array, const char *text);
+struct map *map_owned_by(struct arena *a);                        // Returns an empty map that is freed with the arena.
 uint64_t hash_bytes(uint64_t hash, const void *data, size_t len); // continues a hash; the first call passes 0
 
 #endif

@@ -21,7 +21,7 @@ struct report {
   struct request *r;
   struct arena *arena;
   struct records *all; // a private copy, which stays valid across yields
-  bson_t *notes;
+  struct bson_array notes;
   struct bson_array collections;
   struct buf unjudged; // the first collections that have too few documents
   size_t n_unjudged;
@@ -69,9 +69,11 @@ bool run_export_records(struct request *r, bson_t *reply, struct error *err) {
 static void merge(struct report *x, const char *router, const bson_t *exported) {
   if (exported != NULL) records_import(x->all, exported, false);
   if (exported == NULL)
-    append_text(x->notes, arena_printf(x->arena, "The router %s did not answer, so its records are missing.", router));
+    bson_array_add_str(&x->notes,
+                       arena_printf(x->arena, "The router %s did not answer, so its records are missing.", router));
   else if (doc_bool(exported, "truncated", false))
-    append_text(x->notes, arena_printf(x->arena, "The records of the router %s are too large and were cut.", router));
+    bson_array_add_str(&x->notes,
+                       arena_printf(x->arena, "The records of the router %s are too large and were cut.", router));
 }
 
 static bool gather(struct report *x, struct error *err) {
@@ -121,9 +123,10 @@ static void judge_distribution(struct report *x, const struct collection_record 
   if (c->most_documents < ENOUGH_SAMPLES) {
     if (x->n_unjudged++ < NAMED_IN_NOTE) buf_printf(&x->unjudged, "%s%s", x->unjudged.len > 0 ? ", " : "", c->ns);
   } else if (key_has_few_values(c, c->key) && key_may_have_more_values(a, c, c->key)) {
-    append_text(x->notes,
-                arena_printf(a, "The test data of %s has at most %d values of the key %s. Production needs many more.",
-                             c->ns, FEW_VALUES, key));
+    bson_array_add_str(
+        &x->notes,
+        arena_printf(a, "The test data of %s has at most %d values of the key %s. Production needs many more.", c->ns,
+                     FEW_VALUES, key));
   } else if (key_has_few_values(c, c->key) || key_is_absent(c)) {
     f.kind = FINDING_LOW_CARDINALITY_KEY;
     f.explanation = key_is_absent(c)
@@ -288,7 +291,7 @@ static bool append_collections(struct report *x, bson_t *reply, struct error *er
   if (!each_collection(x, append_collection, err)) return false;
   size_t omitted = map_count(x->family_of) - x->collections.n;
   if (omitted > 0)
-    append_text(x->notes, arena_printf(x->arena, "%zu collections did not fit into the report.", omitted));
+    bson_array_add_str(&x->notes, arena_printf(x->arena, "%zu collections did not fit into the report.", omitted));
   return BSON_APPEND_ARRAY(reply, "collections", x->collections.bson);
 }
 
@@ -351,7 +354,8 @@ static void append_findings(struct report *x, bson_t *reply) {
       omitted++;
     bson_destroy(&doc);
   }
-  if (omitted > 0) append_text(x->notes, arena_printf(x->arena, "%zu findings did not fit into the report.", omitted));
+  if (omitted > 0)
+    bson_array_add_str(&x->notes, arena_printf(x->arena, "%zu findings did not fit into the report.", omitted));
   BSON_APPEND_ARRAY(reply, "findings", list.bson);
   BSON_APPEND_ARRAY(reply, "suspects", suspects.bson);
   BSON_APPEND_ARRAY(reply, "spared", spared.bson);
@@ -391,8 +395,8 @@ static void note_unused_rules(struct report *x, bson_t *reply) {
   if (n > NAMED_IN_NOTE) named = arena_printf(x->arena, "%s and %zu more", named, n - NAMED_IN_NOTE);
   if (n > 0 && n == with_key) BSON_APPEND_UTF8(reply, "unmatchedRules", named);
   if (n > 0)
-    append_text(
-        x->notes,
+    bson_array_add_str(
+        &x->notes,
         arena_printf(
             x->arena,
             "No recorded collection got its key from the %s for %s. Check the spelling and the order of the rules.",
@@ -402,25 +406,27 @@ static void note_unused_rules(struct report *x, bson_t *reply) {
 static void append_notes(struct report *x, bson_t *reply) {
   struct arena *a = x->arena;
   if (!testing_of(x->r)->settings.record && x->all->operations == 0)
-    append_text(x->notes, "Recording is off. Turn it on with {shardletConfigure: 1, record: true}.");
+    bson_array_add_str(&x->notes, "Recording is off. Turn it on with {shardletConfigure: 1, record: true}.");
   if (x->all->operations > 0) note_unused_rules(x, reply);
   if (x->n_unjudged > 0) {
     const char *more =
         x->n_unjudged > NAMED_IN_NOTE ? arena_printf(a, " and %zu more", x->n_unjudged - NAMED_IN_NOTE) : "";
-    append_text(x->notes, arena_printf(a,
-                                       "There is too little data to judge how the keys of %s%s distribute inserts. A "
-                                       "collection needs at least %d documents.",
-                                       buf_str(&x->unjudged), more, ENOUGH_SAMPLES));
+    bson_array_add_str(&x->notes,
+                       arena_printf(a,
+                                    "There is too little data to judge how the keys of %s%s distribute inserts. A "
+                                    "collection needs at least %d documents.",
+                                    buf_str(&x->unjudged), more, ENOUGH_SAMPLES));
   }
   if (x->all->overflow > 0) {
-    append_text(x->notes, arena_printf(a,
-                                       "The limit of 10,000 shapes, or of the size of a shape, was reached. %" PRId64
-                                       " operations were counted without their shapes.",
-                                       x->all->overflow));
+    bson_array_add_str(&x->notes,
+                       arena_printf(a,
+                                    "The limit of 10,000 shapes, or of the size of a shape, was reached. %" PRId64
+                                    " operations were counted without their shapes.",
+                                    x->all->overflow));
   }
   BSON_APPEND_BOOL(reply, "recording", testing_of(x->r)->settings.record);
   doc_append_num(reply, "overflow", x->all->overflow);
-  BSON_APPEND_ARRAY(reply, "notes", x->notes);
+  BSON_APPEND_ARRAY(reply, "notes", x->notes.bson);
 }
 
 static void note_used_rule(struct report *x, struct collection_record *c) {
@@ -439,7 +445,8 @@ static void append_totals(struct report *x, bson_t *reply) {
   doc_append_num(reply, "transactions", all->transactions);
   doc_append_num(reply, "testOperations", all->from_tests + all->clean_ups);
   BSON_APPEND_BOOL(reply, "testsAreApplication", adopt);
-  if (adopt) append_text(x->notes, "All operations came from test files, so the tests are treated as the application.");
+  if (adopt)
+    bson_array_add_str(&x->notes, "All operations came from test files, so the tests are treated as the application.");
 }
 
 static bool build(struct report *x, bson_t *reply, struct error *err) {
@@ -466,7 +473,7 @@ bool run_report(struct request *r, bson_t *reply, struct error *err) {
   struct report x = {.r = r,
                      .arena = a,
                      .all = records_new(),
-                     .notes = arena_bson(a),
+                     .notes = {.bson = arena_bson(a)},
                      .collections.bson = arena_bson(a),
                      .families = map_new(),
                      .family_of = map_new(),

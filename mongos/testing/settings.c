@@ -4,6 +4,7 @@
 #include "common/base/clock.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/testing/internal.h"
 
@@ -211,12 +212,12 @@ static bool store(struct request *r, const bson_t *changes, struct error *err) {
 }
 
 static void append_settings(struct arena *a, const struct testing_settings *s, bson_t *reply) {
-  bson_t *reject = arena_bson(a);
+  struct bson_array reject = {.bson = arena_bson(a)};
   for (enum finding_kind kind = 0; kind < FINDING_KINDS; kind++) {
-    if (s->reject & 1U << kind) append_text(reject, finding_kind_name(kind));
+    if (s->reject & 1U << kind) bson_array_add_str(&reject, finding_kind_name(kind));
   }
   BCON_APPEND(reply, "shardAll", BCON_BOOL(s->shard_all), "shardKeys", BCON_ARRAY((bson_t *)s->shard_keys), "record",
-              BCON_BOOL(s->record), "reject", BCON_ARRAY(reject), "strict", BCON_BOOL(s->strict), "seed",
+              BCON_BOOL(s->record), "reject", BCON_ARRAY(reject.bson), "strict", BCON_BOOL(s->strict), "seed",
               BCON_INT64(s->seed), "chaos", BCON_ARRAY((bson_t *)s->chaos), "testFiles",
               BCON_ARRAY((bson_t *)s->test_files));
   if (s->repl_set[0] != '\0') BSON_APPEND_UTF8(reply, "replSet", s->repl_set);

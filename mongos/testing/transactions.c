@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/path.h"
 #include "mongos/testing/internal.h"
 #include "mongos/transactions/transaction.h"
@@ -93,10 +94,11 @@ static uint64_t key_value_of(const struct statement *s, const struct shard_key *
 }
 
 static struct finding describe_crossing(struct arena *a, const struct observed_transaction *x, const char *ns) {
-  bson_t *shape = arena_bson(a), *list = arena_bson(a);
-  for (size_t i = 0; i < x->written.n && i < SHOWN_NAMESPACES; i++) append_text(list, x->written.list[i]);
-  if (!contains(&x->written, ns)) append_text(list, ns);
-  BSON_APPEND_ARRAY(shape, "writes", list);
+  bson_t *shape = arena_bson(a);
+  struct bson_array list = {.bson = arena_bson(a)};
+  for (size_t i = 0; i < x->written.n && i < SHOWN_NAMESPACES; i++) bson_array_add_str(&list, x->written.list[i]);
+  if (!contains(&x->written, ns)) bson_array_add_str(&list, ns);
+  BSON_APPEND_ARRAY(shape, "writes", list.bson);
   return (struct finding){
       .kind = FINDING_CROSS_SHARD_TRANSACTION,
       .ns = x->written.n > 0 ? x->written.list[0] : ns,

@@ -5,6 +5,7 @@
 
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number, enum transaction_state state,
                        const bson_t *read_concern) {
@@ -111,22 +112,18 @@ bool transaction_can_commit(struct transaction *t, struct error *err) {
 }
 
 static void append_writers(const struct transaction *t, bson_t *body) {
-  bson_t list, element;
-  uint32_t n = 0;
-  bson_append_array_begin(body, "participants", -1, &list);
+  bson_t element;
+  struct bson_array list = BSON_ARRAY_BEGIN(body, "participants");
   for (size_t i = 0; i < t->n; i++) {
     const struct participant *p = &t->participants[i];
     if (!p->wrote) continue;
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string(n++, &key, text, sizeof text);
-    bson_append_document_begin(&list, key, (int)len, &element);
+    bson_array_begin_doc(&list, &element);
     bson_append_utf8(&element, "shardId", -1, p->shard, -1);
     bson_append_int64(&element, "statements", -1, p->statements);
     if (p->written_mb) bson_append_int64(&element, "writtenMB", -1, p->written_mb);
-    bson_append_document_end(&list, &element);
+    bson_array_end_doc(&list, &element);
   }
-  bson_append_array_end(body, &list);
+  bson_array_end(body, &list);
 }
 
 // Each request has the number of statements that the shard has acknowledged, and the shard rejects a different number

@@ -10,6 +10,7 @@
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/remote/realistic.h"
 #include "common/service/logical_sessions.h"
 #include "mongos/routing/forward.h"
@@ -302,24 +303,21 @@ void transactions_leave(struct request *r, bson_t *reply, const struct error *er
 // --- currentOp ---
 
 static void describe(const struct transaction *t, bson_t *doc) {
-  bson_t list, element;
+  bson_t element;
   transaction_append_parameters(doc, "parameters", t->number, t->read_concern);
   transaction_times_append(&t->times, doc);
   bson_append_int32(doc, "numParticipants", -1, (int32_t)t->n);
-  bson_append_array_begin(doc, "participants", -1, &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(doc, "participants");
   for (size_t i = 0; i < t->n; i++) {
     const struct participant *p = &t->participants[i];
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_document_begin(&list, key, (int)len, &element);
+    bson_array_begin_doc(&list, &element);
     bson_append_utf8(&element, "name", -1, p->shard, -1);
     bson_append_bool(&element, "coordinator", -1,
                      t->recovery_shard != NULL && strcmp(t->recovery_shard, p->shard) == 0);
     bson_append_bool(&element, "readOnly", -1, !p->wrote);
-    bson_append_document_end(&list, &element);
+    bson_array_end_doc(&list, &element);
   }
-  bson_append_array_end(doc, &list);
+  bson_array_end(doc, &list);
   size_t writers = transaction_writers(t);
   bson_append_int32(doc, "numReadOnlyParticipants", -1, (int32_t)(t->n - writers));
   bson_append_int32(doc, "numNonReadOnlyParticipants", -1, (int32_t)writers);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 struct coverage {
   struct covered {
@@ -95,17 +96,15 @@ static void append_key(bson_t *to, const char *name, struct key k) {
 
 // As common/node/crud/write_batch.h has them.
 static bson_t *ranges_document(const struct selection *s) {
-  bson_t *array = arena_bson(s->ranges.arena), range;
+  bson_t range;
+  struct bson_array array = {.bson = arena_bson(s->ranges.arena)};
   for (size_t i = 0; i < s->ranges.n; i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_document_begin(array, key, -1, &range);
+    bson_array_begin_doc(&array, &range);
     append_key(&range, "min", s->ranges.list[i].min);
     if (key_compare(s->ranges.list[i].max, s->last) != 0) append_key(&range, "max", s->ranges.list[i].max);
-    bson_append_document_end(array, &range);
+    bson_array_end_doc(&array, &range);
   }
-  return array;
+  return array.bson;
 }
 
 static bool same_key(const struct chunk_map *a, const struct chunk_map *b) {
@@ -113,21 +112,21 @@ static bool same_key(const struct chunk_map *a, const struct chunk_map *b) {
 }
 
 // Ranges of another key cannot be subtracted: the shard looks at each document.
-static void append_done(bson_t *array, struct arena *a, const struct covered *done) {
+static void append_done(struct bson_array *array, struct arena *a, const struct covered *done) {
   struct selection s = {.shard = done->shard, .ranges = {.arena = a}};
   bson_t element;
   chunk_map_all(done->map, select_own, &s);
-  bson_append_document_begin(array, arena_printf(a, "%u", bson_count_keys(array)), -1, &element);
+  bson_array_begin_doc(array, &element);
   bson_append_document(&element, "key", -1, chunk_map_key(done->map)->pattern);
   bson_append_array(&element, "done", -1, ranges_document(&s));
-  bson_append_document_end(array, &element);
+  bson_array_end_doc(array, &element);
 }
 
 static const bson_t *what_is_left(const struct coverage *c, const struct chunk_map *m, const struct selection *s) {
-  bson_t *array = ranges_document(s);
+  struct bson_array array = bson_array_resume(ranges_document(s));
   for (size_t k = 0; k < c->n; k++)
-    if (!same_key(c->done[k].map, m)) append_done(array, s->ranges.arena, &c->done[k]);
-  return array;
+    if (!same_key(c->done[k].map, m)) append_done(&array, s->ranges.arena, &c->done[k]);
+  return array.bson;
 }
 
 void coverage_restrict(const struct coverage *c, struct arena *a, const struct chunk_map *m,

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/transactions/transaction.h"
 #include "mongos/writes/coverage.h"
 #include "mongos/writes/moved_document.h"
@@ -71,7 +72,7 @@ static bool any_only_one(const struct execution *x, const struct batch_child *c)
 }
 
 static bson_t *child_body(const struct execution *x, const struct batch_child *c) {
-  bson_t *body = arena_bson(x->r->op->arena), ids;
+  bson_t *body = arena_bson(x->r->op->arena);
   bson_concat(body, x->w->base);
   // The shard says of each statement whether it found a document (common/node/crud/write_batch.h).
   if (any_only_one(x, c)) bson_append_int64(body, "matchedOf", -1, (int64_t)c->n);
@@ -79,14 +80,9 @@ static bson_t *child_body(const struct execution *x, const struct batch_child *c
   // In a router's own transaction, the statement ids also order the change events of the shards.
   bool numbered = x->r->has_txn_number || (x->r->transaction != NULL && x->r->transaction->for_client != NULL);
   if (!numbered || !needs_stmt_ids(x, c)) return body;
-  bson_append_array_begin(body, "stmtIds", -1, &ids);
-  for (size_t i = 0; i < c->n; i++) {
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_int32(&ids, key, (int)len, x->w->statements[c->ops[i]].stmt_id);
-  }
-  bson_append_array_end(body, &ids);
+  struct bson_array ids = BSON_ARRAY_BEGIN(body, "stmtIds");
+  for (size_t i = 0; i < c->n; i++) bson_array_add_value(&ids, value_int32(x->w->statements[c->ops[i]].stmt_id));
+  bson_array_end(body, &ids);
   return body;
 }
 

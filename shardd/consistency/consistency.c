@@ -5,6 +5,7 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/sharding/shard_key.h"
 #include "shardd/consistency/ranges.h"
 #include "shardd/ddl/ddl_coordinator.h"
@@ -153,21 +154,20 @@ static bool check_index(void *ctx, const void *key, size_t len, void *spec) {
   const struct shard_list *shards = &t->check->shards;
   const char *name = doc_str(spec, "name", "");
   struct bson_array differences = {.bson = arena_bson(t->arena)};
-  bson_t *missing = arena_bson(t->arena);
-  unsigned n = 0;
+  struct bson_array missing = {.bson = arena_bson(t->arena)};
   for (size_t i = 0; i < shards->n; i++) {
     const bson_t *other = t->indexes[i] ? map_removes(t->indexes[i], name) : spec;
     if (other) {
       add_differences(spec, other, &differences);
       add_differences(other, spec, &differences);
     } else {
-      bson_append_utf8(missing, arena_printf(t->arena, "%u", n++), -1, shards->names[i], -1);
+      bson_array_add_str(&missing, shards->names[i]);
     }
   }
-  if (n || differences.n)
+  if (missing.n || differences.n)
     finding_add(&t->check->findings, t->ns, "InconsistentIndex",
                 "An index is not the same on all shards that have chunks",
-                BCON_NEW("info", "{", "missingFromShards", BCON_ARRAY(missing), "inconsistentProperties",
+                BCON_NEW("info", "{", "missingFromShards", BCON_ARRAY(missing.bson), "inconsistentProperties",
                          BCON_ARRAY(differences.bson), "indexName", BCON_UTF8(name), "}"));
   return true;
 }

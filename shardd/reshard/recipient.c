@@ -2,6 +2,7 @@
 #include "shardd/reshard/recipient.h"
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/work.h"
 #include "common/node/crud/write_batch.h"
 #include "common/query/index/index_form.h"
@@ -22,8 +23,7 @@ struct receiver {
   uint8_t uuid[16];
   int64_t donor, donors;
   bool last, appends;
-  bson_t *rejected;
-  uint32_t n_rejected;
+  struct bson_array rejected;
 };
 
 // The stored document that has the same _id as an element of the batch. `own` and `foreign` are false if none exists.
@@ -108,7 +108,7 @@ static enum step put_document(struct receiver *rx, struct collection *c, const b
   if (step == STEP_DONE && !indexes_check_limits(c, doc, err)) return STEP_FAILED;
   if (step == STEP_DONE) step = claim_keys(rx, c, doc, &old, err);
   if (step == STEP_FAILED && err->code == ERR_DuplicateKey && !rx->last) {
-    doc_append_value(rx->rejected, arena_printf(rx->scratch, "%u", rx->n_rejected++), &old.id);
+    bson_array_add_value(&rx->rejected, old.id);
     if (old.own) change_delete(write_changes(rx->w), c, old.file, old.rid, &old.id);
     return STEP_DONE;
   }
@@ -169,7 +169,7 @@ bool recipient_receive(struct request *r, bson_t *reply, struct error *err) {
                         .donors = doc_i64(r->body, "donors", 0),
                         .last = doc_bool(r->body, "last", false),
                         .appends = doc_bool(r->body, "appends", false),
-                        .rejected = arena_bson(r->op->arena)};
+                        .rejected = {.bson = arena_bson(r->op->arena)}};
   if (!doc_uuid(r->body, "id", rx.uuid) || rx.donor < 0 || rx.donor >= rx.donors || rx.donors > MAX_DONORS)
     return error_set(err, ERR_BadValue, "A batch requires the id of its resharding and the number of its donor");
   write_of_move(rx.w);
@@ -181,6 +181,6 @@ bool recipient_receive(struct request *r, bson_t *reply, struct error *err) {
       !apply_list(&rx, r->body, "records", put_record, err) || !write_commit(r->op, rx.w, err) ||
       (!write_last_index(rx.w) && !repl_barrier(r->op, n->repl, err)) || !store_all_read(n->store, unread, err))
     return false;
-  BSON_APPEND_ARRAY(reply, "refused", rx.rejected);
+  BSON_APPEND_ARRAY(reply, "refused", rx.rejected.bson);
   return true;
 }

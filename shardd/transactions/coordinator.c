@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/operation_internal.h"
@@ -101,20 +102,15 @@ static const struct participant *first_failed(const struct coordination *c) {
 }
 
 static const bson_t *decision_document(struct arena *a, const struct coordination *c) {
-  bson_t *doc = arena_bson(a), id, shards;
+  bson_t *doc = arena_bson(a), id;
   BSON_APPEND_DOCUMENT_BEGIN(doc, "_id", &id);
   doc_append_uuid(&id, "lsid", c->lsid);
   BSON_APPEND_INT64(&id, "txnNumber", c->txn_number);
   bson_append_document_end(doc, &id);
   doc_append_ts(doc, "time", c->time);
-  BSON_APPEND_ARRAY_BEGIN(doc, "shards", &shards);
-  for (size_t i = 0; i < c->n; i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    BSON_APPEND_UTF8(&shards, key, c->others[i].shard);
-  }
-  bson_append_array_end(doc, &shards);
+  struct bson_array shards = BSON_ARRAY_BEGIN(doc, "shards");
+  for (size_t i = 0; i < c->n; i++) bson_array_add_str(&shards, c->others[i].shard);
+  bson_array_end(doc, &shards);
   return doc;
 }
 

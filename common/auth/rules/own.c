@@ -5,6 +5,7 @@
 #include "common/auth/names.h"
 #include "common/auth/rules/rules.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 // --- cursors ---
 
@@ -83,19 +84,20 @@ const bson_t *own_sessions_filter(struct check *c, const char *path) {
 // A session is named by the client's id for it, or as currentOp shows it.
 bool check_sessions(struct check *c) {
   bool any = !strcmp(c->r->name, "killSessions") && may(c, RESOURCE_CLUSTER, "killAnySession");
-  bson_t *named = arena_bson(c->arena), lsid;
+  bson_t lsid;
+  struct bson_array named = {.bson = arena_bson(c->arena)};
   bson_iter_t it;
   uint8_t id[16];
-  size_t n = 0;
   if (!BSON_ITER_HOLDS_ARRAY(&c->r->first)) return true; // for the handler to refuse
   for (bson_iter_recurse(&c->r->first, &it); bson_iter_next(&it);) {
-    if (n > MESSAGE_MAX_STATEMENTS) return error_set(c->err, ERR_InvalidLength, "Too many sessions are named at once");
+    if (named.n > MESSAGE_MAX_STATEMENTS)
+      return error_set(c->err, ERR_InvalidLength, "Too many sessions are named at once");
     iter_doc(&lsid, &it);
-    if (any) doc_append_iter(named, arena_printf(c->arena, "%zu", n++), &it);
+    if (any) bson_array_add_iter(&named, &it);
     if (doc_uuid(&lsid, "id", id) && memcmp(id, c->user->identity, OWNER_BYTES) != 0) own_session(c, &lsid);
-    doc_append_iter(named, arena_printf(c->arena, "%zu", n++), &it);
+    bson_array_add_iter(&named, &it);
   }
-  replace_field(c, c->r->name, value_array(named));
+  replace_field(c, c->r->name, value_array(named.bson));
   return true;
 }
 
@@ -149,10 +151,11 @@ bool check_kill_op(struct check *c) {
 
 // Lets the command list these names only, and with `pattern` (may be NULL) those that match it.
 static void narrow_list(struct check *c, const struct names *names, const char *pattern) {
-  bson_t *list = arena_bson(c->arena), *filter = arena_bson(c->arena), given;
-  for (size_t i = 0; i < names->n; i++) bson_append_utf8(list, arena_printf(c->arena, "%zu", i), -1, names->ids[i], -1);
-  if (pattern) bson_append_regex(list, arena_printf(c->arena, "%zu", names->n), -1, pattern, "");
-  BSON_APPEND_DOCUMENT(filter, "name", joined(c, "$in", list));
+  bson_t *filter = arena_bson(c->arena), given;
+  struct bson_array list = {.bson = arena_bson(c->arena)};
+  for (size_t i = 0; i < names->n; i++) bson_array_add_str(&list, names->ids[i]);
+  if (pattern) bson_append_regex(list.bson, bson_array_next_key(&list), -1, pattern, "");
+  BSON_APPEND_DOCUMENT(filter, "name", joined(c, "$in", list.bson));
   bool filtered = doc_doc(c->body, "filter", &given);
   replace_field(c, "filter", value_doc(joined(c, "$and", both(c, filter, filtered ? &given : NULL))));
 }

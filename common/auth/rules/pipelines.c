@@ -3,6 +3,7 @@
 
 #include "common/auth/rules/rules.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/query/pipeline/pipeline.h"
 
 // A stage at its place.
@@ -70,17 +71,16 @@ static bool check_catalog(struct check *c, const struct step *s) {
 
 // Puts a $match behind the request's first stage.
 static bool narrow(struct check *c, const bson_t *filter) {
-  bson_t stages, *narrowed = arena_bson(c->arena);
+  bson_t stages;
+  struct bson_array narrowed = {.bson = arena_bson(c->arena)};
   bson_iter_t it;
-  size_t n = 0;
   (void)doc_doc(c->body, "pipeline", &stages);
   for (bson_iter_init(&it, &stages); bson_iter_next(&it);) {
-    doc_append_iter(narrowed, arena_printf(c->arena, "%zu", n++), &it);
-    if (n > 1) continue;
-    BCON_APPEND(narrowed, "1", "{", "$match", BCON_DOCUMENT((bson_t *)filter), "}");
-    n++;
+    bson_array_add_iter(&narrowed, &it);
+    if (narrowed.n == 1)
+      BCON_APPEND(narrowed.bson, bson_array_next_key(&narrowed), "{", "$match", BCON_DOCUMENT((bson_t *)filter), "}");
   }
-  replace_field(c, "pipeline", value_array(narrowed));
+  replace_field(c, "pipeline", value_array(narrowed.bson));
   return true;
 }
 

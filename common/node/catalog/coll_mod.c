@@ -9,6 +9,7 @@
 #include "common/base/strict.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/clustered.h"
 #include "common/node/catalog/ddl_evaluate.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -167,47 +168,43 @@ struct duplicates {
   const struct index *index;
   struct scan *scan;
   struct arena *arena;
-  struct buf previous;            // the key of the previous row
-  struct map *by_key;             // index key -> an element of `groups`
-  bson_t *groups[MAX_VIOLATIONS]; // arrays of the _ids that have the same key
-  uint32_t sizes[MAX_VIOLATIONS];
+  struct buf previous;                      // the key of the previous row
+  struct map *by_key;                       // index key -> an element of `groups`
+  struct bson_array groups[MAX_VIOLATIONS]; // arrays of the _ids that have the same key
   uint32_t n;
   size_t bytes;
   bool full; // the reply has no room for more
 };
 
-static void add_id(struct duplicates *d, size_t group, const bson_t *doc) {
-  char text[16];
-  const char *name;
+static void add_id(struct duplicates *d, struct bson_array *ids, const bson_t *doc) {
   bson_value_t id;
-  bson_t *ids = d->groups[group];
-  size_t before = ids->len;
-  bson_uint32_to_string(d->sizes[group]++, &name, text, sizeof text);
-  if (doc_value(doc, "_id", &id)) doc_append_value(ids, name, &id);
-  d->bytes += ids->len - before;
+  size_t before = ids->bson->len;
+  const char *key = bson_array_next_key(ids);
+  if (doc_value(doc, "_id", &id)) doc_append_value(ids->bson, key, &id);
+  d->bytes += ids->bson->len - before;
   d->full = d->bytes > MAX_VIOLATION_BYTES;
 }
 
 // Adds `doc` to the group of its key. A new group begins with `first`.
 static void add_violation(struct duplicates *d, struct key key, const bson_t *first, const bson_t *doc) {
-  bson_t **group = map_get(d->by_key, key.data, key.len);
+  struct bson_array *group = map_get(d->by_key, key.data, key.len);
   if (!group) {
     d->full = d->n == MAX_VIOLATIONS;
     if (d->full) return;
-    group = &d->groups[d->n];
-    *group = arena_bson(d->arena);
+    group = &d->groups[d->n++];
+    *group = (struct bson_array){.bson = arena_bson(d->arena)};
     (void)map_put(d->by_key, key.data, key.len, group);
-    add_id(d, d->n++, first);
+    add_id(d, group, first);
   }
-  add_id(d, (size_t)(group - d->groups), doc);
+  add_id(d, group, doc);
 }
 
 // Returns the groups as [{ids: [_id, ...]}, ...].
 static const bson_t *list_violations(const struct duplicates *d) {
-  bson_t *list = arena_bson(d->arena);
+  struct bson_array list = {.bson = arena_bson(d->arena)};
   for (uint32_t i = 0; i < d->n; i++)
-    BCON_APPEND(list, arena_printf(d->arena, "%u", i), "{", "ids", BCON_ARRAY(d->groups[i]), "}");
-  return list;
+    BCON_APPEND(list.bson, bson_array_next_key(&list), "{", "ids", BCON_ARRAY(d->groups[i].bson), "}");
+  return list.bson;
 }
 
 // The scan returns the rows of all files in key order, so duplicates are adjacent. The previous document may have lost

@@ -7,6 +7,7 @@
 #include "common/base/map.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
@@ -32,19 +33,13 @@ static const char *target_of(struct arena *a, const char *ns, const bson_t *opti
 
 // The stages of a view on a view come behind that one's.
 static const bson_t *joined(struct arena *a, const bson_t *first, const bson_t *second) {
-  bson_t *out = arena_bson(a);
-  uint32_t n = 0;
+  struct bson_array out = {.bson = arena_bson(a)};
   const bson_t *parts[] = {first, second};
   for (size_t i = 0; i < 2; i++) {
     bson_iter_t it;
-    for (bool more = bson_iter_init(&it, parts[i]); more && bson_iter_next(&it);) {
-      char text[16];
-      const char *key;
-      bson_uint32_to_string(n++, &key, text, sizeof text);
-      doc_append_iter(out, key, &it);
-    }
+    for (bool more = bson_iter_init(&it, parts[i]); more && bson_iter_next(&it);) bson_array_add_iter(&out, &it);
   }
-  return out;
+  return out.bson;
 }
 
 bool view_resolve(struct arena *a, struct store *s, const char *ns, struct resolved_view *out, struct error *err) {

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/requests/bulk_write.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/requests/request.h"
@@ -17,7 +18,7 @@ struct progress {
 static const bson_t *batch_body(struct arena *a, const struct bulk *b, size_t from, size_t n, const char *coll) {
   static const char *const shared[] = {"ordered", "bypassDocumentValidation"};
   enum write_kind kind = b->ops[from].kind;
-  bson_t *body = arena_bson(a), list;
+  bson_t *body = arena_bson(a);
   bson_iter_t it;
   bson_append_utf8(body, write_command_name(kind), -1, coll, -1);
   BSON_APPEND_INT32(body, "stmtId", (int32_t)from);
@@ -25,9 +26,9 @@ static const bson_t *batch_body(struct arena *a, const struct bulk *b, size_t fr
   for (size_t i = 0; i < sizeof shared / sizeof *shared; i++)
     if (doc_get(b->r->body, shared[i], &it)) doc_append_iter(body, NULL, &it);
   if (kind != WRITE_INSERT && doc_get(b->r->body, "let", &it)) doc_append_iter(body, NULL, &it);
-  bson_append_array_begin(body, write_statements_field(kind), -1, &list);
-  for (size_t i = 0; i < n; i++) bson_append_document(&list, arena_printf(a, "%zu", i), -1, b->ops[from + i].as_sent);
-  bson_append_array_end(body, &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(body, write_statements_field(kind));
+  for (size_t i = 0; i < n; i++) bson_array_add(&list, b->ops[from + i].as_sent);
+  bson_array_end(body, &list);
   return body;
 }
 
@@ -71,9 +72,9 @@ bool bulk_write_run(struct request *r, bson_t *reply, struct error *err) {
   const struct bulk *b = &p.bulk;
   if (!bulk_parse(r, &p.bulk, err) || !op_in_batches(r->op, run_batch, &p, err)) return false;
   struct cursor *c = cursor_new(r, "admin.$cmd.bulkWrite");
-  bson_t *rows = arena_bson(c->arena);
-  for (size_t i = 0; i < b->n_rows; i++) bson_append_document(rows, arena_printf(b->arena, "%zu", i), -1, b->rows[i]);
-  cursor_from_array(c, rows);
+  struct bson_array rows = {.bson = arena_bson(c->arena)};
+  for (size_t i = 0; i < b->n_rows; i++) bson_array_add(&rows, b->rows[i]);
+  cursor_from_array(c, rows.bson);
   if (!cursor_reply(r, c, bulk_first_batch(b), false, reply, err)) return false;
   bulk_append_counts(b, reply);
   if (!r->transaction) node_write_concern(r, repl_last_applied(request_node(r)->repl).index, reply);

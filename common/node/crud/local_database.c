@@ -9,6 +9,7 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/work.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/update_step.h"
@@ -206,8 +207,9 @@ struct result {
   struct request *r;
   struct own_documents *documents;
   struct arena *arena;
-  bson_t *errors, *upserted;
-  uint32_t n_errors, n_upserted;
+  bson_t *errors;
+  uint32_t n_errors;
+  struct bson_array upserted;
   int32_t n, modified;
 };
 
@@ -244,16 +246,13 @@ static bool upsert(struct result *x, uint32_t i, const struct update_statement *
   const bson_t *doc;
   bson_t one;
   bson_value_t id;
-  char buffer[16];
-  const char *key;
   if (!update_upsert_document(s->update, x->arena, s->query.match, s->now_ms, &doc, err) ||
       !insert_one(x, doc, &id, err))
     return false;
-  bson_uint32_to_string(x->n_upserted++, &key, buffer, sizeof buffer);
-  BSON_APPEND_DOCUMENT_BEGIN(x->upserted, key, &one);
+  bson_array_begin_doc(&x->upserted, &one);
   BSON_APPEND_INT32(&one, "index", (int32_t)i);
   doc_append_value(&one, "_id", &id);
-  bson_append_document_end(x->upserted, &one);
+  bson_array_end_doc(&x->upserted, &one);
   x->n++;
   return true;
 }
@@ -304,7 +303,7 @@ static bool run_all(struct request *r, struct documents *given, struct result *x
   bool ordered = doc_bool(r->body, "ordered", true);
   *x = (struct result){.r = r, .documents = request_node(r)->own->documents, .arena = arena_child(r->op->arena)};
   x->errors = arena_bson(r->op->arena);
-  x->upserted = arena_bson(r->op->arena);
+  x->upserted.bson = arena_bson(r->op->arena);
   for (uint32_t i = 0; documents_next(given, &one); i++) {
     bool ok = !r->has_txn_number ||
               error_set(&why, ERR_IllegalOperation, "retryable writes is not supported for unreplicated ns: %s", r->ns);
@@ -336,7 +335,7 @@ bool own_update(struct request *r, struct documents *specs, bson_t *reply, struc
   struct result x;
   if (!run_all(r, specs, &x, update_statement, err)) return false;
   BSON_APPEND_INT32(reply, "n", x.n);
-  if (x.n_upserted) BSON_APPEND_ARRAY(reply, "upserted", x.upserted);
+  if (x.upserted.n) BSON_APPEND_ARRAY(reply, "upserted", x.upserted.bson);
   BSON_APPEND_INT32(reply, "nModified", x.modified);
   append_errors(&x, reply);
   return true;

@@ -8,6 +8,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/internal.h"
 #include "common/node/plans/reading.h"
@@ -54,8 +55,8 @@ struct hashed {
   struct map *wanted; // names; empty: all
   const char **names;
   size_t n, cap;
-  bson_t *uuids, *capped;
-  unsigned n_capped;
+  bson_t *uuids;
+  struct bson_array capped;
 };
 
 static bool add_name(struct hashed *h, const char *name) {
@@ -70,8 +71,7 @@ static bool add_collection(void *ctx, struct collection *c) {
   if (strcmp(c->db, h->r->db) != 0 || !c->traits->stored || namespace_is_aside(c->ns) || !add_name(h, c->name))
     return true;
   doc_append_uuid(h->uuids, c->name, c->uuid);
-  if (c->traits->capped)
-    bson_append_utf8(h->capped, arena_printf(h->r->op->arena, "%u", h->n_capped++), -1, c->name, -1);
+  if (c->traits->capped) bson_array_add_str(&h->capped, c->name);
   return true;
 }
 
@@ -99,7 +99,7 @@ bool db_hash_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   struct arena *a = r->op->arena;
   int64_t from = clock_mono_ms();
-  struct hashed h = {.r = r, .wanted = map_in_arena(a), .uuids = arena_bson(a), .capped = arena_bson(a)};
+  struct hashed h = {.r = r, .wanted = map_in_arena(a), .uuids = arena_bson(a), .capped = {.bson = arena_bson(a)}};
   EVP_MD_CTX *whole = md5_begin(a, err);
   if (!whole || !node_await_times(r, err) || !choose(&h, err)) return false;
   const struct view *view = view_begin(a, n->store, r->at_cluster_time, err);
@@ -116,7 +116,7 @@ bool db_hash_run(struct request *r, bson_t *reply, struct error *err) {
   md5_end(whole, text);
   BSON_APPEND_UTF8(reply, "host", n->host_port);
   BSON_APPEND_DOCUMENT(reply, "collections", hashes);
-  BSON_APPEND_ARRAY(reply, "capped", h.capped);
+  BSON_APPEND_ARRAY(reply, "capped", h.capped.bson);
   BSON_APPEND_DOCUMENT(reply, "uuids", h.uuids);
   BSON_APPEND_UTF8(reply, "md5", text);
   doc_append_num(reply, "timeMillis", clock_mono_ms() - from);

@@ -3,6 +3,7 @@
 #include "common/base/log.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
 #include "common/node/diagnostics/index_check.h"
@@ -15,7 +16,8 @@ struct validation {
   struct arena *arena;
   const struct collection *c; // NULL for a virtual collection
   int64_t records;
-  bson_t *keys_per_index, *details, *warnings, *errors;
+  bson_t *keys_per_index, *details;
+  struct bson_array warnings, errors;
   const bson_t *missing, *extra;
 };
 
@@ -35,18 +37,11 @@ static bool count_by_index(struct request *r, struct collection *c, const struct
   return !err->code;
 }
 
-static void append_text(bson_t *array, const char *text) {
-  char number[16];
-  const char *key;
-  bson_uint32_to_string(bson_count_keys(array), &key, number, sizeof number);
-  BSON_APPEND_UTF8(array, key, text);
-}
-
 // Reports an index. `consistent` is false if the caller has already added an error about it.
 static void report_index(struct validation *v, const struct index *i, int64_t keys, bool consistent) {
   struct error problem;
   bool usable = collation_check_available(i->form->collation, &problem) && index_check_rebuilt(v->c, i, &problem);
-  if (!usable) append_text(v->errors, problem.message);
+  if (!usable) bson_array_add_str(&v->errors, problem.message);
   doc_append_num(v->keys_per_index, i->name, keys);
   BCON_APPEND(v->details, i->name, "{", "valid", BCON_BOOL(usable && consistent), "}");
 }
@@ -65,18 +60,19 @@ static bool count_documents(struct request *r, struct collection *c, struct vali
     bool comparable = repl_last_applied(repl).index == from;
     report_index(v, x, keys, plausible || !comparable);
     if (plausible) continue;
-    append_text(comparable ? v->errors : v->warnings,
-                arena_printf(v->arena, "index %s gives %lld of %lld documents%s", x->name, (long long)keys,
-                             (long long)v->records, comparable ? "" : ", counted while others wrote"));
+    bson_array_add_str(comparable ? &v->errors : &v->warnings,
+                       arena_printf(v->arena, "index %s gives %lld of %lld documents%s", x->name, (long long)keys,
+                                    (long long)v->records, comparable ? "" : ", counted while others wrote"));
   }
   return true;
 }
 
 static void warn_of_entries(struct validation *v, const char *kind, int64_t n, const struct bson_array *listed) {
-  if (n) append_text(v->warnings, arena_printf(v->arena, "Detected %lld %s index entries.", (long long)n, kind));
+  if (n)
+    bson_array_add_str(&v->warnings, arena_printf(v->arena, "Detected %lld %s index entries.", (long long)n, kind));
   if (n > listed->n)
-    append_text(
-        v->errors,
+    bson_array_add_str(
+        &v->errors,
         arena_printf(v->arena, "Not all %s index entry inconsistencies are listed due to size limitations.", kind));
 }
 
@@ -93,11 +89,11 @@ static bool compare_keys(struct request *r, struct collection *c, struct validat
     missing += f->missing;
     extra += f->extra;
     if (f->missing || f->extra)
-      append_text(v->errors, arena_printf(v->arena, "Index with name '%s' has inconsistencies.", name));
+      bson_array_add_str(&v->errors, arena_printf(v->arena, "Index with name '%s' has inconsistencies.", name));
     if (f->duplicates)
-      append_text(v->errors,
-                  arena_printf(v->arena, "Unique index '%s' has duplicate key: %s (duplicates in this index: %lld)",
-                               name, f->first_duplicate, (long long)f->duplicates));
+      bson_array_add_str(
+          &v->errors, arena_printf(v->arena, "Unique index '%s' has duplicate key: %s (duplicates in this index: %lld)",
+                                   name, f->first_duplicate, (long long)f->duplicates));
     report_index(v, f->index, f->keys, !f->missing && !f->extra && !f->duplicates);
   }
   warn_of_entries(v, "missing", missing, &check.missing);
@@ -106,7 +102,7 @@ static bool compare_keys(struct request *r, struct collection *c, struct validat
 }
 
 static void append_result(const struct validation *v, const char *ns, bson_t *reply) {
-  bool valid = bson_empty(v->errors);
+  bool valid = bson_empty(v->errors.bson);
   BSON_APPEND_UTF8(reply, "ns", ns);
   if (v->c) doc_append_uuid(reply, "uuid", v->c->uuid);
   doc_append_num(reply, "nInvalidDocuments", 0);
@@ -116,8 +112,8 @@ static void append_result(const struct validation *v, const char *ns, bson_t *re
   BSON_APPEND_DOCUMENT(reply, "indexDetails", v->details);
   BSON_APPEND_BOOL(reply, "valid", valid);
   BSON_APPEND_BOOL(reply, "repaired", false);
-  BSON_APPEND_ARRAY(reply, "warnings", v->warnings);
-  BSON_APPEND_ARRAY(reply, "errors", v->errors);
+  BSON_APPEND_ARRAY(reply, "warnings", v->warnings.bson);
+  BSON_APPEND_ARRAY(reply, "errors", v->errors.bson);
   BSON_APPEND_ARRAY(reply, "extraIndexEntries", v->extra);
   BSON_APPEND_ARRAY(reply, "missingIndexEntries", v->missing);
   BSON_APPEND_ARRAY(reply, "corruptRecords", arena_bson(v->arena));
@@ -126,7 +122,7 @@ static void append_result(const struct validation *v, const char *ns, bson_t *re
       reply, "advice",
       "Remove any duplicates, and drop and recreate the affected indexes. Alternatively, empty this member's "
       "data directory and let it sync from a member whose collection is valid.");
-  log_warn("STORAGE", "Validation found errors", "namespace:s errors:b", ns, v->errors);
+  log_warn("STORAGE", "Validation found errors", "namespace:s errors:b", ns, v->errors.bson);
 }
 
 bool validate_run(struct request *r, bson_t *reply, struct error *err) {
@@ -145,8 +141,8 @@ bool validate_run(struct request *r, bson_t *reply, struct error *err) {
                          .c = c ? collection_hold(a, c) : NULL,
                          .keys_per_index = arena_bson(a),
                          .details = arena_bson(a),
-                         .warnings = arena_bson(a),
-                         .errors = arena_bson(a),
+                         .warnings = {.bson = arena_bson(a)},
+                         .errors = {.bson = arena_bson(a)},
                          .missing = arena_bson(a),
                          .extra = arena_bson(a)};
   if (c && !(full ? compare_keys : count_documents)(r, c, &v, err)) return false;

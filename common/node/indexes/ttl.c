@@ -8,6 +8,7 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/prepared_wait.h"
@@ -108,15 +109,12 @@ static struct key_range dates_until(struct arena *a, const struct index *i, int6
 }
 
 // The statement for one document: it must still be there and still have expired. (An _id stays as it is.)
-static void add_delete(bson_t *deletes, uint32_t at, const struct index *i, const bson_value_t *id, int64_t until) {
-  char text[16];
-  const char *name;
+static void add_delete(struct bson_array *deletes, const struct index *i, const bson_value_t *id, int64_t until) {
   bson_t statement, q, condition;
   bson_iter_t field;
   bson_iter_init(&field, i->key);
   bson_iter_next(&field);
-  bson_uint32_to_string(at, &name, text, sizeof text);
-  BSON_APPEND_DOCUMENT_BEGIN(deletes, name, &statement);
+  bson_array_begin_doc(deletes, &statement);
   BSON_APPEND_DOCUMENT_BEGIN(&statement, "q", &q);
   BSON_APPEND_DOCUMENT_BEGIN(&q, "_id", &condition);
   doc_append_value(&condition, "$eq", id);
@@ -134,7 +132,7 @@ static void add_delete(bson_t *deletes, uint32_t at, const struct index *i, cons
   }
   bson_append_document_end(&statement, &q);
   BSON_APPEND_INT32(&statement, "limit", 1);
-  bson_append_document_end(deletes, &statement);
+  bson_array_end_doc(deletes, &statement);
 }
 
 struct expiry {
@@ -146,32 +144,31 @@ struct expiry {
 };
 
 // Statements for the next documents of the scan, which is saved then.
-static uint32_t next_deletes(struct expiry *e, bson_t *deletes, bool *more, struct error *err) {
-  uint32_t n = 0;
+static void next_deletes(struct expiry *e, struct bson_array *deletes, bool *more, struct error *err) {
   struct scan_row row;
-  while (n < BATCH && (*more = scan_next(e->scan, &row, err))) {
+  while (deletes->n < BATCH && (*more = scan_next(e->scan, &row, err))) {
     if (prepared_changes_document(e->m->node, e->c, row.rid)) continue; // a later pass examines it again
     const bson_t *doc = scan_document(e->scan, &row);
     bson_value_t id;
-    if (doc && doc_value(doc, "_id", &id)) add_delete(deletes, n++, e->index, &id, e->until);
+    if (doc && doc_value(doc, "_id", &id)) add_delete(deletes, e->index, &id, e->until);
   }
   scan_save(e->scan);
-  return n;
 }
 
 static bool delete_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct expiry *e = ctx;
-  bson_t *cmd = arena_bson(op->arena), *deletes = arena_bson(op->arena), *reply = arena_bson(op->arena);
+  bson_t *cmd = arena_bson(op->arena), *reply = arena_bson(op->arena);
+  struct bson_array deletes = {.bson = arena_bson(op->arena)};
   const struct collection *now = store_collection_by_uuid(e->m->node->store, e->c->uuid);
   if (!now || strcmp(now->ns, e->c->ns) != 0) { // dropped or renamed: the next pass sees where it is
     *more = false;
     return true;
   }
-  uint32_t n = next_deletes(e, deletes, more, err);
+  next_deletes(e, &deletes, more, err);
   if (err->code) return false;
-  if (!n) return true;
+  if (!deletes.n) return true;
   BSON_APPEND_UTF8(cmd, "delete", e->c->name);
-  BSON_APPEND_ARRAY(cmd, "deletes", deletes);
+  BSON_APPEND_ARRAY(cmd, "deletes", deletes.bson);
   BSON_APPEND_BOOL(cmd, "ordered", false);
   // Under whatever placement is known when the documents are deleted.
   struct chunk_version any = chunk_version_ignored();

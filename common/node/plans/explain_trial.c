@@ -1,14 +1,11 @@
 #include "common/node/plans/explain_trial.h"
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/plans/trial.h"
 
-static void add(struct arena *a, bson_t *list, const bson_t *doc) {
-  BSON_APPEND_DOCUMENT(list, arena_printf(a, "%u", bson_count_keys(list)), doc);
-}
-
 void explain_rejected(struct arena *a, const struct trial *t, const struct tree_shape *shape, bson_t *out) {
-  bson_t *list = arena_bson(a);
+  struct bson_array list = {.bson = arena_bson(a)};
   for (size_t i = 0; t && i < t->n; i++) {
     if (&t->entrants[i] == t->winner) continue;
     struct plan_tree tree;
@@ -16,9 +13,9 @@ void explain_rejected(struct arena *a, const struct trial *t, const struct tree_
     plan_tree_make(&tree, t->x->query, &t->entrants[i].plan, shape);
     BSON_APPEND_BOOL(plan, "isCached", false);
     plan_tree_append(a, &tree, plan);
-    add(a, list, plan);
+    bson_array_add(&list, plan);
   }
-  BSON_APPEND_ARRAY(out, "rejectedPlans", list);
+  BSON_APPEND_ARRAY(out, "rejectedPlans", list.bson);
 }
 
 static const bson_t *tried(struct arena *a, const struct entrant *e, struct tree_shape shape) {
@@ -38,10 +35,10 @@ static const bson_t *tried(struct arena *a, const struct entrant *e, struct tree
 }
 
 void explain_tried(struct arena *a, const struct trial *t, const struct tree_shape *shape, bson_t *out) {
-  bson_t *list = arena_bson(a);
-  if (t) add(a, list, tried(a, t->winner, *shape));
+  struct bson_array list = {.bson = arena_bson(a)};
+  if (t) bson_array_add(&list, tried(a, t->winner, *shape));
   for (size_t i = 0; t && i < t->n; i++) {
-    if (&t->entrants[i] != t->winner) add(a, list, tried(a, &t->entrants[i], *shape));
+    if (&t->entrants[i] != t->winner) bson_array_add(&list, tried(a, &t->entrants[i], *shape));
   }
-  BSON_APPEND_ARRAY(out, "allPlansExecution", list);
+  BSON_APPEND_ARRAY(out, "allPlansExecution", list.bson);
 }

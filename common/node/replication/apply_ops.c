@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/internal.h"
 #include "common/node/replication/apply_ddl.h"
@@ -100,16 +101,10 @@ static bool apply_next(struct operation *op, void *ctx, bool *more, struct error
 }
 
 static void append_results(int32_t applied, bool ok, bson_t *to) {
-  bson_t results;
   BSON_APPEND_INT32(to, "applied", applied);
-  BSON_APPEND_ARRAY_BEGIN(to, "results", &results);
-  for (int32_t i = 0; i < applied; i++) {
-    char text[16];
-    const char *key;
-    (void)bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    BSON_APPEND_BOOL(&results, key, ok || i + 1 < applied);
-  }
-  bson_append_array_end(to, &results);
+  struct bson_array results = BSON_ARRAY_BEGIN(to, "results");
+  for (int32_t i = 0; i < applied; i++) bson_array_add_value(&results, value_bool(ok || i + 1 < applied));
+  bson_array_end(to, &results);
 }
 
 bool apply_ops_run(struct request *r, bson_t *reply, struct error *err) {

@@ -10,6 +10,7 @@
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/internal.h"
 #include "common/repl/members/config.h"
 
@@ -41,15 +42,9 @@ struct round {
 };
 
 static void append_hosts(bson_t *to, const char *name, const struct initiation *i) {
-  bson_t list;
-  bson_append_array_begin(to, name, -1, &list);
-  for (size_t k = 0; k < i->n; k++) {
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string((uint32_t)k, &key, text, sizeof text);
-    bson_append_utf8(&list, key, (int)len, i->hosts[k], -1);
-  }
-  bson_append_array_end(to, &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(to, name);
+  for (size_t k = 0; k < i->n; k++) bson_array_add_str(&list, i->hosts[k]);
+  bson_array_end(to, &list);
 }
 
 void initiation_describe(const struct initiation *i, bson_t *reply) {
@@ -57,21 +52,18 @@ void initiation_describe(const struct initiation *i, bson_t *reply) {
 }
 
 static const bson_t *initial_config(struct arena *a, const struct initiation *i) {
-  bson_t *config = arena_bson(a), members, member;
+  bson_t *config = arena_bson(a), member;
   BSON_APPEND_UTF8(config, "_id", repl_set_name(i->node->repl));
   BSON_APPEND_INT32(config, "version", 1);
   if (!strcmp(i->node->program, "configsvr")) BSON_APPEND_BOOL(config, "configsvr", true);
-  BSON_APPEND_ARRAY_BEGIN(config, "members", &members);
+  struct bson_array members = BSON_ARRAY_BEGIN(config, "members");
   for (size_t k = 0; k < i->n; k++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)k, &key, text, sizeof text);
-    BSON_APPEND_DOCUMENT_BEGIN(&members, key, &member);
+    bson_array_begin_doc(&members, &member);
     BSON_APPEND_INT32(&member, "_id", (int32_t)k);
     BSON_APPEND_UTF8(&member, "host", i->hosts[k]);
-    bson_append_document_end(&members, &member);
+    bson_array_end_doc(&members, &member);
   }
-  bson_append_array_end(config, &members);
+  bson_array_end(config, &members);
   return config;
 }
 

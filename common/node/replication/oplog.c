@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/service/logical_sessions.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -308,21 +309,17 @@ static void append_operation(const struct operation_doc *d, bson_t *to) {
 }
 
 static void append_apply_ops(const struct conversion *x, bson_t *out) {
-  bson_t o, list, one;
-  uint32_t i = 0;
+  bson_t o, one;
   BSON_APPEND_UTF8(out, "op", "c");
   BSON_APPEND_UTF8(out, "ns", "admin.$cmd");
   BSON_APPEND_DOCUMENT_BEGIN(out, "o", &o);
-  BSON_APPEND_ARRAY_BEGIN(&o, "applyOps", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(&o, "applyOps");
   for (const struct operation_doc *d = x->first; d; d = d->next) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(i++, &key, text, sizeof text);
-    BSON_APPEND_DOCUMENT_BEGIN(&list, key, &one);
+    bson_array_begin_doc(&list, &one);
     append_operation(d, &one);
-    bson_append_document_end(&list, &one);
+    bson_array_end_doc(&list, &one);
   }
-  bson_append_array_end(&o, &list);
+  bson_array_end(&o, &list);
   if (x->in_transaction && x->part.left) BSON_APPEND_BOOL(&o, "partialTxn", true);
   bson_append_document_end(out, &o);
   if (x->of_move) BSON_APPEND_BOOL(out, "fromMigrate", true);

@@ -4,6 +4,7 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/streams/output.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
@@ -101,16 +102,17 @@ bool change_stream_explain(struct request *r, const char *ns, const bson_t *stag
                            struct error *err) {
   struct arena *a = r->op->arena;
   struct change_stream *s = arena_zalloc(a, sizeof *s);
-  bson_t *cursor = arena_bson(a), *list = arena_bson(a);
+  bson_t *cursor = arena_bson(a);
+  struct bson_array list = {.bson = arena_bson(a)};
   bson_iter_t it;
   BCON_APPEND(cursor, "queryPlanner", "{", "namespace", "local.oplog.rs", "winningPlan", "{", "stage", "COLLSCAN",
               "direction", "forward", "}", "rejectedPlans", "[", "]", "}");
   if (!set_up(s, stream_explained(r, r->body), a, ns, stages, err)) return false;
   if (execute && !append_execution(r->op, s, cursor, err)) return false;
-  BCON_APPEND(list, "0", "{", "$cursor", BCON_DOCUMENT(cursor), "}");
+  BCON_APPEND(list.bson, bson_array_next_key(&list), "{", "$cursor", BCON_DOCUMENT(cursor), "}");
   bson_iter_init(&it, stages);
-  for (int i = 1; bson_iter_next(&it); i++) doc_append_iter(list, arena_printf(a, "%d", i), &it);
-  return BSON_APPEND_ARRAY(reply, "stages", list);
+  while (bson_iter_next(&it)) bson_array_add_iter(&list, &it);
+  return BSON_APPEND_ARRAY(reply, "stages", list.bson);
 }
 
 // --- what a router asks for when another shard has an event of that time ---

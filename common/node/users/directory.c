@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/concern_state.h"
 #include "common/node/concern_limit.h"
 #include "common/node/internal.h"
@@ -50,8 +51,9 @@ void directory_roles_of(const bson_t *doc, struct names *out) {
 struct inheritance directory_inherit(struct operation *op, struct node *n, const struct names *roles) {
   struct arena *a = roles->arena;
   struct inheritance all = {.roles.arena = a, .privileges = privileges_new(a), .restrictions = arena_bson(a)};
+  struct bson_array restrictions = {.bson = all.restrictions};
   for (size_t i = 0; i < roles->n; i++) names_add(&all.roles, roles->ids[i]);
-  for (size_t i = 0, lists = 0; i < all.roles.n && op_yield_if_due(op, NULL); i++) { // which grows meanwhile
+  for (size_t i = 0; i < all.roles.n && op_yield_if_due(op, NULL); i++) { // which grows meanwhile
     const char *id = all.roles.ids[i];
     const bson_t *doc = builtin_role_exists(id) ? NULL : directory_find(n, a, ROLES_NS, id);
     bson_t list;
@@ -60,7 +62,7 @@ struct inheritance directory_inherit(struct operation *op, struct node *n, const
     directory_roles_of(doc, &all.roles);
     if (doc_doc(doc, "privileges", &list)) (void)privileges_parse(op, all.privileges, &list, NULL);
     if (doc_doc(doc, "authenticationRestrictions", &list) && !bson_empty(&list))
-      doc_append_array(all.restrictions, arena_printf(a, "%zu", lists++), &list);
+      bson_array_add_value(&restrictions, value_array(&list));
   }
   return all;
 }

@@ -5,6 +5,7 @@
 
 #include "common/auth/builtin_roles.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
@@ -40,9 +41,9 @@ static const bson_t *describe_user(struct operation *op, struct node *n, struct 
   if (root && !strcmp(id, doc_str(root, "_id", ""))) stored = root;
   if (!stored) return NULL;
   struct names roles = {.arena = a};
-  bson_t *out = arena_bson(a), *mechanisms = arena_bson(a), list;
+  bson_t *out = arena_bson(a), list;
+  struct bson_array mechanisms = {.bson = arena_bson(a)};
   bson_iter_t it;
-  size_t k = 0;
   BSON_APPEND_UTF8(out, "_id", id);
   copy_field(stored, "userId", out);
   id_append(id, "user", out);
@@ -51,9 +52,8 @@ static const bson_t *describe_user(struct operation *op, struct node *n, struct 
   directory_roles_of(stored, &roles);
   names_append_roles(&roles, NULL, out, "roles");
   list_of(stored, "credentials", &list);
-  for (bson_iter_init(&it, &list); bson_iter_next(&it);)
-    bson_append_utf8(mechanisms, arena_printf(a, "%zu", k++), -1, bson_iter_key(&it), -1);
-  BSON_APPEND_ARRAY(out, "mechanisms", mechanisms);
+  for (bson_iter_init(&it, &list); bson_iter_next(&it);) bson_array_add_str(&mechanisms, bson_iter_key(&it));
+  BSON_APPEND_ARRAY(out, "mechanisms", mechanisms.bson);
   if (!shown.privileges && !shown.restrictions) return out;
   struct inheritance all = directory_inherit(op, n, &roles);
   list_of(stored, "authenticationRestrictions", &list);
@@ -116,21 +116,23 @@ static bool describe_steadily(struct operation *op, struct node *n, struct arena
 static bool append_all(struct request *r, const struct names *ids, describer *describe, const char *field,
                        bson_t *reply, struct error *err) {
   struct arena *scratch = arena_child(r->op->arena);
-  bson_t *array = arena_bson(r->op->arena), given;
+  bson_t given;
+  struct bson_array array = {.bson = arena_bson(r->op->arena)};
   list_of(r->body, "filter", &given);
   const struct match *filter =
       match_parse_without_where(r->op->arena, &given, &(struct match_options){.budget = work_yielding(r->op)}, err);
   if (!filter) return false;
-  for (size_t i = 0, n = 0; i < ids->n; i++) {
+  for (size_t i = 0; i < ids->n; i++) {
     const bson_t *doc;
     if (!describe_steadily(r->op, request_node(r), scratch, describe, ids->ids[i], shown_by(r->body), &doc, err))
       return false;
-    if (doc && match_doc(filter, doc)) bson_append_document(array, arena_printf(scratch, "%zu", n++), -1, doc);
+    if (doc && match_doc(filter, doc)) bson_array_add(&array, doc);
     arena_reset(scratch);
-    if (array->len > DOC_MAX_BYTES) return error_set(err, ERR_BSONObjectTooLarge, "Too many %s for one reply", field);
+    if (array.bson->len > DOC_MAX_BYTES)
+      return error_set(err, ERR_BSONObjectTooLarge, "Too many %s for one reply", field);
     if (!match_ok(filter, err) || !op_yield_if_due(r->op, err)) return false;
   }
-  return op_check(r->op, err) && BSON_APPEND_ARRAY(reply, field, array);
+  return op_check(r->op, err) && BSON_APPEND_ARRAY(reply, field, array.bson);
 }
 
 bool users_info_run(struct request *r, bson_t *reply, struct error *err) {

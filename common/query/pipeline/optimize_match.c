@@ -3,6 +3,7 @@
 //
 // Invariant: a condition passes a stage only if it says the same of a document before the stage and of all that the
 // stage makes of it. One that may fail ($expr) never gets to see a document that it would not have seen.
+#include "common/bson/doc_array.h"
 #include "common/query/pipeline/dependencies.h"
 #include "common/query/projection_internal.h"
 
@@ -98,14 +99,15 @@ static void append_renamed(bson_t *to, const struct condition *c, const char *na
 }
 
 static bson_value_t put_together(struct arena *a, const struct conditions *all) {
-  bson_t *list = arena_bson(a), *filter = arena_bson(a);
+  bson_t *filter = arena_bson(a);
+  struct bson_array list = {.bson = arena_bson(a)};
   for (size_t i = 0; i < all->n; i++) {
     bson_t *one = arena_bson(a);
     append_renamed(one, &all->list[i], all->list[i].name, &all->list[i].operand);
     if (all->n == 1) return value_doc(one);
-    BSON_APPEND_DOCUMENT(list, arena_printf(a, "%zu", i), one);
+    bson_array_add(&list, one);
   }
-  BSON_APPEND_ARRAY(filter, "$and", list);
+  BSON_APPEND_ARRAY(filter, "$and", list.bson);
   return value_doc(filter);
 }
 

@@ -1,4 +1,5 @@
 // The stages at the ends of a pipeline, whose work its caller does or may take over.
+#include "common/bson/doc_array.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/projection_internal.h"
 #include "common/query/transform.h"
@@ -22,16 +23,11 @@ const bson_t *pipeline_take_match(struct pipeline *p) {
     const bson_value_t *filter = &p->stages[from]->spec;
     return arena_bson_view(p->arena, filter->value.v_doc.data, filter->value.v_doc.data_len);
   }
-  bson_t *all = arena_bson(p->arena), list;
+  bson_t *all = arena_bson(p->arena);
   if (p->first == from) return all;
-  bson_append_array_begin(all, "$and", -1, &list);
-  for (size_t i = from; i < p->first; i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)(i - from), &key, text, sizeof text);
-    doc_append_value(&list, key, &p->stages[i]->spec);
-  }
-  bson_append_array_end(all, &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(all, "$and");
+  for (size_t i = from; i < p->first; i++) bson_array_add_value(&list, p->stages[i]->spec);
+  bson_array_end(all, &list);
   return all;
 }
 

@@ -1,4 +1,5 @@
 // A pipeline as explain shows it.
+#include "common/bson/doc_array.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/projection_internal.h"
 
@@ -35,11 +36,12 @@ static void describe_effort(const struct spill *spill, struct stage_effort effor
 }
 
 void pipeline_describe(const struct pipeline *p, bson_t *array) {
+  struct bson_array stages = {.bson = array};
   struct stage_effort effort = p->source_effort;
   for (size_t i = p->first; i < p->n; i++) {
     const struct stage *s = p->stages[i];
     bson_t stage;
-    BSON_APPEND_DOCUMENT_BEGIN(array, arena_printf(p->arena, "%zu", i - p->first), &stage);
+    bson_array_begin_doc(&stages, &stage);
     if (stage_facets_of(s))
       describe_facets(s, &stage);
     else if (s->type->describe)
@@ -48,7 +50,7 @@ void pipeline_describe(const struct pipeline *p, bson_t *array) {
       doc_append_value(&stage, s->type->name, &s->spec);
     if (s->type->next && !s->absorbed) effort = s->effort; // else it passes on what it gets
     if (p->watched) describe_effort(&s->spill, effort, &stage);
-    bson_append_document_end(array, &stage);
+    bson_array_end_doc(&stages, &stage);
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 // --- the error ---
 
@@ -36,43 +37,30 @@ bool view_of_error(struct arena *a, const struct error *err, struct resolved_vie
 
 // --- the command ---
 
-struct stages {
-  bson_t *list;
-  uint32_t n;
-};
-
-static void add_stage(struct stages *to, const char *name, const bson_value_t *v) {
-  char text[16];
-  const char *key;
+static void add_stage(struct bson_array *to, const char *name, const bson_value_t *v) {
   bson_t stage;
-  bson_uint32_to_string(to->n++, &key, text, sizeof text);
-  BSON_APPEND_DOCUMENT_BEGIN(to->list, key, &stage);
+  bson_array_begin_doc(to, &stage);
   doc_append_value(&stage, name, v);
-  bson_append_document_end(to->list, &stage);
+  bson_array_end_doc(to, &stage);
 }
 
-static void add_all(struct stages *to, const bson_t *array) {
+static void add_all(struct bson_array *to, const bson_t *array) {
   bson_iter_t it;
-  for (bool more = bson_iter_init(&it, array); more && bson_iter_next(&it);) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(to->n++, &key, text, sizeof text);
-    doc_append_iter(to->list, key, &it);
-  }
+  for (bool more = bson_iter_init(&it, array); more && bson_iter_next(&it);) bson_array_add_iter(to, &it);
 }
 
-static void add_document(struct stages *to, const char *name, const bson_t *command, const char *field) {
+static void add_document(struct bson_array *to, const char *name, const bson_t *command, const char *field) {
   bson_t doc;
   bson_value_t v;
   if (doc_value(command, field, &v) && doc_doc(command, field, &doc) && !bson_empty(&doc)) add_stage(to, name, &v);
 }
 
-static void add_count(struct stages *to, const char *name, int64_t n) {
+static void add_count(struct bson_array *to, const char *name, int64_t n) {
   bson_value_t v = value_int64(n);
   if (n > 0) add_stage(to, name, &v);
 }
 
-static void add_window(struct stages *to, const bson_t *command) {
+static void add_window(struct bson_array *to, const bson_t *command) {
   int64_t limit = doc_i64(command, "limit", 0);
   add_count(to, "$skip", doc_i64(command, "skip", 0));
   add_count(to, "$limit", limit < 0 ? -limit : limit);
@@ -96,7 +84,7 @@ static bool is_natural(const bson_t *command) {
   return doc_doc(command, "sort", &sort) && doc_has(&sort, "$natural");
 }
 
-static bool add_find(struct stages *to, const bson_t *command, struct error *err) {
+static bool add_find(struct bson_array *to, const bson_t *command, struct error *err) {
   if (!refuse_options(command, err)) return false;
   add_document(to, "$match", command, "filter");
   if (!is_natural(command)) add_document(to, "$sort", command, "sort");
@@ -105,14 +93,14 @@ static bool add_find(struct stages *to, const bson_t *command, struct error *err
   return true;
 }
 
-static void add_counting(struct stages *to, const bson_t *command) {
+static void add_counting(struct bson_array *to, const bson_t *command) {
   bson_value_t name = value_str("n");
   add_document(to, "$match", command, "query");
   add_window(to, command);
   add_stage(to, "$count", &name);
 }
 
-static void add_distinct(struct arena *a, struct stages *to, const bson_t *command) {
+static void add_distinct(struct arena *a, struct bson_array *to, const bson_t *command) {
   bson_t *reached = arena_bson(a);
   BCON_APPEND(reached, "value", "{", "$_distinctValues", "[", "$$ROOT", "{", "$literal",
               BCON_UTF8(doc_str(command, "key", "")), "}", "]", "}");
@@ -185,7 +173,7 @@ static const char *name_of(const bson_t *command) {
 bool view_command(struct arena *a, const bson_t *command, const struct resolved_view *v, const bson_t **out,
                   struct error *err) {
   const char *name = name_of(command);
-  struct stages stages = {.list = arena_bson(a)};
+  struct bson_array stages = {.bson = arena_bson(a)};
   bson_t *body = arena_bson(a), pipeline;
   if (!check_collation(a, command, v, err)) return false;
   add_all(&stages, v->pipeline);
@@ -194,7 +182,7 @@ bool view_command(struct arena *a, const bson_t *command, const struct resolved_
   if (!strcmp(name, "distinct")) add_distinct(a, &stages, command);
   if (!strcmp(name, "aggregate") && doc_doc(command, "pipeline", &pipeline)) add_all(&stages, &pipeline);
   BSON_APPEND_UTF8(body, "aggregate", strchr(v->ns, '.') + 1);
-  doc_append_array(body, "pipeline", stages.list);
+  doc_append_array(body, "pipeline", stages.bson);
   add_cursor(body, command);
   if (v->collation) {
     BSON_APPEND_DOCUMENT(body, "collation", v->collation);

@@ -1,19 +1,9 @@
 // Tells why a value does not satisfy a schema, in MongoDB's words.
 #include "common/query/schema/schema_explain.h"
 
+#include "common/bson/doc_array.h"
 #include "common/query/type_names.h"
 #include "common/query/values.h"
-
-static const char *element_name(uint32_t i, char text[16]) {
-  const char *name;
-  bson_uint32_to_string(i, &name, text, 16);
-  return name;
-}
-
-static void begin_element(bson_t *array, uint32_t i, bson_t *element) {
-  char text[16];
-  bson_append_document_begin(array, element_name(i, text), -1, element);
-}
 
 static void append_failures(const struct schema *s, size_t *room, const bson_value_t *v, bson_t *out) {
   bson_t list;
@@ -44,8 +34,8 @@ static bool is_idle(const struct rule *r) {
 }
 
 void schema_explain(const struct schema *s, size_t *room, const bson_value_t *v, bson_t *array) {
+  struct bson_array list = {.bson = array};
   enum { WORDS = 200 };
-  uint32_t n = 0;
 
   for (size_t i = 0; i < s->n && *room && schema_continues(s); i++) {
     const struct rule *r = &s->rules[i];
@@ -54,10 +44,10 @@ void schema_explain(const struct schema *s, size_t *room, const bson_value_t *v,
     size_t size = schema_size(v) + schema_size(&r->arg) + WORDS;
     *room = *room > size ? *room - size : 0;
     if (!*room) return;
-    begin_element(array, n++, &one);
+    bson_array_begin_doc(&list, &one);
     BSON_APPEND_UTF8(&one, "operatorName", r->keyword->name);
     r->keyword->explain(r, room, v, &one);
-    bson_append_document_end(array, &one);
+    bson_array_end_doc(&list, &one);
   }
 }
 
@@ -127,30 +117,26 @@ static void explain_each(const struct schema *s, size_t *room, const bson_value_
 }
 
 void explain_items(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t list, one;
+  bson_t one;
   bson_iter_t it;
-  uint32_t n = 0;
   if (value_is_doc(&r->arg)) {
     explain_each(r->schemas[0], room, v, 0, "At least one item did not match the sub-schema", out);
     return;
   }
-  BSON_APPEND_ARRAY_BEGIN(out, "details", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "details");
   value_iter(v, &it);
   for (size_t i = 0; i < r->n && bson_iter_next(&it); i++) {
     if (schema_accepts(r->schemas[i], bson_iter_value(&it))) continue;
-    begin_element(&list, n++, &one);
+    bson_array_begin_doc(&list, &one);
     BSON_APPEND_INT64(&one, "itemIndex", (int64_t)i);
     append_failures(r->schemas[i], room, bson_iter_value(&it), &one);
-    bson_append_document_end(&list, &one);
+    bson_array_end_doc(&list, &one);
   }
-  bson_append_array_end(out, &list);
+  bson_array_end(out, &list);
 }
 
 void explain_additional_items(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t list;
   bson_iter_t it;
-  char text[16];
-  uint32_t n = 0;
   int64_t first = schema_first_additional(r->schema);
   if (r->n) {
     explain_each(r->schemas[0], room, v, first, "At least one additional item did not match the sub-schema", out);
@@ -158,24 +144,21 @@ void explain_additional_items(const struct rule *r, size_t *room, const bson_val
   }
   append_specified(r, out);
   BSON_APPEND_UTF8(out, "reason", "found additional items");
-  BSON_APPEND_ARRAY_BEGIN(out, "additionalItems", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "additionalItems");
   value_iter(v, &it);
   for (int64_t i = 0; bson_iter_next(&it); i++)
-    if (i >= first) doc_append_iter(&list, element_name(n++, text), &it);
-  bson_append_array_end(out, &list);
+    if (i >= first) bson_array_add_iter(&list, &it);
+  bson_array_end(out, &list);
 }
 
 // --- objects ---
 
 static void append_missing(const struct schema *s, const bson_value_t *object, const bson_value_t *names, bson_t *out) {
-  bson_t list;
   bson_iter_t it;
-  char text[16];
-  uint32_t n = 0;
-  BSON_APPEND_ARRAY_BEGIN(out, "missingProperties", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "missingProperties");
   for (value_iter(names, &it); bson_iter_next(&it);)
-    if (!schema_has(s, object, bson_iter_utf8(&it, NULL))) doc_append_iter(&list, element_name(n++, text), &it);
-  bson_append_array_end(out, &list);
+    if (!schema_has(s, object, bson_iter_utf8(&it, NULL))) bson_array_add_iter(&list, &it);
+  bson_array_end(out, &list);
 }
 
 void explain_required(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
@@ -184,55 +167,49 @@ void explain_required(const struct rule *r, size_t *room, const bson_value_t *v,
 }
 
 void explain_properties(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t list, one;
-  uint32_t n = 0;
-  BSON_APPEND_ARRAY_BEGIN(out, "propertiesNotSatisfied", &list);
+  bson_t one;
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "propertiesNotSatisfied");
   for (size_t i = 0; i < r->n; i++) {
     bson_value_t property;
     const struct named_schema *d = &r->named[i];
     if (!schema_property(r->schema, v, d->name, &property) || schema_accepts(d->value, &property)) continue;
-    begin_element(&list, n++, &one);
+    bson_array_begin_doc(&list, &one);
     BSON_APPEND_UTF8(&one, "propertyName", d->name);
     schema_append_texts(d->value, &one);
     append_failures(d->value, room, &property, &one);
-    bson_append_document_end(&list, &one);
+    bson_array_end_doc(&list, &one);
   }
-  bson_append_array_end(out, &list);
+  bson_array_end(out, &list);
 }
 
 // Of each pattern the first property that fails.
 void explain_pattern_properties(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t list, one;
-  uint32_t n = 0;
-  BSON_APPEND_ARRAY_BEGIN(out, "details", &list);
+  bson_t one;
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "details");
   for (size_t i = 0; i < r->n && schema_continues(r->schema); i++) {
     bson_iter_t it;
     for (value_iter(v, &it); bson_iter_next(&it);) {
       const struct named_schema *d = &r->named[i];
       if (!schema_pattern_names(r->schema, d, bson_iter_key(&it)) || schema_accepts(d->value, bson_iter_value(&it)))
         continue;
-      begin_element(&list, n++, &one);
+      bson_array_begin_doc(&list, &one);
       BSON_APPEND_UTF8(&one, "propertyName", bson_iter_key(&it));
       BSON_APPEND_UTF8(&one, "regexMatched", d->name);
       append_failures(d->value, room, bson_iter_value(&it), &one);
-      bson_append_document_end(&list, &one);
+      bson_array_end_doc(&list, &one);
       break;
     }
   }
-  bson_append_array_end(out, &list);
+  bson_array_end(out, &list);
 }
 
 static void list_additional(const struct rule *r, const bson_value_t *v, bson_t *out) {
-  bson_t list;
   bson_iter_t it;
-  char text[16];
-  uint32_t n = 0;
   append_specified(r, out);
-  BSON_APPEND_ARRAY_BEGIN(out, "additionalProperties", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "additionalProperties");
   for (value_iter(v, &it); bson_iter_next(&it);)
-    if (!schema_names(r->schema, bson_iter_key(&it)))
-      bson_append_utf8(&list, element_name(n++, text), -1, bson_iter_key(&it), -1);
-  bson_append_array_end(out, &list);
+    if (!schema_names(r->schema, bson_iter_key(&it))) bson_array_add_str(&list, bson_iter_key(&it));
+  bson_array_end(out, &list);
 }
 
 void explain_additional_properties(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
@@ -257,13 +234,12 @@ void explain_property_count(const struct rule *r, size_t *room, const bson_value
 }
 
 void explain_dependencies(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t list, one;
-  uint32_t n = 0;
-  BSON_APPEND_ARRAY_BEGIN(out, "failingDependencies", &list);
+  bson_t one;
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "failingDependencies");
   for (size_t i = 0; i < r->n; i++) {
     const struct named_schema *d = &r->named[i];
     if (schema_dependency_holds(r->schema, d, v)) continue;
-    begin_element(&list, n++, &one);
+    bson_array_begin_doc(&list, &one);
     BSON_APPEND_UTF8(&one, "conditionalProperty", d->name);
     if (d->value) {
       append_failures(d->value, room, v, &one);
@@ -271,41 +247,37 @@ void explain_dependencies(const struct rule *r, size_t *room, const bson_value_t
       bson_value_t names = value_array(d->required);
       append_missing(r->schema, v, &names, &one);
     }
-    bson_append_document_end(&list, &one);
+    bson_array_end_doc(&list, &one);
   }
-  bson_append_array_end(out, &list);
+  bson_array_end(out, &list);
 }
 
 // --- schemas together ---
 
 void explain_schemas(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t list, one;
-  uint32_t n = 0;
-  BSON_APPEND_ARRAY_BEGIN(out, "schemasNotSatisfied", &list);
+  bson_t one;
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "schemasNotSatisfied");
   for (size_t i = 0; i < r->n && *room && schema_continues(r->schema); i++) {
     if (schema_accepts(r->schemas[i], v)) continue;
-    begin_element(&list, n++, &one);
+    bson_array_begin_doc(&list, &one);
     BSON_APPEND_INT32(&one, "index", (int32_t)i);
     schema_append_texts(r->schemas[i], &one);
     append_failures(r->schemas[i], room, v, &one);
-    bson_append_document_end(&list, &one);
+    bson_array_end_doc(&list, &one);
   }
-  bson_append_array_end(out, &list);
+  bson_array_end(out, &list);
 }
 
 void explain_one_of(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
-  bson_t list;
-  char text[16];
-  uint32_t n = 0;
   if (!schema_any_of_holds(r, v)) {
     explain_schemas(r, room, v, out);
     return;
   }
   BSON_APPEND_UTF8(out, "reason", "more than one subschema matched");
-  BSON_APPEND_ARRAY_BEGIN(out, "matchingSchemaIndexes", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "matchingSchemaIndexes");
   for (size_t i = 0; i < r->n; i++)
-    if (schema_accepts(r->schemas[i], v)) bson_append_int32(&list, element_name(n++, text), -1, (int32_t)i);
-  bson_append_array_end(out, &list);
+    if (schema_accepts(r->schemas[i], v)) bson_array_add_value(&list, value_int32((int32_t)i));
+  bson_array_end(out, &list);
 }
 
 void explain_encrypt(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {

@@ -4,6 +4,7 @@
 // Under $not and $nor the question is turned round: which clauses hold that should not.
 #include <stdlib.h>
 
+#include "common/bson/doc_array.h"
 #include "common/query/match/match_internal.h"
 #include "common/query/schema/schema_internal.h"
 #include "common/query/schema/validator.h"
@@ -143,20 +144,14 @@ static const struct considered *values_of(struct explanation *e, const struct cl
 }
 
 static void append_values(struct explanation *e, const struct considered *c, bson_t *out) {
-  bson_t list;
   if (!c->found) return;
   if (c->n == 1) {
     doc_append_value(out, "consideredValue", &c->values[0]);
     return;
   }
-  BSON_APPEND_ARRAY_BEGIN(out, "consideredValues", &list);
-  for (size_t i = 0; i < c->n; i++) {
-    char text[16];
-    const char *name;
-    bson_uint32_to_string((uint32_t)i, &name, text, sizeof text);
-    doc_append_value(&list, name, &c->values[i]);
-  }
-  bson_append_array_end(out, &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "consideredValues");
+  for (size_t i = 0; i < c->n; i++) bson_array_add_value(&list, c->values[i]);
+  bson_array_end(out, &list);
 }
 
 static int by_text(const void *a, const void *b) {
@@ -176,15 +171,9 @@ static void append_types(const char *one, const char *several, uint32_t types, b
     return;
   }
   qsort(names, n, sizeof *names, by_text);
-  bson_t list;
-  BSON_APPEND_ARRAY_BEGIN(out, several, &list);
-  for (size_t i = 0; i < n; i++) {
-    char text[16];
-    const char *name;
-    bson_uint32_to_string((uint32_t)i, &name, text, sizeof text);
-    BSON_APPEND_UTF8(&list, name, names[i]);
-  }
-  bson_append_array_end(out, &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, several);
+  for (size_t i = 0; i < n; i++) bson_array_add_str(&list, names[i]);
+  bson_array_end(out, &list);
 }
 
 static uint32_t types_of(const struct considered *c) {
@@ -273,37 +262,33 @@ static void explain_not(struct explanation *e, const struct clause *c, bool turn
 
 // --- operators without a field ---
 
-static void begin_entry(bson_t *list, uint32_t at, size_t index, bson_t *entry, bson_t *details) {
-  char text[16];
-  const char *name;
-  bson_uint32_to_string(at, &name, text, sizeof text);
-  BSON_APPEND_DOCUMENT_BEGIN(list, name, entry);
+static void begin_entry(struct bson_array *list, size_t index, bson_t *entry, bson_t *details) {
+  bson_array_begin_doc(list, entry);
   BSON_APPEND_INT32(entry, "index", (int32_t)index);
   BSON_APPEND_DOCUMENT_BEGIN(entry, "details", details);
 }
 
-static void end_entry(bson_t *list, bson_t *entry, bson_t *details) {
+static void end_entry(struct bson_array *list, bson_t *entry, bson_t *details) {
   bson_append_document_end(entry, details);
-  bson_append_document_end(list, entry);
+  bson_array_end_doc(list, entry);
 }
 
 static void explain_list(struct explanation *e, const struct clause *c, bool turned, bson_t *out) {
-  bson_t list, entry, details;
+  bson_t entry, details;
   bson_iter_t it;
-  uint32_t n = 0;
   size_t index = 0;
   bool inside = strcmp(c->name, "$nor") ? turned : !turned;
   BSON_APPEND_UTF8(out, "operatorName", c->name);
-  BSON_APPEND_ARRAY_BEGIN(out, inside ? "clausesSatisfied" : "clausesNotSatisfied", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, inside ? "clausesSatisfied" : "clausesNotSatisfied");
   for (value_iter(c->arg, &it); bson_iter_next(&it) && e->room; index++) {
     bson_t filter;
     iter_doc(&filter, &it);
     if (holds(e, &filter) != inside) continue;
-    begin_entry(&list, n++, index, &entry, &details);
+    begin_entry(&list, index, &entry, &details);
     explain_object(e, bson_iter_value(&it), inside, &details);
     end_entry(&list, &entry, &details);
   }
-  bson_append_array_end(out, &list);
+  bson_array_end(out, &list);
 }
 
 static void explain_schema(struct explanation *e, const struct clause *c, bool turned, bson_t *out) {
@@ -348,24 +333,23 @@ static void explain_clause(struct explanation *e, const struct clause *c, bool t
 
 static void explain_object(struct explanation *e, const bson_value_t *filter, bool turned, bson_t *out) {
   struct clauses all = {0};
-  bson_t list, entry, details;
-  uint32_t n = 0;
+  bson_t entry, details;
   read_clauses(e, filter, &all);
   if (all.n == 1) {
     explain_clause(e, &all.list[0], turned, out);
     return;
   }
   BSON_APPEND_UTF8(out, "operatorName", "$and");
-  BSON_APPEND_ARRAY_BEGIN(out, turned ? "clausesSatisfied" : "clausesNotSatisfied", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(out, turned ? "clausesSatisfied" : "clausesNotSatisfied");
   for (size_t i = 0; i < all.n && e->room; i++) {
     if (all.list[i].name[0] == '$' && strstr(all.list[i].name, "always"))
       e->unknown = doc_text(e->arena, as_filter(e->arena, &all.list[i]));
     if (holds(e, as_filter(e->arena, &all.list[i])) != turned) continue;
-    begin_entry(&list, n++, i, &entry, &details);
+    begin_entry(&list, i, &entry, &details);
     explain_clause(e, &all.list[i], turned, &details);
     end_entry(&list, &entry, &details);
   }
-  bson_append_array_end(out, &list);
+  bson_array_end(out, &list);
 }
 
 // --- the whole ---

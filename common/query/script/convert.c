@@ -1,6 +1,7 @@
 // See convert.h.
 #include "common/query/script/convert.h"
 
+#include "common/bson/array_key.h"
 #include "common/bson/compare.h"
 #include "common/query/values.h"
 
@@ -229,10 +230,10 @@ static bool put_properties(struct writer *w, JSValue object, bool array) {
   struct names names __attribute__((cleanup(names_cleanup))) = {.js = w->js};
   bool ok = names_read(&names, object);
   for (uint32_t i = 0; ok && i < names.n; i++) {
-    char digits[16];
+    char digits[ARRAY_KEY_BYTES];
     const char *index = NULL;
     if (array && !is_index(w->js, names.all[i].atom, i)) break;
-    if (array) bson_uint32_to_string(i, &index, digits, sizeof digits);
+    if (array) (void)array_key(i, &index, digits);
     ok = put_field(w, object, names.all[i].atom, index, false);
   }
   return ok;

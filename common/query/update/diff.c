@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/map.h"
+#include "common/bson/array_key.h"
 #include "common/bson/doc.h"
 
 struct application {
@@ -108,12 +109,12 @@ struct array_walk {
   bson_iter_t old;
   bool has_old; // `old` is at the element with the index `at`
   int64_t at;
-  char text[16];
+  char text[ARRAY_KEY_BYTES];
 };
 
 static const char *index_name(struct array_walk *w) {
   const char *name;
-  (void)bson_uint32_to_string((uint32_t)w->at, &name, w->text, sizeof w->text);
+  (void)array_key((uint32_t)w->at, &name, w->text);
   return name;
 }
 

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/base/map.h"
+#include "common/bson/array_key.h"
 #include "common/query/update/outline_builder.h"
 #include "common/query/values.h"
 
@@ -124,9 +125,9 @@ static void compare_elements(struct outline_level *l, bson_iter_t before, bson_i
   int32_t was = count_rest(before), is = count_rest(after);
   if (is < was) outline_set_length(l, is);
   for (int32_t i = 0; i < is && bson_iter_next(&after); i++) {
-    char text[16];
+    char text[ARRAY_KEY_BYTES];
     const char *name;
-    bson_uint32_to_string((uint32_t)i, &name, text, sizeof text);
+    (void)array_key((uint32_t)i, &name, text);
     if (i >= was || !bson_iter_next(&before))
       outline_add(l, OUTLINE_UPDATED, name, element_bytes(&after).len);
     else if (!elements_equal(&before, &after))

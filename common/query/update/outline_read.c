@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/memory.h"
+#include "common/bson/doc_array.h"
 #include "common/query/update/outline_builder.h"
 #include "common/query/values.h"
 
@@ -105,8 +106,9 @@ struct path {
 
 struct description {
   struct arena *arena;
-  bson_t *updated, *removed, *truncated, *paths;
-  uint32_t n_removed, n_truncated;
+  bson_t *updated;
+  struct bson_array removed, truncated;
+  bson_t *paths;
 };
 
 static bool is_number(const char *name) {
@@ -123,49 +125,36 @@ static struct path step(const struct description *d, const struct path *outer, c
   return p;
 }
 
-static uint32_t append_names(const struct path *p, bson_t *array) {
-  uint32_t n = p->outer ? append_names(p->outer, array) : 0;
-  char text[16];
-  const char *key;
-  bson_uint32_to_string(n, &key, text, sizeof text);
+static void append_names(const struct path *p, struct bson_array *array) {
+  if (p->outer) append_names(p->outer, array);
   if (p->of_array)
-    BSON_APPEND_INT32(array, key, (int32_t)strtol(p->name, NULL, 10));
+    bson_array_add_value(array, value_int32((int32_t)strtol(p->name, NULL, 10)));
   else
-    BSON_APPEND_UTF8(array, key, p->name);
-  return n + 1;
+    bson_array_add_str(array, p->name);
 }
 
 static void note_path(struct description *d, const struct path *p) {
-  bson_t names;
   if (!p->ambiguous || !d->paths) return;
-  BSON_APPEND_ARRAY_BEGIN(d->paths, p->text, &names);
-  (void)append_names(p, &names);
-  bson_append_array_end(d->paths, &names);
-}
-
-static const char *next_key(uint32_t *n, char text[16]) {
-  const char *key;
-  bson_uint32_to_string((*n)++, &key, text, 16);
-  return key;
+  struct bson_array names = BSON_ARRAY_BEGIN(d->paths, p->text);
+  append_names(p, &names);
+  bson_array_end(d->paths, &names);
 }
 
 static void describe_field(struct description *d, const struct path *p, struct field_finder *after, bool removed) {
-  char text[16];
   bson_iter_t it;
   if (removed)
-    bson_append_utf8(d->removed, next_key(&d->n_removed, text), -1, p->text, -1);
+    bson_array_add_str(&d->removed, p->text);
   else if (field_find(after, p->name, &it))
     doc_append_iter(d->updated, p->text, &it);
   note_path(d, p);
 }
 
 static void describe_truncation(struct description *d, const struct path *p, const bson_iter_t *length) {
-  char text[16];
   bson_t one;
-  bson_append_document_begin(d->truncated, next_key(&d->n_truncated, text), -1, &one);
+  bson_array_begin_doc(&d->truncated, &one);
   BSON_APPEND_UTF8(&one, "field", p->text);
   BSON_APPEND_INT32(&one, "newSize", (int32_t)iter_i64(length));
-  bson_append_document_end(d->truncated, &one);
+  bson_array_end_doc(&d->truncated, &one);
   note_path(d, p);
 }
 
@@ -197,10 +186,10 @@ static void describe(struct description *d, const struct path *at, const bson_t 
 }
 
 void outline_description(struct arena *a, const bson_t *outline, const bson_t *after, bool expanded, bson_t *out) {
-  struct description d = {a, arena_bson(a), arena_bson(a), arena_bson(a), expanded ? arena_bson(a) : NULL, 0, 0};
+  struct description d = {a, arena_bson(a), {arena_bson(a)}, {arena_bson(a)}, expanded ? arena_bson(a) : NULL};
   describe(&d, NULL, outline, after);
   BSON_APPEND_DOCUMENT(out, "updatedFields", d.updated);
-  BSON_APPEND_ARRAY(out, "removedFields", d.removed);
-  BSON_APPEND_ARRAY(out, "truncatedArrays", d.truncated);
+  BSON_APPEND_ARRAY(out, "removedFields", d.removed.bson);
+  BSON_APPEND_ARRAY(out, "truncatedArrays", d.truncated.bson);
   if (expanded) BSON_APPEND_DOCUMENT(out, "disambiguatedPaths", d.paths);
 }

@@ -6,6 +6,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/repl/consensus/addresses.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
@@ -63,20 +64,18 @@ bool addresses_are_withheld(const struct repl *r, const char *host) {
          !names_host(r->config, host) && names_minority(r);
 }
 
-static void append_move(bson_t *list, uint64_t id, const char *host) {
-  char text[16];
-  const char *key;
+static void append_move(struct bson_array *list, uint64_t id, const char *host) {
   bson_t move;
-  bson_uint32_to_string(bson_count_keys(list), &key, text, sizeof text);
-  BSON_APPEND_DOCUMENT_BEGIN(list, key, &move);
+  bson_array_begin_doc(list, &move);
   BSON_APPEND_INT64(&move, "id", (int64_t)id);
   BSON_APPEND_UTF8(&move, "host", host);
-  bson_append_document_end(list, &move);
+  bson_array_end_doc(list, &move);
 }
 
 void addresses_append(const struct repl *r, const struct members *moves, bson_t *config) {
   const struct members *members = consensus_members(r->consensus);
-  bson_t list = BSON_INITIALIZER;
+  bson_t storage = BSON_INITIALIZER;
+  struct bson_array list = {.bson = &storage};
   bson_iter_t it;
   uint64_t id;
   const char *host;
@@ -86,8 +85,8 @@ void addresses_append(const struct repl *r, const struct members *moves, bson_t 
     if (matters && !members_find(moves, id)) append_move(&list, id, host);
   }
   for (size_t i = 0; i < moves->n; i++) append_move(&list, moves->list[i].id, moves->list[i].address);
-  if (!bson_empty(&list)) BSON_APPEND_ARRAY(config, MOVED_FIELD, &list);
-  bson_destroy(&list);
+  if (list.n) BSON_APPEND_ARRAY(config, MOVED_FIELD, list.bson);
+  bson_destroy(&storage);
 }
 
 // --- following the configuration ---

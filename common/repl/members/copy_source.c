@@ -15,6 +15,7 @@
 #include "common/base/log.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
@@ -154,7 +155,7 @@ static struct copy_session *session_of(struct repl *r, const bson_t *body, struc
 
 static void append_begin(struct repl *r, const struct copy_session *s, const struct snapshot_mark *mark,
                          const struct log_position *last, bson_t *reply) {
-  bson_t sub, list;
+  bson_t sub;
   BSON_APPEND_INT64(reply, "session", (int64_t)s->number);
   BSON_APPEND_INT64(reply, "index", (int64_t)mark->index);
   BSON_APPEND_INT64(reply, "term", (int64_t)mark->term);
@@ -165,17 +166,14 @@ static void append_begin(struct repl *r, const struct copy_session *s, const str
   BSON_APPEND_INT64(&sub, "t", last->optime.term);
   BSON_APPEND_DATE_TIME(&sub, "wall", last->wall_ms);
   bson_append_document_end(reply, &sub);
-  BSON_APPEND_ARRAY_BEGIN(reply, "files", &list);
-  char buffer[16];
-  const char *key;
+  struct bson_array list = BSON_ARRAY_BEGIN(reply, "files");
   for (size_t i = 0; i < s->n_items; i++) {
-    bson_uint32_to_string((uint32_t)i, &key, buffer, sizeof buffer);
-    BSON_APPEND_DOCUMENT_BEGIN(&list, key, &sub);
+    bson_array_begin_doc(&list, &sub);
     BSON_APPEND_UTF8(&sub, "n", s->items[i].name);
     BSON_APPEND_INT64(&sub, "b", s->items[i].bytes);
-    bson_append_document_end(&list, &sub);
+    bson_array_end_doc(&list, &sub);
   }
-  bson_append_array_end(reply, &list);
+  bson_array_end(reply, &list);
 }
 
 bool repl_copy_begin(struct operation *op, struct repl *r, const bson_t *body, bson_t *reply, struct error *err) {

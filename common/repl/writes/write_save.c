@@ -1,50 +1,40 @@
 // Saves the locks and changes of a prepared write as BSON, and restores them on a later primary. See write.h.
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/repl/writes/write_internal.h"
 
-struct saving {
-  bson_t *array;
-  uint32_t n;
-};
-
 static void save_lock(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
-  struct saving *s = ctx;
-  char text[16];
-  const char *name;
+  struct bson_array *array = ctx;
   struct buf b __attribute__((cleanup(buf_cleanup))) = {0};
   buf_add_byte(&b, (uint8_t)kind);
   buf_add_byte(&b, (uint8_t)mode);
   buf_add(&b, key, len);
-  bson_uint32_to_string(s->n++, &name, text, sizeof text);
-  BSON_APPEND_BINARY(s->array, name, BSON_SUBTYPE_BINARY, b.data, (uint32_t)b.len);
+  bson_append_binary(array->bson, bson_array_next_key(array), -1, BSON_SUBTYPE_BINARY, b.data, (uint32_t)b.len);
 }
 
 static void save_namespace(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
-  struct saving *s = ctx;
-  char text[16];
-  const char *name;
+  struct bson_array *array = ctx;
   if (kind != LOCK_NAMESPACE) return;
-  bson_uint32_to_string(s->n++, &name, text, sizeof text);
-  bson_append_utf8(s->array, name, -1, (const char *)key, (int)len);
+  bson_append_utf8(array->bson, bson_array_next_key(array), -1, (const char *)key, (int)len);
 }
 
 void write_save(const struct write *w, bson_t *out) {
-  bson_t array;
-  BSON_APPEND_ARRAY_BEGIN(out, "ns", &array);
-  if (w->open) lock_each(&w->open->owner, save_namespace, &(struct saving){.array = &array});
-  bson_append_array_end(out, &array);
+  struct bson_array namespaces = BSON_ARRAY_BEGIN(out, "ns");
+  if (w->open) lock_each(&w->open->owner, save_namespace, &namespaces);
+  bson_array_end(out, &namespaces);
   if (w->parts.n) return;
-  BSON_APPEND_ARRAY_BEGIN(out, "locks", &array);
-  if (w->open) lock_each(&w->open->owner, save_lock, &(struct saving){.array = &array});
-  bson_append_array_end(out, &array);
+  struct bson_array locks = BSON_ARRAY_BEGIN(out, "locks");
+  if (w->open) lock_each(&w->open->owner, save_lock, &locks);
+  bson_array_end(out, &locks);
   if (!w->list.n) return;
-  changes_so_far(&w->list, &array);
-  BSON_APPEND_ARRAY(out, "c", &array);
+  bson_t changes;
+  changes_so_far(&w->list, &changes);
+  BSON_APPEND_ARRAY(out, "c", &changes);
 }
 
 struct part_saving {
-  struct saving locks; // those that fn has not received yet
+  struct bson_array locks; // those that fn has not received yet
   size_t part_bytes;
   bool (*fn)(void *ctx, const bson_t *saved);
   void *ctx;
@@ -62,15 +52,15 @@ static void save_lock_in_part(void *ctx, enum lock_kind kind, enum lock_mode mod
   struct part_saving *s = ctx;
   if (!s->ok) return;
   save_lock(&s->locks, kind, mode, key, len);
-  if (s->locks.array->len < s->part_bytes) return;
-  save_part(s, "locks", s->locks.array);
-  bson_reinit(s->locks.array);
+  if (s->locks.bson->len < s->part_bytes) return;
+  save_part(s, "locks", s->locks.bson);
+  bson_reinit(s->locks.bson);
   s->locks.n = 0;
 }
 
 bool write_save_parts(struct write *w, bool (*fn)(void *ctx, const bson_t *saved), void *ctx) {
   bson_t locks = BSON_INITIALIZER, doc, changes;
-  struct part_saving s = {.locks.array = &locks, .part_bytes = w->part_bytes, .fn = fn, .ctx = ctx, .ok = true};
+  struct part_saving s = {.locks.bson = &locks, .part_bytes = w->part_bytes, .fn = fn, .ctx = ctx, .ok = true};
   write_end_part(w);
   lock_each(&w->open->owner, save_lock_in_part, &s);
   if (s.ok && s.locks.n) save_part(&s, "locks", &locks);

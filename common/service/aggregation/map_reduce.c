@@ -2,6 +2,7 @@
 #include "common/service/aggregation/map_reduce.h"
 
 #include "common/base/strict.h"
+#include "common/bson/doc_array.h"
 #include "common/query/script/script.h"
 #include "common/query/values.h"
 #include "common/service/aggregation/stored_functions.h"
@@ -12,7 +13,7 @@ struct job {
   const char *map, *reduce, *finalize; // finalize may be NULL
   const char *action;                  // "replace", "merge", "reduce"; NULL: inline
   const char *db, *collection;         // of the output; db NULL: the command's
-  bson_t *stages;
+  struct bson_array stages;
 };
 
 static bool is_one_of(const char *name, const char *const *names) {
@@ -89,56 +90,54 @@ static bool read_job(struct job *j, const char *db, struct error *err) {
 #define CODE(j, function) BCON_CODEWSCOPE((j)->function, (bson_t *)(j)->scope)
 
 // Takes the stage.
-static void add(bson_t *stages, bson_t *stage) {
-  char text[16];
-  const char *key;
-  bson_uint32_to_string(bson_count_keys(stages), &key, text, sizeof text);
-  BSON_APPEND_DOCUMENT(stages, key, stage);
+static void add(struct bson_array *stages, bson_t *stage) {
+  bson_array_add(stages, stage);
   bson_destroy(stage);
 }
 
-static void add_given(const struct job *j, const char *field, const char *stage) {
+static void add_given(struct job *j, const char *field, const char *stage) {
   bson_iter_t it;
-  if (doc_get(j->command, field, &it) && !BSON_ITER_HOLDS_NULL(&it)) add(j->stages, BCON_NEW(stage, BCON_ITER(&it)));
+  if (doc_get(j->command, field, &it) && !BSON_ITER_HOLDS_NULL(&it)) add(&j->stages, BCON_NEW(stage, BCON_ITER(&it)));
 }
 
-static void add_finalize(const struct job *j, bson_t *stages) {
+static void add_finalize(const struct job *j, struct bson_array *stages) {
   if (!j->finalize) return;
   add(stages, BCON_NEW("$project", "{", "value", "{", "$_jsCall", "[", CODE(j, finalize), "[", "$_id", "$value", "]",
                        "]", "}", "}"));
 }
 
-static void add_output(const struct job *j, const char *db) {
-  bson_t *into = arena_bson(j->arena), *again = arena_bson(j->arena);
+static void add_output(struct job *j, const char *db) {
+  bson_t *into = arena_bson(j->arena);
+  struct bson_array again = {.bson = arena_bson(j->arena)};
   BSON_APPEND_UTF8(into, "db", j->db ? j->db : db);
   BSON_APPEND_UTF8(into, "coll", j->collection);
   if (!strcmp(j->action, "replace")) {
-    add(j->stages, BCON_NEW("$out", BCON_DOCUMENT(into)));
+    add(&j->stages, BCON_NEW("$out", BCON_DOCUMENT(into)));
   } else if (!strcmp(j->action, "merge")) {
-    add(j->stages, BCON_NEW("$merge", "{", "into", BCON_DOCUMENT(into), "on", "_id", "whenMatched", "replace", "}"));
+    add(&j->stages, BCON_NEW("$merge", "{", "into", BCON_DOCUMENT(into), "on", "_id", "whenMatched", "replace", "}"));
   } else {
-    add(again, BCON_NEW("$project", "{", "value", "{", "$_jsCall", "[", CODE(j, reduce), "[", "$_id", "[", "$value",
-                        "$$new.value", "]", "]", "]", "}", "}"));
-    add_finalize(j, again);
-    add(j->stages,
-        BCON_NEW("$merge", "{", "into", BCON_DOCUMENT(into), "on", "_id", "whenMatched", BCON_ARRAY(again), "}"));
+    add(&again, BCON_NEW("$project", "{", "value", "{", "$_jsCall", "[", CODE(j, reduce), "[", "$_id", "[", "$value",
+                         "$$new.value", "]", "]", "]", "}", "}"));
+    add_finalize(j, &again);
+    add(&j->stages,
+        BCON_NEW("$merge", "{", "into", BCON_DOCUMENT(into), "on", "_id", "whenMatched", BCON_ARRAY(again.bson), "}"));
   }
 }
 
 static void add_stages(struct job *j, const char *db) {
-  j->stages = arena_bson(j->arena);
+  j->stages = (struct bson_array){.bson = arena_bson(j->arena)};
   add_given(j, "query", "$match");
   add_given(j, "sort", "$sort");
   add_given(j, "limit", "$limit");
-  add(j->stages, BCON_NEW("$project", "{", "emits", "{", "$_jsMap", "[", CODE(j, map), "$$ROOT", "]", "}", "}"));
-  add(j->stages, BCON_NEW("$unwind", "$emits"));
-  add(j->stages, BCON_NEW("$group", "{", "_id", "$emits.k", "value", "{", "$_jsReduce", "{", "merge", CODE(j, reduce),
-                          "accumulateArgs", "$emits.v", "}", "}", "}"));
-  add_finalize(j, j->stages);
+  add(&j->stages, BCON_NEW("$project", "{", "emits", "{", "$_jsMap", "[", CODE(j, map), "$$ROOT", "]", "}", "}"));
+  add(&j->stages, BCON_NEW("$unwind", "$emits"));
+  add(&j->stages, BCON_NEW("$group", "{", "_id", "$emits.k", "value", "{", "$_jsReduce", "{", "merge", CODE(j, reduce),
+                           "accumulateArgs", "$emits.v", "}", "}", "}"));
+  add_finalize(j, &j->stages);
   if (j->action)
     add_output(j, db);
   else // one document: there is no cursor for more
-    add(j->stages, BCON_NEW("$group", "{", "_id", BCON_NULL, "results", "{", "$push", "$$ROOT", "}", "}"));
+    add(&j->stages, BCON_NEW("$group", "{", "_id", BCON_NULL, "results", "{", "$push", "$$ROOT", "}", "}"));
 }
 
 static bson_t *as_aggregate(struct job *j, const char *db) {
@@ -148,7 +147,7 @@ static bson_t *as_aggregate(struct job *j, const char *db) {
   if (!bson_iter_init(&it, j->command) || !bson_iter_next(&it)) return NULL;
   add_stages(j, db);
   bson_t *body = arena_bson(j->arena);
-  BCON_APPEND(body, "aggregate", BCON_ITER(&it), "pipeline", BCON_ARRAY(j->stages), "cursor", "{", "}");
+  BCON_APPEND(body, "aggregate", BCON_ITER(&it), "pipeline", BCON_ARRAY(j->stages.bson), "cursor", "{", "}");
   while (bson_iter_next(&it)) {
     const char *name = bson_iter_key(&it);
     if (is_one_of(name, kept) || (j->action && !strcmp(name, "writeConcern"))) doc_append_iter(body, NULL, &it);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/faults/holds.h"
 
 struct definition {
@@ -176,15 +177,16 @@ static void describe(const struct definition *d, const struct state *s, bson_t *
 }
 
 static bool list(struct request *r, bson_t *reply, struct error *err) {
-  bson_t all, one;
+  bson_t one;
   if (!check_enabled(r, err)) return false;
-  BSON_APPEND_ARRAY_BEGIN(reply, "failPoints", &all);
+  struct bson_array all = BSON_ARRAY_BEGIN(reply, "failPoints");
   for (size_t i = 0; i < FAIL_POINTS; i++) {
-    BSON_APPEND_DOCUMENT_BEGIN(&all, arena_printf(r->op->arena, "%zu", i), &one);
+    bson_array_begin_doc(&all, &one);
     describe(&definitions[i], &states[i], &one);
-    bson_append_document_end(&all, &one);
+    bson_array_end_doc(&all, &one);
   }
-  return bson_append_array_end(reply, &all);
+  bson_array_end(reply, &all);
+  return true;
 }
 
 const struct command fail_point_commands[] = {

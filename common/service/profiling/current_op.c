@@ -6,6 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/work.h"
 #include "common/service/requests/known_fields.h"
 #include "common/net/loop/operation_internal.h"
@@ -25,8 +26,7 @@ struct listing {
   const char *host;
   bool internal;
   void (*transaction)(const struct request *r, bson_t *doc);
-  bson_t *array;
-  uint32_t *n;
+  struct bson_array rows;
 };
 
 static void append_request(const struct request *r, bson_t *doc) {
@@ -55,12 +55,9 @@ static bool append_operation(void *ctx, struct operation *op) {
   struct listing *l = ctx;
   const struct request *r = operation_request(op);
   if (op->parent || (!r && !op->about && !l->internal)) return true; // a branch is part of its parent
-  char text[16];
-  const char *key;
   bson_t doc;
-  size_t len = bson_uint32_to_string((*l->n)++, &key, text, sizeof text);
   int64_t us = clock_mono_us() - operation_started_us(op);
-  bson_append_document_begin(l->array, key, (int)len, &doc);
+  bson_array_begin_doc(&l->rows, &doc);
   BSON_APPEND_UTF8(&doc, "type", "op");
   BSON_APPEND_UTF8(&doc, "host", l->host);
   if (r && r->conn) {
@@ -89,13 +86,15 @@ static bool append_operation(void *ctx, struct operation *op) {
   }
   BSON_APPEND_BOOL(&doc, "waitingForLock", r && r->effort.waits_for_lock);
   if (op->killed) BSON_APPEND_BOOL(&doc, "killPending", true);
-  bson_append_document_end(l->array, &doc);
+  bson_array_end_doc(&l->rows, &doc);
   return true;
 }
 
 void current_op_append(struct loop *l, const char *host, bool internal,
                        void (*transaction)(const struct request *r, bson_t *doc), bson_t *array, uint32_t *n) {
-  operations_each(l, append_operation, &(struct listing){host, internal, transaction, array, n});
+  struct listing listing = {host, internal, transaction, {.bson = array, .n = *n}};
+  operations_each(l, append_operation, &listing);
+  *n = listing.rows.n;
 }
 
 // {currentOp: 1, secs_running: {$gt: 3}}: fields that are no options are a filter.
@@ -115,20 +114,16 @@ static const struct match *filter_of(struct request *r, struct error *err) {
 bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, struct error *err) {
   const struct match *filter = filter_of(r, err);
   if (!filter) return false;
-  bson_t list, doc;
+  bson_t doc;
   bson_iter_t it;
-  uint32_t n = 0;
-  BSON_APPEND_ARRAY_BEGIN(reply, "inprog", &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(reply, "inprog");
   bson_iter_init(&it, array);
   while (bson_iter_next(&it)) {
-    char text[16];
-    const char *key;
     iter_doc(&doc, &it);
     if (!match_doc(filter, &doc)) continue;
-    size_t len = bson_uint32_to_string(n++, &key, text, sizeof text);
-    bson_append_document(&list, key, (int)len, &doc);
+    bson_array_add(&list, &doc);
   }
-  bson_append_array_end(reply, &list);
+  bson_array_end(reply, &list);
   return match_ok(filter, err);
 }
 

@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/secrets.h"
@@ -44,17 +45,12 @@ void report_subject(const struct request *r, bson_t *out) {
 }
 
 static void append_sequence(const struct sequence *s, bool carried, bson_t *out) {
-  bson_t holder = BSON_INITIALIZER, array, doc;
+  bson_t holder = BSON_INITIALIZER, doc;
   bson_iter_t it;
   size_t at = 0;
-  bson_append_array_begin(&holder, s->name, -1, &array);
-  for (uint32_t i = 0; sequence_next(s, &at, &doc); i++) {
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string(i, &key, text, sizeof text);
-    bson_append_document(&array, key, (int)len, &doc);
-  }
-  bson_append_array_end(&holder, &array);
+  struct bson_array array = BSON_ARRAY_BEGIN(&holder, s->name);
+  while (sequence_next(s, &at, &doc)) bson_array_add(&array, &doc);
+  bson_array_end(&holder, &array);
   if (doc_get(&holder, s->name, &it)) secrets_append_field(out, &it, carried);
   bson_destroy(&holder);
 }

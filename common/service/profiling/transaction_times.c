@@ -7,6 +7,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/profiling/client.h"
 #include "common/net/server/server.h"
 
@@ -66,11 +67,9 @@ void transaction_times_append(const struct transaction_times *t, bson_t *doc) {
 
 void transaction_append_idle(bson_t *array, uint32_t *n, const char *host, const struct transaction_times *t,
                              const bson_t *lsid, const bson_t *transaction) {
-  char text[16];
-  const char *key;
+  struct bson_array rows = {.bson = array, .n = (*n)++};
   bson_t doc;
-  size_t len = bson_uint32_to_string((*n)++, &key, text, sizeof text);
-  bson_append_document_begin(array, key, (int)len, &doc);
+  bson_array_begin_doc(&rows, &doc);
   BSON_APPEND_UTF8(&doc, "type", "idleSession");
   BSON_APPEND_UTF8(&doc, "host", host);
   BSON_APPEND_UTF8(&doc, "desc", "inactive transaction");
@@ -81,5 +80,5 @@ void transaction_append_idle(bson_t *array, uint32_t *n, const char *host, const
   BSON_APPEND_DOCUMENT(&doc, "transaction", transaction);
   BSON_APPEND_BOOL(&doc, "waitingForLock", false);
   BSON_APPEND_BOOL(&doc, "active", false);
-  bson_append_document_end(array, &doc);
+  bson_array_end_doc(&rows, &doc);
 }

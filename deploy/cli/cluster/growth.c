@@ -24,18 +24,18 @@ static bool has_id(const bson_t *config, int64_t id) {
 
 static bool add_to_config(struct operation *op, const struct member *primary, const bson_t *config,
                           const struct member *m, struct error *err) {
-  bson_t *command = arena_bson(op->arena), next, old, list;
+  bson_t *command = arena_bson(op->arena), next, old;
   int32_t id = (int32_t)(m - fleet_next(m->set->fleet, NULL, m->set)); // as --initiate numbers the members
   while (has_id(config, id)) id += MAX_MEMBERS;
   if (!doc_doc(config, "members", &old)) return error_set(err, ERR_OperationFailed, "the set has no members");
   BSON_APPEND_DOCUMENT_BEGIN(command, "replSetReconfig", &next);
   bson_copy_to_excluding_noinit(config, &next, "members", "version", "term", NULL);
   BSON_APPEND_INT32(&next, "version", (int32_t)doc_i64(config, "version", 0) + 1);
-  BSON_APPEND_ARRAY_BEGIN(&next, "members", &list);
-  (void)bson_concat(&list, &old);
-  BCON_APPEND(&list, arena_printf(op->arena, "%u", bson_count_keys(&old)), "{", "_id", BCON_INT32(id), "host",
-              BCON_UTF8(m->host), "}");
-  bson_append_array_end(&next, &list);
+  struct bson_array list = BSON_ARRAY_BEGIN(&next, "members");
+  (void)bson_concat(list.bson, &old);
+  list.n = bson_count_keys(&old);
+  BCON_APPEND(list.bson, bson_array_next_key(&list), "{", "_id", BCON_INT32(id), "host", BCON_UTF8(m->host), "}");
+  bson_array_end(&next, &list);
   bson_append_document_end(command, &next);
   return member_call(op, primary, "admin", command, CALL_MS, NULL, err);
 }

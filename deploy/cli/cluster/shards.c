@@ -60,7 +60,7 @@ bool shard_add(struct operation *op, struct fleet *f, const bson_t *request, bso
   if (!call_with_name(op, f, "addShard", address, &result, err)) return false;
   const char *text = arena_printf(op->arena, "%s was added as %s. %s", set->name, address, forecast);
   event_say(f, "added", started.members[0], "%.*s", (int)strcspn(text, "\n"), text);
-  targets_append(op->arena, &started, reply);
+  targets_append(&started, reply);
   BSON_APPEND_UTF8(reply, "shard", set->name);
   return BSON_APPEND_UTF8(reply, "text", text);
 }

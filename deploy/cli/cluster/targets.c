@@ -1,5 +1,6 @@
 #include "deploy/cli/cluster/targets.h"
 
+#include "common/bson/doc_array.h"
 #include "common/service/control/target.h"
 #include "deploy/cli/cluster/leaders.h"
 
@@ -20,15 +21,14 @@ const char *targets_text(struct arena *a, const struct targets *t) {
   return names;
 }
 
-void targets_append(struct arena *a, const struct targets *t, bson_t *reply) {
-  bson_t names;
-  BSON_APPEND_ARRAY_BEGIN(reply, "names", &names);
-  for (size_t i = 0; i < t->n; i++) BSON_APPEND_UTF8(&names, arena_printf(a, "%zu", i), t->members[i]->name);
-  bson_append_array_end(reply, &names);
+void targets_append(const struct targets *t, bson_t *reply) {
+  struct bson_array names = BSON_ARRAY_BEGIN(reply, "names");
+  for (size_t i = 0; i < t->n; i++) bson_array_add_str(&names, t->members[i]->name);
+  bson_array_end(reply, &names);
 }
 
 void targets_append_outcome(struct arena *a, const struct targets *t, const char *text, const struct set *settled,
                             bson_t *reply) {
-  targets_append(a, t, reply);
+  targets_append(t, reply);
   election_append(a, settled ? &settled->outcome : &(struct election){0}, text, reply);
 }

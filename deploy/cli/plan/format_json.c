@@ -30,10 +30,10 @@ static const bson_t *layout_document(struct arena *a, const struct layout *l) {
   append_share(doc, "largestOperationShare", l->load);
   append_share(doc, "targetedShare", l->targeted);
   for (int m = 0; m < MEASURES; m++) {
-    bson_t *shares = arena_bson(a);
+    struct bson_array shares = {.bson = arena_bson(a)};
     for (size_t i = 0; l->shares[m] && i < l->shards; i++)
-      append_share(shares, arena_printf(a, "%zu", i), l->shares[m][i]);
-    BSON_APPEND_ARRAY(doc, names[m][1], shares);
+      append_share(shares.bson, bson_array_next_key(&shares), l->shares[m][i]);
+    BSON_APPEND_ARRAY(doc, names[m][1], shares.bson);
   }
   return doc;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/test/reading.h"
 
@@ -16,7 +17,7 @@ struct baseline {
   struct map *kinds;    // empty if the report does not list them
   struct map *tokens;   // the set of the elements of `spares`
   struct map *parallel; // the set of the tokens of the transactions with parallel statements
-  bson_t *spares;
+  struct bson_array spares;
   bool has_version;
   bool has_transaction; // it accepts a transaction that is not retried
 };
@@ -68,20 +69,18 @@ static const bson_t *parse(struct arena *a, const struct setting *s, struct erro
   return report;
 }
 
-static void add_spare(struct arena *a, struct baseline *b, const char *token) {
-  const char *index = arena_printf(a, "%zu", map_count(b->tokens));
-  if (!map_puts(b->tokens, token, b)) BSON_APPEND_UTF8(b->spares, index, token);
+static void add_spare(struct baseline *b, const char *token) {
+  if (!map_puts(b->tokens, token, b)) bson_array_add_str(&b->spares, token);
 }
 
 // A suspect with the cause "retry" is only a transaction that chaos has aborted.
 static void add_spares(struct arena *a, struct baseline *b, const bson_t *report, const char *array) {
   struct sentences tokens = {0};
-  size_t n;
-  for (const bson_t **entry = documents_of(a, report, array, &n); *entry; entry++) {
+  for (const bson_t **entry = array_docs(a, report, array, NULL); *entry; entry++) {
     bool is_accepted = strcmp(array, "suspects") != 0 || strcmp(doc_str(*entry, "cause", ""), "retry") != 0;
     if (is_accepted) sentences_add_array(a, &tokens, *entry, "spares");
   }
-  for (size_t i = 0; i < tokens.n; i++) add_spare(a, b, tokens.all[i]);
+  for (size_t i = 0; i < tokens.n; i++) add_spare(b, tokens.all[i]);
 }
 
 static bool is_parallel(const bson_t *finding) {
@@ -103,20 +102,19 @@ static void add_finding(struct baseline *b, const bson_t *finding) {
   if (strcmp(doc_str(finding, "kind", ""), "not-retried") != 0) return;
   b->has_transaction |= !strcmp(doc_str(finding, "method", ""), "commitTransaction") ||
                         strstr(doc_str(finding, "explanation", ""), "transaction was aborted");
-  if (!doc_has(finding, "spares")) add_spare(scratch, b, group);
+  if (!doc_has(finding, "spares")) add_spare(b, group);
 }
 
 const struct baseline *baseline_of(struct arena *a, const bson_t *report) {
   struct baseline *b = arena_alloc(a, sizeof *b);
   struct sentences kinds = {0};
-  size_t n;
   *b = (struct baseline){.findings = map_in_arena(a),
                          .kinds = map_in_arena(a),
                          .tokens = map_in_arena(a),
                          .parallel = map_in_arena(a),
-                         .spares = arena_bson(a),
+                         .spares = {.bson = arena_bson(a)},
                          .has_version = doc_has(report, "baselineVersion")};
-  for (const bson_t **f = documents_of(a, report, "findings", &n); *f; f++) add_finding(b, *f);
+  for (const bson_t **f = array_docs(a, report, "findings", NULL); *f; f++) add_finding(b, *f);
   add_spares(a, b, report, "findings");
   add_spares(a, b, report, "suspects");
   add_spares(a, b, report, "spared");
@@ -128,17 +126,16 @@ const struct baseline *baseline_of(struct arena *a, const bson_t *report) {
 const struct baseline *baseline_read(struct arena *a, const struct setting *s, struct error *err) {
   const bson_t *report = parse(a, s, err);
   bson_t findings;
-  size_t n;
   if (!report) return NULL;
   if (!doc_doc(report, "findings", &findings)) return not_a_report(s, "it has no findings array", err);
-  for (const bson_t **f = documents_of(a, report, "findings", &n); *f; f++) {
+  for (const bson_t **f = array_docs(a, report, "findings", NULL); *f; f++) {
     if (!doc_str(*f, "id", NULL)) return not_a_report(s, "a finding has no id", err);
   }
   return baseline_of(a, report);
 }
 
 const bson_t *baseline_spares(const struct baseline *b) {
-  return b->spares;
+  return b->spares.bson;
 }
 
 bool baseline_has_version(const struct baseline *b) {

@@ -79,8 +79,7 @@ static bool add_tokens(struct arena *a, struct map *set, const bson_t *entry) {
 }
 
 static void add_findings(struct baseline_search *s, const bson_t *report) {
-  size_t n;
-  for (const bson_t **f = documents_of(s->arena, report, "findings", &n); *f; f++) {
+  for (const bson_t **f = array_docs(s->arena, report, "findings", NULL); *f; f++) {
     const char *group = finding_group(s->arena, *f);
     bool is_new = !map_puts(s->groups, group, s);
     if (add_tokens(s->arena, s->tokens, *f) || is_new) bson_array_add(&s->findings, *f);
@@ -88,8 +87,7 @@ static void add_findings(struct baseline_search *s, const bson_t *report) {
 }
 
 static void add_suspects(struct baseline_search *s, const bson_t *report, bool guesses) {
-  size_t n;
-  for (const bson_t **x = documents_of(s->arena, report, "suspects", &n); *x; x++) {
+  for (const bson_t **x = array_docs(s->arena, report, "suspects", NULL); *x; x++) {
     bool is_retry = !strcmp(doc_str(*x, "cause", ""), "retry");
     if (is_retry == guesses && add_tokens(s->arena, s->tokens, *x))
       bson_array_add(guesses ? &s->guesses : &s->of_tests, *x);

@@ -123,7 +123,7 @@ static const bson_t *location_at(struct arena *a, const char *file, int64_t line
 static void append_callers(struct arena *a, const struct finding *f, bson_t *result) {
   struct bson_array locations = {.bson = arena_bson(a)};
   size_t n;
-  const bson_t **frames = documents_of(a, main_stack(a, f->source), "frames", &n);
+  const bson_t **frames = array_docs(a, main_stack(a, f->source), "frames", &n);
   for (size_t i = 1; i < n; i++)
     bson_array_add(&locations, location_at(a, doc_str(frames[i], "file", ""), doc_i64(frames[i], "line", 0)));
   if (locations.n) BSON_APPEND_ARRAY(result, "relatedLocations", locations.bson);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/text.h"
 
@@ -65,17 +66,17 @@ void json_add_report(struct arena *a, struct buf *out, const bson_t *doc) {
 }
 
 static void append_findings(const struct report *r, bson_t *doc) {
-  bson_t findings, one;
-  BSON_APPEND_ARRAY_BEGIN(doc, "findings", &findings);
+  bson_t one;
+  struct bson_array findings = BSON_ARRAY_BEGIN(doc, "findings");
   for (size_t i = 0; i < r->n_findings; i++) {
-    BSON_APPEND_DOCUMENT_BEGIN(&findings, arena_printf(r->arena, "%zu", i), &one);
+    bson_array_begin_doc(&findings, &one);
     (void)bson_concat(&one, r->findings[i].source);
     BSON_APPEND_UTF8(&one, "group", r->findings[i].group);
     BSON_APPEND_BOOL(&one, "inBaseline", r->findings[i].known);
     BSON_APPEND_BOOL(&one, "fails", r->findings[i].fails);
-    bson_append_document_end(&findings, &one);
+    bson_array_end_doc(&findings, &one);
   }
-  bson_append_array_end(doc, &findings);
+  bson_array_end(doc, &findings);
 }
 
 void format_json(const struct report *r, struct buf *out) {

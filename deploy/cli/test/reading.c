@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/workload/statements.h"
 
 // --- values as text ---
@@ -59,18 +60,6 @@ const char *operation_text(struct arena *a, const bson_t *doc) {
 
 // --- arrays ---
 
-const bson_t **documents_of(struct arena *a, const bson_t *doc, const char *name, size_t *n) {
-  bson_t array, one;
-  bson_iter_t it;
-  bool present = doc_doc(doc, name, &array) && bson_iter_init(&it, &array);
-  const bson_t **list = arena_zalloc(a, ((present ? bson_count_keys(&array) : 0) + 1) * sizeof(bson_t *));
-  for (*n = 0; present && bson_iter_next(&it);) {
-    iter_doc(&one, &it);
-    list[(*n)++] = arena_bson_view(a, bson_get_data(&one), one.len);
-  }
-  return list;
-}
-
 void sentences_add(struct arena *a, struct sentences *s, const char *text) {
   s->all = arena_grow(a, s->all, s->n, &s->cap, sizeof *s->all);
   s->all[s->n++] = text;
@@ -110,8 +99,7 @@ struct map *map_in_arena(struct arena *a) {
 
 void sites_add(struct arena *a, struct sites *sites, const bson_t *doc) {
   enum { MAX_SITES = 200 };
-  size_t n;
-  for (const bson_t **given = documents_of(a, doc, "sites", &n); *given; given++) {
+  for (const bson_t **given = array_docs(a, doc, "sites", NULL); *given; given++) {
     struct site site = {doc_str(*given, "file", ""), doc_i64(*given, "line", 0), doc_i64(*given, "count", 0)};
     size_t at = 0;
     while (at < sites->n && (sites->all[at].line != site.line || strcmp(sites->all[at].file, site.file) != 0)) at++;
@@ -141,8 +129,7 @@ static const char *position_text(struct arena *a, const bson_t *position) {
 
 const bson_t *main_stack(struct arena *a, const bson_t *doc) {
   const char *site = position_text(a, part_at(a, doc, "sites.0"));
-  size_t n;
-  for (const bson_t **stack = documents_of(a, doc, "stacks", &n); *stack; stack++) {
+  for (const bson_t **stack = array_docs(a, doc, "stacks", NULL); *stack; stack++) {
     if (!*site || !strcmp(site, position_text(a, part_at(a, *stack, "frames.0")))) return *stack;
   }
   return arena_bson(a);
@@ -150,7 +137,7 @@ const bson_t *main_stack(struct arena *a, const bson_t *doc) {
 
 const char *callers_text(struct arena *a, const bson_t *doc) {
   size_t n;
-  const bson_t *stack = main_stack(a, doc), **frames = documents_of(a, stack, "frames", &n);
+  const bson_t *stack = main_stack(a, doc), **frames = array_docs(a, stack, "frames", &n);
   if (doc_has(stack, "library")) return arena_printf(a, "through %s", doc_str(stack, "library", ""));
   const char *text = "";
   if (n && !doc_i64(frames[0], "line", 0))
@@ -166,9 +153,8 @@ const char *all_callers_text(struct arena *a, const bson_t *doc) {
   const char *text = callers_text(a, doc), *site = position_text(a, part_at(a, first, "frames.0"));
   if (bson_empty(part_at(a, first, "frames.1"))) return text;
   struct map *seen = map_in_arena(a);
-  size_t n;
   (void)map_puts(seen, position_text(a, part_at(a, first, "frames.1")), seen);
-  for (const bson_t **stack = documents_of(a, doc, "stacks", &n); *stack; stack++) {
+  for (const bson_t **stack = array_docs(a, doc, "stacks", NULL); *stack; stack++) {
     const char *caller = position_text(a, part_at(a, *stack, "frames.1"));
     if (strcmp(site, position_text(a, part_at(a, *stack, "frames.0"))) != 0) continue;
     if (!*caller || map_puts(seen, caller, seen)) continue;

@@ -14,8 +14,6 @@ void sentences_add(struct arena *a, struct sentences *s, const char *text);
 void sentences_add_array(struct arena *a, struct sentences *s, const bson_t *doc, const char *name);
 const char **sentences_finish(struct arena *a, struct sentences *s); // Returns a list that ends with NULL.
 const char *joined_strings(struct arena *a, const bson_t *doc, const char *name, size_t limit);
-// Returns the documents of an array field as a list that ends with NULL.
-const bson_t **documents_of(struct arena *a, const bson_t *doc, const char *name, size_t *n);
 // Returns a shape or a key in the notation of mongosh: {customerId: ?}, {_id: "hashed"}.
 const char *shape_text(struct arena *a, const bson_t *shape);
 const char *operation_text(struct arena *a, const bson_t *doc);          // Returns its method, shape and sort.

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
@@ -39,8 +40,7 @@ static const char *event_text(struct arena *a, const bson_t *event) {
 
 static const char *spared_text(const struct report *r) {
   int64_t count = 0;
-  size_t n;
-  for (const bson_t **doc = documents_of(r->arena, r->source, "spared", &n); *doc; doc++)
+  for (const bson_t **doc = array_docs(r->arena, r->source, "spared", NULL); *doc; doc++)
     count += doc_i64(*doc, "count", 0);
   return count ? arena_printf(r->arena, " Chaos spared %s.", text_count(r->arena, count, "accepted operation")) : "";
 }
@@ -55,7 +55,7 @@ static void read_chaos(struct report *r, struct sentences *notes) {
     r->chaos =
         arena_printf(a, "Chaos (seed %lld): %s. %s reached the application.%s", (long long)doc_i64(&chaos, "seed", 0),
                      fault_counts(a, &chaos), errors ? text_count(a, errors, "error") : "No error", spared_text(r));
-    const bson_t **events = documents_of(a, &chaos, "events", &n);
+    const bson_t **events = array_docs(a, &chaos, "events", &n);
     for (size_t i = 0; i < n; i++) sentences_add(a, &lines, event_text(a, events[i]));
     sentences_add_array(a, notes, &chaos, "notes");
   }
@@ -118,8 +118,7 @@ static const char *suspects_text(const struct report *r, const char *array, cons
   struct arena *a = r->arena;
   struct map *seen = map_in_arena(a);
   const char *text = NULL;
-  size_t n;
-  for (const bson_t **doc = documents_of(a, r->source, array, &n); *doc; doc++) {
+  for (const bson_t **doc = array_docs(a, r->source, array, NULL); *doc; doc++) {
     struct sites sites = {0};
     if (strcmp(doc_str(*doc, field, ""), value) != 0) continue;
     sites_add(a, &sites, *doc);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
@@ -51,7 +52,7 @@ static const char *places_text(struct reader *x, const bson_t *const *operations
 static void read_broadcasts(struct reader *x, const bson_t *doc) {
   struct arena *a = x->arena;
   size_t n, places;
-  const bson_t **all = documents_of(a, doc, "broadcasts", &n);
+  const bson_t **all = array_docs(a, doc, "broadcasts", &n);
   if (!n) return;
   const char *text = places_text(x, all, &places);
   sentences_add(a, &x->details,
@@ -96,7 +97,7 @@ static void advise_key(struct reader *x, bool is_blocked) {
   c->broadcast = c->operations - lround(fmin(one + several, 1) * (double)c->operations);
   c->has_better_key = true;
   if (is_blocked) {
-    const char *places = places_text(x, documents_of(a, x->best, "blockedBy", &n), &n);
+    const char *places = places_text(x, array_docs(a, x->best, "blockedBy", &n), &n);
     sentences_add(
         a, &x->details,
         arena_printf(a, "First rewrite the updateMany that changes this key, because it would fail: %s", places));
@@ -123,7 +124,7 @@ static void read_candidate(struct reader *x) {
                              shape_text(a, part_at(a, candidate, "key")),
                              percent(doc_double(candidate, "targetedShare", 0)), doubt ? ", but " : "",
                              doubt ? doubt : ""));
-  for (const bson_t **index = documents_of(a, candidate, "blockingIndexes", &n); *index; index++)
+  for (const bson_t **index = array_docs(a, candidate, "blockingIndexes", &n); *index; index++)
     indexes = arena_printf(a, "%s%s%s", indexes, *indexes ? " and " : "", shape_text(a, *index));
   if (n)
     sentences_add(
@@ -171,8 +172,7 @@ static void read_advice(struct reader *x) {
 
 static void read_collection(struct report *r, const bson_t *doc, struct collection_summary *c) {
   struct arena *a = r->arena;
-  size_t n;
-  struct reader x = {.arena = a, .doc = doc, .best = documents_of(a, doc, "suggestions", &n)[0], .c = c};
+  struct reader x = {.arena = a, .doc = doc, .best = array_docs(a, doc, "suggestions", NULL)[0], .c = c};
   const bson_t *counts = part_at(a, doc, "applicationOperations");
   const char *source = doc_str(doc, "keySource", ""), *reason = doc_str(doc, "reason", NULL);
   *c = (struct collection_summary){.ns = doc_str(doc, "ns", ""),
@@ -220,7 +220,7 @@ void read_collections(struct report *r) {
   struct arena *a = r->arena;
   struct map *families = map_in_arena(a);
   size_t n;
-  const bson_t **all = documents_of(a, r->source, "collections", &n);
+  const bson_t **all = array_docs(a, r->source, "collections", &n);
   qsort(all, n, sizeof(const bson_t *), busiest_first);
   r->collections = arena_zalloc(a, n * sizeof *r->collections);
   r->collection_of = map_in_arena(a);

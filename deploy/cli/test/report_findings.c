@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
 
@@ -82,7 +83,7 @@ static void group_findings(struct report *r) {
 }
 
 void read_findings(struct report *r) {
-  const bson_t **all = documents_of(r->arena, r->source, "findings", &r->n_findings);
+  const bson_t **all = array_docs(r->arena, r->source, "findings", &r->n_findings);
   r->findings = arena_zalloc(r->arena, r->n_findings * sizeof *r->findings);
   for (size_t i = 0; i < r->n_findings; i++) {
     read_finding(r, all[i], &r->findings[i]);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
@@ -39,8 +40,7 @@ static const char **list_operations(const struct report *r, const char *array) {
   struct arena *a = r->arena;
   struct sentences lines = {0};
   struct map *seen = map_in_arena(a);
-  size_t n;
-  for (const bson_t **doc = documents_of(a, r->source, array, &n); *doc; doc++) {
+  for (const bson_t **doc = array_docs(a, r->source, array, NULL); *doc; doc++) {
     const char *ns = doc_str(*doc, "ns", "");
     const struct collection_summary *c = map_gets(r->collection_of, ns);
     struct sites sites = {0};
@@ -58,9 +58,8 @@ static const char *test_files_text(const struct report *r) {
   struct arena *a = r->arena;
   struct map *seen = map_in_arena(a);
   const char *text = "";
-  size_t n;
-  for (const bson_t **doc = documents_of(a, r->source, "testShapes", &n); *doc; doc++) {
-    for (const bson_t **site = documents_of(a, *doc, "sites", &n); *site; site++) {
+  for (const bson_t **doc = array_docs(a, r->source, "testShapes", NULL); *doc; doc++) {
+    for (const bson_t **site = array_docs(a, *doc, "sites", NULL); *site; site++) {
       const char *file = doc_str(*site, "file", "");
       if (!map_puts(seen, file, seen) && map_count(seen) <= NAMED_FILES)
         text = arena_printf(a, "%s%s%s", text, *text ? ", " : "", file);

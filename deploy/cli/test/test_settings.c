@@ -8,6 +8,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/test/kinds.h"
 
 enum { RANDOM_SEEDS = 999999, FAILOVER_MEMBERS = 3 };
@@ -131,34 +132,33 @@ bool report_settings_fails_on(const struct report_settings *s, const char *kind)
 
 // --- the router's settings ---
 
-static void append_list(struct arena *a, bson_t *command, const char *name, const char *const *words) {
-  bson_t array;
-  BSON_APPEND_ARRAY_BEGIN(command, name, &array);
-  for (size_t i = 0; words[i]; i++) BSON_APPEND_UTF8(&array, arena_printf(a, "%zu", i), words[i]);
-  bson_append_array_end(command, &array);
+static void append_list(bson_t *command, const char *name, const char *const *words) {
+  struct bson_array array = BSON_ARRAY_BEGIN(command, name);
+  for (size_t i = 0; words[i]; i++) bson_array_add_str(&array, words[i]);
+  bson_array_end(command, &array);
 }
 
-static void append_rules(struct arena *a, bson_t *command, const struct shard_rules *rules) {
-  bson_t array, rule;
-  BSON_APPEND_ARRAY_BEGIN(command, "shardKeys", &array);
+static void append_rules(bson_t *command, const struct shard_rules *rules) {
+  bson_t rule;
+  struct bson_array array = BSON_ARRAY_BEGIN(command, "shardKeys");
   for (size_t i = 0; i < rules->n; i++) {
-    BSON_APPEND_DOCUMENT_BEGIN(&array, arena_printf(a, "%zu", i), &rule);
+    bson_array_begin_doc(&array, &rule);
     BSON_APPEND_UTF8(&rule, "pattern", rules->all[i].pattern);
     if (rules->all[i].key)
       BSON_APPEND_DOCUMENT(&rule, "key", rules->all[i].key);
     else
       BSON_APPEND_BOOL(&rule, "key", false);
-    bson_append_document_end(&array, &rule);
+    bson_array_end_doc(&array, &rule);
   }
-  bson_append_array_end(command, &array);
+  bson_array_end(command, &array);
 }
 
 // Expands the first pair of braces, as a shell does: *.{js,ts} stands for *.js and *.ts.
-static void append_globs(struct arena *a, bson_t *array, const char *glob) {
+static void append_globs(struct arena *a, struct bson_array *array, const char *glob) {
   enum { MAX_GLOBS = 1000 };
   const char *close = strchr(glob, '}'), *open = close ? memrchr(glob, '{', (size_t)(close - glob)) : NULL;
-  if (!open) BSON_APPEND_UTF8(array, arena_printf(a, "%u", bson_count_keys(array)), glob);
-  for (const char *start = open; start && start < close && bson_count_keys(array) < MAX_GLOBS;) {
+  if (!open) bson_array_add_str(array, glob);
+  for (const char *start = open; start && start < close && array->n < MAX_GLOBS;) {
     int len = (int)strcspn(++start, ",}");
     append_globs(a, array, arena_printf(a, "%.*s%.*s%s", (int)(open - glob), glob, len, start, close + 1));
     start += len;
@@ -224,25 +224,25 @@ bool configure_command_read(struct command_line *line, const struct baseline *ba
   const struct options *o = line->options;
   const char *const *faults = read_kinds(line, "chaos", fault_kinds, err);
   const char *const *rejected = faults ? read_kinds(line, "reject", rejectable_kinds, err) : NULL;
-  bson_t *test_files = arena_bson(a);
+  struct bson_array test_files = {.bson = arena_bson(a)};
   *command = NULL;
   if (!rejected || !check_failovers(line, err)) return false;
   for (const struct setting *s = NULL; (s = command_line_next(line, "unsharded", s));)
     if (!rules_add_unsharded(a, &line->rules, s->text, s->place, err)) return false;
   for (const struct setting *s = NULL; (s = command_line_next(line, "testFiles", s));)
-    append_globs(a, test_files, s->text);
+    append_globs(a, &test_files, s->text);
   if (!wants_configuration(line)) return true;
   command_line_default(line, "seed", faults[0] ? arena_printf(a, "%d", (int)(random_u64() % RANDOM_SEEDS) + 1) : "1");
   bson_t *body = arena_bson(a);
   BSON_APPEND_INT32(body, "shardletConfigure", 1);
   BSON_APPEND_BOOL(body, "shardAll", options_has(o, "shardAll"));
-  append_rules(a, body, &line->rules);
+  append_rules(body, &line->rules);
   BSON_APPEND_BOOL(body, "record", wants_recording(line));
-  append_list(a, body, "reject", rejected);
+  append_list(body, "reject", rejected);
   BSON_APPEND_BOOL(body, "strict", options_has(o, "strict"));
   BSON_APPEND_INT64(body, "seed", options_int(o, "seed", 1));
-  append_list(a, body, "chaos", faults);
-  BSON_APPEND_ARRAY(body, "testFiles", test_files);
+  append_list(body, "chaos", faults);
+  BSON_APPEND_ARRAY(body, "testFiles", test_files.bson);
   if (!append_replica_set(line, body, err)) return false;
   *command = configure_command_with(a, body, baseline, SURVEY_OFF);
   return true;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/output.h"
 
@@ -29,23 +30,23 @@ static bool lags(const struct daemon_state *d, const struct daemon_state *primar
 }
 
 const bson_t *client_wait_members(struct arena *a, const struct picture *p, const char *set, enum client_wait kind) {
-  bson_t *names = arena_bson(a);
-  if (!p->realistic) return names;
+  struct bson_array names = {.bson = arena_bson(a)};
+  if (!p->realistic) return names.bson;
   struct set_health h = set_health(p, set);
-  if (kind != CLIENT_WAIT_FROZEN && (!h.is_writable || !strcmp(set, CONFIG_SET))) return names;
+  if (kind != CLIENT_WAIT_FROZEN && (!h.is_writable || !strcmp(set, CONFIG_SET))) return names.bson;
   size_t voters = 0, current = 0;
   for (size_t i = 0; i < p->n; i++) {
     const struct daemon_state *d = p->daemons[i];
     if (!stores_data(d, set)) continue;
-    if (kind == CLIENT_WAIT_FROZEN && is_frozen(d)) list_append(a, names, d->name);
+    if (kind == CLIENT_WAIT_FROZEN && is_frozen(d)) bson_array_add_str(&names, d->name);
     if (kind == CLIENT_WAIT_FROZEN || !d->votes) continue;
     bool missing = is_missing(d, h.primary), lagging = !missing && lags(d, h.primary);
     voters++;
     current += !missing && !lagging;
-    if (lagging || (missing && kind == CLIENT_WAIT_INDEX)) list_append(a, names, d->name);
+    if (lagging || (missing && kind == CLIENT_WAIT_INDEX)) bson_array_add_str(&names, d->name);
   }
-  if (kind == CLIENT_WAIT_MAJORITY && current >= BSON_MIN(h.voters / 2 + 1, voters)) bson_reinit(names);
-  return names;
+  if (kind == CLIENT_WAIT_MAJORITY && current >= BSON_MIN(h.voters / 2 + 1, voters)) bson_reinit(names.bson);
+  return names.bson;
 }
 
 static const char *lag_clause(struct arena *a, const bson_t *members) {

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "deploy/cli/watch/output.h"
 
 static bool belongs_to(const struct daemon_state *d, const char *set) {
@@ -89,11 +90,11 @@ const char *observer_fault_text(struct arena *a, const struct picture *p) {
   const char *name = p->observer->name;
   if (picture_is_blind(p)) return arena_printf(a, "%s reaches no other daemon", name);
   if (!strcmp(p->observer->state, "cut off")) return arena_printf(a, "%s is cut off the network", name);
-  bson_t *sets = arena_bson(a);
+  struct bson_array sets = {.bson = arena_bson(a)};
   for (size_t i = 0; i < p->n; i++)
     if (picture_starts_set(p, i) && router_misses(p, p->observer, p->daemons[i]->set))
-      list_append(a, sets, set_text(p->daemons[i]->set));
-  if (bson_empty(sets)) return NULL;
-  return arena_printf(a, "%s cannot reach the %s of %s", name, bson_count_keys(sets) > 1 ? "primaries" : "primary",
-                      list_text(a, sets));
+      bson_array_add_str(&sets, set_text(p->daemons[i]->set));
+  if (!sets.n) return NULL;
+  return arena_printf(a, "%s cannot reach the %s of %s", name, sets.n > 1 ? "primaries" : "primary",
+                      list_text(a, sets.bson));
 }

@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/control/requests.h"
 
 enum { GATHER_MS = 600 }; // longer than a round of the router's probes
@@ -72,18 +73,19 @@ static void note_link(struct injected *t, const struct daemon_state *d, const ch
 // Each line describes one daemon. Those with the most changed links come first, which keeps the lines few.
 static void report_links(struct injected *t, struct arena *a, bool cut) {
   for (const struct daemon_state *d = most_changed(t, cut); d; d = most_changed(t, cut)) {
-    bson_t *names = arena_bson(a), *fields = arena_bson(a);
+    bson_t *fields = arena_bson(a);
+    struct bson_array names = {.bson = arena_bson(a)};
     for (size_t i = 0; i < t->picture->n; i++) {
       const struct daemon_state *other = t->picture->daemons[i];
       if (!link_changed(t, d, other, cut)) continue;
-      list_append(a, names, other->name);
+      bson_array_add_str(&names, other->name);
       note_link(t, d, other->name, cut);
       note_link(t, other, d->name, cut);
     }
     BCON_APPEND(fields, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "cut", BCON_BOOL(cut), "peers",
-                BCON_ARRAY(names));
+                BCON_ARRAY(names.bson));
     output_event(t->out, "network", fields, cut ? "%s is cut from %s." : "%s is no longer cut from %s.", d->name,
-                 list_text(a, names));
+                 list_text(a, names.bson));
   }
 }
 
@@ -104,19 +106,21 @@ static void report_slowdowns(struct injected *t, struct arena *a, enum slowdown 
   const char *event = kind == SLOWDOWN_DELAY ? "delay" : "lag";
   const char *noun = kind == SLOWDOWN_DELAY ? "reply delay" : "replication lag";
   for (const struct daemon_state *first = first_changed(t, kind); first; first = first_changed(t, kind)) {
-    bson_t *names = arena_bson(a), *fields = arena_bson(a);
+    bson_t *fields = arena_bson(a);
+    struct bson_array names = {.bson = arena_bson(a)};
     int64_t ms = first->slowdown_ms[kind];
     for (size_t i = 0; i < t->picture->n; i++) {
       const struct daemon_state *d = t->picture->daemons[i];
       if (!slowdown_changed(t, d, kind) || d->slowdown_ms[kind] != ms) continue;
-      list_append(a, names, d->name);
+      bson_array_add_str(&names, d->name);
       reported_daemon(t, d)->slowdown_ms[kind] = ms;
     }
-    BCON_APPEND(fields, "names", BCON_ARRAY(names), arena_printf(a, "%sMs", event), BCON_INT64(ms));
+    BCON_APPEND(fields, "names", BCON_ARRAY(names.bson), arena_printf(a, "%sMs", event), BCON_INT64(ms));
     if (ms)
-      output_event(t->out, event, fields, "A %s of %s is set on %s.", noun, duration_text(a, ms), list_text(a, names));
+      output_event(t->out, event, fields, "A %s of %s is set on %s.", noun, duration_text(a, ms),
+                   list_text(a, names.bson));
     else
-      output_event(t->out, event, fields, "The %s is no longer set on %s.", noun, list_text(a, names));
+      output_event(t->out, event, fields, "The %s is no longer set on %s.", noun, list_text(a, names.bson));
   }
 }
 

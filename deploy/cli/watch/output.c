@@ -94,8 +94,3 @@ const char *list_text(struct arena *a, const bson_t *strings) {
   }
   return arena_strdup(a, buf_str(&text));
 }
-
-void list_append(struct arena *a, bson_t *strings, const char *text) {
-  const char *index = arena_printf(a, "%u", bson_count_keys(strings));
-  BSON_APPEND_UTF8(strings, index, text);
-}

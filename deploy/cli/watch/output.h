@@ -23,6 +23,5 @@ bool output_is_closed(void);
 
 const char *duration_text(struct arena *a, int64_t ms);        // "12 ms" or "2.1 s"
 const char *list_text(struct arena *a, const bson_t *strings); // "a, b and c"
-void list_append(struct arena *a, bson_t *strings, const char *text);
 
 #endif

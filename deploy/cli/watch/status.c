@@ -83,15 +83,16 @@ static const bson_t *member_row(struct arena *a, const struct feed *f, const str
   const struct picture *p = f->picture;
   // A router describes itself by a loopback address, which is wrong outside its container.
   const char *host = d == p->observer ? f->host : d->host;
-  bson_t *row = arena_bson(a), *peers = arena_bson(a);
+  bson_t *row = arena_bson(a);
+  struct bson_array peers = {.bson = arena_bson(a)};
   bool is_known = d == p->observer || !picture_is_blind(p);
   BCON_APPEND(row, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host", BCON_UTF8(host), "state",
               BCON_UTF8(is_known ? d->state : "unknown"));
   if (!is_known) return row;
   for (size_t i = 0; i < p->n; i++)
-    if (daemons_are_cut(d, p->daemons[i])) list_append(a, peers, p->daemons[i]->name);
+    if (daemons_are_cut(d, p->daemons[i])) bson_array_add_str(&peers, p->daemons[i]->name);
   if (d->term) BSON_APPEND_INT64(row, "term", d->term);
-  if (!bson_empty(peers)) BSON_APPEND_ARRAY(row, "cutFrom", peers);
+  if (peers.n) BSON_APPEND_ARRAY(row, "cutFrom", peers.bson);
   if (d->slowdown_ms[SLOWDOWN_DELAY]) BSON_APPEND_INT64(row, "delayMs", d->slowdown_ms[SLOWDOWN_DELAY]);
   if (d->slowdown_ms[SLOWDOWN_LAG]) BSON_APPEND_INT64(row, "lagMs", d->slowdown_ms[SLOWDOWN_LAG]);
   if (d->lag_seconds) BSON_APPEND_INT64(row, "lagSeconds", d->lag_seconds);

@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/health.h"
@@ -219,7 +220,8 @@ static void report_wait(struct transitions *t, struct arena *a, const char *set,
 
 static void report_cluster(struct transitions *t, struct arena *a) {
   const struct picture *p = t->picture;
-  bson_t *primaries = arena_bson(a), *fields = arena_bson(a);
+  bson_t *fields = arena_bson(a);
+  struct bson_array primaries = {.bson = arena_bson(a)};
   int64_t shards = 0, routers = 0;
   for (size_t i = 0; i < p->n; i++) {
     const struct daemon_state *d = p->daemons[i];
@@ -230,11 +232,12 @@ static void report_cluster(struct transitions *t, struct arena *a) {
     const struct daemon_state *primary = picture_primary(p, d->set);
     if (!primary) continue;
     adopt_primary(reported_set(t, d->set), primary);
-    list_append(a, primaries, primary->name);
+    bson_array_add_str(&primaries, primary->name);
   }
-  BCON_APPEND(fields, "shards", BCON_INT64(shards), "routers", BCON_INT64(routers), "primaries", BCON_ARRAY(primaries));
+  BCON_APPEND(fields, "shards", BCON_INT64(shards), "routers", BCON_INT64(routers), "primaries",
+              BCON_ARRAY(primaries.bson));
   output_event(t->out, "cluster", fields, "%s and %s. Primaries: %s.", text_count(a, shards, "shard"),
-               text_count(a, routers, "router"), bson_empty(primaries) ? "none" : list_text(a, primaries));
+               text_count(a, routers, "router"), bson_empty(primaries.bson) ? "none" : list_text(a, primaries.bson));
   t->cluster_reported = true;
 }
 

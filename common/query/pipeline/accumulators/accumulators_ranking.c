@@ -2,6 +2,7 @@
 // $bottomN, $firstN, $lastN, $minN, $maxN; and $median, $percentile.
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "common/query/pipeline/accumulators/accumulators.h"
 #include "common/query/pipeline/accumulators/quantiles.h"
 #include "common/query/pipeline/accumulators/ranking.h"
@@ -126,15 +127,12 @@ static void result_median(struct accumulator *a, struct arena *scratch, bson_val
 }
 
 static void result_percentile(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
-  bson_t *list = arena_bson(scratch);
+  struct bson_array list = {.bson = arena_bson(scratch)};
   for (size_t i = 0; i < a->call->n_quantiles && budget_check(budget_of(a), NULL); i++) {
-    char text[16];
-    const char *key;
     bson_value_t v = quantile(a, a->call->quantiles[i]);
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    doc_append_value(list, key, &v);
+    bson_array_add_value(&list, v);
   }
-  *out = value_array(list);
+  *out = value_array(list.bson);
 }
 
 // --- arguments ---

@@ -2,6 +2,7 @@
 //
 // What they take in waits in a list until that is at least as large as the state, which travels with every call: so a
 // state that grows costs no more than its size.
+#include "common/bson/doc_array.h"
 #include "common/query/expression/expression_internal.h"
 #include "common/query/pipeline/accumulators/accumulators.h"
 #include "common/query/script/script.h"
@@ -65,12 +66,9 @@ static bool parse_accumulator(struct accumulator_parser *p, const bson_value_t *
 // --- what waits ---
 
 static void queue(struct accumulator *a, const bson_value_t *v) {
-  char text[16];
-  const char *key;
-  bson_value_t null = value_null();
   if (!a->list) a->list = arena_bson(a->arena);
-  bson_uint32_to_string(a->n++, &key, text, sizeof text);
-  doc_append_value(a->list, key, value_is_missing(v) ? &null : v);
+  struct bson_array queued = {.bson = a->list, .n = a->n++};
+  bson_array_add_value(&queued, value_is_missing(v) ? value_null() : *v);
   a->bytes = a->held.holder->len + a->list->len;
 }
 

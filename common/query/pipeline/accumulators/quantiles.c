@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/bson/doc_array.h"
 #include "common/query/values.h"
 
 enum { MAX_POINTS = 8192, FINENESS = 200 };
@@ -113,12 +114,9 @@ size_t quantiles_bytes(const struct quantiles *q) {
 }
 
 void quantiles_save(const struct quantiles *q, bson_t *array) {
-  for (size_t i = 0; i < 2 * q->n; i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_double(array, key, -1, i % 2 ? q->points[i / 2].weight : q->points[i / 2].x);
-  }
+  struct bson_array numbers = {.bson = array};
+  for (size_t i = 0; i < 2 * q->n; i++)
+    bson_array_add_value(&numbers, value_real(i % 2 ? q->points[i / 2].weight : q->points[i / 2].x));
 }
 
 bool quantiles_merge(struct quantiles *q, const bson_value_t *array) {

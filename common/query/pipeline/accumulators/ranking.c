@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/heap.h"
+#include "common/bson/doc_array.h"
 #include "common/query/values.h"
 
 struct ranked {
@@ -98,29 +99,26 @@ static void make_heap(struct ranking *r, struct budget *b) {
 }
 
 void ranking_values(struct ranking *r, struct budget *b, bson_t *array) {
+  struct bson_array list = {.bson = array};
   sort_heap(r, b);
   for (size_t i = 0; i < r->n && budget_check(b, NULL); i++) {
-    char text[16];
-    const char *key;
     bson_iter_t it;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
+    const char *key = bson_array_next_key(&list);
     if (value_of(&r->heap[i], &it)) doc_append_iter(array, key, &it);
   }
   make_heap(r, b);
 }
 
 void ranking_save(struct ranking *r, struct budget *b, bson_t *array) {
+  struct bson_array list = {.bson = array};
   sort_heap(r, b);
   for (size_t i = 0; i < r->n && budget_check(b, NULL); i++) {
-    char text[16];
-    const char *key;
     bson_iter_t it;
     bson_t pair;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_document_begin(array, key, -1, &pair);
+    bson_array_begin_doc(&list, &pair);
     bson_append_binary(&pair, "k", -1, BSON_SUBTYPE_BINARY, r->heap[i].bytes, (uint32_t)r->heap[i].key_len);
     if (value_of(&r->heap[i], &it)) doc_append_iter(&pair, "v", &it);
-    bson_append_document_end(array, &pair);
+    bson_array_end_doc(&list, &pair);
   }
   make_heap(r, b);
 }

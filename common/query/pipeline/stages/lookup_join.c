@@ -6,6 +6,7 @@
 #include "common/base/map.h"
 #include "common/base/memory.h"
 #include "common/base/memory_shares.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/key.h"
 #include "common/bson/path.h"
 #include "common/query/pipeline/stages/foreign.h"
@@ -20,29 +21,17 @@ enum {
 
 // --- values ---
 
-struct value_list {
-  bson_t *array;
-  uint32_t n;
-};
-
-static void add_value(struct value_list *l, const bson_value_t *v) {
-  char text[16];
-  const char *key;
-  bson_uint32_to_string(l->n++, &key, text, sizeof text);
-  doc_append_value(l->array, key, v);
-}
-
-static void add_last(struct value_list *l, const bson_value_t *v) {
+static void add_last(struct bson_array *l, const bson_value_t *v) {
   bson_iter_t it;
   if (!value_is_array(v)) {
-    add_value(l, v);
+    bson_array_add_value(l, *v);
     return;
   }
-  for (value_iter(v, &it); bson_iter_next(&it);) add_value(l, bson_iter_value(&it));
+  for (value_iter(v, &it); bson_iter_next(&it);) bson_array_add_value(l, *bson_iter_value(&it));
 }
 
 // The first component is a field's name also when it is a number; later ones are places in arrays as well.
-static void collect(struct value_list *l, const uint8_t *data, size_t len, const char *path) {
+static void collect(struct bson_array *l, const uint8_t *data, size_t len, const char *path) {
   size_t part = path_part_length(path, len);
   bson_iter_t it;
   if (!bson_iter_init_from_data(&it, data, len) || !bson_iter_find_w_len(&it, path, (int)part)) return;
@@ -67,9 +56,9 @@ static void collect(struct value_list *l, const uint8_t *data, size_t len, const
 }
 
 const bson_t *path_values(struct arena *a, const bson_t *doc, const char *path) {
-  struct value_list l = {.array = arena_bson(a)};
+  struct bson_array l = {.bson = arena_bson(a)};
   collect(&l, bson_get_data(doc), doc->len, path);
-  return l.array;
+  return l.bson;
 }
 
 const bson_t *join_values(struct arena *a, const bson_t *doc, const char *path) {
@@ -139,7 +128,7 @@ struct join {
   struct arena *arena; // of the batch
   struct map *probes;  // by their values' keys
   struct map *asking;  // by a value's key
-  struct value_list values;
+  struct bson_array values;
   struct asking nulls;
   struct local_doc *docs;
   size_t n_docs, cap_docs, at;
@@ -202,7 +191,7 @@ static bool ask_for_values(struct join *j, const bson_t *values, struct probe *p
     if (!x) {
       x = arena_zalloc(j->arena, sizeof *x);
       (void)map_put(j->asking, j->key.data, j->key.len, x);
-      add_value(&j->values, v);
+      bson_array_add_value(&j->values, *v);
     }
     ask(j, x, p);
   }
@@ -232,7 +221,7 @@ static void begin_batch(struct join *j) {
   j->probes = map_new();
   j->asking = map_new();
   arena_reset(j->arena);
-  j->values = (struct value_list){.array = arena_bson(j->arena)};
+  j->values = (struct bson_array){.bson = arena_bson(j->arena)};
   j->nulls = (struct asking){0};
   j->docs = NULL;
   j->partners = NULL;
@@ -311,7 +300,7 @@ static bool open_read(struct join *j, const bson_t *filter, struct error *err) {
 
 static bool take_partners(struct join *j, struct error *err) {
   const struct pipeline_host *host = stage_host(j->stage);
-  const bson_t *filter = join_filter(j->arena, j->foreign, j->values.array, err);
+  const bson_t *filter = join_filter(j->arena, j->foreign, j->values.bson, err);
   if (!filter || !open_read(j, filter, err)) return false;
   for (;;) {
     const bson_t *doc;

@@ -1,5 +1,6 @@
 // $graphLookup: the documents of another collection that can be reached from each document, breadth first.
 #include "common/base/map.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/key.h"
 #include "common/query/pipeline/stages/foreign.h"
 #include "common/query/pipeline/stages/lookup_join.h"
@@ -19,11 +20,9 @@ struct search {
   struct arena *arena;
   struct map *asked, *found; // values asked for; documents by _id
   struct buf key;
-  bson_t *frontier; // values to ask for next
-  uint32_t n_frontier;
-  bool null_next; // null is among them, which leads to no document that lacks the field
-  bson_t *results;
-  uint32_t n_results;
+  struct bson_array frontier; // values to ask for next
+  bool null_next;             // null is among them, which leads to no document that lacks the field
+  struct bson_array results;
 };
 
 // --- parsing ---
@@ -101,10 +100,7 @@ static void to_frontier(struct search *x, const bson_value_t *v) {
     x->null_next = true;
     return;
   }
-  char text[16];
-  const char *key;
-  bson_uint32_to_string(x->n_frontier++, &key, text, sizeof text);
-  doc_append_value(x->frontier, key, v);
+  bson_array_add_value(&x->frontier, *v);
 }
 
 // May yield.
@@ -118,8 +114,7 @@ static bool all_to_frontier(struct search *x, const bson_t *values, struct error
 }
 
 static void begin_frontier(struct search *x) {
-  x->frontier = arena_bson(x->arena);
-  x->n_frontier = 0;
+  x->frontier = (struct bson_array){.bson = arena_bson(x->arena)};
   x->null_next = false;
 }
 
@@ -136,13 +131,10 @@ static bool found(struct search *x, const bson_t *doc, int64_t depth, struct err
     append_with(with_depth, bson_get_data(doc), doc->len, x->g->depth_field, &n);
     doc = with_depth;
   }
-  if ((size_t)x->results->len + doc->len > PIPELINE_STAGE_MAX_BYTES) {
+  if ((size_t)x->results.bson->len + doc->len > PIPELINE_STAGE_MAX_BYTES) {
     return error_set(err, 40099, "$graphLookup reached maximum memory consumption");
   }
-  char text[16];
-  const char *key;
-  bson_uint32_to_string(x->n_results++, &key, text, sizeof text);
-  bson_append_document(x->results, key, -1, doc);
+  bson_array_add(&x->results, doc);
   return !next || all_to_frontier(x, next, err);
 }
 
@@ -156,14 +148,14 @@ static const bson_t *join_two(struct arena *a, const char *operator, const bson_
 }
 
 static const bson_t *stages_for(const struct search *x, struct error *err) {
-  const bson_t *filter = join_filter(x->arena, x->g->connect_to, x->frontier, err);
+  const bson_t *filter = join_filter(x->arena, x->g->connect_to, x->frontier.bson, err);
   if (!filter) return NULL;
   if (x->null_next) {
     bson_t *null = arena_bson(x->arena), type;
     bson_append_document_begin(null, x->g->connect_to, -1, &type);
     bson_append_int32(&type, "$type", -1, BSON_TYPE_NULL);
     bson_append_document_end(null, &type);
-    filter = x->n_frontier ? join_two(x->arena, "$or", filter, null) : null;
+    filter = x->frontier.n ? join_two(x->arena, "$or", filter, null) : null;
   }
   return match_stages(x->arena, x->g->restriction ? join_two(x->arena, "$and", filter, x->g->restriction) : filter);
 }
@@ -195,7 +187,7 @@ static bool search(struct search *x, const bson_t *doc, struct error *err) {
   } else {
     to_frontier(x, &start);
   }
-  for (int64_t depth = 0; x->n_frontier || x->null_next; depth++) {
+  for (int64_t depth = 0; x->frontier.n || x->null_next; depth++) {
     if (!search_at(x, depth, err)) return false;
   }
   return true;
@@ -207,14 +199,14 @@ static bool next_graph_lookup(struct stage *s, const bson_t **doc, struct error 
   if (!*doc) return true;
   const bson_t *from = arena_bson_copy(s->scratch, bson_get_data(*doc), (*doc)->len);
   struct search x = {.stage = s, .g = g, .arena = arena_new(), .asked = map_new(), .found = map_new()};
-  x.results = arena_bson(s->scratch);
+  x.results.bson = arena_bson(s->scratch);
   bool ok = search(&x, from, err);
   map_free(x.asked, NULL);
   map_free(x.found, NULL);
   buf_free(&x.key);
   arena_free(x.arena);
   if (!ok) return false;
-  bson_value_t v = value_array(x.results);
+  bson_value_t v = value_array(x.results.bson);
   bson_t *out = arena_bson(s->scratch);
   append_with(out, bson_get_data(from), from->len, g->as, &v);
   *doc = out;

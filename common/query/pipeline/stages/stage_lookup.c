@@ -1,6 +1,7 @@
 // $lookup: an array of what another collection has for each document, by equal fields, by a pipeline, or by both.
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "common/query/pipeline/stages/lookup_join.h"
 #include "common/query/pipeline/stages/foreign.h"
 #include "common/query/type_names.h"
@@ -199,25 +200,22 @@ static const bson_t *stages_for(const struct lookup *l, struct error *err) {
   if (!l->local) return l->stages;
   const bson_t *filter = join_filter(l->held, l->foreign, join_values(l->held, l->doc, l->local), err);
   if (!filter) return NULL;
-  bson_t *stages = arena_bson(l->held), stage;
-  uint32_t n = 0;
+  bson_t stage;
+  struct bson_array stages = {.bson = arena_bson(l->held)};
   bson_iter_t it;
   bool more = bson_iter_init(&it, l->stages), matched = false;
-  for (more = more && bson_iter_next(&it); more || !matched; n++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(n, &key, text, sizeof text);
-    if (!matched && (n > 0 || l->from)) { // behind a stage that makes the documents
-      bson_append_document_begin(stages, key, -1, &stage);
+  for (more = more && bson_iter_next(&it); more || !matched;) {
+    if (!matched && (stages.n > 0 || l->from)) { // behind a stage that makes the documents
+      bson_array_begin_doc(&stages, &stage);
       bson_append_document(&stage, "$match", -1, filter);
-      bson_append_document_end(stages, &stage);
+      bson_array_end_doc(&stages, &stage);
       matched = true;
       continue;
     }
-    doc_append_iter(stages, key, &it);
+    bson_array_add_iter(&stages, &it);
     more = bson_iter_next(&it);
   }
-  return stages;
+  return stages.bson;
 }
 
 static bool next_by_pipeline(struct stage *s, struct lookup *l, struct error *err) {
@@ -313,21 +311,18 @@ static bool next_lookup(struct stage *s, const bson_t **doc, struct error *err) 
   *doc = NULL;
   if (!l->doc) return true;
   arena_reset(s->scratch);
-  bson_t *list = arena_bson(s->scratch);
+  struct bson_array list = {.bson = arena_bson(s->scratch)};
   const bson_t *result;
-  for (uint32_t n = 0;; n++) {
+  for (;;) {
     if (!next_result(s, l, &result, err)) return false;
     if (!result) break;
-    char text[16];
-    const char *key;
-    bson_uint32_to_string(n, &key, text, sizeof text);
-    if ((size_t)list->len + result->len > RESULT_MAX_BYTES) {
+    if ((size_t)list.bson->len + result->len > RESULT_MAX_BYTES) {
       return error_set(err, 4568, "Total size of documents in %s matching pipeline's $lookup stage exceeds %d bytes",
                        l->from ? l->from : "the $documents", RESULT_MAX_BYTES);
     }
-    bson_append_document(list, key, -1, result);
+    bson_array_add(&list, result);
   }
-  bson_value_t v = value_array(list);
+  bson_value_t v = value_array(list.bson);
   *doc = with_results(s, l, &v, NULL);
   return true;
 }

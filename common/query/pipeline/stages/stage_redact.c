@@ -1,6 +1,7 @@
 // $redact: an expression says of a document, and of those within it, whether it is kept, left out or looked into.
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/variables.h"
 
@@ -33,18 +34,15 @@ static bool redact(const struct redaction *r, const bson_value_t *v, bson_value_
 static bool redact_inside(const struct redaction *r, const bson_value_t *v, bson_value_t *out) {
   bson_t *made = arena_bson(r->scratch);
   bson_iter_t it;
-  uint32_t n = 0;
+  struct bson_array elements = {.bson = made};
   for (value_iter(v, &it); bson_iter_next(&it);) {
-    char text[16];
-    const char *key = bson_iter_key(&it);
     bson_value_t field = *bson_iter_value(&it);
     if (value_is_doc(&field) || value_is_array(&field)) {
       if (!redact(r, &field, &field)) return false;
       if (value_is_missing(&field)) continue;
     }
     if (!budget_check(r->budget, r->err)) return false;
-    if (value_is_array(v)) bson_uint32_to_string(n++, &key, text, sizeof text);
-    doc_append_value(made, key, &field);
+    doc_append_value(made, value_is_array(v) ? bson_array_next_key(&elements) : bson_iter_key(&it), &field);
   }
   *out = value_is_array(v) ? value_array(made) : value_doc(made);
   return true;

@@ -1,4 +1,5 @@
 // $unionWith: the stage before, then what another collection gives.
+#include "common/bson/doc_array.h"
 #include "common/query/pipeline/stages/foreign.h"
 #include "common/query/type_names.h"
 
@@ -66,8 +67,8 @@ static const bson_t *stages_to_run(const struct stage *s, const struct union_wit
   bson_t *stages = arena_bson(a), *carry = arena_bson(a);
   BSON_APPEND_INT32(carry, STAGE_CARRY_METADATA, kinds);
   bson_concat(stages, u->stages);
-  const char *index = arena_printf(a, "%u", bson_count_keys(stages));
-  BSON_APPEND_DOCUMENT(stages, index, carry);
+  struct bson_array list = bson_array_resume(stages);
+  bson_array_add(&list, carry);
   return stages;
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/compare.h"
+#include "common/bson/doc_array.h"
 #include "common/query/pipeline/windows/window.h"
 #include "common/query/transform.h"
 #include "common/query/type_names.h"
@@ -278,14 +279,8 @@ static bool next_window(struct stage *s, const bson_t **doc, struct error *err) 
   bson_t *with = arena_bson(s->scratch), results;
   bson_concat(with, *doc);
   bson_append_document_begin(with, RESULTS, -1, &results);
-  for (size_t i = 0; i < w->n_outputs; i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-
-    bson_value_t v = column_at(w->outputs[i].results, at);
-    if (!value_is_missing(&v)) doc_append_value(&results, key, &v);
-  }
+  struct bson_array numbered = {.bson = &results};
+  for (size_t i = 0; i < w->n_outputs; i++) bson_array_add_value(&numbered, column_at(w->outputs[i].results, at));
   bson_append_document_end(with, &results);
   return columns_ok(w->rows.columns, err) && transform_apply(w->set, s->scratch, with, doc, err) &&
          transform_apply(w->clean, s->scratch, *doc, doc, err);

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/bson/array_key.h"
 #include "deploy/cli/plan/input/json_dialect.h"
 
 enum { MAX_DEPTH = 32, MAX_INTEGER_DIGITS = 18, OID_DIGITS = 24, UUID_BYTES = 16, UUID_CHARACTERS = 36 };
@@ -278,9 +279,9 @@ static const char *read_field(const char *at, enum part parent, int depth, struc
 }
 
 static const char *read_item(const char *at, uint32_t position, int depth, struct buf *out) {
-  char digits[16];
+  char digits[ARRAY_KEY_BYTES];
   struct name name;
-  name.len = bson_uint32_to_string(position, &name.at, digits, sizeof digits);
+  name.len = array_key(position, &name.at, digits);
   return read_element(at, name, PART_VALUE, depth, out);
 }
 

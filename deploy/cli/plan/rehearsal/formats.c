@@ -112,10 +112,10 @@ static const bson_t *figures_document(struct arena *a, const struct layout *l) {
   bson_t *doc = arena_bson(a);
   for (int i = 0; i < FIGURES; i++) BSON_APPEND_DOUBLE(doc, figures[i].field, rounded(figure(l, i)));
   for (int m = 0; m < MEASURES; m++) {
-    bson_t *shares = arena_bson(a);
+    struct bson_array shares = {.bson = arena_bson(a)};
     for (size_t i = 0; l->shares[m] && i < l->shards; i++)
-      BSON_APPEND_DOUBLE(shares, arena_printf(a, "%zu", i), rounded(l->shares[m][i]));
-    BSON_APPEND_ARRAY(doc, figures[m].shares_field, shares);
+      bson_array_add_value(&shares, value_real(rounded(l->shares[m][i])));
+    BSON_APPEND_ARRAY(doc, figures[m].shares_field, shares.bson);
   }
   return doc;
 }
@@ -140,13 +140,14 @@ void rehearsal_format_json(const struct plan *p, struct buf *out) {
   const struct rehearsal *r = p->rehearsal;
   if (!r) return;
   struct bson_array collections = {.bson = arena_bson(a)};
-  bson_t *doc = arena_bson(a), *notes = arena_bson(a);
+  bson_t *doc = arena_bson(a);
+  struct bson_array notes = {.bson = arena_bson(a)};
   for (size_t i = 0; i < r->n_collections; i++)
     bson_array_add(&collections, collection_document(a, &r->collections[i]));
-  for (size_t i = 0; i < r->n_notes; i++) BSON_APPEND_UTF8(notes, arena_printf(a, "%zu", i), r->notes[i]);
+  for (size_t i = 0; i < r->n_notes; i++) bson_array_add_str(&notes, r->notes[i]);
   BSON_APPEND_INT32(doc, "shards", (int32_t)r->shards);
   BSON_APPEND_ARRAY(doc, "collections", collections.bson);
-  BSON_APPEND_ARRAY(doc, "notes", notes);
+  BSON_APPEND_ARRAY(doc, "notes", notes.bson);
   buf_printf(out, ",\n  \"rehearsal\": ");
   json_add_document(a, out, doc);
   out->len--; // the caller continues the line

@@ -4,6 +4,7 @@
 #include "common/base/clock.h"
 #include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/writer/internal.h"
@@ -16,11 +17,11 @@ enum {
 };
 
 struct waits {
-  bson_t *causes;     // the names for the field waitingFor
-  bson_t *shards;     // those whose insert waits for another reason than the router
-  bson_t *unstarted;  // the sets that keep the writer from starting on a shard
-  bson_t *members;    // clauses about the members that inserts wait for (client_waits.h)
-  const char *reason; // a clause about the router, or NULL
+  struct bson_array causes;    // the names for the field waitingFor
+  struct bson_array shards;    // those whose insert waits for another reason than the router
+  struct bson_array unstarted; // the sets that keep the writer from starting on a shard
+  struct bson_array members;   // clauses about the members that inserts wait for (client_waits.h)
+  const char *reason;          // a clause about the router, or NULL
   bool needs_config;
   int64_t longest_ms;
 };
@@ -46,24 +47,24 @@ static void examine_set(struct arena *a, const struct watch_writer *w, const cha
     return;
   }
   const char *member = client_wait_of_write(a, p, set, waited_ms);
-  if (member) list_append(a, x->members, member);
+  if (member) bson_array_add_str(&x->members, member);
   if (unstarted && h.is_writable && !member) return;
   bool is_cause = member || !h.is_writable || h.primary->slowdown_ms[SLOWDOWN_DELAY];
   if (!is_cause && !set_is_usable(p, CONFIG_SET)) {
     // A new router or a new primary needs the routing table.
     if (router_misses(p, p->observer, CONFIG_SET)) x->reason = observer_fault_text(a, p);
     x->needs_config = !x->reason;
-    if (x->needs_config && w->progress.period_count) list_append(a, x->shards, set);
+    if (x->needs_config && w->progress.period_count) bson_array_add_str(&x->shards, set);
     return;
   }
   is_cause |= waited_ms >= DIAGNOSIS_MS;
-  if (is_cause) list_append(a, x->causes, set);
-  if (is_cause || w->progress.period_count) list_append(a, unstarted ? x->unstarted : x->shards, set_text(set));
+  if (is_cause) bson_array_add_str(&x->causes, set);
+  if (is_cause || w->progress.period_count) bson_array_add_str(unstarted ? &x->unstarted : &x->shards, set_text(set));
 }
 
 static struct waits find_waits(struct arena *a, struct watch_writer *w) {
   const struct picture *p = w->feed->picture;
-  struct waits x = {arena_bson(a), arena_bson(a), arena_bson(a), arena_bson(a)};
+  struct waits x = {{arena_bson(a)}, {arena_bson(a)}, {arena_bson(a)}, {arena_bson(a)}};
   int64_t now = clock_mono_ms();
   for (const struct insert *i = w->inserts; i; i = i->next)
     if (i->op) x.longest_ms = BSON_MAX(x.longest_ms, now - i->began_ms);
@@ -73,25 +74,25 @@ static struct waits find_waits(struct arena *a, struct watch_writer *w) {
   if (x.longest_ms >= LONG_WAIT_MS || !w->created) x.reason = obstacle;
   for (size_t i = 0; !obstacle && i < p->n; i++)
     if (picture_starts_set(p, i)) examine_set(a, w, p->daemons[i]->set, &x);
-  if (x.needs_config) list_append(a, x.causes, CONFIG_SET);
-  if (x.reason) list_append(a, x.causes, p->observer->name);
+  if (x.needs_config) bson_array_add_str(&x.causes, CONFIG_SET);
+  if (x.reason) bson_array_add_str(&x.causes, p->observer->name);
   return x;
 }
 
 // Returns the line after its rate. `duration` is that of the longest wait.
 static const char *wait_text(struct arena *a, const struct watch_writer *w, const struct waits *x, bool waits,
                              const char *duration) {
-  uint32_t shards = bson_count_keys(x->shards);
+  uint32_t shards = x->shards.n;
   const char *text = arena_printf(a, waits ? "a write has been waiting for %s" : "longest wait %s", duration);
   if (!w->created) text = "the collection is not created yet";
   if (shards)
     text = arena_printf(
         a, shards > 1 ? "writes to %s have been waiting for up to %s" : "a write to %s has been waiting for %s",
-        list_text(a, x->shards), duration);
+        list_text(a, x->shards.bson), duration);
   if (x->reason) text = arena_printf(a, "%s, %s %s", text, shards || !waits ? "and" : "because", x->reason);
   if (x->needs_config) text = arena_printf(a, "%s, and the config servers are unavailable", text);
-  if (!bson_empty(x->unstarted)) text = arena_printf(a, "%s; waiting for %s", text, list_text(a, x->unstarted));
-  if (!bson_empty(x->members)) text = arena_printf(a, "%s; %s", text, list_text(a, x->members));
+  if (x->unstarted.n) text = arena_printf(a, "%s; waiting for %s", text, list_text(a, x->unstarted.bson));
+  if (x->members.n) text = arena_printf(a, "%s; %s", text, list_text(a, x->members.bson));
   return text;
 }
 
@@ -100,17 +101,17 @@ void watch_writer_report(struct watch_writer *w, struct arena *a) {
   int64_t now = clock_mono_ms(), period_ms = now - g->period_began_ms;
   if (!w->op || w->stopping || period_ms < PERIOD_MS) return;
   struct waits x = find_waits(a, w);
-  if (!w->created && bson_empty(x.causes) && period_ms < DIAGNOSIS_MS) return;
+  if (!w->created && bson_empty(x.causes.bson) && period_ms < DIAGNOSIS_MS) return;
   bool waits = x.longest_ms >= LONG_WAIT_MS || !g->period_count, was_slow = !waits && g->longest_ms >= LONG_WAIT_MS;
   const char *line = arena_printf(a, "%d %d %s %s", was_slow, !g->period_count, wait_text(a, w, &x, waits, ""),
-                                  list_text(a, x.causes));
+                                  list_text(a, x.causes.bson));
   uint64_t state = fnv1a_64(FNV1A_64_BASIS, line, strlen(line));
   if (state != g->printed_state || was_slow || now - g->printed_ms >= STEADY_LINE_MS) {
     int64_t rate = (g->period_count * 1000 + period_ms / 2) / period_ms;
     bson_t *fields = arena_bson(a);
     BCON_APPEND(fields, "perSecond", BCON_INT64(rate), "longestWaitMs",
                 BCON_INT64(BSON_MAX(g->longest_ms, x.longest_ms)), "acknowledged", BCON_INT64(w->result.acknowledged));
-    if (!bson_empty(x.causes)) BSON_APPEND_ARRAY(fields, "waitingFor", x.causes);
+    if (x.causes.n) BSON_APPEND_ARRAY(fields, "waitingFor", x.causes.bson);
     output_event(w->out, "writes", fields, "%lld/s, %s", (long long)rate,
                  wait_text(a, w, &x, waits, duration_text(a, waits ? x.longest_ms : g->longest_ms)));
     g->printed_state = state;

@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/writer/internal.h"
@@ -55,11 +56,10 @@ static void group_by_shard(struct verification *v) {
 }
 
 static const bson_t *next_numbers(struct arena *a, struct shard_check *c) {
-  bson_t *numbers = arena_bson(a);
-  for (int64_t n = 0, size = BSON_MIN(batch_size(), c->unverified); n < size; c->next++)
-    if (numbers_have(&c->numbers, c->next))
-      bson_append_int64(numbers, arena_printf(a, "%lld", (long long)n++), -1, c->next);
-  return numbers;
+  struct bson_array numbers = {.bson = arena_bson(a)};
+  for (int64_t size = BSON_MIN(batch_size(), c->unverified); numbers.n < size; c->next++)
+    if (numbers_have(&c->numbers, c->next)) bson_array_add_value(&numbers, value_int64(c->next));
+  return numbers.bson;
 }
 
 // Duplicates cannot hide a missing document, because the query returns distinct values.
@@ -103,17 +103,17 @@ static const char *cause_text(struct arena *a, const struct feed *f, const struc
 // Describes the writes that could not be read, and adds their fields.
 static void add_unverified(struct arena *a, const struct verification *v, struct buf *text, bson_t *fields) {
   const struct watch_writer *w = v->writer;
-  bson_t *shards = arena_bson(a);
+  struct bson_array shards = {.bson = arena_bson(a)};
   const char *causes = "";
   for (const struct shard_check *c = v->checks; c < v->checks + v->n; c++) {
     if (!c->unverified) continue;
-    if (*c->shard) list_append(a, shards, c->shard);
+    if (*c->shard) bson_array_add_str(&shards, c->shard);
     const char *cause = cause_text(a, w->feed, c);
     if (!strstr(causes, cause)) causes = arena_printf(a, "%s %s", causes, cause);
   }
-  BCON_APPEND(fields, "unverified", BCON_INT64(w->result.unverified), "unverifiedShards", BCON_ARRAY(shards));
+  BCON_APPEND(fields, "unverified", BCON_INT64(w->result.unverified), "unverifiedShards", BCON_ARRAY(shards.bson));
   buf_printf(text, " %s%s%s could not be verified, so %s is kept.%s", text_count(a, w->result.unverified, NULL),
-             bson_empty(shards) ? "" : " on ", list_text(a, shards), w->ns, causes);
+             bson_empty(shards.bson) ? "" : " on ", list_text(a, shards.bson), w->ns, causes);
 }
 
 static const char *verb(int64_t n, const char *singular, const char *plural) {
