@@ -64,10 +64,6 @@ uint64_t view_time(const struct view *v) {
   return v->time;
 }
 
-size_t view_bytes(const struct view *v) {
-  return v->bytes;
-}
-
 bool view_lost(struct view *v, struct error *err) {
   return v->reader.lost && !too_old(err);
 }
@@ -113,7 +109,6 @@ static struct version *add_version(struct view *v, struct view_collection *p, in
   (void)map_put(p->by_rid, &rid, sizeof rid, x);
   p->versions = arena_grow(v->arena, p->versions, p->n, &p->cap, sizeof(struct version *));
   p->versions[p->n++] = x;
-  v->bytes += sizeof *x + (doc ? doc->len : 0);
   return x;
 }
 

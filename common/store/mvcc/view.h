@@ -22,7 +22,6 @@ void view_of_transaction(struct view *v); // Marks the view as a transaction's. 
 // Sets the pause (common/base/breath.h) of the steps that compute the index keys of the view's own documents.
 void view_set_pause(struct view *v, void (*pause)(void *ctx), void *ctx);
 uint64_t view_time(const struct view *v);
-size_t view_bytes(const struct view *v); // Returns the size of the documents that the view holds.
 
 // Checks that the view can reconstruct `ns`. Call it at the start of each statement and after each wait. `c` is the
 // current collection with that name, or NULL. Fails with SnapshotTooOld if the old versions have been discarded. Fails

@@ -44,7 +44,6 @@ struct view {
   bool of_now; // later entries are left out whatever their time, except commits of transactions prepared earlier
   struct history_reader reader;
   bool closed;
-  size_t bytes;
   struct map *collections;  // number -> view_collection
   void (*pause)(void *ctx); // NULL = none
   void *pause_ctx;
