@@ -41,6 +41,7 @@ bool error_set(struct error *err, int32_t code, const char *fmt, ...) {
   trim_utf8(text, sizeof text);
   memcpy(err->message, text, strlen(text) + 1);
   err->code = code;
+  err->unresolved = false;
   err->extra = NULL;
   return false;
 }

@@ -21,6 +21,7 @@ enum error_code {
 
 struct error {
   int32_t code;        // 0 = no error
+  bool unresolved;     // the lookup of a host name has failed or timed out; replies do not contain this flag
   const bson_t *extra; // more top-level fields of the reply, such as vReceived or keyPattern; NULL = none
   char message[1024];  // never truncated inside a UTF-8 sequence
 };
@@ -28,7 +29,7 @@ struct error {
 // Returns the name of a code, such as "BadValue". If it has none, writes "Location<code>" to `buf` and returns that.
 const char *error_code_name(int32_t code, char buf[24]);
 
-// Fills *err, resets its `extra`, and returns false, so that callers can write `return error_set(...)`. err may be
+// Fills *err, resets its other fields, and returns false, so callers can write `return error_set(...)`. err may be
 // NULL. The attribute `cold` makes the compiler move error paths away from the code that successful requests run.
 bool error_set(struct error *err, int32_t code, const char *fmt, ...) __attribute__((cold, format(printf, 3, 4)));
 

@@ -7,12 +7,6 @@
 #include "common/base/buf.h"
 #include "common/net/loop/loop_internal.h"
 
-#define UNRESOLVED "Could not find address for"
-
-bool address_is_unresolved(const struct error *err) {
-  return strstr(err->message, UNRESOLVED) != NULL;
-}
-
 bool address_split(struct arena *a, const char *host, const char **name, int *port, struct error *err) {
   const char *colon = strrchr(host, ':'), *end = host + strlen(host);
   bool bracketed = host[0] == '[';
@@ -117,11 +111,21 @@ static void take_addresses(const struct addrinfo *found, int port, struct addres
   }
 }
 
+// Sets the error of a lookup and returns false. `reason` is NULL after a timeout.
+static bool lookup_failed(struct error *err, const char *host, const char *reason) {
+  if (reason)
+    (void)error_set(err, ERR_HostNotFound, "Could not find address for %s: %s", host, reason);
+  else
+    (void)error_set(err, ERR_NetworkTimeout, "Could not find address for %s in time", host);
+  if (err) err->unresolved = true;
+  return false;
+}
+
 static bool look_up(struct operation *op, const char *host, const char *name, int port, int64_t until_ms,
                     struct addresses *out, struct error *err) {
   int rc = 0;
   struct lookup *l = lookup_join(op->loop, name, &rc);
-  if (!l) return error_set(err, ERR_HostNotFound, UNRESOLVED " %s: %s", host, uv_strerror(rc));
+  if (!l) return lookup_failed(err, host, uv_strerror(rc));
   bool timed_out = false, ok = true;
   while (!l->done && ok) {
     ok = event_wait_for(op, &l->done_event, until_ms - loop_now_ms(op->loop), &timed_out, err);
@@ -131,10 +135,10 @@ static bool look_up(struct operation *op, const char *host, const char *name, in
   if (done && status == 0) take_addresses(l->found, port, out);
   lookup_unref(l);
   if (!done) {
-    return timed_out ? error_set(err, ERR_NetworkTimeout, UNRESOLVED " %s in time", host) : false;
+    return timed_out ? lookup_failed(err, host, NULL) : false;
   }
   if (out->n) return true;
-  return error_set(err, ERR_HostNotFound, UNRESOLVED " %s: %s", host, status ? uv_strerror(status) : "it has none");
+  return lookup_failed(err, host, status ? uv_strerror(status) : "it has none");
 }
 
 bool address_resolve(struct operation *op, const char *host, int64_t until_ms, struct addresses *out,

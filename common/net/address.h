@@ -16,11 +16,10 @@ bool address_split(struct arena *a, const char *host, const char **name, int *po
 
 // The addresses of a host. Waits for the resolver only for names. until_ms: as loop_now_ms(). err: HostNotFound,
 // NetworkTimeout.
+// Sets err->unresolved if the lookup fails. The code does not show that after a timeout, which a name server can cause
+// for the name of a stopped container.
 bool address_resolve(struct operation *op, const char *host, int64_t until_ms, struct addresses *out,
                      struct error *err);
-// Returns true if a call has failed in the lookup of a name. The code does not show that after a timeout, which a name
-// server can cause for the name of a stopped container.
-bool address_is_unresolved(const struct error *err);
 // Returns true if a lookup that began before `time_ms` (as loop_now_ms()) is still running. Later calls for the same name
 // share its result. Does not yield.
 bool address_lookup_precedes(const struct loop *loop, int64_t time_ms);

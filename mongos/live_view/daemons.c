@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
-#include "common/net/address.h"
 #include "common/service/faults/daemon_names.h"
 #include "mongos/live_view/json.h"
 
@@ -35,7 +34,7 @@ const bson_t *view_probe(struct operation *op, struct view *v, const char *id, b
   if (reply)
     v->survey->replied_ms = loop_now_ms(op->loop);
   else
-    *failure = err.code == ERR_NetworkTimeout && !address_is_unresolved(&err) ? "unresponsive" : "unreachable";
+    *failure = err.code == ERR_NetworkTimeout && !err.unresolved ? "unresponsive" : "unreachable";
   return reply;
 }
 

@@ -21,6 +21,7 @@ bool wait_failed(struct operation *op, struct error *err, const char *condition,
     (void)vsnprintf(text, sizeof text, condition, args);
     va_end(args);
     (void)error_set(err, plain.code, "%s" WAIT_REASON_PREFIX "%s", plain.message, text);
+    err->unresolved = plain.unresolved;
     err->extra = plain.extra;
   }
   return wait_failed_elsewhere(op, err);

@@ -5,7 +5,6 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
-#include "common/net/address.h"
 #include "common/net/remote/replica_set.h"
 #include "common/service/control/target.h"
 #include "common/service/faults/daemon_names.h"
@@ -59,7 +58,7 @@ static const bson_t *probe(struct operation *op, struct roster_daemon *d, const 
   if (!daemon_call(op, d, body, REPLY_MS, &reply, &err) && err.code == ERR_HostUnreachable)
     (void)daemon_call(op, d, body, REPLY_MS, &reply, &err);
   d->responds = reply != NULL;
-  d->silent = !reply && err.code == ERR_NetworkTimeout && !address_is_unresolved(&err);
+  d->silent = !reply && err.code == ERR_NetworkTimeout && !err.unresolved;
   if (!reply) d->state = d->silent ? "unresponsive" : "unreachable";
   return reply;
 }

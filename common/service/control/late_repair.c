@@ -2,7 +2,6 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/address.h"
 
 enum { ATTEMPT_MS = 5000 };
 
@@ -19,7 +18,7 @@ static void deliver(struct operation *op, void *arg) {
   struct late_repair *x = arg;
   struct error err;
   while (!daemon_call(op, &x->daemon, x->command, ATTEMPT_MS, NULL, &err) && err.code == ERR_NetworkTimeout &&
-         !address_is_unresolved(&err))
+         !err.unresolved)
     arena_reset(op->arena);
   (void)map_removes(pending, x->key);
   arena_free(x->arena);
