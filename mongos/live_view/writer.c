@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/live_view/internal.h"
@@ -18,10 +19,9 @@ enum {
   REPEAT_MS = 200, // after a failure
   TICK_MS = 250,
   CHECK_MS = 3000,
-  DELETE_MS = 1000,      // the time that a client's delete gets to finish on all shards
-  CHECKED_AT_ONCE = 500, // orders
-  CUSTOMERS = 100,       // of an open end of the key space
-  ID_SHIFT = 24,         // an order's _id: the run, the loop, its number
+  DELETE_MS = 1000, // the time that a client's delete gets to finish on all shards
+  CUSTOMERS = 100,  // of an open end of the key space
+  ID_SHIFT = 24,    // an order's _id: the run, the loop, its number
   LOOP_BITS = 6,
 };
 
@@ -284,7 +284,7 @@ static void check_some(struct operation *op, struct writer *w) {
     l->looked = l->missed = 0;
     l->round_end = l->acknowledged;
   }
-  int64_t from = l->looked, to = BSON_MIN(from + CHECKED_AT_ONCE, l->round_end);
+  int64_t from = l->looked, to = BSON_MIN(from + tunables.view_check_documents, l->round_end);
   if (from == to) return;
   w->checks = true;
   bool counted =

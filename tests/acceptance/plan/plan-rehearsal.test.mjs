@@ -60,9 +60,13 @@ test('a piped archive of MongoDB is rehearsed with queries that have no values',
 
 test('rejected documents and indexes are named without their values, and a jumbo chunk ends the balancing', async () => {
   const twice = { _id: 'secret', user: 'secret' };
-  writeCollection(path.join(work, 'odd'), 'shop', 'orders', [twice, twice, ...orders], [{ key: { pad: 1, user: 1 }, unique: true, name: 'once' }]);
+  // The orders fill several batches of 2 MB. The first, a middle and the last batch each contain a duplicate.
+  const documents = [twice, twice, ...orders.slice(0, 4000), twice, ...orders.slice(4000), orders.at(-1)];
+  writeCollection(path.join(work, 'odd'), 'shop', 'orders', documents,
+    [{ key: { pad: 1, user: 1 }, unique: true, name: 'once' }]);
   const { rehearsal } = await plan('--dump=odd', '--shards=2', '--chunkSize=1', '--try', '--shardKey=shop.orders={pad: "hashed"}');
-  assert.match(rehearsal.notes.join(), /rejected the index once of shop.orders with DuplicateKey.*rejected 1 document/);
+  assert.match(rehearsal.notes.join(), /rejected the index once of shop.orders with DuplicateKey.*rejected 3 documents/);
+  assert.equal(rehearsal.collections[0].documents, documents.length - 3);
   assert.doesNotMatch(rehearsal.notes.join(), /secret|no progress/);
   assert.equal(rehearsal.collections[0].jumboChunks, 1);
 });

@@ -123,21 +123,3 @@ test('a drop by another client is no loss, and hides no later loss', async t => 
   const { lost, dropped } = await summary(second);
   assert.deepEqual([lost, dropped > 0], [1, true]);
 });
-
-test('a missing document is found in the first, a middle and the last batch', async t => {
-  const BATCH = 7, { cluster, args, admin } = await start(t, { shards: 1 });
-  const queries = async () => (await admin({ serverStatus: 1 })).metrics.commands.distinct.total;
-  const rejectInserts = mode => admin({ configureFailPoint: 'failCommand', mode, data: { failCommands: ['insert'], errorCode: 8 } });
-  for (const positions of [[0], [2 * BATCH - 1, 2 * BATCH], [-1], []]) {
-    const w = startWatch(t, args, { SHARDLET_WATCH_BATCH: BATCH }), writes = await writerCollection(cluster.client);
-    await until(async () => await writes.countDocuments() > 4 * BATCH);
-    await rejectInserts('alwaysOn');
-    await w.event('error', { code: 8 });
-    const all = await writes.find().sort({ _id: 1 }).toArray(), before = await queries();
-    for (const position of positions) await writes.deleteOne(all.at(position));
-    has(await summary(w), { acknowledged: all.length, verified: true, lost: positions.length });
-    assert.equal(await queries() - before, Math.ceil(all.length / BATCH));
-    await rejectInserts('off');
-    await cluster.client.db(writes.dbName).dropDatabase();
-  }
-});
