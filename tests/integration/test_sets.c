@@ -365,8 +365,12 @@ static void oplog(void **state) {
                                          "{'dropIndexes':'gone','index':'v_1'}",
                                          "{'renameCollection':'logged.gone','to':'logged.left'}", "{'drop':'left'}"};
   for (int i = 0; i < 4; i++) assert_int_equal(raw_code(&r, i == 2 ? "admin" : "logged", "%s", commands[i]), 0);
-  assert_int_equal(raw_code(&r, "logged", "{'insert':'c','documents':[{'_id':2},{'_id':3}],'writeConcern':{'w':3}}"),
+  // Only a transaction is certain to appear as applyOps, because an ordinary batch begins a new entry if it yields.
+  const char *transaction = SESSION ",'txnNumber':{'$numberLong':'100'},'autocommit':false";
+  assert_int_equal(raw_code(&r, "logged", "{'insert':'c','documents':[{'_id':2},{'_id':3}],'startTransaction':true,%s}",
+                            transaction),
                    0);
+  assert_int_equal(raw_code(&r, "admin", "{'commitTransaction':1,'writeConcern':{'w':3},%s}", transaction), 0);
   for (int i = 0; i < MEMBERS; i++) oplog_of(&cluster.shards[1].members[i]);
   raw_close(&r);
 }
