@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { commandsOn, startWithoutLauncher, timesOut } from './remote.mjs';
+import { commandsOn, startWithoutLauncher, timesOut } from '../../support/fault-commands.mjs';
 
 const size = { shards: 2, members: 3 };
 const clusters = {

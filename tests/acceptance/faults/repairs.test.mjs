@@ -12,7 +12,7 @@ import { expectExit, shardlet } from '../../support/program.mjs';
 import { remove, restart, run as runOn } from '../../support/replica-set.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { commandsOn, startWithoutLauncher, timesOut } from './remote.mjs';
+import { commandsOn, startWithoutLauncher, timesOut } from '../../support/fault-commands.mjs';
 
 const cutLinks = async daemon => (await runOn(daemon, { _shardletFaults: 1 })).cutFrom.length;
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { work, write } from '../../support/program.mjs';
-import { datasets, findLine, generate, randomNumbers, toBson, writeCollection } from './datasets.mjs';
+import { datasets, findLine, generate, randomNumbers, toBson, writeCollection } from '../../support/datasets.mjs';
 import { assertNear, plan } from './plan.mjs';
 
 const CHUNKS = 1000, QUERIES = 1000;

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { expectExit, read, work, write } from '../../support/program.mjs';
-import { datasets, findLine, generate, logLine, randomNumbers, writeCollection } from './datasets.mjs';
+import { datasets, findLine, generate, logLine, randomNumbers, writeCollection } from '../../support/datasets.mjs';
 import { assertNear, candidate, collection, expectFailure, fixture, hasKey, kinds, plan } from './plan.mjs';
 
 const random = randomNumbers(7), below = n => Math.floor(n * random()), pad = 'x'.repeat(4000);

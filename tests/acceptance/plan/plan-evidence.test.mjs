@@ -9,7 +9,7 @@ import { BSON, MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { expectExit, program, read, start, work, write } from '../../support/program.mjs';
 import { until } from '../../support/wait.mjs';
-import { findLine, generate, logLine, randomNumbers, writeCollection } from './datasets.mjs';
+import { findLine, generate, logLine, randomNumbers, writeCollection } from '../../support/datasets.mjs';
 import { candidate, collection, fixture, plan } from './plan.mjs';
 
 const COMMAND = 'db.setProfilingLevel(0, {slowms: 0, sampleRate: 0.01})';

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import zlib from 'node:zlib';
 import { program, work, write } from '../../support/program.mjs';
-import { findLine, generate, writeCollection } from './datasets.mjs';
+import { findLine, generate, writeCollection } from '../../support/datasets.mjs';
 import { candidate, collection, expectFailure, fixture, plan } from './plan.mjs';
 
 const sh = line => execFileSync('sh', ['-ec', line, program], { cwd: work, env: { ...process.env, F: fixture('') }, encoding: 'utf8' });

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import zlib from 'node:zlib';
 import { BSON } from 'mongodb';
 import { program, start, work, write } from '../../support/program.mjs';
-import { findLine, generate, logLine, toBson, writeCollection } from './datasets.mjs';
+import { findLine, generate, logLine, toBson, writeCollection } from '../../support/datasets.mjs';
 import { assertNear, candidate, collection, expectFailure, fixture, kinds, plan } from './plan.mjs';
 
 const unpacked = name => zlib.gunzipSync(fs.readFileSync(fixture(name)));

@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { program, work, write } from '../../support/program.mjs';
-import { findLine, generate, writeCollection } from './datasets.mjs';
+import { findLine, generate, writeCollection } from '../../support/datasets.mjs';
 
 const COLLECTIONS = 10000;
 const skip = fs.readFileSync(program).includes('__asan_init') && 'AddressSanitizer needs additional memory.';

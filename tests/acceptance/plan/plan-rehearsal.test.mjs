@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { until } from '../../support/wait.mjs';
 import { expectExit, program, read, start, temporary, work, write } from '../../support/program.mjs';
-import { findLine, generate, logLine, writeCollection } from './datasets.mjs';
+import { findLine, generate, logLine, writeCollection } from '../../support/datasets.mjs';
 import { assertNear, expectFailure, fixture, plan } from './plan.mjs';
 
 const orders = generate((i, random) => ({ user: `secret${Math.floor(2000 * random())}`, at: new Date(1e12 + 1000 * i), pad: 'x'.repeat(1000) }), 8000);

@@ -9,7 +9,7 @@ import { launchCluster } from '../../support/cluster.mjs';
 import { root } from '../../support/environment.mjs';
 import { mongoshHome } from '../../support/mongosh.mjs';
 import { expectExit, read, start, work, write } from '../../support/program.mjs';
-import { findLine, generate, toBson, writeCollection } from './datasets.mjs';
+import { findLine, generate, toBson, writeCollection } from '../../support/datasets.mjs';
 import { expectFailure, plan } from './plan.mjs';
 
 const collation = { locale: 'fr', strength: 2 }, simple = { locale: 'simple' };

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { read, work, write } from '../../support/program.mjs';
-import { findLine, generate, logLine, toBson, writeCollection } from './datasets.mjs';
+import { findLine, generate, logLine, toBson, writeCollection } from '../../support/datasets.mjs';
 import { collection, plan } from './plan.mjs';
 import { below, cases, DOCUMENTS, resetRandom } from './textbook-cases.mjs';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { work, write } from '../../support/program.mjs';
-import { findLine, generate, logLine, writeCollection } from './datasets.mjs';
+import { findLine, generate, logLine, writeCollection } from '../../support/datasets.mjs';
 import { assertNear, candidate, collection, expectFailure, fixture, kinds, plan } from './plan.mjs';
 
 const pad = 'x'.repeat(4000);

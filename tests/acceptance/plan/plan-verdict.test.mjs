@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import vm from 'node:vm';
 import { expectExit, read, work, write } from '../../support/program.mjs';
-import { findLine, generate, logLine, objectId, randomNumbers, writeCollection } from './datasets.mjs';
+import { findLine, generate, logLine, objectId, randomNumbers, writeCollection } from '../../support/datasets.mjs';
 import { assertNear, candidate, collection, kinds, plan } from './plan.mjs';
 
 const random = randomNumbers(3), below = n => Math.floor(n * random());

@@ -16,7 +16,7 @@ import { mongoshHome } from '../../support/mongosh.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { program, work } from '../../support/program.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { randomNumbers } from './datasets.mjs';
+import { randomNumbers } from '../../support/datasets.mjs';
 import { fixture } from './plan.mjs';
 
 const SCANNED_DOCUMENTS = 400000; // a scan must take more than 100 ms

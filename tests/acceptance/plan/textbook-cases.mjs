@@ -1,6 +1,6 @@
 // Thirty well-known sharding situations. The acceptable verdicts are model-labelled, and they follow from the situation and
 // not from the program's output. A verdict is written as its name followed by its keys, in which "#" marks a hashed field.
-import { objectId, randomNumbers } from './datasets.mjs';
+import { objectId, randomNumbers } from '../../support/datasets.mjs';
 
 export const DOCUMENTS = 6000;
 

@@ -5,7 +5,7 @@ import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { status, watch, writerCollection } from '../../support/watching.mjs';
-import { commandsOn, startWithoutLauncher } from '../faults/remote.mjs';
+import { commandsOn, startWithoutLauncher } from '../../support/fault-commands.mjs';
 
 const size = { shards: 2, members: 3, routers: 2, waitsForElections: true }, SHARDS = ['sh1', 'sh2'], SETS = ['config', ...SHARDS];
 

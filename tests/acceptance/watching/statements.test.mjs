@@ -10,7 +10,7 @@ import { newFolder } from '../../support/outcome.mjs';
 import { has } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { status, watch } from '../../support/watching.mjs';
-import { startWithoutLauncher } from '../faults/remote.mjs';
+import { startWithoutLauncher } from '../../support/fault-commands.mjs';
 
 const includes = part => text => text.includes(part);
 

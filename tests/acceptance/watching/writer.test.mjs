@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { has } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { startWatch, watch, writerCollection } from '../../support/watching.mjs';
-import { startWithoutLauncher } from '../faults/remote.mjs';
+import { startWithoutLauncher } from '../../support/fault-commands.mjs';
 
 async function start(t, options) {
   const started = await startWithoutLauncher(t, { shards: 2, ...options }), { cluster, uri } = started, member = set => cluster.sets[set].members[0];

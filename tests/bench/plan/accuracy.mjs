@@ -10,7 +10,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
-import { datasets, generate } from '../../acceptance/plan/datasets.mjs';
+import { datasets, generate } from '../../support/datasets.mjs';
 import { command, startMongoDB, startShardlet } from '../mongodb/clusters.mjs';
 
 const SHARDS = 4, CHUNK_MB = 1;

@@ -11,7 +11,7 @@ import os from 'node:os';
 import path from 'node:path';
 import zlib from 'node:zlib';
 import { MongoClient } from 'mongodb';
-import { findLine, generate, metadata, randomNumbers, toBson, writeCollection } from '../../acceptance/plan/datasets.mjs';
+import { findLine, generate, metadata, randomNumbers, toBson, writeCollection } from '../../support/datasets.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { command, eventually, resources } from '../mongodb/clusters.mjs';
 

@@ -1,8 +1,8 @@
 // Runs the fault commands with --uri.
 import assert from 'node:assert/strict';
-import { Cluster } from '../../support/manual-cluster.mjs';
-import { expectExit, shardlet } from '../../support/program.mjs';
-import { until } from '../../support/wait.mjs';
+import { Cluster } from './manual-cluster.mjs';
+import { expectExit, shardlet } from './program.mjs';
+import { until } from './wait.mjs';
 
 export const timesOut = collection => assert.rejects(collection.findOne({}, { maxTimeMS: 300 }), { code: 50 });
 

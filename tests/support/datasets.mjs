@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { BSON, ObjectId } from 'mongodb';
-import { randomNumbers } from '../../support/random.mjs';
+import { randomNumbers } from './random.mjs';
 
 export { randomNumbers };
 
