@@ -7,6 +7,7 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/prepared.h"
 #include "common/store/change.h"
+#include "common/store/session_index.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/transactions/coordinator.h"
 #include "tests/simulator/kernel/control.h"
@@ -36,6 +37,10 @@ static uint64_t digest(const uint8_t *data, size_t length) {
   uint64_t hash = 0xcbf29ce484222325;
   for (size_t i = 0; i < length; i++) hash = (hash ^ data[i]) * 0x100000001b3;
   return hash;
+}
+
+static uint64_t name_digest(const char *ns) {
+  return digest((const uint8_t *)ns, strlen(ns));
 }
 
 static uint64_t value_digest(const bson_value_t *v) {
@@ -101,7 +106,7 @@ static void on_coordinator(const struct applying *x, uint64_t id, const bson_t *
   struct rule_range range = range_of(c, c->shard_key);
   set_bounds(x->arena, &range, &min, &max);
   int recipient = set_number(doc_str(doc, "recipientShardId", ""));
-  rules_migration_started(id, &range, x->set, recipient, time_field(&version, "v"));
+  rules_migration_started(id, name_digest(c->ns), &range, x->set, recipient, time_field(&version, "v"));
 }
 
 static void on_recipient(const struct applying *x, uint64_t id, const bson_t *doc) {
@@ -163,6 +168,13 @@ static void on_delete(const struct applying *x, const struct collection *c, cons
     on_write(x, c, id);
 }
 
+// Returns the namespace that the statement named. The reply contains it only if the record is a copy from another shard.
+static const char *record_name(const struct collection *c, const bson_t *change) {
+  const char *current = c ? c->ns : "";
+  bson_t reply;
+  return doc_doc(change, "r", &reply) ? doc_str(&reply, RECORD_NAME_FIELD, current) : current;
+}
+
 static void on_retry_record(const struct applying *x, const struct collection *c, const bson_t *change) {
   struct rule_range at = {0};
   bson_value_t key;
@@ -170,7 +182,8 @@ static void on_retry_record(const struct applying *x, const struct collection *c
     at = range_of(c, c->shard_key);
     at.min = key_of((struct key){key.value.v_binary.data, key.value.v_binary.data_len});
   }
-  rules_retry_record(x->set, field_digest(change, "l"), doc_i64(change, "t", 0), (int)doc_i64(change, "s", 0), &at);
+  rules_retry_record(x->set, field_digest(change, "l"), doc_i64(change, "t", 0), (int)doc_i64(change, "s", 0),
+                     name_digest(record_name(c, change)), &at);
 }
 
 static bool on_change(void *ctx, const struct change *change) {

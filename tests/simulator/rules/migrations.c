@@ -5,7 +5,7 @@
 enum { MAX_MIGRATIONS = 2048, MAX_RECORDS = 4096 }; // further ones are not checked
 
 static struct migration {
-  uint64_t id;
+  uint64_t id, name;
   uint64_t version; // of the chunk at the start
   struct rule_range range;
   int donor, recipient;
@@ -19,6 +19,7 @@ static struct retry_record {
   uint64_t session;
   int64_t txn_number;
   int statement;
+  uint64_t name; // the namespace of the write, which a rename does not change
   struct rule_range at;
   unsigned shards; // a bit for each shard that has stored the record
 } records[MAX_RECORDS];
@@ -35,9 +36,10 @@ static void require(bool holds, const struct migration *m, const char *violation
   if (!holds) run_fail("in a migration from sh%d to sh%d, %s", m->donor, m->recipient, violation);
 }
 
-void rules_migration_started(uint64_t id, const struct rule_range *range, int donor, int recipient, uint64_t version) {
+void rules_migration_started(uint64_t id, uint64_t name, const struct rule_range *range, int donor, int recipient,
+                             uint64_t version) {
   if (find_migration(id) || n_migrations == MAX_MIGRATIONS) return;
-  migrations[n_migrations++] = (struct migration){id, version, *range, donor, recipient};
+  migrations[n_migrations++] = (struct migration){id, name, version, *range, donor, recipient};
 }
 
 void rules_migration(uint64_t id, int shard, enum migration_event event) {
@@ -68,14 +70,19 @@ void rules_commit_sent(int donor) {
   if (i >= 0 && !migrations[i].decided) migrations[i].commit_sent = true;
 }
 
+// Returns true if a retry of the statement would be routed to the migration's range. A retry names the same namespace as
+// the first attempt, so it does not reach a collection that has been renamed since.
+static bool receives_retry(const struct migration *m, const struct retry_record *r) {
+  return r->name == m->name && r->at.pattern == m->range.pattern && rules_contains(&m->range, &r->at);
+}
+
 static void check_commit(const struct migration *m, uint64_t version) {
   require(m->adopted, m, "the new owner does not have the range");
   require(!m->written_after_adoption, m, "the donor has applied a write after the last transfer");
   uint32_t major = (uint32_t)(version >> 32), of_donor = rules_major_version(m->range.collection, m->donor);
   require(major > m->version >> 32 && (!of_donor || of_donor == major), m, "a shard has kept its major version");
   for (const struct retry_record *r = records; r < records + n_records; r++) {
-    if (r->at.pattern != m->range.pattern || !(r->shards & 1U << m->donor) || !rules_contains(&m->range, &r->at))
-      continue;
+    if (!(r->shards & 1U << m->donor) || !receives_retry(m, r)) continue;
     require(r->shards & 1U << m->recipient, m, "the new owner lacks the record of a retryable write");
   }
 }
@@ -108,7 +115,8 @@ void rules_write(int shard, const struct rule_range *at) {
     if (m->adopted && m->donor == shard && rules_contains(&m->range, at)) m->written_after_adoption = true;
 }
 
-void rules_retry_record(int shard, uint64_t session, int64_t txn_number, int statement, const struct rule_range *at) {
+void rules_retry_record(int shard, uint64_t session, int64_t txn_number, int statement, uint64_t name,
+                        const struct rule_range *at) {
   for (int i = n_records - 1; i >= 0; i--) {
     struct retry_record *r = &records[i];
     if (r->session != session) continue;
@@ -122,5 +130,5 @@ void rules_retry_record(int shard, uint64_t session, int64_t txn_number, int sta
     }
   }
   if (n_records < MAX_RECORDS)
-    records[n_records++] = (struct retry_record){session, txn_number, statement, *at, 1U << shard};
+    records[n_records++] = (struct retry_record){session, txn_number, statement, name, *at, 1U << shard};
 }

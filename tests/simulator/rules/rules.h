@@ -56,7 +56,9 @@ enum migration_event {
   MIGRATION_FORGOTTEN, // the donor has removed its document
 };
 
-void rules_migration_started(uint64_t id, const struct rule_range *range, int donor, int recipient, uint64_t version);
+// `name` is the hash of the collection's namespace.
+void rules_migration_started(uint64_t id, uint64_t name, const struct rule_range *range, int donor, int recipient,
+                             uint64_t version);
 void rules_migration(uint64_t id, int shard, enum migration_event event);
 // Reports that the donor's current primary has sent the commit of its latest migration.
 void rules_commit_sent(int donor);
@@ -64,8 +66,10 @@ void rules_commit_sent(int donor);
 void rules_placement_changed(void);
 // Reports a client's write of the document whose key is at->min.
 void rules_write(int shard, const struct rule_range *at);
-// Reports the record of a retryable write on the document whose key is at->min.
-void rules_retry_record(int shard, uint64_t session, int64_t txn_number, int statement, const struct rule_range *at);
+// Reports the record of a retryable write on the document whose key is at->min. `name` is the hash of the namespace
+// that the statement named.
+void rules_retry_record(int shard, uint64_t session, int64_t txn_number, int statement, uint64_t name,
+                        const struct rule_range *at);
 
 // --- commits.c ---
 
