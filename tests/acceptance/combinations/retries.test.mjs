@@ -8,6 +8,7 @@ import { fails, range, start } from '../../support/suite-cluster.mjs';
 const { router, admin, member } = await start({ shards: 3, setParameter: { enableTestCommands: true } });
 const spare = await router.db('config').collection('shards').findOne({ _id: 'sh3' });
 const sh3 = await member('sh3');
+const addSpare = () => admin.command({ addShard: spare.host, name: 'sh3' });
 const removeSpare = () => until(async () => (await admin.command({ removeShard: 'sh3' })).state === 'completed');
 await removeSpare();
 
@@ -52,6 +53,8 @@ const steps = db => {
     empty: () => collection('c').deleteMany({}),
     create: () => router.db(db).createCollection('c'),
     rename: () => rename('c', 'renamed'),
+    renameBack: () => rename('renamed', 'c'),
+    migrateRenamed: () => admin.command({ moveChunk: `${db}.renamed`, find: { _id: 100 }, to: 'sh3' }),
     hash: () => admin.command({ shardCollection: ns, key: { tag: 'hashed' } }),
     // sh1 gets all documents, but the earlier values of the shard key fall into the range of sh2.
     otherKey: async () => {
@@ -65,7 +68,8 @@ const steps = db => {
     replace: () => shard(`${db}.other`).then(() => rename('other', 'c')),
     out: () => collection('other').aggregate([{ $out: 'c' }]).toArray(),
     otherPrimary: () => primary('sh2'),
-    newShard: () => admin.command({ addShard: spare.host, name: 'sh3' }).then(() => primary('sh3')),
+    addSpare,
+    newShard: () => addSpare().then(() => primary('sh3')),
   };
 };
 
@@ -135,6 +139,9 @@ const histories = [
   '; drop shard reshard',
   '; rename movePrimary',
   '; dropDatabase newShard',
+  // movePrimary replaces the records on sh2 with copies that have no shard key, so the migration omits them.
+  'addSpare shard; rename movePrimary migrateRenamed',
+  'addSpare shard; rename movePrimary migrateRenamed renameBack empty',
 ];
 
 for (const [i, history] of histories.entries()) {
