@@ -18,7 +18,7 @@ enum {
   NEWCOMER_MS = 25,           // of a transaction before it is turned away: clients begin again at once
   BRIEF_MS = 1000,            // of a transaction
   WAIT_UNKNOWN_MS = 5000,     // for a migration whose commit's outcome is unknown
-  WAIT_MS = 30000,            // for any section: the router asks again, which a client does not notice
+  WAIT_MS = 30000,            // for any section; the client then gets ExceededTimeLimit, which its driver may retry
 };
 
 static bool owned_by(const struct critical_section *s, const char *owner) {

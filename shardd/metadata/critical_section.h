@@ -27,7 +27,7 @@ void section_outcome_unknown(struct shard *sh, const char *ns, const char *owner
 // Whether the section holds up this kind of operation now.
 bool section_blocks(const struct ns_metadata *n, bool write);
 // Waits for its end. err: the operation's own deadline; ExceededTimeLimit after 5 s while a commit's outcome is
-// unknown, or after 30 s in any case (a router tries again).
+// unknown, or after 30 s in any case. The router returns that error to the client.
 bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struct error *err);
 // The same for a transaction's statement; many: also while a section is near (long_writes.h). err LockTimeout after a
 // second: who has the section may wait for the transaction's locks, here or on another shard.
