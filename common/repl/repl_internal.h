@@ -258,6 +258,8 @@ void membership_start(struct repl *r);
 // Whether raft counts exactly the votes that the configuration gives, but for members that have to get their data
 // first.
 bool membership_in_force(const struct repl *r);
+// Returns true if one of these running members is not a secondary of the set yet, and is not known to be far behind.
+bool membership_expects_soon(const struct repl *r, const struct members *joining);
 
 // --- removal.c ---
 void removal_start(struct repl *r);

@@ -249,6 +249,12 @@ static uint64_t id_of(const struct repl *r, const char *host) {
   return 0;
 }
 
+// Returns true if the member's configured vote does not count yet. A member in its initial sync cannot know that.
+static bool is_vote_pending(const struct repl *r, const struct config_member *m) {
+  const struct member *x = members_by_host(consensus_members(r->consensus), m->host);
+  return m->votes && r->role.state != MEMBER_STARTUP2 && (!x || x->role != ROLE_VOTER);
+}
+
 static void append_members(const struct repl *r, bson_t *reply) {
   struct config_walk walk = {0};
   struct config_member m;
@@ -266,6 +272,7 @@ static void append_members(const struct repl *r, bson_t *reply) {
       append_self(r, &doc);
     else
       append_other(r, id_of(r, m.host), m.host, &doc);
+    if (is_vote_pending(r, &m)) BSON_APPEND_BOOL(&doc, "votePending", true);
     BSON_APPEND_INT32(&doc, "configVersion", (int32_t)doc_i64(r->config, "version", 1));
     BSON_APPEND_INT32(&doc, "configTerm", (int32_t)doc_i64(r->config, "term", 1));
     if (self) {

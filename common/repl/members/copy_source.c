@@ -78,6 +78,12 @@ void copy_source_end_all(struct repl *r) {
   while (r->copies->n) session_end(r->copies, 0);
 }
 
+int64_t copy_source_bytes(const struct repl *r, uint64_t member) {
+  for (size_t i = 0; i < r->copies->n; i++)
+    if (r->copies->sessions[i]->member == member) return r->copies->sessions[i]->bytes;
+  return 0;
+}
+
 // What the member has of the log: the snapshot, or more once it follows from there.
 static uint64_t has(const struct repl *r, const struct copy_session *s) {
   uint64_t match = consensus_match(r->consensus, s->member);

@@ -55,6 +55,8 @@ struct copy_source;
 
 struct copy_source *copy_source_new(void);
 void copy_source_free(struct copy_source *s);
+// Returns the total size of the files that the member is copying, or 0 if it copies none.
+int64_t copy_source_bytes(const struct repl *r, uint64_t member);
 // The last entry that the furthest behind of the copying members has; UINT64_MAX: none copies. It counts as one until
 // it has more than `kept`, the index behind which the log is kept for anybody.
 uint64_t copy_source_needs(struct repl *r, uint64_t kept);

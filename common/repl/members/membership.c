@@ -6,16 +6,18 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/period.h"
 #include "common/repl/members/addresses.h"
+#include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 
 enum {
   STEP_MS = 250,
   TELL_MS = 2000,
-  ADD_MS = 1000,      // between two tries to reach members that are to be added
-  SILENT_MS = 3000,   // a member that was not heard of for so long is asked who it is
-  LAGGING_MS = 3000,  // the longest wait for a member to apply its removal
-  FOUNDING_STEPS = 8, // for so long a founder stands before all others
+  ADD_MS = 1000,              // between two tries to reach members that are to be added
+  SILENT_MS = 3000,           // a member that was not heard of for so long is asked who it is
+  LAGGING_MS = 3000,          // the longest wait for a member to apply its removal
+  FOUNDING_STEPS = 8,         // for so long a founder stands before all others
+  LONG_SYNC_BYTES = 16 << 20, // a reconfiguration does not wait for a member that needs more data
 };
 
 // --- telling ---
@@ -257,6 +259,21 @@ bool membership_in_force(const struct repl *r) {
     if (x && c.votes && x->role != ROLE_VOTER && is_ready(r, x->id)) return false;
   }
   return true;
+}
+
+// Returns true if the member is known to need a long time to catch up.
+static bool is_far_behind(const struct repl *r, uint64_t id) {
+  const struct report *told = transport_report(r->transport, id);
+  return copy_source_bytes(r, id) > LONG_SYNC_BYTES ||
+         (told && (told->disk_full || raft_log_bytes_after(r->log, told->applied) > LONG_SYNC_BYTES));
+}
+
+bool membership_expects_soon(const struct repl *r, const struct members *joining) {
+  for (size_t i = 0; i < joining->n; i++) {
+    const struct member *x = members_by_host(consensus_members(r->consensus), joining->list[i].address);
+    if (!x || (!is_ready(r, x->id) && !is_far_behind(r, x->id))) return true;
+  }
+  return false;
 }
 
 bool config_is_committed(const struct repl *r) {

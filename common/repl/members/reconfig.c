@@ -11,7 +11,11 @@
 #include "common/repl/members/addresses.h"
 #include "common/repl/repl_internal.h"
 
-enum { LOOK_MS = 100, FORCED_VERSIONS = 10000 };
+enum {
+  LOOK_MS = 100,
+  JOIN_MS = 5000, // the longest wait for running members to catch up
+  FORCED_VERSIONS = 10000,
+};
 
 // A host that does not answer could be the voter with the same _id, or its empty replacement.
 static bool check_replaces_no_voter(const struct repl *r, const struct config_member *silent, struct error *err) {
@@ -45,8 +49,22 @@ static bool ask_each(struct operation *op, struct repl *r, const bson_t *config,
   return true;
 }
 
+// Adds to `joining` the running members that the configuration adds to the set or gives a vote. `known` has Raft's
+// members and the new members that have answered.
+static void find_joining(const struct repl *r, const bson_t *config, const struct members *known,
+                         const struct members *moves, struct members *joining) {
+  for (const struct member *x = known->list; x < known->list + known->n; x++) {
+    struct config_member before, after;
+    if (members_by_host(moves, x->address)) continue;
+    bool is_new = !members_by_host(consensus_members(r->consensus), x->address);
+    bool gets_vote = config_find_member(r->config, x->address, &before) && !before.votes &&
+                     config_find_member(config, x->address, &after) && after.votes;
+    if (is_new || (gets_vote && status_is_healthy(r, x->id))) members_add(joining, x->id, x->address, x->role);
+  }
+}
+
 static bool ask_new(struct operation *op, struct repl *r, const bson_t *config, const struct members *moves, bool force,
-                    struct error *err) {
+                    struct members *joining, struct error *err) {
   struct config_walk walk = {0};
   struct config_member m;
   struct members known = {0};
@@ -56,14 +74,17 @@ static bool ask_new(struct operation *op, struct repl *r, const bson_t *config, 
     if (x) members_add(&known, x->id, x->address, x->role);
   }
   bool ok = ask_each(op, r, config, &known, force, err);
+  if (ok && !force) find_joining(r, config, &known, moves, joining);
   members_free(&known);
   return ok;
 }
 
-// Who was removed may be switched off once this is answered, and who was given a vote be relied on: so it is answered
-// when raft counts the votes as the configuration does. A new member gets its vote later, when it has the data.
-static bool await_force(struct operation *op, struct repl *r, uint64_t term, struct error *err) {
-  while (!membership_in_force(r)) {
+// Waits until Raft counts the votes as the configuration does, because the user may stop any member after the reply.
+// A member gets its vote only when it has caught up, so the members in `joining` get up to JOIN_MS to do that.
+static bool await_force(struct operation *op, struct repl *r, uint64_t term, const struct members *joining,
+                        struct error *err) {
+  int64_t until = loop_now_ms(r->loop) + JOIN_MS;
+  while (!membership_in_force(r) || (loop_now_ms(r->loop) < until && membership_expects_soon(r, joining))) {
     bool timed_out = false;
     if (r->role.leading != term)
       return error_set(err, ERR_InterruptedDueToReplStateChange,
@@ -186,9 +207,10 @@ static bool reconfigure(struct operation *op, struct repl *r, const bson_t *give
   INVARIANT(force || is_primary);
   if (!is_primary && !survivors_force(op, r, given, config, &is_primary, err)) return false;
   uint64_t term = r->role.leading; // 0: another member has done it
-  if (is_primary && moved == MOVE_NONE && !ask_new(op, r, config, &moves, force, err))
+  struct members joining __attribute__((cleanup(members_free))) = {0};
+  if (is_primary && moved == MOVE_NONE && !ask_new(op, r, config, &moves, force, &joining, err))
     return error_prefix(err, "a new member cannot be added");
-  return (!is_primary || config_write(op, r, config, err)) && (!term || await_force(op, r, term, err));
+  return (!is_primary || config_write(op, r, config, err)) && (!term || await_force(op, r, term, &joining, err));
 }
 
 bool repl_reconfig(struct operation *op, struct repl *r, const bson_t *given, bool force, struct error *err) {

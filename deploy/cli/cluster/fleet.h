@@ -23,6 +23,7 @@ struct member {
   bool created;                           // this launcher has created the member's directory
   bool removed;                           // the configuration of its replica set no longer lists it
   bool nonvoting, arbiter;
+  bool vote_pending;     // its configured vote does not count yet, because it has not caught up
   bool hidden;           // clients do not see it, which also applies to an arbiter
   bool passive;          // its priority is 0
   const char *listed_as; // while its set is moving: its host in the configuration, or "" if it has none
@@ -48,7 +49,7 @@ struct set {
   struct member *external; // the members of that configuration that the launcher did not start
   size_t n_external;
   const bson_t *config; // that configuration; NULL if the set still has the members of its first start
-  int pending_votes;    // the number of configured voters that have not received their votes yet
+  bool votes_unsettled; // a vote of that configuration may still be pending
   bool moving;          // the members may run at other addresses than the configured ones
   bool isolated;        // the members are started so that they contact no other set
   bool unfinished;      // a change of ports or members waits for this set (port_change.h)

@@ -78,6 +78,10 @@ static bool is_cut(const struct roster_daemon *a, const struct roster_daemon *b)
   return members_are_cut(a->source, b->source);
 }
 
+static bool has_vote(const struct member *m) {
+  return !is_router(m) && !m->removed && !m->nonvoting && !m->vote_pending;
+}
+
 static void add_daemon(struct roster *r, struct member *m) {
   struct roster_daemon *d = arena_alloc(r->arena, sizeof *d);
   const char *condition = process_condition(m);
@@ -88,7 +92,7 @@ static void add_daemon(struct roster *r, struct member *m) {
       .state = condition ? condition : "starting",
       .is_router = is_router(m),
       .is_config = m->set == m->set->fleet->sets,
-      .votes = !is_router(m) && !m->removed && !m->nonvoting,
+      .votes = has_vote(m),
       .hidden = m->hidden,
       .passive = m->passive,
       .isolated = m->pid && m->cut,
@@ -101,26 +105,13 @@ static void add_daemon(struct roster *r, struct member *m) {
   daemon_list_add(r->arena, &r->all, d);
 }
 
-// A member that was added but has never caught up has no vote yet, so its absence costs no majority.
-static void discount_pending_votes(struct roster *r, const struct set *set) {
-  int pending = set->pending_votes;
-  for (size_t i = r->all.n; pending && i-- > 0;) {
-    struct roster_daemon *d = r->all.items[i];
-    if (((struct member *)d->source)->set != set || !d->external || !d->votes || d->responds) continue;
-    d->votes = false;
-    pending--;
-  }
-}
-
 struct roster *fleet_roster(struct arena *a, struct fleet *f, const struct set *only) {
   struct roster *r = arena_alloc(a, sizeof *r);
   *r = (struct roster){.arena = a, .is_cut = is_cut};
   for (struct member *m = f->members; m < f->members + f->n; m++)
     if (!only || m->set == only) add_daemon(r, m);
-  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
+  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++)
     for (size_t i = 0; (!only || set == only) && i < set->n_external; i++) add_daemon(r, &set->external[i]);
-    discount_pending_votes(r, set);
-  }
   return r;
 }
 
@@ -128,9 +119,7 @@ static void look_at(struct operation *op, size_t i, void *ctx) {
   struct roster_daemon *d = ((struct roster *)ctx)->all.items[i];
   struct member *m = d->source;
   d->state = member_state(op, m);
-  if (!m->external) return;
-  d->responds = !m->silent;
-  d->votes = !m->nonvoting; // until fleet_look() discounts the pending votes again
+  if (m->external) d->responds = !m->silent;
 }
 
 static int64_t sum_of_config_versions(const struct fleet *f) {
@@ -152,7 +141,7 @@ struct roster *fleet_look(struct operation *op, struct fleet *f, const struct se
     r = fleet_roster(op->arena, f, only);
     op_parallel(op, r->all.n, look_at, r);
   } while (versions != sum_of_config_versions(f));
-  for (const struct set *set = f->sets; set < f->sets + f->n_sets; set++) discount_pending_votes(r, set);
+  for (size_t i = 0; i < r->all.n; i++) r->all.items[i]->votes = has_vote(r->all.items[i]->source);
   for (struct set *set = f->sets; !only && set < f->sets + f->n_sets; set++) {
     const struct member *primary = primary_in(r, set);
     if (primary) set->leader = primary;

@@ -6,7 +6,7 @@
 #include "common/bson/doc_array.h"
 #include "deploy/cli/cluster/folder.h"
 
-enum { CALL_MS = 1000 };
+enum { CALL_MS = 1000, STATE_STARTUP2 = 5 };
 
 // --- members ---
 
@@ -34,7 +34,7 @@ void membership_adopt(struct set *set, const bson_t *config) {
   set->config_version = doc_i64(config, "version", 0);
   set->external = arena_zalloc(f->arena, bson_count_keys(&list) * sizeof *set->external);
   set->n_external = 0;
-  set->pending_votes = 0;
+  set->votes_unsettled = true;
   for (struct member *m = NULL; (m = fleet_next(f, m, set));) m->removed = true;
   for (struct array_reader rows = array_at(set->config, "members"); array_next_doc(&rows, &row);) {
     const char *host = doc_str(&row, "host", "");
@@ -43,7 +43,7 @@ void membership_adopt(struct set *set, const bson_t *config) {
       m = &set->external[set->n_external++];
       *m = (struct member){.name = host, .host = host, .set = set, .external = true};
     }
-    m->removed = false;
+    m->removed = m->vote_pending = false;
     m->nonvoting = doc_i64(&row, "votes", 1) == 0;
     m->arbiter = doc_bool(&row, "arbiterOnly", false);
     m->hidden = m->arbiter || doc_bool(&row, "hidden", false);
@@ -65,15 +65,30 @@ int64_t membership_failover_ms(const struct set *set) {
   return BSON_MAX(configured_ms, set->fleet->settings.failover_ms);
 }
 
-void membership_count_voters(struct operation *op, const struct member *m) {
+// Returns the launcher's or the external member that a host of the configuration names, or NULL.
+static struct member *find_any(const struct set *set, const char *host) {
+  for (size_t i = 0; i < set->n_external; i++)
+    if (!strcmp(set->external[i].host, host)) return &set->external[i];
+  return membership_find(set, host);
+}
+
+void membership_read_votes(struct operation *op, const struct member *m) {
   struct set *set = m->set;
   const bson_t *status;
+  bson_t row;
   struct error ignored;
   int64_t version = set->config_version;
-  if (!set->n_external || !member_ask(op, m, "replSetGetStatus", CALL_MS, &status, &ignored)) return;
-  int voters = membership_voters(set);
-  if (version == set->config_version)
-    set->pending_votes = BSON_MAX(0, voters - (int)doc_i64(status, "votingMembersCount", voters));
+  if (!set->votes_unsettled || !member_ask(op, m, "replSetGetStatus", CALL_MS, &status, &ignored)) return;
+  // Another member may have given a newer reply meanwhile. A member in its initial sync does not know the voters.
+  if (version != set->config_version || !set->votes_unsettled || doc_i64(status, "myState", 0) == STATE_STARTUP2)
+    return;
+  set->votes_unsettled = false;
+  for (struct array_reader rows = array_at(status, "members"); array_next_doc(&rows, &row);) {
+    struct member *listed = find_any(set, doc_str(&row, "name", ""));
+    if (!listed) continue;
+    listed->vote_pending = doc_bool(&row, "votePending", false);
+    set->votes_unsettled |= listed->vote_pending;
+  }
 }
 
 void membership_follow_set(struct operation *op, const struct member *m, const bson_t *hello) {
@@ -84,12 +99,12 @@ void membership_follow_set(struct operation *op, const struct member *m, const b
   if (set->moving || is_router(m)) return;
   // A member that a forced configuration has excluded reports no version, but it knows the other members.
   int64_t version = doc_i64(hello, "setVersion", INT64_MAX);
-  if (version == set->config_version && set->pending_votes) membership_count_voters(op, m);
+  if (version == set->config_version) membership_read_votes(op, m);
   if (version <= set->config_version) return;
   if (!member_ask(op, m, "replSetGetConfig", CALL_MS, &reply, &ignored) || !doc_doc(reply, "config", &config)) return;
   if (set->moving || doc_i64(&config, "version", 0) <= set->config_version) return;
   membership_adopt(set, &config);
-  membership_count_voters(op, m);
+  membership_read_votes(op, m);
 }
 
 const char *membership_address(struct arena *a, const struct set *set) {

@@ -11,8 +11,8 @@
 void membership_follow_set(struct operation *op, const struct member *m, const bson_t *hello);
 // Updates the roles of the launcher's members and the list of external members from a configuration. Does not yield.
 void membership_adopt(struct set *set, const bson_t *config);
-// Reads set->pending_votes from the member. A new member gets its vote only when it has caught up. May yield.
-void membership_count_voters(struct operation *op, const struct member *m);
+// Asks the member which votes of its set are pending, unless all are known to count. May yield.
+void membership_read_votes(struct operation *op, const struct member *m);
 // Returns the number of configured voters.
 int membership_voters(const struct set *set);
 // Returns the larger of --failoverTime and the set's configured election timeout.

@@ -69,7 +69,7 @@ static void adopt(struct operation *op, struct set *set, const struct replies *o
   for (struct member *m = NULL; (m = fleet_next(f, m, set));)
     if (m->empty) m->listed_as = host_of_empty(m, newest);
   membership_adopt(set, newest->config);
-  membership_count_voters(op, newest->member);
+  membership_read_votes(op, newest->member);
 }
 
 // Returns true if an external member has a newer configuration, and stores its replies in *newest.

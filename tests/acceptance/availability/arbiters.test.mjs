@@ -114,3 +114,24 @@ test('a secondary that is behind the start of the log copies the arbiter after t
   assert.equal(await count(await primaryOf([secondary])), 101);
   assert.match(fs.readFileSync(secondary.log, 'utf8'), /the copy is complete/);
 });
+
+test('the vote of a running member counts when the reconfiguration returns', async t => {
+  const cluster = newStableCluster(t), [primary, secondary, third] = await startSet(cluster, [{}, { priority: 0 }, { priority: 0 }], [], 'mongod');
+  const empty = await cluster.daemon('mongod', 'empty', primary.argv), admin = (await primary.client()).db('admin');
+  async function expectVoters(n) {
+    const set = await admin.command({ replSetGetStatus: 1 });
+    assert.deepEqual([set.votingMembersCount, set.members.filter(m => m.votePending)], [n, []]);
+  }
+  await setDefault(primary);
+  await add(primary, 3, empty, { priority: 0 });
+  await expectVoters(4);
+  await remove(primary, empty);
+  await add(primary, 3, empty, { priority: 0, votes: 0 });
+  await reconfigure(primary, list => list.map(m => ({ ...m, votes: 1 })));
+  await expectVoters(4);
+  for (const member of [empty, third]) await remove(primary, member);
+  await add(primary, 2, third, ARBITER);
+  await expectVoters(3);
+  await secondary.stop('SIGKILL');
+  await insert(primary, 1);
+});

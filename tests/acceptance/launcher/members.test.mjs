@@ -65,6 +65,15 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     await c.awaitState(external, 'secondary');
   });
 
+  test('kill does not count the vote of a member that has not caught up', async t => {
+    const c = await new ChangedCluster(t, 'sh1').start(2), { name, host } = await c.find('secondary');
+    await c.reconfigure(members => members.filter(m => m.host !== host));
+    await c.run('kill', name);
+    await c.reconfigure(members => [...members, { _id: 9, host }], { pendingVotes: 1 });
+    await c.run('reset');
+    assert.match(await c.run('kill', 'sh1-primary'), /no other daemon can replace it/);
+  });
+
   test('the ports change after the first member was removed', async t => {
     const c = await new ChangedCluster(t, 'sh1').start(2), [first] = await c.members();
     if (first.state === 'primary') await c.run('step-down', 'sh1');
