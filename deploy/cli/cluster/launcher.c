@@ -244,8 +244,7 @@ static void leave_terminal(struct launcher *l) {
 static bool create_root(struct operation *op, struct fleet *f, struct error *err) {
   const struct access_settings *s = &f->settings.access;
   return !s->root_name || f->config_is_read_only || f->routers_wait ||
-         (member_await(op, f->members, err) &&
-          access_create_root(op, f->remotes, membership_address(op->arena, f->sets), s, err));
+         access_create_root(op, f->remotes, membership_address(op->arena, f->sets), s, err);
 }
 
 // Applies the settings to the directory. Changes nothing if they cannot be applied to the replica sets.
@@ -258,20 +257,16 @@ static bool apply_settings(struct operation *op, struct fleet *f, struct error *
   return !s->moves || port_change_run(op, f, err);
 }
 
-// The first router listens only after it has found the config servers and added the shards.
+// The routers start last. The first router listens only after it has added the shards, so a wait for it would hide a
+// member that has failed to start.
 static bool start_all(struct operation *op, struct fleet *f, struct error *err) {
   const struct member *first_router = fleet_router(f);
   for (struct member *m = f->members; m < first_router; m++)
     if (!m->set->removed && !member_start(f, m, err)) return false;
-  if (!f->settings.first) {
-    for (struct member *m = NULL; (m = fleet_next(f, m, f->sets));)
-      if (!member_await(op, m, err)) return false;
-    f->routers_wait = !routers_can_start(op, f);
-  }
-  if (!create_root(op, f, err) || (!f->routers_wait && !routers_start(op, f, err))) return false;
   for (const struct member *m = f->members; m < first_router; m++)
     if (!m->set->removed && !member_await(op, m, err)) return false;
-  return true;
+  if (!f->settings.first) f->routers_wait = !routers_can_start(op, f);
+  return create_root(op, f, err) && (f->routers_wait || routers_start(op, f, err));
 }
 
 // A cluster whose config servers have no majority must start, so that the user can repair it.

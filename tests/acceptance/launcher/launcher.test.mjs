@@ -7,7 +7,7 @@ import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { killProcess } from '../../support/outcome.mjs';
+import { allowExit, killProcess, newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { until } from '../../support/wait.mjs';
 import { expectExit, program, shardlet, start, work } from '../../support/program.mjs';
@@ -46,6 +46,18 @@ test('a failed first start deletes only its own directories', async () => {
   fs.writeFileSync(notes, 'mine');
   await shardlet(['up', '--data', 'mixed', '--port', '0', '--with', endedPid()]);
   assert.equal(fs.readFileSync(notes, 'utf8'), 'mine');
+});
+
+test('a shard that cannot start is named with its own message', async () => {
+  const programs = newFolder('programs');
+  for (const name of ['mongos', 'configsvr']) fs.symlinkSync(path.join(path.dirname(program), name), path.join(programs, name));
+  fs.writeFileSync(path.join(programs, 'shardd'), '#!/bin/sh\necho the disk is missing >&2\nexit 77\n', { mode: 0o755 });
+  allowExit(/exited with code 77$/);
+  for (const routers of ['1', '2']) {
+    const { code, stderr } = await shardlet(['up', '--temporary', '--port', await reservePorts(5), '--routers', routers, '--programs', programs]);
+    assert.equal(code, 1);
+    assert.match(stderr, /the disk is missing\nsh1 did not start\./);
+  }
 });
 
 test('the control socket replies to a client that has closed its sending side', async t => {
