@@ -144,6 +144,8 @@ static bool is_local(const struct router *rt, const char *host) {
 static bool votes(const struct member_watch *m) {
   const struct member_watch *source = best_of_set(m);
   bson_t row;
+  if (source && array_find_doc(source->status, "members", "name", m->host, &row) && doc_has(&row, "votePending"))
+    return false;
   if (!source || !source->config || !array_find_doc(source->config, "members", "host", m->host, &row)) return true;
   return doc_i64(&row, "votes", 1) > 0;
 }

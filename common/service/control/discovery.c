@@ -154,6 +154,19 @@ static struct daemon_list configured_members(struct operation *op, struct arena 
   return members;
 }
 
+// A configured vote counts only after its member has caught up. The primary is the first to know that.
+static void discount_pending_votes(struct operation *op, const struct daemon_list *members) {
+  const struct roster_daemon *source = NULL;
+  bson_t row;
+  for (size_t i = 0; i < members->n; i++)
+    if (daemon_is(members->items[i], "primary") || (!source && daemon_is(members->items[i], "secondary")))
+      source = members->items[i];
+  const bson_t *status = source ? ask_detail(op, source, "replSetGetStatus") : NULL;
+  for (size_t i = 0; status && i < members->n; i++)
+    if (array_find_doc(status, "members", "name", members->items[i]->id, &row) && doc_has(&row, "votePending"))
+      members->items[i]->votes = false;
+}
+
 // `shard` is NULL for the config servers.
 static struct daemon_list discover_set(struct operation *op, struct arena *a, const char *shard,
                                        const char *connection) {
@@ -171,6 +184,7 @@ static struct daemon_list discover_set(struct operation *op, struct arena *a, co
   visit_all(op, a, &members);
   const bson_t *config = newest_config(&members, replica_set);
   if (config) members = configured_members(op, a, &members, config);
+  discount_pending_votes(op, &members);
   for (size_t i = 0; i < members.n; i++) members.items[i]->is_config = !shard;
   return members;
 }

@@ -7,6 +7,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newFolder } from '../../support/outcome.mjs';
+import { add } from '../../support/replica-set.mjs';
 import { has } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { status, watch } from '../../support/watching.mjs';
@@ -78,6 +79,17 @@ test('a majority consists of the votes that a member can reach', async t => {
   await w.event('outage', { text: includes('too few members for a majority write') });
   await members[2].stop('SIGKILL');
   await w.event('outage', { text: includes('2 of 3 voting members') });
+});
+
+test('a pending vote does not count for the majority', async t => {
+  const { cluster, uri, run } = await startWithoutLauncher(t, { members: 3, memberConf: i => ({ priority: i ? 0 : 1 }) });
+  const { members } = cluster.sets.sh1, absent = await cluster.daemon('shardd', 'absent', members[0].argv);
+  await absent.stop();
+  await add(members[0], 3, absent, { priority: 0 });
+  const w = await watch(t, '--uri', uri);
+  assert.match((await run('cut sh1-2')).text, /sh1-1 is still the primary/);
+  await members[0].stop('SIGKILL');
+  assert.match((await w.event('outage', { text: includes('voting members') })).text, /2 of 3 voting members/);
 });
 
 test('a member logs a lost majority once in each outage', async t => {
