@@ -28,7 +28,7 @@ static bool append_cursor(void *ctx, const struct cursor *c) {
   char text[16];
   bson_t doc, cursor;
   if (c->user) return true;
-  BSON_APPEND_DOCUMENT_BEGIN(l->array, next_key(l, text), &doc);
+  bson_append_document_begin(l->array, next_key(l, text), -1, &doc); // the macro would evaluate the key twice
   BSON_APPEND_UTF8(&doc, "type", "idleCursor");
   BSON_APPEND_UTF8(&doc, "host", l->node->host_port);
   BSON_APPEND_UTF8(&doc, "ns", c->ns);

@@ -1,4 +1,4 @@
-// The profiler, $queryStats and the log's levels.
+// The profiler, $queryStats, $currentOp and the log's levels.
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { test } from 'node:test';
@@ -105,4 +105,22 @@ test('$queryStats counts by shape, without values, and without names if asked', 
   assert.equal(hidden[0].key.queryShape.cmdNs.coll, createHmac('sha256', key).update('c').digest('base64'));
   await fails(stats({ transformIdentifiers: { algorithm: 'hmac-sha-256' } }), 9);
   await fails(router.db('shapes').aggregate([{ $queryStats: {} }]).toArray(), 73);
+});
+
+test('a shard lists all its idle cursors', async t => {
+  const c = router.db('idle').collection('c');
+  await c.insertMany(documents);
+  // The positions in the list reach two and three digits.
+  const cursors = range(110).map(() => c.find().batchSize(1));
+  t.after(() => Promise.all(cursors.map(cursor => cursor.close())));
+  for (const cursor of cursors) await cursor.next();
+  const idle = [{ $currentOp: { idleCursors: true } }, { $match: { type: 'idleCursor', ns: c.namespace } }];
+  const count = async () => (await admin.aggregate(idle).toArray()).length;
+  assert.equal(await count(), cursors.length);
+  // An idle transaction is listed before the cursors, so it shifts their positions by one.
+  await router.withSession(async session => {
+    session.startTransaction();
+    await c.findOne({}, { session });
+    assert.equal(await count(), cursors.length);
+  });
 });
