@@ -39,6 +39,9 @@ test('chunks are split at all zone bounds of their own collection, and migrate t
   // The ranges have more bounds than one split takes. The first two are adjacent, and they are created last.
   const ranges = [[-30, -20, 'zone3'], [-20, -10, 'zone2'], ...range(33).map(i => [10 * i, 10 * i + 5, 'zone1'])];
   for (const zoneRange of [...ranges].reverse()) await addRange('app.zoned', ...zoneRange);
+  // The policy requires sorted zones. This index would return them in order even if the balancer requested no sort.
+  await config('tags').dropIndex({ ns: 1, min: 1 });
+  t.after(() => config('tags').createIndex({ ns: 1, min: 1 }, { unique: true }));
   assert.equal(await violation('app.zoned'), 'zoneViolation');
   await balance();
   const chunks = await config('chunks').find(zoned).sort({ min: 1 }).skip(1).toArray();
@@ -63,6 +66,18 @@ test('a collection is balanced by its own size and chunk size, unless its balanc
   }
   assert.deepEqual(await migrations('app.empty'), []);
   assert.equal(await violation(ns), undefined);
+});
+
+test('the balancer reads the sizes of more collections than one query takes', async t => {
+  // One query takes 100 collections. The zone ranges cause splits, which show that the balancer has examined them all.
+  const namespaces = range(101).map(i => `many.c${i}`);
+  t.after(() => router.db('many').dropDatabase());
+  await admin.command({ enableSharding: 'many', primaryShard: 'sh1' });
+  for (const ns of namespaces) await admin.command({ shardCollection: ns, key: { k: 1 } });
+  for (const ns of namespaces) await addRange(ns, 0, 10, 'zone1');
+  await balance();
+  const uuids = await config('collections').distinct('uuid', { _id: { $in: namespaces } });
+  assert.equal(await config('chunks').countDocuments({ uuid: { $in: uuids } }), 3 * namespaces.length);
 });
 
 test('the settings for chunk counts and jumbo chunks reach the policy', async t => {
