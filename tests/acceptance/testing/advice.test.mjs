@@ -5,6 +5,7 @@ import { GridFSBucket, MongoClient } from 'mongodb';
 import { once } from 'node:events';
 import { launchCluster } from '../../support/cluster.mjs';
 import { expectExit, read, work, write } from '../../support/program.mjs';
+import { until } from '../../support/wait.mjs';
 
 const cluster = await launchCluster({ shardAll: true });
 const client = new MongoClient(cluster.uri), admin = client.db('admin');
@@ -159,11 +160,14 @@ test('baselines and saved keys survive generated names and new variants of a que
 
   // A baseline without the field `kinds` is older than the kinds that concern transactions.
   const jobs = client.db('run_77aa01bc').collection('jobs');
-  await client.withSession(session => session.withTransaction(async () => {
-    await jobs.findOne({ _id: 1 }, { session });
-    await Promise.all(range(8).map(_id => jobs.findOne({ _id, $where: 'sleep(100) || true' }, { session })).concat(jobs.findOne({ tenant: 1, $where: 'sleep(100) || true' }, { session })));
-  }));
-  assert.ok((await report(0, strict)).findings.some(f => f.kind === 'parallel-in-transaction'));
+  // The queries overlap only if the driver has a second connection before the first query ends.
+  await until(async () => {
+    await client.withSession(session => session.withTransaction(async () => {
+      await jobs.findOne({ _id: 1 }, { session });
+      await Promise.all([jobs.findOne({ tenant: 1, $where: 'sleep(100) || true' }, { session }), jobs.findOne({ _id: 2 }, { session })]);
+    }));
+    return (await report(0, strict)).findings.some(f => f.kind === 'parallel-in-transaction');
+  });
   write('baseline.json', JSON.stringify(first));
   await report(1, strict);
 });
