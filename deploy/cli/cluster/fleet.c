@@ -72,7 +72,7 @@ static void add_member(struct fleet *f, struct set *set, int position, int count
 
 static struct set *add_set(struct fleet *f, const char *name, int port) {
   struct set *set = &f->sets[f->n_sets++];
-  *set = (struct set){.fleet = f, .name = name, .config_version = 1};
+  *set = (struct set){.fleet = f, .name = name, .config_version = 1, .votes_unsettled = true};
   for (int i = 0; i < f->settings.members; i++) add_member(f, set, i, f->settings.members, port + i);
   return set;
 }

@@ -29,6 +29,7 @@ struct member {
   const char *listed_as; // while its set is moving: its host in the configuration, or "" if it has none
   bool empty;            // it had no data at the last survey (survey.h)
   bool external;         // a user has started it and added it to the set, so it has no pid
+  int64_t term;          // in its last hello, or 0 if it was not the primary
   bool silent;           // of an external member: it did not reply to the last hello
 };
 
@@ -50,6 +51,7 @@ struct set {
   size_t n_external;
   const bson_t *config; // that configuration; NULL if the set still has the members of its first start
   bool votes_unsettled; // a vote of that configuration may still be pending
+  int unlisted_votes;   // the voters that a recovering member counts in addition to those of that configuration
   bool moving;          // the members may run at other addresses than the configured ones
   bool isolated;        // the members are started so that they contact no other set
   bool unfinished;      // a change of ports or members waits for this set (port_change.h)

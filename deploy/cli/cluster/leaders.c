@@ -58,6 +58,14 @@ static const char *process_condition(const struct member *m) {
   return m->cut ? "cut off" : NULL;
 }
 
+// Returns the term in a primary's hello. It forms the last eight bytes of electionId, in big-endian order.
+static int64_t term_of(const bson_t *hello) {
+  bson_oid_t id;
+  uint64_t term = 0;
+  if (doc_oid(hello, "electionId", &id)) memcpy(&term, id.bytes + sizeof id.bytes - sizeof term, sizeof term);
+  return (int64_t)BSON_UINT64_FROM_BE(term);
+}
+
 const char *member_state(struct operation *op, struct member *m) {
   const char *condition = process_condition(m);
   if (condition) return condition;
@@ -67,6 +75,7 @@ const char *member_state(struct operation *op, struct member *m) {
   if (!reply) return m->external ? "unreachable" : m->stop_signal ? "stopping" : "starting";
   membership_follow_set(op, m, reply);
   if (is_router(m)) return "router";
+  m->term = term_of(reply);
   if (doc_bool(reply, "isWritablePrimary", false)) return "primary";
   if (doc_bool(reply, "secondary", false)) return "secondary";
   return doc_bool(reply, "arbiterOnly", false) ? "arbiter" : "starting";
@@ -119,6 +128,7 @@ static void look_at(struct operation *op, size_t i, void *ctx) {
   struct roster_daemon *d = ((struct roster *)ctx)->all.items[i];
   struct member *m = d->source;
   d->state = member_state(op, m);
+  d->term = m->term;
   if (m->external) d->responds = !m->silent;
 }
 
@@ -141,7 +151,11 @@ struct roster *fleet_look(struct operation *op, struct fleet *f, const struct se
     r = fleet_roster(op->arena, f, only);
     op_parallel(op, r->all.n, look_at, r);
   } while (versions != sum_of_config_versions(f));
-  for (size_t i = 0; i < r->all.n; i++) r->all.items[i]->votes = has_vote(r->all.items[i]->source);
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct member *m = r->all.items[i]->source;
+    r->all.items[i]->votes = has_vote(m);
+    r->all.items[i]->unlisted_votes = m->set->unlisted_votes;
+  }
   for (struct set *set = f->sets; !only && set < f->sets + f->n_sets; set++) {
     const struct member *primary = primary_in(r, set);
     if (primary) set->leader = primary;

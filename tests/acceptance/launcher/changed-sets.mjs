@@ -67,9 +67,9 @@ export class ChangedCluster {
   awaitState(name, state) { return until(async () => (await this.members()).some(m => m.name === name && m.state === state), `${name} as ${state}`); }
   async config() { return (await ask((await this.find('primary')).host, { replSetGetConfig: 1 })).config; }
 
-  async start(members) {
+  async start(members, ...words) {
     this.port = await reservePorts(PORTS);
-    await this.up('--port', this.port, '--shards', 1, '--members', members);
+    await this.up('--port', this.port, '--shards', 1, '--members', members, ...words);
     await this.use(async (c, admin) => {
       await admin.command({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 1 } });
       await admin.command({ shardCollection: 'app.c', key: { _id: 1 } });

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { describe, test } from 'node:test';
 import { reservePorts } from '../../support/ports.mjs';
 import { until } from '../../support/wait.mjs';
-import { ChangedCluster, KINDS, PORTS } from './changed-sets.mjs';
+import { ask, ChangedCluster, KINDS, PORTS } from './changed-sets.mjs';
 
 const NO_PRIMARY = /cannot elect a primary, because 127\.0\.0\.1:\d+ is not available/;
 const otherPort = async () => ['--port', await reservePorts(PORTS)];
@@ -117,18 +117,23 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     await c.checkData();
   });
 
-  test('the routers wait for config servers that have crashed and lost their majority', async t => {
-    const c = await new ChangedCluster(t, 'cfg').start(1);
-    await c.change(KINDS['an external secondary']);
-    await c.external.stop('SIGKILL');
-    await c.run('kill', 'cfg');
-    await c.down();
-    const { code, stderr } = await c.attemptUp();
-    assert.equal(code, 0, stderr);
-    assert.match(stderr, NO_PRIMARY);
-    await c.startExternal();
-    await c.checkData();
-  });
+  // A crashed member reports the configuration that it last stored, and it counts the votes of the one in its log.
+  for (const [stored, warning] of [[true, NO_PRIMARY], [false, /cannot elect a primary, because a recently added member/]]) {
+    test(`the routers wait for config servers that have crashed ${stored ? 'after' : 'before'} storing a new voter`, async t => {
+      const c = await new ChangedCluster(t, 'cfg').start(1, '--setParameter', 'internalCommitMillis=10000'), { host } = await c.find('primary');
+      await ask(host, { fsync: 1 });
+      await c.change(KINDS['an external secondary']);
+      if (stored) await ask(host, { fsync: 1 });
+      await c.external.stop('SIGKILL');
+      await c.run('kill', 'cfg');
+      await c.down();
+      const { code, stderr } = await c.attemptUp();
+      assert.equal(code, 0, stderr);
+      assert.match(stderr, warning);
+      await c.startExternal();
+      await c.checkData();
+    });
+  }
 
   for (const set of ['sh1', 'cfg']) {
     test(`${set} without a majority rejects changes, and an unfinished change completes after its repair`, async t => {

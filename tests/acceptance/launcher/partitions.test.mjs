@@ -54,3 +54,15 @@ test('a primary that only its clients can reach is replaced, and no write is los
   await c.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { writeConcern: { w: 3 } });
   assert.equal((await c.findOne()).n, n + 1);
 });
+
+test('join names the new primary, although the former one has not stepped down yet', async t => {
+  const { cluster, connect, stop } = await startForFaults({ shards: 1, members: 3, waitsForElections: true });
+  t.after(stop);
+  const c = connect(cluster.uri).db('app').collection('c');
+  // The successor is often elected before the former primary has noticed the loss of its majority.
+  for (let round = 0; round < 8; round++) {
+    await c.insertOne({}, { writeConcern: { w: 3 } });
+    const { leads } = await cluster.cut('sh1-primary');
+    assert.match((await cluster.join()).text, new RegExp(`${leads} is still the primary`));
+  }
+});
