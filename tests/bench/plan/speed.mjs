@@ -15,7 +15,7 @@ import { findLine, generate, metadata, randomNumbers, toBson, writeCollection } 
 import { reservePorts } from '../../support/ports.mjs';
 import { command, eventually, resources } from '../mongodb/clusters.mjs';
 
-const MB = 2 ** 20, BLOCK_DOCUMENTS = 32768, FILE_BLOCKS = 16, COLLECTIONS = 10000, LOG_MB = 200, REHEARSED_BLOCKS = 4;
+const MB = 2 ** 20, BLOCK_DOCUMENTS = 32768, FILE_BLOCKS = 16, COLLECTIONS = 10000, LOG_MB = 200, REHEARSED_BLOCKS = 4, MAX_JSON_VALUES = 3e6;
 const shardlet = path.resolve(process.env.BIN ?? 'build', 'shardlet');
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-plan.'));
 process.once('exit', () => fs.rmSync(folder, { recursive: true }));
@@ -98,6 +98,9 @@ row('Memory for the dump and for the stream', `${Math.round(whole.megabytes)} MB
 for (let i = 0; i < COLLECTIONS; i++) writeCollection(path.join(folder, 'many'), `db${i % 100}`, `c${i}`, documents.slice(i, i + 3), indexes);
 const many = await measure([shardlet, 'plan', '--dump', 'many', '--growth', '1000000', '--report', 'many.json', '--report', 'many.html']);
 row('Memory for 10,000 collections', `${Math.round(many.megabytes)} MB`, '256 MB');
+
+fs.writeFileSync(path.join(folder, 'wide.json'), `{"a": [${'"1234567",'.repeat(MAX_JSON_VALUES - 10)}1]}`);
+row('Memory for a JSON document of 3 million strings', `${Math.round((await measure([shardlet, 'plan', '--dump', 'wide.json'])).megabytes)} MB`, '256 MB');
 
 async function analyzeInMongoDB() {
   const port = await reservePorts(), keys = JSON.parse(fs.readFileSync(path.join(folder, 'plan.json'))).collections[0].candidates.map(({ key }) => key);
