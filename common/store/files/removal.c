@@ -252,8 +252,15 @@ uint64_t unknown_files_applied(struct store *s) {
   return w.applied;
 }
 
+// A forgotten file stays in the list while a checkpoint or a snapshot uses it, and it is unlinked afterwards.
+static bool awaits_removal(const struct store *s, const uint8_t uuid[16], uint32_t id) {
+  for (const struct removal *r = s->removals; r; r = r->next)
+    if (memcmp(r->uuid, uuid, 16) == 0 && (id ? r->file && r->file->table.file == id : r->ids != NULL)) return true;
+  return false;
+}
+
 static void remove_unknown(struct walk *w, const uint8_t uuid[16], uint32_t id, bool database, const char *path) {
-  if (is_known(w->store, uuid, id)) return;
+  if (is_known(w->store, uuid, id) || awaits_removal(w->store, uuid, id)) return;
   if (database) log_info("STORAGE", "Removing a file that belongs to no collection", "path:s", path);
   (void)unlink(path);
 }

@@ -172,6 +172,28 @@ static void test_removes_files(void **state) {
   in_loop(removes_files, *state);
 }
 
+// A checkpoint pins its database and opens the file again by name, so the end of a replay must not unlink that file.
+static void replay_keeps_pinned_file(struct operation *op, void *arg) {
+  struct fixture *f = arg;
+  create(f, UUID_A, "db.a", 1, "{}", "[]");
+  put(f, UUID_A, 1, 1, "{\"_id\": 1}");
+  store_commit_all(f->s);
+  struct db *d = coll(f, UUID_A)->files[0]->handle->table.db;
+  const char *path = arena_strdup(f->a, d->path);
+  d->pins++;
+  change_drop(f->list, UUID_A, "db.a");
+  apply(f);
+  store_replay_done(f->s);
+  d->pins--;
+  EXPECT(access(path, F_OK) == 0);
+  store_tick(op, f->s);
+  EXPECT(access(path, F_OK) != 0);
+}
+
+static void test_replay_keeps_pinned_file(void **state) {
+  in_loop(replay_keeps_pinned_file, *state);
+}
+
 // Closed databases leave their WAL behind; a tick copies it.
 static void closed_wals(struct operation *op, void *arg) {
   struct fixture *f = arg;
@@ -237,6 +259,7 @@ int main(int argc, char **argv) {
       cmocka_unit_test_setup_teardown(test_scarce_disk, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_commits_by_time, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_removes_files, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_replay_keeps_pinned_file, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_closed_wals, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_snapshot, fixture_setup, fixture_teardown),
   };
