@@ -278,8 +278,9 @@ test('a second recovery does not reuse the term of an interrupted one', async t 
 });
 
 test('the survivors of an interrupted recovery can move to new addresses', async t => {
-  const { members: [lost, first, ...moved], proxies } = await setWithProxies(t, [{}, NON_VOTER, PASSIVE, PASSIVE], [2, 3]);
-  await kill([lost]);
+  // The survivors are no majority, because they could otherwise elect a caretaker, which would take the recovery over.
+  const { members: [lost, alsoLost, first, ...moved], proxies } = await setWithProxies(t, [{}, PASSIVE, NON_VOTER, PASSIVE, PASSIVE], [3, 4]);
+  await kill([lost, alsoLost]);
   await until(async () => !(await run(first, { _isSelf: 1 })).leader);
   const { forced } = await interruptRecovery(first, [], proxies);
   for (const member of moved) await until(() => holdsForcedConfig(member));
