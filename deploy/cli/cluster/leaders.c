@@ -102,6 +102,7 @@ static void add_daemon(struct roster *r, struct member *m) {
       .is_router = is_router(m),
       .is_config = m->set == m->set->fleet->sets,
       .votes = has_vote(m),
+      .unlisted_votes = m->set->unlisted_votes,
       .hidden = m->hidden,
       .passive = m->passive,
       .isolated = m->pid && m->cut,

@@ -6,7 +6,7 @@
 #include "common/bson/doc_array.h"
 #include "deploy/cli/cluster/folder.h"
 
-enum { CALL_MS = 1000, STATE_RECOVERING = 3, STATE_STARTUP2 = 5 };
+enum { CALL_MS = 1000, STATE_PRIMARY = 1, STATE_STARTUP2 = 5 };
 
 // --- members ---
 
@@ -84,7 +84,9 @@ void membership_read_votes(struct operation *op, const struct member *m) {
   if (version != set->config_version || !set->votes_unsettled || doc_i64(status, "myState", 0) == STATE_STARTUP2)
     return;
   int pending = 0;
+  bool has_primary = false;
   for (struct array_reader rows = array_at(status, "members"); array_next_doc(&rows, &row);) {
+    has_primary |= doc_i64(&row, "state", 0) == STATE_PRIMARY;
     struct member *listed = find_any(set, doc_str(&row, "name", ""));
     if (!listed) continue;
     listed->vote_pending = doc_bool(&row, "votePending", false);
@@ -93,7 +95,7 @@ void membership_read_votes(struct operation *op, const struct member *m) {
   // A member that has crashed applies its last entries only when the set has a primary. Until then, it can report an
   // older configuration than the one whose votes it counts.
   int unlisted = (int)doc_i64(status, "votingMembersCount", 0) - (membership_voters(set) - pending);
-  set->unlisted_votes = doc_i64(status, "myState", 0) == STATE_RECOVERING ? BSON_MAX(unlisted, 0) : 0;
+  set->unlisted_votes = has_primary ? 0 : BSON_MAX(unlisted, 0);
   set->votes_unsettled = pending || set->unlisted_votes;
 }
 

@@ -127,6 +127,7 @@ describe('changed replica sets', { concurrency: 4 }, () => {
       await c.external.stop('SIGKILL');
       await c.run('kill', 'cfg');
       await c.down();
+      await c.expectRejected(await otherPort(), warning);
       const { code, stderr } = await c.attemptUp();
       assert.equal(code, 0, stderr);
       assert.match(stderr, warning);
