@@ -78,6 +78,9 @@ void store_set_time(struct store *s, uint64_t ts);
 // because parts of the work run in the thread pool.
 struct operation;
 void store_tick(struct operation *op, struct store *s);
+// Commits internal.sqlite and the catalog without a sync, so that they keep the applied entries if the process crashes.
+// Does nothing if the disk is full. Call it only between two entries.
+void store_commit_internal(struct store *s);
 // Writes the index rows that bulk loads have left in memory, so that a restart need not compute them again. Returns early
 // if it is interrupted or the disk is full. May yield.
 void store_complete_indexes(struct operation *op, struct store *s);

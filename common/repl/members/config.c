@@ -70,7 +70,11 @@ void config_applied(struct repl *r, const bson_t *entry) {
   bson_t changes, first;
   uint8_t uuid[16];
   if (!doc_doc(entry, "c", &changes) || !doc_doc(&changes, "0", &first) || !doc_uuid(&first, "u", uuid)) return;
-  if (!memcmp(uuid, config_uuid, sizeof config_uuid)) changes_each(entry, look_at_change, r);
+  if (memcmp(uuid, config_uuid, sizeof config_uuid) != 0) return;
+  changes_each(entry, look_at_change, r);
+  // After a crash, a member replays its log only when the set has a primary. It must know this configuration before
+  // that, because the election and any forced reconfiguration depend on it.
+  store_commit_internal(r->store);
 }
 
 void config_reload(struct repl *r, struct arena *a) {

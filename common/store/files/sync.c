@@ -5,6 +5,7 @@
 #include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/store/files/disk_space.h"
 #include "common/store/internal.h"
 
 // --- commits ---
@@ -29,6 +30,13 @@ void store_commit_all(struct store *s) {
   for (struct db *d = s->all; d; d = d->next) {
     if (db_has_transaction(d)) db_commit(d);
   }
+}
+
+void store_commit_internal(struct store *s) {
+  if (!store_may_commit(s)) return;
+  scans_save_all(s);
+  if (db_has_transaction(&s->internal)) db_commit(&s->internal);
+  if (db_has_transaction(&s->catalog)) db_commit(&s->catalog);
 }
 
 // --- fsync ---

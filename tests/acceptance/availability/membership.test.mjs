@@ -21,6 +21,16 @@ test('two lost members of five are removed after a replacement has joined', asyn
   await insert(await primaryOf([primary, survivor, replacement]), 'majority');
 });
 
+test('a member keeps an acknowledged configuration in a crash, although its set has no primary', async t => {
+  const cluster = newStableCluster(t);
+  const [primary, second, third] = await startSet(cluster, [{}, { priority: 0 }, { priority: 0 }], ['--setParameter', 'internalCommitMillis=10000']);
+  await remove(primary, third);
+  const acknowledged = await configOf(primary);
+  await Promise.all([primary, second, third].map(m => m.stop('SIGKILL')));
+  await primary.start();
+  assert.deepEqual(await configOf(primary), acknowledged);
+});
+
 test('changes of the members of a shard do not add monitors', async t => {
   const cluster = newStableCluster(t);
   await cluster.replicaSet('configsvr', 'cfg', 1);
