@@ -9,7 +9,7 @@ struct votes {
 // Counts the voters of a set. If `candidate` is not NULL, only those with a link to it are available.
 static struct votes count_votes(const struct roster *r, const char *set, const struct roster_daemon *candidate) {
   struct daemon_list members = roster_set(r, set);
-  struct votes votes = {.all = members.n ? members.items[0]->unlisted_votes : 0};
+  struct votes votes = {0};
   for (size_t i = 0; i < members.n; i++) {
     const struct roster_daemon *d = members.items[i];
     if (!d->votes) continue;

@@ -12,11 +12,10 @@ struct dispatcher;
 
 struct roster_daemon {
   const char *name;
-  const char *id;     // "host:port"
-  const char *set;    // the name of the shard or of the config servers' replica set, or ROUTER_SET
-  const char *state;  // "primary", "secondary", "router" or "cut off"; any other word means that it does not serve
-  int64_t term;       // 0 if it is unknown
-  int unlisted_votes; // the voters of its set that the roster lacks; they count as unavailable
+  const char *id;    // "host:port"
+  const char *set;   // the name of the shard or of the config servers' replica set, or ROUTER_SET
+  const char *state; // "primary", "secondary", "router" or "cut off"; any other word means that it does not serve
+  int64_t term;      // 0 if it is unknown
   bool is_router, is_config, votes;
   bool responds;            // to commands on a control connection
   bool silent;              // it is paused, or a command has timed out

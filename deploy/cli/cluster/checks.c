@@ -14,9 +14,6 @@ static bool fail_for_voters(const struct roster *r, const struct set *set, const
   for (size_t i = 0; i < members.n; i++)
     if (members.items[i]->votes && !daemon_is_available(members.items[i]))
       daemon_list_add(r->arena, &missing, members.items[i]);
-  if (!missing.n && set->unlisted_votes)
-    return error_set(err, ERR_NotWritablePrimary, "%s %s, because a recently added member is not available.", set->name,
-                     problem);
   if (!missing.n)
     return error_set(err, ERR_NotWritablePrimary, "%s %s, because links between its members are cut.", set->name,
                      problem);

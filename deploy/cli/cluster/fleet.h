@@ -51,7 +51,6 @@ struct set {
   size_t n_external;
   const bson_t *config; // that configuration; NULL if the set still has the members of its first start
   bool votes_unsettled; // a vote of that configuration may still be pending
-  int unlisted_votes;   // the voters that a crashed member counts in addition to those of that configuration
   bool moving;          // the members may run at other addresses than the configured ones
   bool isolated;        // the members are started so that they contact no other set
   bool unfinished;      // a change of ports or members waits for this set (port_change.h)

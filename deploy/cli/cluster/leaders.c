@@ -102,7 +102,6 @@ static void add_daemon(struct roster *r, struct member *m) {
       .is_router = is_router(m),
       .is_config = m->set == m->set->fleet->sets,
       .votes = has_vote(m),
-      .unlisted_votes = m->set->unlisted_votes,
       .hidden = m->hidden,
       .passive = m->passive,
       .isolated = m->pid && m->cut,
@@ -152,11 +151,7 @@ struct roster *fleet_look(struct operation *op, struct fleet *f, const struct se
     r = fleet_roster(op->arena, f, only);
     op_parallel(op, r->all.n, look_at, r);
   } while (versions != sum_of_config_versions(f));
-  for (size_t i = 0; i < r->all.n; i++) {
-    const struct member *m = r->all.items[i]->source;
-    r->all.items[i]->votes = has_vote(m);
-    r->all.items[i]->unlisted_votes = m->set->unlisted_votes;
-  }
+  for (size_t i = 0; i < r->all.n; i++) r->all.items[i]->votes = has_vote(r->all.items[i]->source);
   for (struct set *set = f->sets; !only && set < f->sets + f->n_sets; set++) {
     const struct member *primary = primary_in(r, set);
     if (primary) set->leader = primary;

@@ -6,7 +6,7 @@
 #include "common/bson/doc_array.h"
 #include "deploy/cli/cluster/folder.h"
 
-enum { CALL_MS = 1000, STATE_PRIMARY = 1, STATE_STARTUP2 = 5 };
+enum { CALL_MS = 1000, STATE_STARTUP2 = 5 };
 
 // --- members ---
 
@@ -35,7 +35,6 @@ void membership_adopt(struct set *set, const bson_t *config) {
   set->external = arena_zalloc(f->arena, bson_count_keys(&list) * sizeof *set->external);
   set->n_external = 0;
   set->votes_unsettled = true;
-  set->unlisted_votes = 0;
   for (struct member *m = NULL; (m = fleet_next(f, m, set));) m->removed = true;
   for (struct array_reader rows = array_at(set->config, "members"); array_next_doc(&rows, &row);) {
     const char *host = doc_str(&row, "host", "");
@@ -83,20 +82,13 @@ void membership_read_votes(struct operation *op, const struct member *m) {
   // Another member may have given a newer reply meanwhile. A member in its initial sync does not know the voters.
   if (version != set->config_version || !set->votes_unsettled || doc_i64(status, "myState", 0) == STATE_STARTUP2)
     return;
-  int pending = 0;
-  bool has_primary = false;
+  set->votes_unsettled = false;
   for (struct array_reader rows = array_at(status, "members"); array_next_doc(&rows, &row);) {
-    has_primary |= doc_i64(&row, "state", 0) == STATE_PRIMARY;
     struct member *listed = find_any(set, doc_str(&row, "name", ""));
     if (!listed) continue;
     listed->vote_pending = doc_bool(&row, "votePending", false);
-    pending += listed->vote_pending;
+    set->votes_unsettled |= listed->vote_pending;
   }
-  // A member that has crashed applies its last entries only when the set has a primary. Until then, it can report an
-  // older configuration than the one whose votes it counts.
-  int unlisted = (int)doc_i64(status, "votingMembersCount", 0) - (membership_voters(set) - pending);
-  set->unlisted_votes = has_primary ? 0 : BSON_MAX(unlisted, 0);
-  set->votes_unsettled = pending || set->unlisted_votes;
 }
 
 void membership_follow_set(struct operation *op, const struct member *m, const bson_t *hello) {

@@ -4,6 +4,7 @@
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/leaders.h"
+#include "deploy/cli/cluster/membership.h"
 
 enum {
   START_MS = 30000,
@@ -22,8 +23,10 @@ static bool has_visible(const struct roster *r, const char *state) {
 }
 
 // A member becomes a secondary soon after its start, unless it has crashed. It then needs a primary to recover.
+// The configuration does not prove that an election succeeds, because a member still votes if a crash has interrupted
+// its removal.
 bool routers_can_start(struct operation *op, struct fleet *f) {
-  int64_t until = loop_now_ms(op->loop) + SECONDARY_MS;
+  int64_t begun_ms = loop_now_ms(op->loop), limit_ms;
   const struct roster *r;
   struct error ignored;
   // Isolated config servers may still name the shards' former ports, which can belong to another cluster.
@@ -31,8 +34,10 @@ bool routers_can_start(struct operation *op, struct fleet *f) {
   do {
     r = fleet_look(op, f, f->sets);
     f->config_is_read_only = !election_is_possible(r, f->sets->name);
-    if (!f->config_is_read_only || has_visible(r, "secondary") || has_visible(r, "primary")) return true;
-  } while (has_visible(r, "starting") && loop_now_ms(op->loop) < until && op_sleep(op, LOOK_AGAIN_MS, &ignored));
+    if (has_visible(r, "secondary") || has_visible(r, "primary")) return true;
+    limit_ms = f->config_is_read_only ? SECONDARY_MS : election_limit_ms(membership_failover_ms(f->sets));
+  } while (has_visible(r, "starting") && loop_now_ms(op->loop) - begun_ms < limit_ms &&
+           op_sleep(op, LOOK_AGAIN_MS, &ignored));
   return false;
 }
 

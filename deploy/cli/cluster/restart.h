@@ -5,7 +5,7 @@
 #include "deploy/cli/cluster/fleet.h"
 
 // Reads the configuration of the config servers for the routers' command lines. Returns false if a router could not
-// read a current catalog from any of them. May yield.
+// read a current catalog from any of them. If they need an election first, waits up to election_limit_ms(). May yield.
 bool routers_can_start(struct operation *op, struct fleet *f);
 // Starts all routers, and waits until they respond. The first one adds the shards before the others start. May yield.
 bool routers_start(struct operation *op, struct fleet *f, struct error *err);

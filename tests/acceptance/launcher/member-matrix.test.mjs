@@ -5,8 +5,7 @@ import { test } from 'node:test';
 import { reservePorts } from '../../support/ports.mjs';
 import { ask, ChangedCluster, KINDS, PORTS } from './changed-sets.mjs';
 
-// A member that is killed just after a reconfiguration does not know the new voter's address.
-const NO_PRIMARY = /cannot elect a primary, because (127\.0\.0\.1:\d+|a recently added member) is not available/;
+const NO_PRIMARY = /cannot elect a primary, because 127\.0\.0\.1:\d+ is not available/;
 
 /** Runs a command that may fail, but only with one of the expected reasons. No command may wait in vain. */
 async function runOrExplain(c, words, reasons) {

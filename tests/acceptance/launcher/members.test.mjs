@@ -117,24 +117,57 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     await c.checkData();
   });
 
-  // A crashed member reports the configuration that it last stored, and it counts the votes of the one in its log.
-  for (const [stored, warning] of [[true, NO_PRIMARY], [false, /cannot elect a primary, because a recently added member/]]) {
-    test(`the routers wait for config servers that have crashed ${stored ? 'after' : 'before'} storing a new voter`, async t => {
-      const c = await new ChangedCluster(t, 'cfg').start(1, '--setParameter', 'internalCommitMillis=10000'), { host } = await c.find('primary');
-      await ask(host, { fsync: 1 });
-      await c.change(KINDS['an external secondary']);
-      if (stored) await ask(host, { fsync: 1 });
-      await c.external.stop('SIGKILL');
-      await c.run('kill', 'cfg');
-      await c.down();
-      await c.expectRejected(await otherPort(), warning);
-      const { code, stderr } = await c.attemptUp();
-      assert.equal(code, 0, stderr);
-      assert.match(stderr, warning);
-      await c.startExternal();
-      await c.checkData();
-    });
+  /** Adds an external voter, crashes the launcher's members before their periodic commit, and stops the cluster. */
+  async function crashAfterAdding(t, set, members) {
+    const c = await new ChangedCluster(t, set).start(members, '--setParameter', 'internalCommitMillis=10000'), own = await c.members();
+    for (const { host } of own) await ask(host, { fsync: 1 });
+    const added = await c.change(KINDS['an external secondary']);
+    for (const { name } of own) await c.run('kill', name);
+    await c.down();
+    return { c, added };
   }
+
+  test('the routers wait for config servers that have crashed and lost their majority', async t => {
+    const { c } = await crashAfterAdding(t, 'cfg', 1);
+    await c.external.stop('SIGKILL');
+    await c.expectRejected(await otherPort(), NO_PRIMARY);
+    const { code, stderr } = await c.attemptUp();
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, NO_PRIMARY);
+    await c.startExternal();
+    await c.checkData();
+  });
+
+  test('up counts a running voter that was added just before a crash', async t => {
+    const { c } = await crashAfterAdding(t, 'cfg', 1), { code, stderr } = await c.attemptUp('--chunkSize', 2);
+    assert.deepEqual([code, stderr], [0, '']);
+    await c.checkData();
+  });
+
+  test('a change of ports keeps a member that was added just before a crash', async t => {
+    const { c, added } = await crashAfterAdding(t, 'sh1', 2);
+    await c.up(...await otherPort());
+    assert.ok((await c.config()).members.some(m => m.host === added));
+    await c.checkData();
+  });
+
+  test('the routers wait if a crash has interrupted the removal of a config server that is down', async t => {
+    const c = await new ChangedCluster(t, 'cfg').start(1), [own] = await c.members();
+    const added = await c.change(KINDS['an external secondary']), config = await c.config();
+    // A locked member does not apply its removal, so it keeps its vote for three more seconds.
+    await ask(added, { fsync: 1, lock: true });
+    const members = config.members.filter(m => m.host !== added);
+    const removal = assert.rejects(ask(own.host, { replSetReconfig: { ...config, version: config.version + 1, members } }));
+    await until(async () => (await ask(own.host, { replSetGetConfig: 1 })).config.members.length === 1);
+    await c.run('kill', own.name);
+    await Promise.all([removal, c.external.stop('SIGKILL')]);
+    await c.down();
+    const { code, stderr } = await c.attemptUp();
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /The routers will start when cfg has a primary/);
+    await c.forceSurvivor();
+    await c.checkData();
+  });
 
   for (const set of ['sh1', 'cfg']) {
     test(`${set} without a majority rejects changes, and an unfinished change completes after its repair`, async t => {
