@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The suite of the cluster simulation: checks that runs repeat exactly, and then runs ten seeds.
+# The suite of the cluster simulation: checks that runs repeat exactly and that no request waits for a timer, and then runs ten seeds.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 simulate() { "${BIN:-build}/simulator/simulate-cluster" --folder "${TMPDIR:-${BIN:-build}/simulator}/runs" "$@"; }
@@ -19,5 +19,8 @@ if [[ $(result --seed 2 --workload storage | cut -d, -f2) == "$(result --seed 3 
   echo "Two seeds have the same trace." >&2
   exit 1
 fi
+
+# An even seed sets realisticFailures.
+for workload in latency sharded-latency; do simulate --seeds 1-2 --workload $workload; done
 
 simulate --seeds "${SEED:-1}-$((${SEED:-1} + 9))"

@@ -132,6 +132,7 @@ int consensus_step(struct consensus *c, struct raft_event *e) {
   struct raft_update u;
   memset(&u, 0, sizeof u);
   e->time = c->now;
+  if (c->raft.state != RAFT_LEADER) c->step_down.grace_from = c->now;
   int rv = raft_step(&c->raft, e, &u);
   if (rv) return rv;
   if (u.flags & (RAFT_UPDATE_CURRENT_TERM | RAFT_UPDATE_VOTED_FOR))
@@ -278,6 +279,29 @@ void consensus_set_now(struct consensus *c, uint64_t now) {
   if (now > c->now) c->now = now; // raft subtracts times without a sign
 }
 
+// Fault 9, a healthy follower counts as unreachable: at each timeout, libraft stops streaming to every follower that has
+// not answered since election_timer_start. That field usually holds the time of the previous timeout, which can be a
+// millisecond ago. This function therefore sets it a whole election timeout back. libraft steps down only if the field
+// is at least that old, so one millisecond less keeps the leader.
+static void leader_timeout(struct consensus *c, bool may_step_down) {
+  uint64_t window = c->raft.election_timeout - (may_step_down ? 0 : 1);
+  c->raft.election_timer_start = c->now > window ? c->now - window : 0;
+  consensus_step_or_die(c, &(struct raft_event){.type = RAFT_TIMEOUT});
+  c->raft.election_timer_start = c->now;
+}
+
+void consensus_announce_commit(struct consensus *c, uint64_t now) {
+  consensus_set_now(c, now);
+  // A timeout could end a transfer, and the caller expects no change of state.
+  if (c->raft.state != RAFT_LEADER || c->announced == c->commit || consensus_transferring(c)) return;
+  unsigned heartbeat = c->raft.heartbeat_timeout;
+  c->announced = c->commit;
+  raft_set_heartbeat_timeout(&c->raft, 0); // makes every heartbeat due
+  leader_timeout(c, false);
+  raft_set_heartbeat_timeout(&c->raft, heartbeat);
+  INVARIANT(c->raft.state == RAFT_LEADER && c->commit == c->announced);
+}
+
 void consensus_timeout(struct consensus *c, uint64_t now) {
   consensus_set_now(c, now);
   // A follower that stood still, for example to apply a large entry, reads the leader's waiting messages first. All
@@ -296,7 +320,7 @@ void consensus_timeout(struct consensus *c, uint64_t now) {
   // A leader that stood still has not read what the others answered meanwhile: their time to answer begins anew. Not
   // twice in a row, so that a slow one that is cut off still steps down. No read relies on this timer.
   c->excused = !c->excused && c->raft.state == RAFT_LEADER && c->now > filter_timer(c) + c->raft.election_timeout / 4;
-  if (c->excused || filter_delays_step_down(c)) c->raft.election_timer_start = c->now;
+  if (c->excused) c->step_down.grace_from = c->now;
   c->last_timeout = c->now;
   // Whoever was not elected asks again before it begins another term. libraft asks only the first time, and not at all
   // after a hand-over: then the term of one whom nobody hears, or who does not stand any more, would grow for as long
@@ -305,8 +329,10 @@ void consensus_timeout(struct consensus *c, uint64_t now) {
     c->raft.candidate_state.in_pre_vote = true;
     c->raft.candidate_state.disrupt_leader = false;
   }
-  struct raft_event e = {.type = RAFT_TIMEOUT};
-  consensus_step_or_die(c, &e);
+  if (c->raft.state == RAFT_LEADER)
+    leader_timeout(c, filter_must_step_down(c));
+  else
+    consensus_step_or_die(c, &(struct raft_event){.type = RAFT_TIMEOUT});
   filter_tick(c);
 }
 
@@ -400,7 +426,13 @@ uint64_t consensus_propose(struct consensus *c, uint64_t now, struct entry *e) {
   c->stepping = &re;
   c->stepping_entries = &e;
   c->n_stepping = 1;
+  // Fault 10, a follower that has returned waits for a heartbeat: libraft streams to it again only after it has
+  // acknowledged a new entry. The first entry after an idle period therefore makes every heartbeat due.
+  unsigned heartbeat = c->raft.heartbeat_timeout;
+  if (c->now - c->last_proposal >= c->raft.election_timeout / 2) raft_set_heartbeat_timeout(&c->raft, 0);
+  c->last_proposal = c->now;
   int rv = consensus_step(c, &ev);
+  raft_set_heartbeat_timeout(&c->raft, heartbeat);
   c->stepping = NULL;
   if (!rv) return c->trail.last;
   raft_free(token);

@@ -16,7 +16,7 @@
 // - Entries are applied in order up to consensus_commit(), and each is reported with consensus_applied().
 // - If a write fails, the process exits instead of reporting it.
 //
-// libraft 0.22.1 is not safe without this wrapper. The comments "Fault 1" to "Fault 8" in consensus*.c mark the
+// libraft 0.22.1 is not safe without this wrapper. The comments "Fault 1" to "Fault 10" in consensus*.c mark the
 // workarounds for its bugs, and consensus_members.c enforces the membership rules that it omits.
 #ifndef SHARDLET_REPL_CONSENSUS_H
 #define SHARDLET_REPL_CONSENSUS_H
@@ -170,6 +170,9 @@ bool consensus_snapshot(struct consensus *c, uint64_t now, uint64_t index, uint6
 // Proposes an entry and returns its index. It takes its own reference and sets the entry's term. Returns 0 if this
 // member is not the leader or is transferring its leadership.
 uint64_t consensus_propose(struct consensus *c, uint64_t now, struct entry *e);
+// Sends the leader's commit index to the followers, which otherwise learn it from the next entry or heartbeat. Sends
+// each index only once. Changes neither the role nor the commit index.
+void consensus_announce_commit(struct consensus *c, uint64_t now);
 
 // --- Membership ---
 //

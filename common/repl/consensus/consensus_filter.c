@@ -78,16 +78,16 @@ static bool is_voter(const struct raft_configuration *of, raft_id id) {
   return false;
 }
 
-// libraft steps down if no majority answers during one election timeout, so that time is the last part of the delay.
-bool filter_delays_step_down(const struct consensus *c) {
+bool filter_must_step_down(const struct consensus *c) {
   const struct raft_configuration *members = &c->raft.configuration;
-  if (c->raft.state != RAFT_LEADER || c->step_down.delay_ms <= c->raft.election_timeout) return false;
-  uint64_t window = c->step_down.delay_ms - c->raft.election_timeout;
+  uint64_t timeout = c->raft.election_timeout,
+           window = c->step_down.delay_ms > timeout ? c->step_down.delay_ms : timeout;
+  if (c->now - c->step_down.grace_from < timeout) return false;
   size_t voters = 0, recent = is_voter(members, c->raft.id);
   for (unsigned i = 0; i < members->n; i++) voters += members->servers[i].role == RAFT_VOTER;
   for (const struct answer *a = c->step_down.answers; a < c->step_down.answers + MAX_ANSWERS; a++)
     recent += a->id && c->now - a->time < window && is_voter(members, a->id);
-  return 2 * recent > voters;
+  return 2 * recent <= voters;
 }
 
 // Who loses its vote hears of that only when it is committed. Else it could be the only one that holds the change, when
@@ -133,7 +133,7 @@ uint64_t filter_timer(const struct consensus *c) {
 
 // libraft asks the successor to stand only once, and then rejects writes until the transfer times out. That request is
 // lost or ignored if the successor has just restarted or is still writing entries.
-static void repeat_transfer_request(struct consensus *c) {
+void filter_repeat_transfer(struct consensus *c) {
   if (!consensus_transferring(c)) return;
   const struct member *successor = members_find(consensus_members(c), raft_transferee(&c->raft));
   if (!successor || consensus_match(c, successor->id) != c->trail.last) return;
@@ -147,7 +147,7 @@ static void repeat_transfer_request(struct consensus *c) {
 }
 
 void filter_tick(struct consensus *c) {
-  repeat_transfer_request(c);
+  filter_repeat_transfer(c);
   if (c->caretaker_end && c->now >= c->caretaker_end && c->raft.state != RAFT_LEADER) {
     c->caretaker_end = c->asked = 0; // once: it waits again before the next try
     c->leader_seen = c->now;

@@ -22,11 +22,12 @@ enum { MAX_ANSWERS = 64 }; // exceeds the number of members
 struct consensus {
   struct raft raft;
   struct consensus_output out;
-  uint64_t now, last_timeout;
+  uint64_t now, last_timeout, last_proposal;
   bool excused; // the last timeout came late, and was not held against the followers
 
   struct trail trail;
   uint64_t commit, applied;
+  uint64_t announced;            // the commit index of the last consensus_announce_commit()
   struct snapshot_mark snapshot; // the last one taken or installed
   struct snapshot_mark incoming; // while one is being installed
   struct pending_write *writes;  // oldest first
@@ -55,6 +56,7 @@ struct consensus {
 
   struct { // see consensus_set_step_down_delay()
     uint32_t delay_ms;
+    uint64_t grace_from; // the leader stays for an election timeout from this time, even without answers
     struct answer {
       uint64_t id, time;
     } answers[MAX_ANSWERS]; // the last answer of each member
@@ -83,7 +85,10 @@ bool filter_outgoing(struct consensus *c, struct raft_message *m);            //
 // Whether the sender has lost entries that this leader counts as its own: it was restored from a backup.
 bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m);
 bool filter_delays_failover(const struct consensus *c);
-bool filter_delays_step_down(const struct consensus *c);
+// Returns true if no majority has answered this leader for too long.
+bool filter_must_step_down(const struct consensus *c);
+// Asks the successor of a leadership transfer to stand, if it has the whole log.
+void filter_repeat_transfer(struct consensus *c);
 uint64_t filter_timer(const struct consensus *c);
 void filter_tick(struct consensus *c); // the caretaker's clock and its handing over
 

@@ -153,7 +153,9 @@ void consensus_receive(struct consensus *c, uint64_t now, const struct consensus
   case RAFT_MSG_APPEND_RESULT:
     rm.append_entries_result = (struct raft_append_entries_result){
         .version = 2, .term = m->term, .rejected = m->rejected, .last_log_index = m->last};
-    break;
+    consensus_step_or_die(c, &e);
+    filter_repeat_transfer(c);
+    return;
   case RAFT_MSG_VOTE:
     rm.request_vote = (struct raft_request_vote){.version = 2,
                                                  .term = m->term,

@@ -7,7 +7,7 @@
 #include "common/repl/writes/catch_up.h"
 
 enum {
-  REPLICATION_MS = 5, // what a secondary may be behind under load: nobody is asked before
+  REPLICATION_MS = 5, // a secondary applies its committed entries for at most this long before it asks for more
   ASK_AGAIN_MS = 500,
   ASK_TIMEOUT_MS = 2000,
   CATCH_UP_TIMEOUTS = 5, // see catch_up.h
@@ -52,11 +52,6 @@ bool repl_barrier(struct operation *op, struct repl *r, struct error *err) {
     if (!event_wait(op, &r->progressed, err))
       return wait_failed(op, err, "a majority of the replica set to confirm the primary");
   }
-}
-
-void waits_tell_committed(struct repl *r) {
-  finish_barrier(r);
-  if (!r->barriers.index && repl_is_primary(r) && !consensus_alone(r->consensus)) (void)begin_barrier(r);
 }
 
 uint64_t waits_propose_noop(struct repl *r) {
@@ -112,17 +107,23 @@ static bool can_catch_up(const struct repl *r) {
   return !repl_in_office(r) && loop_now_ms(r->loop) - since < CATCH_UP_TIMEOUTS * (int64_t)r->election.timeout_ms;
 }
 
+// Returns true if this member can apply nothing more until the primary sends a later commit index.
+static bool has_applied_all(const struct repl *r) {
+  return r->apply.index >= consensus_commit(r->consensus);
+}
+
 static bool wait_applied(struct operation *op, struct repl *r, uint64_t ts, bool required, struct error *err) {
   if (!r->consensus) return not_primary(r, err);
   int64_t ask_at = loop_now_ms(op->loop) + REPLICATION_MS;
-  bool proposed = false;
+  bool proposed = false, asked = false;
   while (r->apply.last.ts < ts && (required || can_catch_up(r))) {
     bool primary = repl_is_primary(r), timed_out = false;
     if (primary && !proposed && last_time_after(r, r->apply.index) < ts) {
       cluster_clock_advance(r->clock, ts);
       proposed = waits_propose_noop(r) != 0;
     }
-    if (!primary && loop_now_ms(op->loop) >= ask_at) {
+    if (!primary && (loop_now_ms(op->loop) >= ask_at || (!asked && has_applied_all(r)))) {
+      asked = true;
       ask_for_time(op, r, ts, ASK_TIMEOUT_MS);
       ask_at = loop_now_ms(op->loop) + ASK_AGAIN_MS;
       if (!op_check(op, err)) return time_not_reached(op, ts, err);
@@ -146,11 +147,7 @@ bool repl_catch_up(struct operation *op, struct repl *r, uint64_t ts, struct err
 bool repl_reach_time(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
   if (!repl_is_primary(r)) return not_primary(r, err);
   if (!repl_wait_applied(op, r, ts, err)) return false;
-  // A barrier that is under way may have left before the commit.
-  for (uint64_t earlier = r->barriers.index;
-       repl_is_primary(r) && r->barriers.index == earlier && repl_confirmed(r) < earlier;)
-    if (!event_wait(op, &r->progressed, err)) return false;
-  waits_tell_committed(r); // the member that asks has the entry
+  consensus_announce_commit(r->consensus, drive_now()); // the member that asks has the entry
   return true;
 }
 
@@ -162,17 +159,17 @@ static uint64_t time_to_ask_for(const struct repl *r) {
 
 bool repl_await_news(struct operation *op, struct repl *r, uint64_t index, int64_t until_ms, struct error *err) {
   uint64_t news = r->apply.news;
-  bool quiet = false;
+  bool timed_out = false;
   err->code = 0;
   while (r->apply.last.index <= index && r->apply.news == news) {
     if (r->shutdown.stopping) return not_primary(r, err);
     int64_t left = until_ms - loop_now_ms(op->loop);
     uint64_t ts = time_to_ask_for(r);
     if (left <= 0) return false;
-    if (ts && quiet) {
+    if (ts && has_applied_all(r)) {
       r->apply.asked_for = ts;
       ask_for_time(op, r, ts, ASK_AGAIN_MS);
-    } else if (!event_wait_for(op, &r->progressed, ts ? REPLICATION_MS : left, &quiet, err) && !quiet) {
+    } else if (!event_wait_for(op, &r->progressed, left, &timed_out, err) && !timed_out) {
       return false;
     }
   }

@@ -17,8 +17,6 @@
 #include "common/repl/consensus/transport.h"
 #include "common/repl/writes/limited.h"
 
-enum { TELL_AFTER_MS = 3 }; // as long as other writes take to come, where there are some
-
 struct wanted {
   bool majority;      // of the voters that are not arbiters
   bool all_voters;    // except arbiters
@@ -129,17 +127,12 @@ static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, 
 static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const struct wanted *w, int64_t timeout_ms,
                      struct error *err) {
   int64_t begun = loop_now_ms(op->loop), end = timeout_ms > 0 ? begun + timeout_ms : OPERATION_NO_DEADLINE;
-  bool told = false; // the others, that the write is committed: when nobody else's writes do
+  if (!reached(r, w, index)) consensus_announce_commit(r->consensus, drive_now());
   while (!reached(r, w, index)) {
     bool timed_out = false;
-    int64_t now = loop_now_ms(op->loop), wait = told ? HEARTBEAT_MS : begun + TELL_AFTER_MS - now;
+    int64_t now = loop_now_ms(op->loop), wait = HEARTBEAT_MS;
     if (end != OPERATION_NO_DEADLINE && now >= end)
       return error_set(err, ERR_WriteConcernFailed, "waiting for replication timed out");
-    if (wait <= 0) {
-      waits_tell_committed(r);
-      told = true;
-      continue;
-    }
     if (end != OPERATION_NO_DEADLINE && end - now < wait) wait = end - now;
     if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out)
       return wait_failed(op, err, "the %s to be satisfied", w->name);

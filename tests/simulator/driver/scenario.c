@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "tests/simulator/driver/driver.h"
+#include "tests/simulator/driver/latency.h"
 #include "tests/simulator/driver/storage.h"
 #include "tests/simulator/rules/situations.h"
 
@@ -14,7 +15,7 @@ enum { MAX_WORDS = 8 };
 
 struct workload {
   const char *name;
-  int weight;
+  int weight; // 0 if it runs only on request
   int (*main)(int argc, char **argv);
   int least_shards;     // 0 for one replica set without routers
   unsigned protocols;   // besides writes and migrations
@@ -29,6 +30,8 @@ static const struct workload workloads[] = {
     {"transactions", 13, chaos_main, 2, PROTOCOL_COMMIT, "transfer,append"},
     {"administrator", 7, administrator_main, 2, PROTOCOL_DDL | PROTOCOL_RESHARDING | PROTOCOL_MOVE_PRIMARY},
     {"combinations", 3, combinations_main, 2, PROTOCOL_COMMIT},
+    {"latency", 0, latency_main, 0},
+    {"sharded-latency", 0, latency_main, 2},
 };
 enum { WORKLOADS = sizeof workloads / sizeof *workloads };
 

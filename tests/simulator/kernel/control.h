@@ -125,6 +125,9 @@ void moment_report(const struct moment *m);
 bool moment_await(int64_t timeout); // returns false after the timeout
 
 int64_t virtual_now(void); // does not advance the clock, so the observer may call it
+// Returns the total time in which no message was in transit, no sync was running and no thread was ready to run. Only
+// a timer can end such a period. The result is valid only if rare_delays has never been set.
+int64_t virtual_idle_time(void);
 // Returns a stream whose lines go into the merged log.
 FILE *trace_stream(void);
 // Returns a stream that reads the merged log so far.

@@ -152,7 +152,9 @@ int libc_fsync(int fd) {
   struct inode *node = f->inode;
   uint64_t last_change = node->disk->last_change;
   before_change("sync", f->name);
-  thread_sleep(random_below(node->disk->machine->sync_time * (random_delay(SYNCS_PER_DELAY) ? DELAY_FACTOR : 1)));
+  int64_t duration = random_below(node->disk->machine->sync_time * (random_delay(SYNCS_PER_DELAY) ? DELAY_FACTOR : 1));
+  scheduler_busy_until(now + duration);
+  thread_sleep(duration);
   while (now < node->disk->machine->syncs_from) thread_sleep(STALL_POLL_TIME);
   inode_sync(node, last_change);
   return 0;

@@ -88,6 +88,8 @@ void *kernel_resize(void *block, size_t size);
 
 void timer_set(struct timer *t, int64_t at);
 void timer_cancel(struct timer *t);
+// Excludes the time until `end` from virtual_idle_time().
+void scheduler_busy_until(int64_t end);
 
 struct sim_thread *thread_new(struct sim_process *p, void *(*routine)(void *arg), void *arg);
 void thread_discard(struct sim_thread *t);

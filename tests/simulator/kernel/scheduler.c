@@ -14,6 +14,7 @@
 
 #define TIME_LIMIT (1800 * SECOND)
 #define WAKE_TIME (40 * MICROSECOND)
+#define PREEMPTION_TIME (2 * WAKE_TIME)
 #define SHORT_STEP (20 * MICROSECOND) // a shorter step rarely lets other threads run
 
 enum { STACK_BYTES = 1 << 20, STEPS_PER_PREEMPTION = 48, STEPS_PER_STALL = 3000, WAKES_PER_STALL = 300 };
@@ -24,6 +25,7 @@ struct sim_thread *current_thread;
 
 static struct rng rng;
 static uint64_t switches;
+static int64_t busy_until, idle_time;
 static struct {
   struct timer **list; // a binary heap
   size_t n, capacity;
@@ -124,12 +126,26 @@ int64_t virtual_now(void) {
   return now;
 }
 
+int64_t virtual_idle_time(void) {
+  return idle_time;
+}
+
+void scheduler_busy_until(int64_t end) {
+  if (end > busy_until) busy_until = end;
+}
+
+static void advance_to(int64_t time) {
+  int64_t gap = time - (busy_until > now ? busy_until : now);
+  if (gap > PREEMPTION_TIME) idle_time += gap; // a thread that is ready can wait for a shorter time
+  now = time;
+}
+
 static struct sim_thread *next_thread(void) {
   for (;;) {
     if (!queue.n) run_fail("every thread waits for another one");
     struct timer *t = queue.list[0];
     timer_cancel(t);
-    if (t->at > now) now = t->at;
+    if (t->at > now) advance_to(t->at);
     if (now > TIME_LIMIT) run_fail("the run has not ended after %d virtual seconds", (int)(TIME_LIMIT / SECOND));
     if (t->fire) {
       t->fire(t);
@@ -259,7 +275,7 @@ void thread_work(void) {
   if (duration > SHORT_STEP)
     thread_sleep(duration);
   else if (m->index && random_one_in(STEPS_PER_PREEMPTION))
-    thread_sleep(random_below(2 * WAKE_TIME));
+    thread_sleep(random_below(PREEMPTION_TIME));
   else
     now += duration;
 }

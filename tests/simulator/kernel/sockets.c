@@ -86,6 +86,7 @@ static struct segment *send_segment(struct endpoint *to, enum segment_kind kind,
   int64_t latency = network.latency * (random_delay(SEGMENTS_PER_DELAY) ? DELAY_FACTOR : 1);
   *s = (struct segment){.kind = kind, .arrival = now + link_to(to)->delay + random_below(latency), .length = n};
   if (n) memcpy(s->data, data, n);
+  scheduler_busy_until(s->arrival);
   to->unread += n;
   queue_add(&to->transit, s);
   expect_next(to);
