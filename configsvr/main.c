@@ -3,6 +3,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/repl/retire.h"
 #include "common/service/daemon.h"
 #include "common/store/change.h"
 #include "common/node/users/initial_root.h"
@@ -119,6 +120,7 @@ static void end_operations(struct operation *op, struct config_server *cs) {
 
 static void stop(struct operation *op, void *state) {
   struct config_server *cs = state;
+  repl_retire(op, cs->node.repl);
   cs->started = false;
   setup_role_changed(cs, false, 0);
   if (cs->node.server) server_stop_accepting(cs->node.server);

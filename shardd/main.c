@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/repl/retire.h"
 #include "common/service/daemon.h"
 #include "common/store/change.h"
 #include "common/node/users/initial_root.h"
@@ -246,6 +247,7 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
 
 static void stop(struct operation *op, void *state) {
   struct shard *sh = state;
+  repl_retire(op, sh->node.repl);
   sh->stopping = true;
   background_kill(sh, ERR_InterruptedAtShutdown);
   background_wait(op, sh);

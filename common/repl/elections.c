@@ -10,13 +10,17 @@
 #include "common/net/remote/failover_time.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/repl_internal.h"
+#include "common/repl/retire.h"
 #include "common/repl/consensus/transport.h"
 
 enum {
   CHECK_MS = 200,
-  DELAYED_RANK_MS = 200, // separates the candidates after failoverTimeMillis, so that they do not split the vote
-  MINORITY_CHECKS = 5,   // lets a member hear from the others after its start or a pause
-  TAKEOVER_CHECKS = 5,   // a member of higher priority has to be caught up that many times in a row
+  DELAYED_RANK_MS = 200,  // separates the candidates after failoverTimeMillis, so that they do not split the vote
+  MINORITY_CHECKS = 5,    // lets a member hear from the others after its start or a pause
+  TAKEOVER_CHECKS = 5,    // a member of higher priority has to be caught up that many times in a row
+  RETIRE_MS = 1500,       // for a transfer at shutdown, besides the time that a failed transfer takes
+  RETIRE_LIMIT_MS = 6500, // Docker kills a container ten seconds after SIGTERM
+  NOTICE_MS = 500,        // lets the clients switch to the successor before their connections close
 };
 
 int64_t failover_duration_ms(const struct repl *r) {
@@ -42,6 +46,7 @@ const char *standing_obstacle(const struct repl *r) {
   if (frozen(r)) return "it is frozen by replSetFreeze or replSetStepDown";
   if (r->election.maintenance) return "it is in maintenance mode";
   if (r->role.leading) return NULL;
+  if (r->shutdown.retiring) return "it is shutting down";
   if (r->pause.requested) return "it is locked by fsync";
   return r->pause.disk_full ? "its disk is full" : NULL;
 }
@@ -80,7 +85,8 @@ static bool stands(const struct repl *r, uint64_t id) {
 }
 
 static bool would_take_over(const struct repl *r, uint64_t id) {
-  return stands(r, id) && transport_report(r->transport, id)->state == MEMBER_SECONDARY;
+  return stands(r, id) && transport_is_connected(r->transport, id) &&
+         transport_report(r->transport, id)->state == MEMBER_SECONDARY;
 }
 
 // The voter to hand over to: of the highest priority among those that would take over and have at least `least` of the
@@ -289,4 +295,28 @@ bool repl_step_down(struct operation *op, struct repl *r, int64_t seconds, int64
   standing_update(r);
   drive_settle(r);
   return true;
+}
+
+// --- shutdown ---
+
+static bool has_other_leader(const struct repl *r) {
+  uint64_t leader = consensus_leader(r->consensus);
+  return leader && leader != r->id;
+}
+
+void repl_retire(struct operation *op, struct repl *r) {
+  r->shutdown.retiring = true;
+  standing_update(r);
+  if (!r->consensus || consensus_role(r->consensus) != CONSENSUS_LEADER) return;
+  int64_t end = loop_now_ms(op->loop) + BSON_MIN(RETIRE_MS + (int64_t)r->election.timeout_ms / 2, RETIRE_LIMIT_MS);
+  // The election can need this member's vote, so the end of its leadership is not enough.
+  while (!has_other_leader(r) && best_successor(r, 0, 0) && loop_now_ms(op->loop) < end) {
+    if (consensus_role(r->consensus) == CONSENSUS_LEADER) standing_hand_over(r);
+    bool timed_out = false;
+    if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, NULL) && !timed_out) return;
+    standing_update(r);
+  }
+  // A write that is still on its way must get a reply. The Node.js driver does not retry it after a closed connection if
+  // its monitor has noticed the shutdown first.
+  if (consensus_role(r->consensus) != CONSENSUS_LEADER) (void)op_sleep(op, NOTICE_MS, NULL);
 }

@@ -17,10 +17,7 @@
 #include "common/repl/consensus/transport.h"
 #include "common/store/files/pairing.h"
 
-enum {
-  DRAIN_MS = 2000, // for proposals that are under way when the process is told to end
-  HAND_OVER_MS = 1500,
-};
+enum { DRAIN_MS = 2000 }; // for proposals that are under way when the process is told to end
 
 // --- start ---
 
@@ -313,21 +310,11 @@ static void repl_free(struct repl *r) {
   free(r);
 }
 
-// A primary of several hands over, so that the others do not have to wait for its silence.
-static void hand_over(struct operation *op, struct repl *r) {
-  int64_t end = loop_now_ms(op->loop) + HAND_OVER_MS;
-  bool timed_out = false;
-  while (r->role.leading && !consensus_alone(r->consensus) && loop_now_ms(op->loop) < end) {
-    standing_hand_over(r);
-    if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, NULL) && !timed_out) return;
-  }
-}
-
 void repl_stop(struct operation *op, struct repl *r) {
   r->proposals.term = 0; // nothing new
   r->proposals.refusal = ERR_ShutdownInProgress;
-  wait_for_proposals(op, r);
-  hand_over(op, r);
+  // The server has closed the other members' connections, so only a lone voter can still commit.
+  if (r->consensus && consensus_alone(r->consensus)) wait_for_proposals(op, r);
   r->shutdown.stopping = true;
   event_signal(&r->progressed);
   (void)uv_timer_stop(&r->timer);

@@ -145,6 +145,7 @@ struct repl_jobs {
 
 // The progress of repl_stop().
 struct repl_shutdown {
+  bool retiring; // since repl_retire()
   bool stopping, timer_closed;
   struct fiber *closer; // waits for the jobs and the timer to finish
 };
@@ -281,10 +282,7 @@ void survivors_adopt(struct repl *r, const bson_t *config); // the set has anoth
 
 // --- waits.c ---
 uint64_t waits_propose_barrier(struct repl *r); // its index; 0: not the leader
-// The others hear with the next entry that what they have is committed, and apply it: an empty one, so that this is not
-// a heartbeat away.
-void waits_tell_committed(struct repl *r);
-uint64_t waits_propose_noop(struct repl *r); // an entry with a time of its own; its index, 0: not the leader
+uint64_t waits_propose_noop(struct repl *r);    // an entry with a time of its own; its index, 0: not the leader
 
 // --- status.c ---
 const char *status_primary(const struct repl *r); // the primary's address; NULL = unknown now
