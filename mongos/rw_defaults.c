@@ -69,6 +69,9 @@ void router_rw_defaults_append(const struct request *r, enum call_kind kind, bso
   const bson_t *write = kind == CALL_WRITE && !r->has_write_concern ? router_write_concern(r) : NULL;
   if (write && !doc_has(body, "writeConcern")) bson_append_document(body, "writeConcern", -1, write);
   bool read = kind == CALL_READ || kind == CALL_PARTIAL_READ;
+  const struct concern_state *state = operation_concern(r->op);
+  if (read && state->reads_for_write && doc_has(body, "shardVersion") && !doc_has(body, FOR_WRITE_FIELD))
+    BSON_APPEND_INT64(body, FOR_WRITE_FIELD, state->limit_ms);
   if (read && rt->defaults.read && !r->has_read_concern && command_is(r->command, TRAIT_QUERIES) &&
       !doc_has(body, "readConcern"))
     bson_append_document(body, "readConcern", -1, rt->defaults.read);

@@ -30,12 +30,22 @@ static void apply_implicit_default(struct request *r) {
   r->has_write_concern = bson_init_static(&r->write_concern, bson_get_data(concern), concern->len);
 }
 
+// Returns the limit of a request that is a part of a router's write but cannot have a write concern, or 0.
+static int64_t limit_of_part(const struct request *r) {
+  bson_t client;
+  if (!r->has_shard_version) return 0;
+  if (r->autocommit_given && doc_doc(r->body, "forClient", &client)) return doc_i64(&client, "wtimeout", 0);
+  bson_iter_t it; // earlier releases send `true`
+  return doc_get(r->body, FOR_WRITE_FIELD, &it) && iter_is_number(&it) ? iter_i64(&it) : 0;
+}
+
 void concern_limit_admit(struct request *r) {
+  struct concern_state *state = operation_concern(r->op);
+  if (r->conn && (state->limit_ms = limit_of_part(r))) return;
   int64_t limit_ms = concern_commit_limit_ms(concern_of(r));
   unsigned flags = r->command->flags;
   bool may_write = flags & CMD_WRITE || command_is(r->command, TRAIT_MAY_WRITE);
   if (!may_write || (r->autocommit_given && !(flags & CMD_ENDS_TRANSACTION))) return;
-  struct concern_state *state = operation_concern(r->op);
   // An aggregation gets the default write concern only through its nested writes.
   bool may_need_state = limit_ms || realistic_failures || !(flags & CMD_WRITE);
   if (r->conn && may_need_state && has_client_concern(r)) {

@@ -7,6 +7,7 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "mongos/routing/placement.h"
 
 enum { COMMIT_ATTEMPTS = 4 };
@@ -48,9 +49,11 @@ static struct own_session *acquire_session(struct router *rt) {
   return s;
 }
 
-// Returns the value of forClient (transaction_protocol.h), which is empty if the client's write is not retryable.
+// Returns the value of forClient (transaction_protocol.h), which names a session only if the write is retryable.
 static const bson_t *client_session(struct arena *a, const struct request *r, bool events_name_session) {
   bson_t *client = arena_bson(a);
+  int64_t limit_ms = operation_concern(r->op)->limit_ms;
+  if (limit_ms) BSON_APPEND_INT64(client, "wtimeout", limit_ms);
   if (!r->has_txn_number) return client;
   doc_append_uuid(client, "lsid", r->lsid);
   bson_append_int64(client, "txnNumber", -1, r->txn_number);
@@ -96,6 +99,8 @@ enum own_outcome own_transaction_commit(struct own_transaction *o, bson_t *conce
     }
     struct error ignored;
     bool rejected = transaction_commit_was_rejected(err);
+    // If the client's wtimeout has caused the abort, the caller must not start another transaction.
+    if (rejected && err->extra != NULL && doc_has(err->extra, "writeConcernError")) err->code = ERR_WriteConcernFailed;
     bool timed_out = err->code == ERR_WriteConcernFailed;
     if (!rejected && !timed_out && n < COMMIT_ATTEMPTS && stale_pause(r->op, n, &ignored)) continue;
     // The abort is sent even if the outcome is unknown, because the commit may not have arrived and other writes wait

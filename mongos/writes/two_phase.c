@@ -7,6 +7,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/work.h"
 #include "common/query/sort.h"
 #include "common/service/requests/collection_uuid.h"
@@ -119,7 +120,7 @@ bool two_phase_find(struct request *r, const struct placement *p, const struct f
   const struct collation *collation = NULL;
   bson_t *find = arena_bson(a), *distance = arena_bson(a);
   bson_concat(find, two_phase_find_command(a, p, f, sort));
-  bson_append_bool(find, "$_forWrite", -1, true); // common/node/transactions/prepared_wait.h
+  BSON_APPEND_INT64(find, FOR_WRITE_FIELD, r->autocommit_given ? 0 : operation_concern(r->op)->limit_ms);
   bson_append_int32(distance, "distance", -1, 1);
   bool with_sort_key = needs_sort_key(f->op, find);
   if ((sort != NULL || with_sort_key) && (order = sort_parse(a, sort != NULL ? sort : distance, err)) == NULL)

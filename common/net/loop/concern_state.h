@@ -7,12 +7,15 @@
 
 // A member sets this field in its reply to a router if the reply describes a write that has not committed.
 #define UNCONFIRMED_FIELD "$unconfirmed"
+// A router sets this field in a read on which a write will depend. The value is the client's limit_ms.
+#define FOR_WRITE_FIELD "$_forWrite"
 
 struct concern_state {
   int64_t limit_ms; // the longest wait for a majority; 0 = unlimited
   // The operation runs a client's command. The flag is maintained only if there is a limit or realisticFailures is set.
   bool for_client;
-  bool times_itself; // the current wait observes the limit, so the operation need not be killed
+  bool reads_for_write; // the operation runs a pipeline that writes to its own source
+  bool times_itself;    // the current wait observes the limit, so the operation need not be killed
   // The code of the error that has ended the wait for a proposed write, or 0. The reply reports that write's result with
   // a writeConcernError. The operation must not write again, because a further statement would not see that write.
   int32_t unconfirmed;

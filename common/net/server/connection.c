@@ -6,6 +6,7 @@
 #include "common/net/loop/operation_internal.h"
 #include "common/net/server/connection.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +22,7 @@
 #include "common/net/server/balanced.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/server/cut.h"
+#include "common/net/server/disconnects.h"
 #include "proto/reply.h"
 
 enum {
@@ -166,8 +168,26 @@ static void lost(struct connection *c) {
   c->gone = true;
   if (c->reading) (void)uv_read_stop((uv_stream_t *)&c->tcp);
   c->reading = false;
-  if (c->op && c->expects_reply) operation_kill(c->op, ERR_ClientDisconnect);
+  if (c->op && c->expects_reply) {
+    operation_kill(c->op, ERR_ClientDisconnect);
+    c->abandoned = true;
+    c->server->n_abandoned++;
+  }
   proceed(c);
+}
+
+static bool has_unread_disconnect(const struct connection *c) {
+  char next;
+  uv_os_fd_t fd;
+  if (uv_fileno((const uv_handle_t *)&c->tcp, &fd) != 0) return false;
+  ssize_t n = recv(fd, &next, sizeof next, MSG_PEEK | MSG_DONTWAIT);
+  return n == 0 || (n < 0 && errno == ECONNRESET);
+}
+
+void connection_notice_disconnects(struct connection *c) {
+  if (c->expects_reply && has_unread_disconnect(c)) lost(c);
+  // One turn suffices, because the killed fibers are ready and their next wait fails at once.
+  if (c->server->n_abandoned) (void)op_yield(c->op, NULL);
 }
 
 // --- output ---
@@ -360,6 +380,8 @@ static void run_request(struct operation *op, void *arg) {
   buf_free(&c->request);
   buffers_release_request(&c->server->buffers, &c->large);
   c->op = NULL;
+  c->server->n_abandoned -= c->abandoned;
+  c->abandoned = false;
   send_bytes(c, &c->held);
   buf_free(&c->held);
   if (c->closed)

@@ -19,6 +19,7 @@ struct server {
   void (*on_balanced_close)(void *ctx, uint64_t connection); // balanced.h
   struct connection *connections;
   size_t n_connections, n_from_applications, n_created;
+  size_t n_abandoned; // the connections with `abandoned`
   bool closing;
   int32_t closing_code; // what the requests that still run were killed with
   struct event changed; // a connection has gone
@@ -45,6 +46,7 @@ struct connection {
   struct buf request;      // the message that is being answered
   struct operation *op;    // answers it; NULL = idle
   bool expects_reply;      // the running request's sender waits for one
+  bool abandoned;          // a disconnect has killed the running request
   int32_t last_id;         // requestID of our last message
 
   struct claim large;  // of the message that arrives or is answered, if it is large

@@ -19,6 +19,7 @@
 #include "common/node/transactions/prepared_wait.h"
 #include "common/node/transactions/transaction.h"
 #include "common/repl/writes/limited.h"
+#include "common/repl/writes/unawaited.h"
 #include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/draft.h"
@@ -64,6 +65,7 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   b->expects_uuid = doc_has(r->body, COLLECTION_UUID);
   b->transaction = r->transaction;
   b->started_at = b->n->clock.time;
+  if (!b->transaction) b->unawaited_ts = repl_newest_unawaited(b->n->repl);
   find_client(b);
   b->write_errors = arena_bson(a);
   b->retried = arena_bson(a);
@@ -81,8 +83,13 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
 
 // --- locks ---
 
+static bool names_one_document(const struct query *q) {
+  bson_value_t id;
+  return !q->options.collation && match_equality(q->match, "_id", &id);
+}
+
 bool batch_concerns_pending(const struct batch *b, const struct query *q) {
-  return pending_may_match(b->pending, b->op, q);
+  return (b->unawaited_ts && !names_one_document(q)) || pending_may_match(b->pending, b->op, q);
 }
 
 enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err) {
@@ -237,6 +244,7 @@ static void end_many(struct batch *b) {
 static enum step conclude(struct batch *b, enum step step, struct error *err) {
   struct error too_old;
   if (step != STEP_FAILED && (step != STEP_DONE || b->acted)) return step;
+  if (b->unawaited_ts) return STEP_WAIT; // no lock protects this result (rule F1)
   enum step session = check_session(b, step == STEP_DONE ? err : &too_old);
   return session == STEP_DONE ? step : session;
 }
@@ -264,7 +272,8 @@ bool batch_work(struct batch *b, struct error *err) {
 
 bool batch_wait(struct batch *b, struct error *err) {
   end_reservation(b);
-  if (!write_wait(b->op, b->w, err)) return false;
+  if (!write_wait(b->op, b->w, err) || !repl_await_proposals(b->op, b->n->repl, b->unawaited_ts, err)) return false;
+  b->unawaited_ts = 0;
   pending_clear(b->pending);
   return true;
 }

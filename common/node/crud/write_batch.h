@@ -93,6 +93,10 @@ struct batch {
   int64_t started_us;
   uint64_t started_at;   // the cluster time at which the command began
   bool prepared_checked; // batch_await_prepared() has been called for the current statement
+  // The result of repl_newest_unawaited() when the command began, or 0 after batch_wait() (rule F1). An insert, or a change
+  // of a document by its _id, need not wait for those proposals, because it would conflict with their locks. Such writes
+  // thus keep reporting their results while a majority is missing, as they do in MongoDB.
+  uint64_t unawaited_ts;
   // --- The reply ---
   bson_t *write_errors, *retried;
   uint32_t n_errors, n_retried;
@@ -133,7 +137,8 @@ enum outcome batch_refuse(struct batch *b, size_t i, size_t total, struct error 
 enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err);
 // Proposes the changes, yields, and waits until write_admit() allows further evaluation.
 bool batch_pause(struct batch *b, struct error *err);
-// Proposes the changes and waits for the lock that was not available. batch_run() calls it after STEP_WAIT.
+// Proposes the changes and waits for the lock that was not available and for `unawaited_ts`. batch_run() calls it after
+// STEP_WAIT.
 bool batch_wait(struct batch *b, struct error *err);
 
 // Runs `work` after STEP_LONG. At that time the batch has no unproposed changes, and no lock except a reservation.
@@ -145,8 +150,8 @@ void batch_reserve(struct batch *b, const struct collection *c, int64_t rid);
 void batch_next_document(struct batch *b); // Discards the advance results and the reservation. Does not yield.
 
 struct query;
-// Returns true if the filter may match a version that an earlier statement has written and that is not applied yet. The
-// caller must then return STEP_WAIT. Does not yield.
+// Returns true if the filter may match a version that an earlier statement or an unawaited proposal has written and
+// that is not applied yet. The caller must then return STEP_WAIT. Does not yield.
 bool batch_concerns_pending(const struct batch *b, const struct query *q);
 // Applies the rule of transactions/prepared_wait.h before a statement searches. Returns STEP_WAIT if it has yielded.
 enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err);

@@ -129,7 +129,9 @@ bool transaction_decide(struct request *r, struct transaction *t, const char *ns
     transaction_abort_and_fence(t);
     return error_set(err, ERR_NotWritablePrimary, "not primary");
   }
-  if (!creations_claim_distributed(r, t, err) || !local_put(t->node, transaction_write(t), ns, doc, err)) {
+  // If the command is interrupted, its client may already have a reply from the router (rule F1).
+  if (!op_check(r->op, err) || !creations_claim_distributed(r, t, err) ||
+      !local_put(t->node, transaction_write(t), ns, doc, err)) {
     transaction_abort_and_fence(t);
     return false;
   }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
@@ -27,7 +28,7 @@ struct prepared_horizon prepared_horizon_of_read(const struct request *r) {
   const struct node *n = request_node(r);
   uint64_t now = n->clock.time;
   if (!prepared_set_any(prepared_set_of(n))) return (struct prepared_horizon){0};
-  bool for_write = r->has_shard_version && doc_has(r->body, "$_forWrite");
+  bool for_write = r->has_shard_version && doc_has(r->body, FOR_WRITE_FIELD);
   if (for_write || r->read_level == LEVEL_LINEARIZABLE) return (struct prepared_horizon){.waits = now};
   return (struct prepared_horizon){.waits = r->after_cluster_time, .queries = repl_in_office(n->repl) ? now : 0};
 }

@@ -6,7 +6,8 @@
 #include "common/node/transactions/internal.h"
 
 static bool commit_changes(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
-  if (!creations_claim(t, err)) {
+  // If the command is interrupted, its client may already have a reply from the router (rule F1).
+  if (!op_check(r->op, err) || !creations_claim(t, err)) {
     transaction_end(t, TRANSACTION_ABORTED);
     return false;
   }

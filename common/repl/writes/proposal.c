@@ -131,6 +131,7 @@ bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry 
 
 // Frees the locks of a proposal that has left its queue, and wakes its writer.
 static void finish(struct proposals *ps, struct proposal *p, enum proposal_state state, int32_t code) {
+  INVARIANT(p->refs > 1 || !p->owner.holds || p->ts <= ps->unawaited_ts); // rule F1: it is awaited or marked
   ps->bytes -= p->bytes;
   p->state = state;
   p->lost_code = code;

@@ -38,6 +38,7 @@ struct proposals {
   uint64_t next_deferred;                    // the index of the next deferred proposal; 0 = proposals are not deferred
   size_t bytes;                              // of sent and deferred proposals
   struct event room;                         // some were applied
+  uint64_t unawaited_ts; // of the newest proposal that was pending when its write stopped waiting (unawaited.h)
   struct lock_table locks;
   uint64_t writers, entries; // numbers for writes, and for what they fill
   int64_t patience_ms;       // then transactions have to end that keep somebody from a namespace

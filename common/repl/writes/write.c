@@ -35,8 +35,16 @@ enum {
   PAUSED_RELEASE_BYTES = 1 << 20, // of locks
 };
 
+static bool is_pending(const struct proposal *p) {
+  return p->state == PROPOSAL_SENT || p->state == PROPOSAL_DEFERRED;
+}
+
 static void drop_sent(struct write *w) {
-  for (size_t i = 0; i < w->n_sent; i++) proposal_unref(w->ps, w->sent[i]);
+  for (size_t i = 0; i < w->n_sent; i++) {
+    struct proposal *p = w->sent[i];
+    if (is_pending(p)) w->ps->unawaited_ts = BSON_MAX(w->ps->unawaited_ts, p->ts);
+    proposal_unref(w->ps, p);
+  }
   w->n_sent = 0;
 }
 
@@ -377,10 +385,6 @@ bool write_propose(struct write *w, struct error *err) {
   if (!w->failed && w->open && !write_is_empty(w)) send_open(w);
   drop_open(w); // locks without changes
   return w->failed ? say_failed(w, err) : true;
-}
-
-static bool is_pending(const struct proposal *p) {
-  return p->state == PROPOSAL_SENT || p->state == PROPOSAL_DEFERRED;
 }
 
 // Fails if the proposal awaits a majority and the set has committed nothing for `limit_ms`, unless that is 0. The time

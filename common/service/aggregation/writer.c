@@ -1,8 +1,12 @@
 // See writer.h.
 #include "common/service/aggregation/writer.h"
 
+#include <string.h>
+
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/service/aggregation/output.h"
+#include "common/service/requests/concern_error.h"
 
 // The client's command without its last stage.
 static const bson_t *reading_part(const struct request *r) {
@@ -19,6 +23,13 @@ static const bson_t *reading_part(const struct request *r) {
   return body;
 }
 
+// Makes the pipeline's reads wait for earlier writes, as the search of an update does (rule F1).
+static void read_for_write(const struct request *r) {
+  struct concern_state *state = operation_concern(r->op);
+  state->reads_for_write = true;
+  if (state->for_client && r->has_write_concern) state->limit_ms = concern_commit_limit_ms(&r->write_concern);
+}
+
 bool pipeline_write(struct request *r, const struct writing_stage *w, const struct pipeline_writer *by,
                     const struct pipeline_host *reads, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
@@ -30,6 +41,7 @@ bool pipeline_write(struct request *r, const struct writing_stage *w, const stru
       .r = r, .w = w, .by = by, .host = reads, .db = w->db != NULL ? w->db : r->db, .collection = w->collection};
   o.ns = arena_printf(a, "%s.%s", o.db, o.collection);
   o.concern_error = arena_bson(a);
+  if (r->ns != NULL && strcmp(r->ns, o.ns) == 0) read_for_write(r);
   if (!namespace_valid(o.ns, err) || !foreign_read_command(reads, reading_part(r), &o.read, err)) return false;
   bool ok = w->replaces ? output_replace(&o, err) : output_merge(&o, err);
   reads->end(o.read);

@@ -36,9 +36,10 @@
 // A router runs some writes in an internal transaction, although the client has sent them outside a transaction. The
 // statements of such a transaction carry this field:
 //
-//   forClient: {lsid: UUID, txnNumber, told?}
-//       The member stores the records for retries under this session. The document is empty if the write is not
-//       retryable. With told: true, the change events also name this session.
+//   forClient: {lsid: UUID, txnNumber, told?, wtimeout?}
+//       The member stores the records for retries under this session. The session is missing if the write is not
+//       retryable. With told: true, the change events also name this session. wtimeout limits the statement's wait for
+//       earlier writes (common/node/final_reply.h).
 //
 // Updates of the shard key
 // In any transaction, a findAndModify or an update with one statement may carry takesMoved: true. If the new document

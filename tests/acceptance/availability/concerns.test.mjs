@@ -80,7 +80,14 @@ for (const sharded of [false, true]) {
     const commits = await Promise.all((sharded ? [[20], [21, -21]] : [[20]]).map(ids => transaction(client, ids)));
     const unprepared = sharded && await transaction(client, [-22, 22]);
     await whilePaused(secondaries, async () => {
-      const first = await unconfirmed(send(1, { ...increment(1), writeConcern }));
+      // These commands start together, because they would wait for a write that has already timed out.
+      const together = { writeConcern: { w: 'majority', wtimeout: 1000 } };
+      const [first] = await Promise.all([
+        unconfirmed(send(1, { ...increment(1), ...together })),
+        assert.rejects(db.command({ ...index('late', together), createIndexes: 'indexed' }), { code: 64 }),
+        (sharded ? incomplete : unconfirmed)(db.command({ drop: 'doomed', ...together })),
+        sharded || unconfirmed(db.command({ createUser: 'u', pwd: 'p', roles: [], ...together })),
+      ]);
       assert.deepEqual([first.n, first.nModified, first.writeConcernError.errInfo.wtimeout], [1, 1, true]);
       assert.equal((await c.findOne({ _id: 1 })).n, 0);
       await incomplete(send(1, { ...increment(1), writeConcern }));
@@ -97,9 +104,7 @@ for (const sharded of [false, true]) {
         incomplete(db.command({ ...increment(99), writeConcern })), // cannot confirm that nothing matches
         assert.rejects(admin.command({ bulkWrite: 1, ops: ordered, nsInfo: [{ ns: 'app.c' }], writeConcern }), { code: 64 }),
         assert.rejects(db.command({ aggregate: 'c', pipeline: [{ $out: 'copy' }], cursor: {}, writeConcern }), { code: 64 }),
-        assert.rejects(db.command({ ...index('late', { writeConcern }), createIndexes: 'indexed' }), { code: 64 }),
-        (sharded ? incomplete : unconfirmed)(db.command({ drop: 'doomed', writeConcern })),
-        sharded || unconfirmed(db.command({ createUser: 'u', pwd: 'p', roles: [], writeConcern })),
+        sharded || incomplete(db.command({ dropUser: 'u', writeConcern })), // must not report that the user is missing
         ...commits.map(commit => unconfirmed(commit(writeConcern)).then(() => unconfirmed(commit(writeConcern)))),
         sharded && assert.rejects(unprepared(writeConcern), { code: 251, message: /timed out/ }),
       ]);

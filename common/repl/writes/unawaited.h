@@ -1,0 +1,14 @@
+// Proposals that are still pending although their operation has stopped waiting, for example after its wtimeout.
+// Rule F1 (common/node/final_reply.h) orders later requests after them.
+#ifndef SHARDLET_REPL_UNAWAITED_H
+#define SHARDLET_REPL_UNAWAITED_H
+
+#include "common/repl/repl.h"
+
+// Returns the cluster time of the newest such proposal, or 0 if there is none. Does not yield.
+uint64_t repl_newest_unawaited(const struct repl *r);
+// Waits until the proposals up to the cluster time `ts` are applied. Fails with NotWritablePrimary or ShutdownInProgress
+// if the term ends during the wait. Does not yield if `ts` is 0.
+bool repl_await_proposals(struct operation *op, struct repl *r, uint64_t ts, struct error *err);
+
+#endif
