@@ -1,12 +1,15 @@
 #!/usr/bin/env bash
-# `make bench`: starts a cluster of its own, measures, ends it. BIN: where the daemons are (build). ROWS: which rows, for
-# example ROWS="reads inserts"; the names are in bench.c. AGAINST: folders with other daemons, for example of a release:
-# they run beside these, and the table compares all with the first of them.
+# `make bench`: starts its own clusters, measures them, and stops them. BIN is the directory with the daemons (build).
+# tests/bench/README.md describes the variables ROWS and AGAINST.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 bin=${BIN:-build}
-make --no-print-directory -s BUILD="$bin" "$bin/bench/bench" "$bin/bench/versus"
-read -ra rows <<<"${ROWS:-}"
+read -ra chosen <<<"${ROWS:-}"
+rows=() pause_rows=()
+for row in "${chosen[@]}"; do
+  if [[ $row == pause* ]]; then pause_rows+=("$row"); else rows+=("$row"); fi
+done
+((${#chosen[@]})) || pause_rows=(pauses)
 read -ra others <<<"${AGAINST:-}"
 
 folder=$(mktemp -d)
@@ -38,25 +41,40 @@ resident() {
   for name in mongos cfg sh1 sh2; do cat "/proc/$(cat "$folder/$1/$name.pid")/status"; done | awk '/^VmRSS/ { kb += $2 } END { print kb }'
 }
 
-if ((${#others[@]} == 0)); then
+compare_with_limits() {
   start "$bin"
   sleep 3 # idle
   "$bin/bench/bench" "$port" $((port + 2)) "$folder" "$startup" "$(resident "$port")" "${rows[@]}"
-  exit
-fi
+}
 
-for ((turn = 0; turn < 9; turn++)); do
+compare_with_others() {
+  for ((turn = 0; turn < 9; turn++)); do
+    for daemons in "${others[@]}" "$bin"; do
+      start "$daemons"
+      echo "$startup $daemons" >>"$folder/startups"
+      stop_all
+    done
+  done
   for daemons in "${others[@]}" "$bin"; do
     start "$daemons"
-    echo "$startup $daemons" >>"$folder/startups"
-    stop_all
+    sleep 3
+    median=$(sort -n "$folder/startups" | awk -v of="$daemons" '$2 == of && ++n == 5 { print $1 }')
+    echo "$daemons: up in $median ms, $(($(resident "$port") / 1024)) MB resident"
   done
-done
-for daemons in "${others[@]}" "$bin"; do
-  start "$daemons"
-  sleep 3
-  median=$(sort -n "$folder/startups" | awk -v of="$daemons" '$2 == of && ++n == 5 { print $1 }')
-  echo "$daemons: up in $median ms, $(($(resident "$port") / 1024)) MB resident"
-done
-echo "Times in this order; after each but the first, its ratio to the first: the median, and the middle half of the turns."
-"$bin/bench/versus" "$(IFS=,; echo "${ports[*]}")" "${rows[@]}"
+  echo "Times in this order; after each but the first, its ratio to the first: the median, and the middle half of the turns."
+  "$bin/bench/versus" "$(IFS=,; echo "${ports[*]}")" "${rows[@]}"
+}
+
+if ((${#chosen[@]} == 0 || ${#rows[@]})); then
+  make --no-print-directory -s BUILD="$bin" "$bin/bench/bench" "$bin/bench/versus"
+  if ((${#others[@]})); then compare_with_others; else compare_with_limits; fi
+  stop_all
+fi
+
+if ((${#pause_rows[@]})); then
+  node=$(tests/node.sh)
+  for daemons in "${others[@]}" "$bin"; do MEMBERS=3 start "$daemons"; done
+  echo
+  ((${#others[@]} == 0)) || echo "The columns are in this order: ${others[*]} $bin"
+  "$node" tests/bench/latency.mjs "$(IFS=,; echo "${ports[*]}")" "${pause_rows[@]}"
+fi

@@ -59,8 +59,8 @@ export async function startShardlet({ shards, members }) {
   return { port: daemons.find(daemon => daemon.set === 'mongos').port, folder, daemons, stop };
 }
 
-/** `programs` is the directory with mongod and mongos. */
-export async function startMongoDB(programs, { shards, members }) {
+/** `programs` is the directory with mongod and mongos. `fastFailover` gives MongoDB the election timeout of shardlet. */
+export async function startMongoDB(programs, { shards, members, fastFailover }) {
   const folder = newFolder(), daemons = [], children = [];
   const kill = () => children.forEach(child => child.kill('SIGKILL'));
   process.prependOnceListener('exit', kill);
@@ -80,7 +80,9 @@ export async function startMongoDB(programs, { shards, members }) {
     const ports = await Promise.all(Array.from({ length: members }, () => start('mongod', set, role, '--wiredTigerCacheSizeGB', '1')));
     const hosts = ports.map(port => `127.0.0.1:${port}`);
     const settings = { electionTimeoutMillis: ELECTION_TIMEOUT_MS, heartbeatIntervalMillis: ELECTION_TIMEOUT_MS / 4 };
-    await command(ports[0], { replSetInitiate: { _id: set, configsvr: set === 'cfg', members: hosts.map((host, _id) => ({ _id, host })), ...members > 1 && { settings } } });
+    await command(ports[0], { replSetInitiate: { _id: set, configsvr: set === 'cfg', members: hosts.map((host, _id) => ({ _id, host })), ...fastFailover && { settings } } });
+    // A new set would otherwise wait for its election timeout, and that would count as time of the start.
+    if (members > 1) await eventually(() => command(ports[0], { replSetStepUp: 1 }));
     return `${set}/${hosts}`;
   }
 
@@ -111,8 +113,20 @@ export function resources(cluster) {
   return total;
 }
 
-/** Makes the members write the changes that they hold in memory, so that a workload pays for its deferred work. */
-export const flush = cluster => cluster.client.db('admin').command({ fsync: 1 });
+/**
+ * Makes the shards' members apply all writes and store the changes that they hold in memory, so that a workload pays for its deferred work.
+ * @param {{shards: MongoClient[][]}} cluster Has a client for each member of each shard, because a router sends `fsync` only to the primaries.
+ */
+export const flush = cluster => Promise.all(cluster.shards.map(async members => {
+  const lastWrite = async member => (await member.db('admin').command({ hello: 1 })).lastWrite.opTime.ts;
+  const newest = (await Promise.all(members.map(lastWrite))).reduce((a, b) => a.greaterThan(b) ? a : b);
+  await Promise.all(members.map(async member => {
+    await eventually(async () => {
+      if (newest.greaterThan(await lastWrite(member))) throw new Error('A secondary has not caught up with its primary.');
+    });
+    await member.db('admin').command({ fsync: 1 });
+  }));
+}));
 
 /** Returns the disk space of the data directories, without the daemons' log files. */
 export const diskBytes = cluster => fs.readdirSync(cluster.folder, { recursive: true }).filter(name => !name.endsWith('.log'))

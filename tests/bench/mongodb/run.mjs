@@ -8,13 +8,22 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ELECTION_TIMEOUT_MS, command, connect, diskBytes, eventually, flush, resources, startMongoDB, startShardlet } from './clusters.mjs';
 import { SIZE, figure } from './data.mjs';
-import { SYSTEMS, printTables, record } from './table.mjs';
+import { measureWithPauses, operations } from './pauses.mjs';
+import { SYSTEMS, median, printTables, record } from './table.mjs';
 import { groups as applications } from './workloads.mjs';
 import { ycsb } from './ycsb.mjs';
 
 const MB = 2 ** 20, SETTLING_MS = 2000, programs = process.env.MONGODB, runs = Number(process.env.RUNS || 3);
 const groups = { ...applications, ycsb };
-const names = [...Object.entries(groups).flatMap(([group, workloads]) => [group, ...workloads.map(({ id }) => id)]), 'footprint', 'failover'];
+const loadedRows = [...Object.entries(groups).flatMap(([group, workloads]) => [group, ...workloads.map(({ id }) => id)]), 'footprint'];
+const shapes = {
+  one: { title: 'One member, under load', rows: loadedRows, run: order => runUnderLoad(order, 1) },
+  three: { title: 'Three members, under load', rows: [...loadedRows, 'failover'], run: order => runUnderLoad(order, 3) },
+  pauses: { title: 'Three members, with pauses', rows: ['pauses', ...operations.map(({ id }) => id)], run: runWithPauses },
+};
+const chosenShapes = process.env.SHAPES?.match(/\S+/g) ?? Object.keys(shapes);
+if (!chosenShapes.every(name => Object.hasOwn(shapes, name))) giveUp(`SHAPES can contain: ${Object.keys(shapes).join(' ')}.`);
+const names = [...new Set(chosenShapes.flatMap(name => shapes[name].rows))];
 const chosen = process.env.ROWS?.match(/\S+/g) ?? names;
 process.env.SHARDLET = path.resolve(process.env.BIN ?? 'build', 'shardlet');
 
@@ -67,13 +76,14 @@ async function measure(clusters, order, group, { name, before, run, turns = 1, w
   return written().map((total, system) => ({ ...samples[system], written: total - writtenBefore[system] }));
 }
 
-async function runWorkloads(order) {
+async function runWorkloads(order, members) {
   const clusters = [], footprint = (name, system, value) => chosen.includes('footprint') && record(name, system, { figure: value });
   try {
     for (const system of order) {
-      const begin = performance.now(), cluster = clusters[system] = await starters[system]({ shards: 2, members: 1 });
+      const begin = performance.now(), cluster = clusters[system] = await starters[system]({ shards: 2, members });
       footprint('Start of the cluster (ms)', system, performance.now() - begin);
       cluster.client = await connect(cluster.port);
+      cluster.shards = await Promise.all(['sh1', 'sh2'].map(set => Promise.all(cluster.daemons.filter(daemon => daemon.set === set).map(({ port }) => connect(port)))));
       await command(cluster.port, { balancerStop: 1 });
       await sleep(SETTLING_MS);
       footprint('Resident memory of the new cluster (MB)', system, resources(cluster).residentBytes / MB);
@@ -91,14 +101,14 @@ async function runWorkloads(order) {
     }
   } finally {
     for (const cluster of clusters.filter(Boolean)) {
-      await cluster.client?.close();
+      for (const client of [cluster.client, cluster.shards].flat(2)) await client?.close();
       await cluster.stop();
     }
   }
 }
 
 async function runFailover(system) {
-  const cluster = await starters[system]({ shards: 1, members: 3 }), client = await connect(cluster.port);
+  const cluster = await starters[system]({ shards: 1, members: 3, fastFailover: true }), client = await connect(cluster.port);
   try {
     const write = writeConcern => eventually(() => client.db('failover').collection('writes').insertOne({}, { writeConcern }));
     await write({ w: 3, wtimeoutMS: 5000 });
@@ -117,6 +127,28 @@ async function runFailover(system) {
   }
 }
 
+/**
+ * @param {number[]} order The indexes in SYSTEMS, in the order of their turns.
+ * @param {number} members
+ */
+async function runUnderLoad(order, members) {
+  if (chosen.some(name => loadedRows.includes(name))) await runWorkloads(order, members);
+  if (members > 1 && chosen.includes('failover')) for (const system of order) await runFailover(system);
+}
+
+/** @param {number[]} order */
+async function runWithPauses(order) {
+  const clusters = [], chosenOperations = operations.filter(({ id }) => chosen.includes('pauses') || chosen.includes(id));
+  try {
+    for (const system of order) clusters.push(await starters[system]({ shards: 2, members: 3 }));
+    await sleep(SETTLING_MS);
+    for await (const { name, times } of measureWithPauses(clusters.map(({ port }) => port), chosenOperations))
+      order.forEach((system, i) => record(name, system, { latency: median(times[i]), slowest: Math.max(...times[i]) }));
+  } finally {
+    for (const cluster of clusters) await cluster.stop();
+  }
+}
+
 function printConditions() {
   const version = program => /\d+\.\d+\.\d+/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))[0];
   const driver = createRequire(import.meta.url)('mongodb/package.json').version;
@@ -124,10 +156,9 @@ function printConditions() {
     + ` ${version(path.join(programs, 'mongod'))} and the driver ${driver}, on ${os.availableParallelism()} cores with ${Math.round(os.totalmem() / 2 ** 30)} GB of memory.`);
 }
 
-for (let run = 0; run < runs; run++) {
-  const order = run % 2 ? [1, 0] : [0, 1];
-  if (chosen.some(name => name !== 'failover')) await runWorkloads(order);
-  if (chosen.includes('failover')) for (const system of order) await runFailover(system);
+for (const shape of chosenShapes.map(name => shapes[name]).filter(({ rows }) => rows.some(row => chosen.includes(row)))) {
+  console.log(`\n### ${shape.title}\n`);
+  for (let run = 0; run < runs; run++) await shape.run(run % 2 ? [1, 0] : [0, 1]);
+  printTables();
+  printConditions();
 }
-printTables();
-printConditions();
