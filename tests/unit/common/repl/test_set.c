@@ -20,6 +20,7 @@
 #include "common/bson/doc.h"
 #include "common/service/requests/command.h"
 #include "common/repl/repl_internal.h"
+#include "common/repl/retire.h"
 #include "common/repl/writes/write.h"
 #include "common/store/reads/scan.h"
 #include "tests/support/children.h"
@@ -149,6 +150,7 @@ static void start(struct operation *op, struct member_process *p) {
 }
 
 static void stop(struct operation *op, struct member_process *p) {
+  repl_retire(op, p->r);
   server_close(op, p->server, ERR_ShutdownInProgress, 1000);
   repl_stop(op, p->r);
   remotes_close(p->remotes);
