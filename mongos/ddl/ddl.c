@@ -56,6 +56,17 @@ static bson_t *with_key(struct arena *a, const bson_t *body) {
 
 // --- to the primary shard ---
 
+// Returns a copy of a coordinator's command with the operation's remaining time as its maxTimeMS. The coordinator then
+// observes the deadline even if it cannot see that the router has closed the connection (rule F2 of shardd/ddl/ddl_run.h).
+static bson_t *with_remaining_time(struct operation *op, const bson_t *body) {
+  bson_t *out = arena_bson(op->arena);
+  bson_copy_to_excluding_noinit(body, out, "maxTimeMS", NULL);
+  int64_t left_ms = op->deadline_ms - loop_now_ms(op->loop);
+  if (op->deadline_code == ERR_MaxTimeMSExpired && left_ms <= INT32_MAX)
+    BSON_APPEND_INT64(out, "maxTimeMS", BSON_MAX(left_ms, 1));
+  return out;
+}
+
 struct primary_job {
   struct request *r;
   const char *command_db;
@@ -84,8 +95,7 @@ static bool primary_attempt(struct operation *op, struct router *rt, const struc
   }
   struct shard_call call = {.target = target_database(p), .db = j->command_db != NULL ? j->command_db : p->db};
   for (;;) {
-    call.body = arena_bson(op->arena);
-    bson_concat(call.body, j->body);
+    call.body = with_remaining_time(op, j->body);
     shard_call_run(j->r, op, &call, CALL_DDL);
     if (call.ok || !j->waits || !awaits_other_set(op, rt, &call)) break;
     if (!op_sleep(op, REPEAT_PAUSE_MS, err)) return wait_failed(op, err, "another replica set: %s", call.err.message);
@@ -191,7 +201,7 @@ struct awaited {
   struct shard_call *calls;
 };
 
-// Index builds and the write concern may take long: the client waits for them, not who has the database's lock.
+// Index builds and the write concern may take long: the client waits for them, not the holder of the DDL lock.
 static void await_shard(struct operation *op, size_t i, void *ctx) {
   const struct awaited *x = ctx;
   struct request *r = x->r;
@@ -228,6 +238,7 @@ static size_t call_through_primary(struct operation *op, const struct broadcast_
   BSON_APPEND_DOCUMENT(call.body, "command", command);
   if (doc_get(j->body, "clientOperationKey", &key)) doc_append_iter(call.body, NULL, &key);
   concern_append_limit(call.body, operation_concern(op)->limit_ms);
+  call.body = with_remaining_time(op, call.body);
   shard_call_run(r, op, &call, CALL_DDL);
   if (!call.ok) {
     *err = call.err;
@@ -241,11 +252,21 @@ static size_t call_through_primary(struct operation *op, const struct broadcast_
   return n;
 }
 
+static bool has_given_up(const struct operation *op, const struct shard_call *call) {
+  return !call->ok && call->reply == NULL && call_error_is_absence(&call->err) && call_is_for_client(op);
+}
+
 // Returns the number of shards if their replies answer the command, and otherwise 0. They do if all shards have built
 // the indexes, or if the router has given up on a shard under realisticFailures. Changes nothing on the shards.
 static size_t confirm_indexes(struct operation *op, const struct broadcast_job *j, const struct placement *p,
                               struct shard_call **calls) {
-  struct target *targets;
+  // An earlier command whose client has left could still drop an index that the shards have now (rule F2).
+  struct target coordinator = target_database(p), *targets;
+  bson_t *check = arena_bson(op->arena);
+  BSON_APPEND_UTF8(check, "_shardsvrCheckNoDDL", j->b->r->coll);
+  *calls = shard_calls_new(op->arena, &coordinator, 1, check);
+  shard_call_run(j->b->r, op, *calls, CALL_DDL);
+  if (!(*calls)->ok) return has_given_up(op, *calls) ? 1 : 0;
   size_t n = placement_all(op->arena, p, &targets);
   bson_t *body = arena_bson(op->arena);
   bson_copy_to_excluding_noinit(j->body, body, "clientOperationKey", "$_onlyIfPresent", NULL);
@@ -254,7 +275,7 @@ static size_t confirm_indexes(struct operation *op, const struct broadcast_job *
   shard_calls_run(j->b->r, op, *calls, n, CALL_DDL);
   for (size_t i = 0; i < n; i++) {
     const struct shard_call *call = &(*calls)[i];
-    if (call->ok || call->reply != NULL || !call_error_is_absence(&call->err) || !call_is_for_client(op)) continue;
+    if (!has_given_up(op, call)) continue;
     (*calls)[0] = *call; // the other shards may only have reported that an index is missing
     return 1;
   }

@@ -244,9 +244,9 @@ static void keep_repeated(struct arena *a, struct check *c) {
 static bool pass(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct check *c = ctx;
   c->findings = (struct bson_array){.bson = arena_bson(op->arena)};
-  if (!ddl_lock_database(op, c->sh->ddl_locks, c->r->db, err)) return false;
+  if (!ddl_lock_scope(op, c->sh->ddl_locks, (struct ddl_scope){.ns = c->r->db}, err)) return false;
   bool ok = check_database(op, c, err);
-  ddl_unlock_database(c->sh->ddl_locks, c->r->db);
+  ddl_unlock_scope(c->sh->ddl_locks, c->r->db);
   if (!ok) return false;
   keep_repeated(op->arena, c);
   *more = ++c->passes < PASSES && c->found.n;

@@ -45,7 +45,14 @@ bson_t *ddl_document(struct arena *a, const char *ns, const char *type) {
 }
 
 bool ddl_remember(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err) {
-  return local_put_now(op, &sh->node, DDL_NS, doc, err);
+  return ddl_protect(op, sh, err) && local_put_now(op, &sh->node, DDL_NS, doc, err);
+}
+
+const bson_t *ddl_recorded(struct arena *a, struct shard *sh, const char *ns, const char *type) {
+  const bson_t *stored;
+  bson_value_t id;
+  doc_value(ddl_document(a, ns, type), "_id", &id);
+  return local_find_id(&sh->node, a, DDL_NS, &id, &stored) ? stored : NULL;
 }
 
 bool ddl_tell(struct operation *op, struct shard *sh, const bson_t *doc, const struct ddl_news *news,
@@ -76,6 +83,10 @@ bool ddl_forget(struct operation *op, struct shard *sh, const bson_t *doc, struc
   return ddl_forget_answering(op, sh, doc, NULL, err);
 }
 
+bool ddl_discard(struct operation *op, struct shard *sh, const char *ns, const char *type, struct error *err) {
+  return ddl_forget(op, sh, ddl_document(op->arena, ns, type), err);
+}
+
 bool ddl_forget_answering(struct operation *op, struct shard *sh, const bson_t *doc, const bson_t *reply,
                           struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
@@ -98,12 +109,12 @@ static bool carry_on(struct operation *op, void *ctx, bool *more, struct error *
   const struct carrying *c = ctx;
   struct error refused = {0};
   *more = !c->steps(op, c->sh, c->ns, c->doc, &refused, err);
-  ddl_note_stuck(op, c->sh, c->ns, *more ? err : NULL);
+  ddl_note_stuck(c->sh->ddl_locks, op, *more ? err : NULL);
   if (!*more && refused.code) *err = refused;
   if (!*more) return !refused.code;
   struct error why = *err;
   if (!op_check(op, err) || !repl_in_office(c->sh->node.repl)) {
-    ddl_note_stuck(op, c->sh, c->ns, NULL);
+    ddl_note_stuck(c->sh->ddl_locks, op, NULL);
     return op_check(op, err) && error_set(err, ERR_NotWritablePrimary, "not primary");
   }
   log_warn("SHARDING", "Failed to continue a recorded DDL operation; retrying", "namespace:s error:e", c->ns, &why);
@@ -113,7 +124,7 @@ static bool carry_on(struct operation *op, void *ctx, bool *more, struct error *
 bool ddl_carry_out(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, ddl_steps steps,
                    struct error *err) {
   bool ok = op_in_batches(op, carry_on, &(struct carrying){sh, ns, doc, steps}, err);
-  ddl_note_stuck(op, sh, ns, NULL);
+  ddl_note_stuck(sh->ddl_locks, op, NULL);
   return ok;
 }
 
@@ -128,29 +139,28 @@ static bool resume_one(struct operation *op, struct shard *sh, const bson_t *doc
   return true;
 }
 
-// Whether one is the other, or its database.
-static bool concerns(struct arena *a, const char *x, const char *y) {
-  bool database = !strchr(x, '.') || !strchr(y, '.');
-  return !strcmp(x, y) || (database && !strcmp(namespace_database(a, x), namespace_database(a, y)));
+static struct ddl_scope scope_of(const bson_t *doc) {
+  bson_t id;
+  return (struct ddl_scope){doc_doc(doc, "_id", &id) ? doc_str(&id, "namespace", "") : "", doc_str(doc, "to", NULL)};
 }
 
-// A renaming into another database concerns both, and may be taken up from either: one at a time.
+// The holders of different locks can find the same rename or dropDatabase, so they take turns under a further lock.
 static bool finish_one(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *err) {
   struct ddl_locks *l = sh->ddl_locks;
-  const char *name = arena_printf(op->arena, "%s/resumed", ns);
+  const char *name = arena_printf(op->arena, "resumed/%s", ns);
   const bson_t *still;
   bson_value_t id;
   doc_value(doc, "_id", &id);
-  if (!ddl_lock_database(op, l, name, err)) return false;
+  if (!ddl_lock_scope(op, l, (struct ddl_scope){.ns = name}, err)) return false;
   bool ok = true;
   if (local_find_id(&sh->node, op->arena, DDL_NS, &id, &still)) {
-    ok = migrations_hold(op, sh->migrations, ns, true, err);
+    ok = ddl_protect(op, sh, err) && migrations_hold(op, sh->migrations, ns, true, err);
     if (ok) {
       ok = resume_one(op, sh, still, err);
       migrations_release(sh->migrations, ns);
     }
   }
-  ddl_unlock_database(l, name);
+  ddl_unlock_scope(l, name);
   return ok;
 }
 
@@ -160,57 +170,44 @@ bool ddl_finish_earlier(struct operation *op, struct shard *sh, const char *ns, 
   const bson_t **docs;
   size_t n = local_find(&sh->node, op->arena, DDL_NS, arena_bson(op->arena), NULL, 0, &docs);
   for (size_t i = 0; i < n; i++) {
-    bson_t id;
-    const char *of = doc_doc(docs[i], "_id", &id) ? doc_str(&id, "namespace", "") : "",
-               *to = doc_str(docs[i], "to", of);
-    if (!concerns(op->arena, of, ns) && !concerns(op->arena, to, ns)) continue;
-    if (!finish_one(op, sh, of, docs[i], err))
-      return error_prefix(err, "An earlier operation on %s is not finished", of);
+    struct ddl_scope earlier = scope_of(docs[i]);
+    if (ddl_scopes_overlap(earlier, (struct ddl_scope){.ns = ns}) && !finish_one(op, sh, earlier.ns, docs[i], err))
+      return error_prefix(err, "An earlier operation on %s is not finished", earlier.ns);
   }
   return true;
 }
 
-bool ddl_enter(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
-  const char *db = namespace_database(op->arena, ns);
-  if (!ddl_lock_database(op, sh->ddl_locks, db, err)) return false;
+bool ddl_is_pending(struct arena *a, struct shard *sh, const char *ns) {
+  struct ddl_scope scope = {.ns = ns};
+  const bson_t **docs;
+  size_t n = local_find(&sh->node, a, DDL_NS, arena_bson(a), NULL, 0, &docs);
+  for (size_t i = 0; i < n; i++)
+    if (ddl_scopes_overlap(scope_of(docs[i]), scope)) return true;
+  return ddl_is_running(sh, scope);
+}
+
+bool ddl_enter_both(struct operation *op, struct shard *sh, const char *ns, const char *target, struct error *err) {
+  if (!ddl_lock_scope(op, sh->ddl_locks, (struct ddl_scope){ns, target}, err)) return false;
   if (migrations_hold(op, sh->migrations, ns, true, err)) {
-    if (ddl_finish_earlier(op, sh, ns, err)) return true;
+    if (ddl_finish_earlier(op, sh, ns, err) && (!target || ddl_finish_earlier(op, sh, target, err))) return true;
     migrations_release(sh->migrations, ns);
   }
-  ddl_unlock_database(sh->ddl_locks, db);
+  ddl_unlock_scope(sh->ddl_locks, ns);
   return false;
 }
 
+bool ddl_enter(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
+  return ddl_enter_both(op, sh, ns, NULL, err);
+}
+
 void ddl_release(struct shard *sh, const char *ns) {
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   migrations_release(sh->migrations, ns);
-  ddl_unlock_database(sh->ddl_locks, namespace_database(a, ns));
+  ddl_unlock_scope(sh->ddl_locks, ns);
 }
 
 void ddl_leave(struct shard *sh, const char *ns) {
   ddl_joined_no_more(sh, ns);
   ddl_release(sh, ns);
-}
-
-// Two operations that each want both databases take them in the same order.
-static int order_of(const char *a, const char *b) {
-  size_t n = strcspn(a, "."), m = strcspn(b, ".");
-  int order = memcmp(a, b, n < m ? n : m);
-  return order ? order : (n > m) - (n < m);
-}
-
-bool ddl_enter_both(struct operation *op, struct shard *sh, const char *a, const char *b, struct error *err) {
-  int order = order_of(a, b);
-  const char *first = order > 0 ? b : a, *second = order > 0 ? a : b;
-  if (!ddl_enter(op, sh, first, err)) return false;
-  if (order ? ddl_enter(op, sh, second, err) : ddl_finish_earlier(op, sh, second, err)) return true;
-  ddl_leave(sh, first);
-  return false;
-}
-
-void ddl_leave_both(struct shard *sh, const char *a, const char *b) {
-  ddl_leave(sh, a);
-  if (order_of(a, b)) ddl_leave(sh, b);
 }
 
 // --- taking up ---
@@ -235,17 +232,29 @@ void ddl_restore_blocks(struct shard *sh) {
   }
 }
 
-static bool resume_all(struct operation *op, struct shard *sh, struct error *err) {
+struct resumption {
+  struct shard *sh;
   const bson_t **docs;
-  size_t n = local_find(&sh->node, op->arena, DDL_NS, arena_bson(op->arena), NULL, 0, &docs);
-  for (size_t i = 0; i < n; i++) {
-    bson_t id;
-    const char *ns = doc_doc(docs[i], "_id", &id) ? doc_str(&id, "namespace", NULL) : NULL;
-    if (!ns) continue;
-    if (!ddl_enter(op, sh, ns, err)) return false; // completes it
-    ddl_leave(sh, ns);
-  }
-  return true;
+  struct error error; // the last one
+};
+
+static void resume_branch(struct operation *op, size_t i, void *ctx) {
+  struct resumption *x = ctx;
+  struct error err = {0};
+  const char *ns = scope_of(x->docs[i]).ns;
+  if (ddl_enter(op, x->sh, ns, &err)) // completes the operation
+    ddl_leave(x->sh, ns);
+  else
+    x->error = err;
+}
+
+// The operations resume in parallel, because some of them may have to wait for an unavailable shard.
+static bool resume_all(struct operation *op, struct shard *sh, struct error *err) {
+  struct resumption x = {.sh = sh};
+  size_t n = local_find(&sh->node, op->arena, DDL_NS, arena_bson(op->arena), NULL, 0, &x.docs);
+  if (n) op_parallel(op, n, resume_branch, &x);
+  *err = x.error;
+  return !err->code;
 }
 
 static void resume(struct operation *op, void *shard) {

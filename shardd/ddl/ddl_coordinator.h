@@ -1,11 +1,11 @@
-// The common parts of DDL operations. One operation runs in a database at a time. It records its progress, so that it
+// The common parts of DDL operations. One operation runs on a namespace at a time. It records its progress, so that it
 // can resume after a crash. Only the functions that take an operation may yield.
 //
 // An operation that changes the config server's metadata writes a coordinator document to
-// config.system.sharding_ddl_coordinators before its first irreversible step. From then on it only rolls forward, by
-// idempotent steps, on whichever member is primary. Its last step removes the document. An operation that changes the
-// placement of documents holds the collection's critical section on every affected shard. The section begins before the
-// commit on the config server, and ends when that shard's metadata is cleared.
+// config.system.sharding_ddl_coordinators before its first irreversible step. Once it is decided (ddl_run.h), it
+// only rolls forward, by idempotent steps, on whichever member is primary. Its last step removes the document. An
+// operation that changes the placement of documents holds the collection's critical section on every affected shard.
+// The section begins before the commit on the config server, and ends when that shard's metadata is cleared.
 #ifndef SHARDLET_SHARDD_DDL_COORDINATOR_H
 #define SHARDLET_SHARDD_DDL_COORDINATOR_H
 
@@ -16,18 +16,19 @@
 #define DDL_NS "config.system.sharding_ddl_coordinators"
 #define DEFINITION_CHANGE "changeDefinition" // the operationType of a change of indexes or options
 
-// Completes unfinished earlier operations on `ns`. The caller must hold the database's lock.
+// Completes unfinished earlier operations on `ns`. The caller must hold the DDL lock of `ns`.
 bool ddl_finish_earlier(struct operation *op, struct shard *sh, const char *ns, struct error *err);
+// Returns true if an operation that overlaps `ns` is running or recorded.
+bool ddl_is_pending(struct arena *a, struct shard *sh, const char *ns);
 
-// Acquires the database's lock and completes unfinished earlier operations on `ns`, which may be a database name. It
+// Acquires the DDL lock and completes unfinished earlier operations on `ns`, which may be a database name. It
 // aborts running migrations of `ns`, or waits for them if they are in their critical section, and it blocks new ones.
 bool ddl_enter(struct operation *op, struct shard *sh, const char *ns, struct error *err);
 void ddl_leave(struct shard *sh, const char *ns);
 // Like ddl_leave(), but for a command that continues and that identical commands may still join.
 void ddl_release(struct shard *sh, const char *ns);
-// Like ddl_enter() and ddl_leave(), but for two namespaces in any order. They may be in different databases.
-bool ddl_enter_both(struct operation *op, struct shard *sh, const char *a, const char *b, struct error *err);
-void ddl_leave_both(struct shard *sh, const char *a, const char *b);
+// Like ddl_enter(), but also locks the target of a rename, which may be in another database. Leaving `ns` releases both.
+bool ddl_enter_both(struct operation *op, struct shard *sh, const char *ns, const char *target, struct error *err);
 
 struct shard_list {
   const char **names;
@@ -37,8 +38,12 @@ struct shard_list {
 // Starts a coordinator document with {_id: {namespace, operationType}}.
 bson_t *ddl_document(struct arena *a, const char *ns, const char *type);
 // Stores the document. On failure it was not stored, unless this member has stepped down. The next primary may then
-// find it.
+// find it. The job is protected from here on (ddl_protect()).
 bool ddl_remember(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err);
+// Returns the stored document, or NULL if there is none.
+const bson_t *ddl_recorded(struct arena *a, struct shard *sh, const char *ns, const char *type);
+// Removes the document of an operation that has had no effect. A retry of its command starts again.
+bool ddl_discard(struct operation *op, struct shard *sh, const char *ns, const char *type, struct error *err);
 // Removes the document. The same log entry marks the command with the document's clientOperationKey as done.
 bool ddl_forget(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err);
 bool ddl_forget_answering(struct operation *op, struct shard *sh, const bson_t *doc, const bson_t *reply,

@@ -201,7 +201,8 @@ static bool shard_blocked(struct operation *op, struct shard *sh, struct shard_c
                           struct error *err) {
   struct initial_chunk *chunks;
   size_t n;
-  if (!shard_collection_prepare(op, sh, x, err) || !first_chunks(op, sh, x, &chunks, &n, err)) {
+  if (!ddl_decide(op, sh, err) || !shard_collection_prepare(op, sh, x, err) ||
+      !first_chunks(op, sh, x, &chunks, &n, err)) {
     section_leave(sh, x->ns, owner);
     return false;
   }
@@ -219,7 +220,7 @@ static bool shard_blocked(struct operation *op, struct shard *sh, struct shard_c
 }
 
 // Where it was once, as an unsharded collection, a range deletion may be left, over everything: it must not meet what
-// that shard gets now. It may wait long itself, for readers of the old copy: nobody waits for it with the database's
+// that shard gets now. It may wait long itself, for readers of the old copy: nobody waits for it with the DDL
 // lock. wait false: err OrphanedRangeCleanUpFailed where one is left.
 static bool no_deletions(struct operation *op, struct shard *sh, const char *ns, bool wait, struct error *err) {
   struct shard_list all;
@@ -264,13 +265,14 @@ static bool shard_it(struct operation *op, struct shard *sh, struct shard_collec
 
 // --- a collection that was moved ---
 
-// The shard that has it leads: what is to be looked at is there. This shard keeps the database's lock meanwhile.
+// The shard that has it leads: what is to be looked at is there. This shard keeps the DDL lock meanwhile.
 static bool ask_owner(struct request *r, const char *shard, struct shard_collection *x, struct error *err) {
   struct operation *op = r->op;
   const bson_t *reply;
   bson_t *cmd = arena_bson(op->arena), version;
   BSON_APPEND_UTF8(cmd, "_shardsvrShardMovedCollection", r->coll);
   bson_copy_to_excluding_noinit(r->body, cmd, r->name, "$db", NULL);
+  if (!ddl_decide(op, shard_of(r), err)) return false;
   while (!peer_call(op, shard_of(r), shard, r->db, cmd, PEER_TIMEOUT_MS, true, &reply, err)) {
     if (ddl_refused(err)) return false;
     if (!op_sleep(op, RETRY_MS, err)) return false;
@@ -338,7 +340,8 @@ static bool create_untracked(struct request *r, bson_t *reply, struct error *err
   bson_iter_init(&it, r->body);
   while (bson_iter_next(&it))
     if (!own_field(bson_iter_key(&it))) doc_append_iter(cmd, NULL, &it);
-  return dispatch_local(sh->node.dispatcher, r->op, r->db, cmd, answer, err);
+  // If a later write creates the collection first, this command has no effect.
+  return ddl_decide(r->op, sh, err) && dispatch_local(sh->node.dispatcher, r->op, r->db, cmd, answer, err);
 }
 
 // --- the command ---
@@ -375,7 +378,8 @@ static bool create_or_shard(struct request *r, bson_t *reply, struct error *err)
 }
 
 static bool create_collection(struct request *r, bson_t *reply, struct error *err) {
-  return request_needs_collection(r, err) && ddl_run(r, create_or_shard, reply, err);
+  return request_needs_collection(r, err) &&
+         ddl_coordinate(r, (struct ddl_scope){.ns = r->ns}, create_or_shard, reply, err);
 }
 
 const struct command shardd_create_commands[] = {

@@ -1,5 +1,5 @@
 // createIndexes, dropIndexes and collMod of a collection that several shards have, led by the database's primary shard:
-//   1 {coordinator document}, under the database's lock: every shard sees these commands in the same order
+//   1 {coordinator document}, under the DDL lock: every shard sees these commands in the same order
 //   2 each shard with chunks runs the command under its version; again while one of them says that a range has moved
 //   3 {document removed, the shards' answers noted for the router}
 // Indexes are only declared by then. The router waits for their builds, and nobody has the lock meanwhile.
@@ -167,6 +167,11 @@ bool ddl_resume_definition(struct operation *op, struct shard *sh, const char *n
   return ddl_forget_answering(op, sh, doc, reply_of(op->arena, &c), err);
 }
 
+static bool discard_step(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                         struct error *refused, struct error *err) {
+  return ddl_discard(op, sh, ns, DEFINITION_CHANGE, err);
+}
+
 static bool lead_entered(struct request *r, struct error *err) {
   struct operation *op = r->op;
   struct redefinition c = {.sh = shard_of(r), .ns = r->ns};
@@ -181,25 +186,41 @@ static bool lead_entered(struct request *r, struct error *err) {
   bson_t *doc = ddl_document(op->arena, c.ns, DEFINITION_CHANGE);
   BSON_APPEND_DOCUMENT(doc, "command", &c.command);
   ddl_append_key(doc, r);
-  return ok && ddl_check_answers(op, c.sh, &c.shards, err) && ddl_remember(op, c.sh, doc, err) &&
-         ddl_carry_out(op, c.sh, c.ns, doc, ddl_resume_definition, err);
+  if (!ok || !ddl_check_answers(op, c.sh, &c.shards, err) || !ddl_remember(op, c.sh, doc, err)) return false;
+  // The decision follows the record, so that a command which has timed out for lack of a majority is abandoned.
+  if (ddl_decide(op, c.sh, err)) return ddl_carry_out(op, c.sh, c.ns, doc, ddl_resume_definition, err);
+  struct error ignored = {0};
+  (void)ddl_carry_out(op, c.sh, c.ns, doc, discard_step, &ignored);
+  return false;
 }
 
 // Applications ask for the indexes that they have at every start: that ends no move.
 static bool lead(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
-  if (!ddl_lock_database(r->op, sh->ddl_locks, r->db, err)) return false;
+  if (!ddl_lock_scope(r->op, sh->ddl_locks, (struct ddl_scope){.ns = r->ns}, err)) return false;
   bool ok = ddl_finish_earlier(r->op, sh, r->ns, err) && lead_entered(r, err);
   if (ok) (void)done_before(&sh->node, r->op->arena, r->body, reply);
-  ddl_unlock_database(sh->ddl_locks, r->db);
+  ddl_unlock_scope(sh->ddl_locks, r->ns);
   return ok;
 }
 
 static bool change_definition(struct request *r, bson_t *reply, struct error *err) {
-  return shard_require_identity(shard_of(r), err) && request_needs_collection(r, err) && ddl_run(r, lead, reply, err);
+  return shard_require_identity(shard_of(r), err) && request_needs_collection(r, err) &&
+         ddl_coordinate(r, (struct ddl_scope){.ns = r->ns}, lead, reply, err);
+}
+
+// A router may confirm existing indexes without a coordinator only if no earlier command can still change them (rule F2).
+static bool check_no_ddl(struct request *r, bson_t *reply, struct error *err) {
+  struct shard *sh = shard_of(r);
+  if (!request_needs_collection(r, err) || !version_check_database(r->op, sh, r, r->db, err)) return false;
+  if (!repl_in_office(sh->node.repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
+  return !ddl_is_pending(r->op->arena, sh, r->ns) ||
+         error_set(err, ERR_ConflictingOperationInProgress, "A DDL operation on %s is in progress", r->ns);
 }
 
 const struct command shardd_definition_commands[] = {
+    {"_shardsvrCheckNoDDL", NULL, CMD_INTERNAL, check_no_ddl,
+     "Checks that no DDL operation on a collection is in progress."},
     {"_shardsvrChangeDefinition", NULL, CMD_WRITE | CMD_INTERNAL, change_definition,
      "Changes indexes or options of a collection on all of its shards."},
     {"_shardsvrChangeDefinitionParticipant", NULL, CMD_WRITE | CMD_INTERNAL, participant,

@@ -1,17 +1,21 @@
 // drop and dropDatabase, led by the database's primary shard.
 //
 // A tracked collection, in order, each step idempotent:
-//   1 {coordinator document}
+//   1 {coordinator document, undecided}
 //   2 every shard blocks it: one that has none of its documents may be asked to make another one of this name
-//   3 the config server forgets it
-//   4 every shard drops what it has of it (orphans, too)
-//   5 requests are let in again: they find nothing
-//   6 {coordinator document removed}
+//   3 {coordinator document, decided}; an abandoned drop continues at step 6 instead (rule F2 of ddl_run.h)
+//   4 the config server forgets it
+//   5 every shard drops what it has of it (orphans, too)
+//   6 requests are let in again
+//   7 {coordinator document removed}
 // Of one that is not tracked the config server forgets the zones; then the collection goes in one entry here.
+//
+// dropDatabase first performs steps 1 and 2 for each tracked collection. Its own document then decides all these drops.
 
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/realistic.h"
@@ -27,6 +31,7 @@
 
 #define DROP "dropCollection"
 #define DROP_DATABASE "dropDatabase"
+#define UNDECIDED "undecided" // earlier releases record only decided drops, which lack this field
 
 // --- one collection ---
 
@@ -49,26 +54,81 @@ static bool drop_on_all(struct operation *op, struct shard *sh, const struct sha
   return ddl_call(op, sh, all, cmd, err);
 }
 
-bool ddl_resume_drop(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *refused,
-                     struct error *err) {
+static bool set_blocked(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, bool blocked,
+                        struct error *err) {
   uint8_t uuid[16];
   struct shard_list all;
   if (!doc_uuid(doc, "uuid", uuid)) return true;
-  const char *owner = ddl_owner(op->arena, DROP, uuid);
-  if (!ddl_all_shards(op, sh, &all, err) || !ddl_block(op, sh, &all, ns, owner, true, err) ||
-      !tell_config(op, sh, ns, uuid, err) || !drop_on_all(op, sh, &all, ns, uuid, err) ||
+  return ddl_all_shards(op, sh, &all, err) &&
+         ddl_block(op, sh, &all, ns, ddl_owner(op->arena, DROP, uuid), blocked, err);
+}
+
+static bool block_step(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *refused,
+                       struct error *err) {
+  return set_blocked(op, sh, ns, doc, true, err);
+}
+
+// Performs steps 1 and 2.
+static bool prepare_drop(struct operation *op, struct shard *sh, const char *ns, const uint8_t uuid[16],
+                         struct error *err) {
+  bson_t *doc = ddl_document(op->arena, ns, DROP);
+  doc_append_uuid(doc, "uuid", uuid);
+  BSON_APPEND_BOOL(doc, UNDECIDED, true);
+  return ddl_remember(op, sh, doc, err) && ddl_carry_out(op, sh, ns, doc, block_step, err);
+}
+
+// Performs steps 3 to 7. `doc` is the decided document.
+static bool commit_steps(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                         struct error *refused, struct error *err) {
+  INVARIANT(!doc_has(doc, UNDECIDED)); // rule F2
+  uint8_t uuid[16];
+  struct shard_list all;
+  if (!doc_uuid(doc, "uuid", uuid)) return true;
+  const bson_t *stored = ddl_recorded(op->arena, sh, ns, DROP);
+  if (stored && doc_has(stored, UNDECIDED) && !ddl_remember(op, sh, doc, err)) return false;
+  if (!ddl_all_shards(op, sh, &all, err) || !tell_config(op, sh, ns, uuid, err) ||
+      !drop_on_all(op, sh, &all, ns, uuid, err) ||
       !ddl_tell(op, sh, doc, &(struct ddl_news){.what = "drop", .uuid = uuid, .from = ns}, err))
     return false;
   ddl_joined_no_more(sh, ns);
-  return ddl_block(op, sh, &all, ns, owner, false, err) && ddl_forget(op, sh, doc, err);
+  return ddl_block(op, sh, &all, ns, ddl_owner(op->arena, DROP, uuid), false, err) && ddl_forget(op, sh, doc, err);
+}
+
+// An abandoned drop also repeats step 2. An earlier request to block could otherwise complete after the release.
+bool ddl_resume_drop(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *refused,
+                     struct error *err) {
+  if (!set_blocked(op, sh, ns, doc, true, err)) return false;
+  if (doc_has(doc, UNDECIDED) && !ddl_recorded(op->arena, sh, namespace_database(op->arena, ns), DROP_DATABASE))
+    return set_blocked(op, sh, ns, doc, false, err) && ddl_discard(op, sh, ns, DROP, err);
+  bson_t *decided = arena_bson(op->arena);
+  bson_copy_to_excluding_noinit(doc, decided, UNDECIDED, NULL);
+  return commit_steps(op, sh, ns, decided, refused, err);
+}
+
+static bool abandon_step(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                         struct error *refused, struct error *err) {
+  return ddl_finish_earlier(op, sh, ns, err);
+}
+
+// Releases the prepared drops of a collection or database. If this member steps down, the next primary releases them.
+static void abandon_drops(struct operation *op, struct shard *sh, const char *ns) {
+  struct error ignored = {0};
+  (void)ddl_carry_out(op, sh, ns, NULL, abandon_step, &ignored);
 }
 
 static bool drop_tracked(struct operation *op, struct shard *sh, const struct routing *r, const struct request *of,
                          struct error *err) {
+  const bson_t *stored = ddl_recorded(op->arena, sh, r->ns, DROP);
+  if (stored && !doc_has(stored, UNDECIDED)) return ddl_carry_out(op, sh, r->ns, stored, ddl_resume_drop, err);
+  if (!stored && !prepare_drop(op, sh, r->ns, r->collection.uuid, err)) return false;
+  if (of && !ddl_decide(op, sh, err)) {
+    abandon_drops(op, sh, r->ns);
+    return false;
+  }
   bson_t *doc = ddl_document(op->arena, r->ns, DROP);
   doc_append_uuid(doc, "uuid", r->collection.uuid);
   ddl_append_key(doc, of);
-  return ddl_remember(op, sh, doc, err) && ddl_carry_out(op, sh, r->ns, doc, ddl_resume_drop, err);
+  return ddl_carry_out(op, sh, r->ns, doc, commit_steps, err);
 }
 
 static void log_start(struct operation *op, struct shard *sh, const struct routing *r) {
@@ -81,9 +141,18 @@ static void log_start(struct operation *op, struct shard *sh, const struct routi
   log_change_later(op, sh, "dropCollection.start", r->ns, details);
 }
 
+// The drop holds the namespace lock exclusively from here until its entry is applied, so later writes wait for it.
+static bool decide_untracked(struct operation *op, void *shard, struct error *err) {
+  return ddl_decide(op, shard, err);
+}
+
 static bool drop_untracked(struct operation *op, struct shard *sh, const char *ns, const struct request *of,
                            struct error *err) {
-  struct ddl d = {.op = op, .node = &sh->node, .command = of ? of->body : NULL};
+  struct ddl d = {.op = op,
+                  .node = &sh->node,
+                  .command = of ? of->body : NULL,
+                  .may_commit = of ? decide_untracked : NULL,
+                  .ctx = sh};
   const struct collection *c = ddl_namespace(sh->node.store, ns);
   uint8_t uuid[16];
   bool existed;
@@ -147,7 +216,7 @@ static bool drop_run(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool drop_collection(struct request *r, bson_t *reply, struct error *err) {
-  return request_needs_collection(r, err) && ddl_run(r, drop_run, reply, err);
+  return request_needs_collection(r, err) && ddl_coordinate(r, (struct ddl_scope){.ns = r->ns}, drop_run, reply, err);
 }
 
 // --- a database ---
@@ -221,6 +290,24 @@ bool ddl_resume_drop_database(struct operation *op, struct shard *sh, const char
   return drop_database_steps(op, sh, ns, &v, doc, err) && ddl_forget(op, sh, doc, err);
 }
 
+// Blocks the database and its tracked collections, and then records the decision.
+static bool decide_database(struct operation *op, struct shard *sh, const char *db, const bson_t *doc,
+                            struct error *err) {
+  const bson_t **tracked;
+  size_t n;
+  if (!ddl_tracked_of(op, sh, db, &tracked, &n, err)) return false;
+  for (size_t i = 0; i < n; i++) {
+    uint8_t uuid[16];
+    const char *ns = doc_str(tracked[i], "_id", NULL);
+    if (ns && doc_uuid(tracked[i], "uuid", uuid) && !prepare_drop(op, sh, ns, uuid, err)) return false;
+  }
+  if (!ddl_decide(op, sh, err)) return false;
+  metadata_block_database(sh->metadata, db, true);
+  if (ddl_remember(op, sh, doc, err)) return true;
+  metadata_block_database(sh->metadata, db, false);
+  return false;
+}
+
 static bool drop_whole(struct request *r, struct error *err) {
   struct operation *op = r->op;
   struct shard *sh = shard_of(r);
@@ -234,9 +321,12 @@ static bool drop_whole(struct request *r, struct error *err) {
   log_change_later(op, sh, "dropDatabase.start", db, none);
   ddl_append_key(doc, r);
   struct shard_list all;
-  if (!ddl_all_shards(op, sh, &all, err) || !ddl_check_answers(op, sh, &all, err) || !ddl_remember(op, sh, doc, err) ||
-      !ddl_carry_out(op, sh, db, doc, ddl_resume_drop_database, err))
+  if (!ddl_all_shards(op, sh, &all, err) || !ddl_check_answers(op, sh, &all, err)) return false;
+  if (!decide_database(op, sh, db, doc, err)) {
+    abandon_drops(op, sh, db);
     return false;
+  }
+  if (!ddl_carry_out(op, sh, db, doc, ddl_resume_drop_database, err)) return false;
   log_change(op, sh, "dropDatabase", db, none);
   return true;
 }
@@ -251,7 +341,7 @@ static bool drop_database_run(struct request *r, bson_t *reply, struct error *er
 }
 
 static bool drop_database(struct request *r, bson_t *reply, struct error *err) {
-  return ddl_run(r, drop_database_run, reply, err);
+  return ddl_coordinate(r, (struct ddl_scope){.ns = r->db}, drop_database_run, reply, err);
 }
 
 const struct command shardd_drop_commands[] = {

@@ -2,7 +2,7 @@
 //   1 {coordinator document}
 //   2 every shard blocks both names
 //   3 what was checked before is checked again, also on every shard; where it does not hold: 7, 8
-//   4 {document: decided}
+//   4 {document: decided}; an abandoned rename continues at step 7 instead (rule F2 of ddl_run.h)
 //   5 the config server gives a tracked source the new name (and another epoch), and forgets the target
 //   6 every shard renames what it has of the source, and drops in the same entry what it has of the target
 //   7 every shard lets requests in again
@@ -112,12 +112,9 @@ static bool unblock(struct operation *op, struct shard *sh, const struct shard_l
   return ddl_block(op, sh, all, to, owner, false, err) && ddl_block(op, sh, all, from, owner, false, err);
 }
 
-// The document as it is now: decided or not.
-static const bson_t *recorded(struct operation *op, struct shard *sh, const bson_t *doc) {
-  const bson_t *now;
-  bson_value_t id;
-  doc_value(doc, "_id", &id);
-  return local_find_id(&sh->node, op->arena, DDL_NS, &id, &now) ? now : doc;
+// A document of version 82939de has no field dropTarget, and it was written after the decision.
+static bool is_decided(const bson_t *doc) {
+  return doc_bool(doc, "decided", false) || !doc_has(doc, "dropTarget");
 }
 
 // Has every shard compare its own collections of both names with the catalog. Sets *refused if one of them objects.
@@ -158,8 +155,6 @@ static bool check_here(struct request *r, bson_t *reply, struct error *err) {
 // Steps 3 and 4. refused: it is not to be done. *doc: the document from then on.
 static bool decide(struct operation *op, struct shard *sh, const char *from, const char *to, const uint8_t uuid[16],
                    const bson_t **doc, struct error *refused, struct error *err) {
-  // One of version 82939de has no field dropTarget: it was written after the decision.
-  if (doc_bool(*doc, "decided", false) || !doc_has(*doc, "dropTarget")) return true;
   struct found source, target;
   if (!look_up(op, sh, from, &source, err) || !look_up(op, sh, to, &target, err)) return false;
   source.exists = source.exists && !memcmp(source.uuid, uuid, sizeof source.uuid);
@@ -170,7 +165,7 @@ static bool decide(struct operation *op, struct shard *sh, const char *from, con
       !rename_condition_check_names(&condition, uuid, to, target.sharded, refused))
     return true;
   if (!check_on_all(op, sh, from, *doc, &target, refused, err)) return false;
-  if (refused->code) return true;
+  if (refused->code || !ddl_decide(op, sh, refused)) return true;
   bson_t *decided = arena_bson(op->arena);
   bson_concat(decided, *doc);
   BSON_APPEND_BOOL(decided, "decided", true);
@@ -180,8 +175,9 @@ static bool decide(struct operation *op, struct shard *sh, const char *from, con
   return ddl_remember(op, sh, decided, err);
 }
 
-bool ddl_resume_rename(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *refused,
-                       struct error *err) {
+// Performs steps 2 to 8. If *refused is already set, an undecided rename is abandoned.
+static bool rename_steps(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                         struct error *refused, struct error *err) {
   uint8_t uuid[16];
   const char *to = doc_str(doc, "to", NULL);
   struct shard_list all;
@@ -190,13 +186,10 @@ bool ddl_resume_rename(struct operation *op, struct shard *sh, const char *ns, c
   if (!ddl_all_shards(op, sh, &all, err) || !ddl_block(op, sh, &all, ns, owner, true, err) ||
       !ddl_block(op, sh, &all, to, owner, true, err))
     return false;
-  doc = recorded(op, sh, doc);
-  if (!decide(op, sh, ns, to, uuid, &doc, refused, err)) return false;
-  if (refused->code) {
-    bson_t *nothing = arena_bson(op->arena); // no command is noted as done
-    bson_copy_to_excluding_noinit(doc, nothing, "clientOperationKey", NULL);
-    return unblock(op, sh, &all, ns, to, owner, err) && ddl_forget(op, sh, nothing, err);
-  }
+  const bson_t *stored = ddl_recorded(op->arena, sh, ns, RENAME);
+  if (stored) doc = stored;
+  if (!is_decided(doc) && !refused->code && !decide(op, sh, ns, to, uuid, &doc, refused, err)) return false;
+  if (!is_decided(doc)) return unblock(op, sh, &all, ns, to, owner, err) && ddl_discard(op, sh, ns, RENAME, err);
   uint8_t target[16];
   bool dropped = doc_uuid(doc, "dropped", target);
   const struct ddl_news news = {
@@ -204,6 +197,12 @@ bool ddl_resume_rename(struct operation *op, struct shard *sh, const char *ns, c
   return tell_config(op, sh, ns, to, uuid, doc, err) && rename_on_all(op, sh, &all, ns, to, uuid, err) &&
          spread_records(op, sh, &all, to, err) && ddl_tell(op, sh, doc, &news, err) &&
          unblock(op, sh, &all, ns, to, owner, err) && ddl_forget(op, sh, doc, err);
+}
+
+bool ddl_resume_rename(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *refused,
+                       struct error *err) {
+  if (!is_decided(doc)) error_set(refused, ERR_Interrupted, "The rename was abandoned because of a failover");
+  return rename_steps(op, sh, ns, doc, refused, err);
 }
 
 // --- the command ---
@@ -263,7 +262,7 @@ static bool rename_entered(struct request *r, const char *to, struct error *err)
   struct shard_list all;
   if (!ddl_all_shards(op, sh, &all, err) || !ddl_check_answers(op, sh, &all, err)) return false;
   log_rename(op, sh, "renameCollection.start", r->ns, to);
-  if (!ddl_remember(op, sh, doc, err) || !ddl_carry_out(op, sh, r->ns, doc, ddl_resume_rename, err)) return false;
+  if (!ddl_remember(op, sh, doc, err) || !ddl_carry_out(op, sh, r->ns, doc, rename_steps, err)) return false;
   log_rename(op, sh, "renameCollection.end", r->ns, to);
   return true;
 }
@@ -273,7 +272,7 @@ static bool rename_run(struct request *r, bson_t *reply, struct error *err) {
   const char *to = doc_str(r->body, "to", "");
   if (!ddl_enter_both(r->op, sh, r->ns, to, err)) return false;
   bool ok = done_before(&sh->node, r->op->arena, r->body, reply) || rename_entered(r, to, err);
-  ddl_leave_both(sh, r->ns, to);
+  ddl_leave(sh, r->ns);
   return ok;
 }
 
@@ -282,7 +281,7 @@ static bool rename_collection(struct request *r, bson_t *reply, struct error *er
   if (!request_needs_collection(r, err) || !request_required_str(r, "to", &to, err) || !namespace_valid(to, err))
     return false;
   if (!strcmp(to, r->ns)) return error_set(err, ERR_IllegalOperation, "Can't rename a collection to itself");
-  return ddl_run(r, rename_run, reply, err);
+  return ddl_coordinate(r, (struct ddl_scope){r->ns, to}, rename_run, reply, err);
 }
 
 const struct command shardd_rename_commands[] = {

@@ -5,14 +5,16 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/base/invariant.h"
+#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
+#include "common/net/loop/wait_reason.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/internal.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
-#include "shardd/ddl/ddl_locks.h"
 
 enum { LOOK_AFTER_MS = 2000 }; // how often who waits looks whether there is something to wait for
 
@@ -20,11 +22,15 @@ struct job {
   struct shard *sh;
   struct arena *arena;
   const struct command *command;
-  const struct operation *op; // while it runs
+  struct operation *op;   // while it runs
+  struct ddl_scope scope; // empty for a participant
   const char *db;
   const bson_t *body, *wanted; // wanted: without what every attempt has anew
-  bool (*fn)(struct request *r, bson_t *reply, struct error *err);
-  bool closed; // an equal command of another client is another one
+  ddl_job_fn fn;
+  size_t waiters;    // the requests that await its result
+  bool needs_waiter; // it is abandoned when the last of them leaves
+  bool is_protected; // see ddl_protect()
+  bool closed;       // an equal command of another client is another one
   bool done;
   bson_t *reply;
   uint64_t event_time;
@@ -57,6 +63,42 @@ static void forget(struct ddl_jobs *all, const struct job *j) {
   *at = j->next;
 }
 
+// No request joins an abandoned job, so the job stays abandoned.
+static bool is_abandoned(const struct job *j) {
+  return j->needs_waiter && !j->waiters;
+}
+
+static bool check_not_abandoned(const struct job *j, struct error *err) {
+  return !is_abandoned(j) ||
+         error_set(err, ERR_Interrupted, "The DDL command was abandoned because its request has ended");
+}
+
+static struct job *job_of(const struct shard *sh, const struct operation *op) {
+  struct job *j = sh->ddl_jobs->first;
+  while (j && j->op != op) j = j->next;
+  return j;
+}
+
+bool ddl_protect(struct operation *op, struct shard *sh, struct error *err) {
+  struct job *j = job_of(sh, op);
+  if (j) j->is_protected = true;
+  return op_check(op, err);
+}
+
+bool ddl_decide(struct operation *op, struct shard *sh, struct error *err) {
+  const struct job *j = job_of(sh, op);
+  INVARIANT(j && ddl_holds_lock(sh->ddl_locks, op)); // rule F2
+  return check_not_abandoned(j, err) && ddl_protect(op, sh, err);
+}
+
+bool ddl_continue_unattended(struct operation *op, struct shard *sh, struct error *err) {
+  struct job *j = job_of(sh, op);
+  INVARIANT(j && j->scope.ns); // rule F2: later commands find the job by its scope
+  if (!check_not_abandoned(j, err)) return false;
+  j->needs_waiter = false;
+  return true;
+}
+
 // invariant: the answer to a command that may be sent again is in the log before anybody has it. (Most are written with
 // the change itself; this is for those that found nothing to do, and who joined another one's.)
 static bool note_done(struct operation *op, struct shard *sh, const bson_t *body, const bson_t *reply,
@@ -73,9 +115,13 @@ static void run(struct operation *op, void *arg) {
   struct error err = {0};
   j->op = op;
   request_detached(&r, op, &j->sh->node, j->command, j->db, j->body);
-  bool ok = shard_wait_recovered(op, j->sh, &err) &&
+  bool ok = check_not_abandoned(j, &err) && shard_wait_recovered(op, j->sh, &err) &&
             (done_before(&j->sh->node, op->arena, j->body, j->reply) || j->fn(&r, j->reply, &err)) &&
-            note_done(op, j->sh, j->body, j->reply, &err);
+            ddl_protect(op, j->sh, &err) && note_done(op, j->sh, j->body, j->reply, &err);
+  INVARIANT(!ddl_holds_lock(j->sh->ddl_locks, op));
+  if (is_abandoned(j) && !ok && err.code == ERR_Interrupted)
+    log_info("SHARDING", "Abandoned a DDL command because its request has ended", "command:s namespace:s",
+             j->command->name, j->scope.ns);
   j->op = NULL;
   j->event_time = operation_event_time(op);
   if (!ok) error_copy(&j->err, &err, j->arena);
@@ -100,7 +146,24 @@ static bool is_same(const struct job *j, const struct request *r, const bson_t *
   return !j->closed && !strcmp(j->db, r->db) && doc_equal_bytes(j->wanted, wanted);
 }
 
-static struct job *start(struct request *r, bool (*fn)(struct request *r, bson_t *reply, struct error *err)) {
+static struct job *find_joinable(struct request *r) {
+  const bson_t *wanted = wanted_of(r->op->arena, r->body);
+  struct job *j = shard_of(r)->ddl_jobs->first;
+  while (j && (is_abandoned(j) || !is_same(j, r, wanted))) j = j->next;
+  return j;
+}
+
+bool ddl_would_join(struct request *r) {
+  return find_joinable(r) != NULL;
+}
+
+bool ddl_is_running(const struct shard *sh, struct ddl_scope scope) {
+  const struct job *j = sh->ddl_jobs->first;
+  while (j && !ddl_scopes_overlap(j->scope, scope)) j = j->next;
+  return j != NULL;
+}
+
+static struct job *start(struct request *r, struct ddl_scope scope, ddl_job_fn fn) {
   struct shard *sh = shard_of(r);
   struct arena *a = arena_new();
   struct job *j = arena_zalloc(a, sizeof *j);
@@ -112,7 +175,9 @@ static struct job *start(struct request *r, bool (*fn)(struct request *r, bson_t
                     .db = arena_strdup(a, r->db),
                     .body = body,
                     .wanted = wanted_of(a, body),
+                    .scope = ddl_scope_copy(a, scope),
                     .fn = fn,
+                    .needs_waiter = scope.ns != NULL,
                     .reply = arena_bson(a),
                     .refs = 1,
                     .next = sh->ddl_jobs->first};
@@ -121,24 +186,43 @@ static struct job *start(struct request *r, bool (*fn)(struct request *r, bson_t
   return j;
 }
 
-// A client does not wait for ever when a shard does not answer that a recorded change needs; the change goes on.
+// Fails if the job is stuck, so that a client does not wait indefinitely for an unavailable shard.
 static bool wait_for(struct operation *op, struct job *j, struct error *err) {
   while (!j->done) {
     bool timed_out;
     if (event_wait_for(op, &j->ended, LOOK_AFTER_MS, &timed_out, err)) continue;
-    if (!timed_out || (j->op && ddl_is_stuck(j->sh, j->db, j->op, err))) return false;
+    if (!timed_out) return wait_failed(op, err, "a DDL operation on %s", j->scope.ns ? j->scope.ns : j->db);
+    if (ddl_is_stuck(j->sh->ddl_locks, j->op, err)) return false;
   }
   return true;
 }
 
-bool ddl_run(struct request *r, bool (*fn)(struct request *r, bson_t *reply, struct error *err), bson_t *reply,
-             struct error *err) {
-  const bson_t *wanted = wanted_of(r->op->arena, r->body);
-  struct job *j = shard_of(r)->ddl_jobs->first;
-  while (j && !is_same(j, r, wanted)) j = j->next;
-  if (!j) j = start(r, fn);
+// Waits for the overlapping jobs whose clients may already have a reply (rule F2), except for one that the request joins.
+static bool await_unattended(struct request *r, struct ddl_scope scope, struct error *err) {
+  for (;;) {
+    struct job *j = shard_of(r)->ddl_jobs->first, *joinable = find_joinable(r);
+    while (j && (j->waiters || j == joinable || !ddl_scopes_overlap(j->scope, scope))) j = j->next;
+    if (!j) return true;
+    j->refs++;
+    bool ended = wait_for(r->op, j, err);
+    unref(j);
+    if (!ended) return false;
+  }
+}
+
+static bool attend(struct operation *op, struct job *j, struct error *err) {
+  j->waiters++;
+  bool ended = wait_for(op, j, err);
+  j->waiters--;
+  if (is_abandoned(j) && j->op && !j->is_protected) operation_kill(j->op, ERR_Interrupted);
+  return ended;
+}
+
+static bool join_or_start(struct request *r, struct ddl_scope scope, ddl_job_fn fn, bson_t *reply, struct error *err) {
+  struct job *j = find_joinable(r);
+  if (!j) j = start(r, scope, fn);
   j->refs++;
-  bool ok = wait_for(r->op, j, err);
+  bool ok = attend(r->op, j, err);
   if (ok && j->err.code) {
     error_copy(err, &j->err, r->op->arena);
     ok = false;
@@ -150,6 +234,15 @@ bool ddl_run(struct request *r, bool (*fn)(struct request *r, bson_t *reply, str
   struct node *n = request_node(r);
   if (ok && realistic_failures) node_write_concern(r, repl_last_applied(n->repl).index, reply);
   return ok;
+}
+
+bool ddl_coordinate(struct request *r, struct ddl_scope scope, ddl_job_fn fn, bson_t *reply, struct error *err) {
+  // The yield lets requests leave their jobs if they were killed in this turn of the loop.
+  return op_yield(r->op, err) && await_unattended(r, scope, err) && join_or_start(r, scope, fn, reply, err);
+}
+
+bool ddl_run(struct request *r, ddl_job_fn fn, bson_t *reply, struct error *err) {
+  return join_or_start(r, (struct ddl_scope){0}, fn, reply, err);
 }
 
 void ddl_joined_no_more(struct shard *sh, const char *ns) {

@@ -186,7 +186,8 @@ static bool move_collection_run(struct request *r, bson_t *reply, struct error *
   *m = (struct move){.r = r, .sh = sh, .ns = r->coll, .to = doc_str(r->body, "toShard", ""), .next = *at};
   *at = m;
   bool ok = version_check_database(r->op, sh, r, namespace_database(r->op->arena, r->coll), err) &&
-            check_target(r->op, sh, m->to, err) && op_in_batches(r->op, move_step, m, err);
+            check_target(r->op, sh, m->to, err) && ddl_continue_unattended(r->op, sh, err) &&
+            op_in_batches(r->op, move_step, m, err);
   while (*at != m) at = &(*at)->next;
   *at = m->next;
   return ok;
@@ -196,7 +197,7 @@ static bool move_collection(struct request *r, bson_t *reply, struct error *err)
   const char *to;
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   return namespace_valid(r->coll, err) && request_required_str(r, "toShard", &to, err) &&
-         ddl_run(r, move_collection_run, reply, err);
+         ddl_coordinate(r, (struct ddl_scope){.ns = r->coll}, move_collection_run, reply, err);
 }
 
 // --- abortMoveCollection ---

@@ -237,7 +237,7 @@ static bool move_primary_run(struct request *r, bson_t *reply, struct error *err
   struct move_primary m = {.r = r, .sh = shard_of(r), .db = r->coll, .to = doc_str(r->body, "to", "")};
   if (!version_check_database(r->op, m.sh, r, m.db, err)) return false;
   if (!strcmp(m.to, m.sh->name)) return true;
-  if (!ddl_check_target(r->op, m.sh, m.to, err)) return false;
+  if (!ddl_check_target(r->op, m.sh, m.to, err) || !ddl_continue_unattended(r->op, m.sh, err)) return false;
   log_step(&m, "movePrimary.start", NULL);
   m.untracked = map_new();
   bool ok = op_in_batches(r->op, move_step, &m, err);
@@ -251,7 +251,8 @@ static bool move_primary_run(struct request *r, bson_t *reply, struct error *err
 static bool move_primary(struct request *r, bson_t *reply, struct error *err) {
   const char *to;
   if (!r->coll || strchr(r->coll, '.')) return error_set(err, ERR_InvalidNamespace, "Invalid database name");
-  return request_required_str(r, "to", &to, err) && ddl_run(r, move_primary_run, reply, err);
+  return request_required_str(r, "to", &to, err) &&
+         ddl_coordinate(r, (struct ddl_scope){.ns = r->coll}, move_primary_run, reply, err);
 }
 
 const struct command shardd_move_primary_commands[] = {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/node/catalog/ddl_retries.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/metadata/version_check.h"
@@ -75,8 +76,12 @@ static bool change_command(struct request *r, bson_t *reply, struct error *err) 
     doc_append_uuid(body, "clientOperationKey", key);
     r->body = body;
   }
-  return shard_require_identity(shard_of(r), err) && request_needs_collection(r, err) &&
-         ddl_run(r, coordinate_change, reply, err);
+  if (!shard_require_identity(shard_of(r), err) || !request_needs_collection(r, err)) return false;
+  // A different change is rejected at once, instead of waiting for one whose client has left.
+  bool is_repeated =
+      ddl_would_join(r) || done_before(&shard_of(r)->node, r->op->arena, r->body, arena_bson(r->op->arena));
+  return (is_repeated || reshard_check_none_running(shard_of(r), r->ns, err)) &&
+         ddl_coordinate(r, (struct ddl_scope){.ns = r->ns}, coordinate_change, reply, err);
 }
 
 // --- commands for a running change ---

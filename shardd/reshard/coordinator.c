@@ -22,6 +22,12 @@ struct lead *reshard_find_coordinator(const struct shard *sh, const char *ns) {
   return co;
 }
 
+bool reshard_check_none_running(const struct shard *sh, const char *ns, struct error *err) {
+  const struct lead *other = reshard_find_coordinator(sh, ns);
+  return !other ||
+         error_set(err, ERR_ConflictingOperationInProgress, "Another %s is already running for %s", other->command, ns);
+}
+
 // --- progress ---
 
 static void append_command(const struct lead *co, const char *field, bson_t *to) {
@@ -144,7 +150,9 @@ static bool check_all_owners_participate(struct operation *op, const struct lead
 
 bool reshard_begin_attempt(struct operation *op, struct lead *co, const bson_t *key, struct error *err) {
   bson_t *fields = arena_bson(op->arena), *details = arena_bson(op->arena);
-  if (!ddl_all_shards(op, co->sh, &co->shards, err) || !ddl_check_answers(op, co->sh, &co->shards, err)) return false;
+  if (!ddl_all_shards(op, co->sh, &co->shards, err) || !ddl_check_answers(op, co->sh, &co->shards, err) ||
+      !ddl_continue_unattended(op, co->sh, err))
+    return false;
   co->replies = arena_alloc(op->arena, co->shards.n * sizeof(const bson_t *));
   BSON_APPEND_DOCUMENT(details, "oldKey", co->routing->collection.key);
   if (key) BSON_APPEND_DOCUMENT(details, "newKey", key);
@@ -207,7 +215,7 @@ void reshard_append_event(const struct lead *co, const char *type, const bson_t 
 
 // --- attempts ---
 
-// Loads the routing table under the database's lock. Taking that lock completes or rolls back the attempt of an earlier
+// Loads the routing table under the DDL lock. Taking that lock completes or rolls back the attempt of an earlier
 // primary (rule S4). If such an attempt has completed this same command, co->routing stays NULL.
 static bool load_collection(struct operation *op, struct lead *co, struct error *err) {
   struct request *r = co->r;
@@ -264,10 +272,7 @@ static bool run_attempt(struct operation *op, void *ctx, bool *more, struct erro
 
 bool reshard_coordinate(struct request *r, const char *command, reshard_attempt_fn attempt, struct error *err) {
   struct shard *sh = shard_of(r);
-  const struct lead *other = reshard_find_coordinator(sh, r->ns);
-  if (other)
-    return error_set(err, ERR_ConflictingOperationInProgress, "Another %s is already running for %s", other->command,
-                     r->ns);
+  if (!reshard_check_none_running(sh, r->ns, err)) return false;
   struct lead *co = arena_alloc(r->op->arena, sizeof *co), **at = &sh->leads;
   *co = (struct lead){.r = r,
                       .sh = sh,

@@ -36,6 +36,8 @@ typedef bool (*reshard_attempt_fn)(struct operation *op, struct lead *co, struct
 bool reshard_coordinate(struct request *r, const char *command, reshard_attempt_fn attempt, struct error *err);
 // Returns the coordinator for `ns`, or NULL. It is valid until the next yield.
 struct lead *reshard_find_coordinator(const struct shard *sh, const char *ns);
+// Fails with ConflictingOperationInProgress if the collection has a coordinator. Does not yield.
+bool reshard_check_none_running(const struct shard *sh, const char *ns, struct error *err);
 
 // Checks that the collection is sharded and matches the request's collectionUUID.
 bool reshard_check_sharded(const struct lead *co, struct error *err);

@@ -270,7 +270,7 @@ static bool check_collection_unchanged(struct operation *op, const struct lead *
                    co->r->ns);
 }
 
-// Records the switch, blocks all shards, and then decides or abandons the try. The caller holds the database's lock.
+// Records the switch, blocks all shards, and then decides or abandons the try. The caller holds the DDL lock.
 static bool switch_under_lock(struct operation *op, struct switch_state *s, struct error *err) {
   struct lead *co = s->co;
   const char *ns = co->r->ns;

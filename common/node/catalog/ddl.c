@@ -76,6 +76,10 @@ bool ddl_note_done(struct ddl *d, struct write *w, const bson_t *reply, struct e
 }
 
 bool ddl_commit(struct ddl *d, struct write *w, struct error *err) {
+  if (d->may_commit && !d->may_commit(d->op, d->ctx, err)) {
+    write_abandon(w);
+    return false;
+  }
   bool router_retries = d->command && doc_has(d->command, "clientOperationKey");
   if (!operation_may_write(d->op, err) ||
       !(d->ends_request ? node_commit_last(d->op, w, router_retries, err) : write_commit(d->op, w, err)))

@@ -21,6 +21,9 @@ struct ddl {
       only_if_present; // ddl_create_indexes() changes nothing, and fails with IndexNotFound unless all indexes are ready
   bson_t *builds;      // index builds are described in here instead of waited for; NULL: they are waited for
   uint64_t index;      // out: log position of the last change, for the write concern
+  // Runs under the change's locks, just before the change is proposed, and can reject it. It must not yield. May be NULL.
+  bool (*may_commit)(struct operation *op, void *ctx, struct error *err);
+  void *ctx;
 };
 
 struct collection_spec {
