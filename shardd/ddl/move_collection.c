@@ -9,6 +9,7 @@
 
 #include <string.h>
 
+#include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "shardd/ddl/create_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
@@ -157,7 +158,9 @@ static bool move_step(struct operation *op, void *move, bool *more, struct error
   if (m->aborted) return error_set(err, ERR_ReshardCollectionAborted, "moveCollection of %s was aborted", m->ns);
   if (!m->tracked && track(op, m, err)) return true;
   *more = !m->tracked || !ask_owner(op, m, err);
-  return !*more || m->aborted || (is_worth_waiting(op, m, err) && op_sleep(op, RETRY_MS, err));
+  // Two shards that donate to each other reject each other's migration. Equal pauses would repeat that indefinitely.
+  int64_t pause_ms = RETRY_MS / 2 + (int64_t)(random_u64() % (2 * RETRY_MS));
+  return !*more || m->aborted || (is_worth_waiting(op, m, err) && op_sleep(op, pause_ms, err));
 }
 
 bool collection_move(struct operation *op, struct request *r, const char *ns, const char *to, struct error *err) {
