@@ -237,7 +237,11 @@ static bool move_primary_run(struct request *r, bson_t *reply, struct error *err
   struct move_primary m = {.r = r, .sh = shard_of(r), .db = r->coll, .to = doc_str(r->body, "to", "")};
   if (!version_check_database(r->op, m.sh, r, m.db, err)) return false;
   if (!strcmp(m.to, m.sh->name)) return true;
-  if (!ddl_check_target(r->op, m.sh, m.to, err) || !ddl_continue_unattended(r->op, m.sh, err)) return false;
+  // Later DDL commands in the database may have to wait for this job, so it does not start without its recipient.
+  struct shard_list recipient = {.names = &m.to, .n = 1};
+  if (!ddl_check_target(r->op, m.sh, m.to, err) || !ddl_check_answers(r->op, m.sh, &recipient, err) ||
+      !ddl_continue_unattended(r->op, m.sh, err))
+    return false;
   log_step(&m, "movePrimary.start", NULL);
   m.untracked = map_new();
   bool ok = op_in_batches(r->op, move_step, &m, err);
