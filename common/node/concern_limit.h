@@ -9,7 +9,7 @@
 //   that a statement matches nothing. The operation is killed with WriteConcernFailed (concern_limit_tick()). It ends
 //   as it would after killOp, and its reply contains no result.
 //
-// Only the operation of a connection has a limit. DDL coordinators, index builds, migrations and the delivery of a
+// Only the operation of a connection has a limit. Decided DDL commands, index builds, migrations and the delivery of a
 // commit decision run in operations of their own, and they continue.
 #ifndef SHARDLET_NODE_CONCERN_LIMIT_H
 #define SHARDLET_NODE_CONCERN_LIMIT_H

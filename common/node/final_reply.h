@@ -13,7 +13,8 @@
 //   request before the close. The router cannot wait for a confirmation, because the shard may be frozen.
 // - A prepared transaction. Later requests wait for its decision (transactions/prepared_wait.h).
 //
-// DDL coordinators and index builds continue in operations of their own, which rule F2 covers.
+// DDL coordinators run in operations of their own, which rule F2 covers (shardd/ddl/ddl_run.h). An index build also
+// continues, but the entry that declares its index orders it.
 #ifndef SHARDLET_NODE_FINAL_REPLY_H
 #define SHARDLET_NODE_FINAL_REPLY_H
 

@@ -12,6 +12,7 @@
 #include "common/net/loop/wait_reason.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/internal.h"
+#include "common/repl/writes/unawaited.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
@@ -214,6 +215,7 @@ static bool attend(struct operation *op, struct job *j, struct error *err) {
   j->waiters++;
   bool ended = wait_for(op, j, err);
   j->waiters--;
+  if (!ended) repl_mark_pending_unawaited(j->sh->node.repl); // rule F1 then covers the job's proposals
   if (is_abandoned(j) && j->op && !j->is_protected) operation_kill(j->op, ERR_Interrupted);
   return ended;
 }

@@ -15,6 +15,12 @@ uint64_t repl_newest_unawaited(const struct repl *r) {
   return has_pending_up_to(ps, ps->unawaited_ts) ? ps->unawaited_ts : 0;
 }
 
+void repl_mark_pending_unawaited(struct repl *r) {
+  struct proposals *ps = &r->proposals;
+  for (const struct proposal *p = ps->deferred ? ps->deferred : ps->first; p; p = p->next)
+    ps->unawaited_ts = BSON_MAX(ps->unawaited_ts, p->ts);
+}
+
 bool repl_await_proposals(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
   struct proposals *ps = &r->proposals;
   if (!has_pending_up_to(ps, ts)) return true;

@@ -7,6 +7,9 @@
 
 // Returns the cluster time of the newest such proposal, or 0 if there is none. Does not yield.
 uint64_t repl_newest_unawaited(const struct repl *r);
+// Treats all pending proposals as unawaited. Call it if a request ends while another operation writes on its behalf. Does
+// not yield.
+void repl_mark_pending_unawaited(struct repl *r);
 // Waits until the proposals up to the cluster time `ts` are applied. Fails with NotWritablePrimary or ShutdownInProgress
 // if the term ends during the wait. Does not yield if `ts` is 0.
 bool repl_await_proposals(struct operation *op, struct repl *r, uint64_t ts, struct error *err);

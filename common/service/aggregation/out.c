@@ -22,7 +22,6 @@ enum {
 };
 
 struct replacement {
-  const bson_t *late_creation; // the command that creates the temporary collection, if it has timed out
   struct pipeline_output *o;
   const char *name; // of the temporary collection
   uint8_t uuid[16]; // of the temporary collection
@@ -40,11 +39,7 @@ static bool create(struct replacement *x, struct error *err) {
   BSON_APPEND_UTF8(body, "create", x->name);
   bson_concat(body, x->original.options);
   if (o->w->time_series && !x->original.exists) BSON_APPEND_DOCUMENT(body, "timeseries", o->w->time_series);
-  const bson_t *creation = doc_copy(o->r->op->arena, body);
-  if (!output_define(o, body, &reply, err)) {
-    if (err->code == ERR_WriteConcernFailed) x->late_creation = creation;
-    return false;
-  }
+  if (!output_define(o, body, &reply, err)) return false;
   if (!target_read_options(o, o->db, x->name, &made, err)) return false;
   memcpy(x->uuid, made.uuid, sizeof x->uuid);
   return true;
@@ -121,7 +116,6 @@ struct drop {
   const struct pipeline_writer *by;
   void *daemon;
   char *db, *name;
-  bson_t *late_creation; // NULL = none
 };
 
 // In an operation of its own: the one that failed may have been ended.
@@ -131,9 +125,6 @@ static void drop_run(struct operation *op, void *arg) {
   const bson_t *reply;
   struct error ignored;
   op_deadline_in(op, DROP_TIMEOUT_MS, ERR_NetworkTimeout);
-  // A creation continues after its wtimeout. The same command waits for it, so that the drop cannot overtake it.
-  if (d->late_creation) (void)d->by->command(op, d->daemon, d->db, d->late_creation, &reply, &ignored);
-  bson_destroy(d->late_creation);
   bson_append_utf8(body, "drop", -1, d->name, -1);
   (void)d->by->command(op, d->daemon, d->db, body, &reply, &ignored);
   free(d->db);
@@ -145,7 +136,6 @@ static void drop_later(const struct replacement *x) {
   struct drop *d = object_new(sizeof *d);
   *d = (struct drop){
       .by = x->o->by, .daemon = x->o->r->daemon, .db = string_new("%s", x->o->db), .name = string_new("%s", x->name)};
-  if (x->late_creation) d->late_creation = bson_copy(x->late_creation);
   d->by->background(d->daemon, "drop what $out left", drop_run, d);
 }
 
