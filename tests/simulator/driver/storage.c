@@ -72,7 +72,7 @@ static void check_after_cleanup(struct storage_run *s) {
 static void work(struct run *run, void *unused, int seconds) {
   struct storage_run *s = (struct storage_run *)run;
   struct rng rng = rng_stream(run->seed, "storage");
-  struct actor operators[OPERATORS];
+  struct actor operators[OPERATORS], reverser;
   draw_sizes(s, &rng);
   (void)printf("data: %d collections, %d documents in each, up to %d bytes, %d changes at once\n", s->collections,
                s->slots * STORAGE_WRITERS, s->largest_document, s->most_changes);
@@ -86,13 +86,17 @@ static void work(struct run *run, void *unused, int seconds) {
   operator_create_collections(&operators[0]);
   actor_init(&s->reader.actor, run, "reader", 0);
   if (sharded) constants_insert(&s->reader);
+  actor_init(&reverser, run, "reverser", 0);
+  replies_create_collection(&reverser);
   run_writers(s);
+  start(&reverser, replies_run, &reverser);
   if (sharded) start(&s->reader.actor, run_reader, &s->reader);
   for (int i = 0; i < OPERATORS; i++) start(&operators[i], run_operator, &operators[i]);
   rounds_disturb(run, run->seed, seconds, 0);
   atomic_store(&run->stop, true);
   if (rounds_interrupted() || !fleet_heal(&run->fleet, HEAL_MS)) return;
   join_writers(s);
+  (void)pthread_join(reverser.thread, NULL);
   if (sharded) (void)pthread_join(s->reader.actor.thread, NULL);
   for (int i = 0; i < OPERATORS; i++) (void)pthread_join(operators[i].thread, NULL);
   if (!sharded && !operator_restore_members(&operators[0])) return;

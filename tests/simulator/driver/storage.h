@@ -97,6 +97,12 @@ void constants_insert(struct writer *w);
 // Reads them from any member, without a read concern. The result must have each of them once, however stale it is.
 void constants_check(struct writer *w);
 
+// --- storage_replies.c ---
+
+void replies_create_collection(struct actor *a);
+// Checks rule F1 in a database of its own until the run stops. It is the routine of the actor's thread.
+void *replies_run(void *actor);
+
 // --- storage_operator.c ---
 
 void operator_create_collections(struct actor *a);

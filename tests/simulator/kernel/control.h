@@ -89,6 +89,7 @@ void endpoint_delay(struct endpoint *to, int64_t delay, bool resets_sender);
 // Works like endpoint_delay(), but the delay lasts until endpoint_release().
 void endpoint_hold(struct endpoint *to, bool resets_sender);
 void endpoint_release(struct endpoint *to);
+extern int overtaken_messages; // counts the delays and holds with `resets_sender`
 
 // --- observing ---
 

@@ -188,15 +188,19 @@ void link_hold(const struct machine *from, const struct machine *to, int64_t dur
   }
 }
 
+int overtaken_messages;
+
 void endpoint_delay(struct endpoint *to, int64_t delay, bool resets_sender) {
   to->delayed_until = now + delay;
   if (!resets_sender || to->peer->broken) return;
+  overtaken_messages++;
   break_endpoint(to->peer);
   send_segment(to, SEGMENT_RESET, NULL, 0)->arrival += delay + random_below(delay);
 }
 
 void endpoint_hold(struct endpoint *to, bool resets_sender) {
   to->held = true;
+  overtaken_messages += resets_sender;
   if (resets_sender) break_endpoint(to->peer);
 }
 

@@ -9,6 +9,9 @@
 // The situations that have no message, so that the driver or a probe must report them.
 enum noted_situation {
   SITUATION_WTIMEOUT,
+  SITUATION_EARLY_WRITE,
+  SITUATION_EARLY_COMMIT,
+  SITUATION_EARLY_DDL,
   SITUATION_LAST_SECONDARY,
   SITUATION_LAST_PRIMARY,
   SITUATION_REALISTIC_RECOVERY
