@@ -75,8 +75,10 @@ static bool commit_readers(struct request *r, struct error *err) {
   for (size_t i = 0; i < t->n; i++) {
     if (t->participants[i].wrote || t->participants[i].committed_read_only) continue;
     *err = c.errors[i];
-    // The participant has aborted, and the writes will never commit.
-    if (err->code == ERR_WriteConcernFailed && transaction_writers(t) > 0) err->code = ERR_NoSuchTransaction;
+    // The participant has aborted, and the writes will never commit. An internal transaction keeps the error, because the
+    // router would otherwise repeat it beyond the client's wtimeout.
+    if (err->code == ERR_WriteConcernFailed && transaction_writers(t) > 0 && t->for_client == NULL)
+      err->code = ERR_NoSuchTransaction;
     return false;
   }
   return true;
