@@ -5,6 +5,7 @@
 #include "common/node/concern_limit.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/diagnostics/system_profile.h"
+#include "common/node/final_reply.h"
 #include "common/node/internal.h"
 #include "common/repl/members/arbiter.h"
 #include "common/service/profiling/client.h"
@@ -71,7 +72,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (n->own->standalone && (!strncmp(r->command->name, "replSet", 7) || !strncmp(r->command->name, "_raft", 5)))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
   return fail_command_before(r, err) && maintenance_admit(r, err) && state_allows(n, r, err) &&
-         ddl_fence_admit(r, err) && transaction_enter(r, err);
+         final_reply_admit(r, err) && ddl_fence_admit(r, err) && transaction_enter(r, err);
 }
 
 // The code that decides about a label: the command's, else its write concern error's.

@@ -8,7 +8,6 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/service/logical_sessions.h"
-#include "common/node/final_reply.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/internal.h"
@@ -320,7 +319,6 @@ static bool enter_nested(struct request *r, struct error *err) {
 }
 
 bool transaction_enter(struct request *r, struct error *err) {
-  if (!final_reply_admit(r, err)) return false;
   if (!r->has_txn_number || r->command->flags & CMD_ENDS_TRANSACTION) return true;
   if (!r->autocommit_given) return end_older(r, err);
   if (!repl_in_office(request_node(r)->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
