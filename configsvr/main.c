@@ -3,6 +3,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/cluster_id.h"
 #include "common/repl/retire.h"
 #include "common/service/daemon.h"
 #include "common/store/change.h"
@@ -32,9 +33,23 @@ static bool touches_uuid(void *ctx, const struct change *c) {
   return false;
 }
 
+// Publishes the cluster's id, and whether the catalog has a shard. The last shard cannot be removed, so both are final
+// once a shard exists.
+static void publish_cluster(void *ctx) {
+  static bool has_shard;
+  struct config_server *cs = ctx;
+  bson_oid_t id;
+  if (has_shard || !cs->started || !setup_cluster_id(cs, &id)) return;
+  bson_t all = BSON_INITIALIZER;
+  has_shard = local_count(&cs->node, "config.shards", &all) > 0;
+  cluster_id_set(&id);
+  cluster_id_set_catalog_empty(!has_shard);
+}
+
 // Whatever changes the settings, command or plain write, wakes the balancer.
 static void applied(void *ctx, uint64_t index, const bson_t *entry) {
   struct config_server *cs = ctx;
+  publish_cluster(cs);
   if (!cs->started || !repl_in_office(cs->node.repl)) return;
   const struct collection *settings = store_collection(cs->node.store, "config.settings");
   if (!settings) return;
@@ -84,16 +99,18 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
   cs->loop = l;
   add_parameters(cs);
   shard_sets_init(cs);
-  struct node_options n = {.program = "configsvr",
-                           .options = o,
-                           .tables = tables,
-                           .hooks = {.ctx = cs, .validate = validate, .server_status = server_status},
-                           .repl_hooks = {.ctx = cs, .applied = applied, .role_changed = role_changed},
-                           .daemon = cs};
+  struct node_options n = {
+      .program = "configsvr",
+      .options = o,
+      .tables = tables,
+      .hooks = {.ctx = cs, .validate = validate, .server_status = server_status},
+      .repl_hooks = {.ctx = cs, .applied = applied, .role_changed = role_changed, .replaced = publish_cluster},
+      .daemon = cs};
   if (!node_start(op, &cs->node, l, &n, err) || !initial_root_start(&cs->node, err)) return false; // the process ends
   cs->balancer = balancer_new(l);
   cs->started = true;
   *state = cs;
+  publish_cluster(cs);
   if (repl_in_office(cs->node.repl)) setup_role_changed(cs, true, repl_term(cs->node.repl));
   return true;
 }

@@ -135,6 +135,8 @@ bool add_shards(struct operation *op, struct router *rt, const char *const *conn
     for (int tries = 0; !add_shard(op, rt, *shard, err); tries++) {
       if (tries % ADD_SHARD_LOG_EVERY == 0) {
         log_info("SHARDING", "Waiting until a shard can be added", "host:s error:e", *shard, err);
+        if (err->code == ERR_IllegalOperation)
+          start_note_write(op->arena, arena_printf(op->arena, "the config servers to add a shard. %s", err->message));
       }
       if (!op_sleep(op, ADD_SHARD_RETRY_MS, err)) return false;
     }

@@ -8,6 +8,7 @@
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/period.h"
+#include "common/net/remote/cluster_id.h"
 #include "shardd/peer.h"
 
 enum { KEEP_MS = 1000 };
@@ -44,6 +45,7 @@ void identity_applied(struct shard *sh, const bson_t *doc) {
   sh->name = string_new("%s", name);
   sh->config_string = string_new("%s", config);
   doc_oid(doc, "clusterId", &sh->cluster_id);
+  cluster_id_set(&sh->cluster_id);
   log_info("SHARDING", "initialized sharding components", "shardName:s configsvrConnectionString:s", name, config);
   event_signal(&sh->changed);
 }

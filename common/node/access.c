@@ -1,6 +1,7 @@
 // What surrounds every command on a collection: version check, write concern, and namespaces that are
 // refused.
 #include "common/net/loop/concern_state.h"
+#include "common/net/remote/cluster_id.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 
@@ -46,6 +47,9 @@ bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, 
   h->node = request_node(r);
   h->access.ns = arena_strdup(a, ns);
   *out = &h->access;
+  // A router would take the missing databases for empty ones.
+  if (cluster_id_catalog_is_replaced() && !strcmp(ns, "config.databases"))
+    return error_set(err, ERR_ShardingStateNotInitialized, CATALOG_REPLACED_TEXT);
   if (!enter_hooks(r, a, h, write, err)) return false;
   if (!r->transaction && r->read_level != LEVEL_SNAPSHOT) return true;
   h->access.view = r->transaction ? transaction_view(r->transaction, r, err)

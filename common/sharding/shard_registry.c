@@ -67,6 +67,8 @@ static bool watch(struct shard_registry *g, const struct shard_type *s, struct e
 
 // Takes over what was read.
 static bool adopt(struct shard_registry *g, const bson_t **docs, size_t n, struct error *err) {
+  // Until a router has seen a shard, it follows any config servers, because they may be an empty replacement.
+  if (n) replica_set_adopt_cluster(g->config);
   struct arena *a = arena_new();
   struct shard_type *shards = arena_alloc(a, n * sizeof *shards);
   for (size_t i = 0; i < n; i++) {

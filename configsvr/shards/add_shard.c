@@ -11,6 +11,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/cluster_id.h"
 #include "common/node/rw_defaults.h"
 #include "common/repl/members/arbiter.h"
 #include "configsvr/balancer/balancer.h"
@@ -51,7 +52,9 @@ static bool say_hello(struct operation *op, struct config_server *cs, const char
                       struct error *err) {
   bson_t *hello = arena_bson(op->arena);
   bson_append_int32(hello, "hello", -1, 1);
-  return call(op, cs, host, hello, reply, err);
+  cluster_id_append(hello);
+  struct remote_command cmd = {.db = "admin", .body = hello, .timeout_ms = CALL_TIMEOUT_MS, .probe = true};
+  return remote_call(op, cs->node.remotes, host, &cmd, reply, err);
 }
 
 // The primary's hello: from one of the hosts given, or from the primary that one of them names.
@@ -98,6 +101,11 @@ static bool await_primary(struct operation *op, struct config_server *cs, struct
     if (loop_now_ms(op->loop) >= deadline || !op_sleep(op, PRIMARY_POLL_MS, err)) return false;
   }
   *err = (struct error){0};
+  if (cluster_id_match(cluster_id_own(), cluster_id_read(hello)) == CLUSTER_FOREIGN)
+    return error_set(err, ERR_IllegalOperation,
+                     "Cannot add %s, because it is a shard of another cluster. If the config servers have lost their "
+                     "data, restore them. Otherwise, the shard's data directories must be emptied first",
+                     x->set.text);
   return check_default_concern(cs, op->arena, x, hello, err);
 }
 

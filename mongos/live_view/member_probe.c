@@ -108,6 +108,25 @@ static void follow_config(struct operation *op, struct member_watch *m, const bs
   m->config = bson_copy(&config);
 }
 
+// Returns true if all members of the set reply, and none has a configuration or a cluster id.
+static bool set_is_empty(const struct member_watch *m) {
+  for (const struct member_watch *p = m->list->first; p; p = p->next)
+    if (p->wanted && !strcmp(p->set, m->set) && (!p->replies || p->status || p->match != CLUSTER_MISSING)) return false;
+  return true;
+}
+
+// Discards the state of a member that belongs to another set, so that the view does not follow that set's hosts.
+static void check_cluster(struct member_watch *m) {
+  m->match = cluster_id_match(cluster_id_own(), cluster_id_read(m->faults));
+  if (cluster_id_reports_replaced(m->faults)) m->match = CLUSTER_FOREIGN;
+  m->mismatched = m->match == CLUSTER_FOREIGN || (m->match == CLUSTER_MISSING && (is_primary(m) || set_is_empty(m)));
+  if (!m->mismatched) return;
+  m->role = "other";
+  bson_destroy(m->status);
+  bson_destroy(m->config);
+  m->status = m->config = NULL;
+}
+
 void member_probe(struct operation *op, struct member_watch *m) {
   const char *failure = "unreachable";
   int64_t began_ms = loop_now_ms(op->loop), began_wall_ms = clock_wall_ms();
@@ -131,7 +150,8 @@ void member_probe(struct operation *op, struct member_watch *m) {
   bson_destroy(m->status);
   m->status = has_state ? bson_copy(status) : NULL;
   m->status_ms = ended_ms;
-  m->lag_seconds = has_state && !is_primary(m) ? measure_lag(op, m) : 0;
+  check_cluster(m);
+  m->lag_seconds = m->status && !is_primary(m) ? measure_lag(op, m) : 0;
 }
 
 // --- the event ---
@@ -209,6 +229,12 @@ void member_tell(struct member_watch *m) {
                (long long)own_row(m->status).elected_ms);
   if (!m->replies || !strcmp(m->role, "cut off")) buf_printf(&text, ",\"answered\":%lld", (long long)m->answered_ms);
   if (seen) buf_printf(&text, ",\"peersSee\":\"%s\"", seen);
+  if (m->replies && m->mismatched) {
+    __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+    const char *set = strcmp(m->set, "config") ? m->set : replica_set_name(m->view->rt->config);
+    buf_printf(&text, ",\"mismatch\":");
+    json_text(&text, cluster_mismatch_text(a, m->match, set, m->host));
+  }
   faults_add_fields(&text, m->faults);
   view_tell_state(m->view, "member", &text, &m->told);
 }

@@ -2,6 +2,7 @@
 #ifndef SHARDLET_MONGOS_LIVE_VIEW_MEMBER_PROBE_H
 #define SHARDLET_MONGOS_LIVE_VIEW_MEMBER_PROBE_H
 
+#include "common/net/remote/cluster_id.h"
 #include "mongos/live_view/daemons.h"
 
 // It owns its strings and documents. The times are in loop_now_ms() time, unless a comment says otherwise.
@@ -20,6 +21,8 @@ struct member_watch {
   int64_t answered_ms;     // the wall time of its last reply while it was on the network
   int64_t doubted_ms;      // the start of its transition (see member_is_in_transition()), or 0
   int64_t lag_seconds;
+  enum cluster_match match; // in its last reply
+  bool mismatched;          // its last reply shows that it does not belong to this cluster
   struct last_event told;
   struct member_watch *next;
 };

@@ -26,7 +26,7 @@ static void choose_catalog_host(const struct member_list *l, struct view_survey 
   for (const struct member_watch *m = l->first; m; m = m->next) {
     if (!m->wanted || strcmp(m->set, "config") != 0) continue;
     all_probed &= m->role != NULL;
-    if (m->replies && m->status && member_is_better_informed(m, best)) best = m;
+    if (m->replies && m->status && m->match == CLUSTER_ACCEPTED && member_is_better_informed(m, best)) best = m;
   }
   bson_free(s->catalog_host);
   s->catalog_host = best ? bson_strdup(best->host) : NULL;

@@ -3,6 +3,7 @@
 #define SHARDLET_NET_CHANNEL_H
 
 #include "common/base/buf.h"
+#include "common/net/remote/cluster_id.h"
 #include "common/net/server/frame.h"
 #include "common/net/loop/operation.h"
 
@@ -30,6 +31,7 @@ struct channel {
   int32_t last_id;
   int32_t fail_code; // 0 = usable
   const char *fail_text;
+  struct cluster_id cluster; // of the other side
 
   // Raw bytes once on_data is set. A channel without a reader that waits reports its failure here as well (NULL: to
   // nobody).

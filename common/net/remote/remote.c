@@ -100,6 +100,35 @@ static void sweep_if_due(struct remotes *r) {
 
 // --- a call ---
 
+// Sends the hello with this process's cluster id, and records the other side's id.
+static bool exchange_ids(struct operation *op, struct remotes *r, struct channel *c, bson_t *hello, int64_t until_ms,
+                         struct error *err) {
+  struct remote_command cmd = {.db = "admin", .body = hello};
+  const bson_t *reply = NULL;
+  bool sent;
+  cluster_id_append(hello);
+  if (!exchange(op, r, c, &cmd, until_ms, &sent, &reply, err) || !reply_check(reply, op->arena, err)) return false;
+  c->cluster = cluster_id_read(reply);
+  return true;
+}
+
+// Fails if the command must not reach the daemon on this connection. The monitor's check is not sufficient, because
+// each new connection to an address can lead to another process.
+static bool check_cluster(struct operation *op, struct remotes *r, struct channel *c, const struct remote_command *cmd,
+                          int64_t until_ms, struct error *err) {
+  enum cluster_match match = cluster_id_match(cluster_id_own(), c->cluster);
+  if (match == CLUSTER_ACCEPTED || cmd->probe || doc_has(cmd->body, "_isSelf")) return true;
+  if (match == CLUSTER_MISSING) { // The daemon may have received an id since the handshake.
+    bson_t *hello = arena_bson(op->arena);
+    BSON_APPEND_INT32(hello, "hello", 1);
+    if (!exchange_ids(op, r, c, hello, until_ms, err)) return false;
+    match = cluster_id_match(cluster_id_own(), c->cluster);
+  }
+  if (match == CLUSTER_FOREIGN) return error_set(err, ERR_HostUnreachable, "the host belongs to another cluster");
+  return match == CLUSTER_ACCEPTED || !cmd->needs_cluster_id ||
+         error_set(err, ERR_HostUnreachable, "the host has no cluster id, so it may have lost its data");
+}
+
 // The first command on a new connection: tells the other side who calls.
 static bool shake_hands(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
                         struct error *err) {
@@ -107,9 +136,7 @@ static bool shake_hands(struct operation *op, struct remotes *r, struct channel 
       BCON_NEW("hello", BCON_INT32(1), "client", "{", "application", "{", "name", BCON_UTF8(r->app_name), "}", "driver",
                "{", "name", "shardlet", "version", BCON_UTF8(shardlet_own_version), "}", "os", "{", "type", "Linux",
                "}", "}", "internalClient", "{", "minWireVersion", BCON_INT32(0), "maxWireVersion", BCON_INT32(25), "}");
-  struct remote_command cmd = {.db = "admin", .body = hello};
-  const bson_t *reply = NULL;
-  bool sent, ok = exchange(op, r, c, &cmd, until_ms, &sent, &reply, err) && reply_check(reply, op->arena, err);
+  bool ok = exchange_ids(op, r, c, hello, until_ms, err);
   bson_destroy(hello);
   return ok;
 }
@@ -178,8 +205,9 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
     struct channel *c = check_out(op, r, p, host, until_ms, patient, &fresh, err);
     if (!c) return wait_failed(op, err, "a connection to %s", host);
     c->patient = patient;
-    bool ok = exchange(op, r, c, cmd, until_ms, sent, reply, err);
-    pool_check_in(p, c, ok);
+    bool ok = check_cluster(op, r, c, cmd, until_ms, err) && exchange(op, r, c, cmd, until_ms, sent, reply, err);
+    // The address must be resolved again if it may have led to the wrong process.
+    pool_check_in(p, c, ok && cluster_id_match(cluster_id_own(), c->cluster) == CLUSTER_ACCEPTED);
     if (ok) break;
     if (!*sent && !fresh && attempt == 0 && op_check(op, NULL)) {
       pool_close_idle(p); // one of them was dead, so they all may be: the next one is new

@@ -25,13 +25,16 @@ struct remote_command {
   // The call carries a client's request, and realisticFailures is set. If the host stops answering after the call has
   // started, the call keeps waiting.
   bool for_client;
-  bool *may_have_run; // NULL, or set by the call: false when surely nothing of the command reached the other side
+  bool needs_cluster_id; // the host must have this process's cluster id, even if it belongs to no other cluster
+  bool *may_have_run;    // NULL, or set by the call: false when surely nothing of the command reached the other side
 };
 
 // Sends and waits. false: no usable answer. err tells transport failures (error_is_network(), *reply NULL: the command
 // may or may not have run, see may_have_run) from the other side's ok:0 (*reply is the whole reply). *reply is a view
 // allocated from op->arena. A dead pooled connection that fails before anything was written is replaced silently, once.
 // A call that is given up (deadline, kill) closes its connection, which ends the command on the other side.
+// If the host belongs to another cluster (cluster_id.h), only probes and _isSelf are sent. Other calls fail with
+// HostUnreachable.
 bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
                  const bson_t **reply, struct error *err);
 

@@ -108,13 +108,20 @@ static bool hold(struct operation *op, struct member *m) {
   BSON_APPEND_INT32(hello, "hello", 1);
   BSON_APPEND_DOCUMENT(hello, "topologyVersion", m->topology);
   BSON_APPEND_INT32(hello, "maxAwaitTimeMS", AWAIT_MS);
+  cluster_id_append(hello);
   struct remote_command cmd = {.db = "admin", .body = hello, .timeout_ms = AWAIT_MS + GRACE_MS, .probe = true};
   const bson_t *reply = NULL;
   struct error err = {0};
   bool ok = remote_call(op, s->remotes, m->host, &cmd, &reply, &err);
   if (op->killed) return false;
   if (ok) {
-    member_take_hello(m, reply, -1);
+    // The wrong process may have held the hello while the member returned, so only a new hello can reject the member.
+    if (m->match == CLUSTER_ACCEPTED &&
+        cluster_id_match(cluster_id_own(), cluster_id_read(reply)) != CLUSTER_ACCEPTED) {
+      member_look(m);
+    } else {
+      member_take_hello(m, reply, -1);
+    }
     return op_sleep(op, BETWEEN_MS, &err); // whatever it answers, and however soon
   }
   bson_destroy(m->topology);
@@ -256,8 +263,12 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
   bson_destroy(m->tags);
   m->tags = doc_doc(hello, "tags", &tags) ? bson_copy(&tags) : NULL;
   enum member_kind before = m->kind;
-  if (!set_name || strcmp(set_name, s->name) != 0) {
+  member_check_cluster(m, hello);
+  if (!set_name || strcmp(set_name, s->name) != 0 || m->match == CLUSTER_FOREIGN) {
     set_kind(m, KIND_OTHER);
+  } else if (m->match == CLUSTER_MISSING) {
+    set_kind(m, KIND_OTHER);
+    if (!m->claims_primary && !replica_set_primary(s)) add_named_members(s, hello); // It may be a new member.
   } else if (doc_bool(hello, "isWritablePrimary", doc_bool(hello, "ismaster", false))) {
     set_kind(m, newest_election(s, hello) ? KIND_PRIMARY : KIND_UNKNOWN);
     if (m->kind == KIND_PRIMARY) {
@@ -296,6 +307,7 @@ static void ask(struct operation *op, struct member *m) {
   struct replica_set *s = m->set;
   bson_t *hello = arena_bson(op->arena);
   BSON_APPEND_INT32(hello, "hello", 1);
+  cluster_id_append(hello);
   int64_t timeout_ms = m->replaced ? REPLACED_TIMEOUT_MS : HELLO_TIMEOUT_MS;
   struct remote_command cmd = {.db = "admin", .body = hello, .timeout_ms = timeout_ms, .probe = true};
   const bson_t *reply = NULL;
@@ -344,6 +356,7 @@ static int64_t back_off_ms(const struct member *m) {
 }
 
 static int64_t interval_ms(const struct member *m) {
+  if (m->set->waiting && m->match != CLUSTER_ACCEPTED) return BACK_OFF_MAX_MS; // Each hello needs a new connection.
   if (m->set->waiting) return m->down_since_ms ? 0 : WANTED_INTERVAL_MS; // the back-off alone paces the first case
   if (m->kind == KIND_UNKNOWN || m->kind == KIND_OTHER) return UNKNOWN_INTERVAL_MS;
   return remotes_waiting(m->set->remotes, m->host) ? BUSY_INTERVAL_MS : INTERVAL_MS;

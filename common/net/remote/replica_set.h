@@ -33,12 +33,18 @@ const char *replica_set_primary(const struct replica_set *s); // NULL = unknown 
 // Whether a member that serves data answered when asked last. Waits while none has and some were never asked: of those
 // nothing is known yet. false also when the operation ends.
 bool replica_set_answers(struct operation *op, struct replica_set *s);
+// Returns a suffix for an error message if the set has lost its data or an address leads to another cluster, and "" otherwise.
+const char *replica_set_cause(struct arena *a, const struct replica_set *s);
+// Makes a process without a cluster id take the id of this set, now or as soon as the set reports it (cluster_id.h).
+void replica_set_adopt_cluster(struct replica_set *s);
 bool replica_set_parse(struct arena *a, const char *connection_string, const char **name, const char ***hosts,
                        size_t *n, struct error *err);
 
 // Selects a member. Waits for a suitable one for replica_set_search_ms(), or until the operation's deadline.
 // Fails with FailedToSatisfyReadPreference (133) if there is none. `preference` is the $readPreference document, or NULL
 // for the primary. *host stays valid for the operation.
+// If another set has taken the set's place, the search ends early. If that set has no cluster id, a router's search for
+// a shard fails with ShardingStateNotInitialized (203), as on MongoDB.
 bool replica_set_select(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
                         const char **host, struct error *err);
 // Allows replica_set_select_fallback() to choose a secondary. The owner of the set must tolerate stale data.

@@ -2,6 +2,7 @@
 #ifndef SHARDLET_NET_REPLICA_SET_INTERNAL_H
 #define SHARDLET_NET_REPLICA_SET_INTERNAL_H
 
+#include "common/net/remote/cluster_id.h"
 #include "common/net/remote/replica_set.h"
 
 enum member_kind { KIND_UNKNOWN, KIND_PRIMARY, KIND_SECONDARY, KIND_OTHER };
@@ -26,6 +27,10 @@ struct member {
   struct event look;
   struct replica_set *set;
   struct member *next;
+
+  // These fields describe its last hello, and they belong to replica_set_cluster.c.
+  enum cluster_match match;
+  bool claims_primary, configured;
 };
 
 struct replica_set {
@@ -44,6 +49,11 @@ struct replica_set {
   int64_t primary_lost_ms; // loop time at which a primary was last lost, or at which monitoring started
   uint8_t election[12];    // the greatest electionId of a primary that was seen
 
+  // These fields belong to replica_set_cluster.c.
+  struct cluster_id cluster; // as its accepted members report it
+  bool defines_cluster;      // see replica_set_adopt_cluster()
+  bool mismatch_logged;
+
   // These fields belong to replica_sets_get().
   uint64_t topology_time;
   struct replica_set *former; // the shard's previous monitor, or NULL
@@ -52,5 +62,10 @@ struct replica_set {
 void member_look(struct member *m);                                             // asks it again at once
 void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us); // took_us < 0: it was held there
 void replica_set_unref(struct replica_set *s);
+
+// Sets m->match from a hello, and logs a mismatch.
+void member_check_cluster(struct member *m, const bson_t *hello);
+// Returns the kind of mismatch if the set's addresses lead to another set and none of its own members replies.
+enum cluster_match replica_set_match(const struct replica_set *s);
 
 #endif

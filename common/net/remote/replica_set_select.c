@@ -11,6 +11,7 @@
 
 enum {
   FALLBACK_MS = 2500, // longer than an election with the default electionTimeoutMillis
+  MISMATCH_MS = 500,  // limits a search if the set was replaced; the monitor checks that again meanwhile
   LATENCY_WINDOW_MS = 15,
   HEARTBEAT_MS = 10000, // what staleness is reckoned with
   MAX_ATTEMPTS = 4,     // the first and three retries
@@ -133,22 +134,27 @@ static bool try_select(struct operation *op, const struct replica_set *s, struct
   return true;
 }
 
+// Reports a failed search. Shards and config servers always get the error of an unreachable set, so that their coordinators wait for the right set to return.
+static bool fail_search(struct operation *op, const struct replica_set *s, enum read_mode mode, struct error *err) {
+  bool uninitialized = replica_set_match(s) == CLUSTER_MISSING && cluster_id_is_adopted() && !s->defines_cluster;
+  return error_set(err, uninitialized ? ERR_ShardingStateNotInitialized : ERR_FailedToSatisfyReadPreference,
+                   "Could not find host matching read preference { mode: \"%s\" } for set %s%s", mode_name(mode),
+                   s->name, replica_set_cause(op->arena, s));
+}
+
 static bool await_member(struct operation *op, struct replica_set *s, struct selection *x, struct error *err) {
-  int64_t give_up = loop_now_ms(op->loop) + replica_set_search_ms();
+  int64_t began_ms = loop_now_ms(op->loop);
   do {
-    int64_t left = give_up - loop_now_ms(op->loop);
-    if (left <= 0) {
-      return error_set(err, ERR_FailedToSatisfyReadPreference,
-                       "Could not find host matching read preference { mode: \"%s\" } for set %s", mode_name(x->mode),
-                       s->name);
-    }
+    int64_t limit_ms = replica_set_match(s) == CLUSTER_ACCEPTED ? replica_set_search_ms() : MISMATCH_MS;
+    int64_t left = began_ms + limit_ms - loop_now_ms(op->loop);
+    if (left <= 0) return fail_search(op, s, x->mode, err);
     bool timed_out;
     if (!event_wait_for(op, &s->changed, left, &timed_out, err) && !timed_out)
-      return wait_failed(op, err, "%s of replica set %s", x->mode == READ_PRIMARY ? "a primary" : "a suitable member",
-                         s->name);
+      return wait_failed(op, err, "%s of replica set %s%s", x->mode == READ_PRIMARY ? "a primary" : "a suitable member",
+                         s->name, replica_set_cause(op->arena, s));
     if (s->closing) return error_set(err, ERR_ShutdownInProgress, "the replica set is no longer watched");
     if (x->optional && !replica_set_answers(op, s))
-      return error_set(err, ERR_HostUnreachable, "no member of %s answers", s->name);
+      return error_set(err, ERR_HostUnreachable, "no member of %s answers%s", s->name, replica_set_cause(op->arena, s));
   } while (!try_select(op, s, x));
   return true;
 }
@@ -186,7 +192,9 @@ bool replica_set_select_fallback(struct operation *op, struct replica_set *s, co
 
 bool replica_set_call_host(struct operation *op, struct replica_set *s, const char *host,
                            const struct remote_command *cmd, const bson_t **reply, struct error *err) {
-  if (remote_call(op, s->remotes, host, cmd, reply, err)) return true;
+  struct remote_command sent = *cmd;
+  sent.needs_cluster_id = true;
+  if (remote_call(op, s->remotes, host, &sent, reply, err)) return true;
   if (!op->killed) replica_set_report(s, host, err);
   return false;
 }
@@ -210,15 +218,16 @@ static const char outcome_field[] = "outcomeUnknown";
 // Reports that an earlier attempt, which failed with `unknown`, may have run before the search for a member failed with
 // *err. A daemon takes error 133 to mean that nothing was done, so it gets the earlier error. A client gets MongoDB's
 // code with a warning.
-static void report_unknown_outcome(struct arena *a, const struct remote_command *cmd, const struct error *unknown,
-                                   struct error *err) {
+static void report_unknown_outcome(struct arena *a, const struct replica_set *s, const struct remote_command *cmd,
+                                   const struct error *unknown, struct error *err) {
   if (!cmd->for_client) {
-    *err = *unknown;
+    (void)error_set(err, unknown->code, "%s%s", unknown->message, replica_set_cause(a, s));
+    err->extra = unknown->extra;
     return;
   }
   struct error search = *err;
-  (void)error_set(err, search.code, "%s; an earlier attempt may have taken effect :: caused by :: %s", search.message,
-                  unknown->message);
+  (void)error_set(err, ERR_FailedToSatisfyReadPreference,
+                  "%s; an earlier attempt may have taken effect :: caused by :: %s", search.message, unknown->message);
   bson_t *extra = arena_bson(a);
   BSON_APPEND_BOOL(extra, outcome_field, true);
   err->extra = extra;
@@ -236,6 +245,7 @@ bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mod
   struct error unknown; // what ended an attempt that may have been carried out
   unknown.code = 0;     // and not its kilobyte of text, with every call
   int64_t patience_ends = loop_now_ms(op->loop) + HANDOVER_MS + failover_time_ms, pause = HANDOVER_PAUSE_MS;
+  sent.needs_cluster_id = true;
   sent.movable = idempotent && mode != READ_PRIMARY;
   if (!sent.may_have_run) sent.may_have_run = &may_have_run;
   for (int attempt = 1;; attempt++) {
@@ -245,8 +255,8 @@ bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mod
     bool selected = select_member(op, s, &x, err);
     *host = x.host;
     if (!selected) {
-      if (err->code == ERR_FailedToSatisfyReadPreference && unknown.code)
-        report_unknown_outcome(op->arena, cmd, &unknown, err);
+      bool not_found = err->code == ERR_FailedToSatisfyReadPreference || err->code == ERR_ShardingStateNotInitialized;
+      if (not_found && unknown.code) report_unknown_outcome(op->arena, s, cmd, &unknown, err);
       return false;
     }
     if (remote_call(op, s->remotes, *host, &sent, reply, err)) return true;

@@ -8,6 +8,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/cluster_id.h"
 #include "common/node/internal.h"
 
 enum { MAX_WIRE_VERSION = 25, SESSION_TIMEOUT_MINUTES = 30, CONFIG_SERVER_MODE = 2 };
@@ -43,6 +44,7 @@ void node_topology_check(struct node *n) {
   bson_t now = BSON_INITIALIZER, *kept = n->own->hello;
   bson_t all = BSON_INITIALIZER;
   repl_hello(n->repl, &all);
+  cluster_id_append(&all);
   bson_copy_to_excluding_noinit(&all, &now, "lastWrite", NULL);
   bson_destroy(&all);
   if (kept && bson_equal(kept, &now)) {
@@ -65,6 +67,9 @@ bool hello_run(struct request *r, bson_t *reply, struct error *err) {
   else
     repl_hello(n->repl, reply);
   topology_append(&n->own->topology, reply);
+  struct cluster_id caller = cluster_id_read(r->body);
+  cluster_id_note_caller(caller);
+  if (caller.state != CLUSTER_UNREPORTED) cluster_id_append(reply);
   append_old_name(r, reply);
   if (!strcmp(n->program, "configsvr")) BSON_APPEND_INT32(reply, "configsvr", CONFIG_SERVER_MODE);
   if (doc_bool(r->body, "helloOk", false)) BSON_APPEND_BOOL(reply, "helloOk", true);

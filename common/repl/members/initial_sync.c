@@ -156,6 +156,8 @@ static bool begin(struct operation *op, struct repl *r, struct error *err) {
   BSON_APPEND_UTF8(&body, "set", r->set_name);
   BSON_APPEND_INT64(&body, "id", (int64_t)r->id);
   BSON_APPEND_INT32(&body, "format", STORE_FORMAT);
+  bson_oid_t set;
+  if (config_set_id(r->config, &set)) BSON_APPEND_OID(&body, "replicaSetId", &set);
   bool ok = ask(op, r, &body, BEGIN_MS, &reply, err) && take_begin(r->sync, reply, err);
   bson_destroy(&body);
   if (ok && store_free_bytes(r->store) < (uint64_t)r->sync->total)

@@ -6,6 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/cluster_id.h"
 #include "common/service/faults/cut_state.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/service/faults/holds.h"
@@ -133,6 +134,7 @@ static bool state_command(struct request *r, bson_t *reply, struct error *err) {
   hold_append_state(r->op->loop, hold);
   BCON_APPEND(reply, "delayMs", BCON_INT64(delay_ms), "lagMs", BCON_INT64(lag_ms), "hold", BCON_DOCUMENT(hold));
   cut_append_state(r->op, reply);
+  cluster_id_append(reply);
   BCON_APPEND(reply, "pid", BCON_INT64(getpid()), "hostname", BCON_UTF8(own_hostname(r->op->arena)));
   return true;
 }

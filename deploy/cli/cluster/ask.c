@@ -183,6 +183,9 @@ static void print_status(struct arena *a, const bson_t *answer) {
     (void)printf("  %-8s %-11s %-17s not started by the launcher\n", doc_str(&one, "set", ""),
                  doc_str(&one, "state", ""), text_plain(a, doc_str(&one, "host", "")));
   if (doc_doc(answer, "hold", &one)) (void)printf("\n%s\n", text_plain(a, cluster_hold_text(a, &one)));
+  const char *note;
+  for (struct array_reader notes = array_at(answer, "notes"); array_next_str(&notes, &note);)
+    (void)printf("\n%s\n", text_plain(a, note));
 }
 
 int ask_status(const char *name, struct command_line *line) {

@@ -4,6 +4,7 @@
 
 #include <sys/types.h>
 
+#include "common/net/remote/cluster_id.h"
 #include "common/net/remote/remote.h"
 #include "common/service/control/election.h"
 #include "deploy/cli/cluster/settings.h"
@@ -31,6 +32,8 @@ struct member {
   bool external;         // a user has started it and added it to the set, so it has no pid
   int64_t term;          // in its last hello, or 0 if it was not the primary
   bool silent;           // of an external member: it did not reply to the last hello
+
+  struct cluster_id cluster; // in its reply to the last hello
 };
 
 struct client; // control.c
@@ -46,6 +49,7 @@ struct set {
   struct election outcome; // of the last fault or repair
   const char *progress;    // the last event of remove-shard, or NULL
   bool removed;            // the shard was removed from the cluster
+  bool registered;         // config.shards listed the set when the launcher last read it
   int64_t config_version;  // of the newest configuration that the launcher has read
   struct member *external; // the members of that configuration that the launcher did not start
   size_t n_external;

@@ -4,6 +4,7 @@
 
 #include "common/bson/doc_array.h"
 #include "common/service/control/requests.h"
+#include "deploy/cli/cluster/cluster_ids.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
 
@@ -48,6 +49,19 @@ static void append_hold(const struct survey *s, bson_t *reply) {
   if (!bson_empty(best)) BSON_APPEND_DOCUMENT(reply, "hold", best);
 }
 
+// Appends a note for each set that does not belong to the cluster. Returns false if there is such a set.
+static bool append_mismatches(struct operation *op, struct fleet *f, bson_t *reply) {
+  struct bson_array notes = {.bson = arena_bson(op->arena)};
+  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
+    if (!set_mismatch_text(op->arena, set)) continue;
+    (void)fleet_look(op, f, set); // The shard may have been added since the last look.
+    const char *text = set_mismatch_text(op->arena, set);
+    if (text) bson_array_add_str(&notes, text);
+  }
+  if (notes.n) BSON_APPEND_ARRAY(reply, "notes", notes.bson);
+  return !notes.n;
+}
+
 void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
   const struct roster *r = fleet_look(op, f, NULL);
   struct survey s = {r, arena_alloc(op->arena, r->all.n * sizeof *s.faults)};
@@ -65,5 +79,6 @@ void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
               BCON_ARRAY(own.bson));
   if (external.n) BSON_APPEND_ARRAY(reply, "externalMembers", external.bson);
   append_hold(&s, reply);
+  healthy &= append_mismatches(op, f, reply);
   BSON_APPEND_BOOL(reply, "healthy", healthy);
 }

@@ -11,6 +11,7 @@
 #include "deploy/cli/cluster/balancing.h"
 #include "deploy/cli/cluster/change_check.h"
 #include "deploy/cli/cluster/checks.h"
+#include "deploy/cli/cluster/cluster_ids.h"
 #include "deploy/cli/cluster/control.h"
 #include "deploy/cli/cluster/demo.h"
 #include "deploy/cli/cluster/diagnostics.h"
@@ -276,20 +277,26 @@ static bool configure(struct operation *op, struct fleet *f, const bson_t **in_f
   if (!f->config_is_read_only && !f->routers_wait)
     return balancing_set_chunk_size(op, f, err) && router_configure(op, f, in_force, err);
   if (!f->settings.chunk_mb && !f->settings.configure) return true;
+  const char *reason = set_mismatch_text(op->arena, f->sets);
+  if (!reason) reason = check_set_now(op, f->sets, &cause) ? "The routers cannot start yet." : cause.message;
   return error_set(err, ERR_OperationFailed,
                    "%s Start the cluster without --chunkSize and the options of sharding tests, and repair it first.",
-                   check_set_now(op, f->sets, &cause) ? "The routers cannot start yet." : cause.message);
+                   reason);
 }
 
-static void warn_of_lost_majorities(struct operation *op, struct fleet *f) {
+static void warn_of_damaged_sets(struct operation *op, struct fleet *f) {
   const struct roster *r = fleet_look(op, f, NULL);
   struct error cause;
-  for (const struct set *set = f->sets; set < fleet_router(f)->set; set++) {
+  if (!f->settings.first) (void)membership_follow_shards(op, f);
+  for (struct set *set = f->sets; set < fleet_router(f)->set; set++) {
+    const char *mismatch = set_mismatch_text(op->arena, set);
+    if (mismatch) (void)fprintf(stderr, "Warning: %s\n", mismatch);
     if (set->removed || check_electable(r, set, &cause)) continue;
     (void)fprintf(stderr, "Warning: %s Start the missing members, or remove them with a forced reconfiguration.\n",
                   cause.message);
   }
-  if (f->routers_wait) (void)fprintf(stderr, "Warning: The routers will start when cfg has a primary.\n");
+  if (f->routers_wait)
+    (void)fprintf(stderr, "Warning: The routers will start when %s.\n", routers_wait_text(op->arena, f));
 }
 
 // Starts the shards that were skipped as removed, if the config servers list them again or cannot be asked.
@@ -318,7 +325,7 @@ static void start(struct operation *op, void *arg) {
       configure(op, f, &in_force, &err)) {
     if (f->stopping) return;
     f->up = true;
-    warn_of_lost_majorities(op, f);
+    warn_of_damaged_sets(op, f);
     if (f->settings.json)
       describe_as_json(op, f);
     else

@@ -19,6 +19,7 @@ static const bson_t *hello(struct operation *op, struct fleet *f, const struct m
   struct error err;
   const bson_t *reply = NULL;
   bson_append_int32(&body, "hello", -1, 1);
+  cluster_id_append(&body);
   struct remote_command cmd = {.db = "admin", .body = &body, .timeout_ms = HELLO_MS, .probe = true};
   bool ok = remote_call(op, f->remotes, m->host, &cmd, &reply, &err);
   bson_destroy(&body);
@@ -68,8 +69,9 @@ static int64_t term_of(const bson_t *hello) {
 
 const char *member_state(struct operation *op, struct member *m) {
   const char *condition = process_condition(m);
+  const bson_t *reply = condition ? NULL : hello(op, m->set->fleet, m);
+  m->cluster = reply ? cluster_id_read(reply) : (struct cluster_id){0};
   if (condition) return condition;
-  const bson_t *reply = hello(op, m->set->fleet, m);
   if (reply && m->external && strcmp(doc_str(reply, "setName", m->set->name), m->set->name) != 0) reply = NULL;
   m->silent = !reply;
   if (!reply) return m->external ? "unreachable" : m->stop_signal ? "stopping" : "starting";

@@ -164,7 +164,9 @@ bool membership_follow_shards(struct operation *op, struct fleet *f) {
   const bson_t *removed, *current;
   if (!config || !member_reachable(config)) return false;
   if (!read_all(op, config, "removedShards", &removed) || !read_all(op, config, "shards", &current)) return false;
-  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++)
-    membership_mark_shard(set, lists_set(removed, set) && !lists_set(current, set));
+  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
+    set->registered = lists_set(current, set);
+    membership_mark_shard(set, lists_set(removed, set) && !set->registered);
+  }
   return true;
 }

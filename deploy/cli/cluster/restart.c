@@ -1,6 +1,7 @@
 #include "deploy/cli/cluster/restart.h"
 
 #include "common/base/clock.h"
+#include "deploy/cli/cluster/cluster_ids.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/leaders.h"
@@ -22,6 +23,30 @@ static bool has_visible(const struct roster *r, const char *state) {
   return false;
 }
 
+static bool awaits_cluster_id(struct fleet *f) {
+  bool lacks_id = false;
+  for (struct member *m = NULL; (m = fleet_next(f, m, f->sets));) {
+    if (m->cluster.state == CLUSTER_KNOWN) return false;
+    lacks_id |= m->cluster.state == CLUSTER_NONE && !m->removed;
+  }
+  return lacks_id && !f->config_is_read_only;
+}
+
+// Returns true if the config servers and the shards belong to the same cluster. Emptied config servers have no id until
+// their first election, so this function waits for it.
+static bool config_fits_shards(struct operation *op, struct fleet *f) {
+  int64_t until_ms = loop_now_ms(op->loop) + election_limit_ms(membership_failover_ms(f->sets));
+  while (awaits_cluster_id(f) && loop_now_ms(op->loop) < until_ms && op_sleep(op, LOOK_AGAIN_MS, NULL))
+    (void)fleet_look(op, f, f->sets);
+  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++)
+    if (set_is_shard(set)) (void)fleet_look(op, f, set);
+  return !set_mismatch_text(op->arena, f->sets);
+}
+
+const char *routers_wait_text(struct arena *a, struct fleet *f) {
+  return set_mismatch_text(a, f->sets) ? "cfg has been restored" : "cfg has a primary";
+}
+
 // A member becomes a secondary soon after its start, unless it has crashed. It then needs a primary to recover.
 // The configuration does not prove that an election succeeds, because a member still votes if a crash has interrupted
 // its removal.
@@ -34,7 +59,7 @@ bool routers_can_start(struct operation *op, struct fleet *f) {
   do {
     r = fleet_look(op, f, f->sets);
     f->config_is_read_only = !election_is_possible(r, f->sets->name);
-    if (has_visible(r, "secondary") || has_visible(r, "primary")) return true;
+    if (has_visible(r, "secondary") || has_visible(r, "primary")) return config_fits_shards(op, f);
     limit_ms = f->config_is_read_only ? SECONDARY_MS : election_limit_ms(membership_failover_ms(f->sets));
   } while (has_visible(r, "starting") && loop_now_ms(op->loop) - begun_ms < limit_ms &&
            op_sleep(op, LOOK_AGAIN_MS, &ignored));
@@ -54,7 +79,8 @@ bool routers_start(struct operation *op, struct fleet *f, struct error *err) {
 bool member_revive(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
   struct error ignored;
   if (is_router(m) && f->routers_wait)
-    return error_set(err, ERR_IllegalOperation, "The routers will start by themselves when cfg has a primary.");
+    return error_set(err, ERR_IllegalOperation, "The routers will start by themselves when %s.",
+                     routers_wait_text(op->arena, f));
   bool blocked = is_router(m) && !routers_can_start(op, f);
   if (m->pid) return true; // another request has started it meanwhile
   if (!member_start(f, m, err)) return false;

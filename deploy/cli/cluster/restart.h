@@ -7,6 +7,8 @@
 // Reads the configuration of the config servers for the routers' command lines. Returns false if a router could not
 // read a current catalog from any of them. If they need an election first, waits up to election_limit_ms(). May yield.
 bool routers_can_start(struct operation *op, struct fleet *f);
+// Returns the condition for which the routers wait, such as "cfg has a primary". Does not yield.
+const char *routers_wait_text(struct arena *a, struct fleet *f);
 // Starts all routers, and waits until they respond. The first one adds the shards before the others start. May yield.
 bool routers_start(struct operation *op, struct fleet *f, struct error *err);
 // Starts a daemon that has exited, and waits until it responds or for 30 seconds. Fails if it exits again. Does not

@@ -30,6 +30,7 @@ struct set_health set_health(const struct picture *p, const char *set) {
     const struct daemon_state *d = p->daemons[i];
     if (!belongs_to(d, set)) continue;
     h.members++;
+    if (!h.mismatch) h.mismatch = d->mismatch;
     h.out_of_sight &= is_probe_failure(d->state);
     if (!d->votes) continue;
     h.voters++;
@@ -51,6 +52,7 @@ const char *set_text(const char *set) {
 const char *set_outage_text(struct arena *a, const struct picture *p, const char *set) {
   struct set_health h = set_health(p, set);
   const char *name = set_text(set);
+  if (h.mismatch) return arena_printf(a, "%s.", h.mismatch);
   if (h.primary) return arena_printf(a, "The primary of %s reaches too few members for a majority write.", name);
   if (h.out_of_sight) return arena_printf(a, "There is no primary in %s that %s can reach.", name, p->observer->name);
   if (h.can_elect || h.members == 1) return arena_printf(a, "There is no primary in %s.", name);

@@ -9,6 +9,7 @@
 #define BLIND_FORMAT "%s reaches no other daemon. Either it is disconnected, or all of them are down."
 
 struct set_health {
+  const char *mismatch;               // of its first member that has one, or NULL
   const struct daemon_state *primary; // NULL if there is none
   size_t members, voters, failed_voters;
   bool can_elect;    // a member reaches a majority of the votes

@@ -1,6 +1,7 @@
 #include "deploy/cli/watch/no_router.h"
 
 #include "common/bson/doc.h"
+#include "common/net/remote/cluster_id.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/service/start_note.h"
 #include "deploy/cli/locate.h"
@@ -22,6 +23,7 @@ struct config_servers {
   struct remotes *remotes;
   struct uri uri;
   size_t responding, primaries, cut_off;
+  bool replaced;
 };
 
 static bool is_cut_off(struct operation *op, const char *host) {
@@ -37,6 +39,7 @@ static void probe(struct operation *op, size_t i, void *ctx) {
   struct config_servers *c = ctx;
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT32(body, "hello", 1);
+  cluster_id_append(body);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *reply;
   struct error err;
@@ -45,6 +48,7 @@ static void probe(struct operation *op, size_t i, void *ctx) {
     return;
   }
   c->responding++;
+  c->replaced |= cluster_id_reports_replaced(reply);
   c->primaries += doc_bool(reply, "isWritablePrimary", false);
 }
 
@@ -57,7 +61,7 @@ void explain_no_router(struct operation *op, const struct command_line *line, st
   c.remotes = remotes_new(op->loop, "shardlet");
   op_parallel(op, c.uri.n_hosts, probe, &c);
   remotes_close(c.remotes);
-  const char *config = "The config servers have a primary.";
+  const char *config = c.replaced ? CATALOG_REPLACED_TEXT "." : "The config servers have a primary.";
   if (!c.primaries)
     config = arena_printf(op->arena, "%zu of %zu config servers can be reached%s. " ROUTER_START_TEXT, c.responding,
                           c.uri.n_hosts, c.responding ? ", and no primary" : "");

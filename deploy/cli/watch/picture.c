@@ -131,6 +131,7 @@ static struct daemon_state *update(struct picture *p, const char *id, const bson
 static void apply_member(struct picture *p, const bson_t *event) {
   struct daemon_state *d = update(p, keep(p, event, "host"), event);
   d->set = keep(p, event, "set");
+  d->mismatch = doc_has(event, "mismatch") ? keep(p, event, "mismatch") : NULL;
   d->votes = doc_bool(event, "votes", true);
   d->lag_seconds = doc_i64(event, "lag", 0);
   d->term = doc_i64(event, "term", d->term);

@@ -16,6 +16,7 @@ struct daemon_state {
   const char *probed;    // the role that the observing router found
   const char *state;     // the same, corrected by the knowledge of the launcher or of the other members
   const char *peers_see; // its role if only the other members reach it, and otherwise NULL
+  const char *mismatch;  // the reason if it does not belong to the cluster, and otherwise NULL
   bool is_router, votes;
   bool removed;                   // it no longer belongs to the cluster
   const bson_t *cut_from;         // the launcher's array of names, or NULL; valid until the next event

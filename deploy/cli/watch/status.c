@@ -41,7 +41,7 @@ static void check_sets(struct arena *a, struct status *s) {
   for (size_t i = 0; i < p->n; i++) {
     if (!picture_starts_set(p, i)) continue;
     struct set_health h = set_health(p, p->daemons[i]->set);
-    if (!h.is_writable) bson_array_add_str(&s->notes, set_outage_text(a, p, p->daemons[i]->set));
+    if (!h.is_writable || h.mismatch) bson_array_add_str(&s->notes, set_outage_text(a, p, p->daemons[i]->set));
     for (enum client_wait kind = 0; kind < CLIENT_WAITS; kind++) {
       const bson_t *members = client_wait_members(a, p, p->daemons[i]->set, kind);
       if (!bson_empty(members)) bson_array_add_str(&s->notes, client_wait_text(a, p->daemons[i]->set, kind, members));

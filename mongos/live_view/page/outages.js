@@ -17,6 +17,8 @@ const votersFor = (moment, voters, m) => voters.filter(v => !isAway(v.role) && !
 function withoutPrimary(moment, set, voters) {
   const running = voters.filter(m => !isAway(m.role)), subject = set === 'config' ? 'The config servers' : set;
   const failures = voters.filter(m => isAway(m.role)).map(m => `${m.name} ${faultText[m.role]}`), failed = failures.length ? `${listText(failures)}. ` : '';
+  const mismatch = voters.find(m => m.mismatch)?.mismatch;
+  if (mismatch) return { kind: 'no route', headline: `This router cannot use ${setText(set)}`, cause: `${mismatch}.` };
   if (running.some(m => m.role !== 'arbiter' && votersFor(moment, voters, m).length * 2 > voters.length))
     return { kind: 'election', headline: `${subject} ${set === 'config' ? 'have' : 'has'} no primary`, cause: `${failed}Enough members are running for an election.` };
   // If no member replies, the set may have a primary behind a network failure.

@@ -18,7 +18,7 @@
  *   previous: Range[], changedAt: number}} Collection
  * @typedef {{id: number, at: number, exact: boolean, term: number, replacedAt: number, successor?: string}} Fault `term` is 0 unless the member was primary.
  * @typedef {Daemon & {set: string, term: number, answered?: number, elected?: number, lag: number, since: number, ledUntil?: number,
- *   fault?: Fault, votes?: boolean, peersSee?: string}} Member
+ *   fault?: Fault, votes?: boolean, peersSee?: string, mismatch?: string}} Member
  * @typedef {{ns: string, from: string, to: string, min?: Key, max?: Key, step: number, bytes: number, slow: boolean}} Migration `step` counts from 1.
  * @typedef {{reads: number, writes: number, waiting: number, failed: number}} Figures
  * @typedef {{on: boolean, sent: number, acknowledged: number, waiting: number, failed: number, checked: number, lost: number, restarts: number}} Writer

@@ -1,0 +1,32 @@
+#include "deploy/cli/cluster/cluster_ids.h"
+
+static bool config_has(struct fleet *f, struct cluster_id id) {
+  for (struct member *m = NULL; (m = fleet_next(f, m, f->sets));)
+    if (m->cluster.state == CLUSTER_KNOWN && cluster_id_match(id, m->cluster) == CLUSTER_ACCEPTED) return true;
+  return false;
+}
+
+// Returns the id that the config servers share with a shard. Otherwise a shard's id takes precedence, because emptied
+// config servers create a new id and an emptied shard does not.
+static struct cluster_id expected_id(struct fleet *f) {
+  struct cluster_id id = {0};
+  for (const struct member *m = f->members; m < f->members + f->n; m++) { // The config servers come first.
+    if (m->removed || m->set->removed || m->cluster.state != CLUSTER_KNOWN) continue;
+    id = m->cluster;
+    if (set_is_shard(m->set) && config_has(f, id)) break;
+  }
+  return id;
+}
+
+const char *set_mismatch_text(struct arena *a, struct set *set) {
+  struct fleet *f = set->fleet;
+  struct cluster_id expected = expected_id(f);
+  for (struct member *m = NULL; !set->removed && (m = fleet_next(f, m, set));) {
+    enum cluster_match match = cluster_id_match(expected, m->cluster);
+    // A secondary may not have replicated the id yet, and a shard has none until it is added.
+    bool needs_id = m->term && (set->registered || set == f->sets);
+    if (m->removed || match == CLUSTER_ACCEPTED || (match == CLUSTER_MISSING && !needs_id)) continue;
+    return arena_printf(a, "%s.", cluster_mismatch_text(a, match, set->name, m->host));
+  }
+  return NULL;
+}
