@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
+#include "common/net/remote/cursor_owner.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/server/connection_limit.h"
@@ -27,6 +28,7 @@
 #include "mongos/analysis/sampler.h"
 #include "mongos/chaos/chaos.h"
 #include "mongos/chaos/fault_commands.h"
+#include "mongos/cursors/leases.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/maintenance.h"
 #include "mongos/live_view/live_view.h"
@@ -161,6 +163,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
 
 static void handle(void *ctx, struct operation *op, struct connection *c, const struct message *m, bson_t *reply) {
   if (!stand_in_answer(ctx, op, c, m, reply)) dispatch(((struct router *)ctx)->dispatcher, op, c, m, reply);
+  router_cursor_end_if_abandoned(ctx, c, reply);
 }
 
 // --- start and stop ---
@@ -297,6 +300,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   if (!parameters_from_options(&rt->parameters, o, err)) return false;
   failover_time_apply_default();
   rt->remotes = remotes_new(rt->loop, "mongos");
+  remotes_own_cursors(rt->remotes, leases_note_unanswered, rt);
   remotes_set_gossip(rt->remotes, gossip_incoming, gossip_outgoing, rt);
   rt->config = replica_set_watch(rt->loop, rt->remotes, rt->config_string, err);
   if (rt->config == NULL) return false;

@@ -98,7 +98,9 @@ static void record_sessions(struct operation *op, void *arg) {
 // --- hooks of the layers below ---
 
 static void on_request(void *ctx, struct operation *op, struct connection *c, const struct message *m, bson_t *reply) {
-  dispatch(ctx, op, c, m, reply);
+  struct node *n = ctx;
+  dispatch(n->dispatcher, op, c, m, reply);
+  cursor_end_if_abandoned(n, c, reply);
 }
 
 static void on_applied(void *ctx, uint64_t index, const bson_t *entry) {
@@ -282,7 +284,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   struct server_options listen = {.port = node_port(n->program, o->options), .what = n->program};
   listen.bind_ips = node_bind_ips(n->own->arena, o->options, &listen.n_bind_ips);
   listen.max_connections = (size_t)options_int(o->options, "maxConns", 20000);
-  n->server = server_listen(l, &listen, on_request, n->dispatcher, err);
+  n->server = server_listen(l, &listen, on_request, n, err);
   if (!n->server) return false;
   node_background(n, "timer", tick, n);
   node_background(n, "LogicalSessionCacheRefresh", record_sessions, n);

@@ -3,6 +3,7 @@
 #include "mongos/cursors/router_cursor_internal.h"
 
 #include <string.h>
+#include <utlist.h>
 
 #include "common/base/arena_held.h"
 #include "common/base/clock.h"
@@ -14,6 +15,7 @@
 #include "common/service/aggregation/spill_files.h"
 #include "common/service/cursors/cursor_id.h"
 #include "common/net/loop/work.h"
+#include "mongos/cursors/leases.h"
 #include "mongos/cursors/partial_results.h"
 #include "mongos/transactions/transaction.h"
 
@@ -23,6 +25,7 @@ struct router_cursor *router_cursor_new(struct router *rt, const struct request 
   struct arena *a = arena_new();
   struct router_cursor *c = arena_zalloc(a, sizeof *c);
   c->rt = rt;
+  DL_APPEND(rt->cursors->existing, c);
   c->arena = a;
   c->scratch = arena_new();
   c->ns = arena_strdup(a, ns);
@@ -58,12 +61,13 @@ struct shard_stream *cursor_add_stream(struct router_cursor *c) {
   return s;
 }
 
-bool cursor_add_shard(struct router_cursor *c, const char *shard, const char *host, const bson_t *reply,
-                      struct error *err) {
+bool cursor_add_shard(struct router_cursor *c, const struct shard_call *call, struct error *err) {
   struct shard_stream *s = cursor_add_stream(c);
-  s->shard = shard != NULL ? arena_strdup(c->arena, shard) : NULL;
-  s->host = arena_strdup(c->arena, host);
-  return stream_load(s, c->arena, reply, err);
+  s->shard = call->target.shard != NULL ? arena_strdup(c->arena, call->target.shard) : NULL;
+  s->host = arena_strdup(c->arena, call->host);
+  if (!stream_load(s, c->arena, call->reply, err)) return false;
+  lease_hand_over(call->cursor);
+  return true;
 }
 
 void cursor_add_documents(struct router_cursor *c, const bson_t *const *docs, size_t n) {
@@ -97,6 +101,7 @@ void cursor_set_tap(struct router_cursor *c,
 }
 
 void cursor_free(struct router_cursor *c) {
+  DL_DELETE(c->rt->cursors->existing, c);
   for (size_t i = 0; i < c->n_streams; i++) stream_free(c->streams[i]);
   cursor_memory_release(&c->rt->cursor_memory, c->booked);
   buf_free(&c->pending);

@@ -22,10 +22,8 @@ enum { BATCH_MAX_BYTES = 16 * 1024 * 1024 - 16 * 1024, FIRST_BATCH_DOCUMENTS = 1
 // Creates a cursor with its own arena. `ns` is the namespace that its replies name.
 struct router_cursor *router_cursor_new(struct router *rt, const struct request *r, const char *ns);
 struct arena *cursor_arena(struct router_cursor *c); // Returns the arena for the cursor's sort and pipeline.
-// Adds a shard's cursor from its reply {cursor: {firstBatch, id, ns}}. `shard` is NULL for the config servers. Fails if
-// the reply has no cursor.
-bool cursor_add_shard(struct router_cursor *c, const char *shard, const char *host, const bson_t *reply,
-                      struct error *err);
+// Takes over the cursor and the first batch of a successful call. Fails if the reply has no cursor.
+bool cursor_add_shard(struct router_cursor *c, const struct shard_call *call, struct error *err);
 // Adds copies of documents that the router has produced itself, as a source in place of shards.
 void cursor_add_documents(struct router_cursor *c, const bson_t *const *docs, size_t n);
 // Sets the merge order. If `by_meta` is set, each document has its key in $sortKey, which is removed for the client.
@@ -53,11 +51,8 @@ bool cursor_reply_direct(struct request *r, const struct shard_call *call, const
                          bson_t *reply, struct error *err);
 // Frees an unregistered cursor, and kills its shards' cursors in the background.
 void cursor_discard(struct router_cursor *c);
-// Kills the cursors that these calls have opened. Use it if some of the calls have failed.
-void calls_kill_cursors(struct router *rt, const struct request *r, const struct shard_call *calls, size_t n);
-// Marks calls before they are sent, so that their cursors can be killed even if the router does not wait for the
-// replies.
-void calls_expect_cursors(struct shard_call *calls, size_t n);
+// Kills the cursor of a reply that is about to be sent, if the client has disconnected.
+void router_cursor_end_if_abandoned(struct router *rt, const struct connection *conn, const bson_t *reply);
 
 // Runs getMore on a registered cursor.
 bool router_cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batch_size, bson_t *reply,

@@ -20,8 +20,9 @@ struct cursor_tail {
 
 struct router_cursor {
   struct router *rt;
-  struct arena *arena;   // this struct is in it too
-  struct arena *scratch; // of the document at hand
+  struct router_cursor *prev, *next; // in router_cursors.existing
+  struct arena *arena;               // this struct is in it too
+  struct arena *scratch;             // of the document at hand
   const char *ns;
   struct stream_session session;
   const bson_t *claim; // access control's (common/auth/auth.h)
@@ -65,6 +66,8 @@ struct router_cursor {
 struct router_cursors {
   struct router *rt;
   struct map *by_id;
+  struct router_cursor *existing; // includes the cursors that are not registered
+  struct leases *leases;
   int64_t timed_out, opened;
   struct operation *reaper;
 };

@@ -6,17 +6,17 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/server/delivery.h"
+#include "common/service/cursors/cursor_id.h"
 #include "common/service/logical_sessions.h"
+#include "mongos/cursors/leases.h"
 #include "mongos/cursors/partial_results.h"
 #include "mongos/cursors/router_cursor_internal.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/transactions/transaction.h"
 
-enum {
-  REAPER_PERIOD_MS = 4000, // with REFRESH_TIMEOUT_MS, well below ROUTER_SILENCE_MS in common/node/sessions/cursors.c
-  REFRESH_TIMEOUT_MS = 2000,
-};
+enum { REAPER_PERIOD_MS = 4000 };
 
 static void free_value(void *value) {
   cursor_free(value);
@@ -26,6 +26,7 @@ void router_cursors_free(struct router_cursors *all) {
   if (all == NULL) return;
   map_free(all->by_id, free_value);
   map_free(all->rt->cursor_kills, NULL);
+  leases_free(all->leases);
   free(all);
 }
 
@@ -44,16 +45,10 @@ void reply_set_cursor_id(bson_t *reply, int64_t id) {
   if (bson_iter_find(&field, "id") && BSON_ITER_HOLDS_INT64(&field)) bson_iter_overwrite_int64(&field, id);
 }
 
-static int64_t reply_cursor_id(const bson_t *reply) {
-  bson_t cursor;
-  return doc_doc(reply, "cursor", &cursor) ? doc_i64(&cursor, "id", 0) : 0;
-}
-
 bool cursor_reply_direct(struct request *r, const struct shard_call *call, const char *ns, bool no_timeout,
                          bson_t *reply, struct error *err) {
   forward_reply(reply, call->reply);
-  int64_t id = reply_cursor_id(call->reply);
-  if (id == 0) return true;
+  if (call->cursor == NULL) return true;
   struct router_cursor *c = router_cursor_new(router_of(r), r, ns);
   bson_t cursor;
   doc_doc(call->reply, "cursor", &cursor);
@@ -61,10 +56,12 @@ bool cursor_reply_direct(struct request *r, const struct shard_call *call, const
   bson_t *head = arena_bson(r->op->arena), inner, empty = BSON_INITIALIZER;
   bson_append_document_begin(head, "cursor", -1, &inner);
   bson_append_array(&inner, "firstBatch", -1, &empty);
-  bson_append_int64(&inner, "id", -1, id);
+  bson_append_int64(&inner, "id", -1, cursor_id_of_reply(call->reply));
   bson_append_utf8(&inner, "ns", -1, doc_str(&cursor, "ns", ns), -1);
   bson_append_document_end(head, &inner);
-  if (!cursor_add_shard(c, call->target.shard, call->host, head, err)) {
+  struct shard_call without_batch = *call;
+  without_batch.reply = head;
+  if (!cursor_add_shard(c, &without_batch, err)) {
     cursor_discard(c);
     return false;
   }
@@ -78,7 +75,7 @@ bool cursor_reply_direct(struct request *r, const struct shard_call *call, const
 }
 
 void router_cursor_rename(struct router *rt, const bson_t *reply, const char *ns) {
-  int64_t id = reply_cursor_id(reply);
+  int64_t id = cursor_id_of_reply(reply);
   struct router_cursor *c = id ? map_get(rt->cursors->by_id, &id, sizeof id) : NULL;
   if (c != NULL) c->ns = arena_strdup(c->arena, ns);
 }
@@ -126,7 +123,7 @@ static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *
   }
   if (r->transaction != NULL) transaction_answered(r->transaction, s->shard, answer);
   note_operation_time(r, answer);
-  s->id = reply_cursor_id(answer);
+  s->id = cursor_id_of_reply(answer);
   *more = s->id != 0;
   forward_reply(reply, with_namespace(r->op->arena, answer, c->ns));
   if (*more) reply_set_cursor_id(reply, c->id);
@@ -195,24 +192,9 @@ bool router_cursor_get_more(struct request *r, int64_t id, const char *ns, int64
   return ok;
 }
 
-void calls_expect_cursors(struct shard_call *calls, size_t n) {
-  int64_t key = (int64_t)(random_u64() >> 1);
-  for (size_t i = 0; i < n; i++) bson_append_int64(calls[i].body, "clientOperationKey", -1, key);
-}
-
-void calls_kill_cursors(struct router *rt, const struct request *r, const struct shard_call *calls, size_t n) {
-  for (size_t i = 0; i < n; i++) {
-    if (calls[i].reply == NULL && calls[i].host != NULL) // given up, perhaps with its reply on the way
-      shard_cursor_kill_by_key(rt, calls[i].host, doc_i64(calls[i].body, "clientOperationKey", 0));
-    if (!calls[i].ok) continue;
-    bson_t cursor;
-    int64_t id = reply_cursor_id(calls[i].reply);
-    if (id == 0 || !doc_doc(calls[i].reply, "cursor", &cursor)) continue;
-    const char *ns = doc_str(&cursor, "ns", ""), *dot = strchr(ns, '.');
-    if (dot == NULL) continue;
-    const char *db = arena_strndup(r->op->arena, ns, (size_t)(dot - ns));
-    shard_cursor_kill(rt, calls[i].host, db, dot + 1, id, r->has_lsid ? &r->lsid_doc : NULL);
-  }
+void router_cursor_end_if_abandoned(struct router *rt, const struct connection *conn, const bson_t *reply) {
+  int64_t id = map_count(rt->cursors->by_id) > 0 ? cursor_id_of_reply(reply) : 0;
+  if (id != 0 && delivery_is_abandoned(conn)) (void)cursor_kill(rt, id);
 }
 
 // --- many at once ---
@@ -255,7 +237,7 @@ void router_cursors_kill_session(struct router_cursors *all, const uint8_t lsid[
 }
 
 void router_cursor_pin(struct router *rt, const bson_t *reply, uint64_t connection) {
-  int64_t id = reply_cursor_id(reply);
+  int64_t id = cursor_id_of_reply(reply);
   struct router_cursor *c = id ? map_get(rt->cursors->by_id, &id, sizeof id) : NULL;
   if (c != NULL) c->pinned_to = connection;
 }
@@ -270,75 +252,10 @@ void router_cursors_kill_pinned(struct router_cursors *all, uint64_t connection)
   map_each(all->by_id, kill_pinned, &connection);
 }
 
-// --- the shards' halves of living cursors ---
-
-// A sorted merge may take nothing from a shard for long, and the client's commands may all go elsewhere: the shard is
-// told that the session lives.
-struct refresh {
-  struct arena *arena;
-  struct map *bodies;         // host -> {refreshSessions: [...]} under construction
-  struct refresh_body **list; // the same bodies
-  size_t n, cap;
-  struct remotes *remotes;
-};
-
-struct refresh_body {
-  const char *host;
-  bson_t array;
-  uint32_t n;
-};
-
-static bool note_sessions(void *ctx, const void *key, size_t len, void *value) {
-  struct refresh *f = ctx;
-  const struct router_cursor *c = value;
-  for (size_t i = 0; c->session.lsid != NULL && i < c->n_streams; i++) {
-    const struct shard_stream *s = c->streams[i];
-    if (s->id == 0) continue;
-    struct refresh_body *b = map_gets(f->bodies, s->host);
-    if (b == NULL) {
-      b = arena_zalloc(f->arena, sizeof *b);
-      b->host = arena_strdup(f->arena, s->host);
-      bson_init(&b->array);
-      f->list = arena_grow(f->arena, f->list, f->n, &f->cap, sizeof(struct refresh_body *));
-      f->list[f->n++] = b;
-      (void)map_puts(f->bodies, s->host, b);
-    }
-    char text[16];
-    const char *name;
-    size_t n = bson_uint32_to_string(b->n++, &name, text, sizeof text);
-    bson_append_document(&b->array, name, (int)n, c->session.lsid);
-  }
-  return true;
-}
-
-static void refresh_host(struct operation *op, size_t i, void *ctx) {
-  const struct refresh *f = ctx;
-  struct refresh_body *b = f->list[i];
-  bson_t *body = arena_bson(op->arena);
-  bson_append_array(body, "refreshSessions", -1, &b->array);
-  bson_destroy(&b->array);
-  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = REFRESH_TIMEOUT_MS};
-  const bson_t *reply;
-  struct error ignored; // the next one comes long before the session would end there
-  (void)remote_call(op, f->remotes, b->host, &cmd, &reply, &ignored);
-}
-
-// Contacts the hosts in parallel, so that an unreachable host does not let cursors expire on the others.
-static void refresh_sessions(struct operation *op, struct router_cursors *all) {
-  struct refresh f = {.arena = op->arena, .remotes = all->rt->remotes, .bodies = map_new()};
-  map_each(all->by_id, note_sessions, &f);
-  map_free(f.bodies, NULL);
-  if (f.n) op_parallel(op, f.n, refresh_host, &f);
-}
-
 static void reaper_run(struct operation *op, void *arg) {
   struct router_cursors *all = arg;
   struct error ignored;
-  while (op_sleep(op, REAPER_PERIOD_MS, &ignored)) {
-    arena_reset(op->arena);
-    end_expired(all);
-    refresh_sessions(op, all);
-  }
+  while (op_sleep(op, REAPER_PERIOD_MS, &ignored)) end_expired(all);
 }
 
 struct router_cursors *router_cursors_new(struct router *rt) {
@@ -346,6 +263,7 @@ struct router_cursors *router_cursors_new(struct router *rt) {
   all->rt = rt;
   all->by_id = map_new();
   rt->cursor_kills = map_new();
+  all->leases = leases_new(rt);
   all->reaper = operation_start(rt->loop, "clientcursormon", reaper_run, all);
   return all;
 }

@@ -151,8 +151,6 @@ void shard_cursor_kill(struct router *rt, const char *host, const char *db, cons
   send_kill(rt, host, db, body);
 }
 
-void shard_cursor_kill_by_key(struct router *rt, const char *host, int64_t key) {
-  if (key == 0 || rt->stopping) return;
-  send_kill(rt, host, "admin",
-            BCON_NEW("killCursors", "any", "cursors", "[", "]", "clientOperationKey", BCON_INT64(key)));
+void shard_cursor_kill_id(struct router *rt, const char *host, int64_t id) {
+  shard_cursor_kill(rt, host, "admin", "any", id, NULL);
 }

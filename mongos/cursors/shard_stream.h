@@ -38,10 +38,10 @@ bool stream_fetch(struct operation *op, struct router *rt, struct shard_stream *
                   int64_t batch_size, struct arena *a, struct error *err);
 void stream_free(struct shard_stream *s); // what it holds; the shard's cursor stays
 
-// Sends killCursors in a fiber of its own; failures do not matter, the shard's cursor ends by its timeout then.
+// Sends killCursors in a fiber of its own. If it gets no reply, the cursor is found and killed later (leases.h).
 void shard_cursor_kill(struct router *rt, const char *host, const char *db, const char *collection, int64_t id,
                        const bson_t *lsid);
-// The same for one whose id did not arrive: by the clientOperationKey of the command that opened it.
-void shard_cursor_kill_by_key(struct router *rt, const char *host, int64_t key);
+// Does the same without the namespace, which a member does not need.
+void shard_cursor_kill_id(struct router *rt, const char *host, int64_t id);
 
 #endif

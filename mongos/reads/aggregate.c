@@ -68,12 +68,9 @@ static bool aggregate_many(struct aggregate_job *j, struct operation *op, struct
   struct request *r = j->r;
   struct router_cursor *c = router_cursor_new(rt, r, p->ns);
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, aggregate_for_shards(op->arena, r->body, &j->plan));
-  calls_expect_cursors(calls, n);
   shard_calls_run(r, op, calls, n, CALL_READ);
   bool ok = shard_calls_ok(rt, p, calls, n, err);
-  if (!ok) calls_kill_cursors(rt, r, calls, n);
-  for (size_t i = 0; ok && i < n; i++)
-    ok = cursor_add_shard(c, calls[i].target.shard, calls[i].host, calls[i].reply, err);
+  for (size_t i = 0; ok && i < n; i++) ok = cursor_add_shard(c, &calls[i], err);
   ok = ok && set_up_merger(j, body_collated(op->arena, p, calls[0].reply, r->body), c, err);
   if (!ok) {
     if (err->extra != NULL) error_extra(err, op->arena, err->extra);

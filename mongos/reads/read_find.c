@@ -123,10 +123,8 @@ static bool find_one(struct find_job *j, struct operation *op, struct router *rt
                      const struct target *target, struct error *err) {
   bool partial = allows_partial(j);
   struct shard_call call = {.target = *target, .body = forward_body(j->r, partial_field)};
-  if (partial) calls_expect_cursors(&call, 1);
   call_shards(j, op, &call, 1);
   if (!call.ok && partial && partial_skips(&call.err)) {
-    calls_kill_cursors(rt, j->r, &call, 1);
     reply_empty_cursor(j->reply, p->ns, true);
     return true;
   }
@@ -151,15 +149,11 @@ static bool set_up_merge(struct find_job *j, const struct placement *p, struct r
   return true;
 }
 
-// Moves the calls to unavailable and late shards after the others, and returns how many others there are.
+// Removes the calls to unavailable and late shards, and returns how many calls remain.
 static size_t leave_out_absent(struct shard_call *calls, size_t n) {
   size_t kept = 0;
-  for (size_t i = 0; i < n; i++) {
-    if (!calls[i].ok && partial_skips(&calls[i].err)) continue;
-    struct shard_call absent = calls[kept];
-    calls[kept++] = calls[i];
-    calls[i] = absent;
-  }
+  for (size_t i = 0; i < n; i++)
+    if (calls[i].ok || !partial_skips(&calls[i].err)) calls[kept++] = calls[i];
   return kept;
 }
 
@@ -172,18 +166,14 @@ static bool find_many(struct find_job *j, struct operation *op, struct router *r
     return false;
   }
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, find_for_shards(op->arena, r->body, &j->window));
-  calls_expect_cursors(calls, n);
   call_shards(j, op, calls, n);
   if (allows_partial(j)) {
     size_t present = leave_out_absent(calls, n);
     cursor_set_partial(c, present < n);
-    calls_kill_cursors(rt, r, calls + present, n - present);
     n = present;
   }
   bool ok = shard_calls_ok(rt, p, calls, n, err);
-  if (!ok) calls_kill_cursors(rt, r, calls, n);
-  for (size_t i = 0; ok && i < n; i++)
-    ok = cursor_add_shard(c, calls[i].target.shard, calls[i].host, calls[i].reply, err);
+  for (size_t i = 0; ok && i < n; i++) ok = cursor_add_shard(c, &calls[i], err);
   if (!ok) {
     cursor_discard(c);
     return false;

@@ -11,6 +11,7 @@
 #include "common/service/requests/rejection.h"
 #include "common/sharding/chunk_moves.h"
 #include "mongos/chaos/chaos.h"
+#include "mongos/cursors/leases.h"
 #include "mongos/live_view/live_view.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
@@ -121,6 +122,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   struct arena *keep = r->op->arena;
   call->ok = false;
   call->reply = NULL;
+  call->cursor = NULL;
   struct error err;
   err.code = 0; // and not its kilobyte of text, with every call
   if (r->transaction != NULL && !transaction_allows(r, call)) return;
@@ -175,10 +177,11 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
     r->changed_shard_key |= doc_has(call->reply, SHARD_KEY_CHANGED_FIELD);
   if (kind == CALL_WRITE && call->reply != NULL && testing_settings(rt)->record)
     rejections_note(op, (unsigned)doc_i64(call->reply, REJECTIONS_FIELD, 0));
-  if (op->arena == keep) return;
-  // A parallel branch's memory ends with it.
-  if (call->reply != NULL) call->reply = doc_copy(keep, call->reply);
-  if (call->host != NULL) call->host = arena_strdup(keep, call->host);
+  if (op->arena != keep) { // a parallel branch's memory ends with it
+    if (call->reply != NULL) call->reply = doc_copy(keep, call->reply);
+    if (call->host != NULL) call->host = arena_strdup(keep, call->host);
+  }
+  if (kind != CALL_WRITE && call->reply != NULL) call->cursor = lease_hold(rt, keep, call->host, call->reply);
 }
 
 struct parallel_calls {

@@ -23,6 +23,8 @@ struct shard_call {
   bool ok;
   const bson_t *reply; // whole, also of a reply with ok: 0; NULL when there was none
   const char *host;    // that answered
+  // The cursor that a read has left open, or NULL. It is killed when the request ends, unless a router cursor takes it.
+  struct opened_cursor *cursor;
   struct error err;
 };
 

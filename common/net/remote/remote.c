@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/clock.h"
 #include "common/base/tunables.h"
 #include "common/base/version.h"
 #include "common/bson/doc.h"
@@ -11,6 +12,7 @@
 #include "common/net/loop/loop_internal.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/net/remote/control.h"
+#include "common/net/remote/cursor_owner.h"
 #include "common/net/remote/pool.h"
 #include "common/net/remote/provenance.h"
 #include "common/net/remote/remote_internal.h"
@@ -82,6 +84,12 @@ void remotes_set_gossip(struct remotes *r, void (*incoming)(void *ctx, const bso
   r->gossip_ctx = ctx;
 }
 
+void remotes_own_cursors(struct remotes *r, void (*unanswered)(void *ctx, const char *host), void *ctx) {
+  r->cursor_owner.id = (int64_t)(random_u64() >> 1 | 1);
+  r->cursor_owner.unanswered = unanswered;
+  r->cursor_owner.ctx = ctx;
+}
+
 static bool close_unused(void *since_ms, const void *key, size_t len, void *pool) {
   pool_close_unused(pool, *(const int64_t *)since_ms);
   return true;
@@ -135,7 +143,8 @@ static bool shake_hands(struct operation *op, struct remotes *r, struct channel 
   bson_t *hello =
       BCON_NEW("hello", BCON_INT32(1), "client", "{", "application", "{", "name", BCON_UTF8(r->app_name), "}", "driver",
                "{", "name", "shardlet", "version", BCON_UTF8(shardlet_own_version), "}", "os", "{", "type", "Linux",
-               "}", "}", "internalClient", "{", "minWireVersion", BCON_INT32(0), "maxWireVersion", BCON_INT32(25), "}");
+               "}", CURSOR_OWNER_FIELD, BCON_INT64(r->cursor_owner.id), "}", "internalClient", "{", "minWireVersion",
+               BCON_INT32(0), "maxWireVersion", BCON_INT32(25), "}");
   bool ok = exchange_ids(op, r, c, hello, until_ms, err);
   bson_destroy(hello);
   return ok;
@@ -190,6 +199,10 @@ static bool is_silent(const struct remotes *r, const char *host) {
   return probes && pool_is_silent(probes);
 }
 
+static void report_unanswered(const struct remotes *r, const char *host, const struct remote_command *cmd) {
+  if (r->cursor_owner.id && !r->closed && !cmd->probe) r->cursor_owner.unanswered(r->cursor_owner.ctx, host);
+}
+
 bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
                  const bson_t **reply, struct error *err) {
   bool unused, *sent = cmd->may_have_run ? cmd->may_have_run : &unused;
@@ -203,7 +216,10 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
   for (int attempt = 0;; attempt++) {
     bool fresh;
     struct channel *c = check_out(op, r, p, host, until_ms, patient, &fresh, err);
-    if (!c) return wait_failed(op, err, "a connection to %s", host);
+    if (!c) {
+      report_unanswered(r, host, cmd);
+      return wait_failed(op, err, "a connection to %s", host);
+    }
     c->patient = patient;
     bool ok = check_cluster(op, r, c, cmd, until_ms, err) && exchange(op, r, c, cmd, until_ms, sent, reply, err);
     // The address must be resolved again if it may have led to the wrong process.
@@ -213,6 +229,7 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
       pool_close_idle(p); // one of them was dead, so they all may be: the next one is new
       continue;
     }
+    report_unanswered(r, host, cmd);
     (void)wait_failed(op, err, "a reply from %s", host);
     return error_prefix(err, "Error communicating with %s", host);
   }

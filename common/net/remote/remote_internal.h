@@ -15,6 +15,11 @@ struct remotes {
   struct map *pools;   // struct pool *, by host
   struct map *probes;  // the same for remote_command.probe
   struct stream *streams;
+  struct {
+    int64_t id; // 0 unless this daemon is a router
+    void (*unanswered)(void *ctx, const char *host);
+    void *ctx;
+  } cursor_owner; // cursor_owner.h
   struct buf out; // where messages are put together
   void (*incoming)(void *ctx, const bson_t *reply);
   void (*outgoing)(void *ctx, bson_t *body);

@@ -88,6 +88,7 @@ static bool kill_all_sessions_run(struct request *r, bson_t *reply, struct error
 static bool refresh_sessions_run(struct request *r, bson_t *reply, struct error *err) {
   session_id *ids;
   size_t n;
+  cursors_renew(r, reply);
   if (!session_ids_of(r, &ids, &n, err)) return false;
   for (size_t i = 0; i < n; i++) {
     if (!logical_sessions_use(request_node(r)->sessions, r, ids[i], err)) return false;

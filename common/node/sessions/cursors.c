@@ -9,7 +9,9 @@
 #include "common/base/map.h"
 #include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/writer.h"
+#include "common/net/remote/cursor_owner.h"
 #include "common/service/cursors/cursor_id.h"
 #include "common/service/cursors/cursor_memory.h"
 #include "common/service/requests/known_fields.h"
@@ -18,7 +20,7 @@
 #include "common/service/profiling/report.h"
 #include "common/node/internal.h"
 
-// A router refreshes the sessions of its cursors every 4 seconds. If it stops for longer than this and longer than
+// A router renews the leases of its cursors every 4 seconds. If it stops for longer than this and longer than
 // cursorTimeoutMillis, it is presumed dead, and its cursors are closed so that they do not block range deletions.
 enum { ROUTER_SILENCE_MS = 12000 };
 
@@ -72,6 +74,19 @@ static void lend(struct request *r, struct cursor *c) {
   arena_on_free(r->op->arena, end_loan, l);
 }
 
+// Returns the number that identifies the router of the request, or 0.
+static int64_t owner_of(const struct request *r) {
+  const bson_t *client = r->conn ? connection_client(r->conn) : NULL;
+  return client ? doc_i64(client, CURSOR_OWNER_FIELD, 0) : 0;
+}
+
+// Starts the lease of a cursor that outlives its first batch. A router reads the catalog without a session and without
+// a shard version, and it takes no lease for that.
+static void begin_lease(const struct request *r, struct cursor *c) {
+  c->owner = c->has_lsid || c->of_router ? owner_of(r) : 0;
+  if (c->owner) c->first_reply = delivery_of(r->conn);
+}
+
 struct cursor *cursor_new(struct request *r, const char *ns) {
   struct arena *a = arena_new();
   struct cursor *c = arena_zalloc(a, sizeof *c);
@@ -105,7 +120,7 @@ static void give_back(struct node *n, struct cursor *c) {
     map_put(n->cursors->by_id, &c->id, sizeof c->id, c);
     n->cursors->opened++;
   }
-  c->last_used_ms = clock_mono_ms();
+  c->last_used_ms = c->renewed_ms = clock_mono_ms();
   cursor_time_rest(&c->time, n->loop);
   c->user = NULL;
   c->loan->cursor = NULL;
@@ -160,6 +175,7 @@ static bool end_batch(struct request *r, struct cursor *c, const char *batch_nam
   writer_end(batch, 0);
   doc_view(&array, batch->data, batch->len);
   if (keep && !c->plans) c->plans = arena_strdup(c->arena, r->plans);
+  if (keep && !c->id) begin_lease(r, c);
   if (keep) give_back(request_node(r), c);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "cursor", &doc);
   BSON_APPEND_ARRAY(&doc, batch_name, &array);
@@ -235,8 +251,7 @@ void cursor_from_array(struct cursor *c, const bson_t *docs) {
 }
 
 void cursor_rename(struct node *n, const bson_t *reply, const char *ns) {
-  bson_t cursor;
-  int64_t id = doc_doc(reply, "cursor", &cursor) ? doc_i64(&cursor, "id", 0) : 0;
+  int64_t id = cursor_id_of_reply(reply);
   struct cursor *c = id ? map_get(n->cursors->by_id, &id, sizeof id) : NULL;
   if (c) c->ns = arena_strdup(c->arena, ns);
 }
@@ -316,6 +331,7 @@ bool cursor_get_more(struct request *r, bson_t *reply, struct error *err) {
   if (!c) return false;
   if (r->max_time_ms && !c->awaits) return cursor_refuse_time(err);
   n->own->ops.getmore++;
+  c->first_reply = (struct delivery){0};
   request_note_plan(r, c->plans);
   if (c->command->len <= REPORT_COMMAND_BYTES) r->originating = doc_copy(r->op->arena, c->command);
   lend(r, c);
@@ -329,6 +345,49 @@ bool cursor_get_more(struct request *r, bson_t *reply, struct error *err) {
 
 struct cursor *cursor_find(const struct node *n, int64_t id) {
   return map_get(n->cursors->by_id, &id, sizeof id);
+}
+
+// --- leases ---
+
+struct renewal {
+  const struct node *node;
+  int64_t owner, now_ms;
+  struct map *held; // the set of listed ids
+  struct bson_array unlisted;
+  bool in_transit;
+};
+
+static bool renew_one(void *ctx, const void *key, size_t len, void *value) {
+  struct renewal *x = ctx;
+  struct cursor *c = value;
+  if (c->owner != x->owner) return true;
+  if (map_get(x->held, key, len)) {
+    c->renewed_ms = x->now_ms;
+    c->first_reply = (struct delivery){0};
+  } else if (delivery_is_pending(x->node->server, c->first_reply)) {
+    x->in_transit = true;
+  } else {
+    // The list may be older than the cursor, so only the router can tell whether the cursor is abandoned.
+    bson_array_add_value(&x->unlisted, value_int64(c->id));
+  }
+  return true;
+}
+
+void cursors_renew(const struct request *r, bson_t *reply) {
+  struct renewal x = {.node = request_node(r), .owner = owner_of(r), .now_ms = clock_mono_ms()};
+  bson_t ids;
+  bson_iter_t it;
+  if (!x.owner || !doc_doc(r->body, HELD_CURSORS_FIELD, &ids)) return;
+  x.held = map_new();
+  for (bson_iter_init(&it, &ids); bson_iter_next(&it);) {
+    int64_t id = iter_i64(&it);
+    (void)map_put(x.held, &id, sizeof id, &x);
+  }
+  x.unlisted = BSON_ARRAY_BEGIN(reply, UNLISTED_CURSORS_FIELD);
+  map_each(x.node->cursors->by_id, renew_one, &x);
+  bson_array_end(reply, &x.unlisted);
+  BSON_APPEND_BOOL(reply, CURSORS_IN_TRANSIT_FIELD, x.in_transit);
+  map_free(x.held, NULL);
 }
 
 // --- ending cursors ---
@@ -348,22 +407,9 @@ void cursor_end(struct node *n, int64_t id) {
   if (c) kill_cursor(n, c, ERR_CursorNotFound);
 }
 
-// A router that gave up waiting for a cursor's id knows it by the key of its command.
-static bool has_key_of(const bson_t *command, const struct request *kill) {
-  int64_t key = doc_i64(command, "clientOperationKey", 0);
-  return key && key == doc_i64(kill->body, "clientOperationKey", 0);
-}
-
-static bool opens_by_key(void *request, const struct operation *op) {
-  const struct request *other = operation_request(op);
-  return other && other != request && has_key_of(other->body, request);
-}
-
-static bool kill_by_key(void *request, const void *key, size_t len, void *value) {
-  const struct request *r = request;
-  struct cursor *c = value;
-  if (has_key_of(c->command, r)) kill_cursor(request_node(r), c, ERR_CursorNotFound);
-  return true;
+void cursor_end_if_abandoned(struct node *n, const struct connection *conn, const bson_t *reply) {
+  int64_t id = map_count(n->cursors->by_id) ? cursor_id_of_reply(reply) : 0;
+  if (id && delivery_is_abandoned(conn)) cursor_end(n, id);
 }
 
 bool cursor_kill_command(struct request *r, bson_t *reply, struct error *err) {
@@ -371,10 +417,6 @@ bool cursor_kill_command(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it, id;
   if (!doc_get(r->body, "cursors", &it) || !BSON_ITER_HOLDS_ARRAY(&it)) {
     return error_set(err, ERR_BadValue, "Field 'cursors' must be an array of cursor ids");
-  }
-  if (doc_has(r->body, "clientOperationKey")) {
-    map_each(n->cursors->by_id, kill_by_key, r);
-    operations_kill(n->loop, ERR_Interrupted, opens_by_key, r);
   }
   bson_t *killed = arena_bson(r->op->arena), *missing = arena_bson(r->op->arena), *none = arena_bson(r->op->arena);
   uint32_t n_killed = 0, n_missing = 0;
@@ -404,9 +446,11 @@ struct expiry {
 
 static bool has_expired(const struct expiry *x, const struct cursor *c) {
   if (c->user) return false;
+  int64_t lease_ms = BSON_MAX(x->node->cursor_timeout_ms, ROUTER_SILENCE_MS);
+  if (c->owner) return x->now_ms - c->renewed_ms > lease_ms;
   if (c->has_lsid) {
     int64_t idle_ms = logical_sessions_idle_ms(x->node->sessions, c->lsid);
-    return idle_ms == INT64_MAX || (c->of_router && idle_ms > BSON_MAX(x->node->cursor_timeout_ms, ROUTER_SILENCE_MS));
+    return idle_ms == INT64_MAX || (c->of_router && idle_ms > lease_ms);
   }
   return !c->no_timeout && x->now_ms - c->last_used_ms > x->node->cursor_timeout_ms;
 }

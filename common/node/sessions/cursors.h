@@ -10,6 +10,7 @@
 #ifndef SHARDLET_NODE_CURSORS_H
 #define SHARDLET_NODE_CURSORS_H
 
+#include "common/net/server/delivery.h"
 #include "common/service/cursors/cursor_time.h"
 #include "common/node/node.h"
 
@@ -34,7 +35,11 @@ struct cursor {
   int64_t txn_number;       // of the transaction that it belongs to, and ends with; -1 = none
   uint64_t at_cluster_time; // of a snapshot outside of transactions; 0 = none
   bool no_timeout, killed;
-  bool of_router; // which says now and then that the session lives, until it is gone itself
+  // A router renews the lease of its cursor (mongos/cursors/leases.h). Before version 0.6.0, it renewed only the session.
+  bool of_router;
+  int64_t owner; // identifies the router that has the lease; 0 = none
+  int64_t renewed_ms;
+  struct delivery first_reply; // zeroed when the owner is known to have the cursor's id
   struct cursor_time time;
   size_t booked;          // cursor_memory.h
   struct operation *user; // the command that reads from it now, NULL = idle
@@ -64,12 +69,16 @@ void cursor_from_array(struct cursor *c, const bson_t *docs);
 
 bool cursor_get_more(struct request *r, bson_t *reply, struct error *err);
 bool cursor_kill_command(struct request *r, bson_t *reply, struct error *err);
+// Renews the leases that a router lists in refreshSessions, and appends its other cursors to the reply.
+void cursors_renew(const struct request *r, bson_t *reply);
+// Closes the cursor of a reply that is about to be sent, if the client has disconnected.
+void cursor_end_if_abandoned(struct node *n, const struct connection *conn, const bson_t *reply);
 struct cursor *cursor_find(const struct node *n, int64_t id);
 void cursor_end(struct node *n, int64_t id); // as killCursors
 // The cursor that a reply names, if it goes on, belongs to another namespace from now on: of a view.
 void cursor_rename(struct node *n, const bson_t *reply, const char *ns);
-// Closes the cursors whose session has ended or whose router is dead, and those without a session that have been idle
-// for cursorTimeoutMillis.
+// Closes the cursors whose session has ended or whose router is dead, and those without a session or a lease that
+// have been idle for cursorTimeoutMillis.
 void cursors_expire(struct node *n);
 void cursors_kill_session(struct node *n, const uint8_t lsid[16]); // endSessions, killSessions; NULL: of all sessions
 void cursors_kill_transaction(struct node *n, const uint8_t lsid[16], int64_t txn_number); // the idle ones

@@ -1,0 +1,22 @@
+// Tells whether a reply can still reach its client. No function yields.
+#ifndef SHARDLET_NET_SERVER_DELIVERY_H
+#define SHARDLET_NET_SERVER_DELIVERY_H
+
+#include "common/net/server/server.h"
+
+// Returns true if the client has closed the connection instead of waiting for the reply to the running request. It makes
+// a system call, because a request that never yields finishes before the event loop reads the end of the connection.
+bool delivery_is_abandoned(const struct connection *c);
+
+// Identifies a reply. A zeroed value identifies none.
+struct delivery {
+  uint64_t connection;
+  int32_t message;
+};
+
+// Returns the identity of the reply to the connection's running request.
+struct delivery delivery_of(const struct connection *c);
+// Returns true if the reply may still be in transit. That ends when its connection closes or completes another request.
+bool delivery_is_pending(const struct server *s, struct delivery d);
+
+#endif
