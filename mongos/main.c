@@ -35,6 +35,7 @@
 #include "mongos/load_balancer.h"
 #include "mongos/quiesce.h"
 #include "mongos/routing/routing_cache.h"
+#include "mongos/routing/shard_errors.h"
 #include "mongos/routing/stale_log.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/testing/stand_in.h"
@@ -130,8 +131,9 @@ static bool retry_helps(const struct request *r, const bson_t *reply, const stru
   if (err != NULL && err->code == ERR_ShutdownInProgress && r->command != NULL && r->command->flags & CMD_OP_QUERY)
     return !doc_has(reply, "errorLabels");
   if (!r->has_txn_number || r->autocommit_given || doc_has(reply, "errorLabels")) return false;
-  if (err != NULL) return error_is_retriable(err->code);
-  return doc_doc(reply, "writeConcernError", &concern) && error_is_retriable((int32_t)doc_i64(&concern, "code", 0));
+  int32_t code = err != NULL ? err->code : 0;
+  if (err == NULL && doc_doc(reply, "writeConcernError", &concern)) code = (int32_t)doc_i64(&concern, "code", 0);
+  return error_is_retriable(code) && !retry_label_is_withheld(code);
 }
 
 static void finish(void *daemon, struct request *r, bson_t *reply, const struct error *err) {

@@ -115,7 +115,7 @@ static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *
   *more = false;
   if (!remote_call(r->op, c->rt->remotes, s->host, &cmd, &answer, err)) {
     if (stale_is(err)) err->code = ERR_QueryPlanKilled;
-    call_error_for_client(err, s->shard);
+    call_failure_for_client(err, s->shard, answer);
     if (!c->partial_allowed || !partial_skips(err)) return false;
     *err = (struct error){0};
     reply_without_shard(c, reply);

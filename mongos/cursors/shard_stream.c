@@ -81,7 +81,7 @@ bool stream_fetch(struct operation *op, struct router *rt, struct shard_stream *
   const bson_t *reply;
   if (!remote_call(op, rt->remotes, s->host, &cmd, &reply, err)) {
     if (stale_is(err)) err->code = ERR_QueryPlanKilled; // a getMore cannot be routed anew
-    call_error_for_client(err, s->shard);
+    call_failure_for_client(err, s->shard, reply);
     return false;
   }
   if (session->transaction != NULL) transaction_answered(session->transaction, s->shard, reply);

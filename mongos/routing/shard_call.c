@@ -6,6 +6,7 @@
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
+#include "common/net/remote/realistic.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
 #include "common/service/requests/rejection.h"
@@ -15,6 +16,7 @@
 #include "mongos/live_view/live_view.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
+#include "mongos/routing/shard_errors.h"
 #include "mongos/routing/snapshot.h"
 #include "mongos/routing/stale_log.h"
 #include "mongos/rw_defaults.h"
@@ -32,6 +34,26 @@ void call_error_for_client(struct error *err, const char *shard) {
   if (!error_is_network(err->code) && !going_away) return;
   struct error cause = *err;
   error_set(err, ERR_HostUnreachable, "%s is not reachable :: caused by :: %s", shard_name(shard), cause.message);
+}
+
+void call_failure_for_client(struct error *err, const char *shard, const bson_t *reply) {
+  if (!realistic_failures || reply == NULL || !error_is_network(err->code)) call_error_for_client(err, shard);
+  if (retry_label_is_withheld(err->code)) err->extra = NULL; // has the labels of the shard
+}
+
+const bson_t *call_reply_for_client(struct arena *a, const char *shard, const bson_t *concern, const bson_t *reply) {
+  bson_t failure;
+  struct error err;
+  if (!doc_doc(reply, "writeConcernError", &failure)) return reply;
+  int32_t code = (int32_t)doc_i64(&failure, "code", ERR_WriteConcernFailed);
+  (void)error_set(&err, code, "%s", doc_str(&failure, "errmsg", ""));
+  call_failure_for_client(&err, shard, reply);
+  bool unlabelled = retry_label_is_withheld(err.code);
+  if (err.code == code && !unlabelled) return reply;
+  bson_t *changed = arena_bson(a);
+  bson_copy_to_excluding_noinit(reply, changed, "writeConcernError", unlabelled ? "errorLabels" : NULL, NULL);
+  concern_error_append(changed, concern, &err);
+  return changed;
 }
 
 bool call_error_is_absence(const struct error *err) {
@@ -69,6 +91,8 @@ static void append_preference(const struct request *r, enum call_kind kind, bson
 static bool call_set(struct request *r, struct operation *op, struct replica_set *set, struct shard_call *call,
                      enum call_kind kind, bool idempotent, const struct remote_command *cmd, struct error *err) {
   const bson_t *preference = is_read(kind) && r->has_read_preference ? &r->read_preference : NULL;
+  if (idempotent && kind != CALL_DDL)
+    return shard_call_with_retries(op, set, mode_of(r, kind), preference, cmd, &call->reply, &call->host, err);
   return replica_set_call(op, set, mode_of(r, kind), preference, idempotent, cmd, &call->reply, &call->host, err);
 }
 
@@ -100,21 +124,12 @@ static bool transaction_allows(const struct request *r, struct shard_call *call)
   return transaction_may_route(r->transaction, call->target.placed_at, anew ? router_of(r)->clock.time : 0, &call->err);
 }
 
-// Notes an unconfirmed write. Hides a step-down from the client as call_error_for_client() does, because a driver would
-// take the router for the member that has stepped down.
+// Translates a writeConcernError for the client, and notes an unconfirmed write.
 static void digest_concern_error(struct request *r, struct operation *op, struct shard_call *call) {
   bson_t failure;
-  struct error err;
-  if (!doc_doc(call->reply, "writeConcernError", &failure)) return;
-  int32_t code = (int32_t)doc_i64(&failure, "code", ERR_WriteConcernFailed);
-  (void)error_set(&err, code, "%s", doc_str(&failure, "errmsg", ""));
-  call_error_for_client(&err, call->target.shard);
-  if (doc_has(call->reply, UNCONFIRMED_FIELD)) operation_concern(op)->unconfirmed = err.code;
-  if (err.code == code) return;
-  bson_t *reply = arena_bson(r->op->arena);
-  bson_copy_to_excluding_noinit(call->reply, reply, "writeConcernError", NULL);
-  concern_error_append(reply, router_write_concern(r), &err);
-  call->reply = reply;
+  call->reply = call_reply_for_client(r->op->arena, call->target.shard, router_write_concern(r), call->reply);
+  if (doc_doc(call->reply, "writeConcernError", &failure) && doc_has(call->reply, UNCONFIRMED_FIELD))
+    operation_concern(op)->unconfirmed = (int32_t)doc_i64(&failure, "code", ERR_WriteConcernFailed);
 }
 
 void shard_call_run(struct request *r, struct operation *op, struct shard_call *call, enum call_kind kind) {
@@ -166,7 +181,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   bool asked_in_vain = stale_is(&err) || err.code == ERR_CommandOnShardedViewNotSupportedOnMongod;
   if (r->transaction != NULL && !call->ok && asked_in_vain) transaction_leave_shard(r->transaction, call->target.shard);
   if (!call->ok) {
-    call_error_for_client(&err, call->target.shard);
+    call_failure_for_client(&err, call->target.shard, call->reply);
     error_copy(&call->err, &err, keep);
   }
   if (call->ok && operation_concern(op)->for_client) digest_concern_error(r, op, call);

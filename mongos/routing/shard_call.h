@@ -53,6 +53,12 @@ bool config_forward_write(struct request *r, bson_t *reply, struct error *err);
 // An error as a client may see it: a shard without a primary, a lost connection or a member that is going away is code
 // 6 HostUnreachable, for a router itself is never "not primary".
 void call_error_for_client(struct error *err, const char *shard);
+// Does the same for a call whose reply is known. `reply` is NULL if none has arrived. With realisticFailures, a network
+// error that the shard has reported keeps its code, and a retryable error loses the shard's labels.
+void call_failure_for_client(struct error *err, const char *shard, const bson_t *reply);
+// Translates the writeConcernError of a reply in the same way. Returns the reply itself or a copy in `a`. `concern` is
+// the request's write concern, or NULL.
+const bson_t *call_reply_for_client(struct arena *a, const char *shard, const bson_t *concern, const bson_t *reply);
 // Whether a shard failed by not being there: what allowPartialResults passes over.
 bool call_error_is_absence(const struct error *err);
 // WouldChangeOwningShard, which a shard answers to an update that would move a document (writes/moved_document.h), of

@@ -1,8 +1,10 @@
 // Sends commits and aborts to the shards. See transactions.h.
 #include <string.h>
 
+#include "common/bson/doc.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/shard_call.h"
+#include "mongos/routing/shard_errors.h"
 #include "mongos/transactions/transactions.h"
 
 enum { ABORT_TIMEOUT_MS = 5000 };
@@ -18,9 +20,14 @@ bool transaction_call_shard(struct operation *op, struct router *rt, const char 
   const char *host;
   struct remote_command cmd = {.db = "admin", .body = body, .for_client = call_is_for_client(op)};
   if (!cmd.for_client) cmd.timeout_ms = timeout_ms;
-  if (replica_set_call(op, set, READ_PRIMARY, NULL, true, &cmd, reply, &host, err)) return true;
-  call_error_for_client(err, shard);
-  return false;
+  if (!shard_call_with_retries(op, set, READ_PRIMARY, NULL, &cmd, reply, &host, err)) {
+    call_failure_for_client(err, shard, *reply);
+    return false;
+  }
+  bson_t concern;
+  if (cmd.for_client)
+    *reply = call_reply_for_client(op->arena, shard, doc_doc(body, "writeConcern", &concern) ? &concern : NULL, *reply);
+  return true;
 }
 
 // --- abort ---

@@ -15,6 +15,7 @@
 #include "common/service/logical_sessions.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/placement.h"
+#include "mongos/routing/shard_errors.h"
 #include "mongos/routing/snapshot.h"
 #include "mongos/transactions/transaction_counts.h"
 
@@ -273,7 +274,7 @@ static void append_label(const struct request *r, bson_t *reply, const struct er
   if (err == NULL && ends && doc_doc(reply, "writeConcernError", &concern))
     code = (int32_t)doc_i64(&concern, "code", 0);
   const char *label = code != 0 && r->command != NULL ? transaction_error_label(r->command, code) : NULL;
-  if (label == NULL || doc_has(reply, "errorLabels")) return;
+  if (label == NULL || doc_has(reply, "errorLabels") || (ends && retry_label_is_withheld(code))) return;
   bson_append_array_begin(reply, "errorLabels", -1, &labels);
   bson_append_utf8(&labels, "0", 1, label, -1);
   bson_append_array_end(reply, &labels);
