@@ -18,7 +18,8 @@ enum {
   ERR_INTERNAL_DATABASE = 31321,
   ERR_NOT_TIME_SERIES = 7268700,
   ERR_OTHER_TIME_SERIES = 7406103,
-  DROP_TIMEOUT_MS = 60000
+  DROP_TIMEOUT_MS = 600000,
+  DROP_PAUSE_MS = 500
 };
 
 struct replacement {
@@ -118,15 +119,23 @@ struct drop {
   char *db, *name;
 };
 
+// Runs the command, and repeats it while the outage lasts that may have ended the aggregation.
+static void run_when_available(struct operation *op, const struct drop *d, const bson_t *body) {
+  const bson_t *reply;
+  struct error err;
+  while (!d->by->command(op, d->daemon, d->db, body, &reply, &err)) {
+    bool unavailable = error_is_retriable(err.code) || err.code == ERR_FailedToSatisfyReadPreference;
+    if (!unavailable || !op_sleep(op, DROP_PAUSE_MS, NULL)) return;
+  }
+}
+
 // In an operation of its own: the one that failed may have been ended.
 static void drop_run(struct operation *op, void *arg) {
   struct drop *d = arg;
   bson_t *body = arena_bson(op->arena);
-  const bson_t *reply;
-  struct error ignored;
   op_deadline_in(op, DROP_TIMEOUT_MS, ERR_NetworkTimeout);
   bson_append_utf8(body, "drop", -1, d->name, -1);
-  (void)d->by->command(op, d->daemon, d->db, body, &reply, &ignored);
+  run_when_available(op, d, body);
   free(d->db);
   free(d->name);
   free(d);

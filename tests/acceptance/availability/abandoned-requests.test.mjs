@@ -123,6 +123,12 @@ test('a $out that times out at any step leaves no temporary collection', async (
   await noCursors();
 });
 
+test('a failed $out drops its temporary collection when the shard is available again', async () => {
+  await failCommand({ times: 2 }, { failCommands: ['insert', '_shardsvrDropCollection'], errorCode: 133 });
+  await fails(db.collection('c').aggregate([{ $out: 'copy' }]).toArray(), 133);
+  await until(async () => !(await db.listCollections({ name: /^tmp/ }).toArray()).length);
+});
+
 test("a killed router's cursor expires although its session continues, and a live router's cursor does not", long, async () => {
   const doomed = await cluster.router(), read = inSession(find), kept = db.collection('c').find({ k: -1 });
   await kept.hasNext();
