@@ -1,7 +1,6 @@
 // What the dispatcher asks before a command runs (member state) and adds to every reply ($clusterTime,
 // operationTime, errorLabels).
 #include "common/net/loop/event_time.h"
-#include "common/net/server/delivery.h"
 #include "common/node/catalog/ddl_fence.h"
 #include "common/node/concern_limit.h"
 #include "common/node/diagnostics/maintenance.h"
@@ -113,8 +112,6 @@ static bool is_from_daemon(const struct request *r) {
 void node_finish(void *daemon, struct request *r, bson_t *reply, const struct error *err) {
   struct node *n = daemon;
   if (err && err->code == ERR_StaleConfig && n->hooks.stale_config_seen) n->hooks.stale_config_seen(n->hooks.ctx);
-  // The sender's abort may have overtaken this statement. The transaction would then keep its locks until it expires.
-  if (r->transaction && r->conn && delivery_is_abandoned(r->conn)) transaction_fail(r->transaction);
   transaction_leave(r, reply, err);
   if (err ? test_commands_enabled() && err->code == ERR_ClientDisconnect : !fail_command_after(r, reply)) {
     bson_reinit(reply); // there is nobody to answer
