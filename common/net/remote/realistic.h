@@ -10,6 +10,8 @@
 //   refresh of the routing table or of the list of shards share its failure.
 // - A client gets error 133 after a failed search, even if an earlier attempt may have run. In a transaction, that error
 //   has no label, and it comes after a second search unless a two-phase commit has started.
+// - A router retries a shard's retryable errors itself. It then returns the shard's code without RetryableWriteError.
+//   An error "not primary" from failCommand does not make it wait for a new primary.
 // - A router does not repeat a createIndexes that may have run. It repeats a DDL command for which the primary shard
 //   cannot reach another replica set, as long as a config server answers.
 // - A router asks the shards before it has a createIndexes coordinated, so existing indexes need no config primary.

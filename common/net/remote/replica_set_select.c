@@ -213,6 +213,12 @@ static bool awaits_successor(enum read_mode mode, int32_t code) {
   return error_is_not_primary(code) && !(of_secondary && code == ERR_NotWritablePrimary);
 }
 
+// Returns true if failCommand has failed a client's request. No handover follows such an error, so the request gets only
+// the attempts that MongoDB's router makes.
+static bool is_injected(const struct remote_command *cmd, const struct error *err) {
+  return cmd->for_client && strstr(err->message, "'failCommand' failpoint");
+}
+
 static const char outcome_field[] = "outcomeUnknown";
 
 // Reports that an earlier attempt, which failed with `unknown`, may have run before the search for a member failed with
@@ -266,8 +272,9 @@ bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mod
     replica_set_report(s, *host, err);
     bool not_run = surely_not_run(err, *sent.may_have_run);
     if (!not_run) unknown = *err;
-    if (!(idempotent || not_run)) return false;
-    if (awaits_successor(mode, err->code) && loop_now_ms(op->loop) + pause < patience_ends) {
+    bool injected = is_injected(cmd, err);
+    if (!idempotent && (!not_run || injected)) return false;
+    if (!injected && awaits_successor(mode, err->code) && loop_now_ms(op->loop) + pause < patience_ends) {
       if (!op_sleep(op, pause, err)) return wait_failed(op, err, "a primary of replica set %s", s->name);
       pause = pause * 2 < HANDOVER_MAX_PAUSE_MS ? pause * 2 : HANDOVER_MAX_PAUSE_MS;
       attempt--;

@@ -6,7 +6,6 @@
 #include "common/net/loop/operation_internal.h"
 #include "common/net/server/connection.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +21,7 @@
 #include "common/net/server/balanced.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/server/cut.h"
+#include "common/net/server/delivery.h"
 #include "common/net/server/disconnects.h"
 #include "proto/reply.h"
 
@@ -176,16 +176,8 @@ static void lost(struct connection *c) {
   proceed(c);
 }
 
-static bool has_unread_disconnect(const struct connection *c) {
-  char next;
-  uv_os_fd_t fd;
-  if (uv_fileno((const uv_handle_t *)&c->tcp, &fd) != 0) return false;
-  ssize_t n = recv(fd, &next, sizeof next, MSG_PEEK | MSG_DONTWAIT);
-  return n == 0 || (n < 0 && errno == ECONNRESET);
-}
-
 void connection_notice_disconnects(struct connection *c) {
-  if (c->expects_reply && has_unread_disconnect(c)) lost(c);
+  if (delivery_is_abandoned(c)) lost(c);
   // One turn suffices, because the killed fibers are ready and their next wait fails at once.
   if (c->server->n_abandoned) (void)op_yield(c->op, NULL);
 }

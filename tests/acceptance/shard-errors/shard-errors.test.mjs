@@ -6,8 +6,7 @@ import { Cluster } from '../../support/manual-cluster.mjs';
 import { OPERATIONS, RECORD, createCollection, faultsOf, runCell } from './cells.mjs';
 
 const recorded = JSON.parse(fs.readFileSync(RECORD, 'utf8'));
-const QUICK_FAULTS = ['89', '262 once', 'concern 91'];
-const NOT_PRIMARY = /^(189|10107|11602|13435|13436)\b/;
+const QUICK_FAULTS = ['89', '10107', '262 once', 'concern 91'];
 
 /** Returns shardlet's outcome. It is MongoDB's, except for the differences that reference/fail-points.md lists. */
 function expected(operation, fault) {
@@ -39,7 +38,6 @@ for (const operation of Object.keys(OPERATIONS)) {
   test(operation, async () => {
     const differences = [];
     for (const fault of faultsOf(operation).filter(name => process.env.LONG || QUICK_FAULTS.includes(name))) {
-      if (NOT_PRIMARY.test(fault)) continue; // The router waits for a successor.
       const outcome = await realistic.run(operation, fault), wanted = expected(operation, fault);
       const equal = operation === 'abort' ? outcome.startsWith('ok') : comparable(operation, fault, outcome) === comparable(operation, fault, wanted);
       if (!equal) differences.push(`${fault}: ${outcome} instead of ${wanted}`);
