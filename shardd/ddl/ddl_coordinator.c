@@ -380,7 +380,8 @@ static bool await_any_member(struct operation *op, struct shard *sh, const char 
   struct replica_set *set;
   while ((set = shard_registry_get(op, sh->shards, name, err)) && !replica_set_answers(op, set)) {
     if (loop_now_ms(op->loop) >= end)
-      return error_set(err, ERR_FailedToSatisfyReadPreference, "no member of it answers");
+      return error_set(err, ERR_FailedToSatisfyReadPreference, "no member of it answers%s",
+                       replica_set_cause(op->arena, set));
     if (!op_sleep(op, LOOK_MS, err)) return false;
   }
   return set != NULL;
