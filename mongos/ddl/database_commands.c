@@ -4,6 +4,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
+#include "common/sharding/catalog_client.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
@@ -147,6 +148,13 @@ static void reply_databases(const struct database_list *list, const struct match
   doc_append_num(reply, "totalSizeMb", total / (1024 * 1024));
 }
 
+// Fails if the config servers have lost their data, because they then reject reads of config.databases (cluster_id.h).
+static bool check_empty_catalog(struct request *r, struct error *err) {
+  const bson_t **rows;
+  size_t n;
+  return catalog_find(r->op, router_of(r)->config, "databases", arena_bson(r->op->arena), NULL, 1, &rows, &n, err);
+}
+
 static bool run_list_databases(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   struct arena *a = r->op->arena;
@@ -159,6 +167,7 @@ static bool run_list_databases(struct request *r, bson_t *reply, struct error *e
   if (!bson_empty(&filter_doc) && (filter = match_parse_without_where(a, &filter_doc, &options, err)) == NULL)
     return false;
   if (!shard_registry_all(r->op, rt->shards, true, &shards, &n, err)) return false;
+  if (n == 0 && !check_empty_catalog(r, err)) return false;
   struct target *targets = arena_alloc(a, (n + 1) * sizeof *targets);
   for (size_t i = 0; i < n; i++) targets[i] = target_unversioned(shards[i].name);
   targets[n] = target_config();

@@ -70,6 +70,7 @@ test('routers and shards reject emptied config servers until their data returns'
   await logs(cfg.members[0], /probably emptied/);
   const late = await cluster.router();
   await assert.rejects(count(late), /probably emptied/);
+  await assert.rejects(run(late, { listDatabases: 1 }), /probably emptied/);
   await assert.rejects(run(late, { addShard: cluster.sets.sh1.hosts }), { code: 20, message: /another cluster/ });
   for (const each of [router, late]) await statusNames('cfg', ...uriOf(each));
   await whileStopped(cfg, restore);
