@@ -17,7 +17,7 @@ static bool asks_for_retry(const struct remote_command *cmd, const bson_t *reply
 // Marks a failed search as replica_set_outcome_is_unknown() expects.
 static void mark_outcome_unknown(struct arena *a, struct error *err) {
   bson_t *extra = arena_bson(a);
-  BSON_APPEND_BOOL(extra, "outcomeUnknown", true);
+  BSON_APPEND_BOOL(extra, OUTCOME_UNKNOWN_FIELD, true);
   err->extra = extra;
 }
 

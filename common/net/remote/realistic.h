@@ -32,4 +32,7 @@
 
 extern bool realistic_failures;
 
+// Marks an error 133 if an earlier attempt may have run. See replica_set_outcome_is_unknown().
+#define OUTCOME_UNKNOWN_FIELD "outcomeUnknown"
+
 #endif

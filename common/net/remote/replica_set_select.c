@@ -219,8 +219,6 @@ static bool is_injected(const struct remote_command *cmd, const struct error *er
   return cmd->for_client && strstr(err->message, "'failCommand' failpoint");
 }
 
-static const char outcome_field[] = "outcomeUnknown";
-
 // Reports that an earlier attempt, which failed with `unknown`, may have run before the search for a member failed with
 // *err. A daemon takes error 133 to mean that nothing was done, so it gets the earlier error. A client gets MongoDB's
 // code with a warning.
@@ -235,12 +233,12 @@ static void report_unknown_outcome(struct arena *a, const struct replica_set *s,
   (void)error_set(err, ERR_FailedToSatisfyReadPreference,
                   "%s; an earlier attempt may have taken effect :: caused by :: %s", search.message, unknown->message);
   bson_t *extra = arena_bson(a);
-  BSON_APPEND_BOOL(extra, outcome_field, true);
+  BSON_APPEND_BOOL(extra, OUTCOME_UNKNOWN_FIELD, true);
   err->extra = extra;
 }
 
 bool replica_set_outcome_is_unknown(const struct error *err) {
-  return err->code == ERR_FailedToSatisfyReadPreference && err->extra && doc_has(err->extra, outcome_field);
+  return err->code == ERR_FailedToSatisfyReadPreference && err->extra && doc_has(err->extra, OUTCOME_UNKNOWN_FIELD);
 }
 
 bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
