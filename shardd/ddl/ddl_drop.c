@@ -301,9 +301,12 @@ static bool decide_database(struct operation *op, struct shard *sh, const char *
     const char *ns = doc_str(tracked[i], "_id", NULL);
     if (ns && doc_uuid(tracked[i], "uuid", uuid) && !prepare_drop(op, sh, ns, uuid, err)) return false;
   }
-  if (!ddl_decide(op, sh, err)) return false;
   metadata_block_database(sh->metadata, db, true);
-  if (ddl_remember(op, sh, doc, err)) return true;
+  // The block does not stop the commit of an open transaction, so the decision waits for it (rule F2).
+  struct ddl d = {.op = op, .node = &sh->node};
+  if (ddl_turn_away(op, sh, db, err) && ddl_await_writers(&d, db, err) && ddl_decide(op, sh, err) &&
+      ddl_remember(op, sh, doc, err))
+    return true;
   metadata_block_database(sh->metadata, db, false);
   return false;
 }

@@ -225,6 +225,17 @@ bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed,
   return true;
 }
 
+bool ddl_await_writers(struct ddl *d, const char *db, struct error *err) {
+  struct names l = {.arena = d->op->arena, .db = db};
+  store_each_collection(d->node->store, collect_name, &l);
+  struct write *w = write_begin(d->op, d->node->repl);
+  for (size_t i = 0; i < l.n; i++) {
+    if (!write_await_namespace(d->op, w, l.ns[i], true, err)) return false;
+    write_abandon(w);
+  }
+  return true;
+}
+
 // Each drop is an entry of its own, as readers of the log expect. The entries are awaited together, so that they share
 // the log's syncs.
 bool ddl_drop_database(struct ddl *d, const char *db, struct error *err) {

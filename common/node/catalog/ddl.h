@@ -40,6 +40,8 @@ struct collection *ddl_namespace(struct store *s, const char *ns);
 bool ddl_create(struct ddl *d, const struct collection_spec *spec, struct error *err);
 // Nothing to do when it is not there (*existed false) or has another uuid. uuid NULL: whatever is there.
 bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed, int32_t *n_indexes, struct error *err);
+// Waits for the writes and transactions that hold a lock on a collection of the database. The caller must keep new ones out.
+bool ddl_await_writers(struct ddl *d, const char *db, struct error *err);
 // Also logs the event dropDatabase if d->ends_request is set.
 bool ddl_drop_database(struct ddl *d, const char *db, struct error *err);
 bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_target, struct error *err);

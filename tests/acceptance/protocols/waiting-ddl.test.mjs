@@ -9,9 +9,9 @@ import {
 const COORDINATORS = 'system.sharding_ddl_coordinators';
 const databaseOf = c => router.db(c.dbName);
 const removals = {
-  drop: c => databaseOf(c).command({ drop: 'c' }),
-  dropDatabase: c => databaseOf(c).command({ dropDatabase: 1 }),
-  renameCollection: c => admin.command({ renameCollection: c.namespace, to: `${c.dbName}.target` }),
+  drop: (c, options) => databaseOf(c).command({ drop: 'c', ...options }),
+  dropDatabase: (c, options) => databaseOf(c).command({ dropDatabase: 1, ...options }),
+  renameCollection: (c, options) => admin.command({ renameCollection: c.namespace, to: `${c.dbName}.target`, ...options }),
 };
 
 const operations = (client, command) => client.db('admin')
@@ -114,3 +114,17 @@ test('a blocked DDL operation delays only the commands on its collection, and th
   await Promise.all(queue);
   assert.deepEqual((await c.options()).validator, { n: 3 });
 });
+
+for (const [command, run] of Object.entries(removals)) {
+  test(`F2: ${command} is abandoned while it waits for a transaction`, async () => {
+    for (const c of [await unsharded(), await onTwoShards()]) {
+      const session = router.startSession();
+      session.startTransaction();
+      await c.insertOne({ k: -1 }, { session });
+      await assertBlocked(options => run(c, options));
+      await session.commitTransaction();
+      await finished();
+      assert.equal(await c.countDocuments(), 21);
+    }
+  });
+}
