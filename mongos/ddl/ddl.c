@@ -289,8 +289,7 @@ static size_t confirm_indexes(struct operation *op, const struct broadcast_job *
 static size_t call_shards(struct operation *op, const struct broadcast_job *j, const struct placement *p,
                           struct shard_call **calls, struct error *err) {
   const struct broadcast *b = j->b;
-  bool several = b->plain ? p->kind == PLACE_CHUNKS : placement_sharded(p);
-  if (b->led && several && b->r->transaction == NULL) {
+  if (b->led && p->kind == PLACE_CHUNKS && b->r->transaction == NULL) {
     size_t confirmed = b->probably_done ? confirm_indexes(op, j, p, calls) : 0;
     return confirmed > 0 ? confirmed : call_through_primary(op, j, p, calls, err);
   }

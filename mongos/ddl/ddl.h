@@ -20,7 +20,7 @@ struct broadcast {
   bool raw_failure;    // with flat_if_single, a failure also has `raw`
   bool plain;          // the reply consists of one shard's fields, without `raw`
   bool also_primary;   // includes the database's primary shard, which lists the collections, even if it has no chunk
-  bool led; // the command changes indexes or options, so the primary shard coordinates it if several shards take part
+  bool led; // the command changes indexes or options, so the primary shard coordinates it for a tracked collection
   bool probably_done; // createIndexes first asks the shards, and needs no coordination if all of them have the indexes
   // Runs before any call is sent. May be NULL.
   bool (*check)(struct broadcast *b, const struct placement *p, struct error *err);

@@ -1,4 +1,4 @@
-// createIndexes, dropIndexes and collMod of a collection that several shards have, led by the database's primary shard:
+// createIndexes, dropIndexes and collMod of a tracked collection, led by the database's primary shard:
 //   1 {coordinator document}, under the DDL lock: every shard sees these commands in the same order
 //   2 each shard with chunks runs the command under its version; again while one of them says that a range has moved
 //   3 {document removed, the shards' answers noted for the router}

@@ -128,3 +128,17 @@ for (const [command, run] of Object.entries(removals)) {
     }
   });
 }
+
+test('F2: the index commands on a moved collection wait for an interrupted collMod', async () => {
+  const c = await unsharded();
+  await c.createIndex({ t: 1 }, { expireAfterSeconds: 3600 });
+  await admin.command({ moveCollection: c.namespace, toShard: 'sh2' });
+  const point = await failPoint('sh2', 'hangBeforeChangeOfDefinition');
+  const result = outcome(databaseOf(c).command({ collMod: 'c', index: { name: 't_1', expireAfterSeconds: 1 } }));
+  await point.reached();
+  await interrupt('collMod', result);
+  await assertBlocked(options => c.createIndex({ t: 1 }, { expireAfterSeconds: 3600, ...options }));
+  await assertBlocked(options => c.dropIndex('t_1', options));
+  await point.off();
+  await c.dropIndex('t_1');
+});
