@@ -66,6 +66,10 @@ static bool is_there(struct operation *op, struct config_server *cs, const struc
          (!m->max || chunk_bound_compare(now.max, m->max) >= 0);
 }
 
+static bool is_at_target(const struct move *m) {
+  return strcmp(m->chunk.shard, m->to) == 0;
+}
+
 static bool ask_donor(struct request *r, const struct move *m, struct error *err) {
   struct config_server *cs = config_of(r);
   bool throttle_given = doc_has(r->body, "secondaryThrottle");
@@ -87,7 +91,7 @@ static bool ask_donor(struct request *r, const struct move *m, struct error *err
   log_warn("SHARDING", "Error processing moveRange on the source shard", "namespace:s fromShard:s toShard:s error:e",
            m->ns, m->chunk.shard, m->to, err);
   // The range is there but its old copy was not cleaned up, as waitForDelete asked: that is to be told.
-  if (err->code != ERR_OrphanedRangeCleanUpFailed && is_there(r->op, cs, m)) return true;
+  if (err->code != ERR_OrphanedRangeCleanUpFailed && !is_at_target(m) && is_there(r->op, cs, m)) return true;
   return error_prefix(err, "Command request failed on source shard.");
 }
 
@@ -99,6 +103,7 @@ bool config_move_range(struct request *r, bson_t *reply, struct error *err) {
   if (has_min && !request_copy_doc(r, "min", &m.min, err)) return false;
   if (has_max && !request_copy_doc(r, "max", &m.max, err)) return false;
   if (!prepare(r, &m, err)) return false;
-  if (strcmp(m.chunk.shard, m.to) == 0) return true; // it is there
-  return ask_donor(r, &m, err);
+  // If the range is already there, its owner waits for a running migration, which may take the range away.
+  if (is_at_target(&m) && !(ask_donor(r, &m, err) && prepare(r, &m, err))) return false;
+  return is_at_target(&m) || ask_donor(r, &m, err);
 }

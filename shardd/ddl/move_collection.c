@@ -35,6 +35,7 @@ struct move {
   struct chunk_version generation; // when it is tracked
   int64_t away_since_ms;           // loop time; 0 = all answered when asked last
   bool aborted;                    // by abortMoveCollection
+  bool asked;                      // an owner has received the request, so no earlier move can undo it
   struct move *next;
 };
 
@@ -153,14 +154,18 @@ static bool is_worth_waiting(struct operation *op, struct move *m, const struct 
 static bool move_step(struct operation *op, void *move, bool *more, struct error *err) {
   struct move *m = move;
   if (!find_owner(op, m, err)) return false;
-  *more = strcmp(m->from, m->to) != 0; // it may be there by an attempt whose answer was lost
+  bool there = !strcmp(m->from, m->to); // possibly by an attempt whose answer was lost
+  // The owner may still be running a migration for an earlier primary of this shard, so it is asked even then (rule F2).
+  *more = !there || (m->tracked && !m->asked);
   if (!*more) return true;
   if (m->aborted) return error_set(err, ERR_ReshardCollectionAborted, "moveCollection of %s was aborted", m->ns);
   if (!m->tracked && track(op, m, err)) return true;
-  *more = !m->tracked || !ask_owner(op, m, err);
+  bool answered = m->tracked && ask_owner(op, m, err);
+  m->asked = answered || !there;
+  *more = !answered || there;
   // Two shards that donate to each other reject each other's migration. Equal pauses would repeat that indefinitely.
   int64_t pause_ms = RETRY_MS / 2 + (int64_t)(random_u64() % (2 * RETRY_MS));
-  return !*more || m->aborted || (is_worth_waiting(op, m, err) && op_sleep(op, pause_ms, err));
+  return answered || m->aborted || (is_worth_waiting(op, m, err) && op_sleep(op, pause_ms, err));
 }
 
 bool collection_move(struct operation *op, struct request *r, const char *ns, const char *to, struct error *err) {

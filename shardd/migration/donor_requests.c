@@ -76,14 +76,30 @@ static struct migration_donor *join_or_start(struct shard *sh, const struct requ
   return start_donor(sh, a, &request);
 }
 
+static bool await_end(struct operation *op, struct migration_donor *d, struct error *err) {
+  while (!d->done)
+    if (!event_wait(op, &d->ended, err)) return false;
+  return true;
+}
+
+// Answers a request to move a range to this shard itself. A migration whose client has left could still take the range
+// away (rule F1), so the reply waits for it. The sender must then look up the owner again.
+static bool await_running(struct request *r, struct error *err) {
+  struct migration_donor *d = shard_of(r)->migrations->donor;
+  if (!d || !r->coll || strcmp(d->request.ns, r->coll) != 0) return true;
+  d->refs++;
+  bool ok = await_end(r->op, d, err);
+  donor_unref(d);
+  return ok;
+}
+
 static bool move_range(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!shard_wait_recovered(r->op, sh, err)) return false;
-  if (!strcmp(doc_str(r->body, "toShard", ""), sh->name)) return true; // it is here already
+  if (!strcmp(doc_str(r->body, "toShard", ""), sh->name)) return await_running(r, err);
   struct migration_donor *d = join_or_start(sh, r, err);
   if (!d) return false;
-  bool ok = true;
-  while (ok && !d->done) ok = event_wait(r->op, &d->ended, err);
+  bool ok = await_end(r->op, d, err);
   if (ok && d->result.code) {
     error_copy(err, &d->result, r->op->arena);
     ok = false;

@@ -142,3 +142,25 @@ test('F2: the index commands on a moved collection wait for an interrupted collM
   await point.off();
   await c.dropIndex('t_1');
 });
+
+const moves = {
+  moveChunk: { create: sharded, move: (c, to) => migrate(c, to, { _waitForDelete: true }) },
+  moveCollection: { create: unsharded, move: (c, toShard) => admin.command({ moveCollection: c.namespace, toShard }) },
+};
+
+for (const [command, { create, move }] of Object.entries(moves)) {
+  test(`F2: ${command} to the current owner undoes an interrupted move, even after a restart of the primary shard`, async () => {
+    const c = await create(), config = router.db('config');
+    await move(c, 'sh2');
+    const point = await failPoint('sh2', 'moveChunkHangAtStep3'), result = outcome(move(c, 'sh3'));
+    await point.reached();
+    await interrupt(command, result);
+    await crash('sh1');
+    const back = move(c, 'sh2');
+    await until(async () => (await operations(members.sh2, '_shardsvrMoveRange')).some(op => op.command.toShard === 'sh2'));
+    await point.off();
+    await back;
+    const { uuid } = await config.collection('collections').findOne({ _id: c.namespace });
+    assert.equal((await config.collection('chunks').findOne({ uuid }, { sort: { min: 1 } })).shard, 'sh2');
+  });
+}
