@@ -405,7 +405,7 @@ bool ddl_check_answers(struct operation *op, struct shard *sh, const struct shar
   if (shards->n) op_parallel(op, shards->n, answer_branch, &c);
   if (!c.error.code) return true;
   return op_check(op, err) && error_set(err, ERR_FailedToSatisfyReadPreference,
-                                        "Nothing was changed: a shard does not answer that has to take part :: caused "
+                                        "Nothing was changed: a participating shard does not answer :: caused "
                                         "by :: %s",
                                         c.error.message);
 }

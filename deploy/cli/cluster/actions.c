@@ -92,6 +92,8 @@ static bool run_action(struct operation *op, struct fleet *f, const struct actio
   for (size_t i = 0; i < asked.n; i++) {
     struct member *m = asked.members[i];
     if (!a->applies(m) || (!what && m->set->removed && a->run == member_revive)) continue;
+    // Waiting routers start by themselves, so they must not fail a command that has revived their config servers.
+    if (!what && did.n && f->routers_wait && is_router(m)) continue;
     int64_t begun = clock_mono_us();
     if (!a->run(op, f, m, err)) return false;
     if (strcmp(a->name, "kill") != 0) set_unsettle(f, m->set, begun); // on_end() does this after a kill

@@ -180,7 +180,8 @@ static void report_outage(struct transitions *t, struct arena *a, struct reporte
   s->has_primary = h.primary != NULL;
   if (h.is_writable) return;
   if (!s->unwritable_since_ms) s->unwritable_since_ms = clock_mono_ms();
-  bool is_certain = (!h.primary && !h.can_elect) || clock_mono_ms() - s->unwritable_since_ms >= ELECTION_WAIT_MS;
+  bool is_certain =
+      (!h.primary && (!h.can_elect || h.mismatch)) || clock_mono_ms() - s->unwritable_since_ms >= ELECTION_WAIT_MS;
   if (s->outage_reported || !is_certain || (h.members == 1 && h.failed_voters)) return;
   s->outage_reported = true;
   bson_t *fields = arena_bson(a);

@@ -9,7 +9,6 @@ import { fails, range } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { encode, send } from '../../support/wire.mjs';
 
-const long = { skip: !process.env.LONG };
 const find = { find: 'c', filter: { k: -1 }, batchSize: 1, $db: 'app' }; // negative keys are on sh1
 const aggregate = (...pipeline) => ({ aggregate: 'c', pipeline, cursor: { batchSize: 1 }, $db: 'app' });
 const READS = [
@@ -129,7 +128,7 @@ test('a failed $out drops its temporary collection when the shard is available a
   await until(async () => !(await db.listCollections({ name: /^tmp/ }).toArray()).length);
 });
 
-test("a killed router's cursor expires although its session continues, and a live router's cursor does not", long, async () => {
+test("a killed router's cursor expires although its session continues, and a live router's cursor does not", async () => {
   const doomed = await cluster.router(), read = inSession(find), kept = db.collection('c').find({ k: -1 });
   await kept.hasNext();
   await send(doomed.port, read);

@@ -11,6 +11,7 @@ import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, shardlet, work } from '../../support/program.mjs';
 import { configOf, count, insert, primaryOf, restart, run } from '../../support/replica-set.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
+import { startWatch } from '../../support/watching.mjs';
 
 const lost = set => new RegExp(`replica set ${set} has lost its data.*cluster id`);
 const logs = (daemon, pattern) => until(() => pattern.test(fs.readFileSync(daemon.log, 'utf8')), `${daemon.name} logs ${pattern}`);
@@ -87,6 +88,7 @@ test('no member of an emptied shard serves requests, even after a router has res
   for (const readPreference of ['primary', 'secondary']) await assert.rejects(client.db('app').collection('c').findOne({}, { readPreference }), error);
   await assert.rejects(run(router, { listDatabases: 1 }), error);
   await statusNames('sh1', ...uriOf(router));
+  assert.match((await startWatch(t, uriOf(router)).event('outage', { set: 'sh1' })).text, lost('sh1'));
 });
 
 test('no daemon follows an address into another cluster', async t => {
@@ -129,7 +131,7 @@ for (const members of process.env.LONG ? [1, 3] : [1]) {
       if (set === 'sh1') await assert.rejects(use(c => c.findOne()), lost(set));
       for (const name of names) await command('kill', name);
       restore();
-      for (const name of names) await command('revive', name);
+      await command('revive');
       await untilNoError(async () => await use(c => c.countDocuments()) === 1);
       await untilNoError(() => command('status'));
     }
