@@ -176,7 +176,7 @@ bool request_join(struct operation *op, const struct controller *c, const bson_t
     if (!change_links(op, &x, d, &peers, false, &line, err) || (d->isolated && !isolate(op, &x, d, false, err)))
       return false;
     if (line || d->isolated) daemon_list_add(a, &x.changed, d);
-    if (line && d->votes) note_disturbed(a, &x, d); // the reply names the set's primary in any case
+    if (line && daemon_votes(d)) note_disturbed(a, &x, d); // the reply names the set's primary in any case
     any_link |= line != NULL;
   }
   bson_t *join = arena_bson(a);

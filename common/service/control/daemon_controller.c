@@ -61,7 +61,7 @@ static const char *former_primary(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
   const struct roster_daemon *best = NULL;
   for (size_t i = 0; i < members.n; i++)
-    if (daemon_is(members.items[i], "primary") && (!best || members.items[i]->term > best->term))
+    if (daemon_is(members.items[i], "primary") && (!best || members.items[i]->member.term > best->member.term))
       best = members.items[i];
   return best ? best->name : NULL;
 }

@@ -69,22 +69,14 @@ static const bson_t *ask_detail(struct operation *op, const struct roster_daemon
   return probe(op, &copy, command);
 }
 
-static const char *role_of(const struct roster_daemon *d, const bson_t *hello) {
-  if (d->isolated) return "cut off";
-  if (d->is_router) return "router";
-  if (doc_bool(hello, "isWritablePrimary", false)) return "primary";
-  return doc_bool(hello, "secondary", false) ? "secondary" : "other";
-}
-
 // Returns the reply of _shardletFaults, or NULL.
 static const bson_t *read_state(struct operation *op, struct roster_daemon *d) {
   const bson_t *faults = probe(op, d, "_shardletFaults");
   const bson_t *hello = faults && !d->is_router ? probe(op, d, "hello") : NULL;
   if (!d->responds) return NULL;
   d->isolated = doc_bool(faults, "isolated", false);
-  d->state = role_of(d, hello);
-  const bson_t *status = daemon_is(d, "primary") ? ask_detail(op, d, "replSetGetStatus") : NULL;
-  d->term = status ? doc_i64(status, "term", 0) : 0;
+  if (hello) member_facts_read(&d->member, d->id, (struct member_replies){.own = hello, .faults = faults});
+  d->state = d->isolated ? "cut off" : d->is_router ? "router" : d->member.role;
   return faults;
 }
 
@@ -145,9 +137,7 @@ static struct daemon_list configured_members(struct operation *op, struct arena 
     struct roster_daemon *d = find_id(seeds, host);
     if (!d) daemon_list_add(a, &unvisited, d = daemon_new(a, seeds->items[0]->set, host));
     d->name = member_name(a, doc_str(config, "_id", ""), d->id, (size_t)doc_i64(&row, "_id", 0), n);
-    d->votes = doc_i64(&row, "votes", 1) > 0;
-    d->passive = doc_double(&row, "priority", 1) <= 0;
-    d->hidden = doc_bool(&row, "hidden", false) || doc_bool(&row, "arbiterOnly", false);
+    member_facts_read(&d->member, host, (struct member_replies){.config = config});
     daemon_list_add(a, &members, d);
   }
   visit_all(op, a, &unvisited);
@@ -157,14 +147,12 @@ static struct daemon_list configured_members(struct operation *op, struct arena 
 // A configured vote counts only after its member has caught up. The primary is the first to know that.
 static void discount_pending_votes(struct operation *op, const struct daemon_list *members) {
   const struct roster_daemon *source = NULL;
-  bson_t row;
   for (size_t i = 0; i < members->n; i++)
     if (daemon_is(members->items[i], "primary") || (!source && daemon_is(members->items[i], "secondary")))
       source = members->items[i];
   const bson_t *status = source ? ask_detail(op, source, "replSetGetStatus") : NULL;
   for (size_t i = 0; status && i < members->n; i++)
-    if (array_find_doc(status, "members", "name", members->items[i]->id, &row) && doc_has(&row, "votePending"))
-      members->items[i]->votes = false;
+    member_facts_read(&members->items[i]->member, members->items[i]->id, (struct member_replies){.status = status});
 }
 
 // `shard` is NULL for the config servers.
@@ -178,7 +166,6 @@ static struct daemon_list discover_set(struct operation *op, struct arena *a, co
   for (size_t i = 0; i < n; i++) {
     struct roster_daemon *d = daemon_new(a, shard ? shard : replica_set, hosts[i]);
     d->name = member_name(a, replica_set, d->id, i, n);
-    d->votes = true;
     daemon_list_add(a, &members, d);
   }
   visit_all(op, a, &members);
@@ -312,7 +299,7 @@ void discovery_note_cut(const struct roster_daemon *d, bool isolated) {
 
 static struct roster_daemon *add_retired(struct roster *r, const char *id) {
   struct roster_daemon *d = daemon_new(r->arena, id, id);
-  d->retired = true;
+  d->retired = d->member.nonvoting = true;
   daemon_list_add(r->arena, &r->all, d);
   return d;
 }

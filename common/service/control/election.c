@@ -2,54 +2,21 @@
 
 #include <string.h>
 
-struct votes {
-  int all, available, cut;
-};
-
-// Counts the voters of a set. If `candidate` is not NULL, only those with a link to it are available.
-static struct votes count_votes(const struct roster *r, const char *set, const struct roster_daemon *candidate) {
-  struct daemon_list members = roster_set(r, set);
-  struct votes votes = {0};
-  for (size_t i = 0; i < members.n; i++) {
-    const struct roster_daemon *d = members.items[i];
-    if (!d->votes) continue;
-    bool cut = candidate && r->is_cut(candidate, d);
-    votes.all++;
-    votes.cut += cut;
-    votes.available += daemon_is_available(d) && !cut;
-  }
-  return votes;
-}
-
-static bool is_majority(struct votes votes) {
-  return 2 * votes.available > votes.all;
-}
+#include "common/service/control/health.h"
 
 struct roster_daemon *election_primary(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
-  struct roster_daemon *best = NULL;
-  for (size_t i = 0; i < members.n; i++) {
-    struct roster_daemon *d = members.items[i];
-    if (daemon_is(d, "router")) return d;
-    if (!daemon_is(d, "primary") || (best && best->term >= d->term)) continue;
-    struct votes votes = count_votes(r, set, d);
-    if (!votes.cut || is_majority(votes)) best = d;
-  }
-  return best;
+  for (size_t i = 0; i < members.n; i++)
+    if (daemon_is(members.items[i], "router")) return members.items[i];
+  struct set_verdict v = health_judge(r, set);
+  return v.condition == SET_NO_MAJORITY ? v.minority_primary : v.primary;
 }
 
 bool election_is_possible(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
-  for (size_t i = 0; i < members.n; i++) {
-    const struct roster_daemon *d = members.items[i];
-    if (!daemon_is_available(d) || d->passive) continue;
-    if (d->is_router || (d->votes && is_majority(count_votes(r, set, d)))) return true;
-  }
-  return false;
-}
-
-bool election_has_voters(const struct roster *r, const char *set) {
-  return count_votes(r, set, NULL).all > 1;
+  for (size_t i = 0; i < members.n; i++)
+    if (members.items[i]->is_router && daemon_is_available(members.items[i])) return true;
+  return health_judge(r, set).can_elect;
 }
 
 int64_t election_limit_ms(int64_t failover_ms) {
@@ -57,26 +24,20 @@ int64_t election_limit_ms(int64_t failover_ms) {
   return FAST_FAILOVER_LIMIT_MS + 2 * failover_ms;
 }
 
-static bool has_candidate(const struct roster *r, const char *set) {
-  struct daemon_list members = roster_set(r, set);
-  for (size_t i = 0; i < members.n; i++)
-    if (daemon_is_available(members.items[i]) && members.items[i]->votes && !members.items[i]->passive) return true;
-  return false;
-}
-
 static const char *explain_no_primary(const struct roster *r, const char *set, double seconds) {
-  struct votes votes = count_votes(r, set, NULL);
+  struct set_verdict v = health_judge(r, set);
   if (election_is_possible(r, set))
     return arena_printf(r->arena,
-                        votes.all ? "%s still has no primary after %.0f s" : "%s is still not available after %.0f s",
+                        v.voters ? "%s still has no primary after %.0f s" : "%s is still not available after %.0f s",
                         set, seconds);
-  if (votes.all <= 1) return "no other daemon can replace it";
-  if (!has_candidate(r, set) && is_majority(votes))
+  if (v.mismatch) return v.mismatch;
+  if (v.voters <= 1) return "no other daemon can replace it";
+  if (v.condition == SET_NO_CANDIDATE)
     return arena_printf(r->arena, "%s has no primary, because no available member is electable", set);
-  if (is_majority(votes))
-    return arena_printf(r->arena, "%s has no primary, because no member can reach a majority", set);
+  if (v.condition == SET_PARTITIONED)
+    return arena_printf(r->arena, "%s has no primary, because no member can reach a majority and be elected", set);
   return arena_printf(r->arena, "%s has no primary. An election needs a majority, and %d of %d members are available",
-                      set, votes.available, votes.all);
+                      set, v.voters - (int)v.missing.n, v.voters);
 }
 
 struct election election_describe(const struct roster *r, const char *set, const char *former, int64_t after_ms) {

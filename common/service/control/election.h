@@ -1,4 +1,5 @@
-// Judges a replica set after a fault or a repair. The routers count as a set whose primary is any available router.
+// Describes the outcome of a fault or a repair, from the verdict of health.h. The routers count as a set whose primary
+// is any available router.
 // No function yields.
 #ifndef SHARDLET_CONTROL_ELECTION_H
 #define SHARDLET_CONTROL_ELECTION_H
@@ -11,12 +12,10 @@ struct election {
   int64_t after_ms;
 };
 
-// Returns the primary, or NULL. A primary that is cut from the majority does not count, because it will step down.
+// Returns the primary, or NULL. A primary without a majority counts only while too few voters are available to replace it.
 struct roster_daemon *election_primary(const struct roster *r, const char *set);
 // Returns true if some available, electable member can reach a majority.
 bool election_is_possible(const struct roster *r, const char *set);
-// Returns true if the set has several voters.
-bool election_has_voters(const struct roster *r, const char *set);
 // Returns how long a command waits for a primary, given the parameter failoverTimeMillis.
 int64_t election_limit_ms(int64_t failover_ms);
 // Describes the set's state. `former` is the name of the primary before the change, or NULL.

@@ -38,6 +38,10 @@ bool daemon_is_available(const struct roster_daemon *d) {
   return d->responds && !d->isolated;
 }
 
+bool daemon_votes(const struct roster_daemon *d) {
+  return !d->is_router && member_has_vote(&d->member);
+}
+
 bool daemon_call(struct operation *op, const struct roster_daemon *d, const bson_t *body, int64_t timeout_ms,
                  const bson_t **reply, struct error *err) {
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = timeout_ms};

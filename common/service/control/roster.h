@@ -5,6 +5,7 @@
 #define SHARDLET_CONTROL_ROSTER_H
 
 #include "common/net/remote/remote.h"
+#include "common/service/control/member_facts.h"
 
 struct dispatcher;
 
@@ -15,12 +16,11 @@ struct roster_daemon {
   const char *id;    // "host:port"
   const char *set;   // the name of the shard or of the config servers' replica set, or ROUTER_SET
   const char *state; // "primary", "secondary", "router" or "cut off"; any other word means that it does not serve
-  int64_t term;      // 0 if it is unknown
-  bool is_router, is_config, votes;
+  struct member_facts member; // zeroed for a router
+  const char *mismatch;       // the reason if the daemon does not belong to the cluster, and otherwise NULL
+  bool is_router, is_config;
   bool responds;            // to commands on a control connection
   bool silent;              // it is paused, or a command has timed out
-  bool hidden;              // clients do not read from it, as from a hidden member or an arbiter
-  bool passive;             // its priority is 0, so it cannot become primary
   bool isolated;            // it is cut off the network
   bool retired;             // it no longer belongs to the cluster
   bool external;            // the launcher did not start it, so it cannot be a target
@@ -49,6 +49,8 @@ void daemon_list_append(struct arena *a, const struct daemon_list *list, const c
 bool daemon_is(const struct roster_daemon *d, const char *state);
 // Returns true if the daemon responds and is on the network.
 bool daemon_is_available(const struct roster_daemon *d);
+// Returns true if the daemon is a member whose vote counts.
+bool daemon_votes(const struct roster_daemon *d);
 // Runs a command on the database admin. `reply` may be NULL. Otherwise *reply is in op's arena, or NULL if none arrived.
 bool daemon_call(struct operation *op, const struct roster_daemon *d, const bson_t *body, int64_t timeout_ms,
                  const bson_t **reply, struct error *err);

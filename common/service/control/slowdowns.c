@@ -29,7 +29,7 @@ bool slowdown_send(struct operation *op, const struct daemon_list *to, const cha
     if (daemon_call(op, d, body, CALL_MS, NULL, &failure)) {
       daemon_list_add(op->arena, &out->done, d);
     } else if (!rejected) {
-      rejected = failure.code == ERR_CommandNotFound && !d->hidden;
+      rejected = failure.code == ERR_CommandNotFound && !d->member.hidden;
       (void)error_set(err, failure.code, "%s: %s", d->name, failure.message);
     }
   }

@@ -38,7 +38,7 @@ static size_t collect(const struct roster *r, bool (*matches)(const struct roste
 
 // Returns a higher number for a secondary that is a better target.
 static int rank_secondary(const struct roster_daemon *d) {
-  return 2 * !d->external + !d->hidden;
+  return 2 * !d->external + !d->member.hidden;
 }
 
 static struct roster_daemon *find_secondary(const struct roster *r, const char *set) {

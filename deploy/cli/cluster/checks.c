@@ -1,6 +1,7 @@
 #include "deploy/cli/cluster/checks.h"
 
 #include "common/bson/doc.h"
+#include "common/service/control/health.h"
 #include "common/service/faults/daemon_names.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
@@ -10,10 +11,7 @@
 
 // Fails with a message that names the set's unavailable voters.
 static bool fail_for_voters(const struct roster *r, const struct set *set, const char *problem, struct error *err) {
-  struct daemon_list members = roster_set(r, set->name), missing = {0};
-  for (size_t i = 0; i < members.n; i++)
-    if (members.items[i]->votes && !daemon_is_available(members.items[i]))
-      daemon_list_add(r->arena, &missing, members.items[i]);
+  struct daemon_list missing = health_judge(r, set->name).missing;
   if (!missing.n)
     return error_set(err, ERR_NotWritablePrimary, "%s %s, because links between its members are cut.", set->name,
                      problem);
@@ -25,18 +23,8 @@ bool check_electable(const struct roster *r, const struct set *set, struct error
   return election_is_possible(r, set->name) || fail_for_voters(r, set, "cannot elect a primary", err);
 }
 
-// An arbiter does not count for w: "majority".
 static bool check_majority_writes(const struct roster *r, const struct set *set, struct error *err) {
-  struct daemon_list members = roster_set(r, set->name);
-  int voters = 0, writers = 0, available = 0;
-  for (size_t i = 0; i < members.n; i++) {
-    const struct roster_daemon *d = members.items[i];
-    bool writes = d->votes && !((const struct member *)d->source)->arbiter;
-    voters += d->votes;
-    writers += writes;
-    available += writes && daemon_is_available(d);
-  }
-  return available >= BSON_MIN(voters / 2 + 1, writers) ||
+  return health_judge(r, set->name).has_write_majority ||
          fail_for_voters(r, set, "cannot acknowledge majority writes", err);
 }
 

@@ -23,14 +23,10 @@ struct member {
   int64_t restarted_ms, restart_delay_ms; // of the last automatic restart
   bool created;                           // this launcher has created the member's directory
   bool removed;                           // the configuration of its replica set no longer lists it
-  bool nonvoting, arbiter;
-  bool vote_pending;     // its configured vote does not count yet, because it has not caught up
-  bool hidden;           // clients do not see it, which also applies to an arbiter
-  bool passive;          // its priority is 0
+  struct member_facts facts;
   const char *listed_as; // while its set is moving: its host in the configuration, or "" if it has none
   bool empty;            // it had no data at the last survey (survey.h)
   bool external;         // a user has started it and added it to the set, so it has no pid
-  int64_t term;          // in its last hello, or 0 if it was not the primary
   bool silent;           // of an external member: it did not reply to the last hello
 
   struct cluster_id cluster; // in its reply to the last hello

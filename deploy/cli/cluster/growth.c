@@ -55,7 +55,7 @@ static bool advance(struct operation *op, struct member *m, bool *done, struct e
     voters += doc_i64(&row, "votes", 1);
   // An external member that was lost before it caught up never gets its vote.
   for (size_t i = 0; i < m->set->n_external; i++)
-    voters -= m->set->external[i].silent && !m->set->external[i].nonvoting;
+    voters -= m->set->external[i].silent && !m->set->external[i].facts.nonvoting;
   *done =
       doc_i64(status, "votingMembersCount", 0) >= voters && (m == primary || !strcmp(member_state(op, m), "secondary"));
   return true;

@@ -6,6 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/control/health.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/folder.h"
@@ -59,14 +60,6 @@ static const char *process_condition(const struct member *m) {
   return m->cut ? "cut off" : NULL;
 }
 
-// Returns the term in a primary's hello. It forms the last eight bytes of electionId, in big-endian order.
-static int64_t term_of(const bson_t *hello) {
-  bson_oid_t id;
-  uint64_t term = 0;
-  if (doc_oid(hello, "electionId", &id)) memcpy(&term, id.bytes + sizeof id.bytes - sizeof term, sizeof term);
-  return (int64_t)BSON_UINT64_FROM_BE(term);
-}
-
 const char *member_state(struct operation *op, struct member *m) {
   const char *condition = process_condition(m);
   const bson_t *reply = condition ? NULL : hello(op, m->set->fleet, m);
@@ -77,10 +70,8 @@ const char *member_state(struct operation *op, struct member *m) {
   if (!reply) return m->external ? "unreachable" : m->stop_signal ? "stopping" : "starting";
   membership_follow_set(op, m, reply);
   if (is_router(m)) return "router";
-  m->term = term_of(reply);
-  if (doc_bool(reply, "isWritablePrimary", false)) return "primary";
-  if (doc_bool(reply, "secondary", false)) return "secondary";
-  return doc_bool(reply, "arbiterOnly", false) ? "arbiter" : "starting";
+  member_facts_read(&m->facts, m->host, (struct member_replies){.own = reply});
+  return m->facts.role;
 }
 
 // --- rosters ---
@@ -89,8 +80,10 @@ static bool is_cut(const struct roster_daemon *a, const struct roster_daemon *b)
   return members_are_cut(a->source, b->source);
 }
 
-static bool has_vote(const struct member *m) {
-  return !is_router(m) && !m->removed && !m->nonvoting && !m->vote_pending;
+static struct member_facts facts_of(const struct member *m) {
+  struct member_facts facts = m->facts;
+  facts.nonvoting |= m->removed;
+  return facts;
 }
 
 static void add_daemon(struct roster *r, struct member *m) {
@@ -103,9 +96,7 @@ static void add_daemon(struct roster *r, struct member *m) {
       .state = condition ? condition : "starting",
       .is_router = is_router(m),
       .is_config = m->set == m->set->fleet->sets,
-      .votes = has_vote(m),
-      .hidden = m->hidden,
-      .passive = m->passive,
+      .member = facts_of(m),
       .isolated = m->pid && m->cut,
       .retired = m->removed || m->set->removed,
       .external = m->external,
@@ -130,7 +121,6 @@ static void look_at(struct operation *op, size_t i, void *ctx) {
   struct roster_daemon *d = ((struct roster *)ctx)->all.items[i];
   struct member *m = d->source;
   d->state = member_state(op, m);
-  d->term = m->term;
   if (m->external) d->responds = !m->silent;
 }
 
@@ -153,7 +143,7 @@ struct roster *fleet_look(struct operation *op, struct fleet *f, const struct se
     r = fleet_roster(op->arena, f, only);
     op_parallel(op, r->all.n, look_at, r);
   } while (versions != sum_of_config_versions(f));
-  for (size_t i = 0; i < r->all.n; i++) r->all.items[i]->votes = has_vote(r->all.items[i]->source);
+  for (size_t i = 0; i < r->all.n; i++) r->all.items[i]->member = facts_of(r->all.items[i]->source);
   for (struct set *set = f->sets; !only && set < f->sets + f->n_sets; set++) {
     const struct member *primary = primary_in(r, set);
     if (primary) set->leader = primary;
@@ -185,7 +175,7 @@ static void say_outcome(const struct roster *r, struct set *set, const struct me
   const struct member *first = fleet_next(f, NULL, set);
   struct election e =
       election_describe(r, set->name, before ? before->name : NULL, (clock_mono_us() - set->since_us) / 1000);
-  bool elects = election_has_voters(r, set->name);
+  bool elects = health_judge(r, set->name).voters > 1;
   if (!e.primary && !elects && !first->pid)
     e.text = arena_printf(r->arena, "%s. Restart it with '%s'", e.text, f->settings.revive_hint);
   e.text = arena_strdup(f->arena, e.text);

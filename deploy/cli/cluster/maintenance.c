@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
+#include "common/service/control/health.h"
 #include "common/service/control/requests.h"
 #include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/cut_links.h"
@@ -123,18 +124,14 @@ static bool plan_restart(struct operation *op, struct fleet *f, const char *what
 static const char *warning_for(struct roster *r, const struct member *m) {
   struct daemon_list members = roster_set(r, m->set->name);
   struct roster_daemon *d = NULL;
-  size_t voters = 0, others = 0;
-  for (size_t i = 0; i < members.n; i++) {
+  for (size_t i = 0; i < members.n; i++)
     if (members.items[i]->source == m) d = members.items[i];
-    voters += members.items[i]->votes;
-    others += members.items[i]->votes && members.items[i]->source != m && daemon_is_available(members.items[i]);
-  }
   if (!d || !d->responds || d->is_router || d->retired || !election_is_possible(r, d->set)) return NULL;
   d->responds = false;
-  bool survives = election_is_possible(r, d->set);
+  struct set_verdict without = health_judge(r, d->set);
   d->responds = true;
-  if (survives) return NULL;
-  if (2 * others > voters)
+  if (without.can_elect) return NULL;
+  if (without.condition == SET_NO_CANDIDATE)
     return arena_printf(r->arena,
                         "%s will have no primary while %s restarts, because no other available member is electable.",
                         d->set, d->name);

@@ -43,18 +43,15 @@ void membership_adopt(struct set *set, const bson_t *config) {
       m = &set->external[set->n_external++];
       *m = (struct member){.name = host, .host = host, .set = set, .external = true};
     }
-    m->removed = m->vote_pending = false;
-    m->nonvoting = doc_i64(&row, "votes", 1) == 0;
-    m->arbiter = doc_bool(&row, "arbiterOnly", false);
-    m->hidden = m->arbiter || doc_bool(&row, "hidden", false);
-    m->passive = m->arbiter || doc_double(&row, "priority", 1) <= 0;
+    m->removed = false;
+    member_facts_read(&m->facts, host, (struct member_replies){.config = config});
   }
 }
 
 int membership_voters(const struct set *set) {
   int voters = 0;
-  for (struct member *m = NULL; (m = fleet_next(set->fleet, m, set));) voters += !m->removed && !m->nonvoting;
-  for (size_t i = 0; i < set->n_external; i++) voters += !set->external[i].nonvoting;
+  for (struct member *m = NULL; (m = fleet_next(set->fleet, m, set));) voters += !m->removed && !m->facts.nonvoting;
+  for (size_t i = 0; i < set->n_external; i++) voters += !set->external[i].facts.nonvoting;
   return voters;
 }
 
@@ -84,10 +81,11 @@ void membership_read_votes(struct operation *op, const struct member *m) {
     return;
   set->votes_unsettled = false;
   for (struct array_reader rows = array_at(status, "members"); array_next_doc(&rows, &row);) {
-    struct member *listed = find_any(set, doc_str(&row, "name", ""));
+    const char *host = doc_str(&row, "name", "");
+    struct member *listed = find_any(set, host);
     if (!listed) continue;
-    listed->vote_pending = doc_bool(&row, "votePending", false);
-    set->votes_unsettled |= listed->vote_pending;
+    member_facts_read(&listed->facts, host, (struct member_replies){.status = status});
+    set->votes_unsettled |= listed->facts.vote_pending;
   }
 }
 

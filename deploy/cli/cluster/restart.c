@@ -19,7 +19,7 @@ enum {
 
 static bool has_visible(const struct roster *r, const char *state) {
   for (size_t i = 0; i < r->all.n; i++)
-    if (daemon_is(r->all.items[i], state) && !r->all.items[i]->hidden && !r->all.items[i]->retired) return true;
+    if (daemon_is(r->all.items[i], state) && !r->all.items[i]->member.hidden && !r->all.items[i]->retired) return true;
   return false;
 }
 

@@ -1,0 +1,59 @@
+#include "common/service/control/member_facts.h"
+
+#include <string.h>
+
+#include "common/bson/doc_array.h"
+
+const char *member_role_name(int64_t state) {
+  switch (state) {
+  case 0:
+  case 5: return "starting";
+  case 1: return "primary";
+  case 2: return "secondary";
+  case 3: return "recovering";
+  case 7: return "arbiter";
+  default: return "other";
+  }
+}
+
+static const char *role_of(const bson_t *own) {
+  if (doc_bool(own, "isWritablePrimary", false)) return "primary";
+  if (doc_bool(own, "secondary", false)) return "secondary";
+  if (doc_bool(own, "arbiterOnly", false)) return "arbiter";
+  return member_role_name(doc_i64(own, "myState", 0));
+}
+
+// In a primary's hello, the term forms the last eight bytes of electionId, in big-endian order.
+static int64_t term_of(const bson_t *own) {
+  bson_oid_t id;
+  uint64_t term = 0;
+  if (!doc_oid(own, "electionId", &id)) return doc_i64(own, "term", 0);
+  memcpy(&term, id.bytes + sizeof id.bytes - sizeof term, sizeof term);
+  return (int64_t)BSON_UINT64_FROM_BE(term);
+}
+
+void member_facts_read(struct member_facts *s, const char *host, struct member_replies replies) {
+  bson_t row;
+  if (replies.own) {
+    s->role = role_of(replies.own);
+    s->term = strcmp(s->role, "primary") ? 0 : term_of(replies.own);
+  }
+  if (replies.faults) {
+    s->stalled = doc_bool(replies.faults, "stalled", false);
+    s->locked = doc_bool(replies.faults, "fsyncLocked", false);
+    s->lagging = doc_i64(replies.faults, "lagMs", 0) > 0;
+  }
+  if (replies.config && array_find_doc(replies.config, "members", "host", host, &row)) {
+    s->nonvoting = doc_i64(&row, "votes", 1) == 0;
+    s->vote_pending = false;
+    s->arbiter = doc_bool(&row, "arbiterOnly", false);
+    s->hidden = s->arbiter || doc_bool(&row, "hidden", false);
+    s->passive = s->arbiter || doc_double(&row, "priority", 1) <= 0;
+  }
+  if (replies.status && array_find_doc(replies.status, "members", "name", host, &row))
+    s->vote_pending = doc_bool(&row, "votePending", false);
+}
+
+bool member_has_vote(const struct member_facts *s) {
+  return !s->nonvoting && !s->vote_pending;
+}

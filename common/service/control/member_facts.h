@@ -1,0 +1,36 @@
+// Reads the state of a replica set's member from replies. Every observer of a cluster uses it. No function yields.
+#ifndef SHARDLET_CONTROL_MEMBER_FACTS_H
+#define SHARDLET_CONTROL_MEMBER_FACTS_H
+
+#include "common/bson/doc.h"
+
+// A zeroed struct describes an electable voter that has no fault and has not replied yet.
+struct member_facts {
+  const char *role; // a static string: "primary", "secondary", "arbiter", "starting", "recovering" or "other"
+  int64_t term;     // 0 unless the member is a primary
+  bool nonvoting;
+  bool vote_pending; // its configured vote does not count yet, because it has not caught up
+  bool arbiter;
+  bool hidden;  // clients do not read from it, which also applies to an arbiter
+  bool passive; // it cannot become primary, which also applies to an arbiter
+  bool stalled; // by `shardlet stall`
+  bool locked;  // by fsyncLock
+  bool lagging; // by `shardlet lag`. An observer that measures a lag sets this field too.
+};
+
+// Each reply may be NULL.
+struct member_replies {
+  const bson_t *own;    // the member's reply to hello or replSetGetStatus
+  const bson_t *faults; // its reply to _shardletFaults
+  const bson_t *config; // the newest configuration of its set
+  const bson_t *status; // the reply of the best informed member to replSetGetStatus
+};
+
+// Updates the fields that the given replies determine. `host` is the member's address in the configuration.
+void member_facts_read(struct member_facts *s, const char *host, struct member_replies replies);
+// Returns the role for a numeric state of replSetGetStatus.
+const char *member_role_name(int64_t state);
+// Returns true if the member's vote counts now.
+bool member_has_vote(const struct member_facts *s);
+
+#endif
