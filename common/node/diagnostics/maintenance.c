@@ -5,6 +5,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/service/faults/write_stall.h"
 #include "common/service/parameters/cluster_parameters.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/catalog/virtual.h"
@@ -40,6 +41,7 @@ static bool lock(struct request *r, struct error *err) {
   if (!mutex_lock(r->op, &n->own->fsync_locking, err)) return false;
   bool ok = n->own->fsync_locks || repl_pause(r->op, n->repl, err);
   n->own->fsync_locks += ok;
+  write_blocks_note_fsync_lock(n->own->fsync_locks > 0);
   mutex_unlock(&n->own->fsync_locking);
   return ok;
 }
@@ -80,6 +82,7 @@ static bool unlock_run(struct request *r, bson_t *reply, struct error *err) {
   if (!n->own->fsync_locks || anothers)
     return error_set(err, ERR_IllegalOperation, "fsyncUnlock called when not locked");
   if (--n->own->fsync_locks == 0) repl_resume(n->repl);
+  write_blocks_note_fsync_lock(n->own->fsync_locks > 0);
   log_info("STORAGE", "fsyncUnlock completed", "lockCount:l", n->own->fsync_locks);
   BSON_APPEND_UTF8(reply, "info", "fsyncUnlock completed");
   BSON_APPEND_INT64(reply, "lockCount", n->own->fsync_locks);

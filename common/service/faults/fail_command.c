@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/base/strict.h"
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/transaction_protocol.h"
 #include "common/service/streams/output.h"
@@ -128,4 +128,31 @@ bool fail_command_after(struct request *r, bson_t *reply) {
   for (size_t i = 0; i < POINTS; i++)
     if (!apply_after(points[i], r, reply)) return false;
   return true;
+}
+
+static void append_command_names(const bson_t *data, bson_t *out) {
+  struct array_reader given = array_at(data, "failCommands");
+  struct bson_array names = BSON_ARRAY_BEGIN(out, "commands");
+  for (const char *name; array_next_str(&given, &name);) bson_array_add_str(&names, name);
+  bson_array_end(out, &names);
+}
+
+void fail_command_append_state(bson_t *reply) {
+  const bson_t *data = fail_point_data(FAIL_failCommand);
+  if (!data) return;
+  const char *application = doc_str(data, "appName", NULL), *ns = doc_str(data, "namespace", NULL);
+  double probability = fail_point_probability(FAIL_failCommand);
+  bson_t out;
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "failCommand", &out);
+  if (doc_has(data, "failAllCommands"))
+    BSON_APPEND_BOOL(&out, "all", true);
+  else
+    append_command_names(data, &out);
+  if (application) BSON_APPEND_UTF8(&out, "appName", application);
+  if (ns) BSON_APPEND_UTF8(&out, "namespace", ns);
+  if (doc_i64(data, "errorCode", 0)) doc_append_num(&out, "errorCode", doc_i64(data, "errorCode", 0));
+  if (doc_bool(data, "closeConnection", false)) BSON_APPEND_BOOL(&out, "closeConnection", true);
+  if (doc_bool(data, "blockConnection", false)) doc_append_num(&out, "blockTimeMS", doc_i64(data, "blockTimeMS", 0));
+  if (probability < 1) BSON_APPEND_DOUBLE(&out, "activationProbability", probability);
+  bson_append_document_end(reply, &out);
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/service/faults/holds.h"
@@ -18,6 +19,7 @@ static const struct definition definitions[FAIL_POINTS] = {FAIL_POINT_TABLE(DEFI
 struct mode {
   int64_t skip;  // passes that have no effect yet
   int64_t times; // passes that still take effect; INT64_MAX means all
+  double probability;
 };
 
 static struct state {
@@ -51,6 +53,10 @@ const bson_t *fail_point_data(enum fail_point point) {
   return states[point].mode.times ? states[point].data : NULL;
 }
 
+double fail_point_probability(enum fail_point point) {
+  return states[point].mode.probability;
+}
+
 bool fail_point_fires(enum fail_point point) {
   struct state *s = &states[point];
   if (s->mode.times == 0) return false;
@@ -58,6 +64,7 @@ bool fail_point_fires(enum fail_point point) {
     s->mode.skip--;
     return false;
   }
+  if (s->mode.probability < 1 && (double)(random_u64() >> 11) * 0x1p-53 >= s->mode.probability) return false;
   if (s->mode.times != INT64_MAX) s->mode.times--;
   s->entered++;
   event_signal(&s->counted);
@@ -93,17 +100,29 @@ static bool find_point(const struct request *r, enum fail_point *point, struct e
   return error_set(err, ERR_FailPointSetFailed, "%s not found", r->coll);
 }
 
+static bool read_probability(bson_iter_t *it, struct mode *m, struct error *err) {
+  if (!iter_is_number(it)) return error_set(err, ERR_TypeMismatch, "activationProbability must be a number");
+  m->probability = value_double(bson_iter_value(it));
+  m->times = m->probability > 0 ? INT64_MAX : 0;
+  return (m->probability >= 0 && m->probability <= 1) ||
+         error_set(err, ERR_BadValue, "activationProbability must be between 0.0 and 1.0; found %g", m->probability);
+}
+
 static bool read_mode(const struct request *r, struct mode *m, struct error *err) {
   bson_t mode;
   const char *text = doc_str(r->body, "mode", "");
-  *m = (struct mode){.times = !strcmp(text, "alwaysOn") ? INT64_MAX : 0};
+  *m = (struct mode){.times = !strcmp(text, "alwaysOn") ? INT64_MAX : 0, .probability = 1};
   if (m->times != 0 || !strcmp(text, "off")) return true;
   if (doc_doc(r->body, "mode", &mode)) {
+    bson_iter_t it;
+    if (!doc_has(&mode, "times") && !doc_has(&mode, "skip") && doc_get(&mode, "activationProbability", &it))
+      return read_probability(&it, m, err);
     m->skip = doc_i64(&mode, "skip", -1);
     m->times = m->skip > 0 ? INT64_MAX : doc_i64(&mode, "times", m->skip == 0 ? INT64_MAX : -1);
     if (m->times >= 0) return true;
   }
-  return error_set(err, ERR_BadValue, "mode must be 'off', 'alwaysOn', {times: n} or {skip: n}");
+  return error_set(err, ERR_BadValue,
+                   "mode must be 'off', 'alwaysOn', {times: n}, {skip: n} or {activationProbability: p}");
 }
 
 // Rejects the fields that fail_command.c does not implement. The other fail points ignore their data.

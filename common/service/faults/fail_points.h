@@ -24,6 +24,8 @@ bool test_commands_enabled(void);
 
 // Returns the `data` of a fail point that is on, or NULL if it is off. The document is valid until the next yield.
 const bson_t *fail_point_data(enum fail_point point);
+// Returns the probability with which a pass takes effect. It is 1 unless the mode is {activationProbability: p}.
+double fail_point_probability(enum fail_point point);
 // Counts one pass against the fail point's mode, and returns whether the fail point takes effect this time.
 bool fail_point_fires(enum fail_point point);
 // Waits while the fail point is on, or while a hold (holds.h) stops the operation here. Does not yield otherwise.

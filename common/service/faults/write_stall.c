@@ -1,0 +1,23 @@
+#include "common/service/faults/write_stall.h"
+
+#include "common/service/faults/fail_command.h"
+
+static bool stalled, fsync_locked;
+
+void write_stall_set(bool on) {
+  stalled = on;
+}
+
+bool write_stall_is_set(void) {
+  return stalled;
+}
+
+void write_blocks_note_fsync_lock(bool locked) {
+  fsync_locked = locked;
+}
+
+void write_blocks_append_state(bson_t *reply) {
+  if (stalled) BSON_APPEND_BOOL(reply, "stalled", true);
+  if (fsync_locked) BSON_APPEND_BOOL(reply, "fsyncLocked", true);
+  fail_command_append_state(reply);
+}

@@ -1,0 +1,20 @@
+// The fault `stall`: a primary that answers heartbeats and serves reads, but completes no write. The stall belongs to
+// the process. It has no effect while the member is not primary, and it ends when the process exits.
+//
+// Only the event loop's thread may call these functions, and none of them yields.
+#ifndef SHARDLET_SERVICE_WRITE_STALL_H
+#define SHARDLET_SERVICE_WRITE_STALL_H
+
+#include <bson/bson.h>
+#include <stdbool.h>
+
+void write_stall_set(bool on);
+bool write_stall_is_set(void);
+
+// Records whether fsync has locked this member, for write_blocks_append_state().
+void write_blocks_note_fsync_lock(bool locked);
+// Appends the conditions that can keep a responsive daemon from writing, and omits those that are not set:
+// `stalled: true`, `fsyncLocked: true` and `failCommand` (see fail_command_append_state()).
+void write_blocks_append_state(bson_t *reply);
+
+#endif
