@@ -7,23 +7,29 @@
 #include "deploy/cli/option_rows.h"
 
 static const struct option cluster_options[] = {
-    NUMBER("shards", "N", 1, MAX_SHARDS, "Number of shards, from 1 to 99 (default: 2)."),
+    NUMBER(
+        "shards", "N", 0, MAX_SHARDS,
+        "Number of shards, up to 99 (default: 2). 0 starts a plain replica set, without a router or config servers."),
     NUMBER("members", "N", 1, MAX_MEMBERS,
-           "Number of members in each replica set, from 1 to 7 (default: 1, or 3 with --chaos)."),
+           "Number of members in each replica set, from 1 to 7 (default: 1, or 3 with --chaos or --shards 0)."),
     NUMBER("routers", "N", 1, MAX_ROUTERS, "Number of routers, from 1 to 16 (default: 1)."),
     NUMBER("chunkSize", "MB", 1, 1024, "Chunk size in megabytes. The cluster keeps it (default: 128)."),
     NUMBER("oplogSize", "MB", 1, 1 << 20,
            "Size of the log that each member keeps for change streams, in megabytes (default: 256)."),
     NUMBER("maxConns", "N", 5, 1000000,
-           "Maximum number of client connections to each router. The cluster's own connections do not count."),
+           "Maximum number of client connections to each router, or to each member of a plain set. The cluster's own "
+           "connections do not count."),
     FLAG("realistic", "Make a failure look to a client as it does on MongoDB, with its waits and its errors."),
     STRING("failoverTime", "TIME",
            "Time in which a replica set replaces a failed primary, from 1s to 10m. MongoDB needs about 10s (default: "
            "as fast as possible, or 10s with --realistic)."),
     NUMBER("port", "N", 0, 65000,
-           "Port of the first router. The other daemons use neighboring ports. 0 finds free ports (default: 27017 for "
+           "Port of the first router, or of the first member of a plain set. The other daemons use neighboring ports. "
+           "0 finds free ports (default: 27017 for "
            "up, 0 for test)."),
-    STRING("bind", "LIST", "Addresses on which the routers listen, separated by commas (default: 127.0.0.1)."),
+    STRING("bind", "LIST",
+           "Addresses on which the routers or the members of a plain set listen, separated by commas (default: "
+           "127.0.0.1)."),
     STRING("data", "DIR", "Directory for data and logs (default: shardlet-data for up, a temporary one for test)."),
     LIST("setParameter", "NAME=VALUE", "Set a server parameter on the daemons that have it. May be repeated."),
     FLAG("liveViewForwarded", "Serve the live view through a forwarded port too, as a container needs."),
@@ -45,14 +51,15 @@ static const struct option up_options[] = {
 
 static const struct option selection_options[] = {
     STRING("data", "DIR", "Select the cluster that uses this data directory."),
-    NUMBER("port", "N", 0, 65535, "Select the cluster whose first router has this port."),
+    NUMBER("port", "N", 0, 65535,
+           "Select the cluster whose first router, or the plain set whose first member, has this port."),
     FLAG("json", "Print the result as JSON."),
     {"follow", 'f', OPTION_FLAG}, // only logs uses it, but released versions accept it in every such command
     {0},
 };
 
 static const struct option router_options[] = {
-    STRING("uri", "URI", "Connect to this router instead of a launcher."),
+    STRING("uri", "URI", "Connect to this router or replica set instead of a launcher."),
     {0},
 };
 

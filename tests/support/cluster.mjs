@@ -36,8 +36,8 @@ export async function setElectionTimeout(cluster, millis = PRODUCT_ELECTION_TIME
  * the product's short election timeout, if the test pauses a primary, restarts a whole replica set, or checks that no election occurs.
  */
 export async function launchCluster({ waitsForElections = false, ...options } = {}) {
-  const { shards = 2, members = options.chaos ? 3 : 1, routers = 1 } = options;
-  const port = options.port ?? await reservePorts(routers + (1 + shards + SPARE_SHARDS) * members) + routers - 1;
+  const { shards = 2, members = options.chaos || shards === 0 ? 3 : 1, routers = 1 } = options;
+  const port = options.port ?? await reservePorts(shards ? routers + (1 + shards + SPARE_SHARDS) * members : members) + routers - 1;
   process.env.SHARDLET = path.join(bin, 'shardlet');
   const cluster = await Cluster.start({ ...options, port });
   if (members > 1 && !waitsForElections) await setElectionTimeout(cluster, ELECTION_TIMEOUT_MS);

@@ -22,7 +22,7 @@ bool access_root_credentials(struct arena *a, const char **name, const char **pa
 bool access_is_controlled(struct arena *a, const char *folder);
 // Returns the security_options of the daemons in this data directory, or NULL after an error.
 const struct options *access_saved_options(struct arena *a, const char *folder, struct error *err);
-// Makes the user root_name on the config servers ("cfg/host,host"), unless they have users already.
+// Makes the user root_name on the config servers or the plain set ("name/host,host"), unless a user exists.
 bool access_create_root(struct operation *op, struct remotes *r, const char *config, const struct access_settings *s,
                         struct error *err);
 

@@ -49,7 +49,7 @@ static bool check_sets(struct operation *op, struct fleet *f, struct error *err)
   const struct settings *s = &f->settings;
   for (struct set *set = f->sets; set <= f->sets + s->former.shards; set++)
     if (!check_set(op, set, err)) return false;
-  return check_ports_unlisted(f, s->port - (s->routers - 1), settings_ports(s), err);
+  return check_ports_unlisted(f, s->port - settings_ports_below(s), settings_ports(s), err);
 }
 
 bool change_check(struct operation *op, struct fleet *f, struct error *err) {

@@ -55,7 +55,7 @@ bool check_cluster_now(struct operation *op, struct fleet *f, bool acknowledged,
   const struct roster *r = check_look(op, f);
   if (fleet_is_restarting(f)) return true;
   for (const struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
-    if (set == fleet_router(f)->set || set->removed) continue;
+    if (set == f->routers || set->removed) continue;
     if (!check_electable(r, set, err)) return false;
     if (acknowledged && !check_majority_writes(r, set, err) && !default_needs_only_primary(op, f)) return false;
   }

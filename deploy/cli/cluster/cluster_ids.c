@@ -24,7 +24,7 @@ const char *set_mismatch_text(struct arena *a, struct set *set) {
   for (struct member *m = NULL; !set->removed && (m = fleet_next(f, m, set));) {
     enum cluster_match match = cluster_id_match(expected, m->cluster);
     // A secondary may not have replicated the id yet, and a shard has none until it is added.
-    bool needs_id = m->facts.term && (set->registered || set == f->sets);
+    bool needs_id = m->facts.term && (set->registered || set == f->config);
     if (m->removed || match == CLUSTER_ACCEPTED || (match == CLUSTER_MISSING && !needs_id)) continue;
     return arena_printf(a, "%s.", cluster_mismatch_text(a, match, set->name, m->host));
   }

@@ -8,6 +8,7 @@
 
 #include "common/bson/doc.h"
 #include "deploy/cli/cluster/actions.h"
+#include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/router_requests.h"
 
 enum { MAX_LINE = 64 * 1024, READ_BYTES = 4096, HANG_UP_POLL_MS = 1000 };
@@ -68,6 +69,8 @@ static void answer(struct operation *op, struct client *c, const char *line) {
     c->watches = true;
   else if (ok && !strcmp(doc_str(request, "do", ""), "down"))
     ends = true;
+  else if (ok && !c->fleet->routers && !topology_check_plain_request(doc_str(request, "do", ""), &err))
+    ok = false;
   else if (ok && router_command_for(op->arena, request))
     ok = router_request_run(op, c->fleet, request, &fields, &err);
   else if (ok)

@@ -1,5 +1,7 @@
 #include "deploy/cli/cluster/daemon_command.h"
 
+#include <string.h>
+
 #include "common/base/buf.h"
 #include "common/base/tunables.h"
 #include "deploy/cli/cluster/folder.h"
@@ -21,8 +23,23 @@ static void add_option(struct words *w, const char *name, const char *value) {
   add_word(w, value);
 }
 
+static bool serves_clients(const struct member *m) {
+  return m->set == m->set->fleet->entry;
+}
+
+// The members of a plain set reach each other at 127.0.0.1, so they listen there even if --bind omits it.
+static const char *bind_addresses(struct arena *a, const struct settings *s, const struct member *m) {
+  static const char *const covering[] = {"127.0.0.1", "localhost", "0.0.0.0", "*"};
+  if (!serves_clients(m)) return "127.0.0.1";
+  bool complete = is_router(m);
+  char *rest = arena_strdup(a, s->bind);
+  for (const char *address; (address = strsep(&rest, ", \t"));)
+    for (size_t i = 0; i < sizeof covering / sizeof *covering; i++) complete |= !strcmp(address, covering[i]);
+  return complete ? s->bind : arena_printf(a, "127.0.0.1,%s", s->bind);
+}
+
 static void add_limits(struct words *w, const struct settings *s, const struct member *m) {
-  if (s->max_connections && is_router(m)) {
+  if (s->max_connections && serves_clients(m)) {
     add_option(w, "--maxConns", arena_printf(w->arena, "%d", s->max_connections));
     add_option(w, "--setParameter", "exemptInternalConnections=true");
   }
@@ -47,7 +64,13 @@ static void add_settings(struct words *w, const struct settings *s, const struct
   if (!s->access.config_file) return;
   add_option(w, "--config", s->access.config_file);
   // A shard never gets a user of its own here, so its localhost exception would never end.
-  if (!is_router(m) || s->access.root_name) add_option(w, "--setParameter", "enableLocalhostAuthBypass=false");
+  if (!serves_clients(m) || s->access.root_name) add_option(w, "--setParameter", "enableLocalhostAuthBypass=false");
+}
+
+static void add_plain_options(struct words *w, const struct settings *s) {
+  add_word(w, "--mongod");
+  add_option(w, "--storageEngine", "wiredTiger"); // Test suites skip their transactions under another name.
+  if (s->strict) add_option(w, "--setParameter", "strictMode=true"); // A shard gets this setting from the routers.
 }
 
 static void add_member_options(struct words *w, struct fleet *f, const struct member *m) {
@@ -58,7 +81,7 @@ static void add_member_options(struct words *w, struct fleet *f, const struct me
 }
 
 static void add_router_options(struct words *w, struct fleet *f, const struct member *m) {
-  add_option(w, "--configdb", membership_address(w->arena, f->sets));
+  add_option(w, "--configdb", membership_address(w->arena, f->config));
   // A router does not listen until it has added the shards, which requires a primary of the config servers.
   if (m == fleet_router(f) && !f->config_is_read_only) {
     const char *shards = "";
@@ -73,14 +96,15 @@ static void add_router_options(struct words *w, struct fleet *f, const struct me
 const char *const *daemon_command(struct arena *a, struct member *m) {
   struct fleet *f = m->set->fleet;
   const struct settings *s = &f->settings;
-  const char *program = is_router(m) ? "mongos" : set_is_shard(m->set) ? "shardd" : "configsvr";
+  const char *program = is_router(m) ? "mongos" : m->set == f->config ? "configsvr" : "shardd";
   struct words w = {.arena = a};
   add_word(&w, arena_printf(a, "%s/%s", s->programs, program));
   add_option(&w, "--port", arena_printf(a, "%d", m->port));
-  add_option(&w, "--bind_ip", is_router(m) ? s->bind : "127.0.0.1");
+  add_option(&w, "--bind_ip", bind_addresses(a, s, m));
   add_option(&w, "--logpath", arena_printf(a, "%s/%s.log", s->data, m->name));
   add_word(&w, "--logappend");
   add_option(&w, "--pidfilepath", arena_printf(a, "%s/%s.pid", s->data, m->name));
+  if (m->set->kind == SET_PLAIN) add_plain_options(&w, s);
   add_settings(&w, s, m, program);
   if (is_router(m))
     add_router_options(&w, f, m);

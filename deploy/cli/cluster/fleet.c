@@ -15,17 +15,19 @@ struct member *fleet_next(struct fleet *f, struct member *m, const struct set *s
 }
 
 bool is_router(const struct member *m) {
-  return !strcmp(m->set->name, "mongos");
+  return m->set->kind == SET_OF_ROUTERS;
 }
 
 bool set_is_shard(const struct set *set) {
-  return !strncmp(set->name, "sh", 2);
+  return set->kind == SET_OF_SHARD;
 }
 
 struct member *fleet_router(struct fleet *f) {
-  struct member *m = f->members;
-  while (!is_router(m)) m++;
-  return m;
+  return fleet_next(f, NULL, f->routers);
+}
+
+struct member *fleet_entry(struct fleet *f) {
+  return fleet_next(f, NULL, f->entry);
 }
 
 bool member_call(struct operation *op, const struct member *m, const char *db, const bson_t *body, int64_t timeout_ms,
@@ -70,25 +72,32 @@ static void add_member(struct fleet *f, struct set *set, int position, int count
   };
 }
 
-static struct set *add_set(struct fleet *f, const char *name, int port) {
+static struct set *add_set(struct fleet *f, enum set_kind kind, const char *name, int port) {
   struct set *set = &f->sets[f->n_sets++];
-  *set = (struct set){.fleet = f, .name = name, .config_version = 1, .votes_unsettled = true};
+  *set = (struct set){.fleet = f, .name = name, .kind = kind, .config_version = 1, .votes_unsettled = true};
   for (int i = 0; i < f->settings.members; i++) add_member(f, set, i, f->settings.members, port + i);
   return set;
 }
 
 // The ports of further routers count downwards, so that the port of a shard does not depend on the number of routers.
-static void add_routers(struct fleet *f) {
+static struct set *add_routers(struct fleet *f) {
   const struct settings *s = &f->settings;
   struct set *set = &f->sets[f->n_sets++];
-  *set = (struct set){.fleet = f, .name = "mongos"};
+  *set = (struct set){.fleet = f, .name = "mongos", .kind = SET_OF_ROUTERS};
   for (int i = 0; i < s->routers; i++)
     add_member(f, set, i, s->routers, !i && s->router_port ? s->router_port : s->port - i);
-  f->uri = arena_printf(f->arena, "mongodb://%s/%s", set_own_hosts(f->arena, set), s->access.uri_options);
+  return set;
+}
+
+static const char *connection_string(const struct fleet *f) {
+  const struct settings *s = &f->settings;
+  const char *options = s->access.uri_options;
+  if (s->plain_set) options = arena_printf(f->arena, "%s%creplicaSet=%s", options, *options ? '&' : '?', s->plain_set);
+  return arena_printf(f->arena, "mongodb://%s/%s", set_own_hosts(f->arena, f->entry), options);
 }
 
 static struct set *add_shard(struct fleet *f, int number) {
-  return add_set(f, arena_printf(f->arena, "sh%d", number), settings_shard_port(&f->settings, number));
+  return add_set(f, SET_OF_SHARD, arena_printf(f->arena, "sh%d", number), settings_shard_port(&f->settings, number));
 }
 
 // The arrays have room for the largest cluster, so that adding a shard invalidates no pointer.
@@ -98,9 +107,15 @@ void fleet_plan(struct fleet *f) {
   f->members = arena_zalloc(f->arena, n * sizeof *f->members);
   f->sets = arena_zalloc(f->arena, (MAX_SHARDS + 2) * sizeof *f->sets);
   f->links = links_create(n, &f->links_fd);
-  (void)add_set(f, "cfg", s->port + 1);
+  if (s->plain_set)
+    f->entry = add_set(f, SET_PLAIN, s->plain_set, s->port);
+  else
+    f->config = add_set(f, SET_OF_CONFIG_SERVERS, "cfg", s->port + 1);
   for (int i = 1; i <= s->shards; i++) (void)add_shard(f, i);
-  add_routers(f);
+  f->initial_sets_end = f->sets + f->n_sets;
+  f->initial_members_end = f->members + f->n;
+  if (s->routers) f->entry = f->routers = add_routers(f);
+  f->uri = connection_string(f);
 }
 
 struct set *fleet_add_shard(struct fleet *f, struct error *err) {

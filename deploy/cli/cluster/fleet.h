@@ -34,10 +34,13 @@ struct member {
 
 struct client; // control.c
 
+enum set_kind { SET_OF_CONFIG_SERVERS, SET_OF_SHARD, SET_OF_ROUTERS, SET_PLAIN };
+
 // A replica set, and what the launcher knows about its primary. The routers form a set too.
 struct set {
   struct fleet *fleet;
   const char *name;
+  enum set_kind kind;
   const struct member *leader; // the primary as last seen; NULL if there is none or it is unknown
   int64_t since_us;            // the time of the last fault or repair
   bool settling;               // an operation is waiting for the primary
@@ -61,12 +64,17 @@ struct fleet {
   struct arena *arena; // for as long as the process lives
   struct settings settings;
   struct remotes *remotes;
-  const char *uri;        // the connection string, which names every router
+  const char *uri;        // the connection string, which names every daemon of `entry`
   struct member *members; // the config servers, the shards, the routers, and then the shards of add-shard
   size_t n;
   struct event ended; // signalled when a daemon exits
   struct set *sets;   // the same order
   size_t n_sets;
+  struct set *config, *routers; // both are NULL for a plain replica set, which is then the only set
+  struct set *entry;            // the daemons that clients connect to: the routers, or the plain set
+  // The replica sets of the start come first in `sets`, and their members in `members`. These point behind them.
+  struct set *initial_sets_end;
+  struct member *initial_members_end;
   bool up, stopping;
   bool checking;            // the members run only for change_check()
   bool config_is_read_only; // the config servers could not elect a primary when a router last started
@@ -101,7 +109,8 @@ bool member_ask(struct operation *op, const struct member *m, const char *comman
                 const bson_t **reply, struct error *err);
 
 struct member *fleet_next(struct fleet *f, struct member *m, const struct set *set); // m NULL: its first
-struct member *fleet_router(struct fleet *f);                                        // returns the first router
+struct member *fleet_router(struct fleet *f); // returns the first router, or NULL
+struct member *fleet_entry(struct fleet *f);  // returns the first daemon of f->entry
 // Returns the launcher's daemon that has this address, or NULL.
 const struct member *fleet_daemon_at(const struct fleet *f, const char *host);
 // Returns the addresses of the launcher's members of the set, separated by commas.

@@ -33,7 +33,7 @@ static void settle(struct operation *op, const struct controller *c, const struc
 }
 
 static void announce(const struct controller *c, const char *event, const struct roster_daemon *d, const char *text) {
-  event_say(c->ctx, event, d ? d->source : fleet_router(c->ctx), "%s", text);
+  event_say(c->ctx, event, d ? d->source : fleet_entry(c->ctx), "%s", text);
 }
 
 static void follow_hold(struct operation *op, void *fleet) {

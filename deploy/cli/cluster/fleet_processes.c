@@ -124,6 +124,6 @@ void fleet_end(struct operation *op, struct fleet *f) {
   struct member *router = fleet_router(f);
   for (size_t i = 0; i < f->n; i++) ask_to_end(&f->members[i], SIGCONT); // a router may wait for a paused daemon
   // After SIGINT, a router does not wait for its clients. Temporary data needs no clean shutdown.
-  if (!f->settings.temporary) end_members(op, f, router, router + f->settings.routers, SIGINT);
+  if (router && !f->settings.temporary) end_members(op, f, router, router + f->settings.routers, SIGINT);
   end_members(op, f, f->members, f->members + f->n, f->settings.temporary ? SIGKILL : SIGTERM);
 }

@@ -33,8 +33,9 @@ bool growth_end(struct error *err) {
   return unlink(MARKER) == 0 || error_set(err, ERR_OperationFailed, "Cannot delete %s: %s.", MARKER, strerror(errno));
 }
 
-// Returns the path of a set's only member. The config servers are set 0.
-static const char *path_of_set(struct arena *a, const char *folder, int set) {
+// Returns the path of a set's only member. Set 0 is the plain set or the config servers.
+static const char *path_of_set(struct arena *a, const char *folder, const struct cluster_shape *shape, int set) {
+  if (shape->plain_set) return arena_printf(a, "%s/%s", folder, shape->plain_set);
   return set ? arena_printf(a, "%s/sh%d", folder, set) : arena_printf(a, "%s/cfg", folder);
 }
 
@@ -51,10 +52,11 @@ static uint64_t bytes_in(const char *path) {
   return counted_bytes;
 }
 
-bool growth_check(struct arena *a, const char *folder, int shards, const struct growth *g, struct error *err) {
+bool growth_check(struct arena *a, const char *folder, struct cluster_shape shape, const struct growth *g,
+                  struct error *err) {
   uint64_t needed = 0;
-  for (int set = 0; set <= shards; set++) {
-    const char *base = path_of_set(a, folder, set);
+  for (int set = 0; set <= shape.shards; set++) {
+    const char *base = path_of_set(a, folder, &shape, set);
     needed += bytes_in(g->from == 1 ? base : arena_printf(a, "%s-1", base)) * (uint64_t)(g->to - g->from);
     for (int member = g->from == 1 ? 1 : g->from + 1; member <= g->to; member++) {
       const char *path = arena_printf(a, "%s-%d", base, member);
@@ -80,9 +82,10 @@ static bool rename_only_member(struct arena *a, const char *base, struct error *
   return true;
 }
 
-bool growth_begin(struct arena *a, const char *folder, int shards, const struct growth *g, struct error *err) {
+bool growth_begin(struct arena *a, const char *folder, struct cluster_shape shape, const struct growth *g,
+                  struct error *err) {
   if (!growth_write(a, folder, g, err)) return false;
-  for (int set = 0; g->from == 1 && set <= shards; set++)
-    if (!rename_only_member(a, path_of_set(a, folder, set), err)) return false;
+  for (int set = 0; g->from == 1 && set <= shape.shards; set++)
+    if (!rename_only_member(a, path_of_set(a, folder, &shape, set), err)) return false;
   return true;
 }

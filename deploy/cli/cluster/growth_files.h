@@ -7,6 +7,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/error.h"
+#include "deploy/cli/cluster/shape.h"
 
 struct growth {
   int from, to; // the numbers of members; 0 if the cluster does not grow
@@ -19,9 +20,11 @@ bool growth_read(struct arena *a, const char *folder, struct growth *g);
 // Replaces cluster.growing durably.
 bool growth_write(struct arena *a, const char *folder, const struct growth *g, struct error *err);
 // Checks that the new members' directories do not exist, and that the disk has room for them. Changes nothing.
-bool growth_check(struct arena *a, const char *folder, int shards, const struct growth *g, struct error *err);
+bool growth_check(struct arena *a, const char *folder, struct cluster_shape shape, const struct growth *g,
+                  struct error *err);
 // Writes cluster.growing, and renames the only member of each set, such as sh1, to sh1-1.
-bool growth_begin(struct arena *a, const char *folder, int shards, const struct growth *g, struct error *err);
+bool growth_begin(struct arena *a, const char *folder, struct cluster_shape shape, const struct growth *g,
+                  struct error *err);
 // Deletes cluster.growing in the working directory.
 bool growth_end(struct error *err);
 

@@ -25,6 +25,7 @@
 #include "deploy/cli/cluster/process_watch.h"
 #include "deploy/cli/cluster/recovery.h"
 #include "deploy/cli/cluster/restart.h"
+#include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/publish.h"
 #include "deploy/cli/test/router_requests.h"
 #include "deploy/cli/text.h"
@@ -53,7 +54,7 @@ static void forget_cluster(struct fleet *f) {
   for (size_t i = 0; i < f->n; i++) {
     if (f->members[i].created) folder_remove(f->members[i].name);
   }
-  (void)unlink("cluster.shape");
+  folder_remove("cluster.shape");
 }
 
 static void say_end(const struct fleet *f) {
@@ -90,7 +91,7 @@ static void end(struct operation *op, void *arg) {
   struct error ignored;
   if (f->up && l->report) publish_final_report(op, l);
   if (!f->settings.json) (void)printf("Stopping the cluster ...\n");
-  if (f->up && !f->settings.temporary && (f->sets[0].leader = set_leader(op, f, f->sets)))
+  if (f->up && !f->settings.temporary && f->config && (f->config->leader = set_leader(op, f, f->config)))
     (void)membership_follow_shards(op, f);
   fleet_end(op, f);
   (void)daemons_end(op->arena, "."); // those that somebody has started by hand
@@ -166,12 +167,21 @@ static void on_with_ended(void *fleet) {
 // --- the beginning ---
 
 static const char *kind_of(const struct member *m) {
-  if (m->set->removed) return "removed shard";
-  return is_router(m) ? "router" : !strcmp(m->set->name, "cfg") ? "config server" : "shard";
+  static const char *const kinds[] = {[SET_OF_CONFIG_SERVERS] = "config server",
+                                      [SET_OF_SHARD] = "shard",
+                                      [SET_OF_ROUTERS] = "router",
+                                      [SET_PLAIN] = "member"};
+  return m->set->removed ? "removed shard" : kinds[m->set->kind];
 }
 
 static void describe_member(const struct fleet *f, const struct member *m) {
   (void)printf("  %-8s %-14s %s    %s/%s.log\n", m->name, kind_of(m), m->host, f->settings.shown, m->name);
+}
+
+// Returns the address for mongosh. The shell discovers a plain set from its first member.
+static const char *shell_address(const struct fleet *f) {
+  const char *uri = arena_printf(f->arena, "mongodb://127.0.0.1:%d%s", f->settings.port, strrchr(f->uri, '/'));
+  return strchr(uri, '?') ? arena_printf(f->arena, "\"%s\"", uri) : uri;
 }
 
 static void describe(const struct fleet *f) {
@@ -182,10 +192,9 @@ static void describe(const struct fleet *f) {
     if (is_router(&f->members[i])) describe_member(f, &f->members[i]);
   for (size_t i = 0; i < f->n; i++)
     if (!is_router(&f->members[i])) describe_member(f, &f->members[i]);
-  bool guarded = s->access.security->access_control, viewed = !guarded && !*s->access.uri_options;
-  char connect[64], look[64], down[512];
-  (void)snprintf(connect, sizeof connect, "mongosh mongodb://127.0.0.1:%d/%s%s", s->port, s->access.uri_options,
-                 guarded ? " -u NAME" : "");
+  bool guarded = s->access.security->access_control, viewed = f->routers && !guarded && !*s->access.uri_options;
+  char connect[256], look[64], down[512];
+  (void)snprintf(connect, sizeof connect, "mongosh %s%s", shell_address(f), guarded ? " -u NAME" : "");
   (void)snprintf(down, sizeof down, s->detach ? "%s" : "Ctrl-C here, or '%s'", s->down_hint);
   (void)snprintf(look, sizeof look, "http://127.0.0.1:%d/", s->port);
   const char *const hints[][2] = {
@@ -258,14 +267,21 @@ static bool apply_settings(struct operation *op, struct fleet *f, struct error *
   return !s->moves || port_change_run(op, f, err);
 }
 
+// Clients connect to all members of a plain set. A set without a majority must start, so that the user can repair it.
+static bool open_plain_set(struct operation *op, struct fleet *f, struct error *err) {
+  struct error ignored; // warn_of_damaged_sets() reports it
+  if (!fleet_await_primaries(op, f, err) || !set_await_members(op, f->entry, err)) return false;
+  return !check_set_now(op, f->entry, &ignored) || create_root(op, f, err);
+}
+
 // The routers start last. The first router listens only after it has added the shards, so a wait for it would hide a
 // member that has failed to start.
 static bool start_all(struct operation *op, struct fleet *f, struct error *err) {
-  const struct member *first_router = fleet_router(f);
-  for (struct member *m = f->members; m < first_router; m++)
+  for (struct member *m = f->members; m < f->initial_members_end; m++)
     if (!m->set->removed && !member_start(f, m, err)) return false;
-  for (const struct member *m = f->members; m < first_router; m++)
+  for (const struct member *m = f->members; m < f->initial_members_end; m++)
     if (!m->set->removed && !member_await(op, m, err)) return false;
+  if (!f->routers) return open_plain_set(op, f, err);
   if (!f->settings.first) f->routers_wait = !routers_can_start(op, f);
   return create_root(op, f, err) && (f->routers_wait || routers_start(op, f, err));
 }
@@ -274,6 +290,7 @@ static bool start_all(struct operation *op, struct fleet *f, struct error *err) 
 static bool configure(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
   struct error cause;
   *in_force = NULL;
+  if (!f->routers) return true;
   if (!f->config_is_read_only && !f->routers_wait)
     return balancing_set_chunk_size(op, f, err) && router_configure(op, f, in_force, err);
   if (!f->settings.chunk_mb && !f->settings.configure) return true;
@@ -288,7 +305,7 @@ static void warn_of_damaged_sets(struct operation *op, struct fleet *f) {
   const struct roster *r = fleet_look(op, f, NULL);
   struct error cause;
   if (!f->settings.first) (void)membership_follow_shards(op, f);
-  for (struct set *set = f->sets; set < fleet_router(f)->set; set++) {
+  for (struct set *set = f->sets; set < f->initial_sets_end; set++) {
     const char *mismatch = set_mismatch_text(op->arena, set);
     if (mismatch) (void)fprintf(stderr, "Warning: %s\n", mismatch);
     if (set->removed || check_electable(r, set, &cause)) continue;
@@ -301,10 +318,10 @@ static void warn_of_damaged_sets(struct operation *op, struct fleet *f) {
 
 // Starts the shards that were skipped as removed, if the config servers list them again or cannot be asked.
 static bool start_returned_shards(struct operation *op, struct fleet *f, struct error *err) {
-  if (f->settings.first) return true;
+  if (f->settings.first || !f->config) return true;
   bool *skipped = arena_zalloc(op->arena, f->n);
   for (size_t i = 0; i < f->n; i++) skipped[i] = f->members[i].set->removed;
-  f->sets[0].leader = set_leader(op, f, f->sets);
+  f->config->leader = set_leader(op, f, f->config);
   bool known = membership_follow_shards(op, f);
   for (size_t i = 0; i < f->n; i++) {
     struct member *m = &f->members[i];
@@ -400,7 +417,10 @@ int launcher_up(const char *name, struct command_line *line) {
   struct report_settings report;
   struct launch launch = {.options = line->options, .ready_fd = -1};
   struct error err = {0};
-  if (!report_settings_read(line, &report, &err) || !publish_check(line->arena, &report, &err) ||
+  const char *folder =
+      options_has(line->options, "temporary") ? NULL : options_string(line->options, "data", DEFAULT_FOLDER);
+  if (!topology_select(line, folder, &err) || !report_settings_read(line, &report, &err) ||
+      !publish_check(line->arena, &report, &err) ||
       !configure_command_read(line, report.baseline, &launch.configure, &err))
     return print_error(&err);
   if (report.wanted) launch.report = &report;

@@ -95,7 +95,7 @@ static void add_daemon(struct roster *r, struct member *m) {
       .set = m->set->name,
       .state = condition ? condition : "starting",
       .is_router = is_router(m),
-      .is_config = m->set == m->set->fleet->sets,
+      .is_config = m->set->kind == SET_OF_CONFIG_SERVERS,
       .member = facts_of(m),
       .isolated = m->pid && m->cut,
       .retired = m->removed || m->set->removed,
@@ -166,6 +166,22 @@ bool fleet_await_primaries(struct operation *op, struct fleet *f, struct error *
   for (struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
     while (loop_now_ms(op->loop) < until && awaits_primary(fleet_look(op, f, set), set))
       if (!op_sleep(op, LOOK_AGAIN_MS, err)) return false;
+  }
+  return true;
+}
+
+static bool has_starting_member(const struct roster *r) {
+  for (size_t i = 0; i < r->all.n; i++)
+    if (daemon_is(r->all.items[i], "starting") && !r->all.items[i]->retired && !r->all.items[i]->external) return true;
+  return false;
+}
+
+bool set_await_members(struct operation *op, struct set *set, struct error *err) {
+  int64_t until = loop_now_ms(op->loop) + FIRST_ELECTION_MS;
+  while (!set->fleet->stopping && loop_now_ms(op->loop) < until) {
+    const struct roster *r = fleet_look(op, set->fleet, set);
+    if (!primary_in(r, set) || !has_starting_member(r)) break;
+    if (!op_sleep(op, LOOK_AGAIN_MS, err)) return false;
   }
   return true;
 }

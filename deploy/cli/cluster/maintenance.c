@@ -109,11 +109,10 @@ static bool plan_restart(struct operation *op, struct fleet *f, const char *what
     bool retired = (m->removed && all.n > 1) || (m->set->removed && !what);
     if (!retired) asked.members[asked.n++] = m;
   }
-  struct set *routers = fleet_router(f)->set;
   *order = (struct targets){.members = arena_alloc(op->arena, all.n * sizeof *order->members)};
   for (struct set *set = f->sets; set < f->sets + f->n_sets; set++)
-    if (set != routers) add_in_order(op, set, &asked, order);
-  add_in_order(op, routers, &asked, order);
+    if (set != f->routers) add_in_order(op, set, &asked, order);
+  if (f->routers) add_in_order(op, f->routers, &asked, order);
   if (!order->n) return error_set(err, ERR_BadValue, "The launcher runs no current member of this replica set.");
   return !is_router(order->members[order->n - 1]) || routers_can_start(op, f) ||
          error_set(err, ERR_HostUnreachable,

@@ -158,7 +158,7 @@ static bool lists_set(const bson_t *reply, const struct set *set) {
 }
 
 bool membership_follow_shards(struct operation *op, struct fleet *f) {
-  const struct member *config = f->sets[0].leader;
+  const struct member *config = f->config ? f->config->leader : NULL;
   const bson_t *removed, *current;
   if (!config || !member_reachable(config)) return false;
   if (!read_all(op, config, "removedShards", &removed) || !read_all(op, config, "shards", &current)) return false;

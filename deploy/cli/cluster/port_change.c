@@ -25,7 +25,7 @@ bool port_change_is_pending(struct arena *a, const struct settings *s) {
 
 bool port_change_begin(struct arena *a, const struct settings *s, struct error *err) {
   static const char text[] = "The next start moves this cluster to other ports.\n";
-  if (s->growth.to && !growth_begin(a, s->data, s->shards, &s->growth, err)) return false;
+  if (s->growth.to && !growth_begin(a, s->data, settings_shape(s), &s->growth, err)) return false;
   return file_replace(MARKER, text, sizeof text - 1, true) ||
          error_set(err, ERR_OperationFailed, "Cannot write to %s: %s.", s->shown, strerror(errno));
 }
@@ -90,7 +90,7 @@ static bool grow(struct operation *op, struct set *set, struct error *err) {
 
 // Takes all possible steps for the unfinished sets, and returns the progress of each set.
 static struct progress *advance(struct operation *op, struct fleet *f) {
-  size_t n = (size_t)(fleet_router(f)->set - f->sets); // the config servers come first
+  size_t n = (size_t)(f->initial_sets_end - f->sets); // the shards follow the first set
   struct progress *all = arena_zalloc(op->arena, n * sizeof *all);
   struct error err;
   for (size_t i = 0; i < n; i++)
@@ -129,12 +129,11 @@ static bool remove_markers(struct fleet *f, struct error *err) {
 }
 
 static bool start_isolated(struct operation *op, struct fleet *f, struct error *err) {
-  const struct member *first_router = fleet_router(f);
-  for (struct member *m = f->members; m < first_router; m++) {
+  for (struct member *m = f->members; m < f->initial_members_end; m++) {
     m->set->isolated = m->set->moving = m->set->unfinished = true;
     if (!member_start(f, m, err)) return false;
   }
-  for (const struct member *m = f->members; m < first_router; m++)
+  for (const struct member *m = f->members; m < f->initial_members_end; m++)
     if (!member_await(op, m, err)) return false;
   return true;
 }
@@ -149,7 +148,7 @@ bool port_change_run(struct operation *op, struct fleet *f, struct error *err) {
   if (!start_isolated(op, f, err)) return false;
   const struct progress *p = advance(op, f);
   if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
-  for (struct set *set = f->sets; set < fleet_router(f)->set; set++, p++) {
+  for (struct set *set = f->sets; set < f->initial_sets_end; set++, p++) {
     set->isolated = !p->current;
     if (!p->problem.code) continue;
     // A set whose members are not at their configured addresses can neither serve nor be repaired as usual.
@@ -178,7 +177,7 @@ bool port_change_continue(struct operation *op, struct fleet *f) {
   struct error ignored; // the next start repeats the completed steps
   if (!any_unfinished(f)) return true;
   const struct progress *p = advance(op, f);
-  for (struct set *set = f->sets; set < fleet_router(f)->set; set++, p++)
+  for (struct set *set = f->sets; set < f->initial_sets_end; set++, p++)
     if (set->isolated && p->current) end_isolation(op, set);
   if (any_unfinished(f)) return false;
   (void)remove_markers(f, &ignored);

@@ -22,7 +22,7 @@ static bool try_again(struct operation *op, void *ctx, bool *more, struct error 
 // Release 0.4.0 moved a cluster without notifying a shard that had only external members.
 static void correct_external_shards(struct operation *op, struct fleet *f) {
   struct error ignored;
-  for (struct set *set = f->sets + 1; set < fleet_router(f)->set; set++) {
+  for (struct set *set = f->sets + 1; set < f->initial_sets_end; set++) {
     bool external = !set->removed && !set->unfinished;
     for (struct member *m = NULL; (m = fleet_next(f, m, set));) external &= m->removed;
     if (external) (void)stored_update_identity(op, set, &ignored);

@@ -10,6 +10,7 @@
 
 #include "common/base/buf.h"
 #include "deploy/cli/cluster/programs.h"
+#include "deploy/cli/cluster/topology.h"
 
 // `required` has the options without which a daemon exits before it declares its parameters. They are never used.
 static const struct {
@@ -72,12 +73,14 @@ bool server_parameters_read(struct arena *a, const struct options *o, const char
   }
   for (size_t d = 0; d < N_DAEMON_PROGRAMS; d++) {
     p->of_program[d] = arena_zalloc(a, (p->n + 1) * sizeof **p->of_program);
-    if (p->n && !ask_daemon(a, programs, d, given, p->n, known, p->of_program[d], err)) return false;
+    bool runs = !topology_is_plain(o) || !strcmp(daemons[d].name, "shardd");
+    if (p->n && runs && !ask_daemon(a, programs, d, given, p->n, known, p->of_program[d], err)) return false;
   }
   for (size_t i = 0; i < p->n; i++) {
     if (!known[i])
-      return error_set(err, ERR_BadValue, "--setParameter %.*s: no daemon has a parameter of this name.",
-                       (int)strcspn(given[i], "="), given[i]);
+      return error_set(err, ERR_BadValue, "--setParameter %.*s: no %s has a parameter of this name.",
+                       (int)strcspn(given[i], "="), given[i],
+                       topology_is_plain(o) ? "member of a plain replica set" : "daemon");
   }
   return true;
 }

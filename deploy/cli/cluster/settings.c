@@ -14,9 +14,18 @@
 #include "deploy/cli/cluster/ports.h"
 #include "deploy/cli/cluster/programs.h"
 #include "deploy/cli/cluster/shape.h"
+#include "deploy/cli/cluster/topology.h"
 
 int settings_ports(const struct settings *s) {
   return (s->shards + 1) * s->members + s->routers;
+}
+
+int settings_ports_below(const struct settings *s) {
+  return s->routers ? s->routers - 1 : 0;
+}
+
+struct cluster_shape settings_shape(const struct settings *s) {
+  return (struct cluster_shape){s->port, s->members, s->shards, s->routers, s->plain_set};
 }
 
 int settings_shard_port(const struct settings *s, int number) {
@@ -78,7 +87,23 @@ static bool check_members(struct arena *a, const struct options *o, struct setti
                      s->shown, kept);
   s->growth = (struct growth){.from = kept, .to = s->members, .checked = true};
   s->needs_check = !s->inferred;
-  return growth_check(a, s->data, s->shards, &s->growth, err);
+  return growth_check(a, s->data, settings_shape(s), &s->growth, err);
+}
+
+// Checks that the folder's cluster is of the requested kind, and adopts the name of a plain set.
+static bool check_kind(const struct options *o, struct settings *s, const char *kept_set, struct error *err) {
+  if (!kept_set != !s->plain_set)
+    return error_set(err, ERR_BadValue,
+                     "%s contains %s, which cannot start with --shards %d. Omit the option, or choose another "
+                     "directory with --data DIR.",
+                     s->shown, kept_set ? "a plain replica set" : "a sharded cluster", s->shards);
+  if (kept_set && options_has(o, "replSet") && strcmp(kept_set, s->plain_set) != 0)
+    return error_set(err, ERR_BadValue,
+                     "%s contains the replica set %s, and --replSet cannot rename it. Omit the option, or choose "
+                     "another directory with --data DIR.",
+                     s->shown, kept_set);
+  s->plain_set = kept_set;
+  return true;
 }
 
 // Completes the settings from the folder's cluster, and sets s->former.
@@ -89,8 +114,10 @@ static bool check_shape(struct arena *a, const struct options *o, struct setting
     s->first = !s->inferred;
     if (s->first) return true;
     // The directory of a set's last member may be lost too.
-    if (kept.members > 1 && options_has(o, "members") && s->members > kept.members) kept.members = s->members;
+    if (!kept.plain_set && kept.members > 1 && options_has(o, "members") && s->members > kept.members)
+      kept.members = s->members;
   }
+  if (!check_kind(o, s, kept.plain_set, err)) return false;
   s->former = kept;
   // What was not asked for is as it was.
   if (!options_has(o, "port") && kept.port) s->port = kept.port;
@@ -105,16 +132,13 @@ static bool check_shape(struct arena *a, const struct options *o, struct setting
 }
 
 bool settings_keep_shape(const struct settings *s, struct error *err) {
-  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  struct cluster_shape kept, shape = {s->port, s->members, s->shards, s->routers};
-  // An unchanged cluster must start on a full disk too.
-  if (shape_read(a, ".", &kept) && !memcmp(&kept, &shape, sizeof shape)) return true;
+  struct cluster_shape shape = settings_shape(s);
   return shape_write(&shape, !s->temporary) ||
          error_set(err, ERR_OperationFailed, "Cannot write to %s: %s.", s->shown, strerror(errno));
 }
 
 static bool take_ports(struct settings *s, struct error *err) {
-  int below = s->routers - 1, former_port = s->former.port;
+  int below = settings_ports_below(s), former_port = s->former.port;
   struct error taken;
   if (!s->port && former_port > below && ports_take(former_port - below, settings_ports(s), &taken)) {
     s->port = former_port;
@@ -147,13 +171,16 @@ static bool read_failover_time(const struct options *o, int64_t *ms, struct erro
 }
 
 bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err) {
+  bool plain = topology_is_plain(o);
   *s = (struct settings){.shown = options_string(o, "data", DEFAULT_FOLDER),
                          .bind = options_string(o, "bind", "127.0.0.1"),
                          .port = (int)options_int(o, "port", DEFAULT_PORT),
                          .router_port = (int)options_int(o, "routerPort", 0),
                          .shards = (int)options_int(o, "shards", 2),
-                         .members = (int)options_int(o, "members", options_has(o, "chaos") ? 3 : 1),
-                         .routers = (int)options_int(o, "routers", 1),
+                         .members = (int)options_int(o, "members", plain || options_has(o, "chaos") ? 3 : 1),
+                         .routers = (int)options_int(o, "routers", plain ? 0 : 1),
+                         .plain_set = plain ? options_string(o, "replSet", DEFAULT_SET_NAME) : NULL,
+                         .strict = options_has(o, "strict"),
                          .chunk_mb = (int)options_int(o, "chunkSize", 0),
                          .oplog_mb = (int)options_int(o, "oplogSize", 0),
                          .max_connections = (int)options_int(o, "maxConns", 0),
@@ -178,6 +205,8 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
   if (!make_folder(a, s, err) || !take_folder(a, s, err) || !check_shape(a, o, s, err) || !take_ports(s, err))
     return false;
   set_hints(a, o, s); // with the port that was found
+  // The daemons have an option of the same name, which would make the security options demand a key file.
+  if (options_has(o, "replSet")) options_set(o, "replSet", "");
   if (!programs_link(a, &s->programs, s->data, err) || !access_read(a, o, s->data, &s->access, err)) return false;
   s->moves = !s->first && (s->port != s->former.port || s->growth.to || s->resumes);
   bool changes = s->moves || s->shards > s->former.shards || s->routers > s->former.routers;

@@ -12,7 +12,7 @@ struct settings {
   const char *data;      // absolute; the process works in there
   const char *shown;     // the same as the user wrote it
   const char *programs;  // the result of programs_find()
-  const char *bind;      // addresses of the router, with commas
+  const char *bind;      // addresses of the daemons that serve clients, with commas
   const char *down_hint; // how this cluster is ended and its members are revived, as its user would type it
   const char *revive_hint;
   struct access_settings access;
@@ -21,6 +21,9 @@ struct settings {
   int port; // of the first router. The replica sets use the ports above it, and further routers the ports below it.
   int router_port; // replaces `port` for the first router; 0 if it does not
   int shards, members, routers;
+  // The name of a plain replica set, or NULL for a sharded cluster. A plain set has 0 shards and 0 routers, and its
+  // members use the ports from `port` on.
+  const char *plain_set;
   int chunk_mb;                  // 0 keeps the stored chunk size
   int64_t failover_ms;           // 0 = as fast as possible
   int oplog_mb, max_connections; // 0 keeps the daemons' default
@@ -34,7 +37,7 @@ struct settings {
   bool first;                  // the folder keeps no cluster yet
   bool inferred;               // cluster.shape was missing or damaged, and only a successful start confirms the shape
   bool long_periods;           // the members wake up less often while they are idle
-  bool detach, restart, json, demo, view_forwarded, realistic;
+  bool detach, restart, json, demo, view_forwarded, realistic, strict;
   int lock; // held on the folder's cluster.pid for as long as the process lives
 };
 
@@ -42,6 +45,10 @@ struct settings {
 bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err);
 // Returns the number of daemons, each of which uses one port.
 int settings_ports(const struct settings *s);
+// Returns the number of those ports that are below s->port.
+int settings_ports_below(const struct settings *s);
+// Returns the shape that the settings describe.
+struct cluster_shape settings_shape(const struct settings *s);
 // Returns the port of the first member of a shard. The shards are numbered from 1.
 int settings_shard_port(const struct settings *s, int number);
 // Writes down what the folder is bound to. Forgotten again when the first start has failed.

@@ -34,7 +34,9 @@ static const struct option rules_options[] = {
         "(default: all of them)."),
     NUMBER("seed", "N", 0, LONG_MAX, "Seed for --chaos and --strict (default: random with --chaos, otherwise 1)."),
     LIST("reject", "KINDS", "Make the operations that cause these kinds of findings fail immediately."),
-    STRING("replSet", "NAME", "Present the router as the primary of this replica set, for a suite that expects one."),
+    STRING("replSet", "NAME",
+           "With --shards 0, the name of the replica set (default: rs0). With shards, present the router as the "
+           "primary of this set. The router hides failures, so use --shards 0 to test them."),
     FLAG("record", "Record operations for the report. The other sharding and report options imply this, except "
                    "--strict and --seed."),
     {0},

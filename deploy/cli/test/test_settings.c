@@ -9,6 +9,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/kinds.h"
 
 enum { RANDOM_SEEDS = 999999, FAILOVER_MEMBERS = 3 };
@@ -193,9 +194,7 @@ static bool check_failovers(const struct command_line *line, struct error *err) 
   return true;
 }
 
-// The daemons have an option of the same name, which makes the security options demand a key file. The launcher's
-// options therefore do not keep the value.
-static bool append_replica_set(struct command_line *line, bson_t *body, struct error *err) {
+static bool append_replica_set(const struct command_line *line, bson_t *body, struct error *err) {
   const char *name = "";
   for (const struct setting *s = NULL; (s = command_line_next(line, "replSet", s));) {
     name = s->text;
@@ -203,7 +202,6 @@ static bool append_replica_set(struct command_line *line, bson_t *body, struct e
       return error_set(err, ERR_BadValue, "%s: expected the name of a replica set.", s->place);
     if (options_int(line->options, "routers", 1) > 1)
       return error_set(err, ERR_BadValue, "%s: a replica set has one primary, so --routers must be 1.", s->place);
-    options_set(line->options, "replSet", "");
   }
   return BSON_APPEND_UTF8(body, "replSet", name);
 }
@@ -231,7 +229,7 @@ bool configure_command_read(struct command_line *line, const struct baseline *ba
     if (!rules_add_unsharded(a, &line->rules, s->text, s->place, err)) return false;
   for (const struct setting *s = NULL; (s = command_line_next(line, "testFiles", s));)
     append_globs(a, &test_files, s->text);
-  if (!wants_configuration(line)) return true;
+  if (topology_is_plain(o) || !wants_configuration(line)) return true;
   command_line_default(line, "seed", faults[0] ? arena_printf(a, "%d", (int)(random_u64() % RANDOM_SEEDS) + 1) : "1");
   bson_t *body = arena_bson(a);
   BSON_APPEND_INT32(body, "shardletConfigure", 1);
