@@ -4,7 +4,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "mongos/live_view/internal.h"
+#include "common/service/observer/fault_fields.h"
+#include "mongos/live_view/daemons.h"
 #include "mongos/live_view/json.h"
 
 enum { ANSWER_MS = 40000, STATUS_MS = 500 };
@@ -48,46 +49,12 @@ void launcher_order(struct view *v, const char *what, const char *member) {
 
 // --- how its daemons are ---
 
-static void add_cuts(struct buf *to, const bson_t *member) {
-  bson_t names;
-  bson_iter_t it;
-  bool any = doc_doc(member, "cutFrom", &names) && bson_iter_init(&it, &names);
-  buf_printf(to, ",[");
-  for (size_t i = 0; any && bson_iter_next(&it); i++) {
-    if (i) buf_add_byte(to, ',');
-    json_text(to, bson_iter_utf8(&it, NULL));
-  }
-  buf_add_byte(to, ']');
-}
-
-// Appends [host, name, state, the names of the daemons from which it is cut, process id] for each daemon.
-static void add_members(struct buf *to, const bson_t *status) {
-  bson_t members, member;
-  bson_iter_t it;
-  bool any = doc_doc(status, "members", &members) && bson_iter_init(&it, &members);
-  while (any && bson_iter_next(&it)) {
-    iter_doc(&member, &it);
-    buf_printf(to, "%s[", to->data[to->len - 1] == '[' ? "" : ",");
-    json_text(to, doc_str(&member, "host", ""));
-    buf_add_byte(to, ',');
-    json_text(to, doc_str(&member, "name", ""));
-    buf_add_byte(to, ',');
-    json_text(to, doc_str(&member, "state", ""));
-    add_cuts(to, &member);
-    buf_printf(to, ",%lld]", (long long)doc_i64(&member, "pid", 0));
-  }
-}
-
 void watch_launcher(struct operation *op, struct view *v) {
-  struct last_event last = {0};
+  struct told_event last = {0};
   do {
     const bson_t *status = launcher_ask(op, "{\"do\":\"status\"}", ANSWER_MS);
-    struct buf text = {0};
-    buf_printf(&text, ",\"daemons\":[");
-    if (status) add_members(&text, status);
-    buf_printf(&text, "]");
-    view_tell_state(v, "launcher", &text, &last);
-    buf_free(&text);
+    bson_t *fields = arena_bson(op->arena);
+    launcher_rows_append(op->arena, status, fields);
+    observer_tell(&v->survey->observer, "launcher", fields, &last);
   } while (view_pause(op, v, STATUS_MS));
-  buf_free(&last.fields);
 }

@@ -25,7 +25,7 @@ struct view *view_new(struct router *rt, bool forwarded) {
   v->journal = journal_new();
   v->samples = samples_new(v);
   v->maps = map_watch_new(v);
-  v->survey = object_new(sizeof *v->survey);
+  v->survey = survey_new(v);
   v->writer = writer_new(v);
   v->web = web_new(v, forwarded, (struct web_hooks){page_opens, view_act, view_actions});
   server_on_http(rt->server, web_accept, v->web);

@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/service/faults/daemon_names.h"
+#include "common/service/observer/fault_fields.h"
 #include "mongos/live_view/daemons.h"
 #include "mongos/live_view/json.h"
 #include "mongos/routing/stale_log.h"
@@ -18,7 +19,7 @@ enum {
 
 struct peer {
   char *name;       // as in config.mongos
-  const char *role; // "router", "stopping", "cut off", or a failure of view_probe()
+  const char *role; // "router", "stopping", "cut off", or a failure of observer_probe()
   bool replies;
   bool retired;      // its row is from before this router's time, and it has not replied
   int64_t failed_ms; // a time during the first of the probes that have failed since its last reply, or 0
@@ -87,9 +88,10 @@ static void probe_peer(struct operation *op, size_t i, void *ctx) {
   BCON_APPEND(body, "_shardletRouterState", BCON_INT32(1), "ns", BCON_UTF8(peers->ns), "after",
               BCON_INT64(p->last_rejection));
   p->role = "unreachable";
-  const bson_t *reply = view_probe(op, v, p->name, true, body, &p->role), *faults = NULL;
+  const bson_t *reply = observer_probe(op, &v->survey->observer, p->name, true, body, &p->role), *faults = NULL;
   if (reply && !router_serves_other_cluster(op->arena, replica_set_string(v->rt->config), reply))
-    faults = view_probe(op, v, p->name, true, probe_command(op->arena, "_shardletFaults"), &p->role);
+    faults =
+        observer_probe(op, &v->survey->observer, p->name, true, probe_command(op->arena, "_shardletFaults"), &p->role);
   faults_keep(&p->faults, faults, p->role);
   p->replies = faults != NULL;
   if (!faults) {
@@ -173,7 +175,9 @@ static void add_state(struct buf *to, struct arena *a, const char *name, const c
   buf_add_byte(to, '{');
   add_identity(to, a, name);
   buf_printf(to, ",\"role\":\"%s\"", role);
-  faults_add_fields(to, faults);
+  bson_t *fields = arena_bson(a);
+  faults_copy_all(faults, fields);
+  view_add_fields(to, fields);
   buf_add_byte(to, '}');
 }
 
@@ -221,7 +225,7 @@ void watch_routers(struct operation *op, struct view *v) {
   struct peers peers = {.view = v};
   struct last_event states = {0};
   add_declared_peers(op, &peers);
-  while (!v->survey->config_probed && view_pause(op, v, SURVEY_POLL_MS)) continue;
+  while (!v->survey->config_probed && view_pause(op, v, PROBE_POLL_MS)) continue;
   do {
     find_peers(op, &peers);
     peers.ns = arena_strdup(op->arena, v->chosen[0] ? v->chosen[0] : "");

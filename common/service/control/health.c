@@ -92,6 +92,7 @@ struct set_verdict health_judge(const struct roster *r, const char *set) {
     struct roster_daemon *d = members.items[i];
     if (!v.mismatch) v.mismatch = d->mismatch;
     if (daemon_votes(d) && !takes_part(d)) daemon_list_add(r->arena, &v.missing, d);
+    if (takes_part(d) && daemon_is(d, "starting")) daemon_list_add(r->arena, &v.starting, d);
   }
   find_primaries(&e, &members, &v);
   v.condition = v.primary ? judge_with_primary(&e, &v) : judge_without_primary(&e, &v);
@@ -120,6 +121,7 @@ void health_append(struct arena *a, const struct set_verdict *v, bson_t *out) {
   daemon_list_append(a, &v->missing, "missing", out);
   daemon_list_append(a, &v->majority_awaits, "majorityAwaits", out);
   daemon_list_append(a, &v->index_awaits, "indexAwaits", out);
+  if (v->starting.n) daemon_list_append(a, &v->starting, "starting", out);
   if (v->primary) BSON_APPEND_UTF8(out, "primary", v->primary->name);
   if (v->minority_primary) BSON_APPEND_UTF8(out, "minorityPrimary", v->minority_primary->name);
   if (v->mismatch) BSON_APPEND_UTF8(out, "mismatch", v->mismatch);

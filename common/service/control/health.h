@@ -27,7 +27,8 @@ struct set_verdict {
   struct roster_daemon *minority_primary; // a primary that will step down for lack of a majority, or NULL
   const char *mismatch;                   // the reason of the first mismatched member, or NULL
   int members, voters;
-  struct daemon_list missing; // the voters that are not available
+  struct daemon_list missing;  // the voters that are not available
+  struct daemon_list starting; // the available members that have not finished their start or their initial sync
   // Under realisticFailures, majority writes and index builds wait for these members. The lists are empty unless the
   // set has a primary with a write majority.
   struct daemon_list majority_awaits, index_awaits;
@@ -37,7 +38,7 @@ struct set_verdict health_judge(const struct roster *r, const char *set);
 // Returns a name such as "no majority".
 const char *health_condition_name(enum set_condition condition);
 // Appends `condition`, `canElect`, `members` and `voters`, and the arrays of names `missing`, `majorityAwaits` and
-// `indexAwaits`. Appends `primary`, `minorityPrimary` and `mismatch` if they are set.
+// `indexAwaits`. Appends `starting`, `primary`, `minorityPrimary` and `mismatch` if they are set.
 void health_append(struct arena *a, const struct set_verdict *v, bson_t *out);
 
 #endif

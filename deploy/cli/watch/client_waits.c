@@ -13,7 +13,7 @@ const char *client_wait_name(enum client_wait kind) {
 }
 
 static bool stores_data(const struct daemon_state *d, const char *set) {
-  return !d->removed && !d->is_router && !strcmp(d->set, set) && !d->replied_as_arbiter;
+  return !d->removed && !d->is_router && !strcmp(d->set, set) && !d->arbiter;
 }
 
 // A member that was killed or cut off has closed its connections, so no request waits for it.

@@ -3,7 +3,7 @@
 #ifndef SHARDLET_CLI_WATCH_CLIENT_WAITS_H
 #define SHARDLET_CLI_WATCH_CLIENT_WAITS_H
 
-#include "deploy/cli/watch/picture.h"
+#include "common/service/observer/picture.h"
 
 enum client_wait { CLIENT_WAIT_FROZEN, CLIENT_WAIT_MAJORITY, CLIENT_WAIT_INDEX, CLIENT_WAITS };
 

@@ -68,7 +68,7 @@ bool feed_call(struct operation *op, const struct feed *f, struct remotes *remot
 static void take_event(struct feed *f, const uint8_t *json, size_t len) {
   bson_t *event = len ? bson_new_from_json(json, (ssize_t)len, NULL) : NULL;
   if (!event) return;
-  picture_apply(f->picture, event);
+  picture_apply(f->picture, doc_str(event, "type", ""), event);
   if (f->on_event) f->on_event(f->ctx, event);
   bson_destroy(event);
 }

@@ -4,7 +4,7 @@
 #define SHARDLET_CLI_WATCH_FEED_H
 
 #include "deploy/cli/uri.h"
-#include "deploy/cli/watch/picture.h"
+#include "common/service/observer/picture.h"
 
 enum { FEED_POLL_MS = 200 };
 

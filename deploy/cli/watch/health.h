@@ -3,7 +3,7 @@
 #ifndef SHARDLET_CLI_WATCH_HEALTH_H
 #define SHARDLET_CLI_WATCH_HEALTH_H
 
-#include "deploy/cli/watch/picture.h"
+#include "common/service/observer/picture.h"
 
 #define CONFIG_SET "config"
 #define BLIND_FORMAT "%s reaches no other daemon. Either it is disconnected, or all of them are down."

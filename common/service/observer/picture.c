@@ -1,13 +1,17 @@
-#include "deploy/cli/watch/picture.h"
+#include "common/service/observer/picture.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/service/observer/fault_fields.h"
 
 static void picture_free(void *arg) {
   struct picture *p = arg;
-  for (size_t i = 0; i < p->n; i++) bson_destroy(p->daemons[i]->cut_ids);
+  for (size_t i = 0; i < p->n; i++) {
+    bson_destroy(p->daemons[i]->cut_ids);
+    bson_destroy(p->daemons[i]->faults);
+  }
   map_free(p->by_id, NULL);
   map_free(p->strings, NULL);
   map_free(p->launcher_rows, NULL);
@@ -94,7 +98,7 @@ static const char *keep(struct picture *p, const bson_t *doc, const char *field)
 
 // The launcher knows the cause of a failure.
 static void consult_launcher(struct picture *p, struct daemon_state *d) {
-  const bson_t *row = map_gets(p->launcher_rows, d->host); // [host, name, state, cut from, pid]
+  const bson_t *row = map_gets(p->launcher_rows, d->host); // see launcher_rows_append()
   bson_t names;
   d->state = d->peers_see ? d->peers_see : d->probed;
   if (!row) return;
@@ -116,11 +120,14 @@ static struct daemon_state *update(struct picture *p, const char *id, const bson
     p->daemons[p->n++] = d;
   }
   d->host = keep(p, description, "host");
-  d->name = keep(p, description, "name");
+  d->name = d->event_name = keep(p, description, "name");
   d->probed = keep(p, description, "role");
   d->peers_see = doc_has(description, "peersSee") ? keep(p, description, "peersSee") : NULL;
   d->slowdown_ms[SLOWDOWN_DELAY] = doc_i64(description, "delayMs", 0);
   d->slowdown_ms[SLOWDOWN_LAG] = doc_i64(description, "lagMs", 0);
+  bson_destroy(d->faults);
+  d->faults = bson_new();
+  faults_copy_all(description, d->faults);
   bson_t ids;
   bson_destroy(d->cut_ids);
   d->cut_ids = doc_doc(description, "cutFrom", &ids) ? bson_copy(&ids) : NULL;
@@ -133,11 +140,13 @@ static void apply_member(struct picture *p, const bson_t *event) {
   d->set = keep(p, event, "set");
   d->mismatch = doc_has(event, "mismatch") ? keep(p, event, "mismatch") : NULL;
   d->votes = doc_bool(event, "votes", true);
+  d->arbiter = doc_bool(event, "arbiter", !strcmp(d->probed, "arbiter"));
+  d->passive = doc_bool(event, "passive", d->arbiter);
+  d->followed_ms = doc_i64(event, "followed", 0);
   d->lag_seconds = doc_i64(event, "lag", 0);
   d->term = doc_i64(event, "term", d->term);
   d->elected_ms = doc_i64(event, "elected", 0);
   if (!failure_text(d->probed)) d->replied_as_primary = !strcmp(d->probed, "primary");
-  if (!failure_text(d->probed)) d->replied_as_arbiter = !strcmp(d->probed, "arbiter");
   d->answered_ms = d->replied_as_primary && !d->peers_see ? doc_i64(event, "answered", 0) : 0;
 }
 
@@ -206,8 +215,7 @@ static int compare_daemons(const void *left, const void *right) {
   return order ? order : strverscmp(a->name, b->name);
 }
 
-void picture_apply(struct picture *p, const bson_t *event) {
-  const char *type = doc_str(event, "type", "");
+void picture_apply(struct picture *p, const char *type, const bson_t *event) {
   size_t known = p->n;
   if (!strcmp(type, "member")) apply_member(p, event);
   if (!strcmp(type, "roster")) apply_roster(p, event);
@@ -222,6 +230,41 @@ void picture_apply(struct picture *p, const bson_t *event) {
 // The term of a primary that the observer does not reach is unknown, so a primary that replies takes precedence.
 static int64_t known_term(const struct daemon_state *d) {
   return failure_text(d->probed) ? 0 : d->term;
+}
+
+static bool is_cut(const struct roster_daemon *a, const struct roster_daemon *b) {
+  return daemons_are_cut(a->source, b->source);
+}
+
+struct roster *picture_roster(struct arena *a, const struct picture *p, const char *set) {
+  struct roster *r = arena_alloc(a, sizeof *r);
+  *r = (struct roster){.arena = a, .is_cut = is_cut};
+  for (size_t i = 0; i < p->n; i++) {
+    struct daemon_state *d = p->daemons[i];
+    if (d->removed || d->is_router || strcmp(d->set, set) != 0) continue;
+    struct roster_daemon *m = arena_alloc(a, sizeof *m);
+    *m = (struct roster_daemon){
+        .name = d->name,
+        .id = d->id,
+        .set = d->set,
+        .state = d->state,
+        .member = {.term = known_term(d), .nonvoting = !d->votes, .arbiter = d->arbiter, .passive = d->passive},
+        .mismatch = d->mismatch,
+        .responds = !failure_text(d->state),
+        .source = d,
+    };
+    member_facts_read(&m->member, d->id, (struct member_replies){.faults = d->faults});
+    m->member.lagging |= d->lag_seconds >= BEHIND_SECONDS;
+    daemon_list_add(a, &r->all, m);
+  }
+  return r;
+}
+
+const bson_t *picture_timers(struct arena *a, const struct picture *p, const struct daemon_state *d) {
+  const bson_t *row = map_gets(p->launcher_rows, d->host);
+  bson_t timers;
+  return (row ? doc_doc(row, "5", &timers) : doc_doc(d->faults, "timers", &timers)) ? doc_copy(a, &timers)
+                                                                                    : arena_bson(a);
 }
 
 const struct daemon_state *picture_primary(const struct picture *p, const char *set) {

@@ -1,16 +1,17 @@
 // Probes one member of a replica set, and describes its state.
-#ifndef SHARDLET_MONGOS_LIVE_VIEW_MEMBER_PROBE_H
-#define SHARDLET_MONGOS_LIVE_VIEW_MEMBER_PROBE_H
+#ifndef SHARDLET_OBSERVER_MEMBER_PROBE_H
+#define SHARDLET_OBSERVER_MEMBER_PROBE_H
 
 #include "common/net/remote/cluster_id.h"
-#include "mongos/live_view/daemons.h"
+#include "common/service/observer/observer.h"
 
 // It owns its strings and documents. The times are in loop_now_ms() time, unless a comment says otherwise.
 struct member_watch {
-  struct view *view;
-  struct member_list *list; // NULL after its fiber has ended
-  char *set, *name, *host;  // name: see member_name()
-  const char *role;         // NULL before the first probe
+  struct member_list *list;
+  struct operation *op;    // NULL after its fiber has ended
+  char *replica_set;       // `set` is the name of the shard instead, or "config"
+  char *set, *name, *host; // name: see member_name()
+  const char *role;        // NULL before the first probe
   bool replies, wanted;
   bool was_silent;         // since its last reply, there was a time at which its peers did not hear from it either
   bson_t *status, *config; // its last results of replSetGetStatus and replSetGetConfig, or NULL
@@ -19,21 +20,25 @@ struct member_watch {
   int64_t probed_ms;       // the start of its last complete probe
   int64_t failed_ms;       // a time during the first of the probes that have failed since its last reply, or 0
   int64_t answered_ms;     // the wall time of its last reply while it was on the network
+  int64_t followed_ms;     // its own wall time at which it last heard from another primary, or 0
   int64_t doubted_ms;      // the start of its transition (see member_is_in_transition()), or 0
   int64_t lag_seconds;
   enum cluster_match match; // in its last reply
   bool mismatched;          // its last reply shows that it does not belong to this cluster
-  struct last_event told;
+  struct told_event told;
   struct member_watch *next;
 };
 
+// The owner sets the first four fields.
 struct member_list {
+  struct observer *observer;
+  int64_t pause_ms; // between two probes of a member; it is longer if there are many members
+  // Runs after each probe, before its result is published. May be NULL, and may yield.
+  void (*on_probe)(struct operation *op, void *ctx, const struct member_watch *m);
+  void *ctx;
   struct member_watch *first;
   size_t n;
-  bson_t *shards;         // {NAME: connection string}
-  int64_t reconnected_ms; // the first reply since the router reached nobody, or 0
-  int64_t recheck_ms;     // the time after that reply from which a failed probe counts, or 0
-  struct last_event roster, hold, observer;
+  struct told_event roster;
 };
 
 // Updates the member's state. May yield.
@@ -44,7 +49,7 @@ void member_await_peers(struct operation *op, const struct member_watch *m);
 // which looks like a fault of the network for a few seconds. Call it after each probe. Does not yield.
 bool member_is_in_transition(struct member_watch *m);
 // Adds the event `member` if the state has changed or a keyframe is due. Does not yield.
-void member_tell(struct member_watch *m);
+void member_tell(struct arena *a, struct member_watch *m);
 // Returns true if `a` knows more about the replica set than `b`, which may be NULL. Both must have a status.
 bool member_is_better_informed(const struct member_watch *a, const struct member_watch *b);
 void member_free(struct member_watch *m);

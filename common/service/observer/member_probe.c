@@ -1,4 +1,4 @@
-#include "mongos/live_view/member_probe.h"
+#include "common/service/observer/member_probe.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -6,25 +6,13 @@
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/service/faults/daemon_names.h"
-#include "mongos/live_view/json.h"
+#include "common/service/observer/fault_fields.h"
 
 enum {
   LAG_ROUNDING_MS = 250, // keeps a lag of three seconds from alternating between 2 and 3
   TRANSITION_MS = 5000,  // the usual limit of a member's start or shutdown
   HEARD_MS = 1200,       // members exchange heartbeats at least once per second
 };
-
-static const char *role_of(int64_t state) {
-  switch (state) {
-  case 0:
-  case 5: return "starting";
-  case 1: return "primary";
-  case 2: return "secondary";
-  case 3: return "recovering";
-  case 7: return "arbiter";
-  default: return "other";
-  }
-}
 
 // The member's own row of its status. A missing value is 0.
 struct own_row {
@@ -67,16 +55,16 @@ static const struct member_watch *best_of_set(const struct member_watch *m) {
 // --- the probe ---
 
 // Returns the wall time of the first write after `ts` in a member's oplog, or 0.
-static int64_t next_write_ms(struct operation *op, const char *host, uint64_t ts) {
+static int64_t next_write_ms(struct operation *op, const struct observer *o, const char *host, uint64_t ts) {
   bson_t *body = arena_bson(op->arena), entry;
   BCON_APPEND(body, "find", "oplog.rs", "filter", "{", "ts", "{", "$gt",
               BCON_TIMESTAMP((int32_t)(ts >> 32), (int32_t)ts), "}", "}");
   BCON_APPEND(body, "projection", "{", "wall", BCON_INT32(1), "}", "limit", BCON_INT32(1), "singleBatch",
               BCON_BOOL(true), "$readPreference", "{", "mode", "nearest", "}");
-  struct remote_command command = {.db = "local", .body = body, .timeout_ms = VIEW_SILENT_MS / 4};
+  struct remote_command command = {.db = "local", .body = body, .timeout_ms = PROBE_SILENT_MS / 4};
   const bson_t *reply;
   struct error ignored;
-  if (!control_call(op, host, false, &command, &reply, &ignored)) return 0;
+  if (!o->call(op, o->ctx, host, false, &command, &reply, &ignored)) return 0;
   struct array_reader entries = array_at(reply, "cursor.firstBatch");
   return array_next_doc(&entries, &entry) ? reply_date(&entry, "wall") : 0;
 }
@@ -89,13 +77,13 @@ static int64_t measure_lag(struct operation *op, const struct member_watch *m) {
   struct own_row own = own_row(m->status), newest = own_row(source->status);
   int64_t now_ms = reply_date(source->status, "date") + m->probed_ms - source->status_ms + LAG_ROUNDING_MS;
   if (!own.applied_ts || own.applied_ts >= newest.applied_ts || now_ms - own.applied_ms < 1000) return 0;
-  int64_t missing_ms = next_write_ms(op, arena_strdup(op->arena, source->host), own.applied_ts);
+  int64_t missing_ms = next_write_ms(op, m->list->observer, arena_strdup(op->arena, source->host), own.applied_ts);
   return missing_ms ? BSON_MAX(now_ms - missing_ms, 0) / 1000 : m->lag_seconds;
 }
 
 static const bson_t *ask(struct operation *op, const struct member_watch *m, const char *command,
                          const char **failure) {
-  return view_probe(op, m->view, m->host, false, probe_command(op->arena, command), failure);
+  return observer_probe(op, m->list->observer, m->host, false, probe_command(op->arena, command), failure);
 }
 
 static void follow_config(struct operation *op, struct member_watch *m, const bson_t *status) {
@@ -120,11 +108,19 @@ static void check_cluster(struct member_watch *m) {
   m->match = cluster_id_match(cluster_id_own(), cluster_id_read(m->faults));
   if (cluster_id_reports_replaced(m->faults)) m->match = CLUSTER_FOREIGN;
   m->mismatched = m->match == CLUSTER_FOREIGN || (m->match == CLUSTER_MISSING && (is_primary(m) || set_is_empty(m)));
+  m->mismatched |= m->status && strcmp(doc_str(m->status, "set", ""), m->replica_set) != 0;
   if (!m->mismatched) return;
   m->role = "other";
   bson_destroy(m->status);
   bson_destroy(m->config);
   m->status = m->config = NULL;
+}
+
+static void note_followed_primary(struct member_watch *m, const bson_t *status) {
+  bson_t row;
+  if (m->status && own_row(m->status).elected_ms) m->followed_ms = 0; // Its own term has ended.
+  if (array_find_doc(status, "members", "stateStr", "PRIMARY", &row))
+    m->followed_ms = reply_date(&row, "lastHeartbeatRecv");
 }
 
 void member_probe(struct operation *op, struct member_watch *m) {
@@ -145,7 +141,10 @@ void member_probe(struct operation *op, struct member_watch *m) {
   }
   bool isolated = doc_bool(faults, "isolated", false);
   m->failed_ms = 0;
-  m->role = isolated ? "cut off" : role_of(doc_i64(status, "myState", 0));
+  struct member_facts facts = {0};
+  member_facts_read(&facts, m->host, (struct member_replies){.own = status});
+  m->role = isolated ? "cut off" : facts.role;
+  if (!facts.term) note_followed_primary(m, status);
   if (!isolated) m->answered_ms = began_wall_ms;
   bson_destroy(m->status);
   m->status = has_state ? bson_copy(status) : NULL;
@@ -156,18 +155,24 @@ void member_probe(struct operation *op, struct member_watch *m) {
 
 // --- the event ---
 
-static bool is_local(const struct router *rt, const char *host) {
-  size_t own = strcspn(rt->host_port, ":") + 1;
-  return is_loopback_host(host) || !strncmp(host, rt->host_port, own);
+static bool is_local(const struct observer *o, const char *host) {
+  return is_loopback_host(host) || !strncmp(host, o->own_id, strcspn(o->own_id, ":") + 1);
 }
 
-static bool votes(const struct member_watch *m) {
+static void append_configuration(const struct member_watch *m, bson_t *fields) {
   const struct member_watch *source = best_of_set(m);
-  bson_t row;
-  if (source && array_find_doc(source->status, "members", "name", m->host, &row) && doc_has(&row, "votePending"))
-    return false;
-  if (!source || !source->config || !array_find_doc(source->config, "members", "host", m->host, &row)) return true;
-  return doc_i64(&row, "votes", 1) > 0;
+  struct member_facts facts = {0};
+  if (source)
+    member_facts_read(&facts, m->host, (struct member_replies){.config = source->config, .status = source->status});
+  BSON_APPEND_BOOL(fields, "votes", member_has_vote(&facts));
+  if (facts.arbiter) BSON_APPEND_BOOL(fields, "arbiter", true);
+  if (facts.passive) BSON_APPEND_BOOL(fields, "passive", true);
+}
+
+static const char *mismatch_text(struct arena *a, const struct member_watch *m) {
+  const char *set = strcmp(m->set, "config") ? m->set : m->replica_set;
+  if (m->match != CLUSTER_ACCEPTED) return cluster_mismatch_text(a, m->match, set, m->host);
+  return arena_printf(a, "The address %s of the replica set %s leads to another set", m->host, set);
 }
 
 // Returns the time at which a peer last heard from the member, and sets *role to the role that it saw. Returns 0 if no
@@ -181,7 +186,7 @@ static int64_t last_heard_by_peers(const struct member_watch *m, const char **ro
     int64_t silent_ms = reply_date(p->status, "date") - reply_date(&row, "lastHeartbeatRecv");
     if (silent_ms >= HEARD_MS || p->probed_ms - silent_ms <= heard_ms) continue;
     heard_ms = p->probed_ms - silent_ms;
-    *role = role_of(doc_i64(&row, "state", 0));
+    *role = member_role_name(doc_i64(&row, "state", 0));
   }
   return heard_ms;
 }
@@ -194,7 +199,7 @@ static const char *role_seen_by_peers(const struct member_watch *m) {
 
 void member_await_peers(struct operation *op, const struct member_watch *m) {
   const char *role;
-  while (loop_now_ms(op->loop) < m->failed_ms + HEARD_MS && op_sleep(op, SURVEY_POLL_MS, NULL)) {
+  while (loop_now_ms(op->loop) < m->failed_ms + HEARD_MS && op_sleep(op, PROBE_POLL_MS, NULL)) {
     int64_t heard_ms = last_heard_by_peers(m, &role);
     bool is_first_round = !m->told.keyframe && !best_of_set(m);
     if (heard_ms ? heard_ms > m->failed_ms : !is_first_round) return;
@@ -202,7 +207,7 @@ void member_await_peers(struct operation *op, const struct member_watch *m) {
 }
 
 bool member_is_in_transition(struct member_watch *m) {
-  int64_t now_ms = loop_now_ms(m->view->rt->loop);
+  int64_t now_ms = loop_now_ms(m->list->observer->loop);
   bool is_seen = !m->replies && role_seen_by_peers(m);
   if (!is_seen) m->was_silent = !m->replies;
   if (!is_seen || (strcmp(m->role, "unreachable") != 0 && !m->was_silent))
@@ -212,40 +217,31 @@ bool member_is_in_transition(struct member_watch *m) {
   return m->doubted_ms && now_ms - m->doubted_ms < TRANSITION_MS;
 }
 
-void member_tell(struct member_watch *m) {
-  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+void member_tell(struct arena *a, struct member_watch *m) {
   const char *seen = m->replies ? NULL : role_seen_by_peers(m);
-  buf_printf(&text, ",\"set\":");
-  json_text(&text, m->set);
-  buf_printf(&text, ",\"name\":");
-  json_text(&text, m->name);
-  buf_printf(&text, ",\"host\":");
-  json_text(&text, m->host);
-  buf_printf(&text, ",\"local\":%s,\"role\":\"%s\",\"votes\":%s,\"lag\":%lld",
-             is_local(m->view->rt, m->host) ? "true" : "false", m->role, votes(m) ? "true" : "false",
-             m->replies ? (long long)m->lag_seconds : 0);
+  bson_t *fields = arena_bson(a);
+  BCON_APPEND(fields, "set", BCON_UTF8(m->set), "name", BCON_UTF8(m->name), "host", BCON_UTF8(m->host), "local",
+              BCON_BOOL(is_local(m->list->observer, m->host)), "role", BCON_UTF8(m->role));
+  append_configuration(m, fields);
+  BSON_APPEND_INT64(fields, "lag", m->replies ? m->lag_seconds : 0);
   if (m->replies && m->status)
-    buf_printf(&text, ",\"term\":%lld,\"elected\":%lld", (long long)doc_i64(m->status, "term", 0),
-               (long long)own_row(m->status).elected_ms);
-  if (!m->replies || !strcmp(m->role, "cut off")) buf_printf(&text, ",\"answered\":%lld", (long long)m->answered_ms);
-  if (seen) buf_printf(&text, ",\"peersSee\":\"%s\"", seen);
-  if (m->replies && m->mismatched) {
-    __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-    const char *set = strcmp(m->set, "config") ? m->set : replica_set_name(m->view->rt->config);
-    buf_printf(&text, ",\"mismatch\":");
-    json_text(&text, cluster_mismatch_text(a, m->match, set, m->host));
-  }
-  faults_add_fields(&text, m->faults);
-  view_tell_state(m->view, "member", &text, &m->told);
+    BCON_APPEND(fields, "term", BCON_INT64(doc_i64(m->status, "term", 0)), "elected",
+                BCON_INT64(own_row(m->status).elected_ms));
+  if (is_primary(m) && m->followed_ms) BSON_APPEND_INT64(fields, "followed", m->followed_ms);
+  if (!m->replies || !strcmp(m->role, "cut off")) BSON_APPEND_INT64(fields, "answered", m->answered_ms);
+  if (seen) BSON_APPEND_UTF8(fields, "peersSee", seen);
+  if (m->replies && m->mismatched) BCON_APPEND(fields, "mismatch", BCON_UTF8(mismatch_text(a, m)));
+  faults_copy_all(m->faults, fields);
+  observer_tell(m->list->observer, "member", fields, &m->told);
 }
 
 void member_free(struct member_watch *m) {
+  bson_free(m->replica_set);
   bson_free(m->set);
   bson_free(m->name);
   bson_free(m->host);
   bson_destroy(m->status);
   bson_destroy(m->config);
   bson_destroy(m->faults);
-  buf_free(&m->told.fields);
   free(m);
 }
