@@ -275,6 +275,14 @@ static bool check_shards(struct arena *a, const char *const *connection_strings,
   return true;
 }
 
+static bool sets_parameter(const struct options *o, const char *name) {
+  size_t n, length = strlen(name);
+  const char *const *assignments = options_list(o, "setParameter", &n);
+  for (size_t i = 0; i < n; i++)
+    if (!strncmp(assignments[i], name, length) && assignments[i][length] == '=') return true;
+  return false;
+}
+
 static bool set_up(struct operation *op, struct router *rt, const struct options *o, struct error *err) {
   rt->config_string = options_string(o, "configdb", NULL);
   if (rt->config_string == NULL) {
@@ -301,6 +309,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->chaos = chaos_new(rt);
   if (!parameters_from_options(&rt->parameters, o, err)) return false;
   failover_time_apply_default();
+  if (realistic_failures && !sets_parameter(o, "orderedWritesTogether")) rt->ordered_together = false;
   rt->remotes = remotes_new(rt->loop, "mongos");
   remotes_own_cursors(rt->remotes, leases_note_unanswered, rt);
   remotes_set_gossip(rt->remotes, gossip_incoming, gossip_outgoing, rt);
