@@ -14,11 +14,19 @@ static const enum fail_point points[] = {FAIL_failCommand, FAIL_failGetMoreAfter
                                          FAIL_onPrimaryTransactionalWrite};
 enum { POINTS = sizeof points / sizeof *points };
 
+// MongoDB tests only whether the field is present.
+static bool fails_all(const bson_t *data) {
+  return doc_has(data, "failAllCommands");
+}
+
 static bool names_command(enum fail_point point, const bson_t *data, const struct request *r) {
   const struct command *c = r->command;
   if (point == FAIL_failGetMoreAfterCursorCheckout) return strcmp(c->name, "getMore") == 0;
   if (point == FAIL_onPrimaryTransactionalWrite)
     return c->flags & CMD_WRITE && r->has_txn_number && !r->autocommit_given;
+  // The commands that end a fault must keep working.
+  if (!strcmp(c->name, "configureFailPoint")) return false;
+  if (fails_all(data)) return strcmp(c->name, "shardletFault") != 0;
   bson_t names;
   bson_iter_t it;
   for (bool more = doc_doc(data, "failCommands", &names) && bson_iter_init(&it, &names); more && bson_iter_next(&it);) {
@@ -28,11 +36,28 @@ static bool names_command(enum fail_point point, const bson_t *data, const struc
   return false;
 }
 
-// MongoDB's failCommand spares the commands of other daemons by default. shardlet does so only in strict mode.
+static bool has_application(const struct request *r, const char *name) {
+  const char *own = client_application(r);
+  return own != NULL && strcmp(own, name) == 0;
+}
+
+// Returns true for the probes and repairs of the launcher, the command line and the live view.
+static bool is_from_tool(const struct request *r) {
+  return r->op->control || (client_is_daemon(r) && has_application(r, "shardlet"));
+}
+
+// The writer of `shardlet watch` uses the daemons' driver, but it stands for an application.
+static bool is_internal(const struct request *r) {
+  return client_is_daemon(r) && (doc_has(r->body, "$client") || !has_application(r, "shardlet watch"));
+}
+
+// MongoDB's failCommand spares the commands of other daemons by default. Earlier releases did not, so a list of commands
+// spares them only in strict mode.
 static bool names_client(enum fail_point point, const bson_t *data, const struct request *r) {
-  const char *name = doc_str(data, "appName", NULL), *own = client_application(r);
-  bool internal = doc_bool(data, "failInternalCommands", point != FAIL_failCommand || !strict_mode());
-  return (internal || !client_is_daemon(r)) && (name == NULL || (own != NULL && strcmp(name, own) == 0));
+  bool spares_daemons = point == FAIL_failCommand && (strict_mode() || fails_all(data));
+  if (is_internal(r) && !doc_bool(data, "failInternalCommands", !spares_daemons)) return false;
+  const char *name = doc_str(data, "appName", NULL);
+  return name ? has_application(r, name) : !is_from_tool(r);
 }
 
 static bool names_namespace(const bson_t *data, const struct request *r) {
@@ -144,7 +169,7 @@ void fail_command_append_state(bson_t *reply) {
   double probability = fail_point_probability(FAIL_failCommand);
   bson_t out;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "failCommand", &out);
-  if (doc_has(data, "failAllCommands"))
+  if (fails_all(data))
     BSON_APPEND_BOOL(&out, "all", true);
   else
     append_command_names(data, &out);

@@ -128,6 +128,7 @@ static bool read_mode(const struct request *r, struct mode *m, struct error *err
 // Rejects the fields that fail_command.c does not implement. The other fail points ignore their data.
 static bool check_data(enum fail_point point, const bson_t *data, struct error *err) {
   static const char *const known[] = {"failCommands",
+                                      "failAllCommands",
                                       "appName",
                                       "errorCode",
                                       "errorLabels",

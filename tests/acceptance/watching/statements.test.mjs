@@ -151,7 +151,7 @@ test('status names the cut that keeps the routers from starting', async t => {
 test('a member that resumes slowly is not reported as a fault of the network', async t => {
   const { cluster, uri } = await startWithoutLauncher(t, { members: 3 }), w = await watch(t, '--uri', uri), { members } = cluster.sets.sh1;
   const primary = await cluster.primary('sh1');
-  const data = { failCommands: ['replSetGetStatus'], failInternalCommands: true, blockConnection: true, blockTimeMS: 4000 };
+  const data = { failCommands: ['replSetGetStatus'], appName: 'shardlet control', failInternalCommands: true, blockConnection: true, blockTimeMS: 4000 };
   for (const member of [members.find(m => m !== primary), primary]) {
     const name = `sh1-${members.indexOf(member) + 1}`;
     await (await member.client()).db('admin').command({ configureFailPoint: 'failCommand', mode: { times: 1 }, data });
