@@ -5,9 +5,10 @@
 #include "common/net/loop/wait_reason.h"
 #include "common/service/requests/command.h"
 #include "common/repl/repl_internal.h"
+#include "common/repl/stall.h"
 #include "common/store/files/freeze.h"
 
-bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) {
+static bool await_end_of_pause(struct operation *op, struct repl *r, struct error *err) {
   for (uint64_t term = r->role.leading; r->pause.requested || (r->pause.disk_full && term);) {
     operation_waits_for_lock(op, true);
     bool woken = event_wait(op, &r->pause.resumed, err);
@@ -16,6 +17,13 @@ bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) 
     if (term && r->role.leading != term)
       return error_set(err, ERR_InterruptedDueToReplStateChange, "this member stepped down while its writes waited");
   }
+  return true;
+}
+
+bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) {
+  do {
+    if (!repl_await_stall(op, r, err) || !await_end_of_pause(op, r, err)) return false;
+  } while (repl_is_stalled(r));
   return true;
 }
 
@@ -42,7 +50,7 @@ static void end_pause(struct repl *r) {
 }
 
 bool repl_pause(struct operation *op, struct repl *r, struct error *err) {
-  if (!repl_await_resume(op, r, err)) return false;
+  if (!await_end_of_pause(op, r, err)) return false;
   if (r->role.state != MEMBER_PRIMARY && r->role.state != MEMBER_SECONDARY)
     return error_set(err, ERR_NotPrimaryOrSecondary, "this member is %s", member_state_name(r->role.state));
   r->pause.requested = true;

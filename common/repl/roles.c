@@ -8,6 +8,7 @@
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
+#include "common/service/faults/write_stall.h"
 
 enum { RETRY_MS = 50 };
 
@@ -106,6 +107,7 @@ static void end_leading(struct repl *r) {
   r->proposals.refusal = ERR_NotWritablePrimary;
   proposals_lose(&r->proposals, ERR_InterruptedDueToReplStateChange);
   event_signal(&r->pause.resumed); // who waits to write has to go elsewhere
+  event_signal(write_stall_event());
   if (r->role.stepping_up) operation_kill(r->role.stepping_up, ERR_InterruptedDueToReplStateChange);
   set_idle_state(r);
 }

@@ -18,6 +18,7 @@
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/node/transactions/transaction.h"
+#include "common/repl/stall.h"
 #include "common/repl/writes/limited.h"
 #include "common/repl/writes/unawaited.h"
 #include "common/sharding/version.h"
@@ -199,7 +200,7 @@ static enum step check_uuid(struct batch *b, struct error *err) {
 
 enum step batch_may_act(struct batch *b, struct error *err) {
   ATOMIC_SECTION();
-  if (!use_reservation(b)) return STEP_WAIT;
+  if (repl_is_stalled(b->n->repl) || !use_reservation(b)) return STEP_WAIT;
   enum step step = check_session(b, err);
   if (step != STEP_DONE) return step;
   if (b->transaction && !transaction_has_room(b->transaction, err)) return STEP_FAILED;

@@ -16,6 +16,7 @@
 #include "common/node/transactions/internal.h"
 #include "common/repl/metrics.h"
 #include "common/repl/pause.h"
+#include "common/repl/stall.h"
 #include "common/store/catalog/description.h"
 #include "common/store/files/freeze.h"
 #include "common/store/files/disk_space.h"
@@ -110,9 +111,26 @@ static bool commits_changes(const struct node *n, const struct request *r) {
   return t && transaction_wrote(t);
 }
 
+// A secondary loads its metadata through a write of its primary, so the flush commands wait even if the cached rows are
+// current. A note with maxClusterTime serves a causal read.
+static bool waits_for_stall(const struct node *n, const struct request *r) {
+  const char *name = r->command->name;
+  if (!strcmp(name, "appendOplogNote")) return !doc_has(r->body, "maxClusterTime");
+  return waits_for_unlock(r->command) || commits_changes(n, r) || !strncmp(name, "_flush", strlen("_flush"));
+}
+
+// An interrupted commit aborts an unprepared transaction. It must run, because the locks would otherwise outlast the stall.
+static bool aborts_transaction(const struct node *n, const struct request *r) {
+  struct error interruption;
+  return commits_changes(n, r) && strcmp(r->name, "prepareTransaction") != 0 &&
+         transaction_find(n, r->lsid)->state == TRANSACTION_OPEN && !op_check(r->op, &interruption);
+}
+
 bool maintenance_admit(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   default_max_time_apply(n->own->default_max_time_ms, r);
+  if (repl_is_stalled(n->repl) && waits_for_stall(n, r) && !repl_await_stall(r->op, n->repl, err))
+    return aborts_transaction(n, r);
   if (repl_in_office(n->repl) && commits_changes(n, r)) return repl_await_resume(r->op, n->repl, err);
   if (!waits_for_unlock(r->command)) return true;
   // A daemon's own steps wait for room instead: they are parts of something that has to be finished.

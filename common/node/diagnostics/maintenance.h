@@ -6,7 +6,7 @@
 
 extern const struct command node_maintenance_commands[];
 
-// Before every command: a write waits while the member is locked; a read gets the default maxTimeMS.
+// Before every command: a write waits while the member is locked or stalled; a read gets the default maxTimeMS.
 bool maintenance_admit(struct request *r, struct error *err);
 void maintenance_tick(struct node *n); // about once a second
 void maintenance_stop(struct node *n); // the lock ends with the process

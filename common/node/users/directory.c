@@ -14,6 +14,7 @@
 #include "common/node/concern_limit.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
+#include "common/repl/stall.h"
 #include "common/service/profiling/client.h"
 
 // --- reading ---
@@ -85,6 +86,7 @@ bool directory_check_name(const struct request *r, struct error *err) {
 }
 
 static bool begin_edit(struct operation *op, struct edit *e) {
+  if (!repl_await_stall(op, e->node->repl, e->err)) return false;
   write_atomic(e->write);
   while (!write_lock_name(e->write, "users and roles"))
     if (!write_wait(op, e->write, e->err)) return false;

@@ -19,6 +19,7 @@
 #include "common/repl/breathe.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
+#include "common/repl/stall.h"
 #include "common/repl/writes/limited.h"
 #include "common/repl/writes/write_internal.h"
 #include "common/store/entry_events.h"
@@ -499,8 +500,8 @@ bool write_wait(struct operation *op, struct write *w, struct error *err) {
     drop_refused(w);
     return false;
   }
-  if (!w->refused) return op_check(op, err);
-  bool ok = wait_refused(op, w, err);
+  bool ok = (w->refused ? wait_refused(op, w, err) : op_check(op, err)) && repl_await_stall(op, w->repl, err);
+  if (!w->refused) return ok;
   // An intent on a namespace stays until the lock is taken, or is forgotten with this write.
   if (!ok || !lock_intended(w->refused, w->writer)) drop_refused(w);
   return ok;

@@ -3,13 +3,19 @@
 #include "common/service/faults/fail_command.h"
 
 static bool stalled, fsync_locked;
+static struct event changed;
 
 void write_stall_set(bool on) {
   stalled = on;
+  event_signal(&changed);
 }
 
 bool write_stall_is_set(void) {
   return stalled;
+}
+
+struct event *write_stall_event(void) {
+  return &changed;
 }
 
 void write_blocks_note_fsync_lock(bool locked) {

@@ -10,6 +10,8 @@
 
 void write_stall_set(bool on);
 bool write_stall_is_set(void);
+// Returns the event on which stalled writes wait (common/repl/stall.h). write_stall_set() signals it.
+struct event *write_stall_event(void);
 
 // Records whether fsync has locked this member, for write_blocks_append_state().
 void write_blocks_note_fsync_lock(bool locked);
