@@ -20,6 +20,7 @@
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/move_primary.h"
 #include "shardd/ddl/retry_records.h"
+#include "shardd/fault_command.h"
 #include "shardd/identity.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/critical_section.h"
@@ -40,16 +41,13 @@
 enum { TAKE_OVER_RETRY_MS = 500 };
 
 static const struct command *const tables[] = {
-    shardd_create_commands,       shardd_drop_commands,
-    shardd_rename_commands,       shardd_participant_commands,
-    shardd_retry_record_commands, shardd_admin_commands,
-    shardd_consistency_commands,  shardd_donor_commands,
-    shardd_recipient_commands,    shardd_split_commands,
-    shardd_merge_commands,        shardd_move_collection_commands,
-    shardd_move_primary_commands, shardd_reshard_commands,
-    shardd_reshard_part_commands, shardd_balancing_commands,
-    shardd_transaction_commands,  shardd_definition_commands,
-    shardd_range_use_commands,    NULL,
+    shardd_create_commands,       shardd_drop_commands,         shardd_rename_commands,
+    shardd_participant_commands,  shardd_retry_record_commands, shardd_admin_commands,
+    shardd_consistency_commands,  shardd_donor_commands,        shardd_recipient_commands,
+    shardd_split_commands,        shardd_merge_commands,        shardd_move_collection_commands,
+    shardd_move_primary_commands, shardd_reshard_commands,      shardd_reshard_part_commands,
+    shardd_balancing_commands,    shardd_transaction_commands,  shardd_definition_commands,
+    shardd_range_use_commands,    shardd_fault_commands,        NULL,
 };
 
 // --- roles ---

@@ -51,7 +51,8 @@ static void send_or_supervise(struct operation *op, size_t branch, void *ctx) {
 
 static void explain(const struct call *c) {
   if (c->err->code == ERR_CommandNotFound)
-    (void)error_set(c->err, ERR_CommandNotFound, "%s is not a shardlet router, or its version is too old.", c->host);
+    (void)error_set(c->err, ERR_CommandNotFound, "%s is not a shardlet %s, or its version is too old.", c->host,
+                    c->control ? "daemon" : "router");
 }
 
 static void try_hosts(struct operation *op, struct call *c) {
@@ -65,7 +66,7 @@ static void try_hosts(struct operation *op, struct call *c) {
     }
     if (i == 0) first = *c->err;
   }
-  (void)error_set(c->err, first.code, "No router responds. %s", first.message);
+  (void)error_set(c->err, first.code, "No router or member responds. %s", first.message);
 }
 
 static void run(struct operation *op, void *arg) {

@@ -4,12 +4,10 @@
 
 #include "common/bson/doc_array.h"
 #include "common/service/control/daemon_controller.h"
-#include "common/service/control/process_advice.h"
+#include "common/service/control/fault_command.h"
 #include "common/service/control/requests.h"
 #include "common/service/control/target.h"
-#include "common/service/faults/daemon_names.h"
 #include "common/service/faults/faults.h"
-#include "mongos/launcher_client.h"
 
 struct discovery_seeds router_discovery_seeds(struct operation *op, struct router *rt, bool with_routers) {
   enum { REGISTRY_MS = 100 }; // the registry waits for the config servers only if it was never loaded
@@ -29,47 +27,15 @@ struct discovery_seeds router_discovery_seeds(struct operation *op, struct route
                                   .dispatcher = rt->dispatcher};
 }
 
-// Returns a request that has the command's arguments, but none of the fields that a driver adds.
-static bson_t *request_of(const struct request *r) {
-  static const char *const fields[] = {"what", "from", "duration", "step", "wait", "next"};
-  bson_t *request = arena_bson(r->op->arena);
-  bson_iter_t it;
-  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
-    if (doc_get(r->body, fields[i], &it)) doc_append_iter(request, NULL, &it);
-  return request;
-}
-
 // --- shardletFault ---
 
-// The launcher keeps the cuts of its cluster, so it must be the controller.
-static bool forward_to_launcher(struct request *r, bson_t *reply, struct error *err) {
-  bson_t *request = request_of(r);
-  BSON_APPEND_UTF8(request, "do", r->coll);
-  char *json = bson_as_relaxed_extended_json(request, NULL);
-  const bson_t *result = json ? launcher_ask(r->op, json, FAULT_MAX_MS) : NULL;
-  bson_free(json);
-  r->waited = true;
-  if (!result) return op_check(r->op, err) && error_set(err, ERR_OperationFailed, "The launcher does not respond.");
-  if (!doc_bool(result, "ok", false)) return error_set(err, ERR_OperationFailed, "%s", doc_str(result, "text", ""));
-  bson_copy_to_excluding_noinit(result, reply, "ok", NULL);
+static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct error *err) {
+  *seeds = router_discovery_seeds(r->op, router_of(r), true);
   return true;
 }
 
-static bool refer_to_launcher(const struct request *r, struct error *err) {
-  struct arena *a = r->op->arena;
-  const char *what = doc_str(r->body, "what", ""),
-             *prefix = runs_in_container() ? arena_printf(a, "docker exec %s ", own_hostname(a)) : "";
-  return error_set(
-      err, ERR_IllegalOperation,
-      "Only the cluster's launcher can do that. Run this on its machine, without --uri:\n  %sshardlet %s%s%s", prefix,
-      r->coll, *what ? " " : "", what);
-}
-
 static bool run_fault(struct request *r, bson_t *reply, struct error *err) {
-  if (launcher_there() && r->coll && fault_request_find(r->coll)) return forward_to_launcher(r, reply, err);
-  if (launcher_there() && r->coll && is_process_command(r->coll)) return refer_to_launcher(r, err);
-  struct discovery_seeds seeds = router_discovery_seeds(r->op, router_of(r), true);
-  return daemon_controller_command(r, &seeds, reply, err);
+  return fault_command_run(r, find_seeds, reply, err);
 }
 
 // --- delay and lag ---
@@ -118,7 +84,7 @@ static bool run_on_members(struct request *r, fault_request *run, const bson_t *
 }
 
 static bool run_hold(struct request *r, bson_t *reply, struct error *err) {
-  bson_t *request = request_of(r);
+  bson_t *request = fault_command_arguments(r);
   if (r->coll) BSON_APPEND_UTF8(request, "what", r->coll);
   return run_on_members(r, request_hold, request, reply, err);
 }

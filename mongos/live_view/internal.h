@@ -3,7 +3,7 @@
 #define SHARDLET_MONGOS_LIVE_VIEW_INTERNAL_H
 
 #include "common/base/map.h"
-#include "mongos/launcher_client.h"
+#include "common/service/control/launcher_client.h"
 #include "mongos/live_view/journal.h"
 #include "mongos/live_view/live_view.h"
 

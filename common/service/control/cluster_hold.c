@@ -204,11 +204,21 @@ static bool set_hold(struct operation *op, struct cluster_hold *h, const char *o
   return h->state != HOLD_NONE || error_set(err, ERR_HostUnreachable, "No member of any shard has accepted the hold.");
 }
 
+static bool is_sharded(const struct roster *r) {
+  for (size_t i = 0; i < r->all.n; i++)
+    if (r->all.items[i]->is_config) return true;
+  return false;
+}
+
 bool request_hold(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
                   struct error *err) {
   const char *operation = doc_str(request, "what", NULL);
   bool waits = doc_bool(request, "wait", false);
   struct cluster_hold h;
+  if (!is_sharded(c->roster))
+    return error_set(
+        err, ERR_IllegalOperation,
+        "A hold needs a sharded cluster. A plain replica set has no migration, two-phase commit or resharding.");
   if (!begin(op, c->roster, &h, err)) return false;
   if (operation) {
     if (!set_hold(op, &h, operation, doc_str(request, "step", NULL), err)) return false;

@@ -98,7 +98,7 @@ static struct operation *start_follower(struct loop *l, const struct controller 
 
 bool daemon_controller_run(struct operation *op, const struct discovery_seeds *seeds, fault_request *run,
                            const bson_t *request, bson_t *reply, struct error *err) {
-  struct controller c = {.ctx = arena_strdup(op->arena, seeds->config),
+  struct controller c = {.ctx = seeds->config ? arena_strdup(op->arena, seeds->config) : NULL,
                          .isolate = isolate,
                          .set_link = set_link,
                          .settle = settle,
@@ -109,16 +109,12 @@ bool daemon_controller_run(struct operation *op, const struct discovery_seeds *s
 
 bool daemon_controller_command(struct request *r, const struct discovery_seeds *seeds, bson_t *reply,
                                struct error *err) {
-  const char *name = r->coll ? r->coll : "";
-  r->waited = true;
+  const char *name = r->coll;
   if (is_process_command(name)) {
     const struct roster *roster = discover_cluster(r->op, seeds, err);
     return roster && process_advise(roster, name, doc_str(r->body, "what", NULL), err);
   }
   fault_request *run = fault_request_find(name);
-  if (!run)
-    return error_set(err, ERR_BadValue, "%s takes 'step-down', 'cut', 'join', 'delay', 'lag', 'hold' or 'release'.",
-                     r->name);
   if (!faults_are_allowed()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
   if (daemon_controller_run(r->op, seeds, run, r->body, reply, err)) return true;
   // With a member's own code, the client would conclude that this daemon lacks shardletFault.

@@ -1,4 +1,4 @@
-// Lets a router or a config server run the fault commands. The functions may yield.
+// Lets a daemon run the fault commands. The functions may yield.
 #ifndef SHARDLET_CONTROL_DAEMON_CONTROLLER_H
 #define SHARDLET_CONTROL_DAEMON_CONTROLLER_H
 
@@ -9,7 +9,7 @@
 // Discovers the cluster, and runs a request on it.
 bool daemon_controller_run(struct operation *op, const struct discovery_seeds *seeds, fault_request *run,
                            const bson_t *request, bson_t *reply, struct error *err);
-// Runs {shardletFault: COMMAND, what, from, duration, step, wait, next} in a cluster that has no launcher.
+// Runs a valid shardletFault (fault_command.h) in a cluster that has no launcher.
 bool daemon_controller_command(struct request *r, const struct discovery_seeds *seeds, bson_t *reply,
                                struct error *err);
 

@@ -116,6 +116,15 @@ void discover_again(struct operation *op, const struct roster *r, const char *se
 
 // --- a replica set ---
 
+const char *discovery_connection_string(struct arena *a, const bson_t *config) {
+  if (!config) return NULL;
+  const char *text = doc_str(config, "_id", ""), *separator = "/";
+  bson_t row;
+  for (struct array_reader r = array_at(config, "members"); array_next_doc(&r, &row); separator = ",")
+    text = arena_printf(a, "%s%s%s", text, separator, doc_str(&row, "host", ""));
+  return text;
+}
+
 static const bson_t *newest_config(const struct daemon_list *members, const char *replica_set) {
   const bson_t *best = NULL;
   for (size_t i = 0; i < members->n; i++) {
@@ -338,9 +347,10 @@ static void add_former_peers(struct roster *r) {
 
 struct roster *discover_cluster(struct operation *op, const struct discovery_seeds *seeds, struct error *err) {
   struct arena *a = op->arena;
-  struct groups g = {.arena = a, .seeds = seeds, .config_servers = discover_set(op, a, NULL, seeds->config)};
+  struct groups g = {.arena = a, .seeds = seeds};
+  if (seeds->config) g.config_servers = discover_set(op, a, NULL, seeds->config);
   list_shards(op, &g);
-  if (seeds->with_routers) add_group(&g, NULL, NULL);
+  if (seeds->config && seeds->with_routers) add_group(&g, NULL, NULL);
   if (g.n) op_parallel(op, g.n, visit_group, &g);
   struct roster *r = arena_alloc(a, sizeof *r);
   *r = (struct roster){.arena = a, .all = g.config_servers, .is_cut = is_cut};

@@ -9,8 +9,8 @@
 #include "common/service/control/roster.h"
 
 struct discovery_seeds {
-  const char *config;   // the connection string of the config servers
-  const bson_t *shards; // {NAME: connection string}, in case no config server replies; may be NULL
+  const char *config;   // the connection string of the config servers, or NULL for a plain replica set
+  const bson_t *shards; // {NAME: connection string}, used unless a config server replies; may be NULL
   bool with_routers;
   const char *own_router;        // the id of this process if it is a router, and otherwise NULL
   struct dispatcher *dispatcher; // of that router
@@ -32,6 +32,9 @@ struct roster *discover_for_target(struct operation *op, const struct discovery_
 void discovery_note_cut(const struct roster_daemon *d, bool isolated);
 // Updates the states of the members of a set that have responded so far.
 void discover_again(struct operation *op, const struct roster *r, const char *set);
+
+// Returns "SET/host,host" for the configuration of a replica set, or NULL if `config` is NULL. Does not yield.
+const char *discovery_connection_string(struct arena *a, const bson_t *config);
 
 enum catalog_list { CATALOG_SHARDS, CATALOG_ROUTERS };
 // Reads config.shards, or the newest rows of config.mongos, from one config server. Returns the reply of `find`, or NULL.

@@ -1,4 +1,4 @@
-#include "mongos/launcher_client.h"
+#include "common/service/control/launcher_client.h"
 
 #include <stdlib.h>
 

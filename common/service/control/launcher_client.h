@@ -1,6 +1,6 @@
-// Sends requests to the launcher that started this router (deploy/cli/cluster/control.h).
-#ifndef SHARDLET_MONGOS_LAUNCHER_CLIENT_H
-#define SHARDLET_MONGOS_LAUNCHER_CLIENT_H
+// Sends requests to the launcher that started this daemon (deploy/cli/cluster/control.h).
+#ifndef SHARDLET_CONTROL_LAUNCHER_CLIENT_H
+#define SHARDLET_CONTROL_LAUNCHER_CLIENT_H
 
 #include "common/net/loop/operation.h"
 

@@ -1,0 +1,42 @@
+#include "common/service/control/fault_command.h"
+
+#include "common/bson/doc.h"
+#include "common/service/control/daemon_controller.h"
+#include "common/service/control/launcher_client.h"
+#include "common/service/control/process_advice.h"
+#include "common/service/control/requests.h"
+#include "common/service/faults/faults.h"
+
+bson_t *fault_command_arguments(const struct request *r) {
+  static const char *const fields[] = {"what", "from", "duration", "step", "wait", "next"};
+  bson_t *request = arena_bson(r->op->arena);
+  bson_iter_t it;
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+    if (doc_get(r->body, fields[i], &it)) doc_append_iter(request, NULL, &it);
+  return request;
+}
+
+// The launcher keeps the cuts of its cluster, so it must be the controller.
+static bool forward_to_launcher(struct request *r, bson_t *reply, struct error *err) {
+  bson_t *request = fault_command_arguments(r);
+  BSON_APPEND_UTF8(request, "do", r->coll);
+  char *json = bson_as_relaxed_extended_json(request, NULL);
+  const bson_t *result = json ? launcher_ask(r->op, json, FAULT_MAX_MS) : NULL;
+  bson_free(json);
+  if (!result) return op_check(r->op, err) && error_set(err, ERR_OperationFailed, "The launcher does not respond.");
+  if (!doc_bool(result, "ok", false)) return error_set(err, ERR_OperationFailed, "%s", doc_str(result, "text", ""));
+  bson_copy_to_excluding_noinit(result, reply, "ok", NULL);
+  return true;
+}
+
+bool fault_command_run(struct request *r, seed_finder *find_seeds, bson_t *reply, struct error *err) {
+  struct discovery_seeds seeds;
+  if (!r->coll || !(fault_request_find(r->coll) || is_process_command(r->coll)))
+    return error_set(err, ERR_BadValue,
+                     "%s takes 'kill', 'revive', 'pause', 'continue', 'cut', 'join', 'delay', 'lag', 'hold', "
+                     "'release', 'step-down' or 'restart'.",
+                     r->name);
+  r->waited = true;
+  if (launcher_there()) return forward_to_launcher(r, reply, err);
+  return find_seeds(r, &seeds, err) && daemon_controller_command(r, &seeds, reply, err);
+}

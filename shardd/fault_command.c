@@ -1,0 +1,27 @@
+#include "shardd/fault_command.h"
+
+#include "common/service/control/fault_command.h"
+#include "shardd/shard.h"
+
+static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct error *err) {
+  const struct shard *sh = shard_of(r);
+  struct arena *a = r->op->arena;
+  const char *own = discovery_connection_string(a, repl_config(sh->node.repl));
+  if (!own) return error_set(err, ERR_NotYetInitialized, "This server is not a member of an initiated replica set.");
+  bson_t *sets = arena_bson(a);
+  BSON_APPEND_UTF8(sets, shard_enabled(sh) ? sh->name : repl_set_name(sh->node.repl), own);
+  *seeds = (struct discovery_seeds){.config = sh->config ? arena_strdup(a, replica_set_string(sh->config)) : NULL,
+                                    .shards = sets,
+                                    .with_routers = true};
+  return true;
+}
+
+static bool run_fault(struct request *r, bson_t *reply, struct error *err) {
+  return fault_command_run(r, find_seeds, reply, err);
+}
+
+const struct command shardd_fault_commands[] = {
+    {"shardletFault", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, run_fault,
+     "Runs a fault command of the program shardlet (tests only)."},
+    {0},
+};
