@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/requests/unacknowledged.h"
 #include "common/service/requests/collection_uuid.h"
 
 static const char *const kinds[] = {"insert", "update", "delete"};
@@ -145,7 +146,7 @@ static bson_t *add_row(struct bulk *b, size_t index, bool ok) {
   BSON_APPEND_DOUBLE(row, "ok", ok);
   BSON_APPEND_INT32(row, "idx", (int32_t)index);
   b->errors += !ok;
-  b->rows[b->n_rows++] = row;
+  if (!request_is_unacknowledged(b->r)) b->rows[b->n_rows++] = row;
   return row;
 }
 

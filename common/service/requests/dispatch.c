@@ -14,6 +14,8 @@
 #include "common/service/profiling/profile.h"
 #include "common/service/requests/request.h"
 #include "common/service/requests/guard.h"
+#include "common/service/requests/symbols.h"
+#include "common/service/requests/unacknowledged.h"
 #include "common/service/faults/faults.h"
 #include "proto/reply.h"
 
@@ -143,7 +145,7 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
 
 static bool parse_and_run(struct dispatcher *d, struct request *r, const struct message *m, const char *db,
                           bson_t *reply, struct error *err) {
-  if (!request_parse(r, m, db, err)) return false;
+  if (!request_parse(r, symbols_convert_name(r->op->arena, m, d->hooks.routes), db, err)) return false;
   struct entry *e = map_gets(d->by_name, r->name);
   if (!e) {
     d->unknown++;
@@ -237,6 +239,7 @@ void dispatch(struct dispatcher *d, struct operation *op, struct connection *con
     bson_reinit(reply);
     return;
   }
+  if (!err.code) unacknowledged_hide_results(&r, d->hooks.routes, reply);
   faults_delay_reply(&r);
   if (!err.code && wants_stream(&r, m, conn)) stream(d, op, conn, m, reply);
 }
