@@ -119,17 +119,27 @@ static bool names_this_machine(const char *host) {
   return false;
 }
 
+static bool is_closed(const struct web *w) {
+  const struct security *s = loop_security(w->view->rt->loop);
+  return s->access_control || tls_mode(s->tls) == TLS_REQUIRED;
+}
+
+// Returns true if a rejected GET has the status 200, for which start scripts wait. Its body is only the reason.
+static bool is_readiness_check(const struct web *w, struct MHD_Connection *c, const char *url) {
+  if (MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Origin")) return false;
+  bool of_view = !strcmp(url, "/events") || !strcmp(url, "/act") || view_file_at(url);
+  return !strcmp(url, "/") || (is_closed(w) && !of_view);
+}
+
 // NULL: it may ask. Else why not.
 static const char *objection(const struct web *w, struct MHD_Connection *c) {
   const union MHD_ConnectionInfo *info = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD);
   const char *host = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Host");
   const char *origin = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Origin");
-  const struct security *s = loop_security(w->view->rt->loop);
-  if (s->access_control || tls_mode(s->tls) == TLS_REQUIRED)
-    return "The live view is closed, because this router requires authentication or TLS.\n";
+  if (is_closed(w)) return "The live view is closed, because this router requires authentication or TLS.\n";
   if (!info || !admits_socket(w, info->connect_fd))
-    return "This port is for MongoDB clients. The live view is available only on the router's machine. To use it "
-           "through a forwarded port, start the router with --liveViewForwarded.\n";
+    return "This port is for MongoDB clients, and the live view is available only on the router's machine unless "
+           "the router has the option --liveViewForwarded.\n";
   if (!names_this_machine(host))
     return "The live view is available only under the names 127.0.0.1, localhost and [::1].\n";
   if (origin && (strncmp(origin, "http://", 7) != 0 || strcmp(origin + 7, host) != 0))
@@ -303,8 +313,8 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *c, const cha
     return MHD_YES;
   }
   const char *no = objection(w, c);
-  if (no) return answer_text(c, MHD_HTTP_FORBIDDEN, plain, no);
   bool reads = !strcmp(method, "GET") || !strcmp(method, "HEAD"), stream = !strcmp(url, "/events");
+  if (no) return answer_text(c, reads && is_readiness_check(w, c, url) ? MHD_HTTP_OK : MHD_HTTP_FORBIDDEN, plain, no);
   if (!strcmp(url, "/act") || stream) {
     if (!has_token(w, c)) return answer_text(c, MHD_HTTP_FORBIDDEN, plain, "The token is invalid. Reload the page.\n");
     if (stream && !strcmp(method, "GET")) return answer_stream(w, c);

@@ -16,8 +16,8 @@ async function checkGuards(port, token) {
   const act = `/act?token=${token}`, own = `127.0.0.1:${port}`;
   assert.equal(await status(port, '/'), 200);
   assert.equal(await status(port, '/', { Host: `localhost:${port}` }), 200);
-  assert.equal(await status(port, '/', { Host: `shop.example:${port}` }), 403);
-  assert.equal(await status(port, '/', { Host: `127.0.0.1.shop.example:${port}` }), 403);
+  assert.equal(await status(port, '/any', { Host: `shop.example:${port}` }), 403);
+  assert.equal(await status(port, '/any', { Host: `127.0.0.1.shop.example:${port}` }), 403);
   assert.equal(await status(port, '/events'), 403);
   assert.equal(await status(port, '/events?token=0123456789abcdef'), 403);
   assert.equal(await status(port, act, { Origin: 'http://shop.example' }, 'POST'), 403);

@@ -23,6 +23,7 @@
 #include "common/net/server/cut.h"
 #include "common/net/server/delivery.h"
 #include "common/net/server/disconnects.h"
+#include "common/net/server/http_notice.h"
 #include "proto/reply.h"
 
 enum {
@@ -426,12 +427,21 @@ static void frame_grew(struct connection *c) {
   if (frame_whole(&c->frame) && !awaits_turn(c)) start_request(c);
 }
 
+// Returns false if the frame's invalid header is not the beginning of an HTTP request.
+static bool answer_http(struct connection *c) {
+  struct buf response __attribute__((cleanup(buf_cleanup))) = {0};
+  if (!http_notice(&c->frame.bytes, &response)) return false;
+  c->ending = true;
+  if (!c->server->loop->cut) send_bytes(c, &response);
+  return true;
+}
+
 // Gives bytes to the frame, up to the end of one message. Returns how many were taken.
 static size_t feed(struct connection *c, const uint8_t *data, size_t len) {
   struct error err;
   size_t used;
   if (!frame_feed(&c->frame, data, len, &used, &err)) {
-    refuse_frame(c, &err);
+    if (!answer_http(c)) refuse_frame(c, &err);
     return len; // what follows cannot be understood
   }
   frame_grew(c);

@@ -70,7 +70,7 @@ async function everyCommandIsGuarded() {
     await fails(send('admin', { ping: 1, pad: 'x'.repeat(65475) }, 40e6)); // just the first 64 KB of a large message
     assert.match((await (await wire(at))('admin', { ping: 1 })).errmsg, /TLS only/);
   }
-  for (const page of ['', 'events', 'act']) assert.equal((await fetch(`http://127.0.0.1:${port}/${page}`)).status, 403);
+  for (const page of ['events', 'act']) assert.equal((await fetch(`http://127.0.0.1:${port}/${page}`)).status, 403);
 }
 
 async function passwordsAndCertificates() {

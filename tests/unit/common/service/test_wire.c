@@ -145,7 +145,7 @@ static void hostile(struct wire *bystander) {
   send_hostile(bystander, unknown, sizeof unknown, ERR_ProtocolError);
   send_hostile(bystander, no_sections, sizeof no_sections, ERR_ProtocolError);
   send_hostile(bystander, bad_document, sizeof bad_document, ERR_InvalidBSON);
-  send_hostile(bystander, "GET / HTTP/1.1\r\nHost: x\r\n\r\n", 27, ERR_ProtocolError);
+  send_hostile(bystander, "PUT / HTTP/1.1\r\nHost: x\r\n\r\n", 27, ERR_ProtocolError);
   EXPECT(!bystander->c->fail_code);
   EXPECT(answers(bystander));
 }
