@@ -13,6 +13,7 @@
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
+#include "mongos/testing/stand_in.h"
 #include "mongos/transactions/transactions.h"
 #include "mongos/writes/write_counts.h"
 
@@ -106,6 +107,7 @@ bool run_server_status(struct request *r, bson_t *reply, struct error *err) {
   router_rw_defaults_append_status(rt, reply);
   sampler_append_status(rt->sampler, reply);
   append_transactions(rt, reply);
+  stand_in_append_status(rt, reply);
   append_memory(reply);
   append_metrics(rt, reply);
   return true;

@@ -40,6 +40,14 @@ bool stand_in_describe(struct router *rt, const char *primary_field, bson_t *rep
   return true;
 }
 
+void stand_in_append_status(const struct router *rt, bson_t *reply) {
+  struct role role;
+  find_role(rt, &role);
+  if (role.set == NULL) return;
+  BCON_APPEND(reply, "storageEngine", "{", "name", "wiredTiger", "storedIn", "sqlite", "supportsCommittedReads",
+              BCON_BOOL(true), "persistent", BCON_BOOL(true), "readOnly", BCON_BOOL(false), "}");
+}
+
 // Clients must find the member under the name that its configuration has.
 static void initiate(struct router *rt, const bson_t *body) {
   const char *port = strrchr(rt->host_port, ':'), *own = NULL;

@@ -129,10 +129,12 @@ static void append_memory(bson_t *reply) {
   bson_append_document_end(reply, &doc);
 }
 
-static void append_storage_engine(bson_t *reply) {
+// Test suites skip their tests of transactions unless the name is "wiredTiger".
+static void append_storage_engine(const struct node *n, bson_t *reply) {
   bson_t doc;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "storageEngine", &doc);
-  BSON_APPEND_UTF8(&doc, "name", "sqlite");
+  BSON_APPEND_UTF8(&doc, "name", options_string(n->own->command_line, "storageEngine", "sqlite"));
+  BSON_APPEND_UTF8(&doc, "storedIn", "sqlite");
   BSON_APPEND_BOOL(&doc, "supportsCommittedReads", true);
   BSON_APPEND_BOOL(&doc, "persistent", true);
   BSON_APPEND_BOOL(&doc, "readOnly", false);
@@ -158,7 +160,7 @@ bool server_status_run(struct request *r, bson_t *reply, struct error *err) {
   if (repl_config(n->repl)) append_repl(n, reply);
   repl_append_elections(n->repl, reply);
   if (n->hooks.server_status) n->hooks.server_status(n->hooks.ctx, reply);
-  append_storage_engine(reply);
+  append_storage_engine(n, reply);
   append_memory(reply);
   append_metrics(n, reply);
   append_flow_control(reply);
