@@ -109,6 +109,15 @@ static bool is_from_daemon(const struct request *r) {
   return client && doc_doc(client, "driver", &driver) && !strcmp(doc_str(&driver, "name", ""), "shardlet");
 }
 
+// A driver ignores an error whose topology version it already knows. As in MongoDB, ShutdownInProgress has a version only
+// during a real shutdown, so an injected one makes the driver clear its pool.
+static bool needs_topology_version(const struct node *n, const struct request *r, const bson_t *reply,
+                                   const struct error *err) {
+  if (!r->conn) return false;
+  if (err) return error_is_not_primary(err->code) || (err->code == ERR_ShutdownInProgress && n->own->stopping);
+  return r->command->flags & CMD_WRITE && error_is_not_primary(code_of_reply(reply, NULL)) && !is_from_daemon(r);
+}
+
 void node_finish(void *daemon, struct request *r, bson_t *reply, const struct error *err) {
   struct node *n = daemon;
   if (err && err->code == ERR_StaleConfig && n->hooks.stale_config_seen) n->hooks.stale_config_seen(n->hooks.ctx);
@@ -122,8 +131,7 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   if (r->changed_shard_key && !err) BSON_APPEND_BOOL(reply, SHARD_KEY_CHANGED_FIELD, true);
   unsigned rejections = rejections_take(r->op);
   if (rejections && r->has_shard_version) BSON_APPEND_INT32(reply, REJECTIONS_FIELD, (int32_t)rejections);
-  if (err && (error_is_not_primary(err->code) || err->code == ERR_ShutdownInProgress) && r->conn) {
-    // A client that knows this topology version already does not take the error for news.
+  if (needs_topology_version(n, r, reply, err)) {
     node_topology_check(n);
     topology_append(&n->own->topology, reply);
   }
