@@ -111,11 +111,12 @@ static bool step_down_run(struct request *r, bson_t *reply, struct error *err) {
   int64_t seconds = seconds_of(&it, 0);
   if (seconds == 0) seconds = STEP_DOWN_S;
   if (seconds < 0) return error_set(err, ERR_BadValue, "stepdown period must be a positive integer");
-  bool force = doc_bool(r->body, "force", false), given = doc_get(r->body, "secondaryCatchUpPeriodSecs", &it);
-  int64_t catch_up = given ? seconds_of(&it, CATCH_UP_S) : CATCH_UP_S;
+  bool force = doc_bool(r->body, "force", false);
+  int64_t catch_up = force ? 0 : CATCH_UP_S;
+  if (doc_get(r->body, "secondaryCatchUpPeriodSecs", &it)) catch_up = seconds_of(&it, catch_up);
   if (catch_up < 0)
     return error_set(err, ERR_BadValue, "secondaryCatchUpPeriodSecs period must be a positive or absent");
-  if (catch_up > seconds && (given || !force))
+  if (catch_up > seconds)
     return error_set(err, ERR_BadValue, "stepdown period must be longer than secondaryCatchUpPeriodSecs");
   return repl_step_down(r->op, request_node(r)->repl, seconds, catch_up, force, err);
 }
