@@ -9,19 +9,6 @@
 #include "mongos/routing/forward.h"
 #include "mongos/testing/testing.h"
 
-// {explain: command, verbosity} with the command as an aggregate.
-static bool explained(struct request *r, const bson_t *inner, const struct resolved_view *v, const bson_t **out,
-                      struct error *err) {
-  const bson_t *aggregate;
-  bson_t *body = arena_bson(r->op->arena);
-  bson_iter_t it;
-  if (!view_command(r->op->arena, inner, v, &aggregate, err)) return false;
-  bson_append_document(body, "explain", -1, aggregate);
-  if (doc_get(r->body, "verbosity", &it)) doc_append_iter(body, NULL, &it);
-  *out = body;
-  return true;
-}
-
 // A statement of a transaction has left its session's fields with the router (transactions_enter()).
 static const bson_t *in_transaction(const struct request *r, const bson_t *command) {
   if (!r->autocommit_given) return command;
@@ -41,8 +28,7 @@ bool views_read(struct request *r, bool (*run)(struct request *r, bson_t *reply,
   if (run(r, reply, err)) return true;
   if (!view_of_error(r->op->arena, err, &v) || !testing_note_view(r, &v, err)) return false;
   bool explains = doc_doc(r->body, "explain", &inner);
-  if (explains ? !explained(r, &inner, &v, &command, err) : !view_command(r->op->arena, r->body, &v, &command, err))
-    return false;
+  if (!view_command(r->op->arena, r->body, &v, &command, err)) return false;
   command = in_transaction(r, command);
   if (!dispatch_local(router_of(r)->dispatcher, r->op, r->db, command, answer, err)) return false;
   bson_reinit(reply);

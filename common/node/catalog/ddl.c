@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
 #include "common/node/catalog/ddl_evaluate.h"
@@ -178,19 +179,34 @@ static bool collect_name(void *ctx, struct collection *c) {
   return true;
 }
 
-// The views with their list.
-static bool drop_views(struct ddl *d, const char *db, bool *existed, struct error *err) {
+// Drops system.views, which stands for all views of the database.
+static bool drop_views(struct ddl *d, const char *db, bool *existed, int32_t *n_indexes, struct error *err) {
+  struct store *s = d->node->store;
   struct names l = {.arena = d->op->arena, .db = db};
-  store_each_collection(d->node->store, collect_name, &l);
-  *existed = false;
+  store_each_collection(s, collect_name, &l);
+  // MongoDB defines time series in system.views. A router's drop has no `access`, and only strict mode rejects it.
+  bool protects_time_series = d->access || strict_mode();
+  size_t n_views = 0;
   for (size_t i = 0; i < l.n; i++) {
-    bool there;
-    int32_t n;
-    const struct collection *view = store_view(d->node->store, l.ns[i]);
-    if (!view) continue;
-    if (!ddl_drop(d, l.ns[i], view->uuid, &there, &n, err)) return false;
-    *existed |= there;
+    const struct collection *c = store_collection(s, l.ns[i]);
+    if (c && c->kind == COLLECTION_TIME_SERIES && protects_time_series)
+      return error_set(err, ERR_CommandFailed, "Cannot drop %s.system.views, because %s is a time series collection",
+                       db, c->ns);
+    if (!c) l.ns[n_views++] = l.ns[i];
   }
+  const bson_t *ignored;
+  *existed = n_views > 0 && !ddl_was_done(d, &ignored);
+  // Only the last drop records that the command is done, so a retry continues with the remaining views.
+  struct ddl earlier = *d;
+  earlier.command = NULL;
+  earlier.ends_request = false;
+  for (size_t i = 0; *existed && i < n_views; i++) {
+    bool dropped;
+    const struct collection *view = store_view(s, l.ns[i]);
+    if (view && !ddl_drop(i + 1 < n_views ? &earlier : d, l.ns[i], view->uuid, &dropped, n_indexes, err)) return false;
+  }
+  d->index = BSON_MAX(d->index, earlier.index);
+  *n_indexes = 1;
   return true;
 }
 
@@ -205,7 +221,7 @@ static enum ddl_effect effect_of_drop(struct ddl *d, struct write *w, void *ns, 
 
 bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed, int32_t *n_indexes,
               struct error *err) {
-  if (views_is_list(ns)) return drop_views(d, namespace_database(d->op->arena, ns), existed, err);
+  if (views_is_list(ns)) return drop_views(d, namespace_database(d->op->arena, ns), existed, n_indexes, err);
   if (uuid) uuid = arena_memdup(d->op->arena, uuid, 16); // it may belong to a collection that is freed during the wait
   struct write *w = write_begin(d->op, d->node->repl);
   *existed = false;
@@ -280,6 +296,11 @@ static bool may_rename(const struct ddl *d, const char *ns, struct error *err) {
   return namespace_allows(d->node->store, ns, FEATURE_RENAME, err);
 }
 
+static bool may_replace(const struct ddl *d, const char *ns, struct error *err) {
+  return may_rename(d, ns, err) ||
+         error_set(err, ERR_NamespaceExists, "The target %s is a view or a time series collection", ns);
+}
+
 // Checks a rename under the locks of both namespaces. On failure, the write is abandoned.
 static bool lock_for_rename(struct ddl *d, struct write *w, const char *from, const char *to, bool drop_target,
                             bool exclusive, struct error *err) {
@@ -289,7 +310,7 @@ static bool lock_for_rename(struct ddl *d, struct write *w, const char *from, co
   while (!write_lock_namespace(w, from, exclusive) || !write_lock_namespace(w, to, exclusive)) {
     if (!write_wait(d->op, w, err)) return false;
   }
-  if (ddl_may_act(d, err) && may_rename(d, from, err) && may_rename(d, to, err) &&
+  if (ddl_may_act(d, err) && may_rename(d, from, err) && may_replace(d, to, err) &&
       check_rename(d, store_collection(s, from), store_collection(s, to), from, to, drop_target, err))
     return true;
   write_abandon(w);

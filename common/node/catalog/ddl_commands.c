@@ -7,12 +7,14 @@
 #include "common/node/catalog/create_options.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/ddl_retries.h"
+#include "common/node/catalog/expected_uuid.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/catalog/views.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
 #include "common/node/crud/capped.h"
 #include "common/node/crud/local_database.h"
+#include "common/node/diagnostics/maintenance.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/indexes/commit_quorum.h"
 #include "common/node/internal.h"
@@ -102,6 +104,17 @@ static bool not_the_clusters_own(const char *ns, struct error *err) {
   return true;
 }
 
+// Clients cannot write to system collections, but they can drop system.views and the ones that do not exist.
+static bool begin_drop(struct ddl *d, struct request *r, struct error *err) {
+  static const char buckets[] = "system.buckets.";
+  struct node *n = request_node(r);
+  bool has_buckets = !strncmp(r->coll, buckets, strlen(buckets)) &&
+                     store_collection(n->store, arena_printf(r->op->arena, "%s.%s", r->db, r->coll + strlen(buckets)));
+  if (has_buckets || !strcmp(r->db, "local")) return begin_single_change(d, r, r->ns, err);
+  *d = (struct ddl){.op = r->op, .node = n, .command = r->body, .ends_request = r->conn != NULL};
+  return node_enter(r, r->op->arena, r->ns, true, &d->access, err) && expected_uuid_check_request(r, r->ns, err);
+}
+
 bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   struct ddl d;
   bool existed;
@@ -109,7 +122,7 @@ bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   if (!request_needs_collection(r, err) || !not_the_clusters_own(r->ns, err)) return false;
   if (system_profile_is(r->ns)) return system_profile_drop(r, reply, err);
   if (virtual_is_own(request_node(r), r->ns)) return own_drop(r, reply, err);
-  if (!begin_single_change(&d, r, r->ns, err) || !ddl_drop(&d, r->ns, NULL, &existed, &n_indexes, err)) {
+  if (!begin_drop(&d, r, err) || !ddl_drop(&d, r->ns, NULL, &existed, &n_indexes, err)) {
     return false;
   }
   if (existed) {
@@ -120,6 +133,10 @@ bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
+static bool is_internal_database(const char *db) {
+  return !strcmp(db, "admin") || !strcmp(db, "config") || !strcmp(db, "local");
+}
+
 bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
   // MongoDB's procedures drop it to make a server forget its replica set.
   if (!strcmp(r->db, "local") && request_node(r)->own->standalone) {
@@ -128,7 +145,7 @@ bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
                      "the server with its old --replSet and force a configuration. To rename a set, use mongodump and "
                      "mongorestore");
   }
-  if (!strcmp(r->db, "admin") || !strcmp(r->db, "config") || !strcmp(r->db, "local")) {
+  if (is_internal_database(r->db)) {
     return error_set(err, ERR_IllegalOperation, "Dropping the '%s' database is prohibited.", r->db);
   }
   struct ddl d = {.op = r->op, .node = request_node(r), .ends_request = true};
@@ -138,18 +155,29 @@ bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
+// A collection's files do not depend on its name, so a rename between databases is one log entry like any other rename.
+// The internal databases are the exception, because their collections share a file.
+static bool check_rename_databases(struct request *r, const char *from, const char *to, struct error *err) {
+  struct arena *a = r->op->arena;
+  const char *source = namespace_database(a, from), *target = namespace_database(a, to);
+  uint8_t uuid[16];
+  if (!strcmp(source, target)) return true;
+  if (doc_uuid(r->body, COLLECTION_UUID, uuid) || doc_uuid(r->body, "dropTarget", uuid))
+    return error_set(err, ERR_InvalidOptions, "A rename between databases does not accept an expected collection UUID");
+  if (is_internal_database(source) || is_internal_database(target))
+    return error_set(err, ERR_CommandNotSupported,
+                     "Renaming a collection into or out of the databases admin, config and local is not supported");
+  // Only the coordinator of a router's rename checks that both databases have the same primary shard.
+  return !node_cluster_role(request_node(r), a) ||
+         error_set(err, ERR_CommandNotSupported, "In a sharded cluster, send a rename between databases to a router");
+}
+
 bool rename_collection_run(struct request *r, bson_t *reply, struct error *err) {
   const char *to, *from = BSON_ITER_HOLDS_UTF8(&r->first) ? bson_iter_utf8(&r->first, NULL) : NULL;
   if (!from) return error_set(err, ERR_TypeMismatch, "Field 'renameCollection' must be a namespace");
   if (!request_required_str(r, "to", &to, err) || !namespace_valid(from, err) || !namespace_valid(to, err))
     return false;
-  size_t db = strcspn(from, ".");
-  if (strncmp(from, to, db + 1)) {
-    return error_set(err, ERR_CommandNotSupported,
-                     "renaming a collection into another database (%s to %s) is not "
-                     "supported",
-                     from, to);
-  }
+  if (!check_rename_databases(r, from, to, err)) return false;
   struct ddl d;
   if (!not_the_clusters_own(from, err) || !not_the_clusters_own(to, err) || !node_writable_namespace(r, to, err) ||
       !begin_single_change(&d, r, from, err) ||

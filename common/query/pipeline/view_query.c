@@ -170,9 +170,25 @@ static const char *name_of(const bson_t *command) {
   return bson_iter_init(&first, command) && bson_iter_next(&first) ? bson_iter_key(&first) : "";
 }
 
+static bool explain_on_view(struct arena *a, const bson_t *command, const bson_t *explained,
+                            const struct resolved_view *v, const bson_t **out, struct error *err) {
+  const bson_t *aggregate;
+  bson_t *body = arena_bson(a);
+  bson_iter_t it;
+  if (!view_command(a, explained, v, &aggregate, err)) return false;
+  BSON_APPEND_DOCUMENT(body, "explain", aggregate);
+  if (doc_get(command, "verbosity", &it)) doc_append_iter(body, NULL, &it);
+  if (doc_get(command, "$readPreference", &it)) doc_append_iter(body, NULL, &it);
+  *out = body;
+  return true;
+}
+
 bool view_command(struct arena *a, const bson_t *command, const struct resolved_view *v, const bson_t **out,
                   struct error *err) {
   const char *name = name_of(command);
+  bson_t explained;
+  if (!strcmp(name, "explain") && doc_doc(command, name, &explained))
+    return explain_on_view(a, command, &explained, v, out, err);
   struct bson_array stages = {.bson = arena_bson(a)};
   bson_t *body = arena_bson(a), pipeline;
   if (!check_collation(a, command, v, err)) return false;

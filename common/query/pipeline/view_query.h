@@ -21,7 +21,8 @@ bool view_error(struct error *err, struct arena *a, const char *view, const stru
 bool view_of_error(struct arena *a, const struct error *err, struct resolved_view *out);
 
 // {aggregate: the collection, pipeline...} for a find, count, distinct or aggregate. err OptionNotSupportedOnView: with
-// another collation; InvalidPipelineOperator: an option that only collections have.
+// another collation; InvalidPipelineOperator: an option that only collections have. For an explain of such a command,
+// the result is an explain of the aggregate.
 bool view_command(struct arena *a, const bson_t *command, const struct resolved_view *v, const bson_t **out,
                   struct error *err);
 // What the command answers, from the aggregate's reply: of find and aggregate the cursor under the view's name.
