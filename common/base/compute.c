@@ -29,12 +29,16 @@ static struct {
 static _Thread_local bool is_compute_thread;
 static size_t automatic_threads;
 
-static void choose_automatic_threads(void) {
+size_t compute_allowed_processors(void) {
   cpu_set_t allowed;
   long count =
       sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : sysconf(_SC_NPROCESSORS_ONLN);
-  uint64_t processors = cgroup_processors();
-  if (count > 0 && (uint64_t)count < processors) processors = (uint64_t)count;
+  return count > 0 ? (size_t)count : 1;
+}
+
+static void choose_automatic_threads(void) {
+  uint64_t processors = cgroup_processors(), allowed = compute_allowed_processors();
+  if (allowed < processors) processors = allowed;
   automatic_threads = processors > AUTOMATIC_THREADS ? AUTOMATIC_THREADS : processors ? processors - 1 : 0;
 }
 

@@ -15,6 +15,9 @@ enum { COMPUTE_AUTOMATIC = -1, COMPUTE_MAX_THREADS = 8 };
 // The server parameter indexBuildThreads.
 extern int64_t compute_thread_setting;
 
+// Returns the number of processors in the calling thread's affinity mask. It ignores the quota of a cgroup.
+size_t compute_allowed_processors(void);
+
 // Returns the number of threads that may run. The automatic setting leaves one of the processors that the process may
 // use to the event loop.
 size_t compute_threads(void);

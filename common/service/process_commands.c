@@ -10,6 +10,7 @@
 #include <uv.h>
 
 #include "common/base/clock.h"
+#include "common/base/compute.h"
 #include "common/base/log.h"
 #include "common/base/log_recent.h"
 #include "common/base/memory.h"
@@ -140,7 +141,7 @@ static void append_system(const struct utsname *u, bson_t *reply) {
   BSON_APPEND_INT64(&child, "memSizeMB", (int64_t)(memory >> 20));
   BSON_APPEND_INT64(&child, "memLimitMB", (int64_t)(limit >> 20));
   BSON_APPEND_INT32(&child, "numCores", (int32_t)sysconf(_SC_NPROCESSORS_ONLN));
-  BSON_APPEND_INT32(&child, "numCoresAvailableToProcess", (int32_t)uv_available_parallelism());
+  BSON_APPEND_INT32(&child, "numCoresAvailableToProcess", (int32_t)compute_allowed_processors());
   BSON_APPEND_UTF8(&child, "cpuArch", u->machine);
   BSON_APPEND_BOOL(&child, "numaEnabled", false);
   bson_append_document_end(reply, &child);
