@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Succeeds if this system has the tools and libraries that the build needs. Otherwise it lists the missing ones, explains
-# the alternative and fails. It changes nothing.
+# Succeeds if this system has the tools and libraries that the build needs. Otherwise it lists those that are missing or
+# too old, explains the alternative and fails. It changes nothing.
 #
 #   check-system.sh [GROUP]    also checks a group of libraries/requirements.txt
 #   check-system.sh --static   checks only that this distribution can build the static program
@@ -26,12 +26,27 @@ END
 describe_probe() {
   case $1 in
     module) echo "pkg-config module" ;;
+    libc) echo "C library" ;;
     archive) echo "static library" ;;
     zone) echo "time zone" ;;
     python) echo "Python module" ;;
     compiler) echo "compiler for" ;;
     *) echo "$1" ;;
   esac
+}
+
+# explain_old_version PROBE ARGUMENTS: prints the installed version of a library, if it is below the minimum.
+explain_old_version() {
+  local argument name minimum version
+  for argument in $2; do
+    name=${argument%>=*} minimum=${argument#*>=}
+    case $1:$argument in
+      module:*'>='*) version=$(pkg-config --modversion "$name" 2>/dev/null) || continue ;;
+      libc:*) version=$(getconf GNU_LIBC_VERSION 2>/dev/null | cut -d' ' -f2) || continue ;;
+      *) continue ;;
+    esac
+    sort -C -V <<<"$minimum"$'\n'"$version" || echo "        $name $version is too old. The build needs $minimum or newer."
+  done
 }
 
 if [[ $(uname -s) != Linux ]]; then
@@ -49,8 +64,9 @@ missing=$(missing_requirements "${1:-build}")
 printf 'These tools and libraries were not found on %s:\n\n' "$system"
 while read -r package probe arguments; do
   printf '    %-58s (in Debian: %s)\n' "$(describe_probe "$probe") ${arguments// / or }" "$package"
+  explain_old_version "$probe" "$arguments"
 done <<<"$missing"
-printf '\nInstall them, and run the command again.\n'
+printf '\nInstall or upgrade them, and run the command again.\n'
 [[ $missing != *" compiler c"$'\n'* && $missing != *pkg-config* ]] ||
   echo "Install the compiler and pkg-config first, because this check uses them to find the libraries."
 [[ $missing != *" browser "* ]] || echo "CHROMIUM=PATH selects another Chromium or Chrome. Ubuntu's snap is not installed automatically."

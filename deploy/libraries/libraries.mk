@@ -28,8 +28,8 @@ LIBRARY_SOURCES := $(LIBRARY_CACHE)/source-$(PINS)
 CACHE := $(LIBRARY_CACHE)/$(SYSTEM_NAME)-$(ARCHITECTURE)-$(PINS)
 DISTRIBUTION_PACKAGES := $(shell sed -n 's/^library  *\([^ ]*\).*/\1/p' deploy/libraries/requirements.txt)
 
-# A first build lists the missing libraries before it downloads or compiles anything. A cross build fetches its own.
-$(CACHE)/system-checked:
+# A build lists the missing and outdated libraries before it downloads or compiles anything. A cross build fetches its own.
+$(CACHE)/system-checked: deploy/libraries/requirements.txt
 	$(Q)$(if $(CROSS),,CC="$(CC)" deploy/check-system.sh &&) mkdir -p $(@D) && touch $@
 $(patsubst %,$(LIBRARY_SOURCES)/%/packages.txt,abseil quickjs raft s2geometry): | $(CACHE)/system-checked
 	$(Q)deploy/libraries/fetch-source.sh $(notdir $(@D)) $(@D)

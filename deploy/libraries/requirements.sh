@@ -14,6 +14,10 @@ has_program() { command -v "$1" >/dev/null; }
 has_compiler() { "${compiler[@]}" -x "$1" -E /dev/null; }
 has_header() { "${compiler[@]}" -x c -E -include "$1" /dev/null; }
 has_module() { pkg-config --exists "${1/>=/ >= }"; }
+has_libc() {
+  local version=${1#*>=}
+  "${compiler[@]}" -x c -E -include features.h - <<<"#if !__GLIBC_PREREQ(${version/./,})"$'\n#error\n#endif'
+}
 has_archive() { [[ $("${compiler[@]}" "-print-file-name=$1") == /* ]]; }
 has_zone() { [[ -e ${TZDIR:-/usr/share/zoneinfo}/$1 ]]; }
 has_runtime() { has_program clang && compgen -G "$(clang -print-resource-dir)/lib/*/$1*"; }

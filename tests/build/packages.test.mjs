@@ -80,6 +80,17 @@ test('an installed package that is too old is reported without sudo', () => {
   assert.deepEqual(system.calls('apt-get'), []);
 });
 
+test('each library that is too old is named with its version and the minimum', () => {
+  const system = systemWithout(FEDORA, '*features.h*');
+  system.stub('getconf', 'echo glibc 2.31');
+  system.stub('pkg-config', 'case "$*" in "--modversion libuv") echo 1.9.1 ;; *"libuv >="* | *libseccomp*) exit 1 ;; esac');
+  const { status, stderr } = system.run('deploy/check-system.sh');
+  assert.equal(status, 1);
+  assert.match(stderr, /libseccomp>=2.5 .*libseccomp-dev/);
+  assert.deepEqual(stderr.match(/\w.* too old.*/g),
+    ['glibc 2.31 is too old. The build needs 2.34 or newer.', 'libuv 1.9.1 is too old. The build needs 1.42 or newer.']);
+});
+
 test("Ubuntu's snap of Chromium is not installed", () => {
   const system = systemWithout(UBUNTU);
   assert.match(install(system, '--long').stderr, /CHROMIUM=PATH/);
