@@ -41,7 +41,7 @@ LAYERS := common/base common/geo common/bson common/query proto common/net commo
 DAEMONS := mongos configsvr shardd deploy/cli deploy/mongod
 # A program has the name of its folder, except that deploy/cli becomes `shardlet`.
 program = $(BUILD)/$(if $(filter deploy/cli,$(1)),shardlet,$(notdir $(1)))
-PACKAGES = icu-i18n icu-uc $(BSON_PACKAGE) libuv sqlite3 libpcre2-8 libpcre2-32 libssl libcrypto zlib libzstd yaml-0.1
+PACKAGES = icu-i18n icu-uc $(BSON_PACKAGE) libuv sqlite3 libpcre2-8 libpcre2-32 libssl libcrypto zlib libzstd yaml-0.1 libseccomp
 include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 
 # Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is

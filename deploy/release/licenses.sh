@@ -40,8 +40,8 @@ The shardlet executable contains code or data from the Debian source packages be
 NAME.copyright, and the licence texts that those files refer to are in common-licenses/.
 
 "apt-get source NAME=VERSION" downloads a package's source code, and snapshot.debian.org keeps older versions. glibc, GMP,
-MPFR, Nettle and libmicrohttpd are under the LGPL. To link shardlet with a modified version of one of them, install that version
-and run "make static" in shardlet's source tree. raft is under the LGPL with an exception for static linking.
+MPFR, Nettle, libmicrohttpd and libseccomp are under the LGPL. To link shardlet with a modified version of one of them, install
+that version and run "make static" in shardlet's source tree. raft is under the LGPL with an exception for static linking.
 
 A version without a Debian revision means the package's upstream archive, without Debian's patches. The file
 deploy/libraries/sources.txt in shardlet's source tree has the checksums of these archives.

@@ -11,9 +11,11 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/query/script/engine.h"
+#include "common/query/script/sandbox.h"
 #include "common/query/script/script.h"
 
 enum {
@@ -25,6 +27,7 @@ enum {
   TEND_MS = 250,
   QUEUE_MS = 2, // nobody tells of an operation's end: the first in the queue looks so often
   READ_BYTES = 256 * 1024,
+  MAX_ANSWER_BYTES = 2 * DOC_MAX_BYTES, // only a corrupted worker sends more
   NICER = 5,
 };
 
@@ -36,6 +39,7 @@ struct worker {
   struct event ready;
   uint64_t owner;   // an operation's id
   int64_t since_ms; // when the last call began or ended
+  bool started;     // the process has reported whether it is confined
   bool fresh;       // the owner has not called yet
   bool scoped;      // ... has given its scope
   bool has_stored;  // ... has given its stored functions
@@ -97,16 +101,32 @@ static void tend(uv_timer_t *timer) {
   if (!p->n) (void)uv_timer_stop(timer);
 }
 
+// A worker inherits only these variables, because others may contain passwords.
+static const char *const INHERITED[] = {
+    "TZ=", "TZDIR=", "LD_LIBRARY_PATH=", "ASAN_OPTIONS=", "UBSAN_OPTIONS=", "TSAN_OPTIONS="};
+enum { N_INHERITED = sizeof INHERITED / sizeof *INHERITED };
+
+static void select_environment(char *out[static N_INHERITED + 1]) {
+  for (size_t i = 0; i < N_INHERITED; i++) {
+    char **entry = environ;
+    while (*entry && strncmp(*entry, INHERITED[i], strlen(INHERITED[i])) != 0) entry++;
+    if (*entry) *out++ = *entry;
+  }
+  *out = NULL;
+}
+
 // An errno, or 0. Not uv_spawn(): its fork() takes time by the daemon's memory.
 static int spawn(pid_t *pid, int *fd) {
   char *const argv[] = {ENGINE_NAME, ENGINE_ARGUMENT, NULL};
+  char *environment[N_INHERITED + 1];
+  select_environment(environment);
   posix_spawn_file_actions_t files;
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return errno;
   (void)posix_spawn_file_actions_init(&files);
   (void)posix_spawn_file_actions_adddup2(&files, ends[1], STDIN_FILENO);
-  (void)posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  int failure = posix_spawn(pid, "/proc/self/exe", &files, NULL, argv, environ);
+  (void)posix_spawn_file_actions_addclosefrom_np(&files, SANDBOX_ALLOWS_REPORTS ? STDERR_FILENO + 1 : STDOUT_FILENO);
+  int failure = posix_spawn(pid, "/proc/self/exe", &files, NULL, argv, environment);
   (void)posix_spawn_file_actions_destroy(&files);
   (void)close(ends[1]);
   if (failure) (void)close(ends[0]);
@@ -223,6 +243,22 @@ static bool is_sending(const struct worker *w) {
   return w->sent < w->out.len;
 }
 
+// Removes the worker's first message from the input, if it has arrived. A script cannot forge that message, because the
+// worker sends it before it reads a call.
+static void take_start_report(struct worker *w) {
+  static bool warned;
+  int failure;
+  if (w->in.len < sizeof failure) return;
+  memcpy(&failure, w->in.data, sizeof failure);
+  w->in.len -= sizeof failure;
+  memmove(w->in.data, w->in.data + sizeof failure, w->in.len);
+  w->started = true;
+  if (!failure || warned) return;
+  warned = true;
+  log_warn("CONTROL", "Failed to confine a script worker with seccomp; scripts run with the daemon's permissions",
+           "error:s", strerror(failure));
+}
+
 // Sends or receives what the socket allows. true: the answer is whole.
 static bool transfer(struct worker *w) {
   bool sending = is_sending(w);
@@ -231,8 +267,10 @@ static bool transfer(struct worker *w) {
   uint32_t len;
   if (n > 0) *(sending ? &w->sent : &w->in.len) += (size_t)n;
   w->broken |= n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR);
-  if (w->in.len < sizeof len) return false;
+  if (!w->started) take_start_report(w);
+  if (!w->started || w->in.len < sizeof len) return false;
   memcpy(&len, w->in.data, sizeof len);
+  w->broken |= BSON_UINT32_FROM_LE(len) > MAX_ANSWER_BYTES;
   if (w->in.len < BSON_UINT32_FROM_LE(len)) return false;
   w->broken |= !doc_validate(w->in.data, w->in.len, NULL);
   return !w->broken;

@@ -2,6 +2,7 @@
 #include "common/query/script/engine.h"
 
 #include <malloc.h>
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "common/bson/compare.h"
 #include "common/query/dates.h"
 #include "common/query/script/convert.h"
+#include "common/query/script/sandbox.h"
 #include "common/query/values.h"
 
 // The stack must hold 10,000 calls. A call takes about 0.8 KB with GCC 12, and twice as much with GCC 14.
@@ -253,6 +255,11 @@ static void confine(void) {
   // The daemon may have ended before that, and left an endless loop in the socket.
   if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_PEERCRED, &daemon, &len) != 0 || daemon.pid != getppid()) _exit(1);
   (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+  // MD5 needs no configuration file. The generator of ObjectIds reads the host's name when it is created.
+  (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
+  (void)bson_context_get_default();
+  int failure = sandbox_enter();
+  send_answer((const uint8_t *)&failure, sizeof failure);
 }
 
 // Sets the size of the stack and returns the part that scripts may use. The rest is for the natives.

@@ -1,0 +1,70 @@
+// The confinement of a daemon's script workers. tests/unit/common/query/test_sandbox.c tests the filter itself.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import { test } from 'node:test';
+import { newFolder } from '../../support/outcome.mjs';
+import { Server } from '../../support/server.mjs';
+import { until } from '../../support/wait.mjs';
+
+// Runs a program as if the kernel had no seccomp.
+const WITHOUT_SECCOMP = `
+#include <errno.h>
+#include <seccomp.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+int main(int argc, char **argv) {
+  scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
+  seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(seccomp), 0);
+  seccomp_rule_add(filter, SCMP_ACT_ERRNO(EINVAL), SCMP_SYS(prctl), 1, SCMP_A0(SCMP_CMP_EQ, PR_SET_SECCOMP));
+  return seccomp_load(filter) || execv(argv[1], argv + 1);
+}`;
+
+async function start(t, wrapper) {
+  const server = await new Server('shardd', { argv: ['--replSet', 'set'], wrapper }).start(), client = await server.client();
+  t.after(() => client.close().then(() => server.stop()));
+  await client.db('admin').command({ replSetInitiate: {} });
+  await until(async () => (await client.db('admin').command({ hello: 1 })).isWritablePrimary);
+  const run = async body => (await client.db('test').aggregate([
+    { $documents: [{}] }, { $set: { value: { $function: { body: `function () { ${body} }`, args: [], lang: 'js' } } } },
+  ]).next()).value;
+  const warnings = () => fs.readFileSync(server.log, 'utf8').split('\n').filter(line => line.includes('Failed to confine'));
+  return { pid: server.process.pid, run, warnings };
+}
+
+function readProcessFile(pid, name) {
+  try {
+    return fs.readFileSync(`/proc/${pid}/${name}`, 'utf8');
+  } catch (error) {
+    if (['ENOENT', 'ESRCH'].includes(error.code)) return '';
+    throw error;
+  }
+}
+const childOf = parent => fs.readdirSync('/proc').find(pid => Number(pid) && readProcessFile(pid, 'status').includes(`PPid:\t${parent}\n`));
+
+test('a worker has a filter, and neither the variables nor the descriptors of its daemon', async t => {
+  const { pid, run, warnings } = await start(t, ['env', 'PASSWORD=secret', 'TZ_PASSWORD=secret']);
+  assert.equal(await run('return 1'), 1);
+  const worker = childOf(pid), isSanitized = /lib[at]san/.test(readProcessFile(pid, 'maps'));
+  assert.match(readProcessFile(worker, 'status'), /^NoNewPrivs:\t1\nSeccomp:\t2$/m);
+  assert.equal(readProcessFile(worker, 'environ').includes('PASSWORD'), false);
+  assert.equal(readProcessFile(worker, 'cmdline'), 'shardlet-js\0--run-scripts\0');
+  assert.deepEqual(fs.readdirSync(`/proc/${worker}/fd`), isSanitized ? ['0', '1', '2'] : ['0']);
+  assert.deepEqual(warnings(), []);
+});
+
+test("scripts have the daemon's time zone, the clock, MD5 and new ids", async t => {
+  const { run } = await start(t, ['env', `TZDIR=${process.env.TZDIR ?? '/usr/share/zoneinfo'}/Europe`, 'TZ=Paris']);
+  assert.deepEqual(await run('return [0, 6].map(month => new Date(2020, month).getTimezoneOffset())'), [-60, -120]);
+  assert.equal(await run('const start = Date.now(); sleep(5); return Date.now() - start >= 4'), true);
+  assert.equal(await run('return hex_md5("a")'), '0cc175b9c0f1b6a831c399e269772661');
+  assert.equal(await run('return ObjectId().str !== ObjectId().str'), true);
+});
+
+test('without seccomp, scripts run and the daemon logs one warning', async t => {
+  const wrapper = `${newFolder('wrapper')}/without-seccomp`;
+  execFileSync('gcc', ['-x', 'c', '-', '-o', wrapper, '-lseccomp'], { input: WITHOUT_SECCOMP });
+  const { run, warnings } = await start(t, [wrapper]);
+  assert.deepEqual(await Promise.all([1, 2].map(n => run(`sleep(100); return ${n}`))), [1, 2]);
+  assert.deepEqual(warnings().map(line => JSON.parse(line)).map(({ s, attr }) => [s, attr.error]), [['W', 'Invalid argument']]);
+});
