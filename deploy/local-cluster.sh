@@ -7,6 +7,7 @@
 #
 # PORT (of the router, 27017; 0: a free one), DATA (data), BIN (build), SHARDS (2), MEMBERS (of the config set and of each
 # shard, 1 to 7; 1), BIND (the router's addresses, 127.0.0.1). The other daemons take the ports after PORT.
+# SHARDS=0 starts a plain replica set, which has 3 members by default.
 set -euo pipefail
 root=$(realpath "$(dirname "$0")/..")
 bin=${BIN:-$root/build}
@@ -29,5 +30,5 @@ case ${1:-} in
     ;;
   stop) exec "$program" down --data "$data" ;;
   revive) exec "$program" revive --data "$data" ;;
-  *) sed -n '2,9p' "$0"; exit 2 ;;
+  *) sed -n '2,10p' "$0"; exit 2 ;;
 esac

@@ -7,14 +7,14 @@ bool strict_mode(void) {
   return strict;
 }
 
-void strict_mode_set(bool on) {
-  strict = on;
+bool *strict_mode_variable(void) {
+  return &strict;
 }
 
 void strict_mode_adopt(int64_t stamp) {
   if (stamp <= latest_stamp) return;
   latest_stamp = stamp;
-  strict_mode_set(stamp % 2 == 1);
+  strict = stamp % 2 == 1;
 }
 
 int64_t strict_mode_stamp(void) {

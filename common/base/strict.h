@@ -7,8 +7,8 @@
 #include <stdint.h>
 
 bool strict_mode(void);
-// Must be called on the event loop's thread.
-void strict_mode_set(bool on);
+// Returns the variable behind the parameter strictMode, which serves members that have no router.
+bool *strict_mode_variable(void);
 
 // Routers pass the cluster's setting on to the members as a stamp in this field of a command. The stamp is twice the
 // version of the settings, plus 1 if strict mode is on.

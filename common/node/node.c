@@ -9,14 +9,17 @@
 #include "common/base/durability.h"
 #include "common/base/compute.h"
 #include "common/base/log.h"
+#include "common/base/strict.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/period.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/isolation.h"
+#include "common/net/server/connection_limit.h"
 #include "common/node/catalog/ddl_fence.h"
 #include "common/node/concern_limit.h"
+#include "common/node/diagnostics/between_tests.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/standalone.h"
 #include "common/service/logical_sessions.h"
@@ -52,10 +55,10 @@ enum {
 };
 
 static const struct command *const node_tables[] = {
-    node_crud_commands,        node_user_commands,        login_commands,     node_ddl_commands,
-    node_stats_commands,       node_diagnostic_commands,  node_repl_commands, node_sync_commands,
-    node_stream_commands,      node_transaction_commands, process_commands,   monitor_commands,
-    node_maintenance_commands, fail_point_commands,       fault_commands};
+    node_crud_commands,        node_user_commands,          login_commands,      node_ddl_commands,
+    node_stats_commands,       node_diagnostic_commands,    node_repl_commands,  node_sync_commands,
+    node_stream_commands,      node_transaction_commands,   process_commands,    monitor_commands,
+    node_maintenance_commands, node_between_tests_commands, fail_point_commands, fault_commands};
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
@@ -257,6 +260,8 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   parameters_add_slow_step(&n->parameters);
   parameters_add_int(&n->parameters, "failoverTimeMillis", &failover_time_ms, 0, FAILOVER_TIME_LIMIT_MS, false);
   parameters_add_bool(&n->parameters, "realisticFailures", &realistic_failures, false);
+  parameters_add_bool(&n->parameters, "exemptInternalConnections", &exempt_internal_connections, false);
+  parameters_add_bool(&n->parameters, "strictMode", strict_mode_variable(), false);
   fail_points_init(&n->parameters, !strcmp(o->program, "configsvr") ? ON_CONFIG : ON_SHARD);
   query_stats_add_parameter(&n->parameters, &n->own->query_stats_rate);
   n->spill_files = spill_files_new(n->own->arena, l, options_string(o->options, "dbpath", NULL), &n->parameters);

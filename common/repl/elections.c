@@ -237,8 +237,12 @@ bool repl_hand_over_to(struct repl *r, uint64_t id, struct error *err) {
   return true;
 }
 
-// From the primary, if there is one; else this member stands at its next timeout, as others do.
+// Asks the primary to hand over. If no leader is known, starts an election at once.
 static void ask_for_office(struct operation *op, struct repl *r) {
+  if (!consensus_leader(r->consensus)) {
+    consensus_leader_exited(r->consensus, drive_now(), 1);
+    drive_settle(r);
+  }
   const char *primary = status_primary(r);
   if (!primary || !strcmp(primary, r->self)) return;
   bson_t *body = arena_bson(op->arena);

@@ -55,4 +55,5 @@ launcher_pid() {
 }
 
 has_cluster_data() { [[ -e $1/cluster.shape || -e $1/cfg/raft.sqlite || -e $1/cfg-1/raft.sqlite ]]; }
+has_plain_set_data() { [[ -d $1/cluster.shape ]]; }
 has_server_data() { [[ -e $1/raft.sqlite ]]; }

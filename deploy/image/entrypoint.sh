@@ -2,6 +2,7 @@
 # The entry point of the container image. It accepts the commands, variables and folders of MongoDB's image:
 #
 #   (no command), cluster   a sharded cluster; SHARDS and MEMBERS set its size, and further arguments go to `shardlet up`
+#                           SHARDS=0 selects a plain replica set
 #   mongod ARG..., -ARG...  one server, with the data in /data/db and listening on all addresses
 #   anything else           that command
 #
@@ -59,6 +60,8 @@ check_data() {
   local folder=$1 kind=$2
   if [[ -e $folder/WiredTiger ]]; then
     fail "$folder contains MongoDB's data files, which shardlet cannot read. Use a new volume, and copy the data with mongodump and mongorestore."
+  elif [[ $kind == server ]] && has_plain_set_data "$folder"; then
+    fail "$folder contains a whole replica set. Start the container without a command, or use a new volume."
   elif [[ $kind == server ]] && has_cluster_data "$folder"; then
     fail "$folder contains a sharded cluster. Start the container without a command, or use a new volume."
   elif [[ $kind == cluster ]] && ! has_cluster_data "$folder" && has_server_data "$folder"; then

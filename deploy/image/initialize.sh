@@ -153,11 +153,12 @@ initialize_server() {
 }
 
 initialize_cluster() {
-  local data=$1 port temporary
+  local data=$1 port temporary description primary='"host" : "127.0.0.1:([0-9]+)"[^{}]*"state" : "primary"'
   port=$(option_value --port)
   begin_initialization "$data"
   without_options --bind=
-  "${temporary[@]}" --bind 127.0.0.1 --detach >/dev/null
+  description=$("${temporary[@]}" --bind 127.0.0.1 --detach --json)
+  if has_plain_set_data "$data" && [[ $description =~ $primary ]]; then port=${BASH_REMATCH[1]}; fi
   run_scripts "${port:-27017}" "$data"
   shardlet down --data "$data" >/dev/null
   end_initialization "$data"

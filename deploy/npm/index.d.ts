@@ -32,9 +32,12 @@ export interface ReportOptions extends ReportFileOptions {
 
 /** The options of `Cluster.start()`. The report's files are written when the cluster stops. */
 export interface Options extends ReportFileOptions {
-  /** The number of shards, which are named sh1, sh2 and so on. The default is 2. */
+  /**
+   * The number of shards, which are named sh1, sh2 and so on. The default is 2. 0 starts a plain replica set, with targets such as
+   * "rs0-primary". It has no router, so it rejects the options and methods for shards, holds, chaos, labels and reports.
+   */
   shards?: number;
-  /** The number of members in each replica set, from 1 to 7. The default is 1, or 3 with `chaos`. */
+  /** The number of members in each replica set, from 1 to 7. The default is 1, or 3 with `chaos` or `shards: 0`. */
   members?: number;
   /** The number of routers, from 1 to 16. The default is 1. */
   routers?: number;
@@ -48,7 +51,7 @@ export interface Options extends ReportFileOptions {
   oplogSize?: number;
   /** The maximum number of client connections to each router, at least 5. The cluster's own connections do not count. */
   maxConns?: number;
-  /** The port of the first router. The other daemons use neighboring ports. The default, 0, finds free ports. */
+  /** The port of the first router, or of the first member of a plain set. The other daemons use neighboring ports. The default, 0, finds free ports. */
   port?: number;
   /** The addresses on which the routers listen, separated by commas. The default is 127.0.0.1. */
   bind?: string;
@@ -72,7 +75,10 @@ export interface Options extends ReportFileOptions {
   seed?: number;
   /** Makes the operations that cause these kinds of findings fail immediately. */
   reject?: RejectableKind | RejectableKind[] | 'all';
-  /** Presents the router as the primary of this replica set, for a suite that expects one. `routers` must be 1. */
+  /**
+   * With `shards: 0`, the name of the replica set. The default is "rs0". With shards, presents the router as the primary of this set, and
+   * `routers` must be 1. That router hides failures from the client.
+   */
   replSet?: string;
   /** Records operations for the report. The options for rules, chaos, rejection and reports imply this. */
   record?: boolean;
@@ -251,7 +257,7 @@ export class Cluster extends EventEmitter {
   on(event: 'event', listener: (event: ClusterEvent) => void): this;
   /** The connection string, such as "mongodb://127.0.0.1:27017/". */
   readonly uri: string;
-  /** The port of the first router. */
+  /** The port of the first router, or of the first member of a plain set. */
   readonly port: number;
   /** The directory that contains the data and the logs. */
   readonly data: string;

@@ -27,11 +27,11 @@ fail() {
   exit 1
 }
 
-# Waits until the container's real server listens on port 27017 (69 89) of all addresses.
+# await_server [PORT]: waits until the container's real server listens on all addresses.
 await_server() {
   for _ in {1..600}; do
     [[ $(docker inspect -f '{{.State.Running}}' "$name") == true ]] || fail "the container has exited"
-    if docker exec "$name" sh -c '/usr/lib/shardlet/image/health.sh && grep -q " 00000000:6989 0*:0000 0A" /proc/net/tcp' >/dev/null 2>&1; then return; fi
+    if docker exec "$name" sh -c "/usr/lib/shardlet/image/health.sh && grep -q ' 00000000:$(printf %04X "${1:-27017}") 0*:0000 0A' /proc/net/tcp" >/dev/null 2>&1; then return; fi
     sleep 1
   done
   fail "the server did not start"
@@ -79,6 +79,26 @@ case_cluster() {
   docker exec "$name" shardlet kill sh1 >/dev/null
   remove
   rejects 'contains a sharded cluster' -v "$name:/data/db" "$full" mongod
+}
+
+# The host's ports 27017 to 27019 may be in use, so the documented command runs with other ports.
+case_plain_set() {
+  local port=$((26000 + $$ % 300 * 3)) uri
+  local options=(-e SHARDS=0 -v "$name:/data/db" "${scripts[@]}" "${root[@]}") ports=$port-$((port + 2))
+  echo 'db.items.insertOne({})' >"$work/init/1.js"
+  start "${options[@]}" "$full"
+  docker stop "$name" >/dev/null
+  remove
+  docker run -d --name "$name" "${options[@]}" -p "127.0.0.1:$ports:$ports" "$full" cluster --port "$port" >/dev/null
+  await_server "$port"
+  uri="mongodb://127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))/app?replicaSet=rs0"
+  for count in 2 3; do
+    [[ $(docker run --rm --network host "$full" mongosh --quiet "${login[@]}" "$uri" --eval 'db.items.insertOne({}); db.items.countDocuments()') == "$count" ]] ||
+      fail "a client on the host did not write document $count"
+    docker exec "$name" shardlet kill rs0-primary >/dev/null
+  done
+  remove
+  rejects 'contains a whole replica set' -v "$name:/data/db" "$full" mongod
 }
 
 case_server() {
@@ -259,7 +279,7 @@ case_bitnami() {
   [[ $(docker logs "$name" 2>&1) == *'MONGODB_ROOT_PASSWORD is ignored'* ]] || fail "a password was ignored without a warning"
 }
 
-[[ $# -gt 0 ]] || set -- paths bitnami health small_container tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster realistic
+[[ $# -gt 0 ]] || set -- paths bitnami health small_container tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster plain_set realistic
 for case; do
   reset
   "case_$case"

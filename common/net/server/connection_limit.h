@@ -1,4 +1,4 @@
-// The parameter exemptInternalConnections of a router, which changes only at the start.
+// The parameter exemptInternalConnections, which changes only at the start.
 //
 // If it is set, --maxConns limits only the connections of applications, so that the launcher, `shardlet watch` and other
 // routers still reach a full router. The kind of a connection is known only at its first request, so an excess connection

@@ -270,6 +270,7 @@ static bool apply_settings(struct operation *op, struct fleet *f, struct error *
 // Clients connect to all members of a plain set. A set without a majority must start, so that the user can repair it.
 static bool open_plain_set(struct operation *op, struct fleet *f, struct error *err) {
   struct error ignored; // warn_of_damaged_sets() reports it
+  if (!f->settings.first) set_call_election(op, f->entry);
   if (!fleet_await_primaries(op, f, err) || !set_await_members(op, f->entry, err)) return false;
   return !check_set_now(op, f->entry, &ignored) || create_root(op, f, err);
 }

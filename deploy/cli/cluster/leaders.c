@@ -170,6 +170,15 @@ bool fleet_await_primaries(struct operation *op, struct fleet *f, struct error *
   return true;
 }
 
+void set_call_election(struct operation *op, struct set *set) {
+  enum { STEP_UP_MS = 200 };
+  struct error ignored; // A member fails if it is not electable, or if its log is behind.
+  for (struct member *m = NULL; (m = fleet_next(set->fleet, m, set));)
+    if (!awaits_primary(fleet_look(op, set->fleet, set), set) ||
+        member_ask(op, m, "replSetStepUp", STEP_UP_MS, NULL, &ignored))
+      return;
+}
+
 static bool has_starting_member(const struct roster *r) {
   for (size_t i = 0; i < r->all.n; i++)
     if (daemon_is(r->all.items[i], "starting") && !r->all.items[i]->retired && !r->all.items[i]->external) return true;

@@ -24,10 +24,6 @@ int settings_ports_below(const struct settings *s) {
   return s->routers ? s->routers - 1 : 0;
 }
 
-struct cluster_shape settings_shape(const struct settings *s) {
-  return (struct cluster_shape){s->port, s->members, s->shards, s->routers, s->plain_set};
-}
-
 int settings_shard_port(const struct settings *s, int number) {
   return s->port + 1 + number * s->members;
 }
@@ -163,7 +159,7 @@ static void set_hints(struct arena *a, const struct options *o, struct settings 
   s->revive_hint = arena_printf(a, make ? "make revive%s" : "shardlet revive%s", which);
 }
 
-static bool read_failover_time(const struct options *o, int64_t *ms, struct error *err) {
+bool settings_failover_time(const struct options *o, int64_t *ms, struct error *err) {
   enum { MIN_MS = 1000, MAX_MS = 600000 };
   const char *text = options_string(o, "failoverTime", "0");
   return (duration_parse(text, ms, err) && (!*ms || (*ms >= MIN_MS && *ms <= MAX_MS))) ||
@@ -195,7 +191,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                          .lock = -1};
   if (s->temporary && options_has(o, "data"))
     return error_set(err, ERR_BadValue, "--temporary cannot be combined with --data.");
-  if (!read_failover_time(o, &s->failover_ms, err)) return false;
+  if (!settings_failover_time(o, &s->failover_ms, err)) return false;
   s->programs = programs_find(a, options_string(o, "programs", NULL));
   if (!s->programs)
     return error_set(err, ERR_NonExistentPath, "Cannot find mongos, configsvr and shardd in %s. Build them with make.",

@@ -43,12 +43,16 @@ struct settings {
 
 // Checks everything, makes the folder, takes it and the ports. err says what to do.
 bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err);
+// Reads --failoverTime, and sets *ms to 0 if it is absent. Fails with BadValue.
+bool settings_failover_time(const struct options *o, int64_t *ms, struct error *err);
 // Returns the number of daemons, each of which uses one port.
 int settings_ports(const struct settings *s);
 // Returns the number of those ports that are below s->port.
 int settings_ports_below(const struct settings *s);
 // Returns the shape that the settings describe.
-struct cluster_shape settings_shape(const struct settings *s);
+static inline struct cluster_shape settings_shape(const struct settings *s) {
+  return (struct cluster_shape){s->port, s->members, s->shards, s->routers, s->plain_set};
+}
 // Returns the port of the first member of a shard. The shards are numbered from 1.
 int settings_shard_port(const struct settings *s, int number);
 // Writes down what the folder is bound to. Forgotten again when the first start has failed.

@@ -4,33 +4,11 @@
 
 #include "common/bson/doc_array.h"
 #include "common/net/remote/replica_set.h"
-#include "deploy/cli/cluster/checks.h"
+#include "deploy/cli/cluster/primary_call.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
 
 enum { CALL_MS = 30000, READ_MS = 2000, RETRY_MS = 20 };
-
-// Runs an idempotent write on the set's primary, and waits for an election if one is possible. Sets *primary.
-static bool call_primary(struct operation *op, struct set *set, const bson_t *body, const struct member **primary,
-                         struct error *err) {
-  int64_t until = loop_now_ms(op->loop) + election_limit_ms(membership_failover_ms(set));
-  do {
-    const struct roster *r = fleet_look(op, set->fleet, set);
-    const struct roster_daemon *d = election_primary(r, set->name);
-    const bson_t *reply;
-    if (!check_electable(r, set, err)) return false;
-    (void)error_set(err, ERR_NotWritablePrimary, "%s has no primary.", set->name);
-    if (!d) continue;
-    *primary = d->source;
-    if (member_call(op, *primary, "admin", body, CALL_MS, &reply, err)) {
-      if (!doc_has(reply, "writeErrors") && !doc_has(reply, "writeConcernError")) return true;
-      (void)error_set(err, ERR_OperationFailed, "%s did not complete the write.", d->name);
-    } else if (!error_is_not_primary(err->code) && !error_is_network(err->code)) {
-      return false;
-    }
-  } while (loop_now_ms(op->loop) < until && op_sleep(op, RETRY_MS, err));
-  return false;
-}
 
 // Returns whether all hosts of a connection string are current members of the set.
 static bool names_members(struct arena *a, const char *address, const struct set *set) {
@@ -100,22 +78,21 @@ static bool await_applied(struct operation *op, const struct member *primary, st
 bool stored_update_identity(struct operation *op, struct set *shard, struct error *err) {
   static const char field[] = "configsvrConnectionString";
   const struct set *config = shard->fleet->sets;
-  const struct member *primary = NULL;
   bson_t *update = arena_bson(op->arena);
   BCON_APPEND(update, "update", "system.version", "updates", "[", "{", "q", "{", "_id", "shardIdentity", "}", "u", "{",
               "$set", "{", field, BCON_UTF8(membership_address(op->arena, config)), "}", "}", "}", "]", "writeConcern",
               "{", "w", BCON_INT32(1), "}");
-  if (call_primary(op, shard, update, &primary, err)) return await_applied(op, primary, err);
+  struct primary_call call = {.body = update, .timeout_ms = CALL_MS};
+  if (primary_call_run(op, shard, &call, err)) return await_applied(op, call.primary, err);
   return stores_current(op, shard, "admin", "system.version", field, config);
 }
 
 bool stored_update_shard(struct operation *op, struct set *shard, struct error *err) {
   struct set *config = shard->fleet->sets;
-  const struct member *primary;
   bson_t *command = arena_bson(op->arena);
   BCON_APPEND(command, "_configsvrSetShardHosts", BCON_UTF8(shard->name), "host",
               BCON_UTF8(membership_address(op->arena, shard)));
   // ShardNotFound means that the shard was removed, or that it has not been added yet.
-  return call_primary(op, config, command, &primary, err) || err->code == ERR_ShardNotFound ||
-         stores_current(op, config, "config", "shards", "host", shard);
+  return primary_call_run(op, config, &(struct primary_call){.body = command, .timeout_ms = CALL_MS}, err) ||
+         err->code == ERR_ShardNotFound || stores_current(op, config, "config", "shards", "host", shard);
 }

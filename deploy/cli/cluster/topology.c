@@ -24,8 +24,9 @@ static bool check_plain_options(const struct command_line *line, struct error *e
   for (const char *const *name = router_options; *name; name++)
     if (!topology_reject_option(line, *name, err)) return false;
   if (line->rules.n) return error_set(err, ERR_BadValue, NEEDS_ROUTER, "A shard key rule");
+  struct error cause;
   for (const struct setting *s = NULL; (s = command_line_next(line, "replSet", s));)
-    if (!shape_check_set_name(s->text, err)) return error_prefix(err, "%s", s->place);
+    if (!shape_check_set_name(s->text, &cause)) return error_set(err, cause.code, "%s: %s", s->place, cause.message);
   return true;
 }
 

@@ -1,4 +1,4 @@
-// The commands that a router of a running cluster executes: report, label, reset and expire.
+// The commands that a router executes: report, label, reset and expire. The primary of a plain set executes the last two.
 #include "deploy/cli/test/commands.h"
 
 #include <stdio.h>
@@ -6,8 +6,8 @@
 
 #include "common/bson/doc.h"
 #include "deploy/cli/cluster/ask.h"
-#include "deploy/cli/direct.h"
 #include "deploy/cli/locate.h"
+#include "deploy/cli/primary.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/test/publish.h"
 #include "deploy/cli/test/router_requests.h"
@@ -37,7 +37,7 @@ static const bson_t *send_request(const struct command_line *line, bson_t *reque
     return folder ? request_through_launcher(a, folder, request, err) : NULL;
   }
   if (!locate_routers(line, &uri, err)) return NULL;
-  const bson_t *reply = direct_command(a, &uri, false, router_command_for(a, request), err);
+  const bson_t *reply = primary_command(a, &uri, router_command_for(a, request), err);
   return reply ? router_result(a, reply) : NULL;
 }
 

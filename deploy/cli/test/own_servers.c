@@ -1,6 +1,7 @@
 #include "deploy/cli/test/own_servers.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <libgen.h>
 #include <limits.h>
 #include <signal.h>
@@ -13,6 +14,9 @@
 #include "common/bson/doc.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/cluster/folder.h"
+#include "deploy/cli/cluster/programs.h"
+#include "deploy/cli/cluster/settings.h"
+#include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/child.h"
 #include "deploy/cli/text.h"
 
@@ -21,8 +25,9 @@ static const char settings_file[] = "server.bson", running_suffix[] = ".running"
 // --- shardlet test ---
 
 bool own_servers_offer(const struct command_line *line, const bson_t *configure, const char *run) {
-  static const char *const inherited[] = {"shards",    "members",      "chaos",     "setParameter", "programs",
-                                          "chunkSize", "failoverTime", "realistic", "oplogSize",    "maxConns"};
+  static const char *const inherited[] = {"shards",    "members",   "chaos",        "setParameter",
+                                          "programs",  "chunkSize", "failoverTime", "realistic",
+                                          "oplogSize", "maxConns",  "strict"};
   struct arena *a = line->arena;
   char self[PATH_MAX] = "", absolute[PATH_MAX];
   bson_t *settings = arena_bson(a), *options = arena_bson(a);
@@ -32,9 +37,10 @@ bool own_servers_offer(const struct command_line *line, const bson_t *configure,
       BSON_APPEND_UTF8(options, s->name,
                        !strcmp(s->name, "programs") && realpath(s->text, absolute) ? absolute : s->text);
   }
-  BCON_APPEND(settings, "options", BCON_DOCUMENT(options), "configure", BCON_DOCUMENT((bson_t *)configure));
+  BSON_APPEND_DOCUMENT(settings, "options", options);
+  if (configure) BSON_APPEND_DOCUMENT(settings, "configure", configure);
   const char *link = arena_printf(a, "%s/" OWN_SERVER_PROGRAM, run);
-  if (readlink("/proc/self/exe", self, sizeof self - 1) <= 0 || symlink(self, link) != 0 ||
+  if (!folder_make(run) || readlink("/proc/self/exe", self, sizeof self - 1) <= 0 || symlink(self, link) != 0 ||
       !file_replace(arena_printf(a, "%s/%s", run, settings_file), bson_get_data(settings), settings->len, false))
     return false;
   (void)setenv("MONGOMS_SYSTEM_BINARY", link, 1);
@@ -93,6 +99,28 @@ static bool read_settings(struct test_cluster *c, int argc, char **argv, struct 
   return true;
 }
 
+// Replaces this process with one mongod, which the suite initiates itself. Returns false after an error.
+static bool become_mongod(struct arena *a, const struct options *o, int argc, char **argv, struct error *err) {
+  enum { OWN_WORDS = 8 };
+  size_t n;
+  int64_t failover_ms;
+  const char *programs = programs_find(a, options_string(o, "programs", NULL));
+  const char *const *parameters = options_list(o, "setParameter", &n);
+  if (!programs) return error_set(err, ERR_NonExistentPath, "Cannot find shardd.");
+  if (!settings_failover_time(o, &failover_ms, err)) return false;
+  const char **words = arena_zalloc(a, (OWN_WORDS + n + (size_t)argc) * sizeof *words);
+  const char **end = programs_command(a, programs, "shardd", words);
+  *end++ = "--mongod";
+  *end++ = arena_printf(a, "--setParameter=failoverTimeMillis=%lld", (long long)failover_ms);
+  if (options_has(o, "realistic")) *end++ = "--setParameter=realisticFailures=true";
+  if (options_has(o, "strict")) *end++ = "--setParameter=strictMode=true";
+  for (size_t i = 0; i < n; i++) *end++ = arena_printf(a, "--setParameter=%s", parameters[i]);
+  // A suite for an older version of MongoDB selects an engine that version 8.0 lacks.
+  for (int i = 1; i < argc; i++) *end++ = !strcmp(argv[i - 1], "--storageEngine") ? "wiredTiger" : argv[i];
+  (void)execv(words[0], (char *const *)words);
+  return error_set(err, ERR_OperationFailed, "Cannot start %s: %s.", words[0], strerror(errno));
+}
+
 static void await_signal(void) {
   sigset_t all, before;
   (void)sigfillset(&all);
@@ -106,6 +134,7 @@ int own_server_main(struct arena *a, int argc, char **argv) {
   struct error err = {0};
   if (argument(argc, argv, "--version", NULL)) return printf("db version v%s\n", shardlet_version) < 0;
   if (!read_settings(&c, argc, argv, &err)) return print_error(&err);
+  if (topology_is_plain(c.options) && !become_mongod(a, c.options, argc, argv, &err)) return print_error(&err);
   int code = test_cluster_start(&c);
   if (code) return code;
   const char *mark = arena_printf(a, "%s/%ld%s", c.run, (long)getpid(), running_suffix);

@@ -1,5 +1,6 @@
 // Serves the suites that start their own servers with mongodb-memory-server. Such a suite gets a link to this program
-// as its mongod. Each start of the link runs a separate sharded cluster with the settings of the run.
+// as its mongod. Each start of the link runs a separate sharded cluster with the settings of the run. Under
+// --shards 0, it runs one mongod instead.
 #ifndef SHARDLET_LAUNCHER_OWN_SERVERS_H
 #define SHARDLET_LAUNCHER_OWN_SERVERS_H
 
@@ -8,7 +9,7 @@
 #define OWN_SERVER_PROGRAM "shardlet-mongod"
 
 // Creates the link in the run's directory, and names it in the environment of this process. Returns false and sets errno
-// if that fails.
+// if that fails. `configure` is NULL for a plain set.
 bool own_servers_offer(const struct command_line *line, const bson_t *configure, const char *run);
 // Returns the number of servers that have started and have not saved their records.
 size_t own_servers_unreported(const char *run);

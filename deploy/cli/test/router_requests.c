@@ -6,6 +6,7 @@
 
 #include "common/bson/doc.h"
 #include "deploy/cli/cluster/checks.h"
+#include "deploy/cli/cluster/primary_call.h"
 
 // This file in the data directory spares a cluster that was never configured a command at every start.
 static const char configured_mark[] = "cluster.testing";
@@ -33,7 +34,16 @@ const bson_t *router_result(struct arena *a, const bson_t *reply) {
   return result;
 }
 
+static bool call_plain_set(struct operation *op, struct set *set, const bson_t *body, const bson_t **result,
+                           struct error *err) {
+  struct primary_call call = {.body = body, .timeout_ms = ROUTER_REQUEST_MS};
+  if (!primary_call_run(op, set, &call, err)) return false;
+  *result = router_result(op->arena, call.reply);
+  return true;
+}
+
 bool router_call(struct operation *op, struct fleet *f, const bson_t *body, const bson_t **result, struct error *err) {
+  if (!f->routers) return call_plain_set(op, f->entry, body, result, err);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = ROUTER_REQUEST_MS};
   (void)error_set(err, ERR_HostUnreachable, "No router is running. '%s' restarts a router that has exited.",
                   f->settings.revive_hint);

@@ -6,6 +6,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/security/security.h"
+#include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/baseline_search.h"
 #include "deploy/cli/test/environment.h"
 #include "deploy/cli/cluster/ask.h"
@@ -31,13 +32,16 @@ static bool read_options(struct test_run *t, struct error *err) {
   struct command_line *line = t->line;
   if (line->n_before_dashes || !line->n_words)
     return error_set(err, ERR_BadValue, "shardlet test: put the command after '--', as in: shardlet test -- npm test");
-  if (!rules_have_key(&line->rules)) command_line_default(line, "shardAll", "true");
-  command_line_default(line, "strict", "true");
-  command_line_default(line, "sites", "true");
+  if (!topology_select(line, options_string(line->options, "data", NULL), err) || !environment_check(line, err))
+    return false;
   command_line_default(line, "port", "0");
+  command_line_default(line, "strict", "true");
+  if (topology_is_plain(line->options))
+    return topology_reject_option(line, "json", err); // It selects the report's format.
+  if (!rules_have_key(&line->rules)) command_line_default(line, "shardAll", "true");
+  command_line_default(line, "sites", "true");
   options_set(line->options, "record", "true");
-  return environment_check(line, err) && report_settings_read(line, &t->report, err) &&
-         publish_check(t->arena, &t->report, err) &&
+  return report_settings_read(line, &t->report, err) && publish_check(t->arena, &t->report, err) &&
          configure_command_read(line, t->report.baseline, &t->cluster.configure, err);
 }
 
@@ -136,7 +140,7 @@ static const bson_t *run_once(struct test_run *t) {
   announce(t);
   t->report.exit_code = child_run(t->line->words);
   warn_of_exited_daemons(t);
-  const bson_t *report = fetch_report(t);
+  const bson_t *report = topology_is_plain(t->line->options) ? NULL : fetch_report(t);
   test_cluster_stop(&t->cluster);
   environment_restore(original);
   return report;
@@ -159,6 +163,7 @@ static int save_baseline(struct test_run *t) {
 
 static int run_and_report(struct test_run *t) {
   const bson_t *report = run_once(t);
+  if (topology_is_plain(t->line->options)) return 0;
   return report ? conclude(t, report) : 1;
 }
 

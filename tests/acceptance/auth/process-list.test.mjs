@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { bin, root } from '../../support/environment.mjs';
+import { copyImageScripts } from '../../support/image.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, program, read, start, work, write } from '../../support/program.mjs';
 import { until } from '../../support/wait.mjs';
@@ -90,27 +90,14 @@ test('shardlet test, its launcher and its daemons hide the passwords, and the co
 
 /** Copies the image's scripts into the scratch directory. Its mongosh records its arguments, and waits for the file `continue`. */
 function imitateImage() {
-  for (const folder of ['image', 'init', 'db']) {
-    fs.rmSync(path.join(work, folder), { recursive: true, force: true });
-    fs.mkdirSync(path.join(work, folder));
-  }
-  for (const name of ['common', 'entrypoint', 'initialize', 'mongosh']) {
-    const text = fs.readFileSync(path.join(root, `deploy/image/${name}.sh`), 'utf8')
-      .replaceAll('/usr/lib/shardlet/image', `${work}/image`)
-      .replaceAll('=/docker-entrypoint-initdb.d', `=${work}/init`)
-      .replaceAll('/tmp/shardlet-initializing', `${work}/initializing`)
-      .replaceAll('/opt/mongosh/node_modules/mongosh/bin/mongosh.js', `${work}/mongosh.cjs`)
-      .replaceAll('/opt/mongosh/node', process.execPath);
-    fs.writeFileSync(path.join(work, `image/${name}.sh`), text, { mode: 0o755 });
-  }
+  const env = copyImageScripts();
   fs.symlinkSync('mongosh.sh', path.join(work, 'image/mongosh'));
   write('mongosh.cjs', `const fs = require('fs');
     fs.appendFileSync('calls', JSON.stringify(process.argv.slice(2)) + '\\n');
     (function wait() { if (!fs.existsSync('continue')) setTimeout(wait, 10); })();`);
   write('init/users.js', '');
   write('calls', '');
-  // Bash takes EUID from the environment. The entry point then keeps the user of this test.
-  return { ...rootUser, EUID: '1000', PATH: `${work}/image:${bin}:${process.env.PATH}` };
+  return { ...rootUser, ...env };
 }
 
 test("the image's scripts hide passwords during the initialization", async () => {
