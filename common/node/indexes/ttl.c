@@ -10,6 +10,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc_array.h"
 #include "common/node/catalog/time_series_catalog.h"
+#include "common/node/diagnostics/maintenance.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/sharding/version.h"
@@ -170,9 +171,9 @@ static bool delete_batch(struct operation *op, void *ctx, bool *more, struct err
   BSON_APPEND_UTF8(cmd, "delete", e->c->name);
   BSON_APPEND_ARRAY(cmd, "deletes", deletes.bson);
   BSON_APPEND_BOOL(cmd, "ordered", false);
-  // Under whatever placement is known when the documents are deleted.
+  // Under whatever placement is known when the documents are deleted. A member outside a cluster rejects versions.
   struct chunk_version any = chunk_version_ignored();
-  if (!e->c->internal) chunk_version_append(cmd, "shardVersion", &any);
+  if (!e->c->internal && node_cluster_role(e->m->node, op->arena)) chunk_version_append(cmd, "shardVersion", &any);
   if (!dispatch_local(e->m->node->dispatcher, op, e->c->db, cmd, reply, err)) return false;
   e->deleted += doc_i64(reply, "n", 0);
   e->m->deleted += doc_i64(reply, "n", 0);
