@@ -54,6 +54,7 @@ test('a plain set serves clients and the commands of the launcher', async t => {
   });
   assert.match(await expectExit(0, ['logs', 'rs0', ...selected]), /rs0-3/);
   for (const command of ['add-shard', 'remove-shard rs0', 'hold', 'release', 'report', 'label']) await fails([...command.split(' '), ...selected], NEEDS_ROUTER);
+  await fails(['report', '--uri', cluster.uri], /needs the router of a sharded cluster/);
   await cluster.kill('rs0-secondary');
   await assert.rejects(cluster.reset(), /rs0 cannot elect a primary/);
 });
