@@ -26,6 +26,7 @@
 #include "common/net/scripts/workers.h"
 #include "common/query/script/engine.h"
 #include "common/query/script/script.h"
+#include "common/service/faults/fault_timers.h"
 #include "common/service/options/option_effects.h"
 #include "common/service/options/option_table.h"
 #include "common/service/profiling/report.h"
@@ -86,6 +87,7 @@ static void stop_signals(struct process *p) {
 
 static void run_stop(struct operation *op, void *arg) {
   struct process *p = arg;
+  fault_timers_stop();
   remotes_close(control_remotes(p->loop));
   p->daemon->stop(op, p->state);
   stop_signals(p);

@@ -29,6 +29,12 @@ static const struct option_group *const logs_groups[] = {&selection_group, &logs
 static const struct option_group *const cluster_groups[] = {&selection_group, &help_group, NULL};
 static const struct option_group *const link_groups[] = {&selection_group, &router_group, &link_group, &help_group,
                                                          NULL};
+static const struct option_group *const timed_groups[] = {&selection_group, &router_group, &timer_group, &help_group,
+                                                          NULL};
+static const struct option_group *const cut_groups[] = {&selection_group, &router_group, &link_group, &close_group,
+                                                        &timer_group,     &help_group,   NULL};
+static const struct option_group *const delay_groups[] = {&selection_group, &router_group, &jitter_group,
+                                                          &timer_group,     &help_group,   NULL};
 static const struct option_group *const hold_groups[] = {&selection_group, &router_group, &hold_group, &help_group,
                                                          NULL};
 static const struct option_group *const release_groups[] = {&selection_group, &router_group, &release_group,
@@ -66,18 +72,20 @@ static const struct launcher_command commands[] = {
      command_between_tests},
     {"expire", "", "Delete expired documents now, as the TTL monitor would.", router_groups, 0, command_between_tests},
 
-    {"kill", "TARGET", "Kill a daemon with SIGKILL, as in a crash.", router_groups, 1, command_on_target,
+    {"kill", "TARGET", "Kill a daemon with SIGKILL, as in a crash.", timed_groups, 1, command_on_target,
      "Inject faults"},
     {"revive", "[TARGET]", "Restart daemons that have exited.", router_groups, 1, command_on_target},
-    {"pause", "TARGET", "Freeze a daemon. Its connections stay open, but it does not respond.", router_groups, 1,
+    {"pause", "TARGET", "Freeze a daemon. Its connections stay open, but it does not respond.", timed_groups, 1,
      command_on_target},
-    {"continue", "[TARGET]", "Resume paused daemons.", router_groups, 1, command_on_target},
-    {"cut", "TARGET", "Disconnect a daemon from the network, or only from the daemons of --from.", link_groups, 1,
+    {"stall", "TARGET", "Make a primary complete no write. It still answers heartbeats and reads.", timed_groups, 1,
      command_on_target},
-    {"join", "[TARGET]", "Reconnect disconnected daemons.", link_groups, 1, command_on_target},
-    {"delay", "TARGET TIME", "Delay all replies of a daemon by TIME, such as 200ms. 0 ends the delay.", router_groups,
-     2, command_slow_down},
-    {"lag", "TARGET TIME", "Make a secondary apply its log late by TIME, such as 5s. 0 ends the lag.", router_groups, 2,
+    {"continue", "[TARGET]", "Resume paused and stalled daemons.", router_groups, 1, command_on_target},
+    {"cut", "TARGET", "Disconnect a daemon from the network, or only from the daemons or clients of --from.",
+     cut_groups, 1, command_on_target},
+    {"join", "[TARGET]", "Reconnect disconnected daemons and clients.", link_groups, 1, command_on_target},
+    {"delay", "TARGET TIME", "Delay all replies of a daemon by TIME, such as 200ms. 0 ends the delay.", delay_groups, 2,
+     command_slow_down},
+    {"lag", "TARGET TIME", "Make a secondary apply its log late by TIME, such as 5s. 0 ends the lag.", timed_groups, 2,
      command_slow_down},
     {"hold", "[KIND STEP]",
      "Stop the next migration, commit or resharding at STEP. Without arguments, show the current hold and list the "

@@ -69,7 +69,24 @@ static const struct option logs_options[] = {
 };
 
 static const struct option link_options[] = {
-    STRING("from", "TARGET", "Change only the links to these daemons. Clients are not affected."),
+    STRING("from", "TARGET",
+           "Change only the links to these daemons, to all applications (clients), or to the application with this "
+           "appName (app:NAME)."),
+    {0},
+};
+
+static const struct option close_options[] = {
+    FLAG("close", "Close the connections of --from clients or --from app:NAME. By default they fall silent."),
+    {0},
+};
+
+static const struct option timer_options[] = {
+    STRING("for", "TIME", "End the fault after this time, such as 10s. The command does not wait for that."),
+    {0},
+};
+
+static const struct option jitter_options[] = {
+    STRING("jitter", "TIME", "Vary the delay of each reply at random, by up to this time in either direction."),
     {0},
 };
 
@@ -97,9 +114,11 @@ static const struct option help_options[] = {
 const struct option_group up_group = {"Options", up_options, true},
                           selection_group = {"Options", selection_options, false},
                           router_group = {NULL, router_options, false}, logs_group = {NULL, logs_options, false},
-                          link_group = {NULL, link_options, false}, hold_group = {NULL, hold_options, false},
-                          release_group = {NULL, release_options, false}, config_group = {NULL, config_options, true},
-                          help_group = {NULL, help_options, false}, cluster_group = {"Cluster", cluster_options, true},
+                          link_group = {NULL, link_options, false}, close_group = {NULL, close_options, false},
+                          timer_group = {NULL, timer_options, false}, jitter_group = {NULL, jitter_options, false},
+                          hold_group = {NULL, hold_options, false}, release_group = {NULL, release_options, false},
+                          config_group = {NULL, config_options, true}, help_group = {NULL, help_options, false},
+                          cluster_group = {"Cluster", cluster_options, true},
                           security_group = {"Security", security_options, true};
 
 // --port and --data have no variable, because Kubernetes sets SHARDLET_PORT for a service that is named shardlet.

@@ -15,6 +15,9 @@ const { checkPlatform } = require('./platform.cjs');
 /** @typedef {import('./index.d.ts').Report} Report */
 /** @typedef {import('./index.d.ts').Outcome} Outcome */
 /** @typedef {import('./index.d.ts').LinkOptions} LinkOptions */
+/** @typedef {import('./index.d.ts').FaultOptions} FaultOptions */
+/** @typedef {import('./index.d.ts').CutOptions} CutOptions */
+/** @typedef {import('./index.d.ts').DelayOptions} DelayOptions */
 /** @typedef {import('./index.d.ts').Hold} Hold */
 /** @typedef {import('./index.d.ts').ShardOutcome} ShardOutcome */
 /** @typedef {import('./index.d.ts').Member} Member */
@@ -112,14 +115,26 @@ async function ask(data, request) {
 }
 
 /**
- * Returns the second target of cut() or join(). A plain string counts too, because ignoring it would cut all links.
- * @param {LinkOptions} [options]
+ * Returns the options of a fault as fields of its request. Throws if the fault would ignore one of them.
+ * @param {object | undefined} options
+ * @param {string[]} known
  */
-function otherSide(options) {
-  if (typeof options === 'string') return options;
-  const unknown = Object.keys(options ?? {}).find(name => name !== 'from');
-  if (unknown) throw new TypeError(`Unknown option '${unknown}'. The only option is 'from'.`);
-  return options?.from;
+function faultFields(options, known) {
+  // Array.map() passes an index as the second argument.
+  if (options === undefined || options === null || typeof options === 'number') return {};
+  if (typeof options !== 'object') throw new TypeError("The options must be an object, such as { for: '5s' }.");
+  const unknown = Object.keys(options).find(name => !known.includes(name));
+  if (unknown) throw new TypeError(`Unknown option '${unknown}'. Use ${known.map(name => `'${name}'`).join(' or ')}.`);
+  return options;
+}
+
+/**
+ * Does the same for cut() and join(). A plain string is the second target, because ignoring it would cut all links.
+ * @param {CutOptions | undefined} options
+ * @param {string[]} known
+ */
+function linkFields(options, known) {
+  return typeof options === 'string' ? { from: options } : faultFields(options, known);
 }
 
 class Cluster extends EventEmitter {
@@ -178,23 +193,26 @@ class Cluster extends EventEmitter {
     return (await this.#ask({ do: 'status' })).members;
   }
 
-  /** @param {string} target @returns {Promise<Outcome>} */
-  kill(target) { return this.#ask({ do: 'kill', what: target, wait: true }); }
+  /** @param {string} target @param {FaultOptions} [options] @returns {Promise<Outcome>} */
+  async kill(target, options) { return this.#ask({ do: 'kill', what: target, ...faultFields(options, ['for']), wait: true }); }
 
   /** @param {string} [target] @returns {Promise<Outcome>} */
   revive(target) { return this.#ask({ do: 'revive', what: target, wait: true }); }
 
-  /** @param {string} target @returns {Promise<Outcome>} */
-  pause(target) { return this.#ask({ do: 'pause', what: target, wait: true }); }
+  /** @param {string} target @param {FaultOptions} [options] @returns {Promise<Outcome>} */
+  async pause(target, options) { return this.#ask({ do: 'pause', what: target, ...faultFields(options, ['for']), wait: true }); }
+
+  /** @param {string} target @param {FaultOptions} [options] @returns {Promise<Outcome>} */
+  async stall(target, options) { return this.#ask({ do: 'stall', what: target, ...faultFields(options, ['for']) }); }
 
   /** @param {string} [target] @returns {Promise<Outcome>} */
   continue(target) { return this.#ask({ do: 'continue', what: target, wait: true }); }
 
-  /** @param {string} target @param {LinkOptions} [options] @returns {Promise<Outcome>} */
-  async cut(target, options) { return this.#ask({ do: 'cut', what: target, from: otherSide(options), wait: true }); }
+  /** @param {string} target @param {CutOptions} [options] @returns {Promise<Outcome>} */
+  async cut(target, options) { return this.#ask({ do: 'cut', what: target, ...linkFields(options, ['from', 'close', 'for']), wait: true }); }
 
   /** @param {string} [target] @param {LinkOptions} [options] @returns {Promise<Outcome>} */
-  async join(target, options) { return this.#ask({ do: 'join', what: target, from: otherSide(options), wait: true }); }
+  async join(target, options) { return this.#ask({ do: 'join', what: target, ...linkFields(options, ['from']), wait: true }); }
 
   /** @param {string} set @returns {Promise<Outcome>} */
   stepDown(set) { return this.#ask({ do: 'step-down', what: set }); }
@@ -202,11 +220,11 @@ class Cluster extends EventEmitter {
   /** @param {string} [target] @returns {Promise<Outcome>} */
   restart(target) { return this.#ask({ do: 'restart', what: target }); }
 
-  /** @param {string} target @param {number | string} duration @returns {Promise<Outcome>} */
-  delay(target, duration) { return this.#ask({ do: 'delay', what: target, duration }); }
+  /** @param {string} target @param {number | string} duration @param {DelayOptions} [options] @returns {Promise<Outcome>} */
+  async delay(target, duration, options) { return this.#ask({ do: 'delay', what: target, duration, ...faultFields(options, ['jitter', 'for']) }); }
 
-  /** @param {string} target @param {number | string} duration @returns {Promise<Outcome>} */
-  lag(target, duration) { return this.#ask({ do: 'lag', what: target, duration }); }
+  /** @param {string} target @param {number | string} duration @param {FaultOptions} [options] @returns {Promise<Outcome>} */
+  async lag(target, duration, options) { return this.#ask({ do: 'lag', what: target, duration, ...faultFields(options, ['for']) }); }
 
   /** @param {string} [operation] @param {string} [step] @returns {Promise<Hold>} */
   hold(operation, step) { return this.#ask({ do: 'hold', what: operation, step }); }

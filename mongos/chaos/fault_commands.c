@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/service/control/broadcast.h"
 #include "common/service/control/daemon_controller.h"
 #include "common/service/control/fault_command.h"
 #include "common/service/control/requests.h"
@@ -51,9 +52,11 @@ static bool send_millis(struct request *r, const char *command, int64_t ms, bson
   const struct roster *roster = discover_for_target(r->op, &seeds, r->coll, err);
   struct bson_array hosts = {.bson = arena_bson(r->op->arena)};
   struct daemon_list asked;
-  struct slowdown_result result;
+  struct broadcast_result result;
+  bson_t *body = arena_bson(r->op->arena);
+  BSON_APPEND_INT64(body, command, ms);
   if (!roster || !target_select(roster, r->coll, &asked, err) ||
-      !slowdown_send(r->op, &asked, command, ms, &result, err))
+      !broadcast_fault(r->op, &asked, body, !ms, &result, err))
     return false;
   for (size_t i = 0; i < result.done.n; i++) bson_array_add_str(&hosts, result.done.items[i]->id);
   return BSON_APPEND_ARRAY(reply, "hosts", hosts.bson);

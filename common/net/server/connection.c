@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/log.h"
 #include "common/base/memory.h"
@@ -19,11 +20,13 @@
 #include "common/net/remote/control.h"
 #include "common/net/security/security.h"
 #include "common/net/server/balanced.h"
+#include "common/net/server/client_cuts.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/server/cut.h"
 #include "common/net/server/delivery.h"
 #include "common/net/server/disconnects.h"
 #include "common/net/server/http_notice.h"
+#include "common/net/server/last_reply.h"
 #include "proto/reply.h"
 
 enum {
@@ -66,12 +69,16 @@ static bool is_from_daemon(const bson_t *first_request) {
   return command[0] == '_' || doc_has(first_request, "internalClient");
 }
 
+// Returns the appName of a handshake, or "" if there is none.
+static const char *application_of(const bson_t *first_request) {
+  bson_t client, application;
+  bool named = doc_doc(first_request, "client", &client) && doc_doc(&client, "application", &application);
+  return named ? doc_str(&application, "name", "") : "";
+}
+
 // Recognizes a control connection at its first request. Returns false if a cut forbids the request.
 static bool passes_cut(struct connection *c, const bson_t *request) {
-  bson_t client, application;
-  if (!c->announced && !c->closing && doc_doc(request, "client", &client) &&
-      doc_doc(&client, "application", &application) &&
-      !strcmp(doc_str(&application, "name", ""), CONTROL_APPLICATION)) {
+  if (!c->announced && !c->closing && !strcmp(application_of(request), CONTROL_APPLICATION)) {
     c->control = true;
     cut_set_exempt(c->server->loop, &c->tcp, true);
   }
@@ -87,6 +94,16 @@ bool connections_exceed_limit(const struct server *s) {
   log_warn("NETWORK", "Connection refused because there are too many connections", "connectionCount:l maxConns:l",
            (int64_t)connections_counted(s) - 1, (int64_t)s->options.max_connections);
   return true;
+}
+
+// Decides at the first request whether client cuts apply to a connection. Returns false if a cut closes it.
+static bool passes_client_cuts(struct connection *c, const bson_t *first_request) {
+  const char *name = application_of(first_request);
+  if (c->control || !(c->from_application || !strcmp(name, WRITER_APPLICATION))) return true;
+  c->application = bson_strdup(strlen(name) <= MAX_APPLICATION_BYTES ? name : "");
+  enum client_cut_mode mode = client_cuts_mode(c->application);
+  c->silenced = mode == CLIENTS_SILENCED;
+  return mode != CLIENTS_CLOSED;
 }
 
 // Logs a connection at its first request, so that other daemons and checks of the port stay out of the default log.
@@ -126,6 +143,7 @@ static void connection_free(struct connection *c) {
   if (c->balanced && !s->closing) s->on_balanced_close(s->ctx, c->id);
   log_connection(c, "Connection ended");
   bson_destroy(c->client);
+  bson_free(c->application);
   buffers_release_request(&s->buffers, &c->large);
   buf_free(&c->frame.bytes);
   free(c->rejection);
@@ -148,7 +166,8 @@ static void on_closed(uv_handle_t *handle) {
 static void close_socket(struct connection *c) {
   if (c->closing) return;
   c->closing = c->gone = true;
-  if (c->control) cut_set_exempt(c->server->loop, &c->tcp, false);
+  event_signal(&c->resumed);
+  if (c->control || c->postpones_cuts) cut_set_exempt(c->server->loop, &c->tcp, false);
   buffers_set_unsent(&c->server->buffers, &c->output, 0);
   uv_close((uv_handle_t *)&c->tcp, on_closed);
 }
@@ -160,6 +179,7 @@ void connection_abort(struct connection *c, int32_t code) {
 
 void connection_finish(struct connection *c) {
   c->ending = true;
+  event_signal(&c->resumed);
   proceed(c);
 }
 
@@ -169,7 +189,8 @@ static void lost(struct connection *c) {
   c->gone = true;
   if (c->reading) (void)uv_read_stop((uv_stream_t *)&c->tcp);
   c->reading = false;
-  if (c->op && c->expects_reply) {
+  event_signal(&c->resumed);
+  if (c->op && c->expects_reply && !c->has_backlog) {
     operation_kill(c->op, ERR_ClientDisconnect);
     c->abandoned = true;
     c->server->n_abandoned++;
@@ -181,6 +202,51 @@ void connection_notice_disconnects(struct connection *c) {
   if (delivery_is_abandoned(c)) lost(c);
   // One turn suffices, because the killed fibers are ready and their next wait fails at once.
   if (c->server->n_abandoned) (void)op_yield(c->op, NULL);
+}
+
+// --- injected faults ---
+
+static bool has_input(const struct connection *c) {
+  return c->early.len || c->frame.bytes.len;
+}
+
+void connection_apply_client_cuts(struct connection *c) {
+  if (!c->application || c->postpones_cuts) return;
+  enum client_cut_mode mode = client_cuts_mode(c->application);
+  if (mode == CLIENTS_CLOSED) {
+    connection_abort(c, ERR_ClientDisconnect);
+  } else if (c->silenced != (mode == CLIENTS_SILENCED)) {
+    c->silenced = !c->silenced;
+    c->has_backlog = c->silenced || c->op || has_input(c);
+    event_signal(&c->resumed);
+    proceed(c);
+  }
+}
+
+// Makes the running request wait until a silent cut is repaired. Returns false if the connection ends first. A client
+// that connects during the cut and gives up therefore leaves nothing behind.
+static bool outlasts_silence(struct connection *c) {
+  while (c->silenced && !c->gone && !c->ending) event_await(c->op, &c->resumed);
+  return !c->silenced;
+}
+
+void connection_postpone_cuts(struct connection *c) {
+  c->postpones_cuts = true;
+  if (!c->closing) cut_set_exempt(c->server->loop, &c->tcp, true);
+}
+
+void connection_signal_after_reply(struct connection *c, int signal) {
+  c->signal_after_reply = signal;
+}
+
+static void apply_postponed_faults(struct connection *c) {
+  if (c->signal_after_reply) (void)kill(getpid(), c->signal_after_reply);
+  c->signal_after_reply = 0;
+  c->postpones_cuts = false;
+  if (c->control || c->closing) return;
+  cut_set_exempt(c->server->loop, &c->tcp, false);
+  c->ending |= c->server->loop->cut;
+  connection_apply_client_cuts(c);
 }
 
 // --- output ---
@@ -266,7 +332,7 @@ static void send_message(struct connection *c, int32_t response_to, int32_t opco
 int32_t connection_send(struct connection *c, int32_t response_to, uint32_t flags, const bson_t *body) {
   if (unsent(c) > MESSAGE_MAX_BYTES)
     lost(c); // it does not read what it asked for
-  else
+  else if (outlasts_silence(c))
     send_message(c, response_to, OP_MSG, flags, false, body);
   return c->last_id;
 }
@@ -319,7 +385,8 @@ static void answer(struct connection *c, struct operation *op) {
     refuse(c, m.request_id, m.opcode, whole, &err);
     return;
   }
-  if (!passes_cut(c, &m.body) || (!c->announced && !announce(c, &m.body))) {
+  if (!passes_cut(c, &m.body) || (!c->announced && !(announce(c, &m.body) && passes_client_cuts(c, &m.body))) ||
+      !outlasts_silence(c)) {
     c->ending = true;
     return;
   }
@@ -331,11 +398,11 @@ static void answer(struct connection *c, struct operation *op) {
     return;
   }
   c->expects_reply = !(m.opcode == OP_MSG && m.flags & MSG_MORE_TO_COME);
-  if (c->gone && c->expects_reply) return; // nobody is there any more; what expects no reply is done all the same
+  if (c->gone && c->expects_reply && !c->has_backlog) return; // a request that expects no reply still runs
   if (!is_probe(&m.body)) fiber_end_probe(s->loop);
   bson_t reply = BSON_INITIALIZER;
   s->handler(s->ctx, op, c, &m, &reply);
-  if (c->expects_reply && !bson_empty(&reply)) {
+  if (c->expects_reply && !bson_empty(&reply) && outlasts_silence(c)) {
     fiber_join_writers(s->loop);
     send_message(c, m.request_id, m.opcode, 0, m.compressor != COMPRESSOR_NONE, &reply);
   }
@@ -370,6 +437,8 @@ static void run_request(struct operation *op, void *arg) {
   memory_charge_to(NULL);
   memory_account_close(op->fiber->memory);
   op->fiber->memory = NULL;
+  if (c->postpones_cuts) apply_postponed_faults(c);
+  if (c->has_backlog) c->has_backlog = c->silenced || has_input(c);
   buf_free(&c->request);
   buffers_release_request(&c->server->buffers, &c->large);
   c->op = NULL;
@@ -472,7 +541,7 @@ static void give_early_to_upgrade(struct connection *c) {
 
 // Whether the next message may be looked at: none runs, and the client takes what it asked for.
 static bool takes_requests(const struct connection *c) {
-  return !c->op && !c->ending && !awaits_turn(c) && unsent(c) <= OUTPUT_BYTES;
+  return !c->op && !c->ending && !c->silenced && !awaits_turn(c) && unsent(c) <= OUTPUT_BYTES;
 }
 
 // Whether a browser is there. Its first bytes, read as the length of a message, are beyond every limit, so no driver is
@@ -593,7 +662,7 @@ static void read_when_due(struct connection *c) {
 // Whatever is due: the next request, reading, closing. Called after everything that may have changed that.
 static void proceed(struct connection *c) {
   if (c->closing) return;
-  if (!c->op && !c->ending) {
+  if (!c->op && !c->ending && !c->silenced) {
     if (c->upgraded)
       give_early_to_upgrade(c);
     else if (c->gone || unsent(c) <= OUTPUT_BYTES)
@@ -602,6 +671,7 @@ static void proceed(struct connection *c) {
   if (c->closing) return;
   read_when_due(c);
   if (awaits_turn(c)) return; // also when its sender has gone: it may be one that expects no reply
+  if (c->silenced && c->has_backlog && c->early.len && !c->ending) return; // its requests run after the repair
   if (!c->op && (c->gone || (c->ending && unsent(c) == 0))) close_socket(c);
 }
 

@@ -63,6 +63,13 @@ struct connection {
 
   enum compressor compressor;
 
+  char *application;    // the appName, or "" if there is none; NULL if client cuts do not apply (client_cuts.h)
+  bool silenced;        // a silent cut is in effect
+  bool has_backlog;     // a silent cut has delayed its current requests, so a disconnect does not cancel them
+  struct event resumed; // the silence or the connection has ended
+  bool postpones_cuts;  // last_reply.h
+  int signal_after_reply;
+
   bool balanced;       // it came through the port for a load balancer
   bool may_be_proxied; // a PROXY header may still arrive
   struct buf opening;  // the first bytes, until that is known
@@ -95,5 +102,7 @@ void connection_begin(struct connection *c);       // after uv_accept()
 void connection_abort(struct connection *c, int32_t code);
 // Closes it as soon as it is idle and its output is out.
 void connection_finish(struct connection *c);
+// Silences, closes or resumes the connection, as the current client cuts require.
+void connection_apply_client_cuts(struct connection *c);
 
 #endif

@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/server/balanced.h"
+#include "common/net/server/client_cuts.h"
 #include "common/net/server/connection.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/loop/operation_internal.h"
@@ -149,9 +150,15 @@ static void close_listeners(struct server *s) {
 // The listeners' handles end in the loop, after which the memory can go.
 static void free_server(void *arg) {
   struct server *s = arg;
+  client_cuts_observe(NULL, NULL);
   buf_free(&s->out);
   free(s->listeners);
   free(s);
+}
+
+static void apply_client_cuts(void *server) {
+  const struct server *s = server;
+  for (struct connection *c = s->connections; c; c = c->next) connection_apply_client_cuts(c);
 }
 
 struct server *server_listen(struct loop *l, const struct server_options *o, server_handler handler, void *ctx,
@@ -166,6 +173,7 @@ struct server *server_listen(struct loop *l, const struct server_options *o, ser
   s->listeners = array_grow(NULL, &cap, MAX_LISTENERS, sizeof *s->listeners);
   buffers_init(&s->buffers, l, &connection_buffer_hooks);
   loop_at_free(l, free_server, s);
+  client_cuts_observe(apply_client_cuts, s);
   for (size_t i = 0; i < o->n_bind_ips; i++) {
     if (listen_on_name(s, o->bind_ips[i], &s->port, false, err)) continue;
     close_listeners(s);

@@ -1,6 +1,6 @@
-// The fault commands `step-down`, `cut`, `join`, `delay`, `lag`, `hold` and `release`, for every kind of cluster.
+// The fault commands `step-down`, `cut`, `join`, `delay`, `lag`, `stall`, `hold` and `release`, for every kind of cluster.
 //
-// The process that runs them is the controller: the launcher, or else a router or a config server. The section "Control
+// The process that runs them is the controller: the launcher, or else any daemon of the cluster. The section "Control
 // socket" of deploy/docs/reference/cli.md specifies the requests and the replies.
 #ifndef SHARDLET_CONTROL_CONTROLLER_H
 #define SHARDLET_CONTROL_CONTROLLER_H
@@ -14,9 +14,13 @@ struct controller {
   void *ctx;
   bool keeps_cuts; // it knows and changes the cuts of a daemon that does not respond
   // Takes a daemon off the network, or puts it back. Fails with HostUnreachable if the daemon is out of reach.
-  bool (*isolate)(struct operation *op, struct roster_daemon *d, bool isolated, struct error *err);
+  // This hook and the next replace the timer of the cut. If `for_ms` is 0, the cut has no timer afterwards.
+  bool (*isolate)(struct operation *op, struct roster_daemon *d, bool isolated, int64_t for_ms, struct error *err);
   // Changes a link in both directions, so that roster->is_cut() returns `cut`.
-  bool (*set_link)(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut, struct error *err);
+  bool (*set_link)(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut, int64_t for_ms,
+                   struct error *err);
+  // Returns true if a timer will end the cut between the daemons, or the isolation of `d` if `peer` is NULL.
+  bool (*cut_is_timed)(const struct roster_daemon *d, const struct roster_daemon *peer);
   // Notes that the set of `d` was disturbed at `since_us` (clock_mono_us()). If `outcome` is not NULL, waits for it.
   void (*settle)(struct operation *op, const struct controller *c, const struct roster_daemon *d, int64_t since_us,
                  struct election *outcome);

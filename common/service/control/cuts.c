@@ -4,9 +4,12 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/control/broadcast.h"
+#include "common/service/control/fault_options.h"
 #include "common/service/control/late_repair.h"
 #include "common/service/control/requests.h"
 #include "common/service/control/target.h"
+#include "common/service/faults/client_cut_state.h"
 
 // The work of one request.
 struct change {
@@ -14,7 +17,13 @@ struct change {
   struct daemon_list changed;   // the targets that the request has changed
   struct daemon_list disturbed; // one member of each set that may now have another primary
   int64_t begun_us;
+  int64_t for_ms; // the time after which the cuts end, or 0
 };
+
+// Returns true if repeating an existing cut changes its timer. `peer` is NULL for an isolation.
+static bool changes_timer(const struct change *x, const struct roster_daemon *d, const struct roster_daemon *peer) {
+  return x->for_ms || x->controller->cut_is_timed(d, peer);
+}
 
 static void note_disturbed(struct arena *a, struct change *x, struct roster_daemon *d) {
   for (size_t i = 0; i < x->disturbed.n; i++)
@@ -38,6 +47,60 @@ static const char *subject(struct arena *a, const struct daemon_list *list) {
   return arena_printf(a, "%s %s", daemon_list_text(a, list), list->n == 1 ? "is" : "are");
 }
 
+// --- clients ---
+
+static const char *clients_text(struct arena *a, const struct daemon_list *daemons, const bson_t *request, bool cut) {
+  const char *application = client_cut_application(doc_str(request, "from", ALL_CLIENTS));
+  const char *clients = *application ? arena_printf(a, "the application '%s'", application) : "all clients";
+  if (!cut) return arena_printf(a, "%s no longer cut from %s", subject(a, daemons), *application ? clients : "clients");
+  return arena_printf(a, "%s cut from %s%s. %s", subject(a, daemons), clients,
+                      fault_time_phrase(a, fault_option_ms(a, request, "for")),
+                      doc_bool(request, "close", false) ? "The connections are closed" : "Requests get no reply");
+}
+
+// Sends a client cut or its repair to the daemons. Sets *result even if it fails.
+static bool send_client_cut(struct operation *op, const struct change *x, const struct daemon_list *to,
+                            const bson_t *request, bool cut, struct broadcast_result *result, struct error *err) {
+  bson_t *command = arena_bson(op->arena);
+  BCON_APPEND(command, "_shardletCutClients", BCON_UTF8(doc_str(request, "from", ALL_CLIENTS)), "cut", BCON_BOOL(cut),
+              "close", BCON_BOOL(doc_bool(request, "close", false)), "forMs", BCON_INT64(x->for_ms));
+  bool ok = broadcast_fault(op, to, command, !cut, result, err);
+  for (size_t i = 0; i < result->done.n; i++) {
+    struct daemon_list one = {&result->done.items[i], 1};
+    controller_announce(x->controller, cut ? "partitioned" : "reconnected", one.items[0],
+                        clients_text(op->arena, &one, request, cut));
+  }
+  return ok;
+}
+
+// Either text may be NULL.
+static const char *join_lines(struct arena *a, const char *first, const char *second) {
+  if (first && second) return arena_printf(a, "%s\n%s", first, second);
+  return first ? first : second;
+}
+
+// Returns a remark if a client cut names members that applications normally reach through a router, and otherwise NULL.
+static const char *router_remark(const struct roster *r, const struct daemon_list *targets) {
+  if (targets->items[0]->is_router || !roster_set(r, ROUTER_SET).n) return NULL;
+  return "This affects only direct connections. To cut off the clients of the routers, use the target mongos.";
+}
+
+static bool change_clients(struct operation *op, struct change *x, const bson_t *request, bool cut, bson_t *reply,
+                           struct error *err) {
+  struct arena *a = op->arena;
+  const struct roster *r = x->controller->roster;
+  const char *what = doc_str(request, "what", NULL);
+  struct daemon_list asked;
+  struct broadcast_result result;
+  if (!what && cut) return error_set(err, ERR_BadValue, "The target to cut is missing. Examples are mongos and rs0.");
+  if (!target_select(r, what, &asked, err) || !send_client_cut(op, x, &asked, request, cut, &result, err)) return false;
+  x->changed = result.done;
+  const char *text = join_lines(a, x->changed.n ? clients_text(a, &x->changed, request, cut) : NULL,
+                                cut ? router_remark(r, &asked) : result.later);
+  if (!text && what) return error_set(err, ERR_BadValue, "%s has no cut from %s.", what, doc_str(request, "from", ""));
+  return finish(op, x, request, text ? text : "There was nothing to do.", reply);
+}
+
 // --- single links ---
 
 // Changes the links between a daemon and its peers. Sets *line to a description, or to NULL if no link has changed.
@@ -49,8 +112,8 @@ static bool change_links(struct operation *op, struct change *x, struct roster_d
   *line = NULL;
   for (size_t i = 0; i < peers->n; i++) {
     struct roster_daemon *peer = peers->items[i];
-    if (peer == d || c->roster->is_cut(d, peer) == cut) continue;
-    if (!c->set_link(op, d, peer, cut, err)) {
+    if (peer == d || (c->roster->is_cut(d, peer) == cut && !(cut && changes_timer(x, d, peer)))) continue;
+    if (!c->set_link(op, d, peer, cut, x->for_ms, err)) {
       if (err->code == ERR_HostUnreachable && !d->responds && !peer->responds) continue;
       return false;
     }
@@ -60,6 +123,7 @@ static bool change_links(struct operation *op, struct change *x, struct roster_d
   }
   if (!changed.n) return true;
   *line = arena_printf(a, cut ? "%s is cut from %s" : "%s can reach %s again", d->name, daemon_list_text(a, &changed));
+  *line = arena_printf(a, "%s%s", *line, fault_time_phrase(a, x->for_ms));
   controller_announce(c, cut ? "partitioned" : "reconnected", d, *line);
   return true;
 }
@@ -77,6 +141,7 @@ static bool change_partition(struct operation *op, struct change *x, const bson_
   const struct roster *r = x->controller->roster;
   const char *what = doc_str(request, "what", NULL), *from = doc_str(request, "from", NULL), *line;
   struct daemon_list near, far;
+  if (client_cut_application(from)) return change_clients(op, x, request, cut, reply, err);
   if (!what || !from)
     return error_set(err, ERR_BadValue, "Two targets are required, as in 'shardlet %s mongos --from cfg'.",
                      cut ? "cut" : "join");
@@ -97,7 +162,7 @@ static bool change_partition(struct operation *op, struct change *x, const bson_
 // --- whole daemons ---
 
 static bool isolate(struct operation *op, struct change *x, struct roster_daemon *d, bool isolated, struct error *err) {
-  if (!x->controller->isolate(op, d, isolated, err)) return false;
+  if (!x->controller->isolate(op, d, isolated, x->for_ms, err)) return false;
   const char *effect =
       isolated ? "is cut off the network. It keeps running, but cannot communicate" : "is on the network again";
   controller_announce(x->controller, isolated ? "cut" : "joined", d, arena_printf(op->arena, "%s %s", d->name, effect));
@@ -108,7 +173,7 @@ static bool isolate(struct operation *op, struct change *x, struct roster_daemon
 bool request_cut(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
                  struct error *err) {
   struct arena *a = op->arena;
-  struct change x = {.controller = c, .begun_us = clock_mono_us()};
+  struct change x = {.controller = c, .begun_us = clock_mono_us(), .for_ms = fault_option_ms(a, request, "for")};
   const char *what = doc_str(request, "what", NULL);
   struct daemon_list asked;
   if (doc_has(request, "from")) return change_partition(op, &x, request, true, reply, err);
@@ -118,14 +183,16 @@ bool request_cut(struct operation *op, const struct controller *c, const bson_t 
   (void)error_set(err, ERR_BadValue, "%s already cut off", subject(a, &asked));
   for (size_t i = 0; i < asked.n; i++) {
     struct roster_daemon *d = asked.items[i];
-    if (d->isolated) continue;
+    if (d->isolated && !changes_timer(&x, d, NULL)) continue;
     if (isolate(op, &x, d, true, err))
       daemon_list_add(a, &x.changed, d);
     else if (err->code != ERR_HostUnreachable)
       return false;
   }
   return x.changed.n &&
-         finish(op, &x, request, arena_printf(a, "%s cut off the network", subject(a, &x.changed)), reply);
+         finish(op, &x, request,
+                arena_printf(a, "%s cut off the network%s", subject(a, &x.changed), fault_time_phrase(a, x.for_ms)),
+                reply);
 }
 
 struct ranked {
@@ -160,34 +227,49 @@ static bool fail_not_cut(struct arena *a, const struct daemon_list *asked, struc
   return error_set(err, ERR_BadValue, "%s not cut off", subject(a, asked));
 }
 
+// Repairs the links and the isolation of the daemons. Sets *text to a description, or to NULL if nothing has changed.
+static bool join_daemons(struct operation *op, struct change *x, const struct daemon_list *asked, const char **text,
+                         struct error *err) {
+  struct arena *a = op->arena;
+  const struct roster *r = x->controller->roster;
+  const char *line;
+  bool any_link = false;
+  for (size_t i = 0; i < asked->n; i++) {
+    struct roster_daemon *d = asked->items[i];
+    struct daemon_list peers = roster_cut_from(r, d);
+    if (!change_links(op, x, d, &peers, false, &line, err) || (d->isolated && !isolate(op, x, d, false, err)))
+      return false;
+    if (line || d->isolated) daemon_list_add(a, &x->changed, d);
+    if (line && daemon_votes(d)) note_disturbed(a, x, d); // the reply names the set's primary in any case
+    any_link |= line != NULL;
+  }
+  if (any_link)
+    *text = with_remaining_cuts(r, arena_printf(a, "The links of %s are repaired", daemon_list_text(a, &x->changed)));
+  else
+    *text = x->changed.n ? arena_printf(a, "%s on the network again", subject(a, &x->changed)) : NULL;
+  return true;
+}
+
 bool request_join(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
                   struct error *err) {
   struct arena *a = op->arena;
   struct change x = {.controller = c, .begun_us = clock_mono_us()};
-  const char *what = doc_str(request, "what", NULL), *text = "There was nothing to do.", *line;
+  const char *what = doc_str(request, "what", NULL), *text;
   struct daemon_list asked;
-  bool any_link = false;
+  struct broadcast_result clients;
+  struct error ignored; // a daemon that is down or allows no faults has no client cuts
   if (doc_has(request, "from")) return change_partition(op, &x, request, false, reply, err);
   if (!target_select(c->roster, what, &asked, err)) return false;
   sort_by_cuts(c->roster, &asked);
-  for (size_t i = 0; i < asked.n; i++) {
-    struct roster_daemon *d = asked.items[i];
-    struct daemon_list peers = roster_cut_from(c->roster, d);
-    if (!change_links(op, &x, d, &peers, false, &line, err) || (d->isolated && !isolate(op, &x, d, false, err)))
-      return false;
-    if (line || d->isolated) daemon_list_add(a, &x.changed, d);
-    if (line && daemon_votes(d)) note_disturbed(a, &x, d); // the reply names the set's primary in any case
-    any_link |= line != NULL;
-  }
+  if (!join_daemons(op, &x, &asked, &text, err)) return false;
+  (void)send_client_cut(op, &x, &asked, request, false, &clients, &ignored);
+  if (clients.done.n) text = join_lines(a, clients_text(a, &clients.done, request, false), text);
+  for (size_t i = 0; i < clients.done.n; i++)
+    if (!daemon_list_has(&x.changed, clients.done.items[i])) daemon_list_add(a, &x.changed, clients.done.items[i]);
   bson_t *join = arena_bson(a);
   BSON_APPEND_UTF8(join, "_shardletNetwork", "join");
-  const char *later = c->keeps_cuts ? NULL : repair_later(op, &asked, join);
-  if (!x.changed.n && what && !later) return fail_not_cut(a, &asked, err);
-  if (any_link)
-    text = with_remaining_cuts(c->roster,
-                               arena_printf(a, "The links of %s are repaired", daemon_list_text(a, &x.changed)));
-  else if (x.changed.n)
-    text = arena_printf(a, "%s on the network again", subject(a, &x.changed));
-  if (later) text = x.changed.n ? arena_printf(a, "%s\n%s", later, text) : later;
-  return finish(op, &x, request, text, reply);
+  if (!c->keeps_cuts) text = join_lines(a, repair_later(op, &asked, join), text);
+  if (!text) text = clients.later;
+  if (!text && what) return fail_not_cut(a, &asked, err);
+  return finish(op, &x, request, text ? text : "There was nothing to do.", reply);
 }

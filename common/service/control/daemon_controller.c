@@ -3,10 +3,12 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/remote/failover_time.h"
+#include "common/service/control/late_repair.h"
 #include "common/service/control/process_advice.h"
 #include "common/service/control/requests.h"
+#include "common/service/control/target.h"
 #include "common/service/faults/cut_state.h"
 #include "common/service/faults/faults.h"
 
@@ -14,25 +16,27 @@ enum { CALL_MS = 10000, POLL_MS = 20 };
 
 // --- cuts ---
 
-static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, struct error *err) {
+static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, int64_t for_ms, struct error *err) {
   if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s", d->name, d->state);
   bson_t *command = arena_bson(op->arena);
   BSON_APPEND_UTF8(command, "_shardletNetwork", isolated ? "cut" : "join");
+  BSON_APPEND_INT64(command, "forMs", for_ms);
+  late_repairs_await(op, d);
   if (!daemon_call(op, d, command, CALL_MS, NULL, err)) return error_prefix(err, "%s", d->name);
   discovery_note_cut(d, isolated);
   return true;
 }
 
 // An end that does not respond learns of the change from the other end (cut_state.h).
-static bool set_link_end(struct operation *op, struct roster_daemon *d, const struct roster_daemon *peer, bool cut,
-                         int64_t version, struct error *err) {
+static bool set_link_end(struct operation *op, struct roster_daemon *d, const struct roster_daemon *peer,
+                         struct link_state state, struct error *err) {
   struct discovered *found = d->source;
   struct link_end near = {d->id, d->is_router}, far = {peer->id, peer->is_router};
   if (!d->responds) return true;
-  bool ok = daemon_call(op, d, cut_link_command(op->arena, near, far, cut, version), CALL_MS, NULL, err);
+  bool ok = daemon_call(op, d, cut_link_command(op->arena, near, far, state), CALL_MS, NULL, err);
   // A daemon that allows no faults has nothing to repair.
-  if (!ok && (cut || err->code != ERR_CommandNotFound)) return error_prefix(err, "%s", d->name);
-  (void)(cut ? map_puts(found->cut_from, peer->id, found) : map_removes(found->cut_from, peer->id));
+  if (!ok && (state.cut || err->code != ERR_CommandNotFound)) return error_prefix(err, "%s", d->name);
+  (void)(state.cut ? map_puts(found->cut_from, peer->id, found) : map_removes(found->cut_from, peer->id));
   return true;
 }
 
@@ -40,18 +44,30 @@ static int64_t next_link_version(const struct roster_daemon *d) {
   return doc_i64(((const struct discovered *)d->source)->faults, "linkVersion", 0) + 1;
 }
 
-static bool set_link(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut,
+static bool set_link(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut, int64_t for_ms,
                      struct error *err) {
   if (!a->responds && !b->responds)
     return error_set(err, ERR_HostUnreachable, "Neither %s nor %s responds.", a->name, b->name);
   // The clock supersedes the version of an end that does not respond.
-  int64_t now = clock_wall_ms(), next = BSON_MAX(next_link_version(a), next_link_version(b)),
-          version = BSON_MAX(now, next);
+  int64_t now = clock_wall_ms(), next = BSON_MAX(next_link_version(a), next_link_version(b));
+  struct link_state state = {cut, BSON_MAX(now, next), for_ms};
   struct error ignored;
-  if (!set_link_end(op, a, b, cut, version, err)) return false;
-  if (set_link_end(op, b, a, cut, version, err)) return true;
-  if (cut) (void)set_link_end(op, a, b, false, version + 1, &ignored);
+  if (!set_link_end(op, a, b, state, err)) return false;
+  if (set_link_end(op, b, a, state, err)) return true;
+  if (cut) (void)set_link_end(op, a, b, (struct link_state){.version = state.version + 1}, &ignored);
   return false;
+}
+
+static bool has_cut_timer(const struct roster_daemon *d, const char *from) {
+  const struct discovered *found = d->source;
+  bson_t timer;
+  for (struct array_reader r = array_at(found->faults, "timers"); array_next_doc(&r, &timer);)
+    if (!strcmp(doc_str(&timer, "fault", ""), "cut") && !strcmp(doc_str(&timer, "from", ""), from)) return true;
+  return false;
+}
+
+static bool cut_is_timed(const struct roster_daemon *d, const struct roster_daemon *peer) {
+  return peer ? has_cut_timer(d, peer->id) || has_cut_timer(peer, d->id) : has_cut_timer(d, "");
 }
 
 // --- elections ---
@@ -101,15 +117,35 @@ bool daemon_controller_run(struct operation *op, const struct discovery_seeds *s
   struct controller c = {.ctx = seeds->config ? arena_strdup(op->arena, seeds->config) : NULL,
                          .isolate = isolate,
                          .set_link = set_link,
+                         .cut_is_timed = cut_is_timed,
                          .settle = settle,
                          .start_follower = start_follower};
   c.roster = discover_cluster(op, seeds, err);
   return c.roster && run(op, &c, request, reply, err);
 }
 
+// Ends the stalls. Only the user can resume a paused daemon.
+static bool request_continue(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
+                             struct error *err) {
+  const char *what = doc_str(request, "what", NULL);
+  struct daemon_list asked;
+  if (!target_select(c->roster, what, &asked, err)) return false;
+  struct daemon_list ended = stalls_end(op, c, &asked);
+  if (!ended.n) return process_advise(c->roster, "continue", what, err);
+  const char *text = stalls_ended_text(op->arena, &ended);
+  if (daemon_list_silent(op->arena, &asked).n) {
+    (void)process_advise(c->roster, "continue", what, err);
+    text = arena_printf(op->arena, "%s\n%s", text, err->message);
+  }
+  daemon_list_append(op->arena, &ended, "names", reply);
+  return BSON_APPEND_UTF8(reply, "text", text);
+}
+
 bool daemon_controller_command(struct request *r, const struct discovery_seeds *seeds, bson_t *reply,
                                struct error *err) {
   const char *name = r->coll;
+  if (!strcmp(name, "continue") && faults_are_allowed())
+    return daemon_controller_run(r->op, seeds, request_continue, r->body, reply, err);
   if (is_process_command(name)) {
     const struct roster *roster = discover_cluster(r->op, seeds, err);
     return roster && process_advise(roster, name, doc_str(r->body, "what", NULL), err);

@@ -69,11 +69,25 @@ static const bson_t *ask_detail(struct operation *op, const struct roster_daemon
   return probe(op, &copy, command);
 }
 
+static bool forget_peer(void *peers, const void *key, size_t len, void *value) {
+  (void)map_remove(peers, key, len);
+  return true;
+}
+
+// A timer can end a cut between two visits.
+static void read_cuts(struct discovered *found, const bson_t *faults) {
+  const char *peer;
+  map_each(found->cut_from, forget_peer, found->cut_from);
+  for (struct array_reader peers = array_at(faults, "cutFrom"); array_next_str(&peers, &peer);)
+    (void)map_puts(found->cut_from, peer, found);
+}
+
 // Returns the reply of _shardletFaults, or NULL.
 static const bson_t *read_state(struct operation *op, struct roster_daemon *d) {
   const bson_t *faults = probe(op, d, "_shardletFaults");
   const bson_t *hello = faults && !d->is_router ? probe(op, d, "hello") : NULL;
   if (!d->responds) return NULL;
+  read_cuts(d->source, faults);
   d->isolated = doc_bool(faults, "isolated", false);
   if (hello) member_facts_read(&d->member, d->id, (struct member_replies){.own = hello, .faults = faults});
   d->state = d->isolated ? "cut off" : d->is_router ? "router" : d->member.role;
@@ -90,12 +104,9 @@ static void visit_daemon(struct operation *op, size_t i, void *ctx) {
   struct roster_daemon *d = v->daemons->items[i];
   struct discovered *found = d->source;
   const bson_t *faults = read_state(op, d);
-  const char *peer;
   bson_t config;
   if (!faults) return;
   found->faults = doc_copy(v->arena, faults);
-  for (struct array_reader peers = array_at(faults, "cutFrom"); array_next_str(&peers, &peer);)
-    (void)map_puts(found->cut_from, peer, found);
   const bson_t *reply = d->is_router ? NULL : ask_detail(op, d, "replSetGetConfig");
   if (reply && doc_doc(reply, "config", &config)) found->config = doc_copy(v->arena, &config);
 }

@@ -1,14 +1,18 @@
 #include "common/service/control/fault_command.h"
 
+#include <unistd.h>
+
 #include "common/bson/doc.h"
+#include "common/net/server/last_reply.h"
 #include "common/service/control/daemon_controller.h"
+#include "common/service/control/fault_options.h"
 #include "common/service/control/launcher_client.h"
 #include "common/service/control/process_advice.h"
 #include "common/service/control/requests.h"
 #include "common/service/faults/faults.h"
 
 bson_t *fault_command_arguments(const struct request *r) {
-  static const char *const fields[] = {"what", "from", "duration", "step", "wait", "next"};
+  static const char *const fields[] = {"what", "from", "duration", "step", "wait", "next", "for", "jitter", "close"};
   bson_t *request = arena_bson(r->op->arena);
   bson_iter_t it;
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
@@ -20,12 +24,14 @@ bson_t *fault_command_arguments(const struct request *r) {
 static bool forward_to_launcher(struct request *r, bson_t *reply, struct error *err) {
   bson_t *request = fault_command_arguments(r);
   BSON_APPEND_UTF8(request, "do", r->coll);
+  if (r->conn) BSON_APPEND_INT64(request, FORWARDER_FIELD, getpid());
   char *json = bson_as_relaxed_extended_json(request, NULL);
   const bson_t *result = json ? launcher_ask(r->op, json, FAULT_MAX_MS) : NULL;
   bson_free(json);
   if (!result) return op_check(r->op, err) && error_set(err, ERR_OperationFailed, "The launcher does not respond.");
   if (!doc_bool(result, "ok", false)) return error_set(err, ERR_OperationFailed, "%s", doc_str(result, "text", ""));
-  bson_copy_to_excluding_noinit(result, reply, "ok", NULL);
+  if (r->conn) connection_signal_after_reply(r->conn, (int)doc_i64(result, OWN_SIGNAL_FIELD, 0));
+  bson_copy_to_excluding_noinit(result, reply, "ok", OWN_SIGNAL_FIELD, NULL);
   return true;
 }
 
@@ -33,10 +39,14 @@ bool fault_command_run(struct request *r, seed_finder *find_seeds, bson_t *reply
   struct discovery_seeds seeds;
   if (!r->coll || !(fault_request_find(r->coll) || is_process_command(r->coll)))
     return error_set(err, ERR_BadValue,
-                     "%s takes 'kill', 'revive', 'pause', 'continue', 'cut', 'join', 'delay', 'lag', 'hold', "
+                     "%s takes 'kill', 'revive', 'pause', 'continue', 'cut', 'join', 'delay', 'lag', 'stall', 'hold', "
                      "'release', 'step-down' or 'restart'.",
                      r->name);
+  if (!fault_options_check(r->op->arena, r->coll, r->body, err) ||
+      (is_process_command(r->coll) && !fault_options_check_target_only(r->coll, r->body, err)))
+    return false;
   r->waited = true;
+  if (r->conn) connection_postpone_cuts(r->conn);
   if (launcher_there()) return forward_to_launcher(r, reply, err);
   return find_seeds(r, &seeds, err) && daemon_controller_command(r, &seeds, reply, err);
 }

@@ -1,9 +1,11 @@
 #include "common/service/control/late_repair.h"
 
+#include <string.h>
+
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 
-enum { ATTEMPT_MS = 5000 };
+enum { ATTEMPT_MS = 5000, POLL_MS = 5 };
 
 struct late_repair {
   struct arena *arena;
@@ -42,4 +44,23 @@ const char *repair_later(struct operation *op, const struct daemon_list *daemons
   if (!silent.n) return NULL;
   return arena_printf(op->arena, "%s did not respond, and will receive this command after resuming.",
                       daemon_list_text(op->arena, &silent));
+}
+
+struct search {
+  const char *id;
+  bool found;
+};
+
+static bool search_daemon(void *ctx, const void *key, size_t len, void *repair) {
+  struct search *s = ctx;
+  s->found = !strcmp(((struct late_repair *)repair)->daemon.id, s->id);
+  return !s->found;
+}
+
+void late_repairs_await(struct operation *op, const struct roster_daemon *d) {
+  for (int waited_ms = 0; pending && waited_ms < ATTEMPT_MS; waited_ms += POLL_MS) {
+    struct search s = {d->id};
+    map_each(pending, search_daemon, &s);
+    if (!s.found || !op_sleep(op, POLL_MS, NULL)) return;
+  }
 }

@@ -1,4 +1,5 @@
 // The handlers of the fault commands (controller.h). Every function that takes an operation may yield.
+// A request must have passed fault_options_check().
 #ifndef SHARDLET_CONTROL_REQUESTS_H
 #define SHARDLET_CONTROL_REQUESTS_H
 
@@ -7,7 +8,8 @@
 // Returns the handler of a command such as "step-down", or NULL.
 fault_request *fault_request_find(const char *name);
 
-fault_request request_cut, request_join, request_delay, request_lag, request_hold, request_release, request_step_down;
+fault_request request_cut, request_join, request_delay, request_lag, request_hold, request_release, request_step_down,
+    request_stall;
 
 // Makes a primary hand over to a secondary, and waits for the successor.
 bool step_down_primary(struct operation *op, const struct controller *c, const struct roster_daemon *primary,
@@ -15,13 +17,10 @@ bool step_down_primary(struct operation *op, const struct controller *c, const s
 // Returns true if the set has a secondary.
 bool step_down_has_successor(const struct roster *r, const char *set);
 
-struct slowdown_result {
-  struct daemon_list done; // the daemons that have accepted the command
-  const char *later;       // see repair_later()
-};
-// Sends {<command>: ms} to the daemons. Fails if it reaches none, or if one that serves clients allows no faults.
-bool slowdown_send(struct operation *op, const struct daemon_list *to, const char *command, int64_t ms,
-                   struct slowdown_result *out, struct error *err);
+// Ends the stalls of the daemons, and returns those that had one. It uses only the controller's hook `announce`.
+struct daemon_list stalls_end(struct operation *op, const struct controller *c, const struct daemon_list *daemons);
+// Describes a result of stalls_end() that is not empty.
+const char *stalls_ended_text(struct arena *a, const struct daemon_list *ended);
 
 // Waits until an operation reaches the hold, ends the hold on the other members, and announces the event.
 void cluster_hold_follow(struct operation *op, const struct controller *c);

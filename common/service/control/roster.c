@@ -18,6 +18,12 @@ struct daemon_list daemon_list_silent(struct arena *a, const struct daemon_list 
   return silent;
 }
 
+bool daemon_list_has(const struct daemon_list *list, const struct roster_daemon *d) {
+  for (size_t i = 0; i < list->n; i++)
+    if (list->items[i] == d) return true;
+  return false;
+}
+
 const char *daemon_list_text(struct arena *a, const struct daemon_list *list) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   for (size_t i = 0; i < list->n; i++) buf_printf(&text, "%s%s", i ? ", " : "", list->items[i]->name);

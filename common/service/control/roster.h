@@ -41,6 +41,7 @@ struct roster {
 
 void daemon_list_add(struct arena *a, struct daemon_list *list, struct roster_daemon *d);
 struct daemon_list daemon_list_silent(struct arena *a, const struct daemon_list *list);
+bool daemon_list_has(const struct daemon_list *list, const struct roster_daemon *d);
 // Returns the names, separated by commas.
 const char *daemon_list_text(struct arena *a, const struct daemon_list *list);
 // Appends the names as an array.

@@ -7,14 +7,17 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/cluster_id.h"
+#include "common/service/faults/client_cut_state.h"
 #include "common/service/faults/cut_state.h"
 #include "common/service/faults/daemon_names.h"
+#include "common/service/faults/fault_timers.h"
 #include "common/service/faults/holds.h"
+#include "common/service/faults/write_stall.h"
 #include "common/service/profiling/client.h"
 
 enum { STALL_MAX_MS = 5000 };
 
-static int64_t delay_ms, lag_ms;
+static int64_t delay_ms, jitter_ms, lag_ms;
 static struct event delay_changed;
 
 bool faults_are_allowed(void) {
@@ -35,10 +38,22 @@ bool faults_read_millis(const struct request *r, const char *field, int64_t *ms,
   return true;
 }
 
+static bool read_optional_millis(const struct request *r, const char *field, int64_t *ms, struct error *err) {
+  *ms = 0;
+  return !doc_has(r->body, field) || faults_read_millis(r, field, ms, err);
+}
+
+// Checks that faults are allowed, and reads the time after which the fault ends.
+static bool begin_fault(const struct request *r, int64_t *for_ms, struct error *err) {
+  return faults_check_allowed(r, err) && read_optional_millis(r, "forMs", for_ms, err);
+}
+
 // --- delayed replies ---
 
 void faults_set_delay(int64_t ms) {
   delay_ms = ms;
+  jitter_ms = 0;
+  fault_timer_cancel((struct fault_key){"delay"});
   event_signal(&delay_changed);
 }
 
@@ -56,16 +71,25 @@ void faults_delay_reply(const struct request *r) {
   struct operation *op = r->op;
   int64_t since = clock_mono_ms(), deadline = op->deadline_ms, left;
   bool timed_out = false;
+  double deviation = jitter_ms ? (double)random_u64() / 0x1p63 - 1 : 0; // uniform from -1 to 1
   op->deadline_ms = OPERATION_NO_DEADLINE; // the command has finished, so its maxTimeMS no longer applies
-  while ((left = since + delay_ms - clock_mono_ms()) > 0)
+  while ((left = since + delay_ms + (int64_t)(deviation * (double)jitter_ms) - clock_mono_ms()) > 0)
     if (!event_wait_for(op, &delay_changed, left, &timed_out, NULL) && op->killed) break;
   op->deadline_ms = deadline;
 }
 
+static void end_delay(struct operation *op, struct fault_key key) {
+  faults_set_delay(0);
+}
+
 static bool delay_command(struct request *r, bson_t *reply, struct error *err) {
-  int64_t ms = 0;
-  if (!faults_check_allowed(r, err) || !faults_read_millis(r, r->name, &ms, err)) return false;
+  int64_t ms = 0, jitter, for_ms;
+  if (!begin_fault(r, &for_ms, err) || !faults_read_millis(r, r->name, &ms, err) ||
+      !read_optional_millis(r, "jitterMs", &jitter, err))
+    return false;
   faults_set_delay(ms);
+  jitter_ms = jitter;
+  fault_timer_set(r->op->loop, (struct fault_key){"delay"}, for_ms, end_delay);
   return true;
 }
 
@@ -79,11 +103,32 @@ bool faults_lag_defers(int64_t wall_ms) {
   return fail_point_fires(FAIL_stopReplProducer) || (lag_ms && clock_wall_ms() < wall_ms + lag_ms);
 }
 
+static void end_lag(struct operation *op, struct fault_key key) {
+  lag_ms = 0;
+}
+
 static bool lag_command(struct request *r, bson_t *reply, struct error *err) {
-  return faults_check_allowed(r, err) && faults_read_millis(r, r->name, &lag_ms, err);
+  int64_t for_ms;
+  if (!begin_fault(r, &for_ms, err) || !faults_read_millis(r, r->name, &lag_ms, err)) return false;
+  fault_timer_set(r->op->loop, (struct fault_key){"lag"}, for_ms, end_lag);
+  return true;
 }
 
 // --- stalls and crashes ---
+
+static void end_write_stall(struct operation *op, struct fault_key key) {
+  write_stall_set(false);
+}
+
+static bool stall_writes_command(struct request *r, bson_t *reply, struct error *err) {
+  bool stalls = bson_iter_as_bool(&r->first);
+  int64_t for_ms;
+  if (!begin_fault(r, &for_ms, err)) return false;
+  BSON_APPEND_BOOL(reply, "changed", stalls || write_stall_is_set());
+  write_stall_set(stalls);
+  fault_timer_set(r->op->loop, (struct fault_key){"stall"}, for_ms, end_write_stall);
+  return true;
+}
 
 // Blocks the event loop, as SIGSTOP or a long pause of the machine does. The process always resumes by itself.
 static bool stall_command(struct request *r, bson_t *reply, struct error *err) {
@@ -110,21 +155,29 @@ static bool hold_command(struct request *r, bson_t *reply, struct error *err) {
 
 // --- cuts ---
 
-static bool check_keeps_own_cuts(const struct request *r, struct error *err) {
-  if (!getenv("SHARDLET_CONTROL")) return faults_check_allowed(r, err);
+static bool begin_own_cut(const struct request *r, int64_t *for_ms, struct error *err) {
+  if (!begin_fault(r, for_ms, err)) return false;
+  if (!getenv("SHARDLET_CONTROL")) return true;
   return error_set(err, ERR_IllegalOperation,
                    "A launcher keeps the cuts of this daemon. Use one of its routers, or omit --uri.");
 }
 
 static bool network_command(struct request *r, bson_t *reply, struct error *err) {
-  if (!check_keeps_own_cuts(r, err)) return false;
+  int64_t for_ms;
+  if (!begin_own_cut(r, &for_ms, err)) return false;
   if (!r->coll || (strcmp(r->coll, "cut") != 0 && strcmp(r->coll, "join") != 0))
     return error_set(err, ERR_BadValue, "%s takes the string 'cut' or 'join'", r->name);
-  return cut_isolate(r->op, !strcmp(r->coll, "cut"), err);
+  return cut_isolate(r->op, !strcmp(r->coll, "cut"), for_ms, err);
 }
 
 static bool link_command(struct request *r, bson_t *reply, struct error *err) {
-  return check_keeps_own_cuts(r, err) && cut_run_link(r, reply, err);
+  int64_t for_ms;
+  return begin_own_cut(r, &for_ms, err) && cut_run_link(r, reply, err);
+}
+
+static bool cut_clients_command(struct request *r, bson_t *reply, struct error *err) {
+  int64_t for_ms;
+  return begin_fault(r, &for_ms, err) && client_cut_run(r, for_ms, reply, err);
 }
 
 // --- the state ---
@@ -133,7 +186,11 @@ static bool state_command(struct request *r, bson_t *reply, struct error *err) {
   bson_t *hold = arena_bson(r->op->arena);
   hold_append_state(r->op->loop, hold);
   BCON_APPEND(reply, "delayMs", BCON_INT64(delay_ms), "lagMs", BCON_INT64(lag_ms), "hold", BCON_DOCUMENT(hold));
+  if (jitter_ms) BSON_APPEND_INT64(reply, "jitterMs", jitter_ms);
   cut_append_state(r->op, reply);
+  client_cut_append_state(r->op->arena, reply);
+  write_blocks_append_state(reply);
+  fault_timers_append(r->op->arena, NULL, NULL, reply);
   cluster_id_append(reply);
   BCON_APPEND(reply, "pid", BCON_INT64(getpid()), "hostname", BCON_UTF8(own_hostname(r->op->arena)));
   return true;
@@ -146,6 +203,10 @@ const struct command fault_commands[] = {
      "Takes this process off the network, or puts it back."},
     {"_shardletLink", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, link_command,
      "Cuts or repairs the link to another daemon."},
+    {"_shardletCutClients", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, cut_clients_command,
+     "Cuts applications off this process, or reconnects them."},
+    {"_shardletStallWrites", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, stall_writes_command,
+     "Makes this member complete no write while it is primary, or ends that fault."},
     {"_shardletDelay", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, delay_command,
      "Delays the replies of this process."},
     {"_shardletLag", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, lag_command,

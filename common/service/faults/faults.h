@@ -1,5 +1,6 @@
 // Faults that a daemon injects into itself on request: delayed replies, replication lag, stalls, crashes, holds (holds.h)
-// and cuts (cut_state.h). The state belongs to the process and ends with it.
+// and cuts (cut_state.h, client_cut_state.h). The state belongs to the process and ends with it. If the command for a
+// delay, a lag, a write stall or a cut has `forMs`, the fault ends after that time.
 //
 // Other daemons and the launcher request them with the internal commands in `fault_commands`. {_shardletFaults: 1} reports
 // the state, even if faults are turned off:
@@ -10,6 +11,12 @@
 //   cutFrom          the ids of the daemons from which it is cut; a launcher keeps this list itself
 //   linkVersion      the highest version among its links
 //   pid, hostname
+//
+// The fields of write_blocks_append_state() and the following ones are omitted unless they are set:
+//
+//   jitterMs         the largest deviation from delayMs
+//   clientCuts       [{app, close}], without `app` for the cut of all clients
+//   timers           see fault_timers.h
 #ifndef SHARDLET_SERVICE_FAULTS_H
 #define SHARDLET_SERVICE_FAULTS_H
 
@@ -29,7 +36,7 @@ bool faults_check_allowed(const struct request *r, struct error *err);
 // Reads a whole number of milliseconds from 0 to FAULT_MAX_MS. Fails with BadValue.
 bool faults_read_millis(const struct request *r, const char *field, int64_t *ms, struct error *err);
 
-// Delays the replies of this process by `ms`. 0 ends the delay, also for the replies that are waiting.
+// Delays the replies of this process by `ms`, without jitter or timer. 0 also ends the delay of waiting replies.
 void faults_set_delay(int64_t ms);
 // Waits for the delay before the reply to a request is sent. Does not yield if no delay is set.
 void faults_delay_reply(const struct request *r);

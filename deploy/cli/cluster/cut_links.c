@@ -16,6 +16,7 @@ bool member_has_cuts(const struct member *m) {
 
 void members_set_cut(const struct member *a, const struct member *b, bool cut) {
   struct fleet *f = a->set->fleet;
+  if (members_are_cut(a, b) == cut) return;
   link_row_set(&f->links[a - f->members], (uint16_t)b->port, cut);
   link_row_set(&f->links[b - f->members], (uint16_t)a->port, cut);
   f->n_cut_links = cut ? f->n_cut_links + 1 : f->n_cut_links - 1;

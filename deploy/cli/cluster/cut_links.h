@@ -7,7 +7,7 @@
 bool members_are_cut(const struct member *a, const struct member *b);
 // Returns whether any link of the daemon is cut.
 bool member_has_cuts(const struct member *m);
-// Cuts or repairs the link in both directions. The link must be in the other state.
+// Cuts or repairs the link in both directions.
 void members_set_cut(const struct member *a, const struct member *b, bool cut);
 
 #endif

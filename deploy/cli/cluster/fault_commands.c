@@ -6,6 +6,7 @@
 
 #include "common/bson/doc_array.h"
 #include "common/service/control/duration.h"
+#include "common/service/control/fault_options.h"
 #include "common/service/faults/holds.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/direct.h"
@@ -16,18 +17,24 @@
 enum { DRAIN_POLL_US = 200000 };
 
 static bson_t *request_for(const char *name, const struct command_line *line) {
+  static const char *const texts[] = {"from", "for", "jitter"};
   bson_t *request = arena_bson(line->arena);
   BSON_APPEND_UTF8(request, "do", name);
   if (line->n_words) BSON_APPEND_UTF8(request, "what", line->words[0]);
+  for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+    if (options_has(line->options, texts[i]))
+      BSON_APPEND_UTF8(request, texts[i], options_string(line->options, texts[i], ""));
+  if (options_has(line->options, "close")) BSON_APPEND_BOOL(request, "close", true);
   return request;
 }
 
 // Sends the request to the cluster's controller (common/service/control/controller.h), and returns the exit code.
 static int send_and_print(const struct command_line *line, const bson_t *request) {
-  if (!locate_bypasses_launcher(line)) return launcher_request_print(line, request);
   struct arena *a = line->arena;
   struct error err;
   struct uri uri;
+  if (!fault_options_check(a, doc_str(request, "do", ""), request, &err)) return print_error(&err);
+  if (!locate_bypasses_launcher(line)) return launcher_request_print(line, request);
   bson_t *command = arena_bson(a), *result = arena_bson(a);
   if (!locate_controllers(line, &uri, &err)) return print_error(&err);
   BSON_APPEND_UTF8(command, "shardletFault", doc_str(request, "do", ""));
@@ -56,7 +63,6 @@ static void warn_before_restart(const struct command_line *line) {
 int command_on_target(const char *name, struct command_line *line) {
   if (!strcmp(name, "restart") && !locate_bypasses_launcher(line)) warn_before_restart(line);
   bson_t *request = request_for(name, line);
-  if (options_has(line->options, "from")) BSON_APPEND_UTF8(request, "from", options_string(line->options, "from", ""));
   // After a fault, the user wants to know the new primary. After a restart, there is no reason to wait.
   BSON_APPEND_BOOL(request, "wait", strcmp(name, "revive") != 0);
   return send_and_print(line, request);

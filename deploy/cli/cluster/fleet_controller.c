@@ -1,26 +1,59 @@
 #include "deploy/cli/cluster/fleet_controller.h"
 
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/net/server/cut.h"
 #include "common/service/control/requests.h"
+#include "common/service/faults/fault_timers.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/leaders.h"
 
-static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, struct error *err) {
+static void end_isolation(struct operation *op, struct fault_key key) {
+  struct member *m = key.owner;
+  INVARIANT(m->pid); // the exit of the process cancels the timer
+  (void)kill(m->pid, JOIN_SIGNAL);
+  m->cut = false;
+  event_say(m->set->fleet, "joined", m, "%s is on the network again", m->name);
+  set_unsettle(m->set->fleet, m->set, clock_mono_us());
+}
+
+static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, int64_t for_ms, struct error *err) {
   struct member *m = d->source;
   if (!m->pid || kill(m->pid, isolated ? CUT_SIGNAL : JOIN_SIGNAL) != 0)
     return error_set(err, ERR_HostUnreachable, "%s is not running", m->name);
   m->cut = isolated;
+  fault_timer_set(op->loop, (struct fault_key){"cut", .owner = m}, for_ms, end_isolation);
   return true;
 }
 
-static bool set_link(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut,
+static void end_link_cut(struct operation *op, struct fault_key key) {
+  const struct member *m = key.owner;
+  struct fleet *f = m->set->fleet;
+  struct member *peer = f->members;
+  while (strcmp(peer->name, key.from) != 0) peer++;
+  fault_timer_cancel((struct fault_key){"cut", m->name, peer});
+  members_set_cut(m, peer, false);
+  event_say(f, "reconnected", m, "%s can reach %s again", m->name, peer->name);
+  if (m->set == peer->set) set_unsettle(f, m->set, clock_mono_us());
+}
+
+// Both ends get a timer, so that the status of each shows it.
+static bool set_link(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut, int64_t for_ms,
                      struct error *err) {
   const struct member *m = a->source;
   if (!m->set->fleet->links)
     return error_set(err, ERR_OperationFailed, "Cutting single links requires memfd_create(), which failed.");
   members_set_cut(m, b->source, cut);
+  fault_timer_set(op->loop, (struct fault_key){"cut", b->name, a->source}, for_ms, end_link_cut);
+  fault_timer_set(op->loop, (struct fault_key){"cut", a->name, b->source}, for_ms, end_link_cut);
   return true;
+}
+
+static bool cut_is_timed(const struct roster_daemon *d, const struct roster_daemon *peer) {
+  return fault_timer_remaining((struct fault_key){"cut", peer ? peer->name : NULL, d->source}) != 0;
 }
 
 static void settle(struct operation *op, const struct controller *c, const struct roster_daemon *d, int64_t since_us,
@@ -46,11 +79,16 @@ static struct operation *start_follower(struct loop *l, const struct controller 
 }
 
 struct controller fleet_controller(struct operation *op, struct fleet *f) {
-  return (struct controller){.roster = fleet_look(op, f, NULL),
+  return fleet_controller_of(f, fleet_look(op, f, NULL));
+}
+
+struct controller fleet_controller_of(struct fleet *f, struct roster *roster) {
+  return (struct controller){.roster = roster,
                              .ctx = f,
                              .keeps_cuts = true,
                              .isolate = isolate,
                              .set_link = set_link,
+                             .cut_is_timed = cut_is_timed,
                              .settle = settle,
                              .announce = announce,
                              .start_follower = start_follower};

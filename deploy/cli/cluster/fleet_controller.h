@@ -8,5 +8,7 @@
 
 // Returns a controller with the current states of all daemons, in op's arena. May yield.
 struct controller fleet_controller(struct operation *op, struct fleet *f);
+// Returns a controller with a given roster of the fleet. Does not yield.
+struct controller fleet_controller_of(struct fleet *f, struct roster *roster);
 
 #endif

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/net/remote/links.h"
+#include "common/service/faults/fault_timers.h"
 #include "deploy/cli/cluster/daemon_command.h"
 #include "deploy/cli/cluster/diagnostics.h"
 #include "deploy/cli/cluster/fleet.h"
@@ -62,6 +63,7 @@ bool member_start(struct fleet *f, struct member *m, struct error *err) {
   m->pid = pid;
   m->cut = m->kill_requested = false;
   m->stop_signal = 0;
+  fault_timer_cancel((struct fault_key){"kill", .owner = m});
   return true;
 }
 
@@ -72,6 +74,9 @@ void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *
     int how;
     if (!m->pid || waitpid(m->pid, &how, WNOHANG) != m->pid) continue;
     m->how = how;
+    // These faults end with the process.
+    fault_timer_cancel((struct fault_key){"pause", .owner = m});
+    fault_timer_cancel((struct fault_key){"cut", .owner = m});
     on_end(f, m);
     m->pid = 0;
   }

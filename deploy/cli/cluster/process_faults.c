@@ -1,0 +1,256 @@
+#include "deploy/cli/cluster/process_faults.h"
+
+#include <signal.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/base/invariant.h"
+#include "common/bson/doc.h"
+#include "common/service/control/fault_options.h"
+#include "common/service/control/launcher_client.h"
+#include "common/service/control/requests.h"
+#include "common/service/faults/fault_timers.h"
+#include "deploy/cli/cluster/events.h"
+#include "deploy/cli/cluster/fleet_controller.h"
+#include "deploy/cli/cluster/leaders.h"
+#include "deploy/cli/cluster/maintenance.h"
+#include "deploy/cli/cluster/restart.h"
+#include "deploy/cli/cluster/targets.h"
+
+enum { SIGNAL_MS = 10000, FORWARDER_MS = 5000 };
+
+// --- signals ---
+
+static size_t pending_signals; // they were sent or promised, and have not taken effect yet
+
+void process_faults_await(struct operation *op) {
+  while (pending_signals && op_sleep(op, 1, NULL)) continue;
+}
+
+// Waits until the process has exited, or until it has stopped if the signal is SIGSTOP. Returns false after `ms`.
+static bool await_effect(struct operation *op, const struct member *m, int signal, int64_t ms) {
+  const pid_t pid = m->pid;
+  int64_t until_ms = loop_now_ms(op->loop) + ms;
+  while (pid && m->pid == pid && !(signal == SIGSTOP && member_paused(m)))
+    if (loop_now_ms(op->loop) > until_ms || !op_sleep(op, 1, NULL)) return false;
+  return true;
+}
+
+static bool send_signal(const struct member *m, int signal, struct error *err) {
+  return (m->pid && kill(m->pid, signal) == 0) ||
+         error_set(err, ERR_OperationFailed, "Cannot send a signal to %s", m->name);
+}
+
+// The launcher's on_end() does the same after a kill.
+static void report_pause(struct member *m, int64_t begun_us) {
+  event_say(m->set->fleet, "paused", m, "%s is paused. Its connections stay open, but it does not respond", m->name);
+  set_unsettle(m->set->fleet, m->set, begun_us);
+}
+
+// Kills or pauses a daemon. The daemon first gets `grace_ms` to do that itself.
+static bool halt(struct operation *op, struct member *m, int signal, int64_t grace_ms, struct error *err) {
+  int64_t begun_us = clock_mono_us();
+  pending_signals++;
+  bool ok = grace_ms && await_effect(op, m, signal, grace_ms);
+  if (!ok && send_signal(m, signal, err))
+    ok = await_effect(op, m, signal, SIGNAL_MS) || error_set(err, ERR_OperationFailed, "%s did not stop", m->name);
+  pending_signals--;
+  if (ok && signal == SIGSTOP && m->pid) report_pause(m, begun_us);
+  return ok;
+}
+
+// The forwarder sends no signal if its command was interrupted.
+static void halt_forwarder(struct operation *op, void *member) {
+  struct member *m = member;
+  struct error ignored;
+  (void)halt(op, m, m->kill_requested ? SIGKILL : SIGSTOP, FORWARDER_MS, &ignored);
+  pending_signals--;
+}
+
+// --- repairs ---
+
+static bool resume(struct member *m, struct error *err) {
+  if (!send_signal(m, SIGCONT, err)) return false;
+  fault_timer_cancel((struct fault_key){"pause", .owner = m});
+  event_say(m->set->fleet, "continued", m, "%s has resumed", m->name);
+  set_unsettle(m->set->fleet, m->set, clock_mono_us());
+  return true;
+}
+
+static bool revive(struct operation *op, struct member *m, struct error *err) {
+  int64_t begun_us = clock_mono_us();
+  if (!member_revive(op, m->set->fleet, m, err)) return false;
+  set_unsettle(m->set->fleet, m->set, begun_us);
+  return true;
+}
+
+static void end_halt(struct operation *op, struct fault_key key) {
+  struct member *m = key.owner;
+  struct error ignored; // a failed start is reported as an event
+  process_faults_await(op);
+  if (m->set->fleet->stopping) return;
+  if (!strcmp(key.fault, "pause") && member_paused(m)) (void)resume(m, &ignored);
+  if (!strcmp(key.fault, "kill") && !m->pid) (void)revive(op, m, &ignored);
+}
+
+// --- requests ---
+
+// The work of one request.
+struct action {
+  struct fleet *fleet;
+  const bson_t *request;
+  const char *what;
+  struct targets asked, done;
+  struct member *forwarder; // NULL unless one of `asked` has forwarded the request
+  bson_t *reply;
+};
+
+static bool contains(const struct targets *t, const struct member *m) {
+  for (size_t i = 0; i < t->n; i++)
+    if (t->members[i] == m) return true;
+  return false;
+}
+
+static const char *describe_done(struct arena *a, const struct action *x, const char *one, const char *several) {
+  return arena_printf(a, "%s %s", targets_text(a, &x->done), x->done.n == 1 ? one : several);
+}
+
+static bool check_any_done(struct arena *a, const struct action *x, const char *otherwise, struct error *err) {
+  return x->done.n || !x->what || error_set(err, ERR_BadValue, "%s %s", targets_text(a, &x->asked), otherwise);
+}
+
+// Waits for the elections if the request asks for that, and appends the reply.
+static bool finish(struct operation *op, const struct action *x, const char *text) {
+  bool waits = x->done.n && doc_bool(x->request, "wait", false) && !doc_has(x->reply, OWN_SIGNAL_FIELD);
+  for (size_t i = 0; waits && i < x->done.n; i++) set_settled(op, x->done.members[i]->set);
+  targets_append_outcome(op->arena, &x->done, text, waits ? x->done.members[x->done.n - 1]->set : NULL, x->reply);
+  return true;
+}
+
+// Fails if a client would lose the last daemon to which it could send the repair.
+static bool check_repairable(const struct action *x, struct error *err) {
+  struct fleet *f = x->fleet;
+  if (!doc_has(x->request, FORWARDER_FIELD) || x->asked.members[0]->set != f->entry) return true;
+  for (struct member *m = NULL; (m = fleet_next(f, m, f->entry));)
+    if (member_reachable(m) && !contains(&x->asked, m)) return true;
+  return error_set(err, ERR_BadValue,
+                   "No %s would be left to receive the repair. Give the fault a time with the option 'for'.",
+                   f->routers ? "router" : "member");
+}
+
+static bool run_halt(struct operation *op, struct action *x, const char *fault, int signal, struct error *err) {
+  struct arena *a = op->arena;
+  int64_t for_ms = fault_option_ms(a, x->request, "for");
+  bool kills = signal == SIGKILL;
+  if (!x->what) return error_set(err, ERR_BadValue, "The target to %s is missing. An example is sh1-primary.", fault);
+  if (!for_ms && !check_repairable(x, err)) return false;
+  for (size_t i = 0; i < x->asked.n; i++) {
+    struct member *m = x->asked.members[i];
+    struct fault_key key = {fault, .owner = m};
+    bool changes_timer = kills && m->kill_requested && (for_ms || fault_timer_remaining(key));
+    if (!m->pid && !changes_timer) continue;
+    m->kill_requested |= kills;
+    fault_timer_set(op->loop, key, for_ms, end_halt);
+    if (m->pid && m != x->forwarder && !halt(op, m, signal, 0, err)) return false;
+    x->done.members[x->done.n++] = m;
+    if (m != x->forwarder) continue;
+    BSON_APPEND_INT32(x->reply, OWN_SIGNAL_FIELD, signal);
+    pending_signals++;
+    (void)operation_start(op->loop, "halt", halt_forwarder, m);
+  }
+  const char *text =
+      kills ? describe_done(a, x, "was killed", "were killed") : describe_done(a, x, "is paused", "are paused");
+  return check_any_done(a, x, "is not running", err) &&
+         finish(op, x, arena_printf(a, "%s%s", text, fault_time_phrase(a, for_ms)));
+}
+
+// Returns a description, or NULL if no target was stalled.
+static const char *end_stalls(struct operation *op, struct action *x) {
+  struct controller c = fleet_controller_of(x->fleet, fleet_roster(op->arena, x->fleet, NULL));
+  struct daemon_list asked = {0};
+  for (size_t i = 0; i < c.roster->all.n; i++)
+    if (contains(&x->asked, c.roster->all.items[i]->source)) daemon_list_add(op->arena, &asked, c.roster->all.items[i]);
+  struct daemon_list ended = stalls_end(op, &c, &asked);
+  for (size_t i = 0; i < ended.n; i++) {
+    struct member *m = ended.items[i]->source;
+    if (contains(&x->done, m)) continue;
+    x->done.members[x->done.n++] = m;
+    set_unsettle(x->fleet, m->set, clock_mono_us()); // so that the reply names the current primary
+  }
+  return ended.n ? stalls_ended_text(op->arena, &ended) : NULL;
+}
+
+static bool run_continue(struct operation *op, struct action *x, struct error *err) {
+  struct arena *a = op->arena;
+  for (size_t i = 0; i < x->asked.n; i++) {
+    struct member *m = x->asked.members[i];
+    if (!member_paused(m)) continue;
+    if (!resume(m, err)) return false;
+    x->done.members[x->done.n++] = m;
+  }
+  const char *text = x->done.n ? describe_done(a, x, "has resumed", "have resumed") : NULL;
+  const char *stalls = end_stalls(op, x);
+  if (stalls) text = text ? arena_printf(a, "%s\n%s", stalls, text) : stalls;
+  return check_any_done(a, x, "is not paused or stalled", err) &&
+         finish(op, x, text ? text : "There was nothing to do.");
+}
+
+static bool run_revive(struct operation *op, struct action *x, struct error *err) {
+  const char *text = "";
+  for (size_t i = 0; i < x->asked.n; i++) {
+    struct member *m = x->asked.members[i];
+    if (m->pid || (!x->what && m->set->removed)) continue;
+    // Waiting routers start by themselves, so they must not fail a command that has revived their config servers.
+    if (!x->what && x->done.n && x->fleet->routers_wait && is_router(m)) continue;
+    if (!revive(op, m, err)) return false;
+    text = arena_printf(op->arena, "%s%s%s runs again (pid %ld)", text, *text ? "\n" : "", m->name, (long)m->pid);
+    x->done.members[x->done.n++] = m;
+  }
+  return check_any_done(op->arena, x, "is already running", err) &&
+         finish(op, x, *text ? text : "All daemons are running.");
+}
+
+struct detached_restart {
+  struct member *forwarder;
+  bson_t *request;
+};
+
+static void restart_detached(struct operation *op, void *arg) {
+  struct detached_restart *d = arg;
+  struct fleet *f = d->forwarder->set->fleet;
+  struct error err;
+  if (!maintenance_restart(op, f, d->request, arena_bson(op->arena), &err) && !f->stopping)
+    event_say(f, "restart failed", d->forwarder, "%s", err.message);
+  bson_destroy(d->request);
+  bson_free(d);
+}
+
+// The forwarder must reply before it stops, so its restart continues in the background.
+static bool run_restart(struct operation *op, struct action *x, struct error *err) {
+  struct fleet *f = x->fleet;
+  if (x->forwarder && f->up && !f->restarting && !maintenance_check_restart(op, f, x->request, x->reply, err))
+    return false;
+  // That function also rejects a restart that comes too early.
+  if (!x->forwarder || !f->up || f->restarting) return maintenance_restart(op, f, x->request, x->reply, err);
+  struct detached_restart *d = bson_malloc(sizeof *d);
+  *d = (struct detached_restart){x->forwarder, bson_copy(x->request)};
+  (void)operation_start(op->loop, "restart", restart_detached, d);
+  const char *text = arena_printf(op->arena, "The restart of %s has begun.", targets_text(op->arena, &x->asked));
+  targets_append_outcome(op->arena, &x->asked, text, NULL, x->reply);
+  return true;
+}
+
+bool process_fault_run(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply, struct error *err) {
+  const char *name = doc_str(request, "do", "");
+  struct action x = {.fleet = f, .request = request, .what = doc_str(request, "what", NULL), .reply = reply};
+  if (!targets_find(op, f, x.what, &x.asked, err)) return false;
+  x.done.members = arena_alloc(op->arena, x.asked.n * sizeof *x.done.members);
+  for (size_t i = 0; i < x.asked.n; i++)
+    if (x.asked.members[i]->pid == doc_i64(request, FORWARDER_FIELD, -1)) x.forwarder = x.asked.members[i];
+  if (!strcmp(name, "kill")) return run_halt(op, &x, "kill", SIGKILL, err);
+  if (!strcmp(name, "pause")) return run_halt(op, &x, "pause", SIGSTOP, err);
+  if (!strcmp(name, "continue")) return run_continue(op, &x, err);
+  if (!strcmp(name, "revive")) return run_revive(op, &x, err);
+  INVARIANT(!strcmp(name, "restart"));
+  return run_restart(op, &x, err);
+}
