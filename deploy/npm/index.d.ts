@@ -98,14 +98,35 @@ export interface Member {
   cutFrom?: string[];
   /** The injected delay of its replies. It is missing if there is none. */
   delayMs?: number;
+  /** The largest deviation from `delayMs`. It is missing if there is none. */
+  jitterMs?: number;
+  /** The applications that are cut off. An entry without `app` applies to all clients. */
+  clientCuts?: { app?: string; close: boolean }[];
+  /** True if `stall()` blocks its writes. */
+  stalled?: boolean;
+  /** The faults that will end by themselves. `endsAtMs` is in milliseconds since 1970. */
+  timers?: { fault: 'kill' | 'pause' | 'cut' | 'delay' | 'lag' | 'stall'; from?: string; endsAtMs: number }[];
   /** The injected replication lag. It is missing if there is none. */
   lagMs?: number;
   /** True if the daemon has died without being told to, and has not been revived. */
   failed?: boolean;
 }
 
-/** Limits `cut()` or `join()` to the links between its target and a second target. Clients are not affected. */
+/** Limits `cut()` or `join()` to the links between its target and a second target, which can also be "clients" or "app:NAME". */
 export type LinkOptions = { from?: string } | string;
+
+export interface FaultOptions {
+  /** Ends the fault after this time, in milliseconds or as a text such as "10s". The method does not wait for that. */
+  for?: number | string;
+}
+
+/** `close` closes the connections of "clients" or "app:NAME". By default they fall silent. */
+export type CutOptions = (FaultOptions & { from?: string; close?: boolean }) | string;
+
+export interface DelayOptions extends FaultOptions {
+  /** Varies the delay of each reply at random, by up to this time in either direction. */
+  jitter?: number | string;
+}
 
 export interface Outcome {
   /** A description for people. Its wording may change. */
@@ -167,7 +188,7 @@ export interface ClusterEvent {
   /** "ended" means that a daemon exited, and "leads" means that a member became primary. */
   event: 'killed' | 'ended' | 'paused' | 'continued' | 'cut' | 'joined' | 'revived' | 'leads' | 'no primary'
     | 'delay' | 'lag' | 'held' | 'released' | 'adding' | 'added' | 'draining' | 'removed'
-    | 'partitioned' | 'reconnected' | 'stepped down' | 'stopping' | 'stopped';
+    | 'partitioned' | 'reconnected' | 'stepped down' | 'stopping' | 'stopped' | 'stalled' | 'restart failed';
   /** The name of the daemon. */
   name: string;
   set: string;
@@ -265,15 +286,17 @@ export class Cluster extends EventEmitter {
   status(): Promise<Member[]>;
 
   /** Kills a daemon with SIGKILL, as in a crash. */
-  kill(target: string): Promise<Outcome>;
+  kill(target: string, options?: FaultOptions): Promise<Outcome>;
   /** Restarts the target, or all daemons that have exited. */
   revive(target?: string): Promise<Outcome>;
   /** Freezes a daemon. Its connections stay open, but it does not respond. */
-  pause(target: string): Promise<Outcome>;
-  /** Resumes the target, or all paused daemons. */
+  pause(target: string, options?: FaultOptions): Promise<Outcome>;
+  /** Makes a primary complete no write. It still answers heartbeats and reads, so no election follows. */
+  stall(target: string, options?: FaultOptions): Promise<Outcome>;
+  /** Resumes the target, or all paused and stalled daemons. */
   continue(target?: string): Promise<Outcome>;
-  /** Disconnects a daemon from the network, or only from the daemons that `from` names. */
-  cut(target: string, options?: LinkOptions): Promise<Outcome>;
+  /** Disconnects a daemon from the network, or only from the daemons or clients that `from` names. */
+  cut(target: string, options?: CutOptions): Promise<Outcome>;
   /** Reconnects the target, or all disconnected daemons. */
   join(target?: string, options?: LinkOptions): Promise<Outcome>;
   /** Makes the primary of a replica set hand over to a secondary. */
@@ -282,9 +305,9 @@ export class Cluster extends EventEmitter {
   restart(target?: string): Promise<Outcome>;
 
   /** Delays the replies of the target. The duration is in milliseconds, or a text such as "1.5s". 0 ends the delay. */
-  delay(target: string, duration: number | string): Promise<Outcome>;
+  delay(target: string, duration: number | string, options?: DelayOptions): Promise<Outcome>;
   /** Makes a secondary apply its log late. 0 ends the lag. */
-  lag(target: string, duration: number | string): Promise<Outcome>;
+  lag(target: string, duration: number | string, options?: FaultOptions): Promise<Outcome>;
   /** Makes the next operation of this kind stop at a step. Resolves at once; `held()` waits until the operation has stopped. */
   hold<Operation extends keyof HoldSteps>(operation: Operation, step: HoldSteps[Operation]): Promise<Hold>;
   /** Returns the current hold. */
