@@ -6,6 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/service/profiling/client.h"
+#include "common/workload/watch_database.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/transactions/transactions.h"
 
@@ -35,9 +36,10 @@ static bool may_open_cursor(const struct request *r) {
   return !strcmp(r->command->name, "find") || !strcmp(r->command->name, "aggregate");
 }
 
-// Returns false for monitoring, and for a getMore that waits for new data. Neither ever ends.
+// Returns false for monitoring, `watch --write`, and a getMore that waits for new data. None of them ever ends.
 static bool is_client_work(const struct request *r) {
-  return !(r->command->flags & CMD_ANY_STATE) && !r->waited && !(r->conn && client_is_daemon(r));
+  return !(r->command->flags & CMD_ANY_STATE) && !r->waited &&
+         !(r->conn && (client_is_daemon(r) || is_watch_application(client_application(r))));
 }
 
 bool quiesce_admit(const struct request *r, struct error *err) {

@@ -23,6 +23,7 @@
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/standalone.h"
 #include "common/service/logical_sessions.h"
+#include "common/service/observer/member_command.h"
 #include "common/service/process_commands.h"
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/query_stats.h"
@@ -58,7 +59,8 @@ static const struct command *const node_tables[] = {
     node_crud_commands,        node_user_commands,          login_commands,      node_ddl_commands,
     node_stats_commands,       node_diagnostic_commands,    node_repl_commands,  node_sync_commands,
     node_stream_commands,      node_transaction_commands,   process_commands,    monitor_commands,
-    node_maintenance_commands, node_between_tests_commands, fail_point_commands, fault_commands};
+    node_maintenance_commands, node_between_tests_commands, fail_point_commands, fault_commands,
+    observed_member_commands};
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;

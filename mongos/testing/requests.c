@@ -3,6 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "common/service/profiling/client.h"
+#include "common/workload/watch_database.h"
 #include "mongos/testing/internal.h"
 
 // Reading the client's metadata would be a third of the cost of recording. A connection sets its metadata only once.
@@ -14,7 +15,8 @@ static const struct known_client *client_of(const struct request *r) {
   bson_t application;
   bool named = metadata != NULL && doc_doc(metadata, "application", &application);
   *c = (struct known_client){id, metadata, named ? doc_str(&application, "name", NULL) : NULL};
-  c->is_application = !client_is_daemon(r) && (c->app_name == NULL || strcmp(c->app_name, "shardlet") != 0);
+  c->is_application = !client_is_daemon(r) && !is_watch_application(c->app_name) &&
+                      (c->app_name == NULL || strcmp(c->app_name, "shardlet") != 0);
   return c;
 }
 

@@ -11,6 +11,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/loop/wait_reason.h"
+#include "common/net/remote/application.h"
 #include "common/net/remote/control.h"
 #include "common/net/remote/cursor_owner.h"
 #include "common/net/remote/pool.h"
@@ -35,6 +36,12 @@ struct remotes *remotes_new(struct loop *l, const char *app_name) {
   r->pools = map_new();
   r->probes = map_new();
   loop_at_free(l, free_remotes, r);
+  return r;
+}
+
+struct remotes *application_remotes_new(struct loop *l, const char *app_name) {
+  struct remotes *r = remotes_new(l, app_name);
+  r->is_application = true;
   return r;
 }
 
@@ -140,11 +147,12 @@ static bool check_cluster(struct operation *op, struct remotes *r, struct channe
 // The first command on a new connection: tells the other side who calls.
 static bool shake_hands(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
                         struct error *err) {
-  bson_t *hello =
-      BCON_NEW("hello", BCON_INT32(1), "client", "{", "application", "{", "name", BCON_UTF8(r->app_name), "}", "driver",
-               "{", "name", "shardlet", "version", BCON_UTF8(shardlet_own_version), "}", "os", "{", "type", "Linux",
-               "}", CURSOR_OWNER_FIELD, BCON_INT64(r->cursor_owner.id), "}", "internalClient", "{", "minWireVersion",
-               BCON_INT32(0), "maxWireVersion", BCON_INT32(25), "}");
+  bson_t *hello = BCON_NEW("hello", BCON_INT32(1), "client", "{", "application", "{", "name", BCON_UTF8(r->app_name),
+                           "}", "driver", "{", "name", BCON_UTF8(r->is_application ? "shardlet client" : "shardlet"),
+                           "version", BCON_UTF8(shardlet_own_version), "}", "os", "{", "type", "Linux", "}",
+                           CURSOR_OWNER_FIELD, BCON_INT64(r->cursor_owner.id), "}");
+  if (!r->is_application)
+    BCON_APPEND(hello, "internalClient", "{", "minWireVersion", BCON_INT32(0), "maxWireVersion", BCON_INT32(25), "}");
   bool ok = exchange_ids(op, r, c, hello, until_ms, err);
   bson_destroy(hello);
   return ok;

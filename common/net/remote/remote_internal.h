@@ -25,6 +25,7 @@ struct remotes {
   void (*outgoing)(void *ctx, bson_t *body);
   void *gossip_ctx;
   int64_t next_sweep_ms; // the loop's time from which a call closes unused connections
+  bool is_application;   // application.h
   bool closed;
   uint8_t scratch[CHANNEL_READ_BYTES];
 };

@@ -46,16 +46,11 @@ static bool is_from_tool(const struct request *r) {
   return r->op->control || (client_is_daemon(r) && has_application(r, "shardlet"));
 }
 
-// The writer of `shardlet watch` uses the daemons' driver, but it stands for an application.
-static bool is_internal(const struct request *r) {
-  return client_is_daemon(r) && (doc_has(r->body, "$client") || !has_application(r, "shardlet watch"));
-}
-
 // MongoDB's failCommand spares the commands of other daemons by default. Earlier releases did not, so a list of commands
 // spares them only in strict mode.
 static bool names_client(enum fail_point point, const bson_t *data, const struct request *r) {
   bool spares_daemons = point == FAIL_failCommand && (strict_mode() || fails_all(data));
-  if (is_internal(r) && !doc_bool(data, "failInternalCommands", !spares_daemons)) return false;
+  if (client_is_daemon(r) && !doc_bool(data, "failInternalCommands", !spares_daemons)) return false;
   const char *name = doc_str(data, "appName", NULL);
   return name ? has_application(r, name) : !is_from_tool(r);
 }

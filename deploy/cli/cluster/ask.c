@@ -19,6 +19,7 @@
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/shape.h"
 #include "deploy/cli/text.h"
+#include "deploy/cli/watch/fault_text.h"
 
 enum { DOWN_MS = 120000, POLL_MS = 20, MAX_RUNNING = 256 };
 
@@ -167,6 +168,12 @@ static void print_cuts(const bson_t *member) {
     (void)printf("%s%s", before, bson_iter_utf8(&it, NULL));
 }
 
+static void print_faults(struct arena *a, const bson_t *member) {
+  __attribute__((cleanup(buf_cleanup))) struct buf remarks = {0};
+  fault_remarks_add(a, member, "  ", &remarks);
+  (void)fputs(text_plain(a, buf_str(&remarks)), stdout);
+}
+
 static void print_status(struct arena *a, const bson_t *answer) {
   bson_t one;
   (void)printf("%s    %s\n\n", doc_str(answer, "uri", ""), doc_str(answer, "data", ""));
@@ -175,14 +182,16 @@ static void print_status(struct arena *a, const bson_t *answer) {
                  doc_str(&one, "host", ""));
     if (doc_i64(&one, "pid", 0)) (void)printf(" pid %lld", (long long)doc_i64(&one, "pid", 0));
     print_cuts(&one);
-    if (doc_has(&one, "delayMs")) (void)printf("  delay %lld ms", (long long)doc_i64(&one, "delayMs", 0));
-    if (doc_has(&one, "lagMs")) (void)printf("  lag %lld ms", (long long)doc_i64(&one, "lagMs", 0));
+    print_faults(a, &one);
     (void)puts(doc_bool(&one, "failed", false) ? " died unexpectedly" : "");
   }
   for (struct array_reader rows = array_at(answer, "externalMembers"); array_next_doc(&rows, &one);)
     (void)printf("  %-8s %-11s %-17s not started by the launcher\n", doc_str(&one, "set", ""),
                  doc_str(&one, "state", ""), text_plain(a, doc_str(&one, "host", "")));
   if (doc_doc(answer, "hold", &one)) (void)printf("\n%s\n", text_plain(a, cluster_hold_text(a, &one)));
+  for (struct array_reader sets = array_at(answer, "sets"); array_next_doc(&sets, &one);)
+    if (doc_has(&one, "text") && !doc_has(&one, "mismatch")) // A mismatch has a note.
+      (void)printf("\n%s\n", text_plain(a, doc_str(&one, "text", "")));
   const char *note;
   for (struct array_reader notes = array_at(answer, "notes"); array_next_str(&notes, &note);)
     (void)printf("\n%s\n", text_plain(a, note));

@@ -18,15 +18,25 @@ static struct cluster_id expected_id(struct fleet *f) {
   return id;
 }
 
+static const char *mismatch_text(struct arena *a, struct cluster_id expected, const struct member *m) {
+  const struct set *set = m->set;
+  enum cluster_match match = cluster_id_match(expected, m->cluster);
+  // A secondary may not have replicated the id yet, and a shard has none until it is added.
+  bool needs_id = m->facts.term && (set->registered || set == set->fleet->config);
+  if (m->removed || match == CLUSTER_ACCEPTED || (match == CLUSTER_MISSING && !needs_id)) return NULL;
+  return cluster_mismatch_text(a, match, set->name, m->host);
+}
+
+const char *member_mismatch_text(struct arena *a, const struct member *m) {
+  return mismatch_text(a, expected_id(m->set->fleet), m);
+}
+
 const char *set_mismatch_text(struct arena *a, struct set *set) {
   struct fleet *f = set->fleet;
   struct cluster_id expected = expected_id(f);
   for (struct member *m = NULL; !set->removed && (m = fleet_next(f, m, set));) {
-    enum cluster_match match = cluster_id_match(expected, m->cluster);
-    // A secondary may not have replicated the id yet, and a shard has none until it is added.
-    bool needs_id = m->facts.term && (set->registered || set == f->config);
-    if (m->removed || match == CLUSTER_ACCEPTED || (match == CLUSTER_MISSING && !needs_id)) continue;
-    return arena_printf(a, "%s.", cluster_mismatch_text(a, match, set->name, m->host));
+    const char *text = mismatch_text(a, expected, m);
+    if (text) return arena_printf(a, "%s.", text);
   }
   return NULL;
 }

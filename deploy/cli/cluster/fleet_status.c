@@ -4,9 +4,12 @@
 
 #include "common/bson/doc_array.h"
 #include "common/service/control/requests.h"
+#include "common/service/observer/fault_fields.h"
 #include "deploy/cli/cluster/cluster_ids.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
+#include "deploy/cli/watch/fault_text.h"
+#include "deploy/cli/watch/health.h"
 
 enum { CALL_MS = 1000 };
 
@@ -17,7 +20,7 @@ struct survey {
 
 static void read_faults(struct operation *op, size_t i, void *ctx) {
   const struct survey *s = ctx;
-  const struct roster_daemon *d = s->roster->all.items[i];
+  struct roster_daemon *d = s->roster->all.items[i];
   const struct member *m = d->source;
   bson_t *command = arena_bson(op->arena);
   const bson_t *reply;
@@ -25,19 +28,18 @@ static void read_faults(struct operation *op, size_t i, void *ctx) {
   BSON_APPEND_INT32(command, "_shardletFaults", 1);
   bool known = d->responds && !m->silent && daemon_call(op, d, command, CALL_MS, &reply, &ignored);
   s->faults[i] = known ? doc_copy(s->roster->arena, reply) : arena_bson(s->roster->arena);
+  member_facts_read(&d->member, d->id, (struct member_replies){.faults = s->faults[i]});
 }
 
 static const bson_t *member_row(const struct roster *r, const struct roster_daemon *d, const bson_t *faults) {
   const struct member *m = d->source;
   struct daemon_list peers = roster_cut_from(r, d);
-  int64_t delay_ms = doc_i64(faults, "delayMs", 0), lag_ms = doc_i64(faults, "lagMs", 0);
   bson_t *row = arena_bson(r->arena);
   BCON_APPEND(row, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host", BCON_UTF8(d->id), "pid",
               BCON_INT64(m->pid), "state", BCON_UTF8(m->removed || m->set->removed ? "removed" : d->state));
   if (m->failed) BSON_APPEND_BOOL(row, "failed", true);
   if (peers.n) daemon_list_append(r->arena, &peers, "cutFrom", row);
-  if (delay_ms) BSON_APPEND_INT64(row, "delayMs", delay_ms);
-  if (lag_ms) BSON_APPEND_INT64(row, "lagMs", lag_ms);
+  faults_copy_own(faults, row);
   return row;
 }
 
@@ -62,6 +64,21 @@ static bool append_mismatches(struct operation *op, struct fleet *f, bson_t *rep
   return !notes.n;
 }
 
+static void append_verdicts(const struct roster *r, struct fleet *f, bson_t *reply) {
+  struct arena *a = r->arena;
+  struct bson_array rows = {.bson = arena_bson(a)};
+  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
+    struct daemon_list members = roster_set(r, set->name);
+    if (set == f->routers || set->removed || !members.n) continue;
+    bool has_mismatch = set_mismatch_text(a, set) != NULL;
+    for (size_t i = 0; has_mismatch && i < members.n; i++)
+      members.items[i]->mismatch = member_mismatch_text(a, members.items[i]->source);
+    struct set_verdict v = health_judge(r, set->name);
+    bson_array_add(&rows, set_verdict_row(a, &v, set->name, set_verdict_text(a, &v, set->name)));
+  }
+  BSON_APPEND_ARRAY(reply, "sets", rows.bson);
+}
+
 void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
   const struct roster *r = fleet_look(op, f, NULL);
   struct survey s = {r, arena_alloc(op->arena, r->all.n * sizeof *s.faults)};
@@ -80,5 +97,6 @@ void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
   if (external.n) BSON_APPEND_ARRAY(reply, "externalMembers", external.bson);
   append_hold(&s, reply);
   healthy &= append_mismatches(op, f, reply);
+  append_verdicts(r, f, reply);
   BSON_APPEND_BOOL(reply, "healthy", healthy);
 }

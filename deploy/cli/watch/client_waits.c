@@ -21,31 +21,21 @@ static bool is_frozen(const struct daemon_state *d) {
   return !strcmp(d->state, "paused") || !strcmp(d->state, "unresponsive");
 }
 
-static bool is_missing(const struct daemon_state *d, const struct daemon_state *primary) {
-  return failure_text(d->state) || daemons_are_cut(d, primary);
-}
-
-static bool lags(const struct daemon_state *d, const struct daemon_state *primary) {
-  return d != primary && (d->slowdown_ms[SLOWDOWN_LAG] || d->lag_seconds >= BEHIND_SECONDS);
+// Without a router, nothing but the client's own time limit ends the wait for a frozen member.
+static bool waits_for_frozen(const struct picture *p) {
+  return p->realistic || !p->observer;
 }
 
 const bson_t *client_wait_members(struct arena *a, const struct picture *p, const char *set, enum client_wait kind) {
   struct bson_array names = {.bson = arena_bson(a)};
-  if (!p->realistic) return names.bson;
-  struct set_health h = set_health(p, set);
-  if (kind != CLIENT_WAIT_FROZEN && (!h.is_writable || !strcmp(set, CONFIG_SET))) return names.bson;
-  size_t voters = 0, current = 0;
-  for (size_t i = 0; i < p->n; i++) {
-    const struct daemon_state *d = p->daemons[i];
-    if (!stores_data(d, set)) continue;
-    if (kind == CLIENT_WAIT_FROZEN && is_frozen(d)) bson_array_add_str(&names, d->name);
-    if (kind == CLIENT_WAIT_FROZEN || !d->votes) continue;
-    bool missing = is_missing(d, h.primary), lagging = !missing && lags(d, h.primary);
-    voters++;
-    current += !missing && !lagging;
-    if (lagging || (missing && kind == CLIENT_WAIT_INDEX)) bson_array_add_str(&names, d->name);
+  if (kind == CLIENT_WAIT_FROZEN) {
+    for (size_t i = 0; waits_for_frozen(p) && i < p->n; i++)
+      if (stores_data(p->daemons[i], set) && is_frozen(p->daemons[i])) bson_array_add_str(&names, p->daemons[i]->name);
+  } else if (p->realistic && strcmp(set, CONFIG_SET) != 0) {
+    struct set_verdict v = set_judge(a, p, set);
+    const struct daemon_list *awaited = kind == CLIENT_WAIT_MAJORITY ? &v.majority_awaits : &v.index_awaits;
+    for (size_t i = 0; i < awaited->n; i++) bson_array_add_str(&names, awaited->items[i]->name);
   }
-  if (kind == CLIENT_WAIT_MAJORITY && current >= BSON_MIN(h.voters / 2 + 1, voters)) bson_reinit(names.bson);
   return names.bson;
 }
 
@@ -65,8 +55,8 @@ const char *client_wait_text(struct arena *a, const char *set, enum client_wait 
   if (kind == CLIENT_WAIT_MAJORITY)
     return ended ? arena_printf(a, "Majority writes to %s no longer wait for lagging members.", name)
                  : arena_printf(a, "Majority writes to %s wait, because %s.", name, lag_clause(a, members));
-  return ended ? arena_printf(a, "An index build on %s no longer waits for a member.", name)
-               : arena_printf(a, "An index build over existing documents on %s waits for %s.", name, names);
+  return ended ? arena_printf(a, "An index build on %s would no longer wait for a member.", name)
+               : arena_printf(a, "An index build over existing documents on %s would wait for %s.", name, names);
 }
 
 // A write that began after the election went to the new primary.
@@ -82,7 +72,7 @@ static const struct daemon_state *frozen_recipient(const struct picture *p, cons
 }
 
 const char *client_wait_of_write(struct arena *a, const struct picture *p, const char *set, int64_t waited_ms) {
-  const struct daemon_state *recipient = p->realistic ? frozen_recipient(p, set, waited_ms) : NULL;
+  const struct daemon_state *recipient = waits_for_frozen(p) ? frozen_recipient(p, set, waited_ms) : NULL;
   if (recipient) return arena_printf(a, "%s was frozen while it was the primary", recipient->name);
   const bson_t *lagging = client_wait_members(a, p, set, CLIENT_WAIT_MAJORITY);
   return bson_empty(lagging) ? NULL : lag_clause(a, lagging);

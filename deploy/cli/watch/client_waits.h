@@ -9,8 +9,8 @@ enum client_wait { CLIENT_WAIT_FROZEN, CLIENT_WAIT_MAJORITY, CLIENT_WAIT_INDEX, 
 
 // Returns the wait's name in JSON.
 const char *client_wait_name(enum client_wait kind);
-// Returns the array of the names of the members that clients wait for. It is empty without realisticFailures. Only a
-// frozen member counts while the set takes no majority writes, because the outage is the cause then.
+// Returns the array of the names of the members that clients wait for. Without realisticFailures, only the frozen
+// members of a plain set count. If the set has no write majority, only frozen members count.
 const bson_t *client_wait_members(struct arena *a, const struct picture *p, const char *set, enum client_wait kind);
 // Returns a sentence about the wait for these members, or about its end if there are none.
 const char *client_wait_text(struct arena *a, const char *set, enum client_wait kind, const bson_t *members);

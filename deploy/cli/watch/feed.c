@@ -7,6 +7,8 @@
 #include "common/bson/doc.h"
 #include "common/net/remote/control.h"
 #include "common/service/faults/daemon_names.h"
+#include "deploy/cli/locate.h"
+#include "deploy/cli/watch/connections.h"
 #include "deploy/cli/watch/health.h"
 
 enum {
@@ -26,8 +28,16 @@ struct run {
 static void run_body(struct operation *op, void *arg) {
   const struct run *run = arg;
   run->body(op, run->feed->ctx);
+  if (run->feed->plain) plain_set_close(op, run->feed->plain);
   remotes_close(run->feed->remotes);
   loop_stop(op->loop);
+}
+
+// A shard must not pass for its whole cluster, unless the user has named it. The compose file lists only routers.
+bool feed_locate(struct feed *f, const struct command_line *line, struct error *err) {
+  f->accepts_plain = !locate_config_servers(line, &(struct uri){0}) || !locate_bypasses_launcher(line);
+  f->accepts_shard = options_has(line->options, "uri");
+  return locate_routers(line, &f->uri, err);
 }
 
 void feed_init(struct feed *f, struct loop *l) {
@@ -45,22 +55,6 @@ void feed_run(struct feed *f, void (*body)(struct operation *op, void *ctx)) {
   (void)operation_start(loop, "watch", run_body, &run);
   loop_run(loop);
   loop_free(loop);
-}
-
-static bool log_in(struct operation *op, const struct feed *f, struct remotes *remotes, const char *host,
-                   struct error *err) {
-  op_deadline_in(op, FIRST_REPLY_MS, ERR_NetworkTimeout);
-  bool ok = uri_log_in(op, remotes, &f->uri, host, err);
-  op->deadline_ms = OPERATION_NO_DEADLINE;
-  return ok;
-}
-
-bool feed_call(struct operation *op, const struct feed *f, struct remotes *remotes,
-               const struct remote_command *command, const bson_t **reply, struct error *err) {
-  const char *host = f->host;
-  if (remote_call(op, remotes, host, command, reply, err)) return true;
-  if (err->code != ERR_Unauthorized || !f->uri.user) return false;
-  return log_in(op, f, remotes, host, err) && remote_call(op, remotes, host, command, reply, err);
 }
 
 // --- events ---
@@ -88,11 +82,12 @@ static void take_reply(struct feed *f, const bson_t *reply) {
 }
 
 bool feed_poll(struct operation *op, struct feed *f, struct error *err) {
+  if (f->plain) return true;
   bson_t *body = arena_bson(op->arena);
   BCON_APPEND(body, "shardletWatch", BCON_INT32(1), "started", BCON_INT64(f->started), "next", BCON_INT64(f->next));
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *reply;
-  if (!feed_call(op, f, f->remotes, &command, &reply, err)) {
+  if (!call_with_login(op, f->remotes, &f->uri, f->host, &command, &reply, err)) {
     f->connected = false;
     return false;
   }
@@ -104,15 +99,14 @@ bool feed_poll(struct operation *op, struct feed *f, struct error *err) {
 
 static bool explain(const struct feed *f, const char *host, struct error *err) {
   struct error cause = *err;
+  if (explain_login_error(&f->uri, host, err)) return false;
   switch (cause.code) {
   case ERR_CommandNotFound:
-    return error_set(err, cause.code, "%s is not a shardlet router, or its version is too old.", host);
-  case ERR_AuthenticationFailed: return error_set(err, cause.code, "%s rejected the user name or the password.", host);
-  case ERR_Unauthorized:
-    if (f->uri.user) return error_set(err, cause.code, "The user %s needs the role clusterMonitor.", f->uri.user);
-    return error_set(err, cause.code, "%s requires a login. Use --uri mongodb://USER:PASSWORD@%s/.", host, host);
+    return error_set(err, cause.code,
+                     "%s is not a shardlet router or a member of a plain replica set, or its version is too old.",
+                     host);
   case ERR_NetworkTimeout: return error_set(err, cause.code, "%s does not respond.", host);
-  default: return error_set(err, cause.code, "Cannot use the router %s: %s", host, cause.message);
+  default: return error_set(err, cause.code, "Cannot use the router or member %s: %s", host, cause.message);
   }
 }
 
@@ -126,7 +120,7 @@ static bool try_router(struct operation *op, struct feed *f, const char *host, c
   const bson_t *reply;
   // An idle connection can lead to a daemon that has taken the router's former address.
   remotes_forget(f->remotes, host);
-  if (f->uri.user && !log_in(op, f, f->remotes, host, err)) return explain(f, host, err);
+  if (f->uri.user && !log_in_promptly(op, f->remotes, &f->uri, host, err)) return explain(f, host, err);
   if (!remote_call(op, f->remotes, host, &command, &reply, err)) return explain(f, host, err);
   const char *router = doc_str(reply, "router", "");
   if (expected && strcmp(router, expected) != 0)
@@ -163,7 +157,8 @@ bool feed_complete(struct operation *op, struct feed *f, struct error *err) {
   int64_t until = loop_now_ms(op->loop) + OPEN_MS;
   while (!picture_is_complete(f->picture)) {
     if (loop_now_ms(op->loop) > until)
-      return error_set(err, ERR_ExceededTimeLimit, "%s did not describe the cluster in time.", f->host);
+      return error_set(err, ERR_ExceededTimeLimit, "%s did not describe the cluster in time.",
+                       f->plain ? "The members" : f->host);
     if (!op_sleep(op, FEED_POLL_MS, err)) return false;
     if (!feed_poll(op, f, err) && !feed_connect(op, f, err)) return false;
   }
@@ -171,7 +166,9 @@ bool feed_complete(struct operation *op, struct feed *f, struct error *err) {
 }
 
 bool feed_open(struct operation *op, struct feed *f, struct error *err) {
-  return feed_connect(op, f, err) && feed_complete(op, f, err);
+  if (f->accepts_plain && !plain_set_open(op, &f->uri, f->accepts_shard, f->picture, &f->plain, err)) return false;
+  f->connected = f->plain != NULL;
+  return (f->connected || feed_connect(op, f, err)) && feed_complete(op, f, err);
 }
 
 // --- finding a better router ---
@@ -222,6 +219,7 @@ static bool search(struct operation *op, struct feed *f) {
 
 bool feed_improve(struct operation *op, struct feed *f) {
   const struct picture *p = f->picture;
+  if (f->plain) return false;
   size_t handicap = router_handicap(p, p->observer), candidates = picture_is_blind(p);
   for (size_t i = 0; handicap && i < p->n; i++)
     candidates += p->daemons[i]->is_router && may_be_better(p, p->daemons[i]);

@@ -1,10 +1,11 @@
 // Reads the live view's journal from one router at a time, and keeps a picture of the cluster up to date. It uses
-// control connections, so it can also read from a router that `shardlet cut` has cut off.
+// control connections, so it can also read from a router that `shardlet cut` has cut off. A replica set without
+// a router is observed directly (plain_set.h). The feed then has no `host`, and it is always connected.
 #ifndef SHARDLET_CLI_WATCH_FEED_H
 #define SHARDLET_CLI_WATCH_FEED_H
 
-#include "deploy/cli/uri.h"
-#include "common/service/observer/picture.h"
+#include "deploy/cli/command_line.h"
+#include "deploy/cli/watch/plain_set.h"
 
 enum { FEED_POLL_MS = 200 };
 
@@ -14,7 +15,9 @@ struct feed {
   struct uri uri;
   struct remotes *remotes;
   struct picture *picture;
-  const char *host, *router; // the address and the id of the router that is in use, or was in use last
+  const char *host, *router;         // the address and the id of the router that is in use, or was in use last
+  struct plain_set *plain;           // NULL if a router observes
+  bool accepts_plain, accepts_shard; // the URI may name such a replica set instead of routers
   bool connected;
   int64_t started, next; // the position in that router's journal
   int64_t since_ms;      // the first router's wall time at the first contact
@@ -27,6 +30,8 @@ struct feed {
   void *ctx;
 };
 
+// Sets `uri` to the cluster that a command line selects. Does not yield.
+bool feed_locate(struct feed *f, const struct command_line *line, struct error *err);
 // Prepares a feed for an existing loop, whose owner closes the control connections. The caller sets `arena` and `uri`.
 void feed_init(struct feed *f, struct loop *l);
 // Runs body(op, f->ctx) in a new event loop, and returns when all operations have ended. The caller sets `arena`, `uri`,
@@ -39,13 +44,10 @@ bool feed_connect(struct operation *op, struct feed *f, struct error *err);
 bool feed_poll(struct operation *op, struct feed *f, struct error *err);
 // Polls until the picture is complete.
 bool feed_complete(struct operation *op, struct feed *f, struct error *err);
-// Connects, and polls until the picture is complete.
+// Connects to a router or a replica set, and polls until the picture is complete.
 bool feed_open(struct operation *op, struct feed *f, struct error *err);
 // Changes to a router that reaches more of the cluster than the current one, and returns true if there is one. The
 // picture must be complete. A search without a result is repeated only after a while, or if the faults have changed.
 bool feed_improve(struct operation *op, struct feed *f);
-// Runs a command on the router in use, and logs in if necessary. Only one fiber may use `remotes`.
-bool feed_call(struct operation *op, const struct feed *f, struct remotes *remotes,
-               const struct remote_command *command, const bson_t **reply, struct error *err);
 
 #endif

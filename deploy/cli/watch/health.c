@@ -3,78 +3,105 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/workload/watch_database.h"
+#include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/output.h"
 
-static bool belongs_to(const struct daemon_state *d, const char *set) {
-  return !d->removed && !d->is_router && !strcmp(d->set, set);
+struct set_verdict set_judge(struct arena *a, const struct picture *p, const char *set) {
+  return health_judge(picture_roster(a, p, set), set);
 }
 
-static bool is_arbiter(const struct daemon_state *d) {
-  return !strcmp(d->state, "arbiter");
+bool set_is_writable(const struct picture *p, const char *set) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  return set_judge(a, p, set).condition == SET_WRITABLE;
 }
 
-static size_t votes_in_reach(const struct picture *p, const struct daemon_state *from, bool with_arbiters) {
-  size_t n = 0;
+// Returns true if the observer reaches no member, and the cause is unknown.
+static bool is_out_of_sight(const struct picture *p, const char *set) {
   for (size_t i = 0; i < p->n; i++) {
     const struct daemon_state *d = p->daemons[i];
-    if (!belongs_to(d, from->set) || !d->votes || failure_text(d->state) || daemons_are_cut(from, d)) continue;
-    n += with_arbiters || !is_arbiter(d);
+    if (!d->removed && !d->is_router && !strcmp(d->set, set) && !is_probe_failure(d->state)) return false;
   }
-  return n;
-}
-
-struct set_health set_health(const struct picture *p, const char *set) {
-  struct set_health h = {.primary = picture_primary(p, set), .out_of_sight = true};
-  size_t most_votes = 0, arbiters = 0;
-  for (size_t i = 0; i < p->n; i++) {
-    const struct daemon_state *d = p->daemons[i];
-    if (!belongs_to(d, set)) continue;
-    h.members++;
-    if (!h.mismatch) h.mismatch = d->mismatch;
-    h.out_of_sight &= is_probe_failure(d->state);
-    if (!d->votes) continue;
-    h.voters++;
-    h.failed_voters += failure_text(d->state) != NULL;
-    arbiters += is_arbiter(d);
-    size_t votes = failure_text(d->state) || is_arbiter(d) ? 0 : votes_in_reach(p, d, true);
-    most_votes = BSON_MAX(most_votes, votes);
-  }
-  size_t majority = h.voters / 2 + 1;
-  h.can_elect = most_votes >= majority;
-  h.is_writable = h.primary && votes_in_reach(p, h.primary, false) >= BSON_MIN(majority, h.voters - arbiters);
-  return h;
+  return true;
 }
 
 const char *set_text(const char *set) {
   return !strcmp(set, CONFIG_SET) ? "the config servers" : set;
 }
 
-const char *set_outage_text(struct arena *a, const struct picture *p, const char *set) {
-  struct set_health h = set_health(p, set);
+// Returns the end of the sentence "There is no primary in SET".
+static const char *no_primary_cause(struct arena *a, const struct set_verdict *v) {
+  if (v->condition == SET_NO_CANDIDATE) return ", because no available member is electable";
+  if (v->condition == SET_PARTITIONED) return ", because no member can reach a majority and be elected";
+  if (v->condition == SET_NO_MAJORITY && v->members > 1)
+    return arena_printf(a, ", and %zu of %d %smembers cannot be reached. An election needs a majority", v->missing.n,
+                        v->voters, v->voters < v->members ? "voting " : "");
+  if (v->starting.n)
+    return arena_printf(
+        a, ", and %s %s still starting. A member cannot be elected until it has the set's configuration and data",
+        daemon_list_text(a, &v->starting), v->starting.n > 1 ? "are" : "is");
+  return v->can_elect && v->members > 1 ? ", but enough members are available for an election" : "";
+}
+
+const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const char *set) {
   const char *name = set_text(set);
-  if (h.mismatch) return arena_printf(a, "%s.", h.mismatch);
-  if (h.primary) return arena_printf(a, "The primary of %s reaches too few members for a majority write.", name);
-  if (h.out_of_sight) return arena_printf(a, "There is no primary in %s that %s can reach.", name, p->observer->name);
-  if (h.can_elect || h.members == 1) return arena_printf(a, "There is no primary in %s.", name);
-  if (2 * h.failed_voters < h.voters)
-    return arena_printf(a, "There is no primary in %s, because no member can reach a majority.", name);
-  return arena_printf(a, "There is no primary in %s, and %zu of %zu %smembers cannot be reached.", name,
-                      h.failed_voters, h.voters, h.voters < h.members ? "voting " : "");
+  if (v->mismatch) return arena_printf(a, "%s.", v->mismatch);
+  if (v->condition == SET_WRITABLE) return NULL;
+  if (v->condition == SET_STALLED)
+    return arena_printf(
+        a, "The primary of %s is stalled. Writes wait until 'shardlet continue', and no election follows.", name);
+  if (v->condition == SET_LOCKED)
+    return arena_printf(a, "The primary of %s is locked by fsyncLock. Writes wait until fsyncUnlock.", name);
+  if (v->primary || v->minority_primary)
+    return arena_printf(a, "The primary of %s reaches too few members for a majority write%s.", name,
+                        v->primary ? "" : ", and it will step down");
+  return arena_printf(a, "There is no primary in %s%s.", name, no_primary_cause(a, v));
+}
+
+const bson_t *set_verdict_row(struct arena *a, const struct set_verdict *v, const char *set, const char *text) {
+  bson_t *row = arena_bson(a);
+  BSON_APPEND_UTF8(row, "set", set);
+  health_append(a, v, row);
+  if (text) BSON_APPEND_UTF8(row, "text", text);
+  return row;
+}
+
+const char *set_outage_text(struct arena *a, const struct picture *p, const char *set) {
+  struct set_verdict v = set_judge(a, p, set);
+  if (!is_out_of_sight(p, set)) return set_verdict_text(a, &v, set);
+  if (!p->observer) return arena_printf(a, "No member of %s can be reached.", set);
+  return arena_printf(a, "There is no primary in %s that %s can reach.", set_text(set), p->observer->name);
+}
+
+// --- client cuts ---
+
+static bool find_writer_cut(const struct daemon_state *d, bson_t *cut) {
+  for (struct array_reader r = array_at(d->faults, "clientCuts"); array_next_doc(&r, cut);)
+    if (is_watch_application(doc_str(cut, "app", WATCH_APPLICATION))) return true;
+  return false;
+}
+
+const char *writer_cut_text(struct arena *a, const struct daemon_state *d) {
+  bson_t cut;
+  return find_writer_cut(d, &cut) ? arena_printf(a, "%s is cut from %s", d->name, client_cut_peer(a, &cut)) : NULL;
 }
 
 // --- routers ---
 
 bool router_misses(const struct picture *p, const struct daemon_state *router, const char *set) {
   const struct daemon_state *primary = picture_primary(p, set);
-  return primary && (daemons_are_cut(router, primary) || (router == p->observer && primary->peers_see));
+  return router && primary && (daemons_are_cut(router, primary) || (router == p->observer && primary->peers_see));
 }
 
 static bool serves_clients(const struct picture *p, const struct daemon_state *router) {
-  return !strcmp(router->state, "router") && !(router == p->observer && picture_is_blind(p));
+  bson_t cut;
+  if (!router) return true;
+  return !strcmp(router->state, "router") && !find_writer_cut(router, &cut) &&
+         !(router == p->observer && picture_is_blind(p));
 }
 
 bool set_is_usable(const struct picture *p, const char *set) {
-  return serves_clients(p, p->observer) && set_health(p, set).is_writable && !router_misses(p, p->observer, set);
+  return serves_clients(p, p->observer) && set_is_writable(p, set) && !router_misses(p, p->observer, set);
 }
 
 size_t router_handicap(const struct picture *p, const struct daemon_state *router) {
@@ -83,12 +110,13 @@ size_t router_handicap(const struct picture *p, const struct daemon_state *route
   for (size_t i = 0; i < p->n; i++) {
     const char *set = p->daemons[i]->set;
     if (!picture_starts_set(p, i)) continue;
-    n += router_misses(p, router, set) || (router == p->observer && set_health(p, set).out_of_sight);
+    n += router_misses(p, router, set) || (router == p->observer && is_out_of_sight(p, set));
   }
   return n;
 }
 
 const char *observer_fault_text(struct arena *a, const struct picture *p) {
+  if (!p->observer) return NULL;
   const char *name = p->observer->name;
   if (picture_is_blind(p)) return arena_printf(a, "%s reaches no other daemon", name);
   if (!strcmp(p->observer->state, "cut off")) return arena_printf(a, "%s is cut off the network", name);
@@ -96,7 +124,7 @@ const char *observer_fault_text(struct arena *a, const struct picture *p) {
   for (size_t i = 0; i < p->n; i++)
     if (picture_starts_set(p, i) && router_misses(p, p->observer, p->daemons[i]->set))
       bson_array_add_str(&sets, set_text(p->daemons[i]->set));
-  if (!sets.n) return NULL;
+  if (!sets.n) return writer_cut_text(a, p->observer);
   return arena_printf(a, "%s cannot reach the %s of %s", name, sets.n > 1 ? "primaries" : "primary",
                       list_text(a, sets.bson));
 }

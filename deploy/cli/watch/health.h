@@ -1,28 +1,29 @@
-// Conclusions from the picture: whether a replica set can take writes, and whether a router can send them. No function
-// here yields.
+// Puts the verdict on a replica set into words, and decides whether a router can reach the set. No function here yields.
 #ifndef SHARDLET_CLI_WATCH_HEALTH_H
 #define SHARDLET_CLI_WATCH_HEALTH_H
 
+#include "common/service/control/health.h"
 #include "common/service/observer/picture.h"
 
 #define CONFIG_SET "config"
 #define BLIND_FORMAT "%s reaches no other daemon. Either it is disconnected, or all of them are down."
 
-struct set_health {
-  const char *mismatch;               // of its first member that has one, or NULL
-  const struct daemon_state *primary; // NULL if there is none
-  size_t members, voters, failed_voters;
-  bool can_elect;    // a member reaches a majority of the votes
-  bool is_writable;  // the primary reaches enough members for w: "majority"
-  bool out_of_sight; // the observer reaches no member, and the cause is unknown
-};
-
-struct set_health set_health(const struct picture *p, const char *set);
+struct set_verdict set_judge(struct arena *a, const struct picture *p, const char *set);
+// Returns true if the set accepts writes with w: "majority". It then has a picture_primary().
+bool set_is_writable(const struct picture *p, const char *set);
 // Returns the name of a shard, or "the config servers".
 const char *set_text(const char *set);
-// Returns a sentence that explains why the set is not writable.
+// Returns the sentences that explain why a set is not writable or has a foreign member, or NULL if neither applies.
+const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const char *set);
+// Returns an element of the array `sets` of `status --json`. `text` may be NULL.
+const bson_t *set_verdict_row(struct arena *a, const struct set_verdict *v, const char *set, const char *text);
+// Works like set_verdict_text(), but allows for members that only the observer cannot reach.
 const char *set_outage_text(struct arena *a, const struct picture *p, const char *set);
 
+// Returns a clause if a client cut separates the daemon from the writer of `watch --write`, and otherwise NULL.
+const char *writer_cut_text(struct arena *a, const struct daemon_state *d);
+
+// The following functions accept the NULL observer of a plain set.
 // Returns true if the set has a primary that the router cannot reach, although the router is on the network.
 bool router_misses(const struct picture *p, const struct daemon_state *router, const char *set);
 // Returns true if the observing router can write to the set.

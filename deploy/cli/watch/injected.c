@@ -6,12 +6,16 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/service/control/requests.h"
+#include "deploy/cli/watch/own_faults.h"
 
 enum { GATHER_MS = 600 }; // longer than a round of the router's probes
 
 struct reported_daemon {
   struct map *cut_from; // a set of names
-  int64_t slowdown_ms[SLOWDOWNS];
+  struct slowdown_value {
+    int64_t ms, jitter_ms;
+  } slowdowns[SLOWDOWNS];
+  bson_t *faults, *timers; // own_faults.h
 };
 
 struct injected {
@@ -33,6 +37,8 @@ static struct reported_daemon *reported_daemon(struct injected *t, const struct 
   if (r) return r;
   r = arena_zalloc(t->picture->arena, sizeof *r);
   r->cut_from = picture_new_map(t->picture);
+  r->faults = arena_bson(t->picture->arena);
+  r->timers = arena_bson(t->picture->arena);
   map_puts(t->daemons, d->id, r);
   return r;
 }
@@ -91,8 +97,17 @@ static void report_links(struct injected *t, struct arena *a, bool cut) {
 
 // --- delays and lags ---
 
+static struct slowdown_value slowdown_of(const struct daemon_state *d, enum slowdown kind) {
+  return (struct slowdown_value){d->slowdown_ms[kind], kind == SLOWDOWN_DELAY ? doc_i64(d->faults, "jitterMs", 0) : 0};
+}
+
+static bool has_slowdown(const struct daemon_state *d, enum slowdown kind, struct slowdown_value value) {
+  struct slowdown_value own = slowdown_of(d, kind);
+  return own.ms == value.ms && own.jitter_ms == value.jitter_ms;
+}
+
 static bool slowdown_changed(struct injected *t, const struct daemon_state *d, enum slowdown kind) {
-  return !is_probe_failure(d->probed) && d->slowdown_ms[kind] != reported_daemon(t, d)->slowdown_ms[kind];
+  return !is_probe_failure(d->probed) && !has_slowdown(d, kind, reported_daemon(t, d)->slowdowns[kind]);
 }
 
 static const struct daemon_state *first_changed(struct injected *t, enum slowdown kind) {
@@ -108,16 +123,19 @@ static void report_slowdowns(struct injected *t, struct arena *a, enum slowdown 
   for (const struct daemon_state *first = first_changed(t, kind); first; first = first_changed(t, kind)) {
     bson_t *fields = arena_bson(a);
     struct bson_array names = {.bson = arena_bson(a)};
-    int64_t ms = first->slowdown_ms[kind];
+    struct slowdown_value value = slowdown_of(first, kind);
     for (size_t i = 0; i < t->picture->n; i++) {
       const struct daemon_state *d = t->picture->daemons[i];
-      if (!slowdown_changed(t, d, kind) || d->slowdown_ms[kind] != ms) continue;
+      if (!slowdown_changed(t, d, kind) || !has_slowdown(d, kind, value)) continue;
       bson_array_add_str(&names, d->name);
-      reported_daemon(t, d)->slowdown_ms[kind] = ms;
+      reported_daemon(t, d)->slowdowns[kind] = value;
     }
-    BCON_APPEND(fields, "names", BCON_ARRAY(names.bson), arena_printf(a, "%sMs", event), BCON_INT64(ms));
-    if (ms)
-      output_event(t->out, event, fields, "A %s of %s is set on %s.", noun, duration_text(a, ms),
+    BCON_APPEND(fields, "names", BCON_ARRAY(names.bson), arena_printf(a, "%sMs", event), BCON_INT64(value.ms));
+    if (value.jitter_ms) BSON_APPEND_INT64(fields, "jitterMs", value.jitter_ms);
+    const char *jitter =
+        value.jitter_ms ? arena_printf(a, " with a jitter of %s", duration_text(a, value.jitter_ms)) : "";
+    if (value.ms || value.jitter_ms)
+      output_event(t->out, event, fields, "A %s of %s%s is set on %s.", noun, duration_text(a, value.ms), jitter,
                    list_text(a, names.bson));
     else
       output_event(t->out, event, fields, "The %s is no longer set on %s.", noun, list_text(a, names.bson));
@@ -149,7 +167,16 @@ static void report_hold(struct injected *t, struct arena *a) {
   (void)bson_concat(t->hold, hold);
 }
 
+void injected_report_timers(struct injected *t, struct arena *a) {
+  const struct picture *p = t->picture;
+  for (size_t i = 0; i < p->n; i++)
+    timers_report(a, t->out, p, p->daemons[i], reported_daemon(t, p->daemons[i])->timers);
+}
+
 bool injected_report(struct injected *t, struct arena *a) {
+  const struct picture *p = t->picture;
+  for (size_t i = 0; i < p->n; i++)
+    own_faults_report(a, t->out, p->daemons[i], reported_daemon(t, p->daemons[i])->faults);
   report_hold(t, a);
   if (!t->due_ms && (most_changed(t, true) || most_changed(t, false) || first_changed(t, SLOWDOWN_DELAY) ||
                      first_changed(t, SLOWDOWN_LAG)))

@@ -1,4 +1,4 @@
-// Reports the beginning and the end of cut links, delays, lags and holds. No function here yields.
+// Reports the beginning and the end of injected faults. No function here yields.
 #ifndef SHARDLET_CLI_WATCH_INJECTED_H
 #define SHARDLET_CLI_WATCH_INJECTED_H
 
@@ -10,6 +10,8 @@ struct injected *injected_new(const struct picture *p, const struct output *out)
 // Prints the changes since the previous call. The first call prints the faults that are in force. Returns false if it
 // has postponed a line, because the other daemons of the same fault may not have been probed yet.
 bool injected_report(struct injected *t, struct arena *a);
+// Prints the remaining time of each new timer.
+void injected_report_timers(struct injected *t, struct arena *a);
 // Describes the picture's hold, and the effect of its step.
 const char *hold_text(struct arena *a, const bson_t *hold);
 

@@ -1,13 +1,15 @@
-// `shardlet status`. If the cluster has no launcher, the states are those that a router observes.
+// `shardlet status`. If the cluster has no launcher, the states are those that a router or this process observes.
 #include <stdio.h>
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/service/observer/fault_fields.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/locate.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/commands.h"
+#include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/feed.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/injected.h"
@@ -17,6 +19,8 @@ struct status {
   const struct command_line *line;
   struct feed feed;
   struct bson_array notes; // sentences
+  struct bson_array sets;  // verdicts
+  const char *uri;
   struct error err;
   bool ok, healthy;
 };
@@ -26,7 +30,13 @@ static void fetch(struct operation *op, void *ctx) {
   struct feed *f = &s->feed;
   s->ok = feed_open(op, f, &s->err);
   if (s->ok && picture_is_blind(f->picture) && feed_improve(op, f)) s->ok = feed_complete(op, f, &s->err);
-  if (!s->ok) explain_no_router(op, s->line, &s->err);
+  if (!s->ok)
+    explain_no_router(op, s->line, &s->err);
+  else if (f->plain)
+    s->uri = arena_printf(f->arena, "mongodb://%s/?replicaSet=%s", plain_set_hosts(op->arena, f->plain),
+                          plain_set_name(f->plain));
+  else
+    s->uri = arena_printf(f->arena, "mongodb://%s/", f->host);
 }
 
 // --- conclusions ---
@@ -40,13 +50,15 @@ static void check_sets(struct arena *a, struct status *s) {
   const struct picture *p = s->feed.picture;
   for (size_t i = 0; i < p->n; i++) {
     if (!picture_starts_set(p, i)) continue;
-    struct set_health h = set_health(p, p->daemons[i]->set);
-    if (!h.is_writable || h.mismatch) bson_array_add_str(&s->notes, set_outage_text(a, p, p->daemons[i]->set));
+    const char *set = p->daemons[i]->set, *outage = set_outage_text(a, p, set);
+    struct set_verdict v = set_judge(a, p, set);
+    bson_array_add(&s->sets, set_verdict_row(a, &v, set, outage));
+    if (outage) bson_array_add_str(&s->notes, outage);
     for (enum client_wait kind = 0; kind < CLIENT_WAITS; kind++) {
-      const bson_t *members = client_wait_members(a, p, p->daemons[i]->set, kind);
-      if (!bson_empty(members)) bson_array_add_str(&s->notes, client_wait_text(a, p->daemons[i]->set, kind, members));
+      const bson_t *members = client_wait_members(a, p, set, kind);
+      if (!bson_empty(members)) bson_array_add_str(&s->notes, client_wait_text(a, set, kind, members));
     }
-    s->healthy &= h.primary != NULL;
+    s->healthy &= v.primary || v.minority_primary;
   }
 }
 
@@ -73,7 +85,7 @@ static void conclude(struct arena *a, struct status *s) {
     return;
   }
   check_sets(a, s);
-  check_routers(a, s);
+  if (p->observer) check_routers(a, s);
   if (!bson_empty(p->hold)) bson_array_add_str(&s->notes, hold_text(a, p->hold));
 }
 
@@ -93,8 +105,8 @@ static const bson_t *member_row(struct arena *a, const struct feed *f, const str
     if (daemons_are_cut(d, p->daemons[i])) bson_array_add_str(&peers, p->daemons[i]->name);
   if (d->term) BSON_APPEND_INT64(row, "term", d->term);
   if (peers.n) BSON_APPEND_ARRAY(row, "cutFrom", peers.bson);
-  if (d->slowdown_ms[SLOWDOWN_DELAY]) BSON_APPEND_INT64(row, "delayMs", d->slowdown_ms[SLOWDOWN_DELAY]);
-  if (d->slowdown_ms[SLOWDOWN_LAG]) BSON_APPEND_INT64(row, "lagMs", d->slowdown_ms[SLOWDOWN_LAG]);
+  faults_copy_own(d->faults, row);
+  timers_append_remaining(a, picture_timers(a, p, d), row);
   if (d->lag_seconds) BSON_APPEND_INT64(row, "lagSeconds", d->lag_seconds);
   if (d->peers_see) BSON_APPEND_BOOL(row, "seenOnlyByPeers", true);
   return row;
@@ -106,8 +118,8 @@ static const bson_t *describe(struct arena *a, const struct status *s) {
   bson_t *status = arena_bson(a), *hold = arena_bson(a);
   for (size_t i = 0; i < p->n; i++)
     if (!p->daemons[i]->removed) bson_array_add(&members, member_row(a, &s->feed, p->daemons[i]));
-  BCON_APPEND(status, "ok", BCON_BOOL(true), "uri", BCON_UTF8(arena_printf(a, "mongodb://%s/", s->feed.host)),
-              "members", BCON_ARRAY(members.bson), "healthy", BCON_BOOL(s->healthy));
+  BCON_APPEND(status, "ok", BCON_BOOL(true), "uri", BCON_UTF8(s->uri), "members", BCON_ARRAY(members.bson), "sets",
+              BCON_ARRAY(s->sets.bson), "healthy", BCON_BOOL(s->healthy));
   bson_copy_to_excluding_noinit(p->hold, hold, "description", NULL);
   if (picture_is_blind(p))
     BSON_APPEND_BOOL(status, "reachesNobody", true);
@@ -121,8 +133,7 @@ static void print_row(struct arena *a, const bson_t *row, int name_width, int se
   __attribute__((cleanup(buf_cleanup))) struct buf faults = {0};
   bson_t peers;
   if (doc_doc(row, "cutFrom", &peers)) buf_printf(&faults, "; cut from %s", list_text(a, &peers));
-  if (doc_has(row, "delayMs")) buf_printf(&faults, "; delay %lld ms", (long long)doc_i64(row, "delayMs", 0));
-  if (doc_has(row, "lagMs")) buf_printf(&faults, "; lag %lld ms", (long long)doc_i64(row, "lagMs", 0));
+  fault_remarks_add(a, row, "; ", &faults);
   if (doc_has(row, "lagSeconds")) buf_printf(&faults, "; %lld s behind", (long long)doc_i64(row, "lagSeconds", 0));
   if (doc_has(row, "seenOnlyByPeers")) buf_printf(&faults, "; only other members reach it");
   output_row(arena_printf(a, "  %-*s  %-12s  %-*s  %s", name_width, doc_str(row, "name", ""), doc_str(row, "state", ""),
@@ -138,7 +149,10 @@ static void print_table(struct arena *a, const struct picture *p, const bson_t *
     name_width = BSON_MAX(name_width, (int)strlen(p->daemons[i]->name));
     set_width = BSON_MAX(set_width, (int)strlen(p->daemons[i]->set));
   }
-  (void)printf("The cluster as %s sees it:\n\n", text_plain(a, p->observer->name));
+  if (!p->observer)
+    (void)printf("%s\n\n", text_plain(a, doc_str(status, "uri", "")));
+  else
+    (void)printf("The cluster as %s sees it:\n\n", text_plain(a, p->observer->name));
   for (struct array_reader r = array_at(status, "members"); array_next_doc(&r, &row);)
     print_row(a, &row, name_width, set_width);
   if (doc_has(status, "notes")) (void)puts("");
@@ -148,10 +162,10 @@ static void print_table(struct arena *a, const struct picture *p, const bson_t *
 
 int command_status(const char *name, struct command_line *line) {
   struct arena *a = line->arena;
-  struct status s = {.line = line, .feed = {.arena = a, .ctx = &s}, .notes = {arena_bson(a)}};
+  struct status s = {.line = line, .feed = {.arena = a, .ctx = &s}, .notes = {arena_bson(a)}, .sets = {arena_bson(a)}};
   if (!locate_bypasses_launcher(line))
     return check_router_has_started(line, &s.err) ? ask_status(name, line) : print_error(&s.err);
-  if (locate_routers(line, &s.feed.uri, &s.err)) feed_run(&s.feed, fetch);
+  if (feed_locate(&s.feed, line, &s.err)) feed_run(&s.feed, fetch);
   if (!s.ok) return print_error(&s.err);
   conclude(a, &s);
   if (options_has(line->options, "json"))

@@ -1,5 +1,6 @@
 #include "deploy/cli/watch/transitions.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -13,12 +14,14 @@
 // An election can become known before the failure that caused it. Its report waits this long for that of the failure.
 enum { CAUSE_WAIT_MS = 3000 };
 enum { ELECTION_WAIT_MS = 8000 }; // a set that can elect a primary gets this long before its outage is reported
+enum { HEARTBEAT_GAP_MS = 2000 }; // a member that has not heard from its primary for this long has lost it
 
 struct reported_daemon {
   const char *state;
   int64_t pid;
   bool is_behind;
-  const struct daemon_state *missed_by; // the observer, if only the other members reach this one
+  bool is_missed;                       // only the other members reach it
+  const struct daemon_state *missed_by; // the observer at that time
 };
 
 struct reported_set {
@@ -27,6 +30,8 @@ struct reported_set {
   int64_t last_reply_ms;              // of that primary if it has failed, and otherwise 0
   int64_t waits_since_ms;             // for the cause of an election, or 0
   int64_t unwritable_since_ms;        // or 0
+  bool lost_majority;                 // that primary still replied when it had lost its majority
+  enum set_condition condition;
   bool outage_reported, has_primary;
   bson_t *awaited[CLIENT_WAITS]; // the names of members, or NULL before the first wait
 };
@@ -111,13 +116,15 @@ static void report_daemon(struct transitions *t, struct arena *a, const struct d
 static void report_reach(struct transitions *t, struct arena *a, const struct daemon_state *d) {
   struct reported_daemon *r = reported_daemon(t, d);
   const struct daemon_state *observer = t->picture->observer;
-  bool missed = d->peers_see != NULL, changed = missed != (r->missed_by == observer);
-  r->missed_by = missed ? observer : NULL;
+  bool missed = d->peers_see != NULL, changed = missed != (r->is_missed && r->missed_by == observer);
+  r->is_missed = missed;
+  r->missed_by = observer;
   if (!changed || failure_text(d->state)) return;
-  bson_t *fields = daemon_fields(a, observer);
+  bson_t *fields = observer ? daemon_fields(a, observer) : arena_bson(a);
   BCON_APPEND(fields, "cut", BCON_BOOL(missed), "peers", "[", BCON_UTF8(d->name), "]");
   output_event(t->out, "network", fields,
-               missed ? "%s cannot reach %s, but other members can." : "%s reaches %s again.", observer->name, d->name);
+               missed ? "%s cannot reach %s, but other members can." : "%s reaches %s again.",
+               observer ? observer->name : "This command", d->name);
 }
 
 // An injected lag has its own lines.
@@ -132,6 +139,26 @@ static void report_lag(struct transitions *t, struct arena *a, const struct daem
     output_event(t->out, "lag", fields, "%s is %lld s behind.", d->name, (long long)d->lag_seconds);
   else
     output_event(t->out, "lag", fields, "%s has caught up.", d->name);
+}
+
+// Several steps of a rolling restart can fall between two polls. The process ids reveal their order, and the daemon that
+// is down now comes last.
+static int compare_starts(const void *left, const void *right) {
+  const struct daemon_state *a = *(struct daemon_state *const *)left, *b = *(struct daemon_state *const *)right;
+  if (is_down(a->state) != is_down(b->state)) return is_down(a->state) ? 1 : -1;
+  return a->pid == b->pid ? strverscmp(a->name, b->name) : a->pid < b->pid ? -1 : 1;
+}
+
+static void report_daemons(struct transitions *t, struct arena *a) {
+  size_t n = t->picture->n;
+  struct daemon_state **daemons = arena_alloc(a, n * sizeof *daemons);
+  memcpy(daemons, t->picture->daemons, n * sizeof *daemons);
+  qsort(daemons, n, sizeof *daemons, compare_starts);
+  for (size_t i = 0; i < n; i++) {
+    report_daemon(t, a, daemons[i]);
+    report_reach(t, a, daemons[i]);
+    report_lag(t, a, daemons[i]);
+  }
 }
 
 // --- elections ---
@@ -150,13 +177,20 @@ static bool waits_for_cause(struct reported_set *s, const struct daemon_state *p
   return clock_mono_ms() - s->waits_since_ms < CAUSE_WAIT_MS;
 }
 
-// The former primary failed at some time after its last reply, so the duration is an upper bound.
+// Returns a wall time at which the former primary still served, or 0 if none is known or it did not fail. Its last reply
+// is not always such a time, because a primary that is cut from its peers keeps replying to the observer.
+static int64_t outage_start_ms(const struct reported_set *s, const struct daemon_state *successor) {
+  bool was_unheard = successor->followed_ms && s->last_reply_ms - successor->followed_ms > HEARTBEAT_GAP_MS;
+  return s->lost_majority || was_unheard ? successor->followed_ms : s->last_reply_ms;
+}
+
 static void report_election(struct transitions *t, struct arena *a, struct reported_set *s,
                             const struct daemon_state *primary) {
   bson_t *fields = daemon_fields(a, primary);
-  int64_t outage_ms = s->last_reply_ms ? primary->elected_ms - s->last_reply_ms : 0;
+  int64_t start_ms = outage_start_ms(s, primary), outage_ms = start_ms ? primary->elected_ms - start_ms : 0;
   const char *term = "", *outage = "";
   adopt_primary(s, primary);
+  s->lost_majority = false;
   if (s->term) {
     BSON_APPEND_INT64(fields, "term", s->term);
     term = arena_printf(a, " in term %lld", (long long)s->term);
@@ -170,22 +204,24 @@ static void report_election(struct transitions *t, struct arena *a, struct repor
 }
 
 // The line about a set's only member needs no addition.
-static void report_outage(struct transitions *t, struct arena *a, struct reported_set *s, const char *set) {
-  struct set_health h = set_health(t->picture, set);
-  // The loss or the election of a primary changes the kind of an outage.
-  if (h.is_writable || s->has_primary != (h.primary != NULL)) {
+static void report_outage(struct transitions *t, struct arena *a, struct reported_set *s, const char *set,
+                          const struct set_verdict *v) {
+  bool has_primary = v->primary || v->minority_primary;
+  if (s->condition != v->condition || s->has_primary != has_primary) {
     s->unwritable_since_ms = 0;
     s->outage_reported = false;
   }
-  s->has_primary = h.primary != NULL;
-  if (h.is_writable) return;
+  s->condition = v->condition;
+  s->has_primary = has_primary;
+  if (v->condition == SET_WRITABLE) return;
   if (!s->unwritable_since_ms) s->unwritable_since_ms = clock_mono_ms();
   bool is_certain =
-      (!h.primary && (!h.can_elect || h.mismatch)) || clock_mono_ms() - s->unwritable_since_ms >= ELECTION_WAIT_MS;
-  if (s->outage_reported || !is_certain || (h.members == 1 && h.failed_voters)) return;
+      has_primary ? v->condition == SET_STALLED || v->condition == SET_LOCKED : v->condition != SET_ELECTING;
+  if (!is_certain && clock_mono_ms() - s->unwritable_since_ms < ELECTION_WAIT_MS) return;
+  if (s->outage_reported || (v->members == 1 && v->condition == SET_NO_MAJORITY)) return;
   s->outage_reported = true;
   bson_t *fields = arena_bson(a);
-  BSON_APPEND_UTF8(fields, "set", set);
+  BCON_APPEND(fields, "set", BCON_UTF8(set), "condition", BCON_UTF8(health_condition_name(v->condition)));
   output_event(t->out, "outage", fields, "%s", set_outage_text(a, t->picture, set));
 }
 
@@ -193,7 +229,10 @@ static void report_set(struct transitions *t, struct arena *a, const char *set) 
   struct reported_set *s = reported_set(t, set);
   const struct daemon_state *primary = picture_primary(t->picture, set);
   if (s->primary && s->primary->answered_ms && !s->last_reply_ms) s->last_reply_ms = s->primary->answered_ms;
-  report_outage(t, a, s, set);
+  struct set_verdict v = set_judge(a, t->picture, set);
+  if (v.minority_primary && v.minority_primary->source == s->primary) s->lost_majority = true;
+  if (v.primary && v.primary->source == s->primary && s->primary->term == s->term) s->lost_majority = false;
+  report_outage(t, a, s, set, &v);
   if (!primary) return;
   bool terms_known = s->term && !failure_text(primary->probed);
   bool is_new = terms_known ? primary->term > s->term : primary != s->primary;
@@ -208,7 +247,7 @@ static void report_wait(struct transitions *t, struct arena *a, const char *set,
   const bson_t *members = client_wait_members(a, t->picture, set, kind);
   if (*reported ? bson_equal(*reported, members) : bson_empty(members)) return;
   // An outage replaces a wait, but does not end it.
-  if (kind != CLIENT_WAIT_FROZEN && !set_health(t->picture, set).is_writable) return;
+  if (kind != CLIENT_WAIT_FROZEN && !set_is_writable(t->picture, set)) return;
   if (!*reported) *reported = arena_bson(t->picture->arena);
   bson_reinit(*reported);
   (void)bson_concat(*reported, members);
@@ -235,10 +274,18 @@ static void report_cluster(struct transitions *t, struct arena *a) {
     adopt_primary(reported_set(t, d->set), primary);
     bson_array_add_str(&primaries, primary->name);
   }
-  BCON_APPEND(fields, "shards", BCON_INT64(shards), "routers", BCON_INT64(routers), "primaries",
+  const char *names = primaries.n ? list_text(a, primaries.bson) : "none";
+  BCON_APPEND(fields, "shards", BCON_INT64(p->observer ? shards : 0), "routers", BCON_INT64(routers), "primaries",
               BCON_ARRAY(primaries.bson));
-  output_event(t->out, "cluster", fields, "%s and %s. Primaries: %s.", text_count(a, shards, "shard"),
-               text_count(a, routers, "router"), bson_empty(primaries.bson) ? "none" : list_text(a, primaries.bson));
+  if (p->observer) {
+    output_event(t->out, "cluster", fields, "%s and %s. Primaries: %s.", text_count(a, shards, "shard"),
+                 text_count(a, routers, "router"), names);
+  } else {
+    const char *set = p->daemons[0]->set;
+    BSON_APPEND_UTF8(fields, "set", set);
+    output_event(t->out, "cluster", fields, "The replica set %s has %s. Primary: %s.", set,
+                 text_count(a, set_judge(a, p, set).members, "member"), names);
+  }
   t->cluster_reported = true;
 }
 
@@ -255,15 +302,12 @@ static void report_observer(struct transitions *t, struct arena *a) {
 bool transitions_report(struct transitions *t, struct arena *a) {
   const struct picture *p = t->picture;
   if (!picture_is_complete(p)) return false;
-  report_observer(t, a);
+  if (p->observer) report_observer(t, a);
   if (picture_is_blind(p)) return true;
   if (!t->cluster_reported) report_cluster(t, a);
   bool is_complete = injected_report(t->injected, a);
-  for (size_t i = 0; i < p->n; i++) {
-    report_daemon(t, a, p->daemons[i]);
-    report_reach(t, a, p->daemons[i]);
-    report_lag(t, a, p->daemons[i]);
-  }
+  report_daemons(t, a);
+  if (is_complete) injected_report_timers(t->injected, a);
   for (size_t i = 0; i < p->n; i++) {
     if (!picture_starts_set(p, i)) continue;
     report_set(t, a, p->daemons[i]->set);

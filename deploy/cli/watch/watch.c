@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
-#include "deploy/cli/locate.h"
 #include "deploy/cli/option_rows.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/commands.h"
@@ -20,6 +19,8 @@ static const struct option watch_options[] = {
     {0},
 };
 const struct option_group watch_group = {NULL, watch_options, false};
+
+#define SLOW_END_TEXT "Waiting for the cluster. Press Ctrl-C again to give up."
 
 static const int stop_signals[] = {SIGINT, SIGTERM, SIGHUP};
 enum {
@@ -99,7 +100,10 @@ static void improve_router(struct operation *op, struct watch *w) {
 static void explain_slow_end(struct watch *w) {
   if (!w->stopped_ms || w->reported_slow_end || clock_mono_ms() - w->stopped_ms < SLOW_END_MS) return;
   w->reported_slow_end = true;
-  if (isatty(STDERR_FILENO)) (void)fputs("Waiting for the cluster. Press Ctrl-C again to give up.\n", stderr);
+  if (isatty(STDERR_FILENO))
+    (void)fputs(SLOW_END_TEXT "\n", stderr);
+  else if (w->writer && !watch_writer_has_summary(w->writer))
+    output_event(&w->out, "watch", NULL, SLOW_END_TEXT);
 }
 
 static bool has_ended(struct watch *w) {
@@ -158,7 +162,7 @@ int command_watch(const char *name, struct command_line *line) {
   w->exit_code = w->writes ? 1 : 0; // until the writer has verified its writes
   w->incidents.feed = &w->feed;
   w->incidents.out = &w->out;
-  if (!locate_routers(line, &w->feed.uri, &err)) {
+  if (!feed_locate(&w->feed, line, &err)) {
     (void)check_router_has_started(line, &err);
     return print_error(&err);
   }

@@ -6,20 +6,18 @@
 
 enum { CATALOG_MS = 5000 };
 
-// A login applies to one connection, so each concurrent call needs its own pool.
-struct router_link {
-  struct remotes *remotes;
-  bool busy;
-  struct router_link *next;
-};
+const struct daemon_state *writer_recipient(const struct watch_writer *w) {
+  const struct feed *f = w->feed;
+  return f->plain ? picture_primary(f->picture, plain_set_name(f->plain)) : f->picture->observer;
+}
 
-static struct router_link *idle_link(struct watch_writer *w, struct loop *l) {
-  struct router_link **at = &w->links;
-  while (*at && (*at)->busy) at = &(*at)->next;
-  if (*at) return *at;
-  *at = arena_zalloc(w->feed->arena, sizeof **at);
-  (*at)->remotes = remotes_new(l, "shardlet watch");
-  return *at;
+// Returns NULL if there is no recipient.
+static const char *recipient_address(const struct watch_writer *w) {
+  const struct feed *f = w->feed;
+  // Docker can give the address of a stopped router to a shard's member, which would accept the inserts of all shards.
+  if (!f->plain) return f->connected ? f->host : NULL;
+  const struct daemon_state *primary = writer_recipient(w);
+  return primary ? plain_set_address(f->plain, primary->host) : NULL;
 }
 
 static bool check_write_reply(const bson_t *reply, struct error *err) {
@@ -32,16 +30,13 @@ static bool check_write_reply(const bson_t *reply, struct error *err) {
 const bson_t *writer_call(struct operation *op, struct watch_writer *w, const char *db, const bson_t *body,
                           int64_t timeout_ms, struct error *err) {
   struct remote_command command = {.db = db, .body = body, .timeout_ms = timeout_ms};
-  // Docker can give the address of a stopped router to a shard's member, which would accept the inserts of all shards.
-  if (!w->feed->connected) {
-    (void)error_set(err, ERR_HostUnreachable, "No router is available");
+  const char *host = recipient_address(w);
+  if (!host) {
+    (void)error_set(err, ERR_HostUnreachable, "No %s is available", w->feed->plain ? "primary" : "router");
     return NULL;
   }
-  struct router_link *link = idle_link(w, op->loop);
   const bson_t *reply;
-  link->busy = true;
-  bool ok = feed_call(op, w->feed, link->remotes, &command, &reply, err) && check_write_reply(reply, err);
-  link->busy = false;
+  bool ok = connections_call(op, &w->connections, host, &command, &reply, err) && check_write_reply(reply, err);
   return ok ? reply : NULL;
 }
 
@@ -55,14 +50,7 @@ const bson_t *writer_find(struct operation *op, struct watch_writer *w, const ch
 
 void watch_writer_leave_router(struct watch_writer *w, const char *host) {
   w->progress.router_changed_ms = clock_mono_ms();
-  for (struct router_link *link = w->links; link; link = link->next) {
-    remotes_interrupt(link->remotes, host, true);
-    remotes_forget(link->remotes, host);
-  }
-}
-
-void writer_close_links(struct watch_writer *w) {
-  for (; w->links; w->links = w->links->next) remotes_close(w->links->remotes);
+  connections_abandon(&w->connections, host);
 }
 
 // A driver would hide a retryable error. A router's failure to find a primary would blame the shard for the router's

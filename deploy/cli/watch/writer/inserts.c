@@ -19,12 +19,13 @@ static const bson_t *insert_command(struct arena *a, const struct insert *x) {
   return body;
 }
 
-static bool insert_with_retries(struct operation *op, const struct insert *x) {
+static bool insert_with_retries(struct operation *op, struct insert *x) {
   struct watch_writer *w = x->writer;
   struct error err;
   int32_t reported = 0;
   do {
     arena_reset(op->arena);
+    x->recipient = writer_recipient(w);
     if (writer_call(op, w, w->database, insert_command(op->arena, x), WRITE_MS, &err)) return true;
     if (op->killed) return false;
     w->result.errors++;
@@ -66,15 +67,26 @@ static void start_insert(struct watch_writer *w, struct loop *l, int64_t number)
   numbers_add(&w->taken, number);
   x->txn_number++;
   x->number = number;
+  x->recipient = NULL;
   x->began_ms = clock_mono_ms();
   x->op = operation_start(l, "insert", run_insert, x);
 }
 
 // The owner is looked up each time, because the range of a waiting insert can migrate.
 const struct insert *inserts_running_on(const struct watch_writer *w, const char *shard) {
+  const struct insert *oldest = NULL;
   for (const struct insert *x = w->inserts; x; x = x->next)
-    if (x->op && !strcmp(ranges_owner(w, x->number), shard)) return x;
-  return NULL;
+    if (x->op && !strcmp(ranges_owner(w, x->number), shard) && (!oldest || x->began_ms < oldest->began_ms)) oldest = x;
+  return oldest;
+}
+
+// As in a driver, a request that hangs on the former primary of a plain set does not hold up new requests.
+static bool is_busy(const struct watch_writer *w, const char *shard) {
+  if (!w->feed->plain) return inserts_running_on(w, shard) != NULL;
+  const struct daemon_state *primary = writer_recipient(w);
+  for (const struct insert *x = w->inserts; x; x = x->next)
+    if (x->op && (!primary || !x->recipient || x->recipient == primary)) return true;
+  return false;
 }
 
 void inserts_run(struct operation *op, struct watch_writer *w) {
@@ -83,8 +95,7 @@ void inserts_run(struct operation *op, struct watch_writer *w) {
   while (!w->was_dropped && !w->failure.code && op_check(op, NULL)) {
     int64_t due = 1 + (clock_mono_ms() - began_ms) / INTERVAL_MS;
     for (int64_t number = BSON_MAX(due - BACKLOG, 1); number <= due; number++)
-      if (!numbers_have(&w->taken, number) && !inserts_running_on(w, ranges_owner(w, number)))
-        start_insert(w, op->loop, number);
+      if (!numbers_have(&w->taken, number) && !is_busy(w, ranges_owner(w, number))) start_insert(w, op->loop, number);
     (void)event_wait_for(op, &w->insert_ended, INTERVAL_MS, &timed_out, NULL);
   }
 }

@@ -4,6 +4,7 @@
 #define SHARDLET_CLI_WATCH_WRITER_INTERNAL_H
 
 #include "common/base/buf.h"
+#include "deploy/cli/watch/connections.h"
 #include "deploy/cli/watch/writer/writer.h"
 
 enum { RETRY_MS = 100, WRITE_MS = 30000, READ_MS = 10000 };
@@ -17,7 +18,8 @@ struct hash_range {
 // A session, which runs one insert at a time.
 struct insert {
   struct watch_writer *writer;
-  struct operation *op; // NULL while the session is idle
+  struct operation *op;                 // NULL while the session is idle
+  const struct daemon_state *recipient; // of the last attempt, or NULL
   uint8_t session[16];
   int64_t txn_number, number, began_ms;
   struct insert *next;
@@ -35,7 +37,7 @@ struct watch_writer {
   struct feed *feed;
   const struct output *out; // may be NULL
   struct operation *op;     // NULL after the end
-  struct router_link *links;
+  struct connections connections;
   const char *database, *collection, *ns;
   bool is_temporary, stopping;
 
@@ -64,12 +66,13 @@ static inline void numbers_add(struct buf *set, int64_t number) {
 }
 
 // --- calls.c ---
-// Runs a command on the feed's router. Returns the reply in op's arena, or NULL after an error, also a write error.
+// Returns the feed's router, or the primary of a plain set. Returns NULL if that set has none.
+const struct daemon_state *writer_recipient(const struct watch_writer *w);
+// Runs a command on that daemon. Returns the reply in op's arena, or NULL after an error, also a write error.
 const bson_t *writer_call(struct operation *op, struct watch_writer *w, const char *db, const bson_t *body,
                           int64_t timeout_ms, struct error *err);
 // Runs a find on the database `config`, and returns a reply that has all results in its first batch, or NULL.
 const bson_t *writer_find(struct operation *op, struct watch_writer *w, const char *collection, const bson_t *filter);
-void writer_close_links(struct watch_writer *w);
 // Prints an error unless it repeats *previous, which it updates.
 void writer_report_error(struct arena *a, const struct watch_writer *w, const struct error *err, int32_t *previous);
 
@@ -82,7 +85,7 @@ void ranges_refresh(struct operation *op, struct watch_writer *w);
 void ranges_check_drop(struct operation *op, struct watch_writer *w);
 
 // --- placement.c ---
-// Creates the collection as soon as the config servers and one shard are available.
+// Creates the collection as soon as the config servers and one shard are available, or the plain set.
 bool placement_create(struct operation *op, struct watch_writer *w, struct error *err);
 // Moves a range to a shard that has never had one, or off a draining shard. Returns the milliseconds until the next call.
 int64_t placement_maintain(struct operation *op, struct watch_writer *w);
@@ -90,7 +93,7 @@ int64_t placement_maintain(struct operation *op, struct watch_writer *w);
 // --- inserts.c ---
 // Inserts until the operation is killed, the collection is dropped, or `failure` is set.
 void inserts_run(struct operation *op, struct watch_writer *w);
-// Returns the running insert whose number the shard owns, or NULL.
+// Returns the oldest running insert whose number the shard owns, or NULL.
 const struct insert *inserts_running_on(const struct watch_writer *w, const char *shard);
 // Interrupts the running inserts, and waits for their end. Clears the operation's kill.
 void inserts_end(struct operation *op, struct watch_writer *w);

@@ -49,10 +49,10 @@ static const bson_t *read_shards(struct operation *op, struct watch_writer *w) {
 static bool all_shards_cooperate(const struct picture *p) {
   for (size_t i = 0; i < p->n; i++) {
     if (!picture_starts_set(p, i)) continue;
-    struct set_health h = set_health(p, p->daemons[i]->set);
-    if (!h.is_writable) return false;
+    if (!set_is_writable(p, p->daemons[i]->set)) return false;
+    const struct daemon_state *primary = picture_primary(p, p->daemons[i]->set);
     for (size_t k = 0; k < p->n; k++)
-      if (!strcmp(p->daemons[k]->state, "primary") && daemons_are_cut(h.primary, p->daemons[k])) return false;
+      if (!strcmp(p->daemons[k]->state, "primary") && daemons_are_cut(primary, p->daemons[k])) return false;
   }
   return true;
 }
@@ -76,22 +76,34 @@ static bool create(struct operation *op, struct watch_writer *w, const char *pri
   return run(op, w, "admin", BCON_NEW("shardCollection", BCON_UTF8(w->ns), "key", "{", "_id", "hashed", "}"), err);
 }
 
+static bool create_unsharded(struct operation *op, struct watch_writer *w, struct error *err) {
+  w->may_exist |= writer_recipient(w) != NULL;
+  return run(op, w, w->database, BCON_NEW("create", BCON_UTF8(w->collection)), err) || err->code == ERR_NamespaceExists;
+}
+
+static bool create_sharded(struct operation *op, struct watch_writer *w, struct error *err) {
+  const struct picture *p = w->feed->picture;
+  if (!picture_is_complete(p) || !set_is_usable(p, CONFIG_SET))
+    return error_set(err, ERR_HostUnreachable, "The config servers are unavailable");
+  const bson_t *shards = read_shards(op, w);
+  const char *primary = first_recipient(w, shards ? shards : arena_bson(op->arena), false);
+  if (!primary && !all_shards_cooperate(p)) return error_set(err, ERR_HostUnreachable, "No shard is available");
+  return create(op, w, primary, err);
+}
+
 static bool is_transient(const struct watch_writer *w, const struct error *err) {
   if (error_is_retriable(err->code) || error_is_network(err->code)) return true;
+  const struct daemon_state *recipient = writer_recipient(w);
+  if (err->code != ERR_Unauthorized && recipient && doc_has(recipient->faults, "failCommand")) return true;
   return err->code == ERR_FailedToSatisfyReadPreference ||
          (err->code != ERR_Unauthorized && !all_shards_cooperate(w->feed->picture));
 }
 
 bool placement_create(struct operation *op, struct watch_writer *w, struct error *err) {
-  const struct picture *p = w->feed->picture;
   int32_t reported = 0;
   do {
     arena_reset(op->arena);
-    if (!picture_is_complete(p) || !set_is_usable(p, CONFIG_SET)) continue;
-    const bson_t *shards = read_shards(op, w);
-    const char *primary = first_recipient(w, shards ? shards : arena_bson(op->arena), false);
-    if (!primary && !all_shards_cooperate(p)) continue;
-    if (create(op, w, primary, err)) return true;
+    if (w->feed->plain ? create_unsharded(op, w, err) : create_sharded(op, w, err)) return true;
     if (!is_transient(w, err)) return false;
     writer_report_error(op->arena, w, err, &reported);
   } while (op_sleep(op, RETRY_MS, err));

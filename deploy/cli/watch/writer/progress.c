@@ -5,6 +5,7 @@
 #include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/workload/watch_database.h"
 #include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/writer/internal.h"
@@ -26,12 +27,40 @@ struct waits {
   int64_t longest_ms;
 };
 
+static bool delays_replies(const struct daemon_state *d) {
+  return d->slowdown_ms[SLOWDOWN_DELAY] + doc_i64(d->faults, "jitterMs", 0) >= LONG_WAIT_MS;
+}
+
+// Returns a clause if the daemon's failCommand selects the writer's commands, and otherwise NULL.
+static const char *fail_command_obstacle(struct arena *a, const struct watch_writer *w, const struct daemon_state *d) {
+  const char *name;
+  bson_t f;
+  if (!doc_doc(d->faults, "failCommand", &f) || !is_watch_application(doc_str(&f, "appName", WATCH_APPLICATION)) ||
+      strcmp(doc_str(&f, "namespace", w->ns), w->ns) != 0)
+    return NULL;
+  bool selects = doc_bool(&f, "all", false);
+  for (struct array_reader r = array_at(&f, "commands"); array_next_str(&r, &name);)
+    selects |= !strcmp(name, w->created ? "insert" : "create");
+  return selects ? arena_printf(a, "failCommand is active on %s", d->name) : NULL;
+}
+
+// Returns a clause if a fault of this member keeps its writes waiting, and otherwise NULL. `d` may be NULL.
+static const char *member_obstacle(struct arena *a, const struct watch_writer *w, const struct daemon_state *d) {
+  if (!d) return NULL;
+  const char *cut = w->feed->plain ? writer_cut_text(a, d) : NULL;
+  if (cut) return cut;
+  if (doc_has(d->faults, "stalled")) return arena_printf(a, "%s is stalled", d->name);
+  if (doc_has(d->faults, "fsyncLocked")) return arena_printf(a, "%s is locked by fsyncLock", d->name);
+  return delays_replies(d) ? arena_printf(a, "%s delays its replies", d->name) : fail_command_obstacle(a, w, d);
+}
+
 // Returns a clause if the router keeps all inserts waiting, and otherwise NULL.
 static const char *router_obstacle(struct arena *a, const struct feed *f) {
   const struct picture *p = f->picture;
+  if (f->plain) return NULL;
   if (!f->connected) return "no router is available";
   if (router_handicap(p, p->observer) == SIZE_MAX) return observer_fault_text(a, p);
-  if (p->observer->slowdown_ms[SLOWDOWN_DELAY] < LONG_WAIT_MS) return NULL;
+  if (!delays_replies(p->observer)) return NULL;
   return arena_printf(a, "%s delays its replies", p->observer->name);
 }
 
@@ -41,23 +70,25 @@ static void examine_set(struct arena *a, const struct watch_writer *w, const cha
   int64_t waited_ms = insert ? clock_mono_ms() - BSON_MAX(insert->began_ms, w->progress.router_changed_ms) : 0;
   bool unstarted = !w->created || (w->n_ranges && strcmp(set, CONFIG_SET) != 0 && !map_gets(w->owners, set));
   if (!unstarted && waited_ms < LONG_WAIT_MS) return;
-  struct set_health h = set_health(p, set);
-  if (h.is_writable && router_misses(p, p->observer, set)) {
+  const struct daemon_state *primary = picture_primary(p, set);
+  bool is_writable = set_is_writable(p, set);
+  if (is_writable && router_misses(p, p->observer, set)) {
     x->reason = observer_fault_text(a, p);
     return;
   }
   const char *member = client_wait_of_write(a, p, set, waited_ms);
+  if (!member) member = member_obstacle(a, w, w->feed->plain && insert ? insert->recipient : primary);
   if (member) bson_array_add_str(&x->members, member);
-  if (unstarted && h.is_writable && !member) return;
-  bool is_cause = member || !h.is_writable || h.primary->slowdown_ms[SLOWDOWN_DELAY];
-  if (!is_cause && !set_is_usable(p, CONFIG_SET)) {
+  if (unstarted && is_writable && !member) return;
+  bool is_cause = member || !is_writable || primary->slowdown_ms[SLOWDOWN_DELAY];
+  if (!is_cause && !w->feed->plain && !set_is_usable(p, CONFIG_SET)) {
     // A new router or a new primary needs the routing table.
     if (router_misses(p, p->observer, CONFIG_SET)) x->reason = observer_fault_text(a, p);
     x->needs_config = !x->reason;
     if (x->needs_config && w->progress.period_count) bson_array_add_str(&x->shards, set);
     return;
   }
-  is_cause |= waited_ms >= DIAGNOSIS_MS;
+  is_cause |= waited_ms >= DIAGNOSIS_MS && !x->reason;
   if (is_cause) bson_array_add_str(&x->causes, set);
   if (is_cause || w->progress.period_count) bson_array_add_str(unstarted ? &x->unstarted : &x->shards, set_text(set));
 }
@@ -71,7 +102,8 @@ static struct waits find_waits(struct arena *a, struct watch_writer *w) {
   if (w->feed->connected && !picture_is_complete(p)) return x;
   const char *obstacle = router_obstacle(a, w->feed);
   if (obstacle) w->progress.router_changed_ms = now;
-  if (x.longest_ms >= LONG_WAIT_MS || !w->created) x.reason = obstacle;
+  if (x.longest_ms >= LONG_WAIT_MS || !w->created)
+    x.reason = obstacle || !p->observer ? obstacle : fail_command_obstacle(a, w, p->observer);
   for (size_t i = 0; !obstacle && i < p->n; i++)
     if (picture_starts_set(p, i)) examine_set(a, w, p->daemons[i]->set, &x);
   if (x.needs_config) bson_array_add_str(&x.causes, CONFIG_SET);

@@ -7,6 +7,7 @@
 #include "deploy/cli/watch/writer/internal.h"
 
 const char *ranges_owner(const struct watch_writer *w, int64_t number) {
+  if (w->feed->plain) return plain_set_name(w->feed->plain);
   bson_value_t value = value_int64(number);
   int64_t hash = bson_hash64(&value, 0);
   size_t low = 0, high = w->n_ranges;
@@ -35,12 +36,25 @@ static void adopt_chunks(struct watch_writer *w, const bson_t *reply) {
   if (w->n_ranges) qsort(w->ranges, w->n_ranges, sizeof *w->ranges, compare_ranges);
 }
 
-// Only the change log proves that a client has dropped the collection. If it vanishes otherwise, its writes are lost.
-void ranges_check_drop(struct operation *op, struct watch_writer *w) {
-  bson_t *filter = arena_bson(op->arena), row;
+static const bson_t *find_drop_in_oplog(struct operation *op, struct watch_writer *w) {
+  bson_t *body = arena_bson(op->arena);
+  struct error ignored;
+  BCON_APPEND(body, "find", "oplog.rs", "filter", "{", "ns", BCON_UTF8(arena_printf(op->arena, "%s.$cmd", w->database)),
+              "o.drop", BCON_UTF8(w->collection), "}", "limit", BCON_INT32(1), "singleBatch", BCON_BOOL(true));
+  return writer_call(op, w, "local", body, READ_MS, &ignored);
+}
+
+static const bson_t *find_drop_in_changelog(struct operation *op, struct watch_writer *w) {
+  bson_t *filter = arena_bson(op->arena);
   BCON_APPEND(filter, "ns", "{", "$in", "[", BCON_UTF8(w->database), BCON_UTF8(w->ns), "]", "}", "what",
               BCON_REGEX("^drop(Database|Collection)", ""));
-  const bson_t *reply = writer_find(op, w, "changelog", filter);
+  return writer_find(op, w, "changelog", filter);
+}
+
+// Only a log proves that a client has dropped the collection. If it vanishes otherwise, its writes are lost.
+void ranges_check_drop(struct operation *op, struct watch_writer *w) {
+  const bson_t *reply = w->feed->plain ? find_drop_in_oplog(op, w) : find_drop_in_changelog(op, w);
+  bson_t row;
   if (!reply) return;
   struct array_reader rows = array_at(reply, "cursor.firstBatch");
   w->was_dropped |= array_next_doc(&rows, &row);
@@ -52,6 +66,7 @@ static bool is_hashed_by_id(const bson_t *collection) {
 }
 
 void ranges_refresh(struct operation *op, struct watch_writer *w) {
+  if (w->feed->plain) return;
   bson_t *by_name = arena_bson(op->arena), *by_uuid = arena_bson(op->arena), row;
   uint8_t uuid[16];
   BSON_APPEND_UTF8(by_name, "_id", w->ns);

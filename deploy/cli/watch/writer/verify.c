@@ -94,9 +94,10 @@ static void verify_shard(struct operation *op, size_t i, void *ctx) {
 
 static const char *cause_text(struct arena *a, const struct feed *f, const struct shard_check *c) {
   const struct picture *p = f->picture;
-  const char *fault = observer_fault_text(a, p);
+  const struct daemon_state *recipient = writer_recipient(c->writer);
+  const char *fault = f->plain && recipient ? writer_cut_text(a, recipient) : observer_fault_text(a, p);
   if (!f->connected) return "No router is available.";
-  if (*c->shard && !picture_is_blind(p) && !set_health(p, c->shard).is_writable) return set_outage_text(a, p, c->shard);
+  if (*c->shard && !picture_is_blind(p) && !set_is_writable(p, c->shard)) return set_outage_text(a, p, c->shard);
   return fault ? arena_printf(a, "%s.", fault) : arena_printf(a, "The last error was: %s", c->err.message);
 }
 

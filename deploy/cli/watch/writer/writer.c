@@ -53,7 +53,10 @@ static void write_collection(struct operation *op, struct watch_writer *w) {
     ranges_refresh(op, w);
     w->created = true;
     w->progress = (struct progress){.period_began_ms = clock_mono_ms()};
-    op_parallel(op, TASKS, run_task, w);
+    if (w->feed->plain)
+      inserts_run(op, w);
+    else
+      op_parallel(op, TASKS, run_task, w);
   } else if (!w->stopping) {
     (void)error_set(&w->failure, err.code, "%s", err.message);
   }
@@ -95,7 +98,7 @@ static void run(struct operation *op, void *arg) {
     writer_verify(op, w);
     if (!w->result.lost && !w->result.unverified) drop_database(op, w);
   }
-  writer_close_links(w);
+  connections_close(&w->connections);
   buf_free(&w->taken);
   buf_free(&w->inserted);
   w->op = NULL;
@@ -105,6 +108,7 @@ struct watch_writer *watch_writer_start(struct loop *l, struct feed *f, const st
   struct watch_writer *w = arena_alloc(f->arena, sizeof *w);
   *w = (struct watch_writer){
       .feed = f, .out = out, .progress.period_began_ms = clock_mono_ms(), .result.slowest_shard = ""};
+  w->connections = (struct connections){.arena = f->arena, .uri = &f->uri, .application = WATCH_APPLICATION};
   use_collection(w, ns);
   w->op = operation_start(l, "writer", run, w);
   return w;
@@ -121,6 +125,10 @@ int64_t watch_writer_acknowledged(const struct watch_writer *w) {
 void watch_writer_stop(struct watch_writer *w) {
   w->stopping = true;
   if (w->op) operation_kill(w->op, ERR_Interrupted);
+}
+
+bool watch_writer_has_summary(const struct watch_writer *w) {
+  return w->result.summary != NULL;
 }
 
 const struct writer_result *watch_writer_result(const struct watch_writer *w) {

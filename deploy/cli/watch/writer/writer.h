@@ -1,5 +1,6 @@
 // The client of `shardlet watch --write` and `shardlet demo`. It inserts numbers into a hashed collection, and retries
-// each insert until a majority acknowledges it. It always uses the feed's current router. No function here yields.
+// each insert until a majority acknowledges it. It uses the feed's current router, or the primary of a plain set.
+// No function here yields.
 #ifndef SHARDLET_CLI_WATCH_WRITER_H
 #define SHARDLET_CLI_WATCH_WRITER_H
 
@@ -27,6 +28,8 @@ void watch_writer_report(struct watch_writer *w, struct arena *a);
 void watch_writer_leave_router(struct watch_writer *w, const char *host);
 // Makes the writer verify its writes, print the result and drop a temporary database. A second call ends that work.
 void watch_writer_stop(struct watch_writer *w);
+// Returns true if the writer has printed its last line.
+bool watch_writer_has_summary(const struct watch_writer *w);
 // Returns NULL until the writer has ended.
 const struct writer_result *watch_writer_result(const struct watch_writer *w);
 

@@ -1,0 +1,67 @@
+#include "deploy/cli/watch/fault_text.h"
+
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc_array.h"
+#include "deploy/cli/watch/output.h"
+
+const char *client_cut_peer(struct arena *a, const bson_t *cut) {
+  return doc_has(cut, "app") ? arena_printf(a, "app:%s", doc_str(cut, "app", "")) : "clients";
+}
+
+const char *fail_command_text(struct arena *a, const bson_t *fail_command) {
+  __attribute__((cleanup(buf_cleanup))) struct buf details = {0};
+  const bson_t *f = fail_command;
+  bson_t names;
+  const char *commands = doc_bool(f, "all", false) ? "all commands" : "no command";
+  if (doc_doc(f, "commands", &names) && !bson_empty(&names)) commands = list_text(a, &names);
+  if (doc_has(f, "appName")) buf_printf(&details, ", app:%s", doc_str(f, "appName", ""));
+  if (doc_has(f, "namespace")) buf_printf(&details, ", on %s", doc_str(f, "namespace", ""));
+  if (doc_has(f, "blockTimeMS")) buf_printf(&details, ", waits %s", duration_text(a, doc_i64(f, "blockTimeMS", 0)));
+  if (doc_has(f, "errorCode")) buf_printf(&details, ", error %lld", (long long)doc_i64(f, "errorCode", 0));
+  if (doc_bool(f, "closeConnection", false)) buf_printf(&details, ", closes the connection");
+  if (doc_has(f, "activationProbability"))
+    buf_printf(&details, ", probability %g", doc_double(f, "activationProbability", 0));
+  return details.len ? arena_printf(a, "%s (%s)", commands, buf_str(&details) + strlen(", ")) : commands;
+}
+
+const bson_t *timer_with_remainder(struct arena *a, const bson_t *timer) {
+  bson_t *copy = arena_bson(a);
+  int64_t remaining_ms = doc_i64(timer, "endsAtMs", 0) - clock_wall_ms();
+  bson_copy_to_excluding_noinit(timer, copy, "remainingMs", NULL);
+  BSON_APPEND_INT64(copy, "remainingMs", BSON_MAX(remaining_ms, 0));
+  return copy;
+}
+
+void timers_append_remaining(struct arena *a, const bson_t *timers, bson_t *row) {
+  struct bson_array copies = {.bson = arena_bson(a)};
+  bson_iter_t it;
+  bson_t timer;
+  for (bool valid = bson_iter_init(&it, timers); valid && bson_iter_next(&it);) {
+    iter_doc(&timer, &it);
+    bson_array_add(&copies, timer_with_remainder(a, &timer));
+  }
+  if (copies.n) BSON_APPEND_ARRAY(row, "timers", copies.bson);
+}
+
+const char *timer_text(struct arena *a, const bson_t *timer) {
+  return arena_printf(a, "%s%s%s ends in %s", doc_str(timer, "fault", "fault"), doc_has(timer, "from") ? " from " : "",
+                      doc_str(timer, "from", ""), duration_text(a, doc_i64(timer, "remainingMs", 0)));
+}
+
+void fault_remarks_add(struct arena *a, const bson_t *row, const char *separator, struct buf *to) {
+  static const char *const durations[][2] = {{"delayMs", "delay"}, {"jitterMs", "jitter"}, {"lagMs", "lag"}};
+  bson_t one;
+  for (struct array_reader r = array_at(row, "clientCuts"); array_next_doc(&r, &one);)
+    buf_printf(to, "%scut from %s (%s)", separator, client_cut_peer(a, &one),
+               doc_bool(&one, "close", false) ? "closed" : "silent");
+  for (size_t i = 0; i < sizeof durations / sizeof *durations; i++)
+    if (doc_has(row, durations[i][0]))
+      buf_printf(to, "%s%s %lld ms", separator, durations[i][1], (long long)doc_i64(row, durations[i][0], 0));
+  if (doc_has(row, "stalled")) buf_printf(to, "%sstalled", separator);
+  if (doc_has(row, "fsyncLocked")) buf_printf(to, "%slocked by fsyncLock", separator);
+  if (doc_doc(row, "failCommand", &one)) buf_printf(to, "%sfailCommand for %s", separator, fail_command_text(a, &one));
+  for (struct array_reader r = array_at(row, "timers"); array_next_doc(&r, &one);)
+    buf_printf(to, "%s%s", separator, timer_text(a, &one));
+}

@@ -1,0 +1,100 @@
+#include "deploy/cli/watch/own_faults.h"
+
+#include <string.h>
+
+#include "common/bson/doc_array.h"
+#include "deploy/cli/watch/fault_text.h"
+
+struct fault_report {
+  struct arena *arena;
+  const struct output *out;
+  const struct daemon_state *daemon;
+  const bson_t *before;
+};
+
+static bson_t *new_fields(struct arena *a, const struct daemon_state *d) {
+  bson_t *fields = arena_bson(a);
+  BCON_APPEND(fields, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set));
+  return fields;
+}
+
+static bool contains(const bson_t *doc, const char *array, const bson_t *wanted) {
+  bson_t one;
+  for (struct array_reader r = array_at(doc, array); array_next_doc(&r, &one);)
+    if (bson_equal(&one, wanted)) return true;
+  return false;
+}
+
+static bool has_cut_from(struct arena *a, const bson_t *faults, const char *peer) {
+  bson_t cut;
+  for (struct array_reader r = array_at(faults, "clientCuts"); array_next_doc(&r, &cut);)
+    if (!strcmp(client_cut_peer(a, &cut), peer)) return true;
+  return false;
+}
+
+static void print_client_cut(const struct fault_report *x, const bson_t *cut, bool begins) {
+  const char *peer = client_cut_peer(x->arena, cut), *name = x->daemon->name;
+  bool closes = doc_bool(cut, "close", false);
+  bson_t *fields = new_fields(x->arena, x->daemon);
+  BCON_APPEND(fields, "cut", BCON_BOOL(begins), "peers", "[", BCON_UTF8(peer), "]", "close", BCON_BOOL(closes));
+  if (begins)
+    output_event(x->out, "network", fields, "%s is cut from %s. %s", name, peer,
+                 closes ? "It closes these connections." : "It does not answer these connections.");
+  else
+    output_event(x->out, "network", fields, "%s is no longer cut from %s.", name, peer);
+}
+
+static void report_client_cuts(const struct fault_report *x) {
+  bson_t cut;
+  for (struct array_reader r = array_at(x->before, "clientCuts"); array_next_doc(&r, &cut);)
+    if (!has_cut_from(x->arena, x->daemon->faults, client_cut_peer(x->arena, &cut))) print_client_cut(x, &cut, false);
+  for (struct array_reader r = array_at(x->daemon->faults, "clientCuts"); array_next_doc(&r, &cut);)
+    if (!contains(x->before, "clientCuts", &cut)) print_client_cut(x, &cut, true);
+}
+
+static void report_flag(const struct fault_report *x, const char *event, const char *field, const char *begin,
+                        const char *end) {
+  bool is_set = doc_has(x->daemon->faults, field);
+  if (is_set == doc_has(x->before, field)) return;
+  bson_t *fields = new_fields(x->arena, x->daemon);
+  BSON_APPEND_BOOL(fields, field, is_set);
+  output_event(x->out, event, fields, "%s %s", x->daemon->name, is_set ? begin : end);
+}
+
+static void report_fail_command(const struct fault_report *x) {
+  bson_t now, before, *fields = new_fields(x->arena, x->daemon);
+  bool is_set = doc_doc(x->daemon->faults, "failCommand", &now), was_set = doc_doc(x->before, "failCommand", &before);
+  if (was_set && !is_set)
+    output_event(x->out, "failpoint", fields, "failCommand is no longer active on %s.", x->daemon->name);
+  if (!is_set || (was_set && bson_equal(&now, &before))) return;
+  BSON_APPEND_DOCUMENT(fields, "failCommand", &now);
+  output_event(x->out, "failpoint", fields, "failCommand is active on %s for %s.", x->daemon->name,
+               fail_command_text(x->arena, &now));
+}
+
+void own_faults_report(struct arena *a, const struct output *out, const struct daemon_state *d, bson_t *reported) {
+  const struct fault_report x = {a, out, d, reported};
+  if (is_probe_failure(d->probed) || bson_equal(d->faults, reported)) return;
+  report_client_cuts(&x);
+  report_flag(&x, "stall", "stalled", "is stalled. It completes no write while it is the primary.",
+              "is no longer stalled.");
+  report_flag(&x, "lock", "fsyncLocked", "is locked by fsyncLock.", "is no longer locked.");
+  report_fail_command(&x);
+  bson_reinit(reported);
+  (void)bson_concat(reported, d->faults);
+}
+
+void timers_report(struct arena *a, const struct output *out, const struct picture *p, const struct daemon_state *d,
+                   bson_t *reported) {
+  const bson_t *before = doc_copy(a, reported);
+  bson_t timer;
+  bson_reinit(reported);
+  doc_append_array(reported, "timers", picture_timers(a, p, d));
+  for (struct array_reader r = array_at(reported, "timers"); array_next_doc(&r, &timer);) {
+    if (contains(before, "timers", &timer)) continue;
+    bson_t *fields = new_fields(a, d);
+    (void)bson_concat(fields, timer_with_remainder(a, &timer));
+    if (doc_i64(fields, "remainingMs", 0))
+      output_event(out, "timer", fields, "On %s, the %s.", d->name, timer_text(a, fields));
+  }
+}

@@ -1,0 +1,205 @@
+#include "deploy/cli/watch/plain_set.h"
+
+#include <string.h>
+
+#include "common/bson/doc_array.h"
+#include "common/service/observer/fault_fields.h"
+#include "common/service/observer/member_list.h"
+#include "deploy/cli/watch/connections.h"
+
+enum {
+  SEED_MS = 5000,
+  PROBE_PAUSE_MS = 200, // limits the time in which the writer finds a new primary
+  LIST_MS = 100,
+  LAUNCHER_PAUSE_MS = 400,
+  HASTY_REPLY_MS = 700,
+  PATIENT_REPLY_MS = 5000,
+};
+
+struct plain_set {
+  struct connections connections;
+  struct observer observer;
+  struct member_list members;
+  const char *name;
+  // A host of the URI, and its name in the configuration. They differ if a container's port is mapped, for example.
+  const char *seed, *seed_id;
+  struct operation *op; // NULL after the end
+};
+
+const char *plain_set_name(const struct plain_set *s) {
+  return s->name;
+}
+
+const char *plain_set_hosts(struct arena *a, const struct plain_set *s) {
+  const char *hosts = NULL;
+  for (const struct member_watch *m = s->members.first; m; m = m->next)
+    if (m->wanted) hosts = arena_printf(a, "%s%s%s", m->host, hosts ? "," : "", hosts ? hosts : "");
+  return hosts ? hosts : s->seed_id;
+}
+
+const char *plain_set_address(const struct plain_set *s, const char *host) {
+  return !strcmp(host, s->seed_id) ? s->seed : host;
+}
+
+// Returns the reply, or NULL after an error.
+static const bson_t *ask(struct operation *op, struct plain_set *s, const char *address, const char *name,
+                         int64_t timeout_ms, struct error *err) {
+  struct remote_command command = {.db = "admin", .body = probe_command(op->arena, name), .timeout_ms = timeout_ms};
+  const bson_t *reply;
+  return connections_call(op, &s->connections, address, &command, &reply, err) ? reply : NULL;
+}
+
+// --- the observation ---
+
+static bool call_member(struct operation *op, void *set, const char *id, bool is_router,
+                        const struct remote_command *command, const bson_t **reply, struct error *err) {
+  struct plain_set *s = set;
+  return connections_call(op, &s->connections, plain_set_address(s, id), command, reply, err);
+}
+
+static void update_members(struct arena *a, struct plain_set *s, const char *hosts) {
+  bson_t *sets = arena_bson(a);
+  BCON_APPEND(sets, s->name, BCON_UTF8(arena_printf(a, "%s/%s", s->name, hosts)));
+  member_list_update(a, &s->members, sets);
+  if (member_list_is_told(&s->members)) member_list_tell(a, &s->members);
+}
+
+static bool members_round(struct operation *op, void *set, bool *more, struct error *err) {
+  update_members(op->arena, set, plain_set_hosts(op->arena, set));
+  return op_sleep(op, LIST_MS, err);
+}
+
+// Returns the members that may reply. They are copied, because the list can change during a call.
+static const bson_t *replying_hosts(struct arena *a, const struct plain_set *s) {
+  bson_t *doc = arena_bson(a);
+  struct bson_array hosts = BSON_ARRAY_BEGIN(doc, "hosts");
+  for (const struct member_watch *m = s->members.first; m; m = m->next)
+    if (m->wanted && (m->replies || !m->role)) bson_array_add_str(&hosts, plain_set_address(s, m->host));
+  bson_array_end(doc, &hosts);
+  return doc;
+}
+
+// Returns the reply of a member that has a launcher, or else of any member, or NULL.
+static const bson_t *read_environment(struct operation *op, struct plain_set *s, int64_t timeout_ms) {
+  const bson_t *best = NULL;
+  const char *host;
+  struct error ignored;
+  bson_t rows;
+  for (struct array_reader r = array_at(replying_hosts(op->arena, s), "hosts"); array_next_str(&r, &host);) {
+    const bson_t *reply = ask(op, s, host, "_shardletEnvironment", timeout_ms, &ignored);
+    if (reply) best = reply;
+    if (reply && doc_doc(reply, "daemons", &rows) && !bson_empty(&rows)) break;
+  }
+  return best;
+}
+
+// The first attempt is short, because a member that was just paused would hold back the news of that pause.
+static bool launcher_round(struct operation *op, void *set, bool *more, struct error *err) {
+  struct plain_set *s = set;
+  struct picture *p = s->observer.picture;
+  bson_t *unknown = arena_bson(op->arena);
+  launcher_rows_append(op->arena, NULL, unknown);
+  const bson_t *reply = read_environment(op, s, HASTY_REPLY_MS);
+  if (!reply) reply = read_environment(op, s, PATIENT_REPLY_MS);
+  if (!op_check(op, err)) return false;
+  if (reply) picture_apply(p, "observer", reply);
+  picture_apply(p, "launcher", reply ? reply : unknown);
+  return op_sleep(op, LAUNCHER_PAUSE_MS, err);
+}
+
+static void follow(struct operation *op, size_t branch, void *set) {
+  struct error ignored;
+  (void)op_in_batches(op, branch ? launcher_round : members_round, set, &ignored);
+}
+
+static void run(struct operation *op, void *set) {
+  struct plain_set *s = set;
+  op_parallel(op, 2, follow, s);
+  member_list_close(op, &s->members);
+  connections_close(&s->connections);
+  s->op = NULL;
+}
+
+void plain_set_close(struct operation *op, struct plain_set *s) {
+  operation_kill(s->op, ERR_Interrupted);
+  while (s->op) {
+    op->killed = 0;
+    (void)op_sleep(op, PROBE_POLL_MS, NULL);
+  }
+}
+
+// --- the search for a member ---
+
+struct seed_search {
+  struct plain_set *set;
+  bool accepts_shard, found_router;
+  const bson_t *config; // of the seed
+  struct error failure; // of a member that cannot serve as the seed; its code is 0 if there is none
+};
+
+static void examine_member(struct operation *op, struct seed_search *x, const char *host, const bson_t *hello) {
+  struct plain_set *s = x->set;
+  struct arena *a = s->connections.arena;
+  struct error err;
+  bson_t config;
+  const bson_t *faults = ask(op, s, host, "_shardletFaults", SEED_MS, &err);
+  const bson_t *reply = faults ? ask(op, s, host, "replSetGetConfig", SEED_MS, &err) : NULL;
+  if (!reply && explain_login_error(s->connections.uri, host, &err))
+    (void)error_set(&x->failure, err.code, "%s", err.message);
+  if (!reply || !doc_doc(reply, "config", &config) || doc_bool(&config, "configsvr", false) || x->config) return;
+  bool is_sharded = cluster_id_read(faults).state == CLUSTER_KNOWN;
+  if (is_sharded && !x->accepts_shard) return;
+  x->config = doc_copy(a, &config);
+  s->name = doc_str(x->config, "_id", "");
+  s->seed = host;
+  s->seed_id = arena_strdup(a, doc_str(hello, "me", host));
+  if (!is_sharded) op_end_siblings(op); // Otherwise another host may be a router.
+}
+
+// A router with --replSet replies to hello like a member, but only routers have the command isdbgrid.
+static void examine_host(struct operation *op, size_t i, void *search) {
+  struct seed_search *x = search;
+  const char *host = x->set->connections.uri->hosts[i];
+  struct error err;
+  if (ask(op, x->set, host, "isdbgrid", SEED_MS, &err)) {
+    x->found_router = true;
+    op_end_siblings(op);
+    return;
+  }
+  const bson_t *hello = err.code == ERR_CommandNotFound ? ask(op, x->set, host, "hello", SEED_MS, &err) : NULL;
+  if (hello && doc_has(hello, "setName"))
+    examine_member(op, x, host, hello);
+  else if (hello && doc_bool(hello, "isreplicaset", false) && !x->failure.code)
+    (void)error_set(&x->failure, ERR_NotYetInitialized,
+                    "%s has no replica set configuration. It needs rs.initiate(), or rs.add() on its primary.", host);
+}
+
+static void start(struct operation *op, struct plain_set *s, struct picture *p, const bson_t *config) {
+  static const uint64_t only_keyframe = 1;
+  const char *hosts = "";
+  bson_t row;
+  for (struct array_reader r = array_at(config, "members"); array_next_doc(&r, &row);)
+    hosts = arena_printf(op->arena, "%s%s%s", hosts, *hosts ? "," : "", doc_str(&row, "host", ""));
+  s->observer = (struct observer){
+      .loop = op->loop, .picture = p, .keyframe = &only_keyframe, .own_id = "", .ctx = s, .call = call_member};
+  s->members = (struct member_list){.observer = &s->observer, .pause_ms = PROBE_PAUSE_MS};
+  picture_await(p, true);
+  p->lacks_routers = false;
+  update_members(op->arena, s, hosts);
+  s->op = operation_start(op->loop, "observe", run, s);
+}
+
+bool plain_set_open(struct operation *op, const struct uri *uri, bool accepts_shard, struct picture *p,
+                    struct plain_set **set, struct error *err) {
+  struct plain_set *s = arena_zalloc(p->arena, sizeof *s);
+  struct seed_search x = {.set = s, .accepts_shard = accepts_shard};
+  s->connections = (struct connections){.arena = p->arena, .uri = uri};
+  op_parallel(op, uri->n_hosts, examine_host, &x);
+  *set = x.config && !x.found_router ? s : NULL;
+  if (*set) {
+    start(op, s, p, x.config);
+    return true;
+  }
+  connections_close(&s->connections);
+  return x.found_router || !x.failure.code || error_set(err, x.failure.code, "%s", x.failure.message);
+}

@@ -1,0 +1,24 @@
+// Observes a replica set without a router. This process then probes the members itself, so no failure of a member
+// interrupts the observation. Only the functions that take an operation may yield.
+#ifndef SHARDLET_CLI_WATCH_PLAIN_SET_H
+#define SHARDLET_CLI_WATCH_PLAIN_SET_H
+
+#include "common/service/observer/picture.h"
+#include "deploy/cli/uri.h"
+
+struct plain_set;
+
+// Searches the hosts of the URI for a member of a replica set. If there is one, sets *set and keeps the picture up to
+// date until plain_set_close(). Otherwise, or if there is a router, sets *set to NULL. A member of a shard counts only
+// with `accepts_shard`. Fails with a sentence for the user if the set cannot be observed.
+bool plain_set_open(struct operation *op, const struct uri *uri, bool accepts_shard, struct picture *p,
+                    struct plain_set **set, struct error *err);
+void plain_set_close(struct operation *op, struct plain_set *s);
+
+const char *plain_set_name(const struct plain_set *s);
+// Returns the hosts of the members, separated by commas.
+const char *plain_set_hosts(struct arena *a, const struct plain_set *s);
+// Returns the address at which this process reaches a member.
+const char *plain_set_address(const struct plain_set *s, const char *host);
+
+#endif
