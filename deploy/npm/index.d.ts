@@ -104,8 +104,12 @@ export interface Member {
   clientCuts?: { app?: string; close: boolean }[];
   /** True if `stall()` blocks its writes. */
   stalled?: boolean;
+  /** True if `fsyncLock` blocks its writes. */
+  fsyncLocked?: boolean;
+  /** The commands and the main options of an active `failCommand`. */
+  failCommand?: { commands?: string[]; all?: boolean; [option: string]: unknown };
   /** The faults that will end by themselves. `endsAtMs` is in milliseconds since 1970. */
-  timers?: { fault: 'kill' | 'pause' | 'cut' | 'delay' | 'lag' | 'stall'; from?: string; endsAtMs: number }[];
+  timers?: { fault: 'kill' | 'pause' | 'cut' | 'delay' | 'lag' | 'stall'; from?: string; endsAtMs: number; remainingMs: number }[];
   /** The injected replication lag. It is missing if there is none. */
   lagMs?: number;
   /** True if the daemon has died without being told to, and has not been revived. */

@@ -10,9 +10,6 @@
 
 #include "common/base/error.h"
 
-// The writer of `shardlet watch --write` has a daemon's handshake, but it must see the faults that applications see.
-#define WRITER_APPLICATION "shardlet watch"
-
 enum { MAX_APPLICATION_BYTES = 128 }; // the limit of MongoDB's handshake
 
 enum client_cut_mode { CLIENTS_CONNECTED, CLIENTS_SILENCED, CLIENTS_CLOSED };

@@ -99,7 +99,7 @@ bool connections_exceed_limit(const struct server *s) {
 // Decides at the first request whether client cuts apply to a connection. Returns false if a cut closes it.
 static bool passes_client_cuts(struct connection *c, const bson_t *first_request) {
   const char *name = application_of(first_request);
-  if (c->control || !(c->from_application || !strcmp(name, WRITER_APPLICATION))) return true;
+  if (c->control || !c->from_application) return true;
   c->application = bson_strdup(strlen(name) <= MAX_APPLICATION_BYTES ? name : "");
   enum client_cut_mode mode = client_cuts_mode(c->application);
   c->silenced = mode == CLIENTS_SILENCED;

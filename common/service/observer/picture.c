@@ -262,9 +262,16 @@ struct roster *picture_roster(struct arena *a, const struct picture *p, const ch
 
 const bson_t *picture_timers(struct arena *a, const struct picture *p, const struct daemon_state *d) {
   const bson_t *row = map_gets(p->launcher_rows, d->host);
-  bson_t timers;
-  return (row ? doc_doc(row, "5", &timers) : doc_doc(d->faults, "timers", &timers)) ? doc_copy(a, &timers)
-                                                                                    : arena_bson(a);
+  struct bson_array timers = {.bson = arena_bson(a)};
+  bson_t timer;
+  for (struct array_reader r = row ? array_at(row, "5") : array_at(d->faults, "timers"); array_next_doc(&r, &timer);) {
+    const char *from = doc_str(&timer, "from", NULL); // A daemon knows its peers only by their ids.
+    bson_t *named = arena_bson(a);
+    bson_copy_to_excluding_noinit(&timer, named, "from", NULL);
+    if (from) BCON_APPEND(named, "from", BCON_UTF8(picture_name(p, from, from)));
+    bson_array_add(&timers, named);
+  }
+  return timers.bson;
 }
 
 const struct daemon_state *picture_primary(const struct picture *p, const char *set) {

@@ -4,6 +4,7 @@
 
 #include "common/bson/doc_array.h"
 #include "common/service/control/requests.h"
+#include "common/service/faults/fault_timers.h"
 #include "common/service/observer/fault_fields.h"
 #include "deploy/cli/cluster/cluster_ids.h"
 #include "deploy/cli/cluster/leaders.h"
@@ -40,6 +41,9 @@ static const bson_t *member_row(const struct roster *r, const struct roster_daem
   if (m->failed) BSON_APPEND_BOOL(row, "failed", true);
   if (peers.n) daemon_list_append(r->arena, &peers, "cutFrom", row);
   faults_copy_own(faults, row);
+  bson_t *timed = arena_bson(r->arena), timers;
+  fault_timers_append(r->arena, m, faults, timed);
+  if (doc_doc(timed, "timers", &timers)) timers_append_remaining(r->arena, &timers, row);
   return row;
 }
 
