@@ -19,7 +19,7 @@ void view_free(struct view *v);                           // NULL is allowed; no
 void view_request_begins(struct view *v, const struct request *r);
 void view_request_ends(struct view *v, const struct request *r, const struct error *err); // err NULL: it went well
 struct view_leg;
-// NULL: not a request that began under this view.
+// Returns NULL if the call goes to no shard. The caller must pass any other result to view_leg_ends().
 struct view_leg *view_leg_begins(struct view *v, const struct request *r, const struct shard_call *call,
                                  enum call_kind kind);
 void view_leg_ends(struct view *v, struct view_leg *leg, const struct shard_call *call); // leg may be NULL

@@ -35,6 +35,8 @@ struct view_leg {
   int64_t began_us, took_us; // took < 0: it runs
   int64_t statements;
   bool writes;
+  bool detached;  // no sample contains it, so view_leg_ends() counts and frees it
+  const char *ns; // belongs to the request; may be NULL
   const char *result;
 };
 
@@ -49,6 +51,7 @@ struct running {
 struct shard_figures {
   char *name;
   int64_t reads, writes, failed, waiting;
+  struct map *collections; // int64_t *: the writes of this tick to each collection that a page has selected
 };
 
 struct samples {
@@ -67,6 +70,7 @@ struct samples *samples_new(struct view *v) {
 
 static void free_figures(void *value) {
   struct shard_figures *f = value;
+  map_free(f->collections, free);
   free(f->name);
   free(f);
 }
@@ -106,9 +110,13 @@ void view_request_begins(struct view *v, const struct request *r) {
 struct view_leg *view_leg_begins(struct view *v, const struct request *r, const struct shard_call *call,
                                  enum call_kind kind) {
   struct running *x = *place_of(v->samples, r);
-  if (!x || !call->target.shard || x->n == LEGS) return NULL;
-  struct view_leg *leg = &x->legs[x->n++];
+  if (!call->target.shard) return NULL;
+  // The rates must include all round trips of a long ordered write, and the parts of a bulkWrite.
+  bool detached = !x || x->n == LEGS;
+  struct view_leg *leg = detached ? object_new(sizeof *leg) : &x->legs[x->n++];
   *leg = (struct view_leg){.began_us = clock_mono_us(), .took_us = -1, .statements = 1, .writes = kind == CALL_WRITE};
+  leg->detached = detached;
+  leg->ns = r->ns;
   if (call->n_sequences) leg->statements = (int64_t)call->sequences[0].count;
   (void)bson_strncpy(leg->shard, call->target.shard, sizeof leg->shard);
   return leg;
@@ -119,8 +127,35 @@ static struct shard_figures *figures_of(struct samples *s, const char *shard) {
   if (f) return f;
   f = object_new(sizeof *f);
   f->name = bson_strdup(shard);
+  f->collections = map_new();
   map_puts(s->shards, shard, f);
   return f;
+}
+
+static bool is_chosen(const struct view *v, const char *ns) {
+  for (size_t i = 0; ns && i < VIEW_COLLECTIONS && v->chosen[i]; i++)
+    if (!strcmp(v->chosen[i], ns)) return true;
+  return false;
+}
+
+static void count_writes(const struct view *v, struct shard_figures *f, const struct view_leg *leg, int64_t n) {
+  f->writes += n;
+  if (!is_chosen(v, leg->ns)) return;
+  int64_t *count = map_gets(f->collections, leg->ns);
+  if (!count) {
+    count = object_new(sizeof *count);
+    map_puts(f->collections, leg->ns, count);
+  }
+  *count += n;
+}
+
+// A shard reports a statement that has failed or timed out in a successful reply.
+static int64_t completed_statements(const struct view_leg *leg, const struct shard_call *call) {
+  bson_t errors;
+  if (!doc_doc(call->reply, "writeErrors", &errors) || bson_empty(&errors)) return leg->statements;
+  if (!doc_bool(call->body, "ordered", true)) return BSON_MAX(0, leg->statements - bson_count_keys(&errors));
+  bson_t first;
+  return doc_doc(&errors, "0", &first) ? doc_i64(&first, "index", 0) : 0;
 }
 
 void view_leg_ends(struct view *v, struct view_leg *leg, const struct shard_call *call) {
@@ -131,9 +166,10 @@ void view_leg_ends(struct view *v, struct view_leg *leg, const struct shard_call
   if (!call->ok)
     f->failed += !stale_is(&call->err);
   else if (leg->writes)
-    f->writes += leg->statements;
+    count_writes(v, f, leg, completed_statements(leg, call));
   else
     f->reads++;
+  if (leg->detached) free(leg);
 }
 
 // --- where in the key space a request is ---
@@ -321,13 +357,27 @@ static void look_at(struct waiting *w, const struct running *x, int64_t now) {
   }
 }
 
+static bool add_collection_writes(void *ctx, const void *ns, size_t len, void *count) {
+  struct buf *to = ctx;
+  struct buf name __attribute__((cleanup(buf_cleanup))) = {0};
+  buf_add(&name, ns, len);
+  if (to->data[to->len - 1] != '{') buf_add_byte(to, ',');
+  json_text(to, buf_str(&name));
+  buf_printf(to, ":%lld", (long long)*(int64_t *)count);
+  return true;
+}
+
 static bool add_figures(void *ctx, const void *key, size_t len, void *value) {
   struct buf *to = ctx;
   struct shard_figures *f = value;
   buf_printf(to, "%s[", to->data[to->len - 1] == '[' ? "" : ",");
   json_text(to, f->name);
-  buf_printf(to, ",%lld,%lld,%lld,%lld]", (long long)f->reads, (long long)f->writes, (long long)f->waiting,
+  buf_printf(to, ",%lld,%lld,%lld,%lld,{", (long long)f->reads, (long long)f->writes, (long long)f->waiting,
              (long long)f->failed);
+  map_each(f->collections, add_collection_writes, to);
+  buf_printf(to, "}]");
+  map_free(f->collections, free);
+  f->collections = map_new();
   f->reads = f->writes = f->failed = f->waiting = 0;
   return true;
 }

@@ -16,6 +16,7 @@ enum {
   FIRST_CHANGES = 12, // of before anybody looked
   SLOW_TICKS = 4,     // what need not be known as soon is asked every so many rounds
   SAMPLED_TICKS = 20, // a sampled map is told whole after each change
+  SMALL_MAP = 300,    // a map with at most this many chunks is read in full every SLOW_TICKS rounds
   MOST_COLLECTIONS = 200,
   DEFAULT_CHUNK_MIB = 128,
 };
@@ -217,15 +218,33 @@ static void tell_router(struct view *v, struct arena *a, const struct watched_ma
   end(v);
 }
 
-static bool look_at_map(struct operation *op, struct view *v, struct watched_map *m, struct error *err) {
+static bool count_jumbo(void *count, const struct chunk *c) {
+  *(size_t *)count += c->jumbo;
+  return true;
+}
+
+static size_t jumbo_chunks(const struct routing *r) {
+  size_t n = 0;
+  chunk_map_all(r->chunks, count_jumbo, &n);
+  return n;
+}
+
+// The balancer marks a chunk as jumbo without a new version, so an incremental read misses the flag.
+static bool full_read_is_due(const struct view *v, const struct watched_map *m, int round) {
+  if (!m->truth || !m->truth->tracked || is_sampled(m->truth)) return false;
+  return m->keyframe != v->keyframe || (round % SLOW_TICKS == 0 && chunk_map_count(m->truth->chunks) <= SMALL_MAP);
+}
+
+static bool look_at_map(struct operation *op, struct view *v, struct watched_map *m, bool in_full, struct error *err) {
   struct routing *now;
   bool incremental;
-  if (!catalog_load_routing(op, v->rt->config, m->ns, m->truth, &now, &incremental, err)) return false;
+  if (!catalog_load_routing(op, v->rt->config, m->ns, in_full ? NULL : m->truth, &now, &incremental, err)) return false;
   // From here to the end nobody else runs: what is told is of one moment.
   struct routing *router = routing_cache_peek(v->rt->cache, m->ns);
-  bool whole = !m->truth || m->keyframe != v->keyframe || !same_generation(m->truth, now);
+  bool whole = !m->truth || m->keyframe != v->keyframe || !same_generation(m->truth, now) ||
+               m->truth->collection.max_chunk_size_bytes != now->collection.max_chunk_size_bytes;
   bool changed = whole ? !m->truth || m->keyframe != v->keyframe || m->truth->tracked || now->tracked
-                       : !same_version(m->truth, now);
+                       : !same_version(m->truth, now) || (in_full && jumbo_chunks(m->truth) != jumbo_chunks(now));
   if (changed) tell_truth(v, op->arena, m, now, whole);
   if (m->truth) routing_unref(m->truth);
   m->truth = now;
@@ -368,7 +387,7 @@ static bool look(struct operation *op, struct view *v, int round, struct error *
     char *ns = arena_strdup(op->arena, v->chosen[i]); // another may be chosen meanwhile
     struct watched_map *m = map_of(v->maps, ns);
     if (is_sampled(m->truth) && round % SAMPLED_TICKS != 0) continue;
-    if (!look_at_map(op, v, m, err)) return false;
+    if (!look_at_map(op, v, m, full_read_is_due(v, m, round), err)) return false;
   }
   return true;
 }
