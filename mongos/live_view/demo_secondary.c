@@ -2,8 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "mongos/live_view/internal.h"
-#include "mongos/live_view/json.h"
+#include "mongos/live_view/narration.h"
 
 enum { READ_MS = 4000, READING_TIME_MS = 4000 };
 
@@ -41,16 +40,6 @@ static bool order(struct operation *op, const char *what, const char *member, st
                    reply ? doc_str(reply, "text", "") : "The launcher does not respond.");
 }
 
-static void narrate(struct view *v, const char *headline, const char *text) {
-  struct buf *to = journal_event(v->journal, "narration");
-  buf_printf(to, ",\"headline\":");
-  json_text(to, headline);
-  buf_printf(to, ",\"text\":");
-  json_text(to, text);
-  journal_end(v->journal);
-  web_news(v->web);
-}
-
 static bool read_secondary(struct operation *op, struct view *v, int customer, struct error *err) {
   bool ok = demo_command(op, v, VIEW_DB, NULL, err,
                          "{'find':'orders','filter':{'customerId':%d},'limit':1,'singleBatch':true,'maxTimeMS':%d,"
@@ -65,21 +54,22 @@ static bool show_read(struct operation *op, struct view *v, int customer, const 
                       const char *if_failed, struct error *err) {
   struct error failure = {0};
   bool ok = read_secondary(op, v, customer, &failure);
-  narrate(v, arena_printf(op->arena, "%s %s", subject, ok ? "serves reads" : "cannot serve reads"),
-          ok ? if_served : arena_printf(op->arena, "The read failed (%s). %s", failure.message, if_failed));
+  narration_say(v, NULL, arena_printf(op->arena, "%s %s", subject, ok ? "serves reads" : "cannot serve reads"),
+                ok ? if_served : arena_printf(op->arena, "The read failed (%s). %s", failure.message, if_failed));
   return op_sleep(op, READING_TIME_MS, err);
 }
 
 static bool play(struct operation *op, struct view *v, const struct trio *t, int customer, struct error *err) {
   const char *reader = t->secondaries[0];
-  narrate(v, "The primary stops", "One secondary is killed first, so that no election can replace the paused primary.");
+  narration_say(v, NULL, "The primary stops",
+                "One secondary is killed first, so that no election can replace the paused primary.");
   if (!order(op, "kill", t->secondaries[1], err)) return false;
   (void)read_secondary(op, v, customer, &(struct error){0}); // the remaining secondary loads the routing table
   if (!order(op, "pause", t->primary, err) || !op_sleep(op, READING_TIME_MS, err) ||
       !show_read(op, v, customer, "The running secondary",
                  "It has its data and its routing table, so it needs no primary.", "", err))
     return false;
-  narrate(v, "The secondary restarts", "The primary is still paused, and the same read is sent again.");
+  narration_say(v, NULL, "The secondary restarts", "The primary is still paused, and the same read is sent again.");
   return order(op, "kill", reader, err) && order(op, "revive", reader, err) &&
          show_read(op, v, customer, "The restarted secondary", "It has reached a primary.",
                    "A restarted member needs a primary before it can serve reads.", err);

@@ -8,8 +8,9 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "mongos/routing/routing_cache.h"
-#include "mongos/live_view/internal.h"
+#include "mongos/live_view/demo_balancer.h"
 #include "mongos/live_view/json.h"
+#include "mongos/live_view/narration.h"
 
 enum {
   ORDERS = 20000,
@@ -92,16 +93,6 @@ static bool is_sharded(struct operation *op, struct view *v, const char *ns, boo
   return true;
 }
 
-// Pages turn to that collection.
-static void show(struct view *v, const char *ns) {
-  view_choose(v, ns);
-  struct buf *to = journal_event(v->journal, "show");
-  buf_printf(to, ",\"ns\":");
-  json_text(to, ns);
-  journal_end(v->journal);
-  web_news(v->web);
-}
-
 // After a drop, the last inserts of the writer can leave an unsharded collection behind.
 static bool drop_leftovers(struct operation *op, struct view *v, const char *collection, struct error *err) {
   const bson_t *reply;
@@ -131,7 +122,7 @@ static bool have_orders(struct operation *op, struct view *v, struct error *err)
   // Another router may have sharded the collection. The writer would take the cached entry for a drop.
   const struct routing *cached = routing_cache_peek(v->rt->cache, VIEW_ORDERS);
   if (cached && !cached->tracked) routing_cache_forget(v->rt->cache, VIEW_ORDERS);
-  show(v, VIEW_ORDERS);
+  narration_show(v, VIEW_ORDERS);
   return true;
 }
 
@@ -341,7 +332,7 @@ static bool have_hashed(struct operation *op, struct view *v, struct error *err)
   if (!sharded && (!drop_leftovers(op, v, "hashed", err) ||
                    !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'}}")))
     return false;
-  show(v, VIEW_HASHED);
+  narration_show(v, VIEW_HASHED);
   return true;
 }
 
@@ -406,20 +397,23 @@ static bool load_sample(struct operation *op, struct view *v, struct error *err)
 static const struct demonstration {
   const char *name;
   bool (*run)(struct operation *op, struct view *v, struct error *err);
+  bool needs_orders;
 } demonstrations[] = {
-    {"sample", load_sample},
-    {"key", find_by_key},
-    {"range", find_range},
-    {"all", find_without_key},
-    {"fill", fill},
-    {"move", move_one},
-    {"old", use_old_map},
-    {"increasing", increasing_key},
-    {"hashed", hashed_key},
-    {"bulk", compare_bulks},
-    {"secondary", restart_secondary},
-    {"walk-migration", walk_migration},
-    {"walk-commit", walk_commit},
+    {"sample", load_sample, true},
+    {"key", find_by_key, true},
+    {"range", find_range, true},
+    {"all", find_without_key, true},
+    {"fill", fill, true},
+    {"move", move_one, true},
+    {"old", use_old_map, true},
+    {"increasing", increasing_key, true},
+    {"hashed", hashed_key, true},
+    {"bulk", compare_bulks, true},
+    {"secondary", restart_secondary, true},
+    {"walk-migration", walk_migration, true},
+    {"walk-commit", walk_commit, true},
+    {"balancer", demo_balancer, false},
+    {"jumbo", demo_jumbo, false},
 };
 
 static void tell(struct view *v, const char *name, const char *state, const char *error) {
@@ -436,7 +430,7 @@ static void run_demo(struct operation *op, void *arg) {
   struct error err = {0};
   free(arg);
   tell(v, d->name, "begins", NULL);
-  bool ok = have_orders(op, v, &err) && d->run(op, v, &err);
+  bool ok = (!d->needs_orders || have_orders(op, v, &err)) && d->run(op, v, &err);
   writer_avoid(v->writer, NULL, NULL);
   if (!ok) log_warn("CONTROL", "A demonstration failed", "name:s error:e", d->name, &err);
   tell(v, d->name, ok ? "ended" : "failed", ok ? NULL : err.message);
