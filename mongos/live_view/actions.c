@@ -6,7 +6,7 @@
 #include "common/service/faults/faults.h"
 #include "mongos/live_view/internal.h"
 
-static const char *const launcher_actions[] = {"kill", "pause", "continue", "cut", "join", "revive"};
+static const char *const launcher_actions[] = {"kill", "pause", "continue", "cut", "join", "revive", "stall"};
 enum { LAUNCHER_ACTIONS = sizeof launcher_actions / sizeof *launcher_actions };
 
 static bool is_launcher_action(const char *what) {
@@ -35,8 +35,9 @@ static bool start_admin_command(struct view *v, const char *json) {
   return true;
 }
 
+// Without a launcher, "continue" ends only a stall.
 static bool is_available(const char *action) {
-  return launcher_there() || (faults_are_allowed() && strcmp(action, "continue") != 0 && strcmp(action, "revive") != 0);
+  return launcher_there() || (faults_are_allowed() && strcmp(action, "revive") != 0);
 }
 
 static bool start_fault(struct view *v, const char *action, const char *member, struct error *err) {

@@ -1,4 +1,4 @@
-// Compares an unordered insert, MongoDB's ordered insert and shardlet's ordered insert, without and with a slow shard.
+// Compares an unordered insert with both methods for an ordered insert, without and with a slow shard.
 #include "common/bson/doc.h"
 #include "mongos/live_view/internal.h"
 
@@ -11,11 +11,12 @@ static bool insert(struct operation *op, struct view *v, bool ordered, const cha
                       buf_str(&documents), ordered ? "true" : "false", comment);
 }
 
+// Adds "active" to the comment if the router uses this method for its clients.
 static bool insert_ordered(struct operation *op, struct view *v, bool together, const char *comment,
                            struct error *err) {
   bool before = v->rt->ordered_together;
   v->rt->ordered_together = together;
-  bool ok = insert(op, v, true, comment, err);
+  bool ok = insert(op, v, true, arena_printf(op->arena, "%s%s", comment, together == before ? " active" : ""), err);
   v->rt->ordered_together = before;
   return ok;
 }

@@ -39,7 +39,7 @@ static bool stop_daemon(struct operation *op, const struct direct_fault *f, stru
          (d->is_router && err->code == ERR_HostUnreachable);
 }
 
-static bool change_network(struct operation *op, const struct direct_fault *f, struct error *err) {
+static bool request_fault(struct operation *op, const struct direct_fault *f, struct error *err) {
   bson_t *body = arena_bson(op->arena);
   BCON_APPEND(body, "shardletFault", BCON_UTF8(f->action), "what", BCON_UTF8(f->id));
   return dispatch_local(f->view->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
@@ -49,7 +49,7 @@ static void run(struct operation *op, void *arg) {
   struct direct_fault *f = arg;
   struct error err = {0};
   bool stops = !strcmp(f->action, "kill") || !strcmp(f->action, "pause");
-  if (!(stops ? stop_daemon(op, f, &err) : change_network(op, f, &err))) view_report_failure(f->view, &err);
+  if (!(stops ? stop_daemon(op, f, &err) : request_fault(op, f, &err))) view_report_failure(f->view, &err);
   bson_free(f->action);
   bson_free(f->id);
   free(f);

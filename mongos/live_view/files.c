@@ -34,6 +34,7 @@ FILE_OF(headline, "headline.js")
 FILE_OF(holds, "holds.js")
 FILE_OF(menu, "menu.js")
 FILE_OF(outages, "outages.js")
+FILE_OF(injected, "injected.js")
 
 #define SCRIPT(name)                                                                                                   \
   { "/" #name ".js", "text/javascript; charset=utf-8", name##_data, name##_end }
@@ -64,6 +65,7 @@ static const struct view_file files[] = {
     SCRIPT(holds),
     SCRIPT(menu),
     SCRIPT(outages),
+    SCRIPT(injected),
 };
 
 const struct view_file *view_file_at(const char *path) {

@@ -164,7 +164,8 @@ void launcher_order(struct view *v, const char *what, const char *member); // it
 void watch_launcher(struct operation *op, struct view *v);
 
 // --- direct_faults.c: faults without a launcher ---
-// Starts "kill", "pause" (for five seconds), "cut" or "join" on a daemon. A failure becomes an event. Does not yield.
+// Starts "kill", "pause" (for five seconds), "cut", "join", "stall" or "continue" on a daemon. A failure becomes an
+// event. Does not yield.
 void direct_fault_start(struct view *v, const char *action, const char *id);
 
 // --- actions.c: what a page may ask for ---

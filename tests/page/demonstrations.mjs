@@ -289,7 +289,7 @@ export const steps = {
   },
   'the config servers are gone': async () => {
     await order('.member[data-member=cfg]', 'Kill');
-    await sees('The config servers cannot elect a primary', 'config-gone');
+    await sees('The config servers cannot elect a primary', 'config-gone', '#sentence');
   },
   'a router that has no map to show': async () => {
     await open(other.options.hosts[0].port);

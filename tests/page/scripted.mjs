@@ -2,24 +2,15 @@
 import assert from 'node:assert/strict';
 import { launchCluster } from '../support/cluster.mjs';
 import { counts, isHealthy, member, open, page, press, says, sees, snapSizes, textOf } from './browser.mjs';
+import { composeEvents, probe, router, routers, verdict } from './events.mjs';
 
 let cluster;
 const stream = 'export const connection = {}, order = () => null, listen = onEvent => { globalThis.emit = onEvent; };';
 const emit = (...events) => page.evaluate(all => all.forEach(e => globalThis.emit({ ...e, at: Date.now() })), events);
-const probe = (set, letter, role, more) => ({ type: 'member', set, name: `shardlet-${set}${letter}`, host: `shardlet-${set}${letter}:27017`, role, term: 2, lag: 0, ...more });
-const router = name => ({ router: `${name}:27017`, host: `${name}:27017`, name, role: 'router' });
-const routers = ['shardlet-mongos1', 'shardlet-mongos2'].map(router);
 
 async function openCompose(shards) {
-  const sets = ['config', ...Array.from({ length: shards }, (_, i) => `sh${i + 1}`)];
-  const members = sets.flatMap(set => [probe(set, 'a', 'primary'), probe(set, 'b', 'secondary'), probe(set, 'c', 'secondary')]);
   await open(cluster.port);
-  await emit(
-    { type: 'hello', router: routers[0].router, container: true, actions: [] }, { type: 'router_states', routers }, { type: 'collections', names: ['shop.orders'] },
-    ...members, { type: 'roster', hosts: members.map(m => m.host) },
-    { type: 'map', ns: 'shop.orders', key: { _id: 1 }, chunks: 1, chunk_size: 1, version: [2, 0], ranges: [[['0a', 'Min'], 'sh1', 2, 0, 0]] },
-    { type: 'routers', ns: 'shop.orders', routers: [[routers[1].router, 1, 0, false]] },
-  );
+  await emit(...composeEvents(shards));
   await isHealthy();
 }
 
@@ -43,14 +34,14 @@ export const steps = {
       await snapSizes(`compose-${shards}`);
     }
   },
-  'with realisticFailures, the page says what clients wait for': async () => {
-    await emit({ type: 'observer', reachesNobody: false, realistic: true }, probe('sh1', 'b', 'secondary', { lagMs: 3000 }));
-    await says('body', 'An index build over existing documents waits for shardlet-sh1b.');
-    assert.doesNotMatch(await textOf('body'), /Majority writes/);
-    await emit(probe('sh1', 'c', 'secondary', { lagMs: 3000 }));
-    await says('body', 'Majority writes to sh1 wait for the lag.');
-    await emit(probe('sh1', 'a', 'unresponsive'), probe('sh1', 'b', 'primary', { term: 3 }), probe('sh1', 'c', 'secondary'));
-    await says('body', 'serves new reads and writes. A request that has reached shardlet-sh1a waits until that member resumes');
+  'several faults fit, and an application’s name stays text': async () => {
+    const app = '<img src=x> `ls`', timers = [{ fault: 'stall', endsAtMs: Date.now() + 600000 }];
+    await emit(probe('sh2', 'a', 'primary', { clientCuts: [{ app }], delayMs: 200, jitterMs: 150 }));
+    await sees(app);
+    await counts('#sentence img, #sentence code', 1);
+    await emit(probe('sh1', 'a', 'primary', { stalled: true, timers, failCommand: { all: true } }), verdict('sh1', { condition: 'stalled' }));
+    await says('#timers', 'The stall of shardlet-sh1a ends in');
+    await snapSizes('stall');
     await openCompose(2);
   },
   'the advice names the container': async () => {
@@ -75,9 +66,5 @@ export const steps = {
     await emit(probe('sh1', 'a', 'unresponsive', { peersSee: 'primary' }));
     await sees('This router cannot reach the primary of sh1');
     assert.doesNotMatch(await textOf('#news'), /sh1a does not respond/);
-  },
-  'a member without a vote makes no majority': async () => {
-    await emit(probe('sh1', 'a', 'unreachable'), probe('sh1', 'c', 'secondary', { votes: false }));
-    await says('#why', 'only 1 of 2 members can vote');
   },
 };

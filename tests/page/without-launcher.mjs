@@ -43,6 +43,12 @@ export const steps = {
     await fault('release');
     await isHealthy();
   },
+  'the menu stalls a primary, and resumes it': async () => {
+    await order('.shard-row .primary', 'Stall writes');
+    await sees('The primary of sh1 is stalled');
+    await order('.shard-row .primary', 'Resume');
+    await isHealthy();
+  },
   'a pause ends by itself': async () => {
     await order(member('sh2-3'), 'Pause');
     await sees('sh2-3 was paused');

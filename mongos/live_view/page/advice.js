@@ -1,4 +1,5 @@
 // The commands that a user must type if the page cannot do something itself.
+import { outageOf } from './outages.js';
 import { membersOf, primaryOf, shardsOf } from './words.js';
 /** @import { Daemon, Moment } from './state.js' */
 
@@ -61,8 +62,20 @@ function secondaryAdvice(moment) {
   ].join(' ');
 }
 
-/** Returns what to type instead of a demonstration, or null if the router can run it. @param {Moment} moment @param {string} name */
+/** @param {string} demo */
+export const usesBalancer = demo => demo === 'balancer' || demo === 'jumbo';
+
+/** Returns null if no fault stops the balancer. The router checks its settings. @param {Moment} moment */
+function balancerAdvice(moment) {
+  const outage = ['config', ...shardsOf(moment)].map(set => outageOf(moment, set)).find(Boolean);
+  if (outage) return `${outage.headline}. This demonstration needs the config servers and every shard.`;
+  if (moment.hold?.operation !== 'migration' || !['waiting', 'held'].includes(moment.hold.state)) return null;
+  return `A hold would stop the balancer’s migrations. To remove it, run \`${shardletCommand(moment, 'release')}\``;
+}
+
+/** Returns what to do instead of a demonstration, or null if the router can run it. @param {Moment} moment @param {string} name */
 export function demoAdvice(moment, name) {
+  if (usesBalancer(name)) return balancerAdvice(moment);
   if (name === 'secondary' && !moment.hello.launcher) return secondaryAdvice(moment);
   return (name === 'bulk' || name.startsWith('walk-')) && !moment.hello.actions.length ? faultsOffAdvice(moment) : null;
 }

@@ -1,17 +1,18 @@
 // The page: time goes on, and each picture shows the cluster as it was then.
-import { demoAdvice, processCommand } from './advice.js';
+import { demoAdvice, processCommand, usesBalancer } from './advice.js';
 import { targetOf } from './daemons.js';
 import { $, button, element, renew, say, withCommands } from './dom.js';
 import { headline, lostSentence } from './headline.js';
+import { timerTexts } from './injected.js';
 import { Space } from './map.js';
 import { drawNames } from './members.js';
 import { canAct, openMenu } from './menu.js';
 import { reason, shapeText, shardsReached, wasRetried } from './operations.js';
 import { drawLookup, lookups, openTab, panel } from './panel.js';
 import { commitProcedure, holdProcedure, migrationProcedure, migrationSteps, reshardingProcedure, walkProcedure } from './procedures.js';
-import { askTimes, History, lastAt, staleTimes, storyMs } from './state.js';
+import { askTimes, History, isOfUser, lastAt, migratingElsewhere, staleTimes, storyMs } from './state.js';
 import { connection, listen, order } from './stream.js';
-import { explained, showTip } from './terms.js';
+import { explained, showTip, showTipOfTarget } from './terms.js';
 import { TimeLine } from './timeline.js';
 import { moveStep, stepAt } from './traffic.js';
 import { count, daemonsOf, duration, primaryOf, rangeText, shell, shardsOf, size } from './words.js';
@@ -24,6 +25,7 @@ import { count, daemonsOf, duration, primaryOf, rangeText, shell, shardsOf, size
 const behindMs = 300;
 const demos = {
   key: 'Find by key', range: 'Find a range', all: 'Find without key', fill: 'Split a chunk', move: 'Migrate a chunk', old: 'Use a stale router',
+  balancer: 'Balance a collection', jumbo: 'Jumbo chunk',
   increasing: 'Increasing key', hashed: 'Hashed key', bulk: 'Bulk inserts', 'walk-migration': 'Step through a migration',
   'walk-commit': 'Step through a commit', secondary: 'Restart a secondary',
 };
@@ -76,9 +78,10 @@ function onEvent(e) {
   if (e.type === 'acted' && !e.ok && Date.now() + time.offset - e.at < 5000) notice(e.text);
   if (e.type === 'demo' && e.state === 'failed' && Date.now() + time.offset - e.at < 5000) notice(e.error);
   if (e.type === 'lookup') lookups[e.what] = e;
+  if (e.type === 'change' && !chosen && time.live) choose(migratingElsewhere(history.moment(Infinity), ns, Date.now() + time.offset) ?? ns);
   if (e.type === 'collections') {
     if (ns && !e.names.includes(ns) && chosen) chosen = false;
-    const ofUser = e.names.filter((/** @type {string} */ name) => !name.startsWith('shardlet_watch_')), preferred = ofUser.length ? ofUser : e.names;
+    const ofUser = e.names.filter(isOfUser), preferred = ofUser.length ? ofUser : e.names;
     if (!chosen && !preferred.includes(ns)) choose(preferred[0] ?? '');
   }
 }
@@ -116,14 +119,22 @@ function showBar(moment, c) {
     fact.append(...explained(text));
     return fact;
   }));
-  $('detour').hidden = !ownNs;
-  renew($('detour'), [ownNs, ns], () => [`The demonstrations use their own collection, ${ns}. `, button(`Return to ${ownNs}`, () => choose(ownNs, true))]);
   $('balancer').hidden = moment.balancer === null;
   say($('balancer'), moment.balancer ? 'Stop balancer' : 'Start balancer');
   $('pause').setAttribute('aria-pressed', String(!time.live && time.speed === 0));
   $('slow').setAttribute('aria-pressed', String(!time.live && time.speed > 0 && time.speed < 1));
   say($('live'), connection.lostSince ? 'Offline' : time.live ? 'Live' : 'Back to live');
   $('live').setAttribute('aria-pressed', String(time.live && !connection.lostSince));
+}
+
+/** Offers the collection whose chunks migrate, or the one that a demonstration has replaced. @param {Moment} moment */
+function showDetour(moment) {
+  const busy = moment.demo ? undefined : migratingElsewhere(moment, ns, time.at);
+  $('detour').hidden = !ownNs && !busy;
+  renew($('detour'), [ownNs, ns, busy], () => [
+    ...(ownNs ? [`The demonstrations use their own collection, ${ns}. `, button(`Return to ${ownNs}`, () => choose(ownNs, true))] : []),
+    ...(busy ? [` The recent migrations belong to ${busy}. `, button(`Follow ${busy}`, () => choose(busy, true))] : []),
+  ]);
 }
 
 /** @param {string[]} names @param {number} step @param {number[]} [durations] in milliseconds */
@@ -178,17 +189,20 @@ function showPanel(moment, now) {
   panelDrawnAt = now;
   if (panel.tab === 'operations') history.operations.draw($('operations'), select);
   else if (panel.tab !== 'news') drawLookup(name => choose(name, true));
-  showNews(moment.news);
+  showNews(moment);
 }
 
-/** @param {News[]} news */
-function showNews(news) {
+/** @param {Moment} moment */
+function showNews({ news, collections }) {
+  const otherNs = (/** @type {News} */ n) => (n.ns && n.ns !== ns && collections?.includes(n.ns) ? n.ns : '');
   const list = /** @type {HTMLElement} */ ($('news').firstElementChild);
-  renew(list, news.slice(0, 60).map(n => [n.id, n.text]), () => (news.length ? news.slice(0, 60).map(n => {
+  renew(list, news.slice(0, 60).map(n => [n.id, n.text, otherNs(n)]), () => (news.length ? news.slice(0, 60).map(n => {
     const li = element('li', '', n.bad ? 'bad' : ''), replay = button('', () => leaveLive(1, n.at - 500));
     replay.dataset.focus = n.id;
     replay.append(element('time', new Date(n.at).toLocaleTimeString('en-GB')), element('span', n.text));
     li.append(replay);
+    const other = otherNs(n);
+    if (other) li.appendChild(button(`Show ${other}`, () => { goLive(); choose(other, true); }, 'link')).dataset.focus = `show ${n.id}`;
     return li;
   }) : [element('li', 'No events yet. To inject a fault, select a member or a router.')]));
 }
@@ -198,10 +212,10 @@ function showFigures(moment) {
   const { rates } = history, last = lastAt(rates, time.at), second = rates.slice(Math.max(0, last - 3), last + 1).reduce((a, r) => a + r.writes, 0), w = moment.writer;
   const waiting = Object.values(moment.rate).reduce((a, f) => a + f.waiting, 0);
   /** @type {[string, string, string][]} */
-  const figures = [[count(second), 'writes/s', 'large'], [count(waiting), 'waiting', waiting ? 'bad' : '']];
+  const figures = [[count(second), 'total writes/s', 'large'], [count(waiting), 'waiting', waiting ? 'bad' : '']];
   if (w && (w.on || w.acknowledged)) figures.push([count(w.acknowledged), 'acknowledged', ''], [count(w.lost), 'lost', w.lost ? 'bad' : '']);
   renew($('figures'), figures, () => figures.flatMap(([n, name, kind]) => [element('dd', n, kind), element('dt', name)]));
-  $('figures').title = `The rates cover this router only.${w ? ` The page’s writer has read back ${count(w.checked)} of its acknowledged inserts.` : ''}`;
+  $('figures').title = `These figures cover all collections, but only this router.${w ? ` The page’s writer has read back ${count(w.checked)} of its acknowledged inserts.` : ''}`;
 }
 
 function showButtons() {
@@ -216,6 +230,8 @@ function showButtons() {
     ];
   });
   $('writer').hidden = !has;
+  // The writer needs the sample data, which cannot be loaded during these demonstrations.
+  $('writer').toggleAttribute('disabled', usesBalancer(live.demo ?? '') && !live.collections?.includes('live_view.orders'));
   say($('writer'), live.writer?.on ? 'Stop writer' : 'Start writer');
 }
 
@@ -237,6 +253,7 @@ function showHeadline(scene) {
   renew($('what'), what, () => explained(what));
   renew($('why'), why, () => withCommands(why, explained));
   renew($('faults'), listed, () => listed.map(text => element('li', text)));
+  say($('timers'), lostSince ? '' : timerTexts(scene.moment, scene.at).map(text => `${text}.`).join(' '));
   document.body.classList.toggle('lost', !!lostSince);
 }
 
@@ -263,6 +280,7 @@ function draw(now) {
   line.draw(history, Math.max(at, time.live ? at : wall), at, moment.news.concat(history.moment(wall).news.filter(n => n.at > at)), space.colours);
   showHeadline({ moment, collection, move: replayed ? null : move, step, ask, askStep, at, showing: ns, procedure });
   showBar(moment, collection);
+  showDetour(moment);
   if (connection.lostSince) showSteps([], 0);
   else if (procedure) showSteps(procedure.names, procedure.step);
   else showSteps(move ? migrationSteps : [], step, move?.steps);
@@ -321,6 +339,7 @@ $('names').onclick = e => {
   e.stopPropagation();
 };
 $('space').onpointermove = e => showTip(space.places && e.offsetY < space.fallY ? 'version' : undefined, e.clientX, e.clientY + 12);
+for (const type of ['pointerover', 'focusin']) document.addEventListener(type, showTipOfTarget);
 document.addEventListener('click', e => { if (!$('menu').contains(/** @type {Node} */ (e.target))) closeMenu(); });
 
 /** @param {string | null} to */

@@ -1,13 +1,16 @@
 // Describes each fault that is in effect.
 import { shardletCommand, shellWord } from './advice.js';
 import { cutFrom, cutsOf } from './cuts.js';
+import { delayText, injectedFaults, lagText } from './injected.js';
 import { awaitedMembers, isHiddenFromRouter, notableLagSeconds, outageOf } from './outages.js';
-import { daemonsOf, duration, faultText, isAway, listText, outageText, ownRouter, primaryOf, shardsOf } from './words.js';
-/** @import { Daemon, Moment } from './state.js' */
+import { daemonsOf, faultText, isAway, listText, outageText, ownRouter, primaryOf, shardsOf } from './words.js';
+/** @import { Outage } from './outages.js' */
+/** @import { Daemon, Member, Moment } from './state.js' */
 /** @typedef {[headline: string, explanation: string]} Sentence */
 
 const steadyRoles = ['primary', 'secondary', 'arbiter', 'router', 'unknown'];
-const withoutConfig = 'A migration or a split needs their primary, but a read or write with a cached routing table does not.';
+const withoutConfig = 'A migration or a split needs their primary. A read or write continues only if the router and the shard’s primary '
+  + 'have cached its routing table, and an election empties a shard’s cache.';
 
 /** @param {Moment} moment @param {string} purpose @param {string} words */
 const toRun = (moment, purpose, words) => `To ${purpose}, run \`${shardletCommand(moment, words)}\``;
@@ -26,8 +29,8 @@ function waitText(moment, daemons) {
   const among = (/** @type {Daemon[]} */ members) => members.filter(m => daemons.some(d => d.host === m.host));
   return [
     among(frozen).length ? hangText(among(frozen)) : '',
-    among(majority).length ? ` Majority writes to ${set} wait for the lag.` : '',
-    among(index).length ? ` An index build over existing documents waits for ${namesOf(among(index))}.` : '',
+    among(majority).length ? ` Majority writes to ${set} wait for ${namesOf(among(majority))}.` : '',
+    among(index).length ? ` An index build over existing documents would wait for ${namesOf(among(index))}.` : '',
   ].join('');
 }
 
@@ -40,8 +43,33 @@ function keepsWaiting(moment, set) {
 /** Names the shards that an outage leaves usable. Returns '' if another fault might block them. @param {Moment} moment */
 function unaffectedText(moment) {
   if (!moment.config || outageOf(moment, 'config') || moment.hold?.state === 'held' || moment.migrations.some(m => m.slow) || moment.cluster?.resharding) return '';
-  const usable = shardsOf(moment).filter(set => primaryOf(moment, set) && !outageOf(moment, set) && !keepsWaiting(moment, set) && !cutFrom(moment, primaryOf(moment, set)).length);
+  if (moment.routers.some(r => injectedFaults(moment, r).length)) return '';
+  const usable = shardsOf(moment).filter(set => primaryOf(moment, set) && !outageOf(moment, set) && !keepsWaiting(moment, set) && !cutFrom(moment, primaryOf(moment, set)).length
+    && !primaryOf(moment, set).failCommand);
   return usable.length ? ` Requests that need only ${usable.length > 3 ? `the ${usable.length} available shards` : usable.join(' or ')} continue.` : '';
+}
+
+/** Says which requests an outage affects. @param {string} set @param {Outage['kind']} kind */
+function effectText(set, kind) {
+  const hasPrimary = ['stalled', 'locked', 'no write majority'].includes(kind);
+  if (set === 'config') return hasPrimary ? 'Changes of metadata, such as a migration or a split, need their writes.' : withoutConfig;
+  if (kind === 'no write majority') return 'Writes with w: 1 do not need the missing member.';
+  if (kind === 'no metadata') return 'Until then, the affected reads and writes wait, and fail with FailedToSatisfyReadPreference (133).';
+  if (hasPrimary) return `Writes to ${set} wait, but reads continue.`;
+  return `${kind === 'no route' ? 'This router’s writes' : 'Writes'} to ${set} wait, and fail if this lasts.`;
+}
+
+/** Returns the stall or the lock that causes a set's outage. @param {Moment} moment @param {string} set */
+function blockingFault(moment, set) {
+  const primary = moment.members[moment.health[set]?.primary ?? ''];
+  return primary ? injectedFaults(moment, primary).find(f => f.kind === outageOf(moment, set)?.kind) : undefined;
+}
+
+/** @param {Moment} moment @param {string} set @param {Outage['kind']} kind */
+function repairText(moment, set, kind) {
+  if (kind === 'no metadata') return 'Repair the config servers.';
+  if (['no majority', 'no candidate', 'partitioned'].includes(kind)) return 'Select an orange member to repair it.';
+  return blockingFault(moment, set)?.repair ?? '';
 }
 
 /** Returns the faults that stop requests, starting with the gravest. @param {Moment} moment @returns {Sentence[]} */
@@ -54,17 +82,16 @@ export function outageSentences(moment) {
   for (const set of [...shardsOf(moment), 'config']) {
     const outage = outageOf(moment, set);
     if (!outage || (isolated && outage.kind === 'no route')) continue;
-    const writes = outage.kind === 'no write majority' ? 'Writes with w: 1 do not need the missing member.' : `${outage.kind === 'no route' ? 'This router’s writes' : 'Writes'} to ${set} wait, and fail if this lasts.`;
-    const repair = outage.kind === 'no majority' ? ' Select an orange member to repair it.' : '';
+    const effect = effectText(set, outage.kind) + unaffectedText(moment);
     const { frozen } = awaitedMembers(moment, set), hangs = frozen.length ? hangText(frozen) : '';
-    all.push([outage.headline, `${outage.cause} ${set === 'config' ? withoutConfig : writes + unaffectedText(moment)}${hangs}${repair}`]);
+    all.push([outage.headline, `${outage.cause} ${effect}${hangs} ${repairText(moment, set, outage.kind)}`.trim()]);
   }
   if (!moment.config && !outageOf(moment, 'config'))
     all.push(['This router is waiting for the config servers', 'Its last request to them failed or took more than two seconds, so the map may be out of date.']);
   return all;
 }
 
-/** Groups the daemons by a value, and omits those whose value is 0. @param {Daemon[]} daemons @param {(d: Daemon) => number | undefined} valueOf */
+/** Groups the daemons by a value, and omits those whose value is ''. @param {Daemon[]} daemons @param {(d: Daemon) => string} valueOf */
 function groupsOf(daemons, valueOf) {
   return [...new Set(daemons.map(valueOf))].flatMap(value => {
     const group = daemons.filter(d => valueOf(d) === value);
@@ -79,31 +106,43 @@ function slowdownSentences(moment) {
   const all = [];
   for (const set of new Set(running.map(d => d.set))) {
     const daemons = running.filter(d => d.set === set);
-    for (const { value, names, target } of groupsOf(daemons, d => d.delayMs))
-      all.push([`Replies of ${names} are delayed by ${duration(value)}`, `Commands run at once, and replication is not delayed. ${toRun(moment, 'end the delay', `delay ${target} 0`)}`]);
-    for (const { value, group, names, target } of groupsOf(daemons, d => d.lagMs))
-      all.push([`A lag of ${duration(value)} is set on ${names}`, `${stale}${waitText(moment, group) || ' The lag has no effect on a primary.'} ${toRun(moment, 'end it', `lag ${target} 0`)}`]);
+    for (const { value, names, target } of groupsOf(daemons, delayText))
+      all.push([`Replies of ${names} are delayed by ${value}`, `Commands run at once, and replication is not delayed. ${toRun(moment, 'end the delay', `delay ${target} 0`)}`]);
+    for (const { value, group, names, target } of groupsOf(daemons, lagText))
+      all.push([`A lag of ${value} is set on ${names}`, `${stale}${waitText(moment, group) || ' The lag has no effect on a primary.'} ${toRun(moment, 'end it', `lag ${target} 0`)}`]);
   }
   for (const m of Object.values(moment.members))
     if (m.role === 'secondary' && m.lag >= notableLagSeconds && !m.lagMs) all.push([`${m.name} lags by ${m.lag} s`, stale + waitText(moment, [m])]);
   return all;
 }
 
+/** Explains why a set works without a failed member. @param {Moment} moment @param {Member} m */
+function survivalText(moment, m) {
+  const verdict = moment.health[m.set], name = verdict?.primary;
+  // The launcher can report a failure before the verdict includes it.
+  if (!name || (m.votes !== false && !verdict.missing.includes(m.name))) return 'The router is checking the other members.';
+  const outcome = m.fault?.successor === name ? `${name} won the election. ${outageText(m)}` : `${name} is the primary.`;
+  const behind = awaitedMembers(moment, m.set).majority;
+  const service = behind.length ? `Majority writes wait for ${namesOf(behind)} to catch up.`
+    : `The remaining members are a majority, so the replica set ${moment.realistic ? 'serves new reads and writes' : 'is available'}.`;
+  return `${outcome} ${service}${waitText(moment, [m])}`;
+}
+
 /** Omits the members that the explanation of an outage names. @param {Moment} moment @returns {Sentence[]} */
 function failureSentences(moment) {
-  const failed = Object.values(moment.members).filter(m => m.fault && primaryOf(moment, m.set)).sort((a, b) => b.since - a.since);
+  const failed = Object.values(moment.members).filter(m => m.fault && (moment.health[m.set]?.primary || !outageOf(moment, m.set)));
   /** @type {Sentence[]} */
-  const all = failed.map(m => {
-    const { name } = primaryOf(moment, m.set);
-    const outcome = m.fault?.successor === name ? `${name} won the election. ${outageText(m)}` : `${name} is the primary.`;
-    const lagging = awaitedMembers(moment, m.set).majority;
-    const service = lagging.length ? `Majority writes wait for the lag of ${namesOf(lagging)}.`
-      : `The remaining members are a majority, so the replica set ${moment.realistic ? 'serves new reads and writes' : 'is available'}.`;
-    return [`${m.name} ${faultText[m.role]}`, `${outcome} ${service}${waitText(moment, [m])}`];
-  });
+  const all = failed.sort((a, b) => b.since - a.since).map(m => [`${m.name} ${faultText[m.role]}`, survivalText(moment, m)]);
   for (const r of moment.routers)
     if (isAway(r.role) && !r.own) all.push([`The router ${r.name} ${faultText[r.role]}`, 'A router stores no data. Clients that know another router can continue there.']);
   return all;
+}
+
+/** Omits the faults that an outage explains. @param {Moment} moment @returns {Sentence[]} */
+function injectedSentences(moment) {
+  return daemonsOf(moment).flatMap(d => injectedFaults(moment, d)
+    .filter(f => !d.set || f.headline !== blockingFault(moment, d.set)?.headline)
+    .map(f => /** @type {Sentence} */ ([f.headline, `${f.effect}${f.kind === 'locked' ? waitText(moment, [d]) : ''} ${f.repair}`])));
 }
 
 /** Returns the other faults. Their explanations assume that there is no outage. @param {Moment} moment @returns {Sentence[]} */
@@ -113,7 +152,7 @@ export function faultSentences(moment) {
     all.push([`${name} is cut from ${peers}`, `The messages between these daemons are lost. ${toRun(moment, 'repair the links', 'join')}`]);
   for (const m of Object.values(moment.members).filter(isHiddenFromRouter))
     all.push([`This router cannot reach ${m.name}`, `The other members report it as ${m.role}.`]);
-  all.push(...slowdownSentences(moment));
+  all.push(...injectedSentences(moment), ...slowdownSentences(moment));
   for (const d of daemonsOf(moment))
     if (!isAway(d.role) && !steadyRoles.includes(d.role)) all.push([`${d.name} is ${d.role === 'other' ? 'neither primary nor secondary' : d.role}`, 'It serves no reads or writes in this state.']);
   if (hold?.state === 'waiting' && !moment.demo?.startsWith('walk-'))

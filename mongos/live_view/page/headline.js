@@ -1,5 +1,5 @@
 // Selects and writes the headline that explains the current picture.
-import { repairAdvice } from './advice.js';
+import { repairAdvice, usesBalancer } from './advice.js';
 import { faultSentences, outageSentences } from './conditions.js';
 import { activeHold, holdText } from './holds.js';
 import { duration, many, ownRouter, rangeText, rejectionText, routerText, shardsOf } from './words.js';
@@ -16,6 +16,7 @@ const keyNames = c => Object.entries(c.key).map(([name, kind]) => (kind === 'has
 
 /** The headline of a rejection must outlast the animation of the migration that caused it. */
 const rejectionMs = 15000;
+const narrationMs = 15000;
 
 /** Returns the headline of a recent rejection, unless a member has failed since. @param {Moment} moment @param {number} at @returns {[string, string] | null} */
 function rejectionSentence(moment, at) {
@@ -40,7 +41,10 @@ const demoSentences = {
   sample: ['Loading the sample data', 'The collection live_view.orders has the shard key customerId and receives 20,000 orders.'],
   increasing: ['An increasing shard key overloads one shard', 'Each new customer has the highest ID so far, so every insert goes to the last chunk. No other shard receives any.'],
   hashed: ['A hashed shard key spreads the writes', 'The IDs still increase, but their hashes are spread over all chunks, and so are the inserts.'],
-  bulk: ['Comparing bulk inserts', 'The same 30 documents are inserted in three ways. The second run delays every reply of one shard by 50 ms.'],
+  bulk: ['Comparing bulk inserts', 'The same 30 documents are inserted in three ways. An ordered insert takes MongoDB’s round trips with --realistic '
+    + 'or orderedWritesTogether=false, and by default shardlet sends it to all shards at once. The second run delays every reply of one shard by 50 ms.'],
+  balancer: ['The balancer distributes a collection', 'The collection live_view.balanced starts with 6.5 MB on one shard.'],
+  jumbo: ['A frequent shard key value creates a jumbo chunk', 'Most orders in the collection live_view.jumbo belong to one customer.'],
   fill: ['A chunk grows', 'A split divides the chunk in two. It changes only the routing table, and no document moves.'],
 };
 
@@ -50,14 +54,16 @@ function activitySentence({ moment, collection, move, step, ask, askStep, at, pr
   if (procedure) return procedure.sentence;
   if (move) return moveSentence(move, step);
   if (ask) return askSentence(ask, askStep, collection, shardsOf(moment).length);
-  if (demo && !moment.collections?.includes('live_view.orders')) return demoSentences.sample;
+  if (collection?.narration && at - collection.narration.at < narrationMs && (demo || !faultSentences(moment).length)) return collection.narration.sentence;
+  if (demo && !usesBalancer(demo) && !moment.collections?.includes('live_view.orders')) return demoSentences.sample;
   if (demo && demo !== 'sample' && demo in demoSentences) return demoSentences[demo];
   return rejectionSentence(moment, at);
 }
 
 /** Describes a cluster without faults. @param {Scene} scene @returns {Sentence} */
 function calmSentence({ moment, collection: c, showing }) {
-  if (!moment.collections || !moment.surveyed || !moment.routers.length) return ['Loading the state of the cluster', 'The router is contacting the other daemons.'];
+  const judged = moment.surveyed && Object.values(moment.members).every(m => moment.health[m.set]);
+  if (!moment.collections || !judged || !moment.routers.length) return ['Loading the state of the cluster', 'The router is contacting the other daemons.'];
   if (!c) {
     return moment.collections.length
       ? [`Loading the routing table of ${showing}`, 'You can select another collection at the top.']

@@ -359,12 +359,12 @@ export class Space {
     this.g.globalAlpha = 1;
     this.box(1, row.y + 1, this.width - 2, row.h - 2, { stroke: k.orange, width: 2 });
     const since = primaryLostAt(p.moment, row.shard), leaderless = `No primary${since ? ` for ${duration(Math.max(0, p.clock - since))}` : ''}`;
-    const text = outage.kind === 'no route' ? 'Out of reach' : outage.kind === 'no write majority' ? 'No write majority' : primaryOf(p.moment, row.shard) ? 'No majority' : leaderless;
+    const text = outage.label ?? leaderless;
     const writes = waiting && this.width > 300 ? `, ${waiting} ${waiting === 1 ? 'write waits' : 'writes wait'}` : '';
     this.label(text + writes, this.width / 2, row.y + row.h / 2, k.orange, true);
   }
 
-  /** @param {Picture} p @param {Row} row */
+  /** Draws the size and the write rate of the selected collection. @param {Picture} p @param {Row} row */
   drawTotals(p, row) {
     const { g, colours: k } = this, x = this.width + 16, w = 96, total = p.collection?.totals[row.shard], { rates } = p.history;
     /** @type {number[]} */
@@ -372,8 +372,9 @@ export class Space {
     let waited = 0, last = rates.length - 1;
     while (last >= 0 && rates[last].at > p.clock) last--;
     for (let i = last; i >= 0 && rates[i].at > p.clock - sparkMs; i--) {
-      spark.push(rates[i].shards[row.shard]?.writes ?? 0);
-      if (spark.length <= 8 && rates[i].shards[row.shard]?.waiting) waited++;
+      const figures = rates[i].shards[row.shard];
+      spark.push((p.ns ? figures?.writesTo?.[p.ns] : figures?.writes) ?? 0);
+      if (spark.length <= 8 && figures?.waiting) waited++;
     }
     const second = spark.slice(0, 4).reduce((a, b) => a + b, 0), high = row.h >= 56, y = row.y + row.h / 2;
     if (high) {

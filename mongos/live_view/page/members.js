@@ -1,6 +1,7 @@
 // The column to the left of the map, which lists every daemon. The browser lays it out, and the map follows its rows.
 import { cutFrom } from './cuts.js';
 import { $, element, renew } from './dom.js';
+import { injectedFaults } from './injected.js';
 import { isHiddenFromRouter, notableLagSeconds } from './outages.js';
 import { explained } from './terms.js';
 import { daemonsOf, duration, isAway, many, membersOf, primaryOf, shardsOf } from './words.js';
@@ -28,6 +29,8 @@ function labelOf(moment, d, details) {
   const notes = [[d.own && d.role === 'router' ? 'this router' : d.role, isAway(d.role)], ...details];
   if (d.lagMs) notes.push([`lag set to ${duration(d.lagMs)}`, true]);
   if (d.delayMs) notes.push([`delay ${duration(d.delayMs)}`, true]);
+  if (d.jitterMs) notes.push([`jitter ${duration(d.jitterMs)}`, true]);
+  for (const note of new Set(injectedFaults(moment, d).map(f => f.note))) notes.push([note, true]);
   if (cuts) notes.push([many(cuts, 'cut link'), true]);
   return { name: d.name, role: d.role, notes: d.role === 'unknown' ? notes.slice(0, 1) : notes };
 }

@@ -2,16 +2,28 @@
 import { faultsOffAdvice, processCommand, repairAdvice } from './advice.js';
 import { cutFrom } from './cuts.js';
 import { button, element, withCommands } from './dom.js';
+import { injectedFaults } from './injected.js';
 import { isAway, listText } from './words.js';
 /** @import { Daemon, Moment } from './state.js' */
 
 /** @type {Record<string, string>} */
-const actionNames = { kill: 'Kill', pause: 'Pause', cut: 'Cut off', revive: 'Restart', continue: 'Resume', join: 'Reconnect' };
+const actionNames = { kill: 'Kill', pause: 'Pause', cut: 'Cut off', stall: 'Stall writes', revive: 'Restart', continue: 'Resume', join: 'Reconnect' };
 /** @type {Record<string, string[]>} */
 const repairs = { killed: ['revive'], stopped: ['revive'], unreachable: ['revive'], paused: ['continue'], unresponsive: ['continue'], 'cut off': ['join'], unknown: [] };
 
 /** Returns true if the router can apply an action. A launcher controls only the daemons that it has started. @param {Moment} moment @param {string} action @param {Daemon} d */
-export const canAct = (moment, action, d) => moment.hello.actions.includes(action) && (!moment.hello.launcher || d.host in moment.daemons);
+export function canAct(moment, action, d) {
+  if (!moment.hello.actions.includes(action)) return false;
+  return moment.hello.launcher ? d.host in moment.daemons : action !== 'continue' || !isAway(d.role);
+}
+
+/** Returns the actions that have a button in a daemon's menu. @param {Moment} moment @param {Daemon} d */
+export function actionsFor(moment, d) {
+  const actions = new Set([...injectedFaults(moment, d).flatMap(f => f.action ?? []), ...(repairs[d.role] ?? ['kill', 'pause', 'cut'])]);
+  if (d.role === 'primary' && !d.stalled) actions.add('stall');
+  if (cutFrom(moment, d).length) actions.add('join');
+  return [...actions].filter(action => canAct(moment, action, d));
+}
 
 /** Returns the commands for the actions that have no button. @param {Moment} moment @param {Daemon} d */
 function adviceFor(moment, d) {
@@ -27,10 +39,10 @@ function adviceFor(moment, d) {
 /** @param {HTMLElement} menu @param {HTMLElement} beside @param {Moment} moment @param {Daemon} d @param {(action: string, d: Daemon) => void} act */
 export function openMenu(menu, beside, moment, d, act) {
   const peers = cutFrom(moment, d), advice = element('small');
-  const actions = new Set([...(repairs[d.role] ?? ['kill', 'pause', 'cut']), ...(peers.length ? ['join'] : [])]);
-  const buttons = [...actions].filter(action => canAct(moment, action, d)).map(action => button(actionNames[action], () => act(action, d)));
+  const manualRepairs = injectedFaults(moment, d).filter(f => !f.action || !canAct(moment, f.action, d)).map(f => f.repair);
+  const buttons = actionsFor(moment, d).map(action => button(actionNames[action], () => act(action, d)));
   for (const b of buttons) b.role = 'menuitem';
-  advice.append(...withCommands(adviceFor(moment, d)));
+  advice.append(...withCommands([...manualRepairs, adviceFor(moment, d)].join(' ')));
   menu.replaceChildren(element('b', d.name), element('small', `${d.router ?? d.host}\n${d.role}${peers.length ? `, cut from ${listText(peers)}` : ''}`), ...buttons, advice);
   menu.hidden = false;
   const at = beside.getBoundingClientRect();

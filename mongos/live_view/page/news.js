@@ -1,6 +1,7 @@
 // The lines of the event list.
 import { cutsOf } from './cuts.js';
 import { holdText } from './holds.js';
+import { delayText, lagText, reportedFaults } from './injected.js';
 import { wasRetried, writersOf } from './operations.js';
 import { daemonsOf, duration, faultText, isAway, outageText, rangeText, rejectionText, setText, shardsOf, shell } from './words.js';
 /** @import { Event, Moment, News, Request } from './state.js' */
@@ -20,9 +21,9 @@ const chaosActions = {
 
 /** @param {Request} r @param {number} shards */
 function requestText(r, shards) {
-  if (r.error) return `The ${r.op} ${r.text} failed: ${r.error}`;
+  if (r.error) return `The ${r.op} ${r.text} on ${r.ns} failed: ${r.error}`;
   const asked = new Set(r.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]));
-  return `The ${r.op} ${r.text} reached ${asked.size} of ${shards} shards.`;
+  return `The ${r.op} ${r.text} on ${r.ns} reached ${asked.size} of ${shards} shards.`;
 }
 
 /** Describes a row of config.changelog. @param {Event} e @returns {[text: string, mark: string, bad?: boolean] | null} */
@@ -36,10 +37,10 @@ function changeText(e) {
     }
     case 'merge': case 'autoMerge': return [`Adjacent chunks of ${e.ns} were merged.`, 'merge'];
     case 'moveChunk.from': {
-      if (d.steppedDown) return [`A former primary of ${d.from} has left its attempt to migrate ${range} to ${d.to}. Its successor decides the outcome.`, 'migration interrupted', true];
-      if (d.note !== 'success') return [`The migration of ${range} from ${d.from} to ${d.to} was aborted: ${d.errmsg ?? d.note}`, 'migration aborted', true];
+      if (d.steppedDown) return [`A former primary of ${d.from} has left its attempt to migrate ${range} of ${e.ns} to ${d.to}. Its successor decides the outcome.`, 'migration interrupted', true];
+      if (d.note !== 'success') return [`The migration of ${range} of ${e.ns} from ${d.from} to ${d.to} was aborted: ${d.errmsg ?? d.note}`, 'migration aborted', true];
       const steps = [1, 2, 3, 4, 5, 6].map(i => d[`step ${i} of 6`] ?? 0), all = steps.reduce((a, b) => a + b, 0);
-      return [`The chunk ${range} migrated from ${d.from} to ${d.to} in ${duration(all)}. Writes were blocked for ${duration(steps[4] + steps[5])}.`, 'migration'];
+      return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to} in ${duration(all)}. Writes were blocked for ${duration(steps[4] + steps[5])}.`, 'migration'];
     }
     case 'resharding.coordinator.transition': return d.newState in reshardingPhases ? [`The resharding of ${e.ns} ${reshardingPhases[d.newState]}.`, d.newState] : null;
     case 'reshardCollection.end': case 'refineCollectionShardKey.end':
@@ -108,16 +109,30 @@ function routerNews(before, after, at) {
 /** @param {Moment} before @param {Moment} after @param {number} at */
 function slowdownNews(before, after, at) {
   const earlier = new Map(daemonsOf(before).map(d => [d.name, d]));
-  return daemonsOf(after).flatMap(d => /** @type {const} */ (['delay', 'lag']).flatMap(fault => {
-    const was = earlier.get(d.name), ms = d[`${fault}Ms`];
-    if (!was || isAway(d.found) || was[`${fault}Ms`] === ms) return [];
-    return lineAt(at, ms ? `A ${fault} of ${duration(ms)} is set on ${d.name}.` : `The ${fault} of ${d.name} has ended.`, ms ? fault : `${fault} ended`, !!ms);
+  return daemonsOf(after).flatMap(d => Object.entries({ delay: delayText, lag: lagText }).flatMap(([fault, textOf]) => {
+    const was = earlier.get(d.name), time = textOf(d);
+    if (!was || isAway(d.found) || textOf(was) === time) return [];
+    return lineAt(at, time ? `A ${fault} of ${time} is set on ${d.name}.` : `The ${fault} of ${d.name} has ended.`, time ? fault : `${fault} ended`, !!time);
   }));
 }
 
 /** @param {Moment} before @param {Moment} after @param {number} at */
+function injectedNews(before, after, at) {
+  const earlier = new Map(daemonsOf(before).map(d => [d.name, d]));
+  return daemonsOf(after).flatMap(d => {
+    const was = earlier.get(d.name);
+    if (!was || isAway(d.found)) return [];
+    const old = reportedFaults(after, was), current = reportedFaults(after, d);
+    return [
+      ...current.filter(f => !old.some(o => o.headline === f.headline)).map(f => lineAt(at, `${f.headline}.`, f.note, true)),
+      ...old.filter(o => !current.some(f => f.ended === o.ended)).map(o => lineAt(at, `${o.ended}.`, 'repaired', false)),
+    ];
+  });
+}
+
+/** @param {Moment} before @param {Moment} after @param {number} at */
 function daemonNews(before, after, at) {
-  const lines = [...routerNews(before, after, at), ...slowdownNews(before, after, at)], alone = after.reachesNobody;
+  const lines = [...routerNews(before, after, at), ...slowdownNews(before, after, at), ...injectedNews(before, after, at)], alone = after.reachesNobody;
   if (before.reachesNobody !== alone)
     lines.push(lineAt(at, alone ? 'This router reaches no other daemon.' : 'This router reaches other daemons again.', alone ? 'no contact' : 'contact', alone));
   return withCutNews(before, after, lines.reduce(withLine, memberNews(before, after, at)), at);
@@ -126,7 +141,7 @@ function daemonNews(before, after, at) {
 /** Returns the event list after an event. @param {Moment} before @param {Moment} after @param {Event} e @returns {News[]} */
 export function newsOf(before, after, e) {
   /** @param {string} text @param {string} mark @param {boolean} [bad] */
-  const add = (text, mark, bad = false) => withLine(after.news, lineAt(e.time ?? e.at, text, mark, bad));
+  const add = (text, mark, bad = false) => withLine(after.news, { ...lineAt(e.time ?? e.at, text, mark, bad), ns: e.ns });
   switch (e.type) {
     case 'member': case 'launcher': case 'router_states': case 'observer': return daemonNews(before, after, e.at);
     case 'hold':
@@ -137,7 +152,7 @@ export function newsOf(before, after, e) {
     case 'stale': {
       const text = rejectionText(after, e); // concurrent requests that are rejected together share a line
       if (after.news.some(n => n.text === text && Math.abs(n.at - e.time) < 1000)) return after.news;
-      return withLine(after.news, { id: `${e.router} ${e.details.id}`, at: e.time, text, mark: e.details.error ?? 'stale', bad: true });
+      return withLine(after.news, { id: `${e.router} ${e.details.id}`, at: e.time, text, mark: e.details.error ?? 'stale', bad: true, ns: e.details.ns });
     }
     case 'request': {
       const r = /** @type {Request} */ (/** @type {any} */ (e)), writers = writersOf(r).sort().join(' and ');
@@ -146,7 +161,7 @@ export function newsOf(before, after, e) {
       return withLine(after.news, { id: `commit ${writers}`, at: e.at, text, mark: 'commit', bad: false }); // only the latest one, because there can be many
     }
     case 'walk': return e.outcome ? add(`The step-through of a ${e.kind} has ended. ${e.outcome}`, e.kind) : after.news;
-    case 'narration': return add(`${e.headline}. ${e.text}`, 'secondary');
+    case 'narration': return add(`${e.ns ? `${e.ns}: ` : ''}${e.headline}. ${e.text}`, after.demo ?? 'demonstration');
     case 'chaos': return add(`Chaos ${chaosActions[e.action]} ${e.target}.`, 'chaos', true);
     case 'balancer':
       if (before.balancer === null || before.balancer === e.on) return after.news;

@@ -7,7 +7,7 @@ import { count, duration, many, shell } from './words.js';
 
 const mostGroups = 50;
 /** @type {Record<string, string>} */
-const bulkNames = { unordered: 'Unordered', serial: 'Ordered, as MongoDB sends it', parallel: 'Ordered, as shardlet sends it' };
+const bulkNames = { unordered: 'Unordered', serial: 'Ordered, as MongoDB sends it', parallel: 'Ordered, to all shards at once' };
 
 /** @param {number} us */
 const preciseDuration = us => (us < 10000 ? `${(us / 1000).toFixed(1)} ms` : duration(us / 1000));
@@ -82,9 +82,10 @@ function groupItem({ id, last, retried, count: n, us }, select) {
 
 /** Draws one lane for each shard, with a bar for each call. @param {Request} r @param {number} longestUs the scale */
 function bulkItem(r, longestUs) {
-  const [kind, slow] = String(r.bulk).split(' '), item = element('div', '', 'item bulk');
+  const [kind, ...traits] = String(r.bulk).split(' '), item = element('div', '', 'item bulk');
   const commit = kind === 'parallel' && shardsReached(r).length > 1 ? ' and a two-phase commit' : '';
-  item.append(element('b', `${bulkNames[kind]}${slow ? ', with a slow shard' : ''}`), element('small', `${count(r.rounds)} round trip${r.rounds === 1 ? '' : 's'}${commit} · ${preciseDuration(r.us)}`));
+  item.append(element('b', `${bulkNames[kind]}${traits.includes('slow') ? ', with a slow shard' : ''}`), element('small', `${count(r.rounds)} round trip${r.rounds === 1 ? '' : 's'}${commit} · ${preciseDuration(r.us)}`));
+  if (traits.includes('active')) item.append(element('p', 'This router uses this method for your ordered writes.'));
   for (const shard of shardsReached(r)) {
     const lane = element('div', '', 'lane');
     lane.title = shard;

@@ -1,8 +1,12 @@
-// Determines whether a replica set can serve the page's router, and why it cannot.
+// Words the verdict on a replica set (common/service/control/health.h). It adds the two outages that do not depend on the
+// set's members: the page's router has no route to the primary, or the primary cannot load its routing tables.
 import { cutFrom } from './cuts.js';
-import { faultText, isAway, listText, membersOf, ownRouter, primaryOf, setText } from './words.js';
-/** @import { Member, Moment } from './state.js' */
-/** @typedef {{kind: 'election' | 'no majority' | 'no route' | 'no write majority', headline: string, cause: string}} Outage */
+import { faultText, listText, membersOf, ownRouter, primaryLostAt, setText } from './words.js';
+/** @import { Member, Moment, Verdict } from './state.js' */
+/**
+ * `label` marks the shard's row. Without a label, the row says how long the set has had no primary.
+ * @typedef {{kind: Verdict['condition'] | 'no route' | 'no metadata', headline: string, cause: string, label?: string}} Outage
+ */
 
 /** A smaller lag can result from the interval between two probes. */
 export const notableLagSeconds = 2;
@@ -10,39 +14,82 @@ export const notableLagSeconds = 2;
 /** Returns true if other members reach a member, but the page's router does not. @param {Member} m */
 export const isHiddenFromRouter = m => m.role === m.peersSee;
 
-/** Returns the running voters to which a member has a link, including itself. @param {Moment} moment @param {Member[]} voters @param {Member} m */
-const votersFor = (moment, voters, m) => voters.filter(v => !isAway(v.role) && !cutFrom(moment, m).includes(v.name));
+/** @param {Verdict} verdict */
+function electionText({ condition, members, voters, missing }) {
+  if (condition === 'electing') return 'Enough members are running for an election.';
+  if (condition === 'no candidate') return 'No remaining member can become primary, because each has priority 0 or is an arbiter.';
+  if (condition === 'partitioned') return 'An election needs a majority, but no electable member can reach one.';
+  if (members === 1) return 'No other member can replace it.';
+  return `An election needs a majority, but ${voters > missing.length ? `only ${voters - missing.length}` : 'none'} of ${voters} members can vote.`;
+}
 
-/** @param {Moment} moment @param {string} set @param {Member[]} voters @returns {Outage} */
-function withoutPrimary(moment, set, voters) {
-  const running = voters.filter(m => !isAway(m.role)), subject = set === 'config' ? 'The config servers' : set;
-  const failures = voters.filter(m => isAway(m.role)).map(m => `${m.name} ${faultText[m.role]}`), failed = failures.length ? `${listText(failures)}. ` : '';
-  const mismatch = voters.find(m => m.mismatch)?.mismatch;
-  if (mismatch) return { kind: 'no route', headline: `This router cannot use ${setText(set)}`, cause: `${mismatch}.` };
-  if (running.some(m => m.role !== 'arbiter' && votersFor(moment, voters, m).length * 2 > voters.length))
-    return { kind: 'election', headline: `${subject} ${set === 'config' ? 'have' : 'has'} no primary`, cause: `${failed}Enough members are running for an election.` };
+/** @param {Moment} moment @param {string} set @param {Verdict} verdict @returns {Outage} */
+function withoutPrimary(moment, set, verdict) {
+  const { condition: kind, minorityPrimary } = verdict;
+  const failures = verdict.missing.map(name => `${name} ${faultText[moment.members[name]?.role] ?? 'is not available'}`);
+  const failed = failures.length ? `${listText(failures)}. ` : '', cause = failed + electionText(verdict);
+  if (kind === 'mismatched')
+    return { kind: 'no route', label: 'Out of reach', headline: `This router cannot use ${setText(set)}`, cause: `${verdict.mismatch}.` };
   // If no member replies, the set may have a primary behind a network failure.
   if (membersOf(moment, set).every(m => m.role === 'unreachable' || m.role === 'unresponsive'))
-    return { kind: 'no route', headline: `This router cannot reach ${setText(set)}`, cause: failed.trim() };
-  const reason = running.length * 2 > voters.length ? 'no member with data can reach one' : `${running.length ? `only ${running.length}` : 'none'} of ${voters.length} members can vote`;
-  const cause = voters.length > 1 ? `An election needs a majority, but ${reason}.` : 'No other member can replace it.';
-  return { kind: 'no majority', headline: `${subject} cannot elect a primary`, cause: failed + cause };
+    return { kind: 'no route', label: 'Out of reach', headline: `This router cannot reach ${setText(set)}`, cause: failed.trim() };
+  if (minorityPrimary) {
+    const headline = `The primary of ${setText(set)} has lost its majority`;
+    return { kind, label: 'No majority', headline, cause: `${minorityPrimary} will step down. ${cause}` };
+  }
+  const [subject, has] = set === 'config' ? ['The config servers', 'have'] : [set, 'has'];
+  return { kind, headline: kind === 'electing' ? `${subject} ${has} no primary` : `${subject} cannot elect a primary`, cause };
+}
+
+/** @param {string} set @param {Verdict} verdict @returns {Outage | null} */
+function blockedWrites(set, { condition: kind, primary }) {
+  switch (kind) {
+    case 'stalled': return {
+      kind, label: 'Stalled', headline: `The primary of ${setText(set)} is stalled`,
+      cause: `${primary} completes no write. It still answers heartbeats, so no election replaces it.`,
+    };
+    case 'locked': return {
+      kind, label: 'Locked by fsyncLock', headline: `The primary of ${setText(set)} is locked`,
+      cause: `fsyncLock blocks the writes of ${primary}. It still answers heartbeats, so no election replaces it.`,
+    };
+    case 'no write majority': return {
+      kind, label: 'No write majority', headline: `Majority writes to ${setText(set)} must wait`,
+      cause: `${primary} is the primary because of an arbiter’s vote, but an arbiter does not count for a write concern.`,
+    };
+    default: return null;
+  }
+}
+
+/** @param {Moment} moment @param {Member} primary @returns {Outage | null} */
+function withoutRoute(moment, primary) {
+  const own = ownRouter(moment), isCut = own && (own.role === 'cut off' || cutFrom(moment, own).includes(primary.name));
+  if (!isCut && !isHiddenFromRouter(primary)) return null;
+  return {
+    kind: 'no route', label: 'Out of reach', headline: `This router cannot reach the primary of ${setText(primary.set)}`,
+    cause: `${primary.name} is still the primary, because it reaches a majority.`,
+  };
+}
+
+/** After an election, a primary loads each routing table at its first use. @param {Moment} moment @param {Member} primary @returns {Outage | null} */
+function withoutMetadata(moment, { name, set, elected = 0 }) {
+  if (moment.health.config?.canElect !== false) return null;
+  const lostAt = primaryLostAt(moment, 'config') || Math.max(...membersOf(moment, 'config').map(m => m.since));
+  const isNew = elected > lostAt && !moment.health.config.minorityPrimary;
+  if (!isNew && !moment.uncached.shards.includes(set)) return null;
+  const subject = isNew ? 'its routing tables' : `the routing table of ${moment.uncached.ns}`;
+  return {
+    kind: 'no metadata', label: 'No routing table', headline: `${set} cannot load ${subject}`,
+    cause: `${name} has not loaded ${isNew ? 'them' : 'it'} since its election, and it needs the primary of the config servers to do so.`,
+  };
 }
 
 /** Returns null if the set accepts this router's writes, or if its state is unknown. @param {Moment} moment @param {string} set @returns {Outage | null} */
 export function outageOf(moment, set) {
-  const members = membersOf(moment, set), voters = members.filter(m => m.votes !== false), primary = primaryOf(moment, set), own = ownRouter(moment);
-  if (!moment.surveyed || !members.length || members.some(m => m.role === 'unknown')) return null;
-  if (!primary) return withoutPrimary(moment, set, voters);
-  const reached = votersFor(moment, voters, primary), title = `the primary of ${setText(set)}`;
-  if (reached.length * 2 <= voters.length)
-    return { kind: 'no majority', headline: `The primary of ${setText(set)} has lost its majority`, cause: `${primary.name} reaches only ${reached.length} of ${voters.length} voting members, so it will step down.` };
-  if (isHiddenFromRouter(primary) || (own && (own.role === 'cut off' || cutFrom(moment, own).includes(primary.name))))
-    return { kind: 'no route', headline: `This router cannot reach ${title}`, cause: `${primary.name} is still the primary, because it reaches a majority.` };
-  const withData = reached.filter(m => m.role !== 'arbiter').length;
-  if (withData * 2 <= voters.length && withData < voters.filter(m => m.role !== 'arbiter').length)
-    return { kind: 'no write majority', headline: `Majority writes to ${setText(set)} must wait`, cause: `${primary.name} is the primary because of an arbiter’s vote, but an arbiter stores no data.` };
-  return null;
+  const members = membersOf(moment, set), verdict = moment.health[set];
+  if (!moment.surveyed || !verdict || !members.length || members.some(m => m.role === 'unknown')) return null;
+  if (!verdict.primary) return withoutPrimary(moment, set, verdict);
+  const primary = moment.members[verdict.primary];
+  return primary ? withoutRoute(moment, primary) ?? withoutMetadata(moment, primary) ?? blockedWrites(set, verdict) : null;
 }
 
 /**
@@ -51,11 +98,10 @@ export function outageOf(moment, set) {
  * @param {Moment} moment @param {string} set @returns {{frozen: Member[], majority: Member[], index: Member[]}}
  */
 export function awaitedMembers(moment, set) {
-  const members = moment.realistic ? membersOf(moment, set) : [], primary = primaryOf(moment, set);
-  const frozen = members.filter(m => m.role === 'paused' || m.role === 'unresponsive');
-  if (!primary || set === 'config') return { frozen, majority: [], index: [] };
-  const voters = members.filter(m => m.votes !== false), withData = voters.filter(m => m.role !== 'arbiter');
-  const reached = votersFor(moment, withData, primary), lagging = reached.filter(m => m !== primary && (m.lagMs || m.lag >= notableLagSeconds));
-  const needed = Math.min(Math.floor(voters.length / 2) + 1, withData.length);
-  return { frozen, majority: reached.length - lagging.length < needed ? lagging : [], index: withData.filter(m => !reached.includes(m) || lagging.includes(m)) };
+  const members = moment.realistic ? membersOf(moment, set) : [], verdict = set === 'config' ? undefined : moment.health[set];
+  return {
+    frozen: members.filter(m => m.role === 'paused' || m.role === 'unresponsive'),
+    majority: members.filter(m => verdict?.majorityAwaits.includes(m.name)),
+    index: members.filter(m => verdict?.indexAwaits.includes(m.name)),
+  };
 }

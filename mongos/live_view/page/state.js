@@ -9,26 +9,37 @@
  * @typedef {[string, string, number?]} Key
  * @typedef {{min: Key, shard: string, major: number, minor: number, jumbo: number}} Range
  * @typedef {{known: boolean, version: [number, number], ranges: Range[] | null, invalidated?: boolean}} RouterMap A router refreshes an invalidated table before it uses it.
+ * @typedef {{app?: string, close: boolean}} ClientCut Without `app`, it applies to all clients.
+ * @typedef {{commands?: string[], all?: boolean, appName?: string, namespace?: string, errorCode?: number, closeConnection?: boolean,
+ *   blockTimeMS?: number, activationProbability?: number}} FailCommand
+ * @typedef {{fault: string, from?: string, endsAtMs: number}} Timer
+ * @typedef {{condition: 'mismatched' | 'no majority' | 'no candidate' | 'partitioned' | 'electing' | 'stalled' | 'locked' | 'no write majority' | 'writable',
+ *   canElect: boolean, members: number, voters: number, missing: string[], majorityAwaits: string[], indexAwaits: string[], primary?: string,
+ *   minorityPrimary?: string, mismatch?: string}} Verdict common/service/control/health.h defines the fields.
  * @typedef {{name: string, host: string, role: string, found: string, set?: string, router?: string, own?: boolean, local?: boolean,
- *   cutFrom?: string[], delayMs?: number, lagMs?: number}} Daemon `found` is the role that the router's own probe found.
+ *   cutFrom?: string[], delayMs?: number, jitterMs?: number, lagMs?: number, stalled?: boolean, fsyncLocked?: boolean,
+ *   failCommand?: FailCommand, clientCuts?: ClientCut[], timers?: Timer[]}} Daemon `found` is the role that the router's own probe found.
  * @typedef {Daemon & {router: string}} Router `router` is its name in config.mongos.
  * @typedef {{shard: string, min: Key, max: Key, documents: number, until: number}} OldCopy
  * @typedef {{ns: string, key: Record<string, unknown>, chunkSize: number, chunks: number, sampled: boolean, version: [number, number],
  *   ranges: Range[], router: RouterMap | null, others: Record<string, RouterMap>, sizes: Record<string, number>, totals: Record<string, number>, orphans: OldCopy[],
- *   previous: Range[], changedAt: number}} Collection
+ *   previous: Range[], changedAt: number, narration?: {sentence: [string, string], at: number}}} Collection
  * @typedef {{id: number, at: number, exact: boolean, term: number, replacedAt: number, successor?: string}} Fault `term` is 0 unless the member was primary.
  * @typedef {Daemon & {set: string, term: number, answered?: number, elected?: number, lag: number, since: number, ledUntil?: number,
- *   fault?: Fault, votes?: boolean, peersSee?: string, mismatch?: string}} Member
+ *   fault?: Fault, votes?: boolean, peersSee?: string}} Member
  * @typedef {{ns: string, from: string, to: string, min?: Key, max?: Key, step: number, bytes: number, slow: boolean}} Migration `step` counts from 1.
- * @typedef {{reads: number, writes: number, waiting: number, failed: number}} Figures
+ * @typedef {{reads: number, writes: number, waiting: number, failed: number, writesTo?: Record<string, number>}} Figures
+ *   `writesTo` has the writes of each selected collection.
  * @typedef {{on: boolean, sent: number, acknowledged: number, waiting: number, failed: number, checked: number, lost: number, restarts: number}} Writer
- * @typedef {{id: string, at: number, text: string, mark: string, bad: boolean, cutsBefore?: Map<string, string[]>}} News
+ * @typedef {{id: string, at: number, text: string, mark: string, bad: boolean, ns?: string, cutsBefore?: Map<string, string[]>}} News
  * @typedef {{ns: string, shard: string, from: Key | null, to: Key | null}} Waiting
  * @typedef {{hello: any, collections: string[] | null, members: Record<string, Member>, balancer: boolean | null, config: boolean,
  *   rate: Record<string, Figures>, waiting: Waiting[], writer: Writer | null, demo: string | null, news: News[],
- *   daemons: Record<string, {name: string, state: string, cutFrom: string[]}>, order: Event | null, cluster: Event | null, walk: Walk | null,
+ *   daemons: Record<string, {name: string, state: string, cutFrom: string[], timers?: Timer[]}>, order: Event | null, cluster: Event | null, walk: Walk | null,
  *   narration: [string, string] | null, routers: Router[], rejection: Event | null, hold: Event | null, migrations: Migration[],
+ *   health: Record<string, Verdict | undefined>, uncached: {ns: string, shards: string[]}, migratedAt: Record<string, number>,
  *   cuts: Map<string, string[]>, reachesNobody: boolean, realistic: boolean, surveyed: boolean}} Moment `surveyed` is true once every member has been probed.
+ *   The primaries of the `uncached` shards have not loaded that collection's routing table. `migratedAt` has each collection's last migration.
  * @typedef {{id: number, ns: string, op: string, text: string, from: Key | null, to: Key | null, writes: boolean, us: number,
  *   legs: [string, number, number, string][], demo: string | null, error: string | null, at: number, begins: number, ends: number,
  *   listed: boolean, method?: string, shape?: object, key?: Record<string, unknown>, reach?: string, coordinator?: string | null,
@@ -58,7 +69,7 @@ const tooLate = 10000, justNow = 3000, keptMs = 10 * 60 * 1000, mostNews = 200;
 /** @type {Moment} */
 const nothing = { hello: null, collections: null, members: {}, balancer: null, config: true, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {},
   order: null, cluster: null, walk: null, narration: null, routers: [], rejection: null, hold: null, migrations: [], cuts: new Map(), reachesNobody: false,
-  realistic: false, surveyed: false };
+  realistic: false, surveyed: false, health: {}, uncached: { ns: '', shards: [] }, migratedAt: {} };
 
 /** @param {any[]} row @returns {Range} */
 const range = ([min, shard, major, minor, jumbo]) => ({ min, shard, major, minor, jumbo });
@@ -121,6 +132,18 @@ export function rangeAt(ranges, key) {
   return Math.max(0, low - 1);
 }
 
+/** A collection counts as migrating for this time, which exceeds the interval between the balancer's rounds. */
+const migratingMs = 15000;
+
+/** Returns false for the collection that `shardlet watch --write` creates. @param {string} ns */
+export const isOfUser = ns => !ns.startsWith('shardlet_watch_');
+
+/** Returns another collection whose chunks migrate, unless those of `shown` migrate too. @param {Moment} moment @param {string} shown @param {number} at */
+export function migratingElsewhere(moment, shown, at) {
+  const migrates = (/** @type {string} */ ns) => at - moment.migratedAt[ns] < migratingMs || moment.migrations.some(m => m.ns === ns);
+  return migrates(shown) ? undefined : moment.collections?.find(ns => isOfUser(ns) && migrates(ns));
+}
+
 export class History {
   constructor() {
     /** @type {{at: number, moment: Moment}[]} */
@@ -171,7 +194,10 @@ export class History {
       case 'collections': return { ...now, collections: e.names };
       case 'order': return { ...now, order: e };
       case 'balancer': return { ...now, balancer: e.on };
-      case 'narration': return { ...now, narration: [e.headline, e.text] };
+      case 'narration': return e.ns ? now : { ...now, narration: [e.headline, e.text] };
+      case 'health': return { ...now, health: { ...now.health, [e.set]: /** @type {any} */ (e) } };
+      case 'totals': return { ...now, uncached: { ns: e.ns, shards: e.uncached } };
+      case 'change': return e.what === 'moveChunk.start' ? { ...now, migratedAt: { ...now.migratedAt, [e.ns]: e.time } } : now;
       case 'cluster': return { ...now, cluster: e };
       case 'walk': return { ...now, walk: walkAfter(now.walk, e) };
       case 'demo': return { ...now, demo: e.state === 'begins' ? e.name : null, narration: null, walk: e.state === 'begins' ? null : now.walk };
@@ -188,13 +214,13 @@ export class History {
       case 'launcher': {
         /** @type {Moment['daemons']} */
         const daemons = {};
-        for (const [host, name, state, cutFrom] of e.daemons) daemons[host] = { name, state, cutFrom };
+        for (const [host, name, state, cutFrom, , timers] of e.daemons) daemons[host] = { name, state, cutFrom, timers };
         return withCuts(withRoles({ ...now, daemons }, e.at));
       }
       case 'rate': {
         /** @type {Record<string, Figures>} */
         const rate = {};
-        for (const [shard, reads, writes, waiting, failed] of e.shards) rate[shard] = { reads, writes, waiting, failed };
+        for (const [shard, reads, writes, waiting, failed, writesTo] of e.shards) rate[shard] = { reads, writes, waiting, failed, writesTo };
         const all = Object.values(rate);
         this.rates.push({ at: e.at, writes: sum(all.map(f => f.writes)), waiting: sum(all.map(f => f.waiting)), shards: rate });
         return { ...now, rate, waiting: e.waiting };
@@ -219,7 +245,7 @@ export class History {
         put(from, {
           ns: e.ns, key: e.key, chunkSize: e.chunk_size, chunks: e.chunks, sampled: e.sampled, version: e.version, ranges: e.ranges.map(range),
           router: kept?.router ?? null, others: kept?.others ?? {}, sizes: kept?.sizes ?? {}, totals: kept?.totals ?? {}, orphans: kept?.orphans ?? [],
-          previous: [], changedAt: 0,
+          previous: [], changedAt: 0, narration: kept?.ranges.length === e.ranges.length ? kept?.narration : undefined,
         });
         for (const m of this.moves) // what this map has already is over
           if (m.ns === e.ns && m.commits === null && e.ranges.some((/** @type {any[]} */ r) => r[0][0] === m.min[0] && r[1] === m.to)) Object.assign(m, { commits: from, ends: Math.min(m.ends, from) });
@@ -250,6 +276,7 @@ export class History {
         this.backdateInvalidations(e);
         break;
       }
+      case 'narration': if (c) put(from, { narration: { sentence: [e.headline, e.text], at: from } }); break;
       case 'size': if (c) put(from, { sizes: { ...c.sizes, [e.min[0]]: e.bytes } }); break;
       case 'totals': if (c) put(from, totalsAfter(c, e)); break;
       case 'hold': case 'migrations': for (const m of lastingMigrations(moment)) this.cancelAnimation(m, e.at); break;
@@ -308,7 +335,7 @@ export class History {
       if (!move.lasting) move.ends = move.commits + stepTimes[5] * hurry;
       at = Math.max(at, move.commits);
     }
-    put(at, { version: e.version, ranges, chunks: ranges.length, previous: c.ranges, changedAt: at });
+    put(at, { version: e.version, ranges, chunks: ranges.length, previous: c.ranges, changedAt: at, narration: moved.length ? undefined : c.narration });
     if (moved.length) this.told = at + stepTimes[5] * hurry;
   }
 

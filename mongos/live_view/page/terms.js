@@ -64,9 +64,8 @@ export function showTip(name, x = 0, y = 0) {
   tip.style.top = `${Math.min(y + 6, innerHeight - tip.offsetHeight - 8)}px`;
 }
 
-for (const type of ['pointerover', 'focusin']) {
-  document.addEventListener(type, e => {
-    const target = /** @type {HTMLElement} */ (e.target), { left, bottom } = target.getBoundingClientRect();
-    showTip(target.dataset?.term, left, bottom);
-  });
+/** Shows the tooltip of the term that the pointer or the focus has entered. @param {Event} e */
+export function showTipOfTarget(e) {
+  const target = /** @type {HTMLElement} */ (e.target), { left, bottom } = target.getBoundingClientRect();
+  showTip(target.dataset?.term, left, bottom);
 }

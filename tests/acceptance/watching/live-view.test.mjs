@@ -4,6 +4,8 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
+import { History } from '../../../mongos/live_view/page/state.js';
+import { sentences } from '../../page/events.mjs';
 import { startCluster } from '../../support/cluster.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -16,6 +18,12 @@ const act = (action, Origin = origin) => fetch(`${origin}/act?token=${token}`, {
 const [stream] = await once(http.get(`${origin}/events?token=${token}`), 'response'), events = [];
 createInterface(stream).on('line', line => line.startsWith('data:') && events.push(JSON.parse(line.slice('data:'.length))));
 const awaitEvent = (type, matches) => until(() => events.find(event => event.type === type && matches(event)), `the event ${type} with ${matches}`);
+const history = new History();
+let replayed = 0;
+const pageSays = pattern => until(() => {
+  while (replayed < events.length) history.add(events[replayed++]);
+  return pattern.test(sentences(history, 'shop.orders'));
+}, pattern);
 after(() => {
   stream.destroy();
   return cluster.stop();
@@ -35,6 +43,12 @@ test('an action stops the balancer, and an event reports it', async () => {
   assert.equal((await admin.command({ balancerStatus: 1 })).mode, 'off');
 });
 
+test('a demonstration does not start the stopped balancer', async () => {
+  await act({ do: 'demo', name: 'jumbo' });
+  assert.match((await awaitEvent('demo', event => event.state === 'failed')).error, /The balancer is stopped/);
+  assert.deepEqual(await cluster.client.db('live_view').listCollections().toArray(), []);
+});
+
 test('a migration is reported while it is held, and then changes the map', async () => {
   assert.ok((await act({ do: 'choose', ns: 'shop.orders' })).ok);
   await awaitEvent('map', event => event.ns === 'shop.orders');
@@ -45,6 +59,30 @@ test('a migration is reported while it is held, and then changes the map', async
   await migration;
   assert.deepEqual([held.from, held.to, held.min[1], held.max[1]], ['sh1', 'sh2', '100', 'Max']);
   await awaitEvent('map_change', event => event.ns === 'shop.orders' && JSON.stringify(event).includes('"sh2"'));
+});
+
+test('the rate of a collection counts all its completed writes, and no others', async () => {
+  const shop = cluster.client.db('shop'), alternating = Array.from({ length: 60 }, (_, i) => ({ _id: i + (i % 2) * 100 }));
+  const total = countOf => events.filter(event => event.type === 'rate').flatMap(event => event.shards).reduce((sum, row) => sum + countOf(row), 0);
+  await admin.command({ setParameter: 1, orderedWritesTogether: false });
+  await shop.collection('other').insertOne({});
+  await shop.collection('orders').insertMany(alternating);
+  await assert.rejects(shop.collection('orders').insertOne({ _id: 0 }), { code: 11000 });
+  const now = Date.now();
+  await awaitEvent('rate', event => event.at > now);
+  assert.equal(total(row => row[5]['shop.orders'] ?? 0), 60);
+});
+
+test('the page words the stall that it has requested, and ends it', async () => {
+  await act({ do: 'stall', member: 'sh1' });
+  await pageSays(/The primary of sh1 is stalled/);
+  await act({ do: 'continue', member: 'sh1' });
+  await pageSays(/All members are healthy/);
+});
+
+test('a jumbo flag appears although it changes no version', async () => {
+  await cluster.client.db('config').collection('chunks').updateOne({ min: { _id: 100 } }, { $set: { jumbo: true } });
+  await pageSays(/cannot migrate 1 jumbo chunk/);
 });
 
 test('the writer notices the loss of an order that it has already checked', async () => {

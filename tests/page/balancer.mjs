@@ -1,0 +1,49 @@
+// The balancer's migrations of a user's collection, and the two demonstrations of the balancer.
+import assert from 'node:assert/strict';
+import { startCluster } from '../support/cluster.mjs';
+import { happened, open, page, press, says, sees, snap } from './browser.mjs';
+
+let cluster, settings;
+const admin = command => cluster.client.db('admin').command(command);
+const config = (name, filter) => cluster.client.db('config').collection(name).find(filter).toArray();
+
+export const stop = () => cluster.stop();
+
+export const steps = {
+  'the page follows the balancer to another collection': async () => {
+    cluster = await startCluster(2, 3);
+    await admin({ shardCollection: 'test.c', key: { _id: 1 } });
+    await open(cluster.port);
+    await sees('1 chunk on 1 shard');
+    await admin({ shardCollection: 'test.big', key: { _id: 1 } });
+    await says('#collection', 'test.big');
+    await cluster.client.db('test').collection('big').insertMany(Array.from({ length: 600 }, (_, _id) => ({ _id, text: 'x'.repeat(10000) })));
+    await admin({ configureCollectionBalancing: 'test.big', chunkSize: 1 });
+    await happened('of test.big migrated');
+    assert.equal(await page.locator('#collection').inputValue(), 'test.big');
+  },
+  'it keeps a collection that the user has selected, and offers the other': async () => {
+    await press('Show test.c');
+    await says('#detour', 'Follow test.big');
+    await snap('follow');
+  },
+  'the balancer distributes a collection': async () => {
+    settings = await config('settings');
+    await press('Balance a collection');
+    await sees('One shard has all the data');
+    await sees('A chunk migrates');
+    await sees('The collection is balanced');
+    await snap('balanced');
+  },
+  'the balancer marks a jumbo chunk, which a refined shard key resolves': async () => {
+    await press('Jumbo chunk');
+    await sees('has marked the chunk as jumbo');
+    assert.equal((await config('chunks', { jumbo: true })).length, 1);
+    await snap('jumbo');
+    await sees('No jumbo chunk remains');
+    await snap('jumbo-resolved');
+    assert.deepEqual(await config('chunks', { jumbo: true }), []);
+    assert.deepEqual(await config('collections', { noBalance: true }), []);
+    assert.deepEqual(await config('settings'), settings);
+  },
+};

@@ -1,0 +1,96 @@
+// The page's sentences for scripted events, without a browser or a cluster.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { demoAdvice } from '../../mongos/live_view/page/advice.js';
+import { timerTexts } from '../../mongos/live_view/page/injected.js';
+import { actionsFor } from '../../mongos/live_view/page/menu.js';
+import { outageOf } from '../../mongos/live_view/page/outages.js';
+import { History, migratingElsewhere } from '../../mongos/live_view/page/state.js';
+import { composeEvents, probe, routers, sentences, verdict } from './events.mjs';
+
+/** Returns the page after the events, which arrive at the time 2000. */
+function pageAfter(...events) {
+  const history = new History();
+  for (const e of composeEvents(2, ['kill', 'stall', 'continue', 'join'])) history.add({ ...e, at: 1000 });
+  for (const e of events) history.add({ ...e, at: 2000 });
+  const moment = history.moment(Infinity);
+  return { moment, text: sentences(history, 'shop.orders'), news: moment.news.map(n => n.text).join('\n') };
+}
+const leaderless = (set, condition, more) => verdict(set, { condition, primary: undefined, canElect: condition === 'electing', ...more });
+const configLost = [...[...'abc'].map(letter => probe('config', letter, 'unreachable')), leaderless('config', 'no majority')];
+
+test('the verdict alone decides what the page says about an election', () => {
+  for (const [condition, more, expected] of [
+    ['electing', {}, /sh1 has no primary.*Enough members/],
+    ['no candidate', {}, /sh1 cannot elect.*priority 0/],
+    ['partitioned', {}, /sh1 cannot elect.*no electable member can reach/],
+    ['no majority', { voters: 2 }, /shardlet-sh1a is unreachable.*only 1 of 2 members/],
+    ['no majority', { minorityPrimary: 'shardlet-sh1b' }, /lost its majority.*shardlet-sh1b will step down/],
+    ['mismatched', { mismatch: 'It is empty' }, /cannot use sh1.*It is empty/],
+    ['no write majority', { primary: 'shardlet-sh1b' }, /arbiter does not count for a write concern/],
+  ]) assert.match(pageAfter(probe('sh1', 'a', 'unreachable'), leaderless('sh1', condition, { missing: ['shardlet-sh1a'], ...more })).text, expected);
+});
+
+test('a failure that precedes its verdict promises nothing', () => {
+  assert.match(pageAfter(probe('sh1', 'a', 'unreachable')).text, /^shardlet-sh1a is unreachable. The router is checking/);
+});
+
+test('each fault replaces the healthy state, names its repair, and has two events', () => {
+  assert.match(pageAfter().text, /All members are healthy/);
+  for (const [fault, expected] of [
+    [{ stalled: true }, /no effect on a secondary.*shardlet continue shardlet-sh1b`/],
+    [{ fsyncLocked: true }, /locked by fsyncLock.*db.fsyncUnlock\(\)/],
+    [{ failCommand: { commands: ['find'], errorCode: 91, activationProbability: 0.5 } }, /for find.*error 91, with a probability of 0.5.*'off'/],
+    [{ failCommand: { all: true, closeConnection: true } }, /for all commands.*loses its connection/],
+    [{ clientCuts: [{ close: false }] }, /cut from all clients.*no replies.*shardlet join shardlet-sh1b`/],
+    [{ clientCuts: [{ app: 'shop', close: true }] }, /application ‘shop’. It closes/],
+    [{ delayMs: 200, jitterMs: 50 }, /delayed by 200 ms ± 50 ms/],
+  ]) {
+    const set = probe('sh1', 'b', 'secondary', fault), repaired = pageAfter(set, set, probe('sh1', 'b', 'secondary'));
+    assert.match(pageAfter(set).text, expected);
+    assert.doesNotMatch(pageAfter(set).text, /healthy/);
+    assert.match(repaired.text, /All members are healthy/);
+    assert.equal(repaired.moment.news.length, 2);
+  }
+});
+
+test('a stalled primary is an outage that the menu repairs without a launcher', () => {
+  const { moment, text } = pageAfter(probe('sh1', 'a', 'primary', { stalled: true }), probe('sh2', 'b', 'unresponsive'), verdict('sh1', { condition: 'stalled' }));
+  assert.match(text, /^The primary of sh1 is stalled.*no election.*reads continue.*continue shardlet-sh1a`/);
+  assert.doesNotMatch(text, /A stall is set/);
+  assert.deepEqual(['sh1a', 'sh2a', 'sh2b'].map(name => actionsFor(moment, moment.members[`shardlet-${name}`])), [['continue', 'kill'], ['kill', 'stall'], []]);
+  assert.match(demoAdvice(moment, 'jumbo'), /is stalled. This demonstration needs/);
+});
+
+test('a timer counts down, and the routers of one command share it', () => {
+  const timers = [{ fault: 'cut', from: 'app:shop', endsAtMs: 12000 }];
+  const { moment } = pageAfter({ type: 'router_states', routers: routers.map(r => ({ ...r, timers })) });
+  assert.deepEqual(timerTexts(moment, 4500), ['The cut of shardlet-mongos1 and shardlet-mongos2 from the application ‘shop’ ends in 8 s']);
+  assert.deepEqual(timerTexts(moment, 12000), []);
+});
+
+test('without config servers, only a primary that lacks routing tables has an outage', () => {
+  const elected = [probe('sh1', 'b', 'primary', { term: 3, elected: 3000 }), verdict('sh1', { primary: 'shardlet-sh1b' })];
+  const uncached = { type: 'totals', ns: 'shop.orders', shards: [], orphans: [], uncached: ['sh1'] };
+  const labels = (...events) => ['sh1', 'sh2'].map(set => outageOf(pageAfter(...events).moment, set)?.label);
+  assert.deepEqual(labels(...configLost, ...elected), ['No routing table', undefined]);
+  assert.deepEqual(labels(...configLost, uncached), ['No routing table', undefined]);
+  assert.deepEqual(labels(...elected, uncached), [undefined, undefined]);
+});
+
+test('with realisticFailures, the page says what clients would wait for', () => {
+  const realistic = { type: 'observer', reachesNobody: false, realistic: true }, lagging = probe('sh1', 'b', 'secondary', { lagMs: 3000 }), b = [lagging.name];
+  assert.match(pageAfter(realistic, lagging, verdict('sh1', { indexAwaits: b })).text, /old data. An index build over existing documents would wait for shardlet-sh1b/);
+  assert.match(pageAfter(realistic, lagging, verdict('sh1', { majorityAwaits: b })).text, /Majority writes to sh1 wait for shardlet-sh1b/);
+  assert.doesNotMatch(pageAfter(lagging, verdict('sh1', { indexAwaits: b, majorityAwaits: b })).text, /wait/);
+  assert.match(pageAfter(realistic, probe('sh1', 'b', 'unresponsive'), verdict('sh1', { missing: b })).text, /new reads and writes. A request that has reached shardlet-sh1b waits/);
+});
+
+test('a migration names its collection, which the page can follow', () => {
+  const collections = { type: 'collections', names: ['shardlet_watch_1.c', 'shop.orders', 'test.big'] };
+  const change = (ns, what) => ({ type: 'change', ns, what, time: 2000, min: ['0a', 'Min'], details: { from: 'sh1', to: 'sh2', note: 'success' } });
+  const followed = (...names) => migratingElsewhere(pageAfter(collections, ...names.map(ns => change(ns, 'moveChunk.start'))).moment, 'shop.orders', 3000);
+  assert.match(pageAfter(change('test.big', 'moveChunk.from')).news, /of test.big migrated from sh1 to sh2/);
+  assert.equal(followed('shardlet_watch_1.c', 'test.big'), 'test.big');
+  assert.equal(followed('shop.orders', 'test.big'), undefined);
+});
