@@ -18,6 +18,7 @@
 #include "common/net/remote/isolation.h"
 #include "common/net/server/connection_limit.h"
 #include "common/node/catalog/ddl_fence.h"
+#include "common/node/catalog/feature_version.h"
 #include "common/node/concern_limit.h"
 #include "common/node/diagnostics/between_tests.h"
 #include "common/repl/members/addresses.h"
@@ -125,6 +126,7 @@ static void on_stepping_up(struct operation *op, void *ctx) {
   if (!n->own->stopping) prepared_restore(op, n);
   const struct repl_hooks *h = &n->own->repl_hooks;
   if (h->stepping_up) h->stepping_up(op, h->ctx);
+  if (!n->own->stopping) feature_version_store(op, n);
 }
 
 static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
