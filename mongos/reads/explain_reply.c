@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/query/pipeline/pipeline_explain.h"
 #include "common/service/profiling/query_stats.h"
 #include "common/service/aggregation/spill_files.h"
 #include "mongos/reads/explain.h"
@@ -130,23 +132,30 @@ void explain_append_query(struct request *r, const char *stage, const struct sha
 }
 
 // The router's stages, behind one that stands for its reading of the shards' cursors.
-static void append_merger(const struct pipeline_split *split, bson_t *out) {
-  bson_t stages, stage, inside;
-  bson_iter_t it;
-  BSON_APPEND_ARRAY_BEGIN(out, "mergerPart", &stages);
-  begin_element(&stages, 0, &stage);
+static void add_stages(struct bson_array *to, const bson_t *stages) {
+  bson_iter_t it, field;
+  for (bool more = bson_iter_init(&it, stages); more && bson_iter_next(&it);) {
+    bson_t stage;
+    bson_array_begin_doc(to, &stage);
+    if (bson_iter_recurse(&it, &field) && bson_iter_next(&field))
+      stage_describe_spec(bson_iter_key(&field), bson_iter_value(&field), &stage);
+    bson_array_end_doc(to, &stage);
+  }
+}
+
+static void append_split(const struct pipeline_split *split, bson_t *out) {
+  struct bson_array shards = BSON_ARRAY_BEGIN(out, "shardsPart");
+  add_stages(&shards, split->shards);
+  bson_array_end(out, &shards);
+  struct bson_array merger = BSON_ARRAY_BEGIN(out, "mergerPart");
+  bson_t stage, inside;
+  bson_array_begin_doc(&merger, &stage);
   BSON_APPEND_DOCUMENT_BEGIN(&stage, "$mergeCursors", &inside);
   if (split->merge_sort != NULL) BSON_APPEND_DOCUMENT(&inside, "sort", split->merge_sort);
   bson_append_document_end(&stage, &inside);
-  bson_append_document_end(&stages, &stage);
-  bson_iter_init(&it, split->merger);
-  for (size_t i = 1; bson_iter_next(&it); i++) {
-    iter_doc(&inside, &it);
-    begin_element(&stages, i, &stage);
-    bson_concat(&stage, &inside);
-    bson_append_document_end(&stages, &stage);
-  }
-  bson_append_array_end(out, &stages);
+  bson_array_end_doc(&merger, &stage);
+  add_stages(&merger, split->merger);
+  bson_array_end(out, &merger);
 }
 
 void explain_append_pipeline(struct request *r, const struct aggregate_plan *plan, const struct shard_call *calls,
@@ -155,8 +164,7 @@ void explain_append_pipeline(struct request *r, const struct aggregate_plan *pla
   if (plan != NULL) {
     bson_append_utf8(reply, "mergeType", -1, "mongos", -1);
     bson_append_document_begin(reply, "splitPipeline", -1, &split);
-    bson_append_array(&split, "shardsPart", -1, plan->split.shards);
-    append_merger(&plan->split, &split);
+    append_split(&plan->split, &split);
     bson_append_document_end(reply, &split);
   } else {
     bson_append_null(reply, "splitPipeline", -1);

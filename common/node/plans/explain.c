@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
 #include "common/service/profiling/query_stats.h"
@@ -90,6 +91,8 @@ static void append_planner(struct explaining *x, bson_t *out) {
   BSON_APPEND_DOCUMENT_BEGIN(out, "queryPlanner", &doc);
   BSON_APPEND_UTF8(&doc, "namespace", x->ns);
   BSON_APPEND_DOCUMENT(&doc, "parsedQuery", parsed);
+  const struct collation *collation = x->reading->query.options.collation;
+  if (collation) BSON_APPEND_DOCUMENT(&doc, "collation", collation_spec(x->arena, collation));
   BSON_APPEND_BOOL(&doc, "indexFilterSet", false);
   append_hashes(x, parsed, &doc);
   doc_append_num(&doc, "optimizationTimeMillis", x->reading->planning_us / 1000);

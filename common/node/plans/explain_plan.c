@@ -245,6 +245,7 @@ static void append_ixscan(struct arena *a, const struct plan_tree *t, enum stage
   bson_t doc;
   BSON_APPEND_DOCUMENT(out, "keyPattern", p->index_key);
   BSON_APPEND_UTF8(out, "indexName", p->index_name);
+  if (p->index_collation) BSON_APPEND_DOCUMENT(out, "collation", p->index_collation);
   BSON_APPEND_BOOL(out, "isMultiKey", p->multikey);
   BSON_APPEND_DOCUMENT_BEGIN(out, "multiKeyPaths", &doc);
   for (size_t i = 0; i < p->bounds.n_fields; i++) append_array_paths(a, p, i, &doc);
@@ -279,10 +280,10 @@ static void append_sort(const struct plan_tree *t, bson_t *out) {
   if (t->shape.limit) doc_append_num(out, "limitAmount", t->shape.skip + t->shape.limit);
   BSON_APPEND_UTF8(out, "type", "simple");
   if (!t->counters) return;
-  BSON_APPEND_INT64(out, "totalDataSizeSorted", t->counters->sorted_bytes);
+  doc_append_num(out, "totalDataSizeSorted", t->counters->sorted_bytes);
   BSON_APPEND_BOOL(out, "usedDisk", t->counters->sort.spills > 0);
-  BSON_APPEND_INT64(out, "spills", t->counters->sort.spills);
-  BSON_APPEND_INT64(out, "spilledDataStorageSize", t->counters->sort.bytes);
+  doc_append_num(out, "spills", t->counters->sort.spills);
+  doc_append_num(out, "spilledDataStorageSize", t->counters->sort.bytes);
 }
 
 static void append_write(const struct plan_tree *t, enum stage_kind kind, bson_t *out) {

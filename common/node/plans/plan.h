@@ -33,7 +33,8 @@ struct plan {
   const char *index_name; // NULL: a scan of all documents
   uint32_t index_id;
   const bson_t *index_key;
-  const char *summary; // index_summary()
+  const bson_t *index_collation; // for explain; NULL = simple
+  const char *summary;           // index_summary()
   bool unique, sparse, partial, multikey, all_points;
   bool plain;                     // its keys are values or hashes of the pattern's fields, and `arrays` is known
   uint8_t arrays[KEY_MAX_FIELDS]; // as of now (struct key_traits)

@@ -169,6 +169,9 @@ static void plan_use(struct arena *a, const struct candidate *from, struct plan 
   out->summary = out->index_key == from->index->key ? arena_strdup(a, from->index->form->summary)
                                                     : index_summary(a, out->index_key);
   out->index_key = doc_copy(a, out->index_key);
+  bson_t collation;
+  if (out->collated && doc_doc(from->index->spec, "collation", &collation))
+    out->index_collation = doc_copy(a, &collation);
   if (from->split) out->keys.value_fields = 0;
   out->by_order = out->gives_sort || out->keys.value_fields;
   plan_set_ranges(a, out);

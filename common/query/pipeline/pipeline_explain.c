@@ -1,4 +1,8 @@
 // A pipeline as explain shows it.
+#include "common/query/pipeline/pipeline_explain.h"
+
+#include <string.h>
+
 #include "common/bson/doc_array.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/projection_internal.h"
@@ -12,6 +16,20 @@ void pipeline_watch(struct pipeline *p) {
 
 struct stage_effort pipeline_source_effort(const struct pipeline *p) {
   return p->source_effort;
+}
+
+void stage_describe_spec(const char *name, const bson_value_t *spec, bson_t *out) {
+  if (!strcmp(name, "$skip") || !strcmp(name, "$limit")) {
+    BSON_APPEND_INT64(out, name, value_i64(spec));
+  } else if (!strcmp(name, "$unwind") && spec->value_type == BSON_TYPE_UTF8) {
+    BCON_APPEND(out, name, "{", "path", BCON_UTF8(spec->value.v_utf8.str), "}");
+  } else if (!strcmp(name, "$sample") && spec->value_type == BSON_TYPE_DOCUMENT) {
+    bson_t options;
+    doc_view(&options, spec->value.v_doc.data, spec->value.v_doc.data_len);
+    BCON_APPEND(out, name, "{", "size", BCON_INT64(doc_i64(&options, "size", 0)), "}");
+  } else {
+    doc_append_value(out, name, spec);
+  }
 }
 
 static void describe_facets(const struct stage *s, bson_t *out) {
@@ -47,7 +65,7 @@ void pipeline_describe(const struct pipeline *p, bson_t *array) {
     else if (s->type->describe)
       s->type->describe(s, &stage);
     else
-      doc_append_value(&stage, s->type->name, &s->spec);
+      stage_describe_spec(s->type->name, &s->spec, &stage);
     if (s->type->next && !s->absorbed) effort = s->effort; // else it passes on what it gets
     if (p->watched) describe_effort(&s->spill, effort, &stage);
     bson_array_end_doc(&stages, &stage);

@@ -204,11 +204,11 @@ static void descriptions(void **state) {
       parse(a, json_array(a, "[{'$match': {'a': 1}}, {'$sort': {'c': 1}}, {'$limit': 3}, {'$count': 'n'}]"), NULL);
   bson_t *out = arena_bson(a);
   pipeline_describe(p, out);
-  assert_same_doc(
-      a, "describe", out,
-      json_array(
-          a, "[{'$match': {'a': 1}}, {'$sort': {'sortKey': {'c': 1}, 'limit': {'$numberLong': '3'}}}, {'$limit': 3},"
-             "{'$group': {'_id': null, 'n': {'$sum': 1}}}, {'$project': {'_id': false}}]"));
+  assert_same_doc(a, "describe", out,
+                  json_array(a,
+                             "[{'$match': {'a': 1}}, {'$sort': {'sortKey': {'c': 1}, 'limit': {'$numberLong': '3'}}},"
+                             "{'$limit': {'$numberLong': '3'}},"
+                             "{'$group': {'_id': null, 'n': {'$sum': 1}}}, {'$project': {'_id': false}}]"));
 }
 
 static void splits(void **state) {
