@@ -1,4 +1,5 @@
 // collStats, dbStats, dataSize and validate: the shards' figures added up.
+#include <math.h>
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -27,6 +28,14 @@ static bool ask_all(struct stats_job *j, struct operation *op, struct router *rt
 
 static const char *name_of(const struct shard_call *c) {
   return c->target.shard != NULL ? c->target.shard : "config";
+}
+
+static void append_shard_reply(bson_t *to, const char *name, const bson_t *reply) {
+  bson_t one;
+  BSON_APPEND_DOCUMENT_BEGIN(to, name, &one);
+  forward_reply(&one, reply);
+  BSON_APPEND_DOUBLE(&one, "ok", 1);
+  bson_append_document_end(to, &one);
 }
 
 // --- collStats ---
@@ -64,6 +73,32 @@ static void add_index_sizes(bson_t *to, const struct shard_call *calls, size_t n
   bson_append_document_end(to, &sizes);
 }
 
+static bool is_scaled(const char *field) {
+  static const char *const sizes[] = {"size",           "storageSize", "freeStorageSize",
+                                      "totalIndexSize", "totalSize",   "maxSize"};
+  for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++)
+    if (strcmp(field, sizes[i]) == 0) return true;
+  return false;
+}
+
+// Returns a shard's reply in the client's scale.
+static const bson_t *scaled_coll_stats(const struct stats_job *j, const struct shard_call *call) {
+  bson_t *out = arena_bson(j->r->op->arena);
+  bson_iter_t it;
+  for (bool more = bson_iter_init(&it, call->reply); more && bson_iter_next(&it);) {
+    const char *field = bson_iter_key(&it);
+    if (is_scaled(field))
+      doc_append_num(out, field, iter_i64(&it) / j->scale);
+    else if (strcmp(field, "indexSizes") == 0)
+      add_index_sizes(out, call, 1, j->scale);
+    else if (strcmp(field, "scaleFactor") == 0)
+      doc_append_num(out, field, j->scale);
+    else
+      doc_append_iter(out, NULL, &it);
+  }
+  return out;
+}
+
 static void reply_coll_stats(struct stats_job *j, const struct placement *p, const struct shard_call *calls, size_t n) {
   bson_t *reply = j->reply, shards;
   int64_t sums[N_SUMMED] = {0}, max_size = 0, n_indexes = 0;
@@ -90,12 +125,7 @@ static void reply_coll_stats(struct stats_job *j, const struct placement *p, con
   size_t chunks = p->kind == PLACE_CHUNKS ? chunk_map_count(p->routing->chunks) : 1;
   bson_append_int32(reply, "nchunks", -1, (int32_t)chunks);
   bson_append_document_begin(reply, "shards", -1, &shards);
-  for (size_t i = 0; i < n; i++) {
-    bson_t one;
-    bson_append_document_begin(&shards, name_of(&calls[i]), -1, &one);
-    forward_reply(&one, calls[i].reply);
-    bson_append_document_end(&shards, &one);
-  }
+  for (size_t i = 0; i < n; i++) append_shard_reply(&shards, name_of(&calls[i]), scaled_coll_stats(j, &calls[i]));
   bson_append_document_end(reply, &shards);
 }
 
@@ -129,50 +159,67 @@ static int64_t sum_of(const struct shard_call *calls, size_t n, const char *fiel
   return sum;
 }
 
+// Adds up a size that the shards have already scaled.
+static void append_size(bson_t *reply, const struct shard_call *calls, size_t n, const char *field) {
+  double sum = 0;
+  for (size_t i = 0; i < n; i++) sum += doc_double(calls[i].reply, field, 0);
+  BSON_APPEND_DOUBLE(reply, field, sum);
+}
+
+static double average_object_size(const struct shard_call *calls, size_t n) {
+  int64_t objects = sum_of(calls, n, "objects");
+  double bytes = 0;
+  for (size_t i = 0; i < n; i++)
+    bytes += round(doc_double(calls[i].reply, "avgObjSize", 0) * doc_double(calls[i].reply, "objects", 0));
+  return objects > 0 ? bytes / (double)objects : 0;
+}
+
 static void reply_db_stats(struct request *r, const struct shard_call *calls, size_t n, int64_t scale, bson_t *reply) {
   static const char *const counts[] = {"collections", "views", "objects"};
-  static const char *const sizes[] = {"dataSize", "storageSize", "indexSize", "totalSize", "fsUsedSize", "fsTotalSize"};
+  struct router *rt = router_of(r);
   bson_t raw;
   bson_append_document_begin(reply, "raw", -1, &raw);
   for (size_t i = 0; i < n; i++) {
-    bson_t one;
     struct error ignored;
-    struct replica_set *set = shard_registry_get(r->op, router_of(r)->shards, calls[i].target.shard, &ignored);
-    bson_append_document_begin(&raw, set != NULL ? replica_set_string(set) : name_of(&calls[i]), -1, &one);
-    forward_reply(&one, calls[i].reply);
-    bson_append_double(&one, "ok", -1, 1);
-    bson_append_document_end(&raw, &one);
+    const char *shard = calls[i].target.shard;
+    struct replica_set *set = shard != NULL ? shard_registry_get(r->op, rt->shards, shard, &ignored) : rt->config;
+    append_shard_reply(&raw, set != NULL ? replica_set_string(set) : name_of(&calls[i]), calls[i].reply);
   }
   bson_append_document_end(reply, &raw);
   bson_append_utf8(reply, "db", -1, r->db, -1);
   for (size_t f = 0; f < 3; f++) doc_append_num(reply, counts[f], sum_of(calls, n, counts[f]));
-  int64_t objects = sum_of(calls, n, "objects");
-  double data = (double)sum_of(calls, n, "dataSize");
-  bson_append_double(reply, "avgObjSize", -1, objects > 0 ? data / (double)objects : 0);
-  for (size_t f = 0; f < 2; f++)
-    bson_append_double(reply, sizes[f], -1, (double)sum_of(calls, n, sizes[f]) / (double)scale);
+  BSON_APPEND_DOUBLE(reply, "avgObjSize", average_object_size(calls, n));
+  append_size(reply, calls, n, "dataSize");
+  append_size(reply, calls, n, "storageSize");
   doc_append_num(reply, "indexes", sum_of(calls, n, "indexes"));
-  for (size_t f = 2; f < 4; f++)
-    bson_append_double(reply, sizes[f], -1, (double)sum_of(calls, n, sizes[f]) / (double)scale);
-  bson_append_int64(reply, "scaleFactor", -1, scale);
-  for (size_t f = 4; f < 6; f++)
-    bson_append_double(reply, sizes[f], -1, (double)sum_of(calls, n, sizes[f]) / (double)scale);
+  append_size(reply, calls, n, "indexSize");
+  append_size(reply, calls, n, "totalSize");
+  if (doc_bool(r->body, "freeStorage", false)) {
+    append_size(reply, calls, n, "freeStorageSize");
+    append_size(reply, calls, n, "indexFreeStorageSize");
+    append_size(reply, calls, n, "totalFreeStorageSize");
+  }
+  doc_append_num(reply, "scaleFactor", scale);
+  append_size(reply, calls, n, "fsUsedSize");
+  append_size(reply, calls, n, "fsTotalSize");
 }
 
 static bool run_db_stats(struct request *r, bson_t *reply, struct error *err) {
-  static const char *const scaled[] = {"scale", NULL};
   struct router *rt = router_of(r);
   struct shard_type *shards;
   size_t n;
   int64_t scale;
   if (!read_scale(r, &scale, err)) return false;
   if (database_is_on_config(r->db)) {
-    return config_forward(r, r->db, forward_body(r, NULL), reply, err);
+    bson_t *stats = arena_bson(r->op->arena);
+    if (!config_forward(r, r->db, forward_body(r, NULL), stats, err)) return false;
+    reply_db_stats(r, &(struct shard_call){.reply = stats}, 1, scale, reply);
+    return true;
   }
   if (!shard_registry_all(r->op, rt->shards, false, &shards, &n, err)) return false;
   struct target *targets = arena_alloc(r->op->arena, (n + 1) * sizeof *targets);
   for (size_t i = 0; i < n; i++) targets[i] = target_unversioned(shards[i].name);
-  struct shard_call *calls = shard_calls_new(r->op->arena, targets, n, forward_body(r, scaled));
+  struct shard_call *calls = shard_calls_new(r->op->arena, targets, n, forward_body(r, NULL));
   n = shard_calls_survey(r, calls, n);
   struct placement none = {.kind = PLACE_NOWHERE, .ns = r->db, .db = r->db};
   if (!shard_calls_ok(rt, &none, calls, n, err)) return false;
@@ -228,13 +275,14 @@ static bool validate_attempt(struct operation *op, struct router *rt, const stru
   bson_t raw;
   bson_append_document_begin(j->reply, "raw", -1, &raw);
   for (size_t i = 0; i < n; i++) {
-    bson_t one;
     valid = valid && doc_bool(calls[i].reply, "valid", false);
-    bson_append_document_begin(&raw, name_of(&calls[i]), -1, &one);
-    forward_reply(&one, calls[i].reply);
-    bson_append_document_end(&raw, &one);
+    append_shard_reply(&raw, name_of(&calls[i]), calls[i].reply);
   }
   bson_append_document_end(j->reply, &raw);
+  if (n == 1) {
+    forward_reply(j->reply, calls[0].reply);
+    return true;
+  }
   bson_append_utf8(j->reply, "ns", -1, p->ns, -1);
   bson_append_bool(j->reply, "valid", -1, valid);
   return true;

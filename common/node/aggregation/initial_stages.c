@@ -16,6 +16,7 @@
 #include "common/node/diagnostics/stats.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
+#include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
 
 struct stage_request {
@@ -48,12 +49,26 @@ static bool needs_database(const struct stage_request *s, const char *stage, str
 
 // --- $collStats ---
 
+// Returns true if the collection exists although the store lacks it. $shardedDataDistribution also queries shards that
+// have never had a chunk of a sharded collection.
+static bool exists_outside_store(const struct stage_request *s) {
+  struct chunk_version version;
+  struct error ignored;
+  if (!strcmp(s->ns, "local.oplog.rs") || virtual_exists(request_node(s->r), s->ns)) return true;
+  return s->r->has_shard_version && chunk_version_parse(&s->r->shard_version, &version, &ignored) &&
+         !chunk_version_is_unsharded(&version);
+}
+
 static bool coll_stats_part(struct stage_request *s, const struct collection *c, const bson_iter_t *part, bson_t *out,
                             struct error *err) {
   struct node *n = request_node(s->r);
   const char *name = bson_iter_key(part);
   const bson_t *options = iter_child(s->arena, part);
   bson_t doc;
+  if (!c && strcmp(name, "latencyStats") != 0 && !exists_outside_store(s))
+    return error_set(err, ERR_NamespaceNotFound,
+                     "Unable to retrieve %s in $collStats stage :: caused by :: Collection [%s] not found.", name,
+                     s->ns);
   if (!strcmp(name, "storageStats")) {
     int64_t scale;
     if (!stats_scale(options, &scale, err)) return false;
@@ -69,17 +84,12 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
     usage_latency_stats(n, c ? c->uuid : nobody, doc_bool(options, "histograms", false), &doc);
     bson_append_document_end(out, &doc);
   } else if (!strcmp(name, "count")) {
-    struct collection_stats stats;
+    struct collection_stats stats = {0};
     if (!c && virtual_is(s->ns)) {
       doc_append_num(out, "count", virtual_count(n, s->ns));
       return true;
     }
-    if (!c)
-      return error_set(err, ERR_NamespaceNotFound,
-                       "Unable to retrieve count in $collStats stage :: caused by :: "
-                       "Collection [%s] not found.",
-                       s->ns);
-    collection_stats(c, &stats);
+    if (c) collection_stats(c, &stats);
     doc_append_num(out, "count", stats.count);
   } else { // queryExecStats: the pipeline's parser knows no other
     bson_t scans;

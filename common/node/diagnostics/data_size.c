@@ -1,4 +1,5 @@
 // {dataSize: ns, keyPattern?, min?, max?, maxSize?, maxObjects?}: the documents in a range of an index.
+#include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/node/commands.h"
 #include "common/node/internal.h"
@@ -81,6 +82,7 @@ static bool open_range(struct request *r, const char *ns, struct reading *x, boo
 bool data_size_run(struct request *r, bson_t *reply, struct error *err) {
   const char *ns = BSON_ITER_HOLDS_UTF8(&r->first) ? bson_iter_utf8(&r->first, NULL) : NULL;
   int64_t bytes = 0, objects = 0, most_bytes = doc_i64(r->body, "maxSize", 0), most = doc_i64(r->body, "maxObjects", 0);
+  int64_t begun_ms = clock_mono_ms();
   struct reading x = {0};
   bool empty = false, enough = false;
   if (!ns) return error_set(err, ERR_TypeMismatch, "Field 'dataSize' must be a namespace");
@@ -99,5 +101,6 @@ bool data_size_run(struct request *r, bson_t *reply, struct error *err) {
   if (enough) BSON_APPEND_BOOL(reply, "maxReached", true);
   BSON_APPEND_INT64(reply, "size", bytes);
   BSON_APPEND_INT64(reply, "numObjects", objects);
+  BSON_APPEND_INT64(reply, "millis", clock_mono_ms() - begun_ms);
   return true;
 }

@@ -164,6 +164,14 @@ static bool compact_files(struct operation *op, struct node *n, const struct col
   return true;
 }
 
+bool maintenance_add_unused_bytes(struct operation *op, const struct collection *c, int64_t *bytes, struct error *err) {
+  for (size_t i = 0; i <= c->n_files; i++) {
+    *bytes += store_unused_bytes(c, file_at(c, i));
+    if (!op_yield_if_due(op, err)) return false;
+  }
+  return true;
+}
+
 static bool compact_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   int64_t least_mb = doc_i64(r->body, "freeSpaceTargetMB", 0), unused = 0, freed = 0;
@@ -181,10 +189,7 @@ static bool compact_run(struct request *r, bson_t *reply, struct error *err) {
   }
   if (!c) return error_set(err, ERR_NamespaceNotFound, "collection does not exist");
   collection_hold(r->op->arena, c);
-  for (size_t i = 0; i <= c->n_files; i++) {
-    unused += store_unused_bytes(c, file_at(c, i));
-    if (!op_yield_if_due(r->op, err)) return false;
-  }
+  if (!maintenance_add_unused_bytes(r->op, c, &unused, err)) return false;
   if (!dry && unused >> 20 >= least_mb && !compact_files(r->op, n, c, &freed, err)) return false;
   doc_append_num(reply, dry ? "estimatedBytesFreed" : "bytesFreed", dry ? unused : freed);
   return true;

@@ -11,6 +11,10 @@ bool maintenance_admit(struct request *r, struct error *err);
 void maintenance_tick(struct node *n); // about once a second
 void maintenance_stop(struct node *n); // the lock ends with the process
 
+// Adds the size of the empty pages in the collection's files to *bytes. May yield, so the caller must hold `c`. Fails
+// only if the operation is interrupted.
+bool maintenance_add_unused_bytes(struct operation *op, const struct collection *c, int64_t *bytes, struct error *err);
+
 const char *node_cluster_role(struct node *n, struct arena *a); // "shardsvr", "configsvr"; NULL: in no cluster
 
 #endif

@@ -4,12 +4,13 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/transactions/creations.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/commands.h"
 #include "common/node/crud/capped.h"
+#include "common/node/diagnostics/maintenance.h"
 #include "common/node/internal.h"
 #include "common/node/plans/reading.h"
 #include "common/store/catalog/description.h"
@@ -80,6 +81,7 @@ void storage_stats_append(struct node *n, const struct collection *c, int64_t sc
   if (c) {
     append_index_sizes(c, scale, out);
   } else {
+    BSON_APPEND_DOCUMENT(out, "indexDetails", &(bson_t)BSON_INITIALIZER);
     BSON_APPEND_DOCUMENT(out, "indexSizes", &(bson_t)BSON_INITIALIZER);
   }
   doc_append_num(out, "totalIndexSize", s.index_bytes / scale);
@@ -109,6 +111,7 @@ bool coll_stats_run(struct request *r, bson_t *reply, struct error *err) {
 struct database_totals {
   const char *db;
   int64_t collections, views, objects, bytes, storage, indexes, index_bytes;
+  struct bson_array with_files; // the namespaces of the collections that have files of their own
 };
 
 static bool add_collection(void *ctx, struct collection *c) {
@@ -120,6 +123,7 @@ static bool add_collection(void *ctx, struct collection *c) {
   }
   struct collection_stats s;
   collection_stats(c, &s);
+  if (!c->internal) bson_array_add_str(&t->with_files, c->ns);
   t->collections++;
   t->objects += s.count;
   t->bytes += s.bytes;
@@ -138,11 +142,26 @@ static void append_file_system(const struct node *n, int64_t scale, bson_t *repl
   BSON_APPEND_DOUBLE(reply, "fsTotalSize", total / (double)scale);
 }
 
+// Documents and indexes share their files, so no free page belongs to an index. May yield.
+static bool append_free_storage(struct request *r, const bson_t *namespaces, double scale, bson_t *reply,
+                                struct error *err) {
+  int64_t bytes = 0;
+  bson_iter_t it;
+  for (bool more = bson_iter_init(&it, namespaces); more && bson_iter_next(&it);) {
+    struct collection *c = store_collection(request_node(r)->store, bson_iter_utf8(&it, NULL));
+    if (c && !maintenance_add_unused_bytes(r->op, collection_hold(r->op->arena, c), &bytes, err)) return false;
+  }
+  BSON_APPEND_DOUBLE(reply, "freeStorageSize", (double)bytes / scale);
+  BSON_APPEND_DOUBLE(reply, "indexFreeStorageSize", 0);
+  BSON_APPEND_DOUBLE(reply, "totalFreeStorageSize", (double)bytes / scale);
+  return true;
+}
+
 bool db_stats_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   int64_t scale;
   if (!stats_scale(r->body, &scale, err)) return false;
-  struct database_totals t = {.db = r->db};
+  struct database_totals t = {.db = r->db, .with_files.bson = arena_bson(r->op->arena)};
   store_each_collection(n->store, add_collection, &t);
   double by = (double)scale;
   BSON_APPEND_UTF8(reply, "db", r->db);
@@ -155,7 +174,9 @@ bool db_stats_run(struct request *r, bson_t *reply, struct error *err) {
   BSON_APPEND_INT64(reply, "indexes", t.indexes);
   BSON_APPEND_DOUBLE(reply, "indexSize", (double)t.index_bytes / by);
   BSON_APPEND_DOUBLE(reply, "totalSize", (double)(t.storage + t.index_bytes) / by);
-  doc_append_num(reply, "scaleFactor", scale);
+  if (doc_bool(r->body, "freeStorage", false) && !append_free_storage(r, t.with_files.bson, by, reply, err))
+    return false;
+  BSON_APPEND_INT64(reply, "scaleFactor", scale);
   append_file_system(n, scale, reply);
   return true;
 }
