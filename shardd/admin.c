@@ -79,7 +79,12 @@ static bool get_shard_version(struct request *r, bson_t *reply, struct error *er
 }
 
 static bool append_version(void *ctx, struct ns_metadata *n) {
-  if (n->routing && n->routing->tracked) doc_append_ts(ctx, n->ns, chunk_version_lastmod(&n->version));
+  if (!n->routing || !n->routing->tracked) return true;
+  bson_t version;
+  BSON_APPEND_DOCUMENT_BEGIN(ctx, n->ns, &version);
+  doc_append_ts(&version, "placementVersion", chunk_version_lastmod(&n->version));
+  doc_append_ts(&version, "timestamp", n->version.timestamp);
+  bson_append_document_end(ctx, &version);
   return true;
 }
 

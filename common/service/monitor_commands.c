@@ -21,7 +21,7 @@ static bool features_run(struct request *r, bson_t *reply, struct error *err) {
   BSON_APPEND_DOCUMENT_BEGIN(reply, "js", &js);
   BSON_APPEND_BOOL(&js, "utf8", true);
   bson_append_document_end(reply, &js);
-  BSON_APPEND_INT32(reply, "oidMachine", id.bytes[4] << 16 | id.bytes[5] << 8 | id.bytes[6]);
+  BSON_APPEND_INT64(reply, "oidMachine", id.bytes[4] << 16 | id.bytes[5] << 8 | id.bytes[6]);
   return true;
 }
 

@@ -164,8 +164,8 @@ static bool host_info_run(struct request *r, bson_t *reply, struct error *err) {
   BSON_APPEND_UTF8(&child, "cpuString", system_fact(a, "/proc/cpuinfo", "model name"));
   BSON_APPEND_UTF8(&child, "cpuFrequencyMHz", system_fact(a, "/proc/cpuinfo", "cpu MHz"));
   BSON_APPEND_INT64(&child, "pageSize", sysconf(_SC_PAGESIZE));
-  BSON_APPEND_INT64(&child, "numPages", sysconf(_SC_PHYS_PAGES));
-  BSON_APPEND_INT64(&child, "maxOpenFiles", sysconf(_SC_OPEN_MAX));
+  doc_append_num(&child, "numPages", sysconf(_SC_PHYS_PAGES));
+  doc_append_num(&child, "maxOpenFiles", sysconf(_SC_OPEN_MAX));
   bson_append_document_end(reply, &child);
   return true;
 }

@@ -32,7 +32,10 @@ static bool commit_configure(struct commit *c, void *args, struct error *err) {
   bson_t *set = arena_bson(c->arena), *details = arena_bson(c->arena);
   if (x->has_size) {
     if (x->size_mb > 0) bson_append_int64(set, "maxChunkSizeBytes", -1, (int64_t)(x->size_mb * 1024 * 1024));
-    bson_append_double(details, "chunkSizeMB", -1, x->size_mb);
+    bson_value_t size = value_real(x->size_mb);
+    int64_t whole;
+    if (value_is_integral(&size, &whole)) size = value_number(whole);
+    doc_append_value(details, "chunkSizeMB", &size);
   }
   if (x->has_auto_merge) bson_append_bool(set, "enableAutoMerge", -1, x->auto_merge);
   if (x->has_balancing) bson_append_bool(set, "noBalance", -1, !x->balancing);

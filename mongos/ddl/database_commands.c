@@ -100,7 +100,7 @@ static void add_databases(struct arena *a, struct database_list *list, const str
     struct database_size *d = size_of(a, list, name);
     int64_t bytes = doc_i64(&entry, "sizeOnDisk", 0);
     d->bytes += bytes;
-    doc_append_num(d->shards, from_config ? "config" : call->target.shard, bytes);
+    bson_append_int64(d->shards, from_config ? "config" : call->target.shard, -1, bytes);
   }
 }
 
@@ -144,8 +144,8 @@ static void reply_databases(const struct database_list *list, const struct match
   }
   bson_append_array_end(reply, &array);
   if (name_only) return;
-  doc_append_num(reply, "totalSize", total);
-  doc_append_num(reply, "totalSizeMb", total / (1024 * 1024));
+  BSON_APPEND_INT64(reply, "totalSize", total);
+  BSON_APPEND_INT64(reply, "totalSizeMb", total / (1024 * 1024));
 }
 
 // Fails if the config servers have lost their data, because they then reject reads of config.databases (cluster_id.h).

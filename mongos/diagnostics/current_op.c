@@ -108,7 +108,7 @@ static bool kill_on_shard(struct request *r, const char *shard, int64_t id, bson
   struct placement none = {.kind = PLACE_NOWHERE, .ns = "admin", .db = "admin"};
   if (!shard_calls_ok(router_of(r), &none, call, 1, err)) return false;
   BSON_APPEND_UTF8(reply, "shard", shard);
-  BSON_APPEND_INT64(reply, "shardid", id);
+  doc_append_num(reply, "shardid", id);
   return true;
 }
 

@@ -72,7 +72,7 @@ void clustered_append(struct arena *a, const bson_t *command, bson_t *options) {
   BSON_APPEND_BOOL(&made, "unique", true);
   bson_append_document_end(options, &made);
   if (doc_value(command, "expireAfterSeconds", &expiry) && ttl_seconds(&expiry, false, &seconds, NULL))
-    doc_append_num(options, "expireAfterSeconds", seconds);
+    BSON_APPEND_INT64(options, "expireAfterSeconds", seconds);
 }
 
 // seconds < 0: none.
@@ -85,7 +85,7 @@ static const bson_t *with_expiry(struct arena *a, const bson_t *doc, const char 
       BSON_APPEND_INT32(out, "expireAfterSeconds", seconds);
     doc_append_iter(out, NULL, &it);
   }
-  if (seconds >= 0 && !before) doc_append_num(out, "expireAfterSeconds", seconds);
+  if (seconds >= 0 && !before) BSON_APPEND_INT64(out, "expireAfterSeconds", seconds);
   return out;
 }
 

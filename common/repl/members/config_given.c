@@ -108,11 +108,7 @@ static void append_member(bson_t *out, const char *key, const bson_t *m, int64_t
   BSON_APPEND_BOOL(&doc, "arbiterOnly", doc_bool(m, "arbiterOnly", false));
   BSON_APPEND_BOOL(&doc, "buildIndexes", true);
   BSON_APPEND_BOOL(&doc, "hidden", doc_bool(m, "hidden", false));
-  double priority = priority_of(m);
-  if (priority == (double)(int32_t)priority)
-    BSON_APPEND_INT32(&doc, "priority", (int32_t)priority);
-  else
-    BSON_APPEND_DOUBLE(&doc, "priority", priority);
+  BSON_APPEND_DOUBLE(&doc, "priority", priority_of(m));
   if (doc_doc(m, "tags", &given)) {
     BSON_APPEND_DOCUMENT(&doc, "tags", &given);
   } else {

@@ -69,10 +69,21 @@ static struct parameter *find(const struct parameters *p, const char *name) {
   return p->by_name ? map_gets(p->by_name, name) : NULL;
 }
 
-static void append_value(bson_t *to, const char *name, const struct parameter *p) {
+// Returns true if MongoDB reports the parameter as a 64-bit integer even if its value is small.
+static bool is_int64(const char *name) {
+  static const char *const names[] = {"cursorTimeoutMillis", "internalDocumentSourceGroupMaxMemoryBytes",
+                                      "internalDocumentSourceSetWindowFieldsMaxMemoryBytes",
+                                      "internalQuerySpillingMinAvailableDiskSpaceBytes"};
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+    if (!strcmp(name, names[i])) return true;
+  return false;
+}
+
+// Appends the value of the parameter `name` as `field`.
+static void append_value(bson_t *to, const char *field, const char *name, const struct parameter *p) {
   if (p->list) {
     bson_t array;
-    BSON_APPEND_ARRAY_BEGIN(to, name, &array);
+    BSON_APPEND_ARRAY_BEGIN(to, field, &array);
     for (unsigned i = 0, n = 0; p->list->names[i]; i++) {
       char buffer[16];
       const char *key;
@@ -82,9 +93,11 @@ static void append_value(bson_t *to, const char *name, const struct parameter *p
     }
     bson_append_array_end(to, &array);
   } else if (p->flag) {
-    BSON_APPEND_BOOL(to, name, *p->flag);
+    BSON_APPEND_BOOL(to, field, *p->flag);
+  } else if (is_int64(name)) {
+    BSON_APPEND_INT64(to, field, *p->number);
   } else {
-    doc_append_num(to, name, *p->number);
+    doc_append_num(to, field, *p->number);
   }
 }
 
@@ -198,11 +211,11 @@ static bool append_one(void *ctx, const void *key, size_t len, void *value) {
   if (len >= sizeof name || ((const struct parameter *)value)->unlisted) return true;
   memcpy(name, key, len);
   name[len] = '\0';
-  append_value(ctx, name, value);
+  append_value(ctx, name, name, value);
   return true;
 }
 
-bool parameters_get(const struct parameters *p, const struct request *r, bson_t *reply, struct error *err) {
+static bool append_requested(const struct parameters *p, const struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   bson_t details;
   bool all = BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), "*");
@@ -219,7 +232,7 @@ bool parameters_get(const struct parameters *p, const struct request *r, bson_t 
     const char *name = bson_iter_key(&it);
     const struct parameter *one = find(p, name);
     if (one) {
-      append_value(reply, name, one);
+      append_value(reply, name, name, one);
     } else if (log_parameter_is(name)) {
       log_parameter_append(reply, name, name);
     } else if (!strcmp(name, "featureCompatibilityVersion")) {
@@ -230,6 +243,25 @@ bool parameters_get(const struct parameters *p, const struct request *r, bson_t 
     found++;
   }
   return found || error_set(err, ERR_InvalidOptions, "no option found to get");
+}
+
+bool parameters_get(const struct parameters *p, const struct request *r, bson_t *reply, struct error *err) {
+  bson_t options;
+  if (!doc_doc(r->body, r->name, &options) || !doc_bool(&options, "showDetails", false))
+    return append_requested(p, r, reply, err);
+  bson_t *values = arena_bson(r->op->arena), details;
+  bson_iter_t it;
+  if (!append_requested(p, r, values, err)) return false;
+  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+    const char *name = bson_iter_key(&it);
+    const struct parameter *one = find(p, name);
+    BSON_APPEND_DOCUMENT_BEGIN(reply, name, &details);
+    doc_append_iter(&details, "value", &it);
+    BSON_APPEND_BOOL(&details, "settableAtRuntime", one ? one->settable : log_parameter_is(name));
+    BSON_APPEND_BOOL(&details, "settableAtStartup", one || log_parameter_is(name));
+    bson_append_document_end(reply, &details);
+  }
+  return true;
 }
 
 bool parameters_set(struct parameters *p, const struct request *r, bson_t *reply, struct error *err) {
@@ -254,7 +286,7 @@ bool parameters_set(struct parameters *p, const struct request *r, bson_t *reply
       return error_set(err, ERR_InvalidOptions,
                        "attempted to set unrecognized parameter [%s], use help:true to see options", name);
     if (!one->settable) return error_set(err, ERR_IllegalOperation, "not allowed to change [%s] at runtime", name);
-    if (!found++) append_value(reply, "was", one);
+    if (!found++) append_value(reply, "was", name, one);
     if (!set_value(name, one, bson_iter_value(&it), err)) return false;
     log_info("CONTROL", "Parameter set", "name:s", name);
   }

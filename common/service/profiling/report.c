@@ -144,7 +144,7 @@ bool report_batch(const bson_t *reply, int64_t *documents, int64_t *id) {
 
 static void append_error(int32_t code, const char *message, bson_t *out) {
   char name[24];
-  BSON_APPEND_INT32(out, "ok", 0);
+  BSON_APPEND_DOUBLE(out, "ok", 0);
   BSON_APPEND_UTF8(out, "errMsg", message);
   BSON_APPEND_UTF8(out, "errName", error_code_name(code, name));
   BSON_APPEND_INT32(out, "errCode", code);

@@ -78,8 +78,8 @@ static bool append_usage(void *ctx, const void *key, size_t len, void *value) {
   bson_append_document_begin(ctx, key, (int)len, &doc);
   for (int i = 0; i < USES; i++) {
     bson_append_document_begin(&doc, names[i], -1, &one);
-    BSON_APPEND_INT64(&one, "time", u->micros[i]);
-    BSON_APPEND_INT64(&one, "count", u->count[i]);
+    doc_append_num(&one, "time", u->micros[i]);
+    doc_append_num(&one, "count", u->count[i]);
     bson_append_document_end(&doc, &one);
   }
   bson_append_document_end(ctx, &doc);

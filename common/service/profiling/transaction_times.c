@@ -74,7 +74,7 @@ void transaction_append_idle(bson_t *array, uint32_t *n, const char *host, const
   BSON_APPEND_UTF8(&doc, "host", host);
   BSON_APPEND_UTF8(&doc, "desc", "inactive transaction");
   BSON_APPEND_UTF8(&doc, "client", t->client);
-  doc_append_num(&doc, "connectionId", (int64_t)t->connection);
+  BSON_APPEND_INT64(&doc, "connectionId", (int64_t)t->connection);
   if (t->application[0]) BSON_APPEND_UTF8(&doc, "appName", t->application);
   BSON_APPEND_DOCUMENT(&doc, "lsid", lsid);
   BSON_APPEND_DOCUMENT(&doc, "transaction", transaction);
