@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/clock.h"
@@ -22,7 +23,11 @@ static bool write_private(const char *path, const struct buf *text, struct error
 static bool make_key(const char *path, struct error *err) {
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
   for (int i = 0; i < 8; i++) buf_printf(&text, "%016llx", (unsigned long long)random_u64());
-  return access(path, F_OK) == 0 || write_private(path, &text, err);
+  if (access(path, F_OK) != 0) return write_private(path, &text, err);
+  // Kubernetes gives the group access to every file of a volume with fsGroup. If the mode stays too open, reading the
+  // key reports that.
+  (void)chmod(path, S_IRUSR | S_IWUSR);
+  return true;
 }
 
 // A file, so that no password stands in a command line. Paths are made absolute: daemons run in the data folder.
