@@ -38,6 +38,12 @@ static void append_primary(const struct repl *r, bson_t *reply) {
   if (primary && !caretaker) BSON_APPEND_UTF8(reply, "primary", primary);
 }
 
+// Returns true if the member's configured vote does not count yet. A member in its initial sync cannot know that.
+static bool is_vote_pending(const struct repl *r, const struct config_member *m) {
+  const struct member *x = members_by_host(consensus_members(r->consensus), m->host);
+  return m->votes && r->role.state != MEMBER_STARTUP2 && (!x || x->role != ROLE_VOTER);
+}
+
 // --- hello ---
 
 enum host_list { HOSTS, PASSIVES, ARBITERS, UNLISTED };
@@ -78,6 +84,7 @@ static void append_own_traits(const struct repl *r, bson_t *reply) {
     if (strcmp(m.host, r->self) != 0) continue;
     if (m.priority == 0) BSON_APPEND_BOOL(reply, m.arbiter ? "arbiterOnly" : "passive", true);
     if (m.hidden) BSON_APPEND_BOOL(reply, "hidden", true);
+    if (r->role.state == MEMBER_SECONDARY && is_vote_pending(r, &m)) BSON_APPEND_BOOL(reply, "votePending", true);
     iter_doc(&doc, &walk.it);
     if (doc_doc(&doc, "tags", &tags) && !bson_empty(&tags)) BSON_APPEND_DOCUMENT(reply, "tags", &tags);
     return;
@@ -247,12 +254,6 @@ static uint64_t id_of(const struct repl *r, const char *host) {
   for (size_t i = 0; i < m->n; i++)
     if (!strcmp(m->list[i].address, host)) return m->list[i].id;
   return 0;
-}
-
-// Returns true if the member's configured vote does not count yet. A member in its initial sync cannot know that.
-static bool is_vote_pending(const struct repl *r, const struct config_member *m) {
-  const struct member *x = members_by_host(consensus_members(r->consensus), m->host);
-  return m->votes && r->role.state != MEMBER_STARTUP2 && (!x || x->role != ROLE_VOTER);
 }
 
 static void append_members(const struct repl *r, bson_t *reply) {

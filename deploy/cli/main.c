@@ -9,6 +9,7 @@
 #include "deploy/cli/help.h"
 #include "deploy/cli/cluster/launcher.h"
 #include "deploy/cli/plan/command.h"
+#include "deploy/cli/ready.h"
 #include "deploy/cli/test/commands.h"
 #include "deploy/cli/test/own_servers.h"
 #include "deploy/cli/text.h"
@@ -25,6 +26,7 @@ static const struct option_group *const plan_groups[] = {&plan_group, &candidate
 static const struct option_group *const router_groups[] = {&selection_group, &router_group, &help_group, NULL};
 static const struct option_group *const watch_groups[] = {&selection_group, &router_group, &watch_group, &help_group,
                                                           NULL};
+static const struct option_group *const ready_groups[] = {&ready_group, &help_group, NULL};
 static const struct option_group *const logs_groups[] = {&selection_group, &logs_group, &help_group, NULL};
 static const struct option_group *const cluster_groups[] = {&selection_group, &help_group, NULL};
 static const struct option_group *const link_groups[] = {&selection_group, &router_group, &link_group, &help_group,
@@ -52,6 +54,7 @@ struct launcher_command {
 static const struct launcher_command commands[] = {
     {"up", "", "Start a cluster and run it until Ctrl-C.", up_groups, 0, launcher_up, "Run a cluster"},
     {"status", "", "Show each daemon's state, address and process id.", router_groups, 1, command_status},
+    {"ready", "", "Exit with 0 if a daemon can serve, and otherwise print the reason.", ready_groups, 0, command_ready},
     {"watch", "", "Print failures, elections, migrations and stale routers as they occur.", watch_groups, 0,
      command_watch},
     {"logs", "[TARGET]", "Print the daemons' logs in time order. Use -f to follow them.", logs_groups, 1, ask_logs},
@@ -107,7 +110,8 @@ static const struct launcher_command commands[] = {
 
 static const char target_help[] =
     "\nTARGET is a daemon (sh1-2, mongos), a replica set (sh1, cfg) or a role (sh1-primary, sh1-secondary).\n"
-    "Under Docker Compose, a daemon has the name of its service (sh1a) or of its container.\n";
+    "Under Docker Compose, a daemon has the name of its service (sh1a) or of its container.\n"
+    "Under Kubernetes, it has the name of its pod, or the end of that name (sh1-0).\n";
 
 static void print_commands(struct arena *a, FILE *to) {
   __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
