@@ -9,7 +9,7 @@
 #include "deploy/cli/cluster/access.h"
 #include "deploy/cli/cluster/ask.h"
 
-// The compose file lists its containers in these variables, as "host:port,host:port".
+// The compose file and the Helm chart list their daemons in these variables, as "host:port,host:port".
 #define ROUTERS_VARIABLE "SHARDLET_COMPOSE_ROUTERS"
 #define CONFIG_SERVERS_VARIABLE "SHARDLET_COMPOSE_CONFIG_SERVERS"
 
@@ -79,7 +79,11 @@ static bool locate(const struct command_line *line, bool with_config_servers, st
   if (options_has(line->options, "uri") && selects_launcher(line->options))
     return error_set(err, ERR_BadValue, "--uri cannot be combined with --data or --port.");
   const char *text = direct_uri(line, with_config_servers);
-  return text ? uri_parse(line->arena, text, uri, err) : ask_launcher(line, uri, err);
+  if (!text) return ask_launcher(line, uri, err);
+  if (!uri_parse(line->arena, text, uri, err)) return false;
+  // The Helm chart gives each pod the root user's credentials, which are only for the pod's own cluster.
+  bool in_chart = runs_in_pod() && getenv(ROUTERS_VARIABLE) && locate_is_implicit(line);
+  return !in_chart || access_root_credentials(line->arena, &uri->user, &uri->password, err);
 }
 
 bool locate_routers(const struct command_line *line, struct uri *uri, struct error *err) {

@@ -134,10 +134,16 @@ static void add_peer(struct peers *peers, const char *name, bool retired) {
   if (peers->n < MAX_ROUTERS) peers->all[peers->n++] = (struct peer){.name = bson_strdup(name), .retired = retired};
 }
 
-// The launcher and the compose file name their routers even while the config servers are down.
+// Returns the routers that the compose file or the Helm chart lists, or NULL if this router is not among them.
+static const char *listed_routers(const struct view *v) {
+  const char *list = getenv("SHARDLET_COMPOSE_ROUTERS");
+  return list && strstr(list, v->rt->host_port) ? list : NULL;
+}
+
+// The launcher and that list name the routers even while the config servers are down.
 static void add_declared_peers(struct operation *op, struct peers *peers) {
   const bson_t *status = launcher_there() ? launcher_ask(op, "{\"do\":\"status\"}", 3L * VIEW_SILENT_MS) : NULL;
-  const char *compose = getenv("SHARDLET_COMPOSE_ROUTERS");
+  const char *listed = listed_routers(peers->view);
   bson_t row;
   if (status) {
     for (struct array_reader r = array_at(status, "members"); array_next_doc(&r, &row);) {
@@ -145,13 +151,14 @@ static void add_declared_peers(struct operation *op, struct peers *peers) {
       if (port && !strcmp(doc_str(&row, "set", ""), "mongos"))
         add_peer(peers, arena_printf(op->arena, "%s%s", own_hostname(op->arena), port), false);
     }
-  } else if (compose && strstr(compose, peers->view->rt->host_port)) {
-    for (char *rest = arena_strdup(op->arena, compose); rest;) add_peer(peers, strsep(&rest, ","), false);
+  } else if (listed) {
+    for (char *rest = arena_strdup(op->arena, listed); rest;) add_peer(peers, strsep(&rest, ","), false);
   }
 }
 
 // A row of config.mongos does not show whether its router has failed or was retired. Without a launcher, a router
-// belongs to the cluster if it has run since this router first joined.
+// belongs to the cluster if it has run since this router first joined. The Helm chart lists all its routers, so
+// any other router there counts only if it replies.
 static void find_peers(struct operation *op, struct peers *peers) {
   struct view *v = peers->view;
   struct view_survey *s = v->survey;
@@ -165,6 +172,7 @@ static void find_peers(struct operation *op, struct peers *peers) {
   if (!s->router_rows) return;
   if (!launcher_there() && array_find_doc(s->router_rows, "cursor.firstBatch", "_id", v->rt->host_port, &row))
     since_ms = reply_date(&row, "created");
+  if (runs_in_pod() && listed_routers(v)) since_ms = INT64_MAX;
   for (struct array_reader r = array_at(s->router_rows, "cursor.firstBatch"); array_next_doc(&r, &row);)
     add_peer(peers, doc_str(&row, "_id", ""), reply_date(&row, "ping") < since_ms - ALIVE_MS);
 }

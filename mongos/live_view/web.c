@@ -255,6 +255,11 @@ static void write_hello(struct page *p) {
   json_text(&p->hello, rt->config_string);
   buf_printf(&p->hello, ",\"launcher\":%s,\"container\":%s", launcher_there() ? "true" : "false",
              runs_in_container() ? "true" : "false");
+  if (runs_in_pod()) {
+    __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+    buf_printf(&p->hello, ",\"kubectl\":");
+    json_text(&p->hello, kubectl_command(a));
+  }
   buf_printf(&p->hello, ",\"port\":%d,\"actions\":", server_port(rt->server));
   p->web->hooks.actions(p->web->view, &p->hello);
   buf_printf(&p->hello, "}\n\n");

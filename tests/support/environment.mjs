@@ -1,6 +1,9 @@
 // The settings that every test takes from its environment.
 import path from 'node:path';
 
+// Tests that imitate the container image must behave the same if they run in a pod.
+delete process.env.KUBERNETES_SERVICE_HOST;
+
 export const root = path.resolve(import.meta.dirname, '../..');
 
 /** The directory with the programs. */

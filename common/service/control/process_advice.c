@@ -13,7 +13,7 @@ static const struct process_command {
 } commands[] = {
     {"kill", "kill", "KILL", "Send SIGKILL to", .needs_target = true},
     {"pause", "pause", "STOP", "Send SIGSTOP to", .needs_target = true},
-    {"continue", "unpause", NULL, "Send SIGCONT to", .repairs = true},
+    {"continue", "unpause", "CONT", "Send SIGCONT to", .repairs = true},
     {"revive", "start", NULL, "Use the original command line to start", .repairs = true},
     {"restart", "restart", NULL, "Stop and start, one at a time,"},
 };
@@ -50,17 +50,58 @@ static struct daemon_list select_fitting(struct arena *a, const struct process_c
   return fitting;
 }
 
-// A container's host name is its name in the compose file, and its id by default. Docker accepts both. Any client can
-// insert a row into config.mongos, so a name that a shell would interpret is left out.
-static const char *container_names(struct arena *a, const struct daemon_list *daemons) {
+// Returns the host name, which names a container for Docker and a pod for kubectl. Any client can insert a row into
+// config.mongos, so the result is NULL for a name that a shell would interpret.
+static const char *container_name(struct arena *a, const struct roster_daemon *d) {
   static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-";
+  const char *host = short_host(a, d->id);
+  const char *name = doc_str(faults_of(d), "hostname", arena_strndup(a, host, strcspn(host, ":")));
+  return *name != '-' && !name[strspn(name, allowed)] ? name : NULL;
+}
+
+static const char *container_names(struct arena *a, const struct daemon_list *daemons) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   for (size_t i = 0; i < daemons->n; i++) {
-    const struct roster_daemon *d = daemons->items[i];
-    const char *name = doc_str(faults_of(d), "hostname", arena_strndup(a, d->id, strcspn(d->id, ":")));
-    if (*name != '-' && !name[strspn(name, allowed)]) buf_printf(&text, " %s", name);
+    const char *name = container_name(a, daemons->items[i]);
+    if (name) buf_printf(&text, " %s", name);
   }
   return arena_strdup(a, buf_str(&text));
+}
+
+// A pod has the name of its StatefulSet, followed by a hyphen and a number.
+static const char *stateful_set_names(struct arena *a, const struct daemon_list *daemons) {
+  const char *names = "";
+  for (size_t i = 0; i < daemons->n; i++) {
+    const char *pod = container_name(a, daemons->items[i]), *end = pod ? strrchr(pod, '-') : NULL;
+    int len = end ? (int)(end - pod) : 0;
+    if (len && !strstr(arena_printf(a, "%s ", names), arena_printf(a, " %.*s ", len, pod)))
+      names = arena_printf(a, "%s %.*s", names, len, pod);
+  }
+  return names;
+}
+
+// Returns a command that sends a signal to the daemons in the pods. A paused daemon cannot report its process id.
+static const char *pod_signal_command(struct arena *a, const char *signal, const char *pods, bool several) {
+  const char *exec = arena_printf(a, "%s exec%s -- sh -c 'kill -%s $(cat $SHARDLET_RUN_PREFIX*)'", kubectl_command(a),
+                                  several ? " $pod" : pods, signal);
+  return several ? arena_printf(a, "for pod in%s; do %s; done", pods, exec) : exec;
+}
+
+static bool advise_kubectl(struct arena *a, const struct process_command *c, const struct daemon_list *daemons,
+                           struct error *err) {
+  const char *kubectl = kubectl_command(a), *pods = container_names(a, daemons);
+  if (!strcmp(c->name, "revive"))
+    return error_set(err, ERR_IllegalOperation,
+                     "Kubernetes restarts a daemon by itself. If it does not, this shows why:\n  %s describe pod%s",
+                     kubectl, pods);
+  const char *deletion = arena_printf(a, "%s delete pod%s", kubectl, pods), *advice = deletion;
+  if (c->signal)
+    advice = pod_signal_command(a, c->signal, pods, daemons->n > 1);
+  else if (daemons->n > 1)
+    advice = arena_printf(a, "%s rollout restart statefulset%s", kubectl, stateful_set_names(a, daemons));
+  if (!strcmp(c->name, "kill"))
+    advice = arena_printf(a, "%s\nFor a clean shutdown instead of a crash:\n  %s", advice, deletion);
+  return error_set(err, ERR_IllegalOperation, "shardlet has no access to Kubernetes. Run this:\n  %s", advice);
 }
 
 static bool advise_docker(struct arena *a, const struct process_command *c, const struct daemon_list *daemons,
@@ -98,5 +139,6 @@ bool process_advise(const struct roster *r, const char *name, const char *what, 
   if (!daemons.n && !what)
     return error_set(err, ERR_IllegalOperation, "No daemon seems to need 'shardlet %s'. See 'shardlet status'.", name);
   if (!daemons.n) daemons = asked;
+  if (runs_in_pod()) return advise_kubectl(r->arena, c, &daemons, err);
   return runs_in_container() ? advise_docker(r->arena, c, &daemons, err) : advise_signals(c, &daemons, err);
 }

@@ -14,10 +14,14 @@ static bool has_name(const struct roster_daemon *d, const char *what) {
   return !strcmp(what, d->name) || !strcmp(what, d->id);
 }
 
-// The compose file names a container after its service, with the cluster's name as a prefix.
+static bool host_ends_with(const char *id, const char *what) {
+  size_t host = strcspn(id, ":"), n = strlen(what);
+  return n && n <= host && !strncmp(id + host - n, what, n) && (n == host || id[host - n - 1] == '-');
+}
+
+// The compose file and the Helm chart begin the name of a container or a pod with the cluster's name.
 static bool is_service(const struct roster_daemon *d, const char *what) {
-  size_t host = strcspn(d->id, ":"), n = strlen(what);
-  return n && n <= host && !strncmp(d->id + host - n, what, n) && (n == host || d->id[host - n - 1] == '-');
+  return host_ends_with(d->id, what) || (runs_in_pod() && strchr(what, '-') && host_ends_with(d->name, what));
 }
 
 // A router's id has the name of its machine, but users know a local router by its loopback address.

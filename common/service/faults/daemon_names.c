@@ -10,6 +10,15 @@ bool runs_in_container(void) {
   return getenv("SHARDLET_RUN_PREFIX") != NULL;
 }
 
+bool runs_in_pod(void) {
+  return runs_in_container() && getenv("KUBERNETES_SERVICE_HOST");
+}
+
+const char *kubectl_command(struct arena *a) {
+  const char *name = getenv("SHARDLET_POD_NAMESPACE");
+  return name && *name ? arena_printf(a, "kubectl -n %s", name) : "kubectl";
+}
+
 const char *own_hostname(struct arena *a) {
   char name[256] = "localhost";
   (void)gethostname(name, sizeof name - 1);
@@ -29,6 +38,8 @@ bool is_loopback_host(const char *host) {
 
 const char *short_host(struct arena *a, const char *id) {
   const char *port = strrchr(id, ':');
+  if (port && (strstr(id, ".svc:") || strstr(id, ".svc.cluster.local:")))
+    return arena_printf(a, "%.*s%s", (int)strcspn(id, "."), id, strcmp(port, ":27017") ? port : "");
   return port && !strcmp(port, ":27017") ? arena_strndup(a, id, (size_t)(port - id)) : id;
 }
 

@@ -9,9 +9,13 @@
 
 // Returns true if this process runs in the project's container image.
 bool runs_in_container(void);
+// Returns true if that container belongs to a Kubernetes pod.
+bool runs_in_pod(void);
+// Returns "kubectl", followed by the option for this pod's namespace if the namespace is known.
+const char *kubectl_command(struct arena *a);
 const char *own_hostname(struct arena *a);
 bool is_loopback_host(const char *host);
-// Returns the id without the default port.
+// Returns the id without the default port, and without the domain of a Kubernetes Service.
 const char *short_host(struct arena *a, const char *id);
 // Names a member on this machine as the launcher does ("sh1-2"), and any other member by its host. `index` counts from 0.
 const char *member_name(struct arena *a, const char *replica_set, const char *id, size_t index, size_t members);

@@ -27,7 +27,8 @@ enum { FAULT_MAX_MS = 3600000 };
 extern const struct command fault_commands[];
 
 #define FAULTS_ADVICE                                                                                                  \
-  "Start every daemon with --setParameter enableTestCommands=1, as the compose file does unless FAULTS is 0."
+  "Start every daemon with --setParameter enableTestCommands=1, as the compose file does unless FAULTS is 0. "         \
+  "The Helm chart needs faults=true."
 
 // Returns true if enableTestCommands is set or if the launcher started the process.
 bool faults_are_allowed(void);

@@ -68,6 +68,7 @@ void explain_no_router(struct operation *op, const struct command_line *line, st
   if (c.cut_off)
     config = arena_printf(op->arena, "%s %zu config %s cut off the network, and 'shardlet join' repairs that.", config,
                           c.cut_off, c.cut_off == 1 ? "server is" : "servers are");
-  (void)error_set(err, cause.code, "No router responds. %s 'docker compose ps -a' shows the containers. %s", config,
-                  cause.message);
+  const char *list =
+      runs_in_pod() ? arena_printf(op->arena, "%s get pods", kubectl_command(op->arena)) : "docker compose ps -a";
+  (void)error_set(err, cause.code, "No router responds. %s '%s' shows the containers. %s", config, list, cause.message);
 }

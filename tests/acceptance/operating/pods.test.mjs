@@ -1,0 +1,65 @@
+// `shardlet ready`, and the behaviour of the tools in a Kubernetes pod. tests/kubernetes has the tests with real pods.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import { test } from 'node:test';
+import { commandsOn } from '../../support/fault-commands.mjs';
+import { newFolder } from '../../support/outcome.mjs';
+import { reservePorts } from '../../support/ports.mjs';
+import { expectExit, shardlet } from '../../support/program.mjs';
+import { add, hello, newStableCluster, primaryOf, restart, run, startSet } from '../../support/replica-set.mjs';
+import { until } from '../../support/wait.mjs';
+import { certificate, file } from '../auth/fixtures.mjs';
+
+const becomesReady = daemon => until(async () => (await shardlet(['ready', '--port', daemon.port])).code === 0);
+const isNotReady = (daemon, reason) => commandsOn(`mongodb://${daemon.hostPort}/`).rejects('ready', reason);
+
+test('a member is ready if it has its data and its vote, and knows its primary', async t => {
+  const cluster = newStableCluster(t), [primary] = await startSet(cluster, [{}]);
+  await becomesReady(primary);
+  const member = await cluster.daemon('shardd', 'new', ['--replSet', 'set']);
+  await isNotReady(member, /has not added it yet/);
+  const added = add(primary, 1, member, { priority: 0 });
+  await becomesReady(member);
+  assert.equal((await run(primary, { replSetGetStatus: 1 })).votingMembersCount, 2);
+  await added;
+  await run(member, { replSetMaintenance: true });
+  await isNotReady(member, /maintenance mode/);
+  await primary.stop('SIGKILL');
+  await isNotReady(primary, /refused/);
+  await restart(member);
+  await until(async () => (await hello(member)).secondary);
+  await isNotReady(member, /knows no primary/);
+});
+
+test('a router with access control and TLS is ready without a login', async t => {
+  certificate('server', '/CN=server', { host: 'IP:127.0.0.1' });
+  const port = await reservePorts(3), data = newFolder('data'), uri = `mongodb://127.0.0.1:${port}/`;
+  const up = () => expectExit(0, ['up', '--detach', '--data', data, '--port', port, '--shards', 1, '--auth', '--tlsMode', 'requireTLS',
+    '--tlsCertificateKeyFile', file('server.pem'), '--tlsCAFile', file('server.crt'), '--tlsAllowConnectionsWithoutCertificates']);
+  const down = () => expectExit(0, ['down', '--data', data]);
+  t.after(down);
+  await up();
+  await expectExit(0, ['ready', '--uri', `${uri}?tls=true&tlsCAFile=${file('server.crt')}`]);
+  await commandsOn(uri).rejects('ready', /is not ready/);
+  await expectExit(2, ['ready', '--uri', uri, '--port', port]);
+
+  await t.test('its cluster starts again after fsGroup has changed the modes of its files', async () => {
+    await down();
+    execFileSync('chmod', ['-R', 'g+rwX', data]);
+    await up();
+    assert.equal(fs.statSync(`${data}/cluster.key`).mode & 0o777, 0o600);
+  });
+});
+
+test('in a pod, the process commands name the kubectl command', async t => {
+  const pod = { SHARDLET_RUN_PREFIX: `${newFolder('pod')}/daemon-`, KUBERNETES_SERVICE_HOST: '127.0.0.1', SHARDLET_POD_NAMESPACE: 'shop' };
+  Object.assign(process.env, pod);
+  t.after(() => Object.keys(pod).forEach(name => delete process.env[name]));
+  const primary = await primaryOf(await startSet(newStableCluster(t), [{}]));
+  const { rejects } = commandsOn(`mongodb://${primary.hostPort}/`);
+  await rejects('kill set-primary', new RegExp(`^  kubectl -n shop exec ${os.hostname()} -- sh -c 'kill -KILL `, 'm'));
+  await rejects('restart set-primary', new RegExp(`^  kubectl -n shop delete pod ${os.hostname()}$`, 'm'));
+  await rejects('revive set', /kubectl -n shop describe pod/);
+});
