@@ -27,6 +27,7 @@
 #   make BUILD=DIR     build in another folder;  SAN=1: with ASan and UBSan;  TSAN=1: with TSan;  CC=clang: with clang
 #                      V=1: print the commands;  WERROR=1: treat warnings as errors;  LIBRARY_CACHE=DIR: keep libraries there
 #   make lint          clang-format, clang-tidy, the layers, ESLint, tsc and shellcheck;  make format: format the C files
+#   make lint-chart    lint and render the Helm chart
 #   make compile_commands.json    the compilation database for editors
 #   make clean         remove all build folders
 #
@@ -176,7 +177,7 @@ include deploy/release/release.mk
 help:
 	@sed -n '3,/^#$$/s/^# \{0,1\}//p' Makefile
 
-.PHONY: deps lint-deps run stop revive install uninstall lint-quick lint format bench bench-mongodb clean compile_commands.json
+.PHONY: deps lint-deps run stop revive install uninstall lint-quick lint lint-chart format bench bench-mongodb clean compile_commands.json
 deps:
 	$(Q)deploy/install-packages.sh
 lint-deps:
@@ -212,6 +213,8 @@ lint: lint-quick
 	$(Q)tests/scripts.sh
 	$(Q)$(MAKE) --no-print-directory -s fetch
 	$(Q)tests/tidy.sh
+lint-chart:
+	$(Q)tests/kubernetes/lint.sh
 
 format: lint-deps
 	$(Q)clang-format -i $(C_FILES)
