@@ -11,6 +11,7 @@ const splitId = id => [shellWord(id.slice(0, id.lastIndexOf(':'))), Number(id.sl
 
 /** Returns the command line that runs the program shardlet on this cluster. @param {Moment} moment @param {string} words */
 export function shardletCommand({ hello }, words) {
+  if (hello.kubectl) return `${hello.kubectl} exec ${splitId(hello.router)[0]} -- shardlet ${words}`;
   if (hello.launcher) return `${hello.container ? `docker exec ${splitId(hello.router)[0]} ` : ''}shardlet ${words}`;
   return hello.container ? `docker compose run --rm shardlet ${words}` : `shardlet ${words} --uri mongodb://${location.host}/`;
 }
@@ -24,6 +25,8 @@ const processActions = {
 export function processCommand(moment, action, d) {
   const [host, port] = splitId(d.router ?? d.host), { docker, signal } = processActions[action], name = shellWord(d.name);
   if (moment.daemons[d.host]) return shardletCommand(moment, `${action} ${name}`);
+  const { kubectl } = moment.hello;
+  if (kubectl) return signal ? `${kubectl} exec ${name} -- sh -c 'kill -${signal} $(cat $SHARDLET_RUN_PREFIX*)'` : `${kubectl} get pod ${name} # Kubernetes restarts it.`;
   if (moment.hello.container) return `docker ${docker} ${host}`;
   if (!signal) return `# Start ${name} with its original command line.`;
   return `kill -${signal} $(lsof -t -i :${port} -s TCP:LISTEN)${d.local || d.host.startsWith('127.') ? '' : ` # on ${host}`}`;
@@ -34,12 +37,13 @@ export function repairAdvice(moment, d, silent) {
   const launched = d.host in moment.daemons, { container } = moment.hello, [host] = splitId(d.router ?? d.host);
   if (!silent && !launched && !container) return 'If it has exited, start it with its original command line.';
   const advice = `If it ${silent ? 'is paused' : 'has exited'}, run \`${processCommand(moment, silent ? 'continue' : 'revive', d)}\``;
-  if (launched || !container) return advice;
+  if (launched || !container || moment.hello.kubectl) return advice;
   return `${advice}${silent ? ` After SIGSTOP, run \`docker kill -s CONT ${host}\`` : ''} If you disconnected it, run \`docker network connect NETWORK ${host}\``;
 }
 
 /** @param {Moment} moment */
 export function faultsOffAdvice({ hello }) {
+  if (hello.kubectl) return 'Faults are turned off. To turn them on, run `helm upgrade RELEASE CHART --reuse-values --set faults=true`';
   return hello.container
     ? 'Faults are turned off. To turn them on, remove FAULTS=0 from the file .env and from your environment, and run `docker compose up -d`'
     : 'Faults are turned off. To turn them on, start every daemon with `--setParameter enableTestCommands=1`';
@@ -47,6 +51,7 @@ export function faultsOffAdvice({ hello }) {
 
 /** @param {Moment} moment */
 function secondaryAdvice(moment) {
+  if (moment.hello.kubectl) return 'This demonstration needs a member that stays down, but Kubernetes restarts it. Try it on a cluster from `shardlet up --members 3`';
   const [shard = 'a shard'] = shardsOf(moment), primary = primaryOf(moment, shard), members = membersOf(moment, shard);
   const [reader, other] = members.filter(m => m.role === 'secondary');
   if (members.length !== 3 || !primary || !other) return `This demonstration requires three healthy members in ${shard}.`;

@@ -311,7 +311,7 @@ async function actOn(action, d) {
   closeMenu();
   const moment = history.moment(Infinity), refusal = await order({ do: action, member: targetOf(moment, d) });
   if (refusal || moment.hello.launcher) return notice(refusal);
-  const restart = moment.hello.container ? 'If its container has a restart policy, Docker restarts it.' : 'To restart it, use its original command line.';
+  const restart = moment.hello.container ? `If its container has a restart policy, ${moment.hello.kubectl ? 'Kubernetes' : 'Docker'} restarts it.` : 'To restart it, use its original command line.';
   return notice({ kill: `${d.name} exits now. ${restart}`, pause: `${d.name} pauses for five seconds.` }[action] ?? null);
 }
 /** Starts the writer, waits until its writes arrive, and then fails the first shard's primary. @param {string} action */

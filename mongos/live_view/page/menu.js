@@ -32,6 +32,8 @@ function adviceFor(moment, d) {
   if (d.role === 'paused') return 'It resumes by itself after five seconds.';
   if (isAway(d.role)) return repairAdvice(moment, d, d.role === 'unresponsive');
   const commands = `\`${processCommand(moment, 'kill', d)}\` \`${processCommand(moment, 'pause', d)}\``;
+  if (canAct(moment, 'kill', d) && moment.hello.kubectl)
+    return `Kubernetes restarts it after “Kill”. “Pause” lasts five seconds. For a lasting fault, run \`${processCommand(moment, 'pause', d)}\``;
   if (canAct(moment, 'kill', d)) return `${moment.hello.container ? 'Docker restarts it after “Kill”. ' : ''}“Pause” lasts five seconds. For a lasting fault, run one of: ${commands}`;
   return `To kill or pause it, run one of: ${commands} ${moment.hello.launcher ? '' : faultsOffAdvice(moment)}`;
 }
