@@ -84,6 +84,13 @@ void own_faults_report(struct arena *a, const struct output *out, const struct d
   (void)bson_concat(reported, d->faults);
 }
 
+// Both ends of a cut link have its timer, and the first of them in the picture reports it.
+static bool is_reported_by_peer(const struct picture *p, const struct daemon_state *d, const bson_t *timer) {
+  for (size_t i = 0; p->daemons[i] != d; i++)
+    if (!strcmp(p->daemons[i]->name, doc_str(timer, "from", ""))) return !is_probe_failure(p->daemons[i]->state);
+  return false;
+}
+
 void timers_report(struct arena *a, const struct output *out, const struct picture *p, const struct daemon_state *d,
                    bson_t *reported) {
   const bson_t *before = doc_copy(a, reported);
@@ -91,7 +98,7 @@ void timers_report(struct arena *a, const struct output *out, const struct pictu
   bson_reinit(reported);
   doc_append_array(reported, "timers", picture_timers(a, p, d));
   for (struct array_reader r = array_at(reported, "timers"); array_next_doc(&r, &timer);) {
-    if (contains(before, "timers", &timer)) continue;
+    if (contains(before, "timers", &timer) || is_reported_by_peer(p, d, &timer)) continue;
     bson_t *fields = new_fields(a, d);
     (void)bson_concat(fields, timer_with_remainder(a, &timer));
     if (doc_i64(fields, "remainingMs", 0))

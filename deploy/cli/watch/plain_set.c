@@ -64,11 +64,6 @@ static void update_members(struct arena *a, struct plain_set *s, const char *hos
   if (member_list_is_told(&s->members)) member_list_tell(a, &s->members);
 }
 
-static bool members_round(struct operation *op, void *set, bool *more, struct error *err) {
-  update_members(op->arena, set, plain_set_hosts(op->arena, set));
-  return op_sleep(op, LIST_MS, err);
-}
-
 // Returns the members that may reply. They are copied, because the list can change during a call.
 static const bson_t *replying_hosts(struct arena *a, const struct plain_set *s) {
   bson_t *doc = arena_bson(a);
@@ -77,6 +72,22 @@ static const bson_t *replying_hosts(struct arena *a, const struct plain_set *s) 
     if (m->wanted && (m->replies || !m->role)) bson_array_add_str(&hosts, plain_set_address(s, m->host));
   bson_array_end(doc, &hosts);
   return doc;
+}
+
+static void forget_launcher(struct arena *a, struct picture *p) {
+  bson_t *unknown = arena_bson(a);
+  launcher_rows_append(a, NULL, unknown);
+  picture_apply(p, "launcher", unknown);
+}
+
+static bool members_round(struct operation *op, void *set, bool *more, struct error *err) {
+  struct plain_set *s = set;
+  const char *host;
+  update_members(op->arena, s, plain_set_hosts(op->arena, s));
+  // If no member can pass on the launcher's status, its last version must not hide the failures of the probes.
+  struct array_reader hosts = array_at(replying_hosts(op->arena, s), "hosts");
+  if (!array_next_str(&hosts, &host)) forget_launcher(op->arena, s->observer.picture);
+  return op_sleep(op, LIST_MS, err);
 }
 
 // Returns the reply of a member that has a launcher, or else of any member, or NULL.
@@ -97,13 +108,15 @@ static const bson_t *read_environment(struct operation *op, struct plain_set *s,
 static bool launcher_round(struct operation *op, void *set, bool *more, struct error *err) {
   struct plain_set *s = set;
   struct picture *p = s->observer.picture;
-  bson_t *unknown = arena_bson(op->arena);
-  launcher_rows_append(op->arena, NULL, unknown);
   const bson_t *reply = read_environment(op, s, HASTY_REPLY_MS);
   if (!reply) reply = read_environment(op, s, PATIENT_REPLY_MS);
   if (!op_check(op, err)) return false;
-  if (reply) picture_apply(p, "observer", reply);
-  picture_apply(p, "launcher", reply ? reply : unknown);
+  if (reply) {
+    picture_apply(p, "observer", reply);
+    picture_apply(p, "launcher", reply);
+  } else {
+    forget_launcher(op->arena, p);
+  }
   return op_sleep(op, LAUNCHER_PAUSE_MS, err);
 }
 

@@ -88,6 +88,8 @@ test('a write hangs on a frozen primary while new writes succeed', async t => {
   const { names: [name] } = await cluster.pause('rs0-primary'), since = Date.now();
   await w.event('writes', { at: at => at > since, perSecond: n => n > 0, text: includes(`${name} was frozen`) });
   assert.equal((await status(t, ['--uri', cluster.uri])).byName[name].state, 'paused');
+  await cluster.pause('rs0');
+  await w.event('outage', { text: includes('No member of rs0 can be reached') });
   await cluster.continue();
   assert.equal((await w.stop()).code, 0);
 });
