@@ -10,6 +10,10 @@ export const forms = ['unsharded', 'range', 'hashed', 'moving'];
 export const answersAs = (/** @type {string} */ form) => (form === 'moving' ? 'range' : form);
 /** The forms that a case has to have an answer for. @param {Case} its */
 export const recordedForms = its => [...new Set(its.forms.map(answersAs))];
+/** Returns true if the case runs on this form. The form `plain` has the cases of `unsharded`. @param {Case} its @param {string} form */
+export const runsOn = (its, form) => its.forms.includes(form === 'plain' ? 'unsharded' : form);
+/** Returns MongoDB's answer. The answer for `plain` is stored only if it differs. @param {Case} its @param {string} form */
+export const recordedAnswer = (its, form) => (form === 'plain' ? its.answers.plain ?? its.answers.unsharded : its.answers[answersAs(form)]);
 const answerMark = '//= ', messageMark = '//: ';
 
 /**
@@ -122,7 +126,7 @@ export function parse(file, source) {
 /** An answer for all forms, or `FORM, FORM: ` before it. @param {Case} its @param {string} text */
 function addAnswer(its, text) {
   const labels = /^((?:\w+, )*\w+): /.exec(text)?.[1].split(', ');
-  const named = labels?.every(label => forms.includes(label)) ? labels : null;
+  const named = labels?.every(label => forms.includes(label) || label === 'plain') ? labels : null;
   const answer = named ? text.slice(named.join(', ').length + 2) : text;
   for (const form of named ?? recordedForms(its)) its.answers[form] = answer;
 }
@@ -135,6 +139,7 @@ export function answerLines(its) {
   /** @type {Map<string, string[]>} */ const by = new Map();
   for (const form of asked) by.set(its.answers[form], [...(by.get(its.answers[form]) ?? []), form]);
   const lines = [...by].map(([answer, names]) => `${answerMark}${by.size > 1 ? `${names.join(', ')}: ` : ''}${answer}`);
+  if (recordedAnswer(its, 'plain') !== its.answers.unsharded) lines.push(`${answerMark}plain: ${its.answers.plain}`);
   return its.message && lines.length ? [...lines, `${messageMark}${its.message}`] : lines;
 }
 

@@ -8,10 +8,12 @@ import path from 'node:path';
 const file = path.join(import.meta.dirname, 'known-differences.txt');
 /** A case as the list names it. @param {Case} its */
 export const line = its => `${its.file}: ${its.text}`;
+const ONLY_PLAIN = 'plain ';
 
 export class Known {
-  constructor() {
-    this.lines = new Set(fs.readFileSync(file, 'utf8').split('\n').filter(text => text && !text.startsWith('#')));
+  /** @param {boolean} withPlain whether the run includes the form `plain` */
+  constructor(withPlain) {
+    this.lines = new Set(fs.readFileSync(file, 'utf8').split('\n').filter(text => text && !text.startsWith('#') && (withPlain || !text.startsWith(ONLY_PLAIN))));
   }
 
   /**
@@ -19,8 +21,10 @@ export class Known {
    * @param {Case[]} cases @param {Map<Case, Map<string, string[]>>} wrong @param {boolean} all whether every case ran
    */
   compare(cases, wrong, all) {
-    const fresh = new Map([...wrong].filter(([its]) => !this.lines.has(line(its))));
-    const ran = new Set(cases.map(line)), still = new Set([...wrong.keys()].map(line));
+    /** @param {[Case, Map<string, string[]>]} difference */
+    const entry = ([its, how]) => ([...how.values()].flat().every(form => form === 'plain') ? ONLY_PLAIN : '') + line(its);
+    const fresh = new Map([...wrong].filter(difference => !this.lines.has(entry(difference))));
+    const ran = new Set(cases.flatMap(its => [line(its), ONLY_PLAIN + line(its)])), still = new Set([...wrong].map(entry));
     return { fresh, mended: [...this.lines].filter(text => !still.has(text) && (all || ran.has(text))) };
   }
 }

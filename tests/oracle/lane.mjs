@@ -31,9 +31,9 @@ export class Lane {
     const hosts = underTest ? host.split(',') : [host], routers = await Promise.all(hosts.map(Connection.open));
     Object.assign(lane, { form, db, shards, hosts, routers, connection: routers[0] });
     await lane.connection.run(db, { dropDatabase: 1 });
-    await lane.connection.run('admin', { enableSharding: db, primaryShard: shards[0] });
+    if (form !== 'plain') await lane.connection.run('admin', { enableSharding: db, primaryShard: shards[0] });
     const admin = (/** @type {object} */ command) => lane.connection.run('admin', command);
-    if (form === 'unsharded') await lane.connection.run(db, { create: 'c' });
+    if (form === 'unsharded' || form === 'plain') await lane.connection.run(db, { create: 'c' });
     else await admin({ shardCollection: `${db}.c`, key: { _id: form === 'hashed' ? 'hashed' : 1 } });
     if (form === 'range' || form === 'moving') {
       for (const at of [2, 4]) await admin({ split: `${db}.c`, middle: { _id: at } });
@@ -166,6 +166,7 @@ export class Lane {
   async answer(its) {
     const answers = [];
     for (const command of its.commands) answers.push(await this.answerTo(command));
+    if (this.form === 'plain') for (const each of answers) each.answer = asThroughRouter(each.answer);
     return { answer: answers.map(a => a.answer).join('; '), message: answers.map(a => a.message).filter(Boolean).join('; ').replaceAll(this.db, 'DB').replaceAll('\n', ' ') };
   }
 
@@ -190,6 +191,11 @@ export class Lane {
   close() {
     for (const connection of this.routers) connection.close();
   }
+}
+
+/** Removes two constant differences of a member's answers: the order of an update's counts, and the fields of `drop`. @param {string} answer */
+function asThroughRouter(answer) {
+  return answer.replace(/^\{(n: \d+(?:, upserted: .*)?), (nModified: \d+)\}/, '{$2, $1}').replace(/^\{(nIndexesWas: \d+, )?ns: '[^']*'\}$/, '{}');
 }
 
 /** The names of a pipeline's stages. @param {Record<string, any>} command @returns {string[]} */

@@ -2,11 +2,12 @@
 //
 //   node tests/oracle/run.mjs replay [SUBJECT...]            BIN: the folder with the daemons (build)
 //   node tests/oracle/run.mjs record [SUBJECT...]            cases without an answer; of subjects that are named, all
-import { answersAs, forms, read, recordedForms, subjects, write } from './cases.mjs';
+//   node tests/oracle/run.mjs record-plain [SUBJECT...]      the answers of a replica set without a router
+import { forms, read, recordedAnswer, recordedForms, runsOn, subjects, write } from './cases.mjs';
 import { agrees } from './cost.mjs';
 import { Known, line } from './known.mjs';
 import { databases, Lane } from './lane.mjs';
-import { prepareForMoves, realMongoDB, shardNames, startShardlet, underTest } from './servers.mjs';
+import { prepareForMoves, realMongoDB, shardNames, startPlainSet, startShardlet, underTest } from './servers.mjs';
 import { Connection } from './wire.mjs';
 
 /** @typedef {import('./cases.mjs').Block} Block @typedef {import('./cases.mjs').Case} Case */
@@ -20,14 +21,14 @@ const lanes = 4, slice = 50; // databases of each form at once; cases that one t
  */
 async function runAll(host, blocks, wanted, answered) {
   if (wanted.includes('moving')) await prepareForMoves(host);
-  const shards = await shardNames(host);
+  const shards = wanted.includes('plain') ? [] : await shardNames(host);
   /** @type {Lane[]} */ const open = [];
   const parts = blocks.flatMap(block => Array.from({ length: Math.ceil(block.cases.length / slice) },
     (_, i) => ({ ...block, cases: block.cases.slice(i * slice, (i + 1) * slice) })));
   /** @type {Set<Lane>} */ const moving = new Set();
   let working = true;
   const work = wanted.map(form => {
-    const queue = parts.map(part => ({ ...part, cases: part.cases.filter(c => c.forms.includes(form) || (form === 'range' && recordedForms(c).includes('range') && !wanted.includes('moving'))) }))
+    const queue = parts.map(part => ({ ...part, cases: part.cases.filter(c => runsOn(c, form) || (form === 'range' && recordedForms(c).includes('range') && !wanted.includes('moving'))) }))
       .filter(part => part.cases.length);
     return Array.from({ length: Math.min(lanes, queue.length) }, async (_, i) => {
       const lane = await Lane.open(host, form, `${databases}_${form}_${i}`, i % 2 ? [...shards].reverse() : shards);
@@ -80,7 +81,7 @@ async function record(named) {
   if (!wanted.length) return console.log('every case has its answer');
   const real = await realMongoDB();
   try {
-    for (const its of wanted.flatMap(f => f.missing.flatMap(b => b.cases))) Object.assign(its, { answers: {}, message: '' });
+    for (const its of wanted.flatMap(f => f.missing.flatMap(b => b.cases))) Object.assign(its, { answers: { plain: its.answers.plain }, message: '' });
     await runAll(real.host, wanted.flatMap(f => f.missing), forms.filter(form => form !== 'moving'), (its, form, { answer, message }) => {
       its.answers[form] = answer;
       its.message ||= message ?? '';
@@ -96,30 +97,46 @@ async function record(named) {
 }
 
 /** @param {string[]} named */
+async function recordPlain(named) {
+  const host = process.env.REAL_MONGODB_SET_URI;
+  if (!host) throw new Error('REAL_MONGODB_SET_URI must name the primary of a real replica set; see tests/oracle/README.md');
+  const files = (named.length ? named : subjects()).map(subject => ({ subject, blocks: read(subject) }));
+  await runAll(host, files.flatMap(f => f.blocks), ['plain'], (its, form, { answer }) => {
+    its.answers[form] = answer;
+    return true;
+  });
+  for (const { subject, blocks } of files) write(subject, blocks);
+}
+
+/** Selects the cases of a quick run on a plain set. Most others run the same code as behind a router. @param {Block} block */
+function dependingOnTopology(block) {
+  return { ...block, cases: block.cases.filter(its => its.answers.plain || /run\(|\$(out|merge|lookup|graphLookup|unionWith)\b/.test(its.text)) };
+}
+
+/** @param {string[]} named */
 async function replay(named) {
   const blocks = (named.length ? named : subjects()).flatMap(read), cases = blocks.flatMap(b => b.cases);
-  const known = new Known();
+  const known = new Known(!underTest);
   /** What is wrong with a case, and on which forms. @type {Map<Case, Map<string, string[]>>} */ const wrong = new Map();
   const differs = (/** @type {Case} */ its, /** @type {string} */ form, /** @type {string} */ how) => {
     const all = wrong.get(its) ?? new Map();
     wrong.set(its, all.set(how, [...(all.get(how) ?? []), form]));
   };
-  const begun = Date.now(), cluster = await startShardlet();
+  const begun = Date.now();
   let ran = 0;
-  try {
-    await runAll(cluster.host, blocks, forms, (its, form, { answer, message }, last) => {
-      // Under `shardlet test`, a rule gives the unsharded form a hashed key.
-      const byRule = underTest && form === 'unsharded' && agrees(answer, its.answers.hashed);
-      const expected = its.answers[byRule ? 'hashed' : answersAs(form)];
-      if (!agrees(answer, expected) && !last) return false;
-      ran++;
-      if (expected === undefined) differs(its, form, '  has no answer yet: make record');
-      else if (!agrees(answer, expected)) differs(its, form, `  MongoDB:  ${expected}\n  shardlet: ${answer}${message ? `   (${message})` : ''}`);
-      return true;
-    });
-  } finally {
-    await cluster.stop();
-  }
+  /** @param {import('./servers.mjs').Cluster} cluster @param {Block[]} selected @param {string[]} wanted */
+  const replayOn = (cluster, selected, wanted) => runAll(cluster.host, selected, wanted, (its, form, { answer, message }, last) => {
+    // Under `shardlet test`, a rule gives the unsharded form a hashed key.
+    const byRule = underTest && form === 'unsharded' && agrees(answer, its.answers.hashed);
+    const expected = recordedAnswer(its, byRule ? 'hashed' : form);
+    if (!agrees(answer, expected) && !last) return false;
+    ran++;
+    if (expected === undefined) differs(its, form, '  has no answer yet: make record');
+    else if (!agrees(answer, expected)) differs(its, form, `  MongoDB:  ${expected}\n  shardlet: ${answer}${message ? `   (${message})` : ''}`);
+    return true;
+  }).finally(cluster.stop);
+  await replayOn(await startShardlet(), blocks, forms);
+  if (!underTest) await replayOn(await startPlainSet(), named.length || process.env.LONG ? blocks : blocks.map(dependingOnTopology), ['plain']);
   const { fresh, mended } = known.compare(cases, wrong, !named.length);
   for (const its of cases.filter(c => fresh.has(c))) {
     console.log(`\ntests/oracle/cases/${its.file}.js:${its.line}\n${line(its)}`);
@@ -132,8 +149,9 @@ async function replay(named) {
 
 const [what, ...named] = process.argv.slice(2);
 if (what === 'record') await record(named);
+else if (what === 'record-plain') await recordPlain(named);
 else if (what === 'replay') await replay(named);
 else {
-  console.error('run.mjs replay|record [SUBJECT...]');
+  console.error('run.mjs replay|record|record-plain [SUBJECT...]');
   process.exitCode = 2;
 }

@@ -7,6 +7,8 @@ import { launchCluster } from '../support/cluster.mjs';
 import { root } from '../support/environment.mjs';
 import { newFolder } from '../support/outcome.mjs';
 import { reservePorts } from '../support/ports.mjs';
+import { Server } from '../support/server.mjs';
+import { until } from '../support/wait.mjs';
 import { Connection } from './wire.mjs';
 
 const daemons = 10;
@@ -22,6 +24,14 @@ export async function startShardlet(members = 1) {
   // A temporary cluster would be killed at the end, so the sanitizers would not check it for leaks.
   const cluster = await launchCluster({ shards: 2, members, data: newFolder('oracle'), setParameter: { syncFiles: false } });
   return { host: `127.0.0.1:${cluster.port}`, stop: () => cluster.stop() };
+}
+
+/** Starts a replica set of one member, without a router. @returns {Promise<Cluster>} */
+export async function startPlainSet() {
+  const member = await new Server('shardd', { argv: ['--replSet', 'plain', '--setParameter', 'syncFiles=false'] }).start();
+  await administer(member.hostPort, { replSetInitiate: {} });
+  await until(async () => (await administer(member.hostPort, { hello: 1 })).isWritablePrimary);
+  return { host: member.hostPort, stop: async () => { await member.stop(); } };
 }
 
 /**

@@ -74,6 +74,7 @@ run({listIndexes: 'c', cursor: {x: 1}})
 
 run({find: 'c', maxTimeMS: 'x'})
 //= error 2 BadValue
+//= plain: error 14 TypeMismatch
 //: maxTimeMS must be a number
 run({aggregate: 'c', pipeline: [], cursor: {}, maxTimeMS: 'x'})
 //= error 14 TypeMismatch

@@ -34,5 +34,6 @@ update({_id: 1}, {$set: {'owner.$id': 9}})
 //= {nModified: 1, n: 1} leaves {_id: 1, owner: {$ref: 'o', $id: 9}, all: [{$ref: 'o', $id: 7}, {$ref: 'o', $id: 8}]}
 update({_id: 3, 'owner.$ref': 'o', 'owner.$id': 9}, {$set: {x: 1}}, {upsert: true})
 //= {nModified: 0, n: 1, upserted: [{index: 0, _id: 3}]} leaves {_id: 3, owner: {$id: 9, $ref: 'o'}, x: 1}
+//= plain: {nModified: 0, n: 1, upserted: [{index: 0, _id: 3}]} leaves {_id: 3, owner: {$ref: 'o', $id: 9}, x: 1}
 all(run({create: 'm'}), run({createIndexes: 'm', indexes: [{key: {'owner.$id': 1}, name: 'i', unique: true}]}), aggregate([{$merge: {into: 'm', on: 'owner.$id'}}]), run({count: 'm'}), run({drop: 'm'}))
 //= {}; {numIndexesBefore: 1, numIndexesAfter: 2, createdCollectionAutomatically: false, commitQuorum: 'votingMembers'}; []; {n: 2}; {}

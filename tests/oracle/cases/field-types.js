@@ -78,6 +78,7 @@ find({}, {let: 5})
 //: BSON field 'FindCommandRequest.let' is the wrong type 'int', expected type 'object'
 find({}, {maxTimeMS: 'x'})
 //= error 2 BadValue
+//= plain: error 14 TypeMismatch
 //: maxTimeMS must be a number
 find({}, {maxTimeMS: -1})
 //= error 2 BadValue

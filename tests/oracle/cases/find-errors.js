@@ -138,6 +138,7 @@ count({}, {skip: -1})
 //: BSON field 'skip' value must be >= 0, actual value '-1'
 run({find: 1})
 //= error 73 InvalidNamespace
+//= plain: error 14 TypeMismatch
 //: collection name has invalid type int
 run({find: ''})
 //= error 73 InvalidNamespace

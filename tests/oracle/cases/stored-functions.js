@@ -10,6 +10,7 @@ all(run({create: 'system.js'}), run({createIndexes: 'system.js', indexes: [{key:
 //= {}; {numIndexesBefore: 1, numIndexesAfter: 2, createdCollectionAutomatically: false, commitQuorum: 'votingMembers'}; {n: 0}; {}
 run({insert: 'system.jsx', documents: [{_id: 1}]})
 //= {n: 0} error 73 at 0
+//= plain: error 73 InvalidNamespace
 //: Invalid system namespace: DB.system.jsx
 run({create: 'system.js', viewOn: 'c'})
 //= error 73 InvalidNamespace

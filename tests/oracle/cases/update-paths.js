@@ -277,13 +277,16 @@ update({a: 5, _id: 5, $expr: true}, {a: 5}, {upsert: true})
 documents()
 update({a: 1, _id: 1, $or: [{b: 5}]}, {$set: {x: 1}}, {upsert: true})
 //= {nModified: 0, n: 1, upserted: [{index: 0, _id: 1}]} leaves {_id: 1, a: 1, b: 5, x: 1}
+//= plain: {nModified: 0, n: 1, upserted: [{index: 0, _id: 1}]} leaves {_id: 1, b: 5, a: 1, x: 1}
 update({a: 1, _id: 2, $or: [{b: 5}, {b: 6}]}, {$set: {x: 1}}, {upsert: true})
 //= {nModified: 0, n: 1, upserted: [{index: 0, _id: 2}]} leaves {_id: 2, a: 1, x: 1}
 update({a: 1, _id: 3, b: {$in: [7]}}, {$set: {x: 1}}, {upsert: true})
 //= unsharded, hashed: {nModified: 0, n: 1, upserted: [{index: 0, _id: 3}]} leaves {_id: 3, a: 1, b: 7, x: 1}
 //= range: {nModified: 0, n: 1, upserted: [{index: 0, _id: 3}]} leaves {_id: 3, b: 7, a: 1, x: 1}
+//= plain: {nModified: 0, n: 1, upserted: [{index: 0, _id: 3}]} leaves {_id: 3, b: 7, a: 1, x: 1}
 update({a: 1, _id: 4, b: {$all: [7]}}, {$set: {x: 1}}, {upsert: true})
 //= {nModified: 0, n: 1, upserted: [{index: 0, _id: 4}]} leaves {_id: 4, a: 1, b: 7, x: 1}
+//= plain: {nModified: 0, n: 1, upserted: [{index: 0, _id: 4}]} leaves {_id: 4, b: 7, a: 1, x: 1}
 update({a: 1, _id: 5, b: {$all: [7, 8]}}, {$set: {x: 1}}, {upsert: true})
 //= {nModified: 0, n: 0} error 54 at 0
 //: cannot infer query fields to set, path 'b' is matched twice
@@ -292,6 +295,7 @@ update({a: 1, _id: 6, b: {$elemMatch: {x: 1}}}, {$set: {x: 1}}, {upsert: true})
 update({a: 1, _id: 7, 'b.c': 1, 'b.d': 2}, {$set: {x: 1}}, {upsert: true})
 //= unsharded, hashed: {nModified: 0, n: 1, upserted: [{index: 0, _id: 7}]} leaves {_id: 7, a: 1, b: {c: 1, d: 2}, x: 1}
 //= range: {nModified: 0, n: 1, upserted: [{index: 0, _id: 7}]} leaves {_id: 7, a: 1, b: {d: 2, c: 1}, x: 1}
+//= plain: {nModified: 0, n: 1, upserted: [{index: 0, _id: 7}]} leaves {_id: 7, b: {c: 1, d: 2}, a: 1, x: 1}
 update({a: 1, _id: 8, b: 1, 'b.d': 2}, {$set: {x: 1}}, {upsert: true})
 //= {nModified: 0, n: 0} error 54 at 0
 //: cannot infer query fields to set, both paths 'b.d' and 'b' are matched
@@ -308,11 +312,13 @@ update({a: 1, _id: 12, b: {$eq: {x: 1}}}, {$set: {'b.y': 1}}, {upsert: true})
 update({a: 1, _id: 13, 'b.0': 2}, {$set: {x: 1}}, {upsert: true})
 //= unsharded, hashed: {nModified: 0, n: 1, upserted: [{index: 0, _id: 13}]} leaves {_id: 13, a: 1, b: {'0': 2}, x: 1}
 //= range: {nModified: 0, n: 1, upserted: [{index: 0, _id: 13}]} leaves {_id: 13, b: {'0': 2}, a: 1, x: 1}
+//= plain: {nModified: 0, n: 1, upserted: [{index: 0, _id: 13}]} leaves {_id: 13, b: {'0': 2}, a: 1, x: 1}
 update({a: 1, _id: 14, b: null}, {$set: {x: 1}}, {upsert: true})
 //= unsharded, hashed: {nModified: 0, n: 1, upserted: [{index: 0, _id: 14}]} leaves {_id: 14, a: 1, b: null, x: 1}
 //= range: {nModified: 0, n: 1, upserted: [{index: 0, _id: 14}]} leaves {_id: 14, b: null, a: 1, x: 1}
 update({a: 1, _id: 15, 'b.$id': 1}, {$set: {x: 1}}, {upsert: true})
 //= {nModified: 0, n: 1, upserted: [{index: 0, _id: 15}]} leaves {_id: 15, a: 1, b: {$id: 1}, x: 1}
+//= plain: {nModified: 0, n: 1, upserted: [{index: 0, _id: 15}]} leaves {_id: 15, b: {$id: 1}, a: 1, x: 1}
 update({a: 1, _id: 16, b: {$all: [7], $gt: 1}}, {$set: {b: 1}}, {upsert: true})
 //= unsharded, hashed: {nModified: 0, n: 1, upserted: [{index: 0, _id: 16}]} leaves {_id: 16, a: 1, b: 1}
 //= range: {nModified: 0, n: 1, upserted: [{index: 0, _id: 16}]} leaves {_id: 16, b: 1, a: 1}

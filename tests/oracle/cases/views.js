@@ -42,4 +42,5 @@ all(run({create: 'v', viewOn: 'c', pipeline: [{$match: {a: 1}}]}), run({collMod:
 //: View cycle detected: DB.v => DB.v => DB.v; Invalid pipeline for view DB.v :: caused by :: The aggregation stage $out in location 0 of the pipeline cannot be used in the view definition of DB.v because it writes to disk; option not supported on a view: validator; option not supported on a view: index; 'viewOn' cannot be empty; View cycle detected: DB.v => DB.v => DB.w => DB.v; option only supported on a view: pipeline; option only supported on a view: pipeline
 all(run({insert: 'system.views', documents: [{_id: 'x'}]}), run({create: 'v', viewOn: 'c'}), run({find: 'system.views', projection: {_id: 0}}), run({insert: 'system.views', documents: [{_id: 'x'}]}), run({drop: 'v'}))
 //= {n: 0} error 73 at 0; {}; [{viewOn: 'c', pipeline: []}]; {n: 0} error 73 at 0; {}
+//= plain: error 73 InvalidNamespace; {}; [{viewOn: 'c', pipeline: []}]; error 73 InvalidNamespace; {}
 //: cannot write to DB.system.views; cannot write to DB.system.views

@@ -68,9 +68,11 @@ aggregate([{$match: {_id: 1}}, {$set: {_id: 2}}, {$merge: {into: 'c', whenMatche
 //: PlanExecutor error during aggregation :: caused by :: $merge with whenMatched: fail found an existing document with the same values for the 'on' fields :: caused by :: E11000 duplicate key error collection: DB.c index: _id_ dup key: { _id: 2 }
 all(aggregate([{$merge: {into: 't', on: 'v'}}]))
 //= error 51190 Location51190
+//= plain: error 51183 Location51183
 //: Cannot find index to verify that join fields will be unique
 all(aggregate([{$merge: {into: 't', on: ['_id', 'v']}}]))
 //= error 51190 Location51190
+//= plain: error 51183 Location51183
 //: Cannot find index to verify that join fields will be unique
 all(aggregate([{$merge: {into: 't', on: ['_id', '_id']}}]))
 //= error 31465 Location31465
