@@ -31,7 +31,7 @@ bool run_aggregate_database(struct request *r, const bson_t *stages, bson_t *rep
 // Rows of $shardedDataDistribution.
 bool data_distribution(struct request *r, const bson_t ***rows, size_t *n, struct error *err);
 // Appends $listClusterCatalog's documents to the empty array.
-bool cluster_catalog(struct request *r, const bson_t *options, bson_t *array, struct error *err);
+bool cluster_catalog(struct request *r, const bson_value_t *options, bson_t *array, struct error *err);
 // Appends $currentOp's documents to the empty array: of all shards, or with localOps of this router.
 bool current_operations(struct request *r, const bson_t *options, bson_t *array, struct error *err);
 

@@ -87,13 +87,8 @@ static bool rows_of(struct request *r, const bson_t *stages, const char *stage, 
     return current_operations(r, &options, array, err) && rows_of_array(r->op->arena, array, out);
   }
   if (strcmp(stage, "$listClusterCatalog") == 0) {
-    enum { NO_OBJECT = 9621302 };
-    if (argument->value_type != BSON_TYPE_DOCUMENT)
-      return error_set(err, NO_OBJECT, "$listClusterCatalog must take an object but found: $listClusterCatalog: %s",
-                       value_text(r->op->arena, argument));
-    bson_t *array = arena_bson(r->op->arena), options;
-    doc_view(&options, argument->value.v_doc.data, argument->value.v_doc.data_len);
-    return cluster_catalog(r, &options, array, err) && rows_of_array(r->op->arena, array, out);
+    bson_t *array = arena_bson(r->op->arena);
+    return cluster_catalog(r, argument, array, err) && rows_of_array(r->op->arena, array, out);
   }
   if (strcmp(stage, "$listSampledQueries") == 0)
     return admin_only(r, stage, ERR_InvalidNamespace, err) && sampled_queries(r, argument, &out->docs, &out->n, err);

@@ -5,12 +5,12 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/requests/bulk_write.h"
 #include "mongos/reads/explain_phases.h"
 #include "mongos/reads/read_commands.h"
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/forward.h"
 #include "mongos/streams/stream_request.h"
-#include "mongos/writes/write_commands.h"
 
 enum explained {
   EXPLAIN_FIND,
@@ -182,18 +182,6 @@ static bool prepare(struct explain_job *j, struct error *err) {
   return aggregate_plan(j->r->op, j->r->op->arena, &stages, j->has_let ? &j->let : NULL, &j->inner, &j->plan, err);
 }
 
-static bool explain_bulk_write(struct request *r, const bson_t *inner, bson_t *reply, struct error *err) {
-  struct request as = *r;
-  as.body = inner;
-  const bson_t *command = bulk_write_as_command(&as, &as.db, err);
-  if (command == NULL) return false;
-  bson_t *body = arena_bson(r->op->arena);
-  BSON_APPEND_DOCUMENT(body, "explain", command);
-  bson_copy_to_excluding_noinit(r->body, body, "explain", NULL);
-  as.body = body;
-  return run_explain(&as, reply, err);
-}
-
 // {aggregate: 1}: all stages are the router's, which explain does not run.
 static bool explain_own_pipeline(struct explain_job *j, struct error *err) {
   struct arena *a = j->r->op->arena;
@@ -217,7 +205,7 @@ bool run_explain(struct request *r, bson_t *reply, struct error *err) {
   if (!doc_doc(r->body, "explain", &j.inner) || !bson_iter_init(&first, &j.inner) || !bson_iter_next(&first)) {
     return error_set(err, ERR_FailedToParse, "explain command requires a nested object");
   }
-  if (strcmp(bson_iter_key(&first), "bulkWrite") == 0) return explain_bulk_write(r, &j.inner, reply, err);
+  if (strcmp(bson_iter_key(&first), "bulkWrite") == 0) return bulk_explain(r, &j.inner, run_explain, reply, err);
   if (strcmp(bson_iter_key(&first), "insert") == 0)
     return error_set(err, ERR_IllegalOperation, "Cannot explain cmd: insert");
   if (!which(bson_iter_key(&first), &j.kind)) {

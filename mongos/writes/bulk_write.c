@@ -78,20 +78,3 @@ bool run_bulk_write(struct request *r, bson_t *reply, struct error *err) {
   write_result_append_concern_error(&late, reply);
   return true;
 }
-
-const bson_t *bulk_write_as_command(struct request *r, const char **db, struct error *err) {
-  struct arena *a = r->op->arena;
-  struct bulk b;
-  if (!bulk_parse(r, &b, err)) return NULL;
-  if (b.n != 1) {
-    error_set(err, ERR_InvalidLength, "explained bulkWrite must be of size 1");
-    return NULL;
-  }
-  const char *ns = b.ns[b.ops->ns], *dot = strchr(ns, '.');
-  bson_t *command = arena_bson(a), *statements = arena_bson(a);
-  *db = arena_strndup(a, ns, (size_t)(dot - ns));
-  bson_concat(command, base_for(&b, b.ops, dot + 1));
-  BSON_APPEND_DOCUMENT(statements, "0", b.ops->as_sent);
-  BSON_APPEND_ARRAY(command, write_statements_field(b.ops->kind), statements);
-  return command;
-}

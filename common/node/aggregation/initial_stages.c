@@ -7,12 +7,14 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/transactions/creations.h"
+#include "common/service/aggregation/catalog_listing.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/profiling/current_op.h"
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/query_stats.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/diagnostics/current_op.h"
+#include "common/node/diagnostics/maintenance.h"
 #include "common/node/diagnostics/stats.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
@@ -202,19 +204,23 @@ static bool documents(struct stage_request *s, struct error *err) {
   return true;
 }
 
+static bool cluster_catalog(struct stage_request *s, struct error *err) {
+  struct node *n = request_node(s->r);
+  struct catalog_listing l = {.r = s->r, .dispatcher = n->dispatcher, .rows = {.bson = s->docs}};
+  if (node_cluster_role(n, s->arena))
+    return error_set(err, ERR_CommandNotSupported, "In a sharded cluster, send $listClusterCatalog to a router");
+  return needs_database(s, "$listClusterCatalog", err) && catalog_listing_run(&l, s->value, err);
+}
+
 struct initial_stage {
   const char *name;
   bool (*run)(struct stage_request *s, struct error *err);
 };
 
 static const struct initial_stage stages[] = {
-    {"$collStats", coll_stats},
-    {"$indexStats", index_stats},
-    {"$currentOp", current_op},
-    {"$queryStats", query_stats},
-    {"$listLocalSessions", local_sessions},
-    {"$documents", documents},
-    {"$planCacheStats", plan_cache_stats},
+    {"$collStats", coll_stats},   {"$indexStats", index_stats},           {"$currentOp", current_op},
+    {"$queryStats", query_stats}, {"$listLocalSessions", local_sessions}, {"$listClusterCatalog", cluster_catalog},
+    {"$documents", documents},    {"$planCacheStats", plan_cache_stats},
 };
 
 bool initial_stage_documents(struct request *r, struct arena *a, const char *ns, const char *stage,

@@ -6,6 +6,7 @@
 #include "common/node/internal.h"
 #include "common/node/node.h"
 #include "common/node/sessions/cursors.h"
+#include "common/service/requests/bulk_write.h"
 
 static bool find_through_views(struct request *r, bson_t *reply, struct error *err) {
   return views_run(r, reply, err, find_run);
@@ -29,6 +30,11 @@ static bool aggregate_through_views(struct request *r, bson_t *reply, struct err
 }
 
 static bool explain_through_views(struct request *r, bson_t *reply, struct error *err) {
+  bson_t explained;
+  bson_iter_t first;
+  if (doc_doc(r->body, "explain", &explained) && bson_iter_init(&first, &explained) && bson_iter_next(&first) &&
+      !strcmp(bson_iter_key(&first), "bulkWrite"))
+    return bulk_explain(r, &explained, explain_run, reply, err);
   return map_reduce_explained(request_node(r)->dispatcher, r, err) && views_run(r, reply, err, explain_run);
 }
 

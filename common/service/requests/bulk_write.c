@@ -213,3 +213,28 @@ void bulk_append_counts(const struct bulk *b, bson_t *reply) {
   bson_append_int32(reply, "nUpserted", -1, (int32_t)b->upserted);
   bson_append_int32(reply, "nDeleted", -1, (int32_t)b->deleted);
 }
+
+// --- explain ---
+
+bool bulk_explain(struct request *r, const bson_t *explained,
+                  bool (*explain)(struct request *r, bson_t *reply, struct error *err), bson_t *reply,
+                  struct error *err) {
+  struct arena *a = r->op->arena;
+  struct request single = *r;
+  struct bulk b;
+  single.body = explained;
+  if (!bulk_parse(&single, &b, err)) return false;
+  if (b.n != 1) return error_set(err, ERR_InvalidLength, "explained bulkWrite must be of size 1");
+  const char *ns = b.ns[b.ops->ns];
+  bson_t *command = arena_bson(a), *body = arena_bson(a);
+  bson_iter_t let;
+  BCON_APPEND(command, write_command_name(b.ops->kind), BCON_UTF8(strchr(ns, '.') + 1),
+              write_statements_field(b.ops->kind), "[", BCON_DOCUMENT((bson_t *)b.ops->as_sent), "]");
+  bson_concat(command, b.ns_options[b.ops->ns]);
+  if (doc_get(explained, "let", &let)) doc_append_iter(command, NULL, &let);
+  BSON_APPEND_DOCUMENT(body, "explain", command);
+  bson_copy_to_excluding_noinit(r->body, body, "explain", NULL);
+  single.db = namespace_database(a, ns);
+  single.body = body;
+  return doc_get(body, "explain", &single.first) && explain(&single, reply, err);
+}

@@ -40,4 +40,10 @@ void bulk_add_failure(struct bulk *b, size_t from, size_t n, const struct error 
 int64_t bulk_first_batch(const struct bulk *b); // how many rows the client asks for
 void bulk_append_counts(const struct bulk *b, bson_t *reply);
 
+// Explains the bulkWrite `explained` by calling `explain` for the equivalent insert, update or delete. Fails with
+// InvalidLength unless it has exactly one statement. Yields if `explain` does.
+bool bulk_explain(struct request *r, const bson_t *explained,
+                  bool (*explain)(struct request *r, bson_t *reply, struct error *err), bson_t *reply,
+                  struct error *err);
+
 #endif

@@ -61,6 +61,21 @@ inBothTopologies('a read of a view can be explained', async client => {
     assert.match(JSON.stringify(await db.command({ explain })), /"namespace":"explained.c"/);
 });
 
+inBothTopologies('a bulkWrite can be explained', async client => {
+  const explain = { bulkWrite: 1, ops: [{ delete: 0, filter: { $expr: '$$all' } }], nsInfo: [{ ns: 'bulk.c' }], let: { all: true } };
+  await client.db('bulk').collection('c').insertOne({});
+  assert.match(JSON.stringify(await client.db('admin').command({ explain })), /"nWouldDelete":1/);
+  assert.equal(await client.db('bulk').collection('c').countDocuments(), 1);
+});
+
+inBothTopologies('$listClusterCatalog lists a collection', async (client, routed) => {
+  await client.db('listed').createCollection('c');
+  for (const db of ['listed', 'admin']) {
+    const row = await client.db(db).aggregate([{ $listClusterCatalog: { shards: true } }, { $match: { db: 'listed' } }]).next();
+    has(row, { ns: 'listed.c', sharded: false, shards: routed ? ['sh1'] : [] });
+  }
+});
+
 inBothTopologies('an unacknowledged write reports no results', async (client, routed) => {
   const write = command => send(portOf(client), { ...command, writeConcern: { w: 0, ...command.writeConcern }, $db: command.$db ?? 'quiet' });
   const insert = { insert: 'c', documents: [{ _id: 1 }, { _id: 1 }] }, q = { $unknown: 1 };
