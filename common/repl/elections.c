@@ -297,6 +297,7 @@ bool repl_step_down(struct operation *op, struct repl *r, int64_t seconds, int64
         "force node to step down.");
   r->election.frozen_until = loop_now_ms(op->loop) + seconds * 1000;
   standing_update(r);
+  if (consensus_caretaker(r->consensus)) standing_hand_over(r); // a forced step-down does not wait for the transfer
   drive_settle(r);
   return true;
 }
