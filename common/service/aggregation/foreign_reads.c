@@ -184,7 +184,7 @@ static void append_collation(bson_t *to, const bson_t *holder) {
 
 const struct pipeline_host *foreign_reads_new(struct arena *a, const struct request *r,
                                               const struct foreign_reads_options *o) {
-  static const char *const repeated[] = {"lsid", "$readPreference", "readConcern", "allowDiskUse"};
+  static const char *const repeated[] = {"lsid", "readConcern", "allowDiskUse"};
   struct foreign_reads *all = arena_zalloc(a, sizeof *all);
   all->host = (struct pipeline_host){all, open_read, next_read, end_read};
   all->o = *o;
@@ -192,6 +192,8 @@ const struct pipeline_host *foreign_reads_new(struct arena *a, const struct requ
   all->daemon = r->daemon;
   all->db = arena_strdup(a, r->db);
   bson_t *envelope = arena_bson(a);
+  // Under explain, r->body is the explained command, which lacks the read preference.
+  if (r->has_read_preference) BSON_APPEND_DOCUMENT(envelope, "$readPreference", &r->read_preference);
   for (size_t i = 0; i < sizeof repeated / sizeof *repeated; i++) {
     bson_iter_t it;
     if (r->autocommit_given && !strcmp(repeated[i], "readConcern")) continue; // of the first statement alone

@@ -145,6 +145,13 @@ test('an injected error has a topology version only if it means that the member 
   }
 });
 
+test('a secondary explains a pipeline that reads a second collection', async t => {
+  const [primary, secondary] = await startSet(newStableCluster(t), [{}, { priority: 0 }]);
+  await run(primary, { create: 'v', viewOn: 'c', writeConcern: { w: 2 } }, 'app');
+  await until(async () => (await hello(secondary)).secondary);
+  await run(secondary, { explain: { aggregate: 'v', pipeline: [{ $unionWith: 'c' }], cursor: {} } }, 'app');
+});
+
 test('a forced step-down does not wait for a successor', async t => {
   const [primary] = await startSet(newStableCluster(t), [{}, { priority: 0 }]);
   await until(async () => (await run(primary, { replSetGetStatus: 1 })).votingMembersCount === 2);
