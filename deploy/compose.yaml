@@ -45,6 +45,7 @@ services:
       configsvr --replSet cfg --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
       --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
       --initiate ${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
+      ${MEMBER_OPTIONS:-}
     volumes: ["cfg1:/data"]
 
   cfg2:
@@ -69,6 +70,7 @@ services:
       shardd --replSet sh1 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
       --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
       --initiate ${CLUSTER:-shardlet}-sh1a:27017,${CLUSTER:-shardlet}-sh1b:27017,${CLUSTER:-shardlet}-sh1c:27017
+      ${MEMBER_OPTIONS:-}
     volumes: ["sh1a:/data"]
 
   sh1b:
@@ -93,6 +95,7 @@ services:
       shardd --replSet sh2 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
       --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
       --initiate ${CLUSTER:-shardlet}-sh2a:27017,${CLUSTER:-shardlet}-sh2b:27017,${CLUSTER:-shardlet}-sh2c:27017
+      ${MEMBER_OPTIONS:-}
     volumes: ["sh2a:/data"]
 
   sh2b:
@@ -118,6 +121,7 @@ services:
       shardd --replSet sh3 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
       --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
       --initiate ${CLUSTER:-shardlet}-sh3a:27017,${CLUSTER:-shardlet}-sh3b:27017,${CLUSTER:-shardlet}-sh3c:27017
+      ${MEMBER_OPTIONS:-}
     volumes: ["sh3a:/data"]
 
   sh3b:

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
+import http from 'node:http';
+import https from 'node:https';
 import { Binary, Long, Timestamp, UUID } from 'mongodb';
 import { ELECTION_TIMEOUT_MS } from '../../support/cluster.mjs';
 import { bin } from '../../support/environment.mjs';
@@ -69,6 +71,10 @@ async function everyCommandIsGuarded() {
     assert.deepEqual(withoutRule, [], `${withoutRule}: a command needs a line in common/service/requests/commands.def`);
     await fails(send('admin', { ping: 1, pad: 'x'.repeat(65475) }, 40e6)); // just the first 64 KB of a large message
     assert.match((await (await wire(at))('admin', { ping: 1 })).errmsg, /TLS only/);
+    for (const [{ get }, path] of [[http, '/'], [http, '/health'], [https, '/']]) {
+      const response = await new Promise(resolve => get({ host: '127.0.0.1', port: at, path, ca: fs.readFileSync(file('ca.crt')), agent: false }, resolve));
+      assert.match(`${response.statusCode} ${(await response.toArray()).join('')}`, /^200 [^<\n]+\.\n$/);
+    }
   }
   for (const page of ['events', 'act']) assert.equal((await fetch(`http://127.0.0.1:${port}/${page}`)).status, 403);
 }
