@@ -19,6 +19,8 @@ static const struct option cluster_options[] = {
     NUMBER("maxConns", "N", 5, 1000000,
            "Maximum number of client connections to each router, or to each member of a plain set. The cluster's own "
            "connections do not count."),
+    STRING("storageEngine", "wiredTiger",
+           "Report this engine name in serverStatus, because some test suites skip tests without it."),
     FLAG("realistic", "Make a failure look to a client as it does on MongoDB, with its waits and its errors."),
     STRING("failoverTime", "TIME",
            "Time in which a replica set replaces a failed primary, from 1s to 10m. MongoDB needs about 10s (default: "
@@ -141,6 +143,7 @@ const struct option_variable option_variables[] = {
     {"failoverTime", "SHARDLET_FAILOVER_TIME"},
     {"realistic", "SHARDLET_REALISTIC"},
     {"oplogSize", "SHARDLET_OPLOG_SIZE"},
+    {"storageEngine", "SHARDLET_STORAGE_ENGINE"},
     {"maxConns", "SHARDLET_MAX_CONNS"},
     {0},
 };

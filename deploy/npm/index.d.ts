@@ -51,6 +51,8 @@ export interface Options extends ReportFileOptions {
   oplogSize?: number;
   /** The maximum number of client connections to each router, at least 5. The cluster's own connections do not count. */
   maxConns?: number;
+  /** The engine name that the members report in `serverStatus`. Data is always stored in SQLite. */
+  storageEngine?: 'wiredTiger';
   /** The port of the first router, or of the first member of a plain set. The other daemons use neighboring ports. The default, 0, finds free ports. */
   port?: number;
   /** The addresses on which the routers listen, separated by commas. The default is 127.0.0.1. */

@@ -180,6 +180,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                          .chunk_mb = (int)options_int(o, "chunkSize", 0),
                          .oplog_mb = (int)options_int(o, "oplogSize", 0),
                          .max_connections = (int)options_int(o, "maxConns", 0),
+                         .names_wired_tiger = plain || options_has(o, "storageEngine"),
                          .realistic = options_has(o, "realistic"),
                          .with = options_int(o, "with", 0),
                          .temporary = options_has(o, "temporary"),
@@ -192,6 +193,8 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
   if (s->temporary && options_has(o, "data"))
     return error_set(err, ERR_BadValue, "--temporary cannot be combined with --data.");
   if (!settings_failover_time(o, &s->failover_ms, err)) return false;
+  if (strcmp(options_string(o, "storageEngine", "wiredTiger"), "wiredTiger") != 0)
+    return error_set(err, ERR_BadValue, "--storageEngine accepts only wiredTiger. Data is always stored in SQLite.");
   s->programs = programs_find(a, options_string(o, "programs", NULL));
   if (!s->programs)
     return error_set(err, ERR_NonExistentPath, "Cannot find mongos, configsvr and shardd in %s. Build them with make.",

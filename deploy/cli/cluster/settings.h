@@ -27,6 +27,7 @@ struct settings {
   int chunk_mb;                  // 0 keeps the stored chunk size
   int64_t failover_ms;           // 0 = as fast as possible
   int oplog_mb, max_connections; // 0 keeps the daemons' default
+  bool names_wired_tiger;        // the members report that engine, without which some suites skip their transactions
   struct growth growth;
   struct cluster_shape former; // of the existing cluster; its port is 0 if it is unknown
   bool moves;                  // the members get other ports, or the sets grow

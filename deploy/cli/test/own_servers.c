@@ -25,9 +25,9 @@ static const char settings_file[] = "server.bson", running_suffix[] = ".running"
 // --- shardlet test ---
 
 bool own_servers_offer(const struct command_line *line, const bson_t *configure, const char *run) {
-  static const char *const inherited[] = {"shards",    "members",   "chaos",        "setParameter",
-                                          "programs",  "chunkSize", "failoverTime", "realistic",
-                                          "oplogSize", "maxConns",  "strict"};
+  static const char *const inherited[] = {"shards",    "members",   "chaos",         "setParameter",
+                                          "programs",  "chunkSize", "failoverTime",  "realistic",
+                                          "oplogSize", "maxConns",  "storageEngine", "strict"};
   struct arena *a = line->arena;
   char self[PATH_MAX] = "", absolute[PATH_MAX];
   bson_t *settings = arena_bson(a), *options = arena_bson(a);

@@ -11,8 +11,8 @@ import { fails, has, start } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { send } from '../../support/wire.mjs';
 
-const cluster = await start({ shards: 1 });
-const plain = await newMember('--storageEngine', 'wiredTiger', '--setParameter', 'enableTestCommands=1');
+const cluster = await start({ shards: 1, storageEngine: 'wiredTiger' });
+const plain = await newMember('--setParameter', 'enableTestCommands=1');
 const portOf = client => client.options.hosts[0].port;
 const names = async db => (await db.listCollections().toArray()).map(c => c.name).sort();
 
@@ -130,9 +130,11 @@ test('every daemon answers a GET with one sentence', async () => {
 
 test('serverStatus names the engine that was requested', async () => {
   const engine = async client => (await client.db('admin').command({ serverStatus: 1 })).storageEngine;
-  has(await engine(plain.client), { name: 'wiredTiger', storedIn: 'sqlite' });
-  has(await engine(await cluster.member('sh1')), { name: 'sqlite', storedIn: 'sqlite' });
+  has(await engine(plain.client), { name: 'sqlite', storedIn: 'sqlite' });
+  has(await engine(await cluster.member('sh1')), { name: 'wiredTiger', storedIn: 'sqlite' });
   assert.equal(await engine(cluster.router), undefined);
+  await cluster.admin.command({ shardletConfigure: 1, replSet: 'rs0' });
+  has(await engine(cluster.router), { name: 'wiredTiger', storedIn: 'sqlite' });
 });
 
 test('an injected error has a topology version only if it means that the member is not primary', async () => {
