@@ -55,6 +55,10 @@ static bool state_allows(struct node *n, const struct request *r, struct error *
                    state == MEMBER_RECOVERING ? "node is recovering" : "node is not in primary or recovering state");
 }
 
+static bool needs_replica_set(const char *command) {
+  return !strncmp(command, "replSet", 7) || !strncmp(command, "_raft", 5) || !strcmp(command, "shardletFault");
+}
+
 bool node_admit(void *daemon, struct request *r, struct error *err) {
   struct node *n = daemon;
   unsigned flags = r->command->flags;
@@ -69,7 +73,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   rw_defaults_apply(n, r);
   concern_limit_admit(r);
   if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
-  if (n->own->standalone && (!strncmp(r->command->name, "replSet", 7) || !strncmp(r->command->name, "_raft", 5)))
+  if (n->own->standalone && needs_replica_set(r->command->name))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
   return fail_command_before(r, err) && maintenance_admit(r, err) && state_allows(n, r, err) &&
          final_reply_admit(r, err) && ddl_fence_admit(r, err) && transaction_enter(r, err);

@@ -75,6 +75,7 @@ for (const [kind, start] of Object.entries(clusters)) {
     await rejects('cut 127.0.0.1:1', /there is no/);
     await rejects('step-down sh1-secondary', /is not the primary/);
     await rejects('join sh1', /not cut off/);
-    await rejects('kill sh1-primary', kind === 'with a launcher' ? /shardlet kill sh1-primary/ : /kill -KILL \d+/);
+    if (kind === 'with a launcher') assert.match((await run('kill sh1-secondary')).text, /was killed/);
+    else await rejects('kill sh1-primary', /kill -KILL \d+/);
   });
 }
