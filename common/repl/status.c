@@ -316,6 +316,7 @@ void repl_status(const struct repl *r, bson_t *reply) {
   const char *leader = r->role.state == MEMBER_PRIMARY || r->members.arbiter ? NULL : host_of(r, r->role.known_leader);
   BSON_APPEND_UTF8(reply, "syncSourceHost", leader ? leader : "");
   BSON_APPEND_INT32(reply, "syncSourceId", leader ? config_id(r, leader) : -1);
+  if (doc_bool(r->config, "configsvr", false)) BSON_APPEND_BOOL(reply, "configsvr", true);
   BSON_APPEND_INT64(reply, "heartbeatIntervalMillis", config_heartbeat_interval(r->config));
   BSON_APPEND_INT32(reply, "majorityVoteCount", votes.majority);
   BSON_APPEND_INT32(reply, "writeMajorityCount", votes.write_majority);
