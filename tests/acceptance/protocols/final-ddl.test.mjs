@@ -125,6 +125,7 @@ const pause = (set, state) => async ({ cluster }) => {
   return () => { for (const { pid } of members) process.kill(pid, 'SIGCONT'); };
 };
 const otherFaults = {
+  'the primary of a participant is stalled': ({ cluster }) => cluster.stall('sh2-primary').then(() => () => cluster.continue()),
   'the secondaries of a participant pause': pause('sh2', 'secondary'),
   'the primary of a participant pauses': pause('sh2', 'primary'),
   'the config secondaries pause': pause('cfg', 'secondary'),
@@ -137,6 +138,8 @@ const trials = [
   { fault: 'the secondaries pause', ending: 'killOp on the member', through: ['a direct connection'] },
   { fault: 'the secondaries pause', ending: 'killOp on the router', through: OTHER },
   { fault: 'the primary pauses', ending: 'maxTimeMS', mustReply: true, through: OTHER },
+  { fault: 'the primary is stalled', ending: 'maxTimeMS', mustReply: true, through: OTHER },
+  { fault: 'the primary of a participant is stalled', ending: 'maxTimeMS', mustReply: true, through: SAME },
   { fault: 'the secondaries of a participant pause', ending: 'maxTimeMS', mustReply: true, through: SAME },
   { fault: 'the primary of a participant pauses', ending: 'killOp on the router', through: SAME },
   { fault: 'the config secondaries pause', ending: 'maxTimeMS', mustReply: true, through: OTHER },

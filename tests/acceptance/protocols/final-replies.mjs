@@ -37,6 +37,10 @@ export const faults = {
     await admin(direct, { fsync: 1, lock: true });
     return () => admin(direct, { fsyncUnlock: 1 });
   },
+  async 'the primary is stalled'({ direct }) {
+    await admin(direct, { _shardletStallWrites: true });
+    return () => admin(direct, { _shardletStallWrites: false });
+  },
 };
 
 async function killOperations(client, filter) {

@@ -141,6 +141,8 @@ const trials = [
   { fault: 'the primary pauses', ending: 'killOp on the router' },
   { fault: 'the primary is locked', ending: 'maxTimeMS' },
   { fault: 'the primary is locked', ending: 'killOp on the router' },
+  { fault: 'the primary is stalled', ending: 'maxTimeMS', mustReply: true },
+  { fault: 'the primary is stalled', ending: 'killOp on the member' },
 ];
 
 for (const realistic of LONG ? [false, true] : [false]) {
