@@ -21,6 +21,7 @@
 #include "common/repl/stall.h"
 #include "common/repl/writes/limited.h"
 #include "common/repl/writes/unawaited.h"
+#include "common/service/profiling/client.h"
 #include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/draft.h"
@@ -281,10 +282,14 @@ bool batch_wait(struct batch *b, struct error *err) {
 
 // invariant: of a command that fails with NotWritablePrimary nothing was written, so that a router may send it again
 // (common/net/remote/replica_set_select.c). Entries before the one that was refused are applied: a part of it was.
+// MongoDB interrupts a running write at a step-down, so a direct client gets that error even if nothing was written.
 static bool fail_command(const struct batch *b, struct error *err) {
-  if (err->code != ERR_NotWritablePrimary || !write_last_index(b->w)) return false;
+  if (err->code != ERR_NotWritablePrimary) return false;
+  bool partly = write_last_index(b->w) != 0;
+  if (!partly && client_is_daemon(b->r)) return false;
   return error_set(err, ERR_InterruptedDueToReplStateChange,
-                   "interrupted because this member is not primary any more; a part of it was written");
+                   "interrupted because this member is not primary any more%s",
+                   partly ? "; a part of it was written" : "");
 }
 
 // invariant: what a statement found is not from the past, also when nothing was to be written: then a barrier takes the
