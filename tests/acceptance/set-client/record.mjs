@@ -1,0 +1,62 @@
+// Adds one run of MongoDB to the record. See README.md.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { Cluster } from '../../support/manual-cluster.mjs';
+import { primaryOf, run } from '../../support/replica-set.mjs';
+import { isShardlet } from '../failure-matrix/deployment.mjs';
+import { failures, observe } from './failures.mjs';
+import { PROXY_ADDRESS, Proxy } from './proxy.mjs';
+
+const VERSION = '8.0.23', FILE = new URL(`mongodb-${VERSION}.json`, import.meta.url);
+const ARGUMENTS = ['--replSet', 'rs0', '--wiredTigerCacheSizeGB', '0.25', '--setParameter', 'diagnosticDataCollectionEnabled=false'];
+const THROUGH_PROXY = {
+  lookup: (name, { all }, done) => process.nextTick(done, null, all ? [{ address: PROXY_ADDRESS, family: 4 }] : PROXY_ADDRESS, 4),
+};
+
+/** Three members with MongoDB's default timeouts. */
+class MongoSet {
+  members = {};
+  proxies = {};
+
+  async start() {
+    const cluster = new Cluster();
+    for (const name of ['a', 'b', 'c']) {
+      const member = await cluster.daemon('mongod', name, ARGUMENTS), host = `localhost:${member.port}`;
+      this.members[host] = member;
+      this.proxies[host] = await new Proxy().listen(member.port);
+    }
+    const hosts = Object.keys(this.members), [first] = cluster.daemons;
+    const { version } = await run(first, { buildInfo: 1 });
+    assert.ok(version === VERSION && !isShardlet, `BIN must have the programs of MongoDB ${VERSION}`);
+    await run(first, { replSetInitiate: { _id: 'rs0', members: hosts.map((host, _id) => ({ _id, host })) } });
+    await primaryOf(cluster.daemons);
+    this.uri = `mongodb://${hosts}/?replicaSet=rs0`;
+  }
+
+  stepDown(host) { return run(this.members[host], { replSetStepDown: 10, secondaryCatchUpPeriodSecs: 5 }); }
+  kill(host) { return this.members[host].stop('SIGKILL'); }
+  revive(host) { return this.members[host].start(); }
+  pause(host) { this.members[host].signal('SIGSTOP'); }
+  resume(host) { this.members[host].signal('SIGCONT'); }
+  cut(host, close) { this.proxies[host].cut(close); }
+  join() { for (const proxy of Object.values(this.proxies)) proxy.join(); }
+  stop() { return Promise.all(Object.keys(this.members).map(host => this.kill(host))); }
+}
+
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(failures), set = new MongoSet();
+const record = JSON.parse(fs.readFileSync(FILE, 'utf8'));
+for (const name of names) assert.ok(name in failures, `There is no failure '${name}'`);
+try {
+  await set.start();
+  for (const name of names) {
+    const seen = await observe(name, set, name.includes('cut') ? THROUGH_PROXY : {});
+    for (const [observation, outcome] of Object.entries(seen)) {
+      const counts = (record[name] ??= {})[observation] ??= {};
+      counts[outcome] = (counts[outcome] ?? 0) + 1;
+    }
+    fs.writeFileSync(FILE, `${JSON.stringify(record, null, 1)}\n`);
+    console.log(name, seen);
+  }
+} finally {
+  await set.stop();
+}
