@@ -56,6 +56,7 @@ struct loop {
 
   bool cut; // off the network: see cut.h
   uv_signal_t cut_signals[2];
+  int cut_balance;         // the number of cut signals minus the number of join signals
   struct map *cut_exempt;  // the handles of the control connections
   struct remotes *control; // NULL until control_remotes() is called
 

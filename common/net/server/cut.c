@@ -6,6 +6,8 @@
 #include "common/base/map.h"
 #include "common/net/loop/loop_internal.h"
 
+static _Atomic int latest_balance; // for a loop that starts during a cut
+
 // To those who use it this looks as if the other side had closed. A listening socket has no other side.
 static void break_connection(uv_handle_t *handle, void *exempt) {
   struct sockaddr_storage peer;
@@ -18,12 +20,17 @@ static void break_connection(uv_handle_t *handle, void *exempt) {
 
 static void on_signal(uv_signal_t *handle, int number) {
   struct loop *l = handle->data;
-  l->cut = number == CUT_SIGNAL;
+  l->cut_balance += number == CUT_SIGNAL ? 1 : -1;
+  latest_balance = l->cut_balance;
+  if (l->cut == (l->cut_balance > 0)) return;
+  l->cut = !l->cut;
   log_warn("NETWORK", l->cut ? "Cut off the network" : "On the network again", NULL);
   if (l->cut) uv_walk(&l->uv, break_connection, l->cut_exempt);
 }
 
 void cut_init(struct loop *l) {
+  l->cut_balance = latest_balance;
+  l->cut = l->cut_balance > 0;
   l->cut_exempt = map_new();
   for (int i = 0; i < 2; i++) {
     l->cut_signals[i].data = l;

@@ -3,6 +3,7 @@
 // the live view's HTTP connections are exempt.
 //
 // `shardlet cut` and `join` ask for it by signal. Every loop obeys for its own sockets, and says in loop->cut what holds.
+// Pending signals can be handled in any order, so a loop counts them. A sender must therefore alternate between the two.
 #ifndef SHARDLET_NET_CUT_H
 #define SHARDLET_NET_CUT_H
 

@@ -104,14 +104,20 @@ bool cut_run_link(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
+static void request_isolation(bool isolated) {
+  static bool requested;
+  if (requested != isolated) (void)kill(getpid(), isolated ? CUT_SIGNAL : JOIN_SIGNAL);
+  requested = isolated;
+}
+
 static void end_isolation(struct operation *op, struct fault_key key) {
-  (void)kill(getpid(), JOIN_SIGNAL);
+  request_isolation(false);
 }
 
 // A signal reaches the event loops of all threads. The wait is limited, because a concurrent request can undo this one.
 bool cut_isolate(struct operation *op, bool isolated, int64_t for_ms, struct error *err) {
   fault_timer_set(op->loop, (struct fault_key){"cut"}, for_ms, end_isolation);
-  if (cut_is_active(op->loop) != isolated) (void)kill(getpid(), isolated ? CUT_SIGNAL : JOIN_SIGNAL);
+  request_isolation(isolated);
   for (int waited_ms = 0; waited_ms < REPLY_MS && cut_is_active(op->loop) != isolated; waited_ms++)
     if (!op_sleep(op, 1, err)) return false;
   return true;

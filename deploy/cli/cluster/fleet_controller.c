@@ -13,7 +13,7 @@
 
 static void end_isolation(struct operation *op, struct fault_key key) {
   struct member *m = key.owner;
-  INVARIANT(m->pid); // the exit of the process cancels the timer
+  INVARIANT(m->pid && m->cut); // an exit or a repair cancels the timer
   (void)kill(m->pid, JOIN_SIGNAL);
   m->cut = false;
   event_say(m->set->fleet, "joined", m, "%s is on the network again", m->name);
@@ -22,7 +22,7 @@ static void end_isolation(struct operation *op, struct fault_key key) {
 
 static bool isolate(struct operation *op, struct roster_daemon *d, bool isolated, int64_t for_ms, struct error *err) {
   struct member *m = d->source;
-  if (!m->pid || kill(m->pid, isolated ? CUT_SIGNAL : JOIN_SIGNAL) != 0)
+  if (!m->pid || (m->cut != isolated && kill(m->pid, isolated ? CUT_SIGNAL : JOIN_SIGNAL) != 0))
     return error_set(err, ERR_HostUnreachable, "%s is not running", m->name);
   m->cut = isolated;
   fault_timer_set(op->loop, (struct fault_key){"cut", .owner = m}, for_ms, end_isolation);

@@ -44,6 +44,13 @@ test('a plain replica set with a launcher', async t => {
     }
   });
 
+  await t.test('a paused daemon applies the last of several cuts and repairs', async () => {
+    for (const action of ['pause', 'cut', 'join', 'cut', 'continue']) await cluster[action](name);
+    await until(() => fault('revive').then(() => false, () => true));
+    for (const action of ['pause', 'join', 'cut', 'join', 'continue']) await cluster[action](name);
+    await recovers();
+  });
+
   await t.test('the end of a pause leaves a stall, and continue ends it', async () => {
     await cluster.stall(name);
     await cluster.pause(name, { for: 1 });
