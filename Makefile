@@ -26,7 +26,7 @@
 #   make deps          only install the packages for building;  make test-deps: also those for testing
 #   make BUILD=DIR     build in another folder;  SAN=1: with ASan and UBSan;  TSAN=1: with TSan;  CC=clang: with clang
 #                      V=1: print the commands;  WERROR=1: treat warnings as errors;  LIBRARY_CACHE=DIR: keep libraries there
-#   make lint          clang-format, clang-tidy, the layers, ESLint, tsc and shellcheck;  make format: format the C files
+#   make lint          clang-format, clang-tidy, the layers, ESLint, tsc, shellcheck, gofmt and php -l;  make format: format the C files
 #   make lint-chart    lint and render the Helm chart
 #   make compile_commands.json    the compilation database for editors
 #   make clean         remove all build folders

@@ -29,6 +29,8 @@ describe_probe() {
     libc) echo "C library" ;;
     archive) echo "static library" ;;
     zone) echo "time zone" ;;
+    go) echo "Go package" ;;
+    php) echo "PHP extension" ;;
     python) echo "Python module" ;;
     compiler) echo "compiler for" ;;
     *) echo "$1" ;;

@@ -7,7 +7,7 @@
 #   --tests           also those for `make test`
 #   --lint            also those for `make lint`
 #   --fuzz            also clang and its runtime
-#   --long            all of the above, and also a browser, PyMongo, QEMU and zsh for `make test-long`
+#   --long            all of the above, and also a browser, the Go, PHP and Python drivers, QEMU and zsh for `make test-long`
 #   --cross TRIPLET   also the cross compiler for that target, for example aarch64-linux-gnu
 #   --node            only Node.js and npm
 set -euo pipefail

@@ -22,6 +22,8 @@ has_archive() { [[ $("${compiler[@]}" "-print-file-name=$1") == /* ]]; }
 has_zone() { [[ -e ${TZDIR:-/usr/share/zoneinfo}/$1 ]]; }
 has_runtime() { has_program clang && compgen -G "$(clang -print-resource-dir)/lib/*/$1*"; }
 has_browser() { has_program "${CHROMIUM:-/usr/bin/$1}"; }
+has_go() { GO111MODULE=off GOPATH=/usr/share/gocode go list "$1"; }
+has_php() { php --ri "$1"; }
 has_python() { python3 -c "import $1" || /usr/bin/python3 -c "import $1"; }
 
 is_ubuntu() { [[ " ${ID:-} ${ID_LIKE:-} " == *" ubuntu "* ]]; }

@@ -55,9 +55,10 @@ test('a new Debian release installs only the missing packages of the group', () 
   for (const [option, packages] of [
     ['--c-tests', 'libcmocka-dev libzstd-dev'],
     ['--tests', 'libcmocka-dev libzstd-dev npm'],
-    ['--lint', 'clang-format clang-tidy libcmocka-dev libzstd-dev npm shellcheck'],
+    ['--lint', 'clang-format clang-tidy golang-go libcmocka-dev libzstd-dev npm php-cli shellcheck'],
     ['--fuzz', 'clang libclang-rt-dev libzstd-dev'],
-    ['--long', 'chromium clang clang-format clang-tidy libclang-rt-dev libcmocka-dev libzstd-dev npm qemu-user shellcheck zsh'],
+    ['--long', 'chromium clang clang-format clang-tidy golang-go golang-mongodb-mongo-driver-dev libclang-rt-dev libcmocka-dev ' +
+      'libzstd-dev npm php-cli php-mongodb qemu-user shellcheck zsh'],
     ['--node', 'npm'],
   ]) {
     const system = systemWithout(NEW_DEBIAN, '*zstd*|*cmocka*');
