@@ -205,15 +205,22 @@ bool stream_output_ended(const struct stream_output *o) {
   return o->ended;
 }
 
+// Returns whether the source has read beyond the cluster time of the event with this token.
+static bool has_passed(struct stream_output *o, const bson_t *token) {
+  struct stream_place event;
+  return !place_of_token(o->row, token, &event, NULL) || o->source.reached(o->source.ctx).ts > event.ts + 1;
+}
+
 void stream_output_describe(struct stream_output *o, const bson_t *batch, bson_t *cursor) {
   bson_iter_t it;
   bson_t doc, id;
   const bson_t *token = NULL;
   if (o->drained && doc_doc(o->last, "_id", &id)) {
     token = &id; // the client's stages may have filtered the invalidate event out
-  } else if (!o->dry || o->ended) {
+  } else {
     for (bool more = bson_iter_init(&it, batch); more && bson_iter_next(&it);) iter_doc(&doc, &it);
-    if (!bson_empty(batch) && doc_doc(&doc, "_id", &id)) token = &id;
+    // As on MongoDB, a driver's resume token equals the _id of the newest event if nothing has been logged since.
+    if (!bson_empty(batch) && doc_doc(&doc, "_id", &id) && (!o->dry || o->ended || !has_passed(o, &id))) token = &id;
   }
   if (!token) token = o->slices.len ? o->before_slices : token_reached(o);
   BSON_APPEND_DOCUMENT(cursor, "postBatchResumeToken", token);

@@ -179,3 +179,20 @@ test('the insert of a document of the maximum size has an event', async () => {
     await stream.close();
   }
 });
+
+test("a batch ends with its last event's token, unless the log has later entries", async () => {
+  const clock = shards[0].db('clock');
+  async function readNewEvent(afterInsert) {
+    const { operationTime } = await router.db('clock').command({ insert: 'last', documents: [{}] });
+    await afterInsert?.();
+    const stream = clock.collection('last').watch([], { startAtOperationTime: operationTime });
+    const event = await stream.next(), token = stream.resumeToken;
+    await stream.close();
+    return { event: event._id._data, batch: token._data };
+  }
+  // The member can log an entry of its own at any time, so a single attempt might fail.
+  const attempts = [await readNewEvent(), await readNewEvent(), await readNewEvent()];
+  assert.ok(attempts.some(({ event, batch }) => batch === event));
+  const { event, batch } = await readNewEvent(() => router.db('clock').collection('c').insertOne({}));
+  assert.ok(batch > event);
+});
