@@ -46,7 +46,7 @@ spec:
             - bash
             - -ec
             - |
-              install -m 600 /auth/key /dev/shm/key
+              (umask 077 && cat /auth/key >/dev/shm/key)
               {{- if not (has $component (list "cfg" "rs0")) }}
               unset MONGO_INITDB_ROOT_{USERNAME,PASSWORD}_FILE # only the config servers store users
               {{- end }}
