@@ -15,6 +15,7 @@
 #include "common/repl/writes/unawaited.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/catalog/ddl_retries.h"
+#include "common/store/catalog/successor.h"
 #include "shardd/background.h"
 
 enum { LOOK_AFTER_MS = 2000 }; // how often who waits looks whether there is something to wait for
@@ -239,6 +240,9 @@ static bool join_or_start(struct request *r, struct ddl_scope scope, ddl_job_fn 
 }
 
 bool ddl_coordinate(struct request *r, struct ddl_scope scope, ddl_job_fn fn, bson_t *reply, struct error *err) {
+  // The DDL lock of a resharding does not cover its temporary collection, which can hold the only copy of the data.
+  if (namespace_is_aside(scope.ns) || (scope.target && namespace_is_aside(scope.target)))
+    return error_set(err, ERR_InvalidNamespace, "The temporary collection of a resharding cannot be changed");
   // The yield lets requests leave their jobs if they were killed in this turn of the loop.
   return op_yield(r->op, err) && await_unattended(r, scope, err) && join_or_start(r, scope, fn, reply, err);
 }

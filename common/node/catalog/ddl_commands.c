@@ -22,6 +22,7 @@
 #include "common/node/transactions/transaction.h"
 #include "common/repl/writes/limited.h"
 #include "common/store/catalog/description.h"
+#include "common/store/catalog/successor.h"
 
 // Begins a command that has a single change. A nested command's caller relies on that change, so it waits for it.
 static bool begin_single_change(struct ddl *d, struct request *r, const char *ns, struct error *err) {
@@ -105,12 +106,16 @@ static bool not_the_clusters_own(const char *ns, struct error *err) {
 }
 
 // Clients cannot write to system collections, but they can drop system.views and the ones that do not exist.
+// The temporary collection of a resharding is rejected by its name, because it can appear while the drop waits.
 static bool begin_drop(struct ddl *d, struct request *r, struct error *err) {
   static const char buckets[] = "system.buckets.";
   struct node *n = request_node(r);
   bool has_buckets = !strncmp(r->coll, buckets, strlen(buckets)) &&
                      store_collection(n->store, arena_printf(r->op->arena, "%s.%s", r->db, r->coll + strlen(buckets)));
-  if (has_buckets || !strcmp(r->db, "local")) return begin_single_change(d, r, r->ns, err);
+  if (has_buckets || namespace_is_aside(r->ns) || !strcmp(r->db, "local")) return begin_single_change(d, r, r->ns, err);
+  bool has_accounts = !strcmp(r->ns, "admin.system.users") || !strcmp(r->ns, "admin.system.roles");
+  if (has_accounts && store_collection(n->store, r->ns))
+    return error_set(err, ERR_IllegalOperation, "Cannot drop %s. Use dropUser or dropRole instead", r->ns);
   *d = (struct ddl){.op = r->op, .node = n, .command = r->body, .ends_request = r->conn != NULL};
   return node_enter(r, r->op->arena, r->ns, true, &d->access, err) && expected_uuid_check_request(r, r->ns, err);
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { BSONSymbol } from 'mongodb';
+import { BSONSymbol, UUID } from 'mongodb';
 import { newMember } from '../../support/member.mjs';
 import { hello, newCluster, newStableCluster, primaryOf, run, startSet } from '../../support/replica-set.mjs';
 import { fails, has, start } from '../../support/suite-cluster.mjs';
@@ -51,6 +51,23 @@ inBothTopologies('dropping system.views drops all views', async (client, routed)
   }
   await db.createCollection('t', { timeseries: { timeField: 't' } });
   if (!routed) await fails(db.command({ drop: 'system.views' }), 125);
+});
+
+inBothTopologies('the collections of users and roles cannot be dropped', async client => {
+  const admin = client.db('admin');
+  await admin.command({ createRole: 'kept', privileges: [], roles: [] });
+  await admin.command({ createUser: 'kept', pwd: 'secret', roles: [] });
+  for (const drop of ['system.users', 'system.roles']) await fails(admin.command({ drop }), 20);
+});
+
+test('the temporary collection of a resharding cannot be dropped or renamed', async () => {
+  const name = `system.resharding.${new UUID()}`;
+  await cluster.router.db('moving').createCollection('c');
+  for (const client of [cluster.router, await cluster.member('sh1')]) {
+    await fails(client.db('moving').command({ drop: name }), 73);
+    for (const [from, to] of [[name, 'd'], ['c', name]])
+      await fails(client.db('admin').command({ renameCollection: `moving.${from}`, to: `moving.${to}`, dropTarget: true }), 73);
+  }
 });
 
 inBothTopologies('a read of a view can be explained', async client => {
