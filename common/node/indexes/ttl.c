@@ -13,6 +13,7 @@
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/prepared_wait.h"
+#include "common/repl/members/standalone.h"
 #include "common/sharding/version.h"
 #include "common/query/numbers/decimal.h"
 #include "common/query/type_names.h"
@@ -250,5 +251,11 @@ bool ttl_run_expire(struct request *r, bson_t *reply, struct error *err) {
 }
 
 void ttl_monitor_start(struct ttl_monitor *m) {
+  // As in MongoDB, a member that was started without --replSet for maintenance keeps its expired documents.
+  if (m->node->own->standalone && strcmp(repl_set_name(m->node->repl), STANDALONE_SET) != 0) {
+    log_warn("INDEX", "TTL indexes delete nothing, because this replica set member was started without --replSet",
+             NULL);
+    return;
+  }
   node_background(m->node, "TTL monitor", run, m);
 }

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { BSONSymbol, UUID } from 'mongodb';
 import { newMember } from '../../support/member.mjs';
-import { hello, newCluster, newStableCluster, primaryOf, run, startSet } from '../../support/replica-set.mjs';
+import { hello, newCluster, newStableCluster, primaryOf, restart, run, startSet } from '../../support/replica-set.mjs';
 import { fails, has, start } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { send } from '../../support/wire.mjs';
@@ -176,4 +176,17 @@ test('a forced step-down does not wait for a successor', async t => {
   await until(async () => (await run(primary, { replSetGetStatus: 1 })).votingMembersCount === 2);
   await run(primary, { replSetStepDown: 60, force: true, maxTimeMS: 9000 }); // the catch-up period would be ten seconds
   assert.equal((await hello(primary)).isWritablePrimary, false);
+});
+
+test('a standalone server expires documents, unless its data belongs to a replica set', async t => {
+  const servers = newStableCluster(t), argv = ['--mongod', '--setParameter', 'ttlMonitorSleepSecs=1'];
+  const [member] = await startSet(servers, [{}]);
+  await restart(member, { argv });
+  const standalone = await servers.daemon('shardd', 'standalone', argv);
+  for (const server of [member, standalone]) {
+    await run(server, { createIndexes: 'c', indexes: [{ key: { at: 1 }, name: 'at', expireAfterSeconds: 0 }] }, 'app');
+    await run(server, { insert: 'c', documents: [{ at: new Date(0) }] }, 'app');
+  }
+  await until(async () => (await run(standalone, { count: 'c' }, 'app')).n === 0);
+  assert.equal((await run(member, { serverStatus: 1 })).metrics.ttl.passes, 0);
 });
