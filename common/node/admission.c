@@ -8,6 +8,7 @@
 #include "common/node/final_reply.h"
 #include "common/node/internal.h"
 #include "common/repl/members/arbiter.h"
+#include "common/repl/status.h"
 #include "common/service/profiling/client.h"
 
 #include <string.h>
@@ -122,6 +123,12 @@ static bool needs_topology_version(const struct node *n, const struct request *r
   return r->command->flags & CMD_WRITE && error_is_not_primary(code_of_reply(reply, NULL)) && !is_from_daemon(r);
 }
 
+// Returns true for an application's insert, update, delete or bulkWrite. Routers have no use for the position.
+static bool reports_write_position(const struct request *r) {
+  return command_is(r->command, TRAIT_WRITES_DOCUMENTS) && !r->has_shard_version &&
+         strcmp(r->command->name, "findAndModify") != 0 && !client_is_daemon(r);
+}
+
 void node_finish(void *daemon, struct request *r, bson_t *reply, const struct error *err) {
   struct node *n = daemon;
   if (err && err->code == ERR_StaleConfig && n->hooks.stale_config_seen) n->hooks.stale_config_seen(n->hooks.ctx);
@@ -140,6 +147,7 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
     topology_append(&n->own->topology, reply);
   }
   if (!repl_config(n->repl) || n->own->standalone) return; // no clock before the set is initiated, or without one
+  if (!err && reports_write_position(r)) repl_append_write_position(n->repl, reply);
   cluster_clock_append(&n->clock, reply);
   uint64_t ts = r->conn && !err ? operation_event_time(r->op) : 0;
   if (ts && is_from_daemon(r)) doc_append_ts(reply, EVENT_TIME_FIELD, ts);

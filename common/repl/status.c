@@ -1,4 +1,6 @@
 // What a member tells about itself and its set: hello and replSetGetStatus.
+#include "common/repl/status.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -96,6 +98,13 @@ static void election_id(uint64_t term, bson_oid_t *oid) {
   oid->bytes[0] = 0x7f;
   memset(oid->bytes + 1, 0xff, 3);
   for (int i = 0; i < 8; i++) oid->bytes[4 + i] = (uint8_t)(term >> (56 - 8 * i));
+}
+
+void repl_append_write_position(const struct repl *r, bson_t *reply) {
+  bson_oid_t id;
+  election_id((uint64_t)r->apply.last.term, &id);
+  BSON_APPEND_OID(reply, "electionId", &id);
+  append_optime(reply, "opTime", &r->apply.last);
 }
 
 static void append_last_write(const struct repl *r, bson_t *reply) {

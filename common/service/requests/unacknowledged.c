@@ -25,5 +25,5 @@ void unacknowledged_hide_results(const struct request *r, bool on_router, bson_t
   // MongoDB's members report zeros, and its routers omit the counts.
   if (!on_router) BSON_APPEND_INT32(reply, "n", 0);
   if (!on_router && updates) BSON_APPEND_INT32(reply, "nModified", 0);
-  bson_copy_to_excluding_noinit(full, reply, "n", "nModified", "upserted", "writeErrors", NULL);
+  bson_copy_to_excluding_noinit(full, reply, "n", "nModified", "upserted", "writeErrors", "electionId", "opTime", NULL);
 }

@@ -8,7 +8,7 @@ import { MongoClient } from 'mongodb';
 import { attempts, management, people } from './cases.mjs';
 
 const file = new URL('answers.jsonl', import.meta.url);
-const varying = new Set(['userId', 'salt', 'storedKey', 'serverKey']), leftOut = new Set(['$clusterTime', 'operationTime', 'ok', 'uuid']);
+const varying = new Set(['userId', 'salt', 'storedKey', 'serverKey']), leftOut = new Set(['$clusterTime', 'operationTime', 'electionId', 'opTime', 'ok', 'uuid']);
 
 /** Without what is random, and without order: all lists here are sets. */
 function plain(value) {

@@ -97,11 +97,22 @@ inBothTopologies('an unacknowledged write reports no results', async (client, ro
   const write = command => send(portOf(client), { ...command, writeConcern: { w: 0, ...command.writeConcern }, $db: command.$db ?? 'quiet' });
   const insert = { insert: 'c', documents: [{ _id: 1 }, { _id: 1 }] }, q = { $unknown: 1 };
   for (const command of [insert, { update: 'c', updates: [{ q: { _id: 2 }, u: {}, upsert: true }, { q, u: {} }] }, { delete: 'c', deletes: [{ q, limit: 0 }] }])
-    has(await write(command), { ok: 1, n: routed ? undefined : 0, upserted: undefined, writeErrors: undefined });
+    has(await write(command), { ok: 1, n: routed ? undefined : 0, upserted: undefined, writeErrors: undefined, opTime: undefined });
   const bulk = await write({ bulkWrite: 1, ops: [3, 3, 4].map(_id => ({ insert: 0, document: { _id } })), nsInfo: [{ ns: 'quiet.c' }], $db: 'admin' });
   assert.deepEqual([bulk.nErrors, bulk.cursor.firstBatch], [1, []]);
   assert.deepEqual(await client.db('quiet').collection('c').distinct('_id'), [1, 2, 3]);
   assert.equal('writeErrors' in await write({ ...insert, writeConcern: { j: true } }), !routed);
+});
+
+inBothTopologies('only a member reports the position of a write', async (client, routed) => {
+  const db = client.db('positions'), q = {};
+  for (const command of [{ insert: 'c', documents: [{}] }, { update: 'c', updates: [{ q, u: { a: 1 } }] }, { delete: 'c', deletes: [{ q, limit: 0 }] },
+    { bulkWrite: 1, ops: [{ insert: 0, document: {} }], nsInfo: [{ ns: 'positions.c' }] }]) {
+    const reply = await (command.bulkWrite ? client.db('admin') : db).command(command);
+    assert.deepEqual(reply.electionId, (await db.command({ hello: 1 })).electionId);
+    assert.ok(routed ? !reply.opTime : reply.opTime.ts.greaterThanOrEqual(reply.operationTime));
+  }
+  has(await db.command({ findAndModify: 'c', remove: true }), { opTime: undefined });
 });
 
 inBothTopologies('a collection is renamed into another database', async (client, routed) => {

@@ -124,7 +124,7 @@ async function sendDuringFault(stage, cases, fault, ending, mustReply) {
 }
 
 const describe = ({ reply, error }) => error ? `error ${error.code} (${error.message})`
-  : JSON.stringify(reply, (key, value) => ['$clusterTime', 'operationTime'].includes(key) ? undefined : value);
+  : JSON.stringify(reply, (key, value) => ['$clusterTime', 'operationTime', 'electionId', 'opTime'].includes(key) ? undefined : value);
 
 /**
  * Runs the rows under one fault and one ending, and fails with a list of all violations. The options are:
