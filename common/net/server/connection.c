@@ -23,6 +23,7 @@
 #include "common/net/server/client_cuts.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/server/cut.h"
+#include "common/net/server/daemon_stream.h"
 #include "common/net/server/delivery.h"
 #include "common/net/server/disconnects.h"
 #include "common/net/server/http_notice.h"
@@ -67,6 +68,10 @@ static bool is_from_daemon(const bson_t *first_request) {
   const char *command = bson_iter_key(&it);
   if (!strcmp(command, "saslStart")) return !strcmp(doc_str(first_request, "$db", ""), MEMBER_DB);
   return command[0] == '_' || doc_has(first_request, "internalClient");
+}
+
+bool connection_is_daemon_stream(const struct connection *c) {
+  return c && !c->from_application && !c->client;
 }
 
 // Returns the appName of a handshake, or "" if there is none.

@@ -4,6 +4,7 @@
 
 #include "common/base/strict.h"
 #include "common/bson/doc_array.h"
+#include "common/net/server/daemon_stream.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/transaction_protocol.h"
 #include "common/service/streams/output.h"
@@ -50,7 +51,8 @@ static bool is_from_tool(const struct request *r) {
 // spares them only in strict mode.
 static bool names_client(enum fail_point point, const bson_t *data, const struct request *r) {
   bool spares_daemons = point == FAIL_failCommand && (strict_mode() || fails_all(data));
-  if (client_is_daemon(r) && !doc_bool(data, "failInternalCommands", !spares_daemons)) return false;
+  bool internal = client_is_daemon(r) || connection_is_daemon_stream(r->conn);
+  if (internal && !doc_bool(data, "failInternalCommands", !spares_daemons)) return false;
   const char *name = doc_str(data, "appName", NULL);
   return name ? has_application(r, name) : !is_from_tool(r);
 }

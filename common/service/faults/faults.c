@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/cluster_id.h"
+#include "common/net/server/daemon_stream.h"
 #include "common/service/faults/client_cut_state.h"
 #include "common/service/faults/cut_state.h"
 #include "common/service/faults/daemon_names.h"
@@ -62,6 +63,7 @@ void faults_set_delay(int64_t ms) {
 static bool is_exempt(const struct request *r) {
   const char *name = r->command->name, *application = client_application(r);
   if (r->op->control || !strncmp(name + (*name == '_'), "shardlet", strlen("shardlet"))) return true;
+  if (connection_is_daemon_stream(r->conn)) return true; // a delay must not stop replication
   return client_is_daemon(r) &&
          (r->command->flags & (CMD_OP_QUERY | CMD_SECRET) || (application && !strcmp(application, "shardlet")));
 }

@@ -46,3 +46,20 @@ test('the tools report and repair daemons whose commands all fail', async t => {
   await cluster.restart('sh1');
   assert.equal((await admin(ports.sh1, { ping: 1 })).ok, 1);
 });
+
+test('failAllCommands and a delay spare new replication connections', async t => {
+  const { cluster, stop } = await startForFaults({ shards: 0, setParameter: { enableTestCommands: true } });
+  t.after(stop);
+  const members = await cluster.status(), portOf = member => Number(member.host.split(':')[1]);
+  const primary = members.find(member => member.state === 'primary'), secondary = members.find(member => member !== primary);
+  for (const inject of [
+    () => cluster.delay(secondary.name, '60m'),
+    () => cluster.delay(secondary.name, 0).then(() => configure(portOf(secondary), 'alwaysOn', { failAllCommands: true, errorCode: 8 })),
+  ]) {
+    await inject();
+    await cluster.cut(secondary.name);
+    await cluster.join();
+    const reply = await send(portOf(primary), { insert: 'c', documents: [{}], writeConcern: { w: 3, wtimeout: 20000 }, $db: 'app' });
+    assert.deepEqual([reply.n, reply.writeConcernError], [1, undefined]);
+  }
+});
