@@ -24,6 +24,7 @@
 #include "common/net/remote/links.h"
 #include "common/net/security/security.h"
 #include "common/net/scripts/workers.h"
+#include "common/net/server/cut.h"
 #include "common/query/script/engine.h"
 #include "common/query/script/script.h"
 #include "common/service/faults/fault_timers.h"
@@ -193,6 +194,7 @@ static void run_start(struct operation *op, void *arg) {
     loop_stop(p->loop);
     return;
   }
+  cut_unblock_signals();
   write_run_file(p);
   p->started = true;
   if (p->ready_fd >= 0) {

@@ -28,6 +28,19 @@ static void on_signal(uv_signal_t *handle, int number) {
   if (l->cut) uv_walk(&l->uv, break_connection, l->cut_exempt);
 }
 
+sigset_t cut_signal_set(void) {
+  sigset_t both;
+  (void)sigemptyset(&both);
+  (void)sigaddset(&both, CUT_SIGNAL);
+  (void)sigaddset(&both, JOIN_SIGNAL);
+  return both;
+}
+
+void cut_unblock_signals(void) {
+  sigset_t both = cut_signal_set();
+  (void)pthread_sigmask(SIG_UNBLOCK, &both, NULL);
+}
+
 void cut_init(struct loop *l) {
   l->cut_balance = latest_balance;
   l->cut = l->cut_balance > 0;

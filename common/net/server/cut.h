@@ -14,6 +14,11 @@
 #define CUT_SIGNAL (SIGRTMIN + 1)
 #define JOIN_SIGNAL (SIGRTMIN + 2)
 
+// Returns both signals. They end a process that has no loop yet, so the launcher starts a daemon with them blocked.
+sigset_t cut_signal_set(void);
+// Unblocks them. A daemon calls this once all its loops exist, so that each loop counts the pending signals.
+void cut_unblock_signals(void);
+
 void cut_init(struct loop *l);
 void cut_close(struct loop *l);
 bool cut_is_active(const struct loop *l);

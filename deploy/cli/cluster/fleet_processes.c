@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/net/remote/links.h"
+#include "common/net/server/cut.h"
 #include "common/service/faults/fault_timers.h"
 #include "deploy/cli/cluster/daemon_command.h"
 #include "deploy/cli/cluster/diagnostics.h"
@@ -22,10 +23,9 @@ enum { END_MS = 30000, POLL_MS = 20 };
 
 // Runs in the child after fork(), so it may make only system calls.
 static _Noreturn void become(const struct member *m, const char *const *argv, int out, pid_t launcher) {
-  sigset_t none;
-  (void)sigemptyset(&none);
+  sigset_t deferred = cut_signal_set();
   for (int number = 1; number <= SIGTERM; number++) (void)signal(number, SIG_DFL);
-  (void)sigprocmask(SIG_SETMASK, &none, NULL);
+  (void)sigprocmask(SIG_SETMASK, &deferred, NULL);
   (void)setsid(); // only the launcher gets Ctrl-C, and it stops the daemons in order
   // A paused process would not handle SIGTERM. SIGKILL is safe, because acknowledged writes are on disk.
   (void)prctl(PR_SET_PDEATHSIG, SIGKILL);

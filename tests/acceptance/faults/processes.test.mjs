@@ -5,7 +5,7 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { launchCluster } from '../../support/cluster.mjs';
-import { until } from '../../support/wait.mjs';
+import { until, untilNoError } from '../../support/wait.mjs';
 import { send } from '../../support/wire.mjs';
 
 test('a plain replica set with a launcher', async t => {
@@ -32,6 +32,15 @@ test('a plain replica set with a launcher', async t => {
       assert.equal((await row(name)).timers, undefined);
       await recovers();
     }
+  });
+
+  await t.test('a cut reaches a daemon that is still starting', async () => {
+    await cluster.kill(name);
+    const revived = cluster.revive(name);
+    await untilNoError(() => cluster.cut(name));
+    await cluster.join(name);
+    await revived;
+    await recovers();
   });
 
   await t.test('a repeated fault replaces the timer', async () => {
