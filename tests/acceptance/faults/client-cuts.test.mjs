@@ -62,7 +62,7 @@ test('a replica set without a launcher', async t => {
 
   await t.test('a closing cut of the primary spares secondary reads', async t => {
     const shop = connect(t, 'shop', { serverSelectionTimeoutMS: 300 });
-    await untilNoError(() => shop.admin().ping());
+    await untilNoError(() => shop.client.connect()); // an operation does not connect again after a failed attempt
     await shop.admin().command({ shardletFault: 'cut', what: 'set-primary', from: 'clients', close: true });
     await assert.rejects(shop.collection('c').insertOne({ _id: 'closed' }));
     await assert.rejects(send(primary.port, { ping: 1, $db: 'admin' }));
