@@ -10,6 +10,7 @@
 #include "common/net/remote/failover_time.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/repl_internal.h"
+#include "common/service/faults/write_stall.h"
 #include "common/repl/retire.h"
 #include "common/repl/consensus/transport.h"
 
@@ -68,6 +69,7 @@ void standing_update(struct repl *r) {
        changed = electable != r->election.electable;
   r->members.removed = priority < 0 || r->forced.left_behind;
   r->election.electable = electable;
+  write_blocks_note_ineligible(standing_obstacle(r));
   consensus_set_eligible(r->consensus, electable);
   consensus_set_step_down_delay(r->consensus,
                                 (uint32_t)BSON_MAX((int64_t)r->election.timeout_ms, failover_duration_ms(r)));

@@ -16,7 +16,8 @@ bool election_is_possible(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
   for (size_t i = 0; i < members.n; i++)
     if (members.items[i]->is_router && daemon_is_available(members.items[i])) return true;
-  return health_judge(r, set).can_elect;
+  struct set_verdict v = health_judge(r, set);
+  return v.can_elect || v.ineligible.n; // A freeze ends by itself, so the callers keep waiting.
 }
 
 int64_t election_limit_ms(int64_t failover_ms) {

@@ -71,11 +71,13 @@ static enum set_condition judge_with_primary(const struct electorate *e, struct 
 static enum set_condition judge_without_primary(const struct electorate *e, struct set_verdict *v) {
   bool has_candidate = false;
   for (size_t i = 0; i < e->voters.n; i++) {
-    const struct roster_daemon *d = e->voters.items[i];
+    struct roster_daemon *d = e->voters.items[i];
     if (!takes_part(d) || d->member.passive) continue;
-    has_candidate = true;
+    bool stands = !*d->member.ineligible;
+    has_candidate |= stands;
     if (votes_for(e, d, true) < e->majority) continue;
-    v->can_elect = true;
+    if (!stands) daemon_list_add(e->roster->arena, &v->ineligible, d);
+    v->can_elect |= stands;
     v->has_write_majority |= votes_for(e, d, false) >= e->write_majority;
   }
   if (v->mismatch) return SET_MISMATCHED;
@@ -122,6 +124,7 @@ void health_append(struct arena *a, const struct set_verdict *v, bson_t *out) {
   daemon_list_append(a, &v->majority_awaits, "majorityAwaits", out);
   daemon_list_append(a, &v->index_awaits, "indexAwaits", out);
   if (v->starting.n) daemon_list_append(a, &v->starting, "starting", out);
+  if (v->ineligible.n) daemon_list_append(a, &v->ineligible, "ineligible", out);
   if (v->primary) BSON_APPEND_UTF8(out, "primary", v->primary->name);
   if (v->minority_primary) BSON_APPEND_UTF8(out, "minorityPrimary", v->minority_primary->name);
   if (v->mismatch) BSON_APPEND_UTF8(out, "mismatch", v->mismatch);

@@ -29,6 +29,8 @@ struct set_verdict {
   int members, voters;
   struct daemon_list missing;  // the voters that are not available
   struct daemon_list starting; // the available members that have not finished their start or their initial sync
+  // If there is no primary, these members could be elected once their `ineligible` reason ends.
+  struct daemon_list ineligible;
   // Under realisticFailures, majority writes and index builds wait for these members. The lists are empty unless the
   // set has a primary with a write majority.
   struct daemon_list majority_awaits, index_awaits;
@@ -38,7 +40,7 @@ struct set_verdict health_judge(const struct roster *r, const char *set);
 // Returns a name such as "no majority".
 const char *health_condition_name(enum set_condition condition);
 // Appends `condition`, `canElect`, `members` and `voters`, and the arrays of names `missing`, `majorityAwaits` and
-// `indexAwaits`. Appends `starting`, `primary`, `minorityPrimary` and `mismatch` if they are set.
+// `indexAwaits`. Appends `starting`, `ineligible`, `primary`, `minorityPrimary` and `mismatch` if they are set.
 void health_append(struct arena *a, const struct set_verdict *v, bson_t *out);
 
 #endif

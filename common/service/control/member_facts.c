@@ -42,6 +42,7 @@ void member_facts_read(struct member_facts *s, const char *host, struct member_r
     s->stalled = doc_bool(replies.faults, "stalled", false);
     s->locked = doc_bool(replies.faults, "fsyncLocked", false);
     s->lagging = doc_i64(replies.faults, "lagMs", 0) > 0;
+    bson_strncpy(s->ineligible, doc_str(replies.faults, "ineligible", ""), sizeof s->ineligible);
   }
   if (replies.config && array_find_doc(replies.config, "members", "host", host, &row)) {
     s->nonvoting = doc_i64(&row, "votes", 1) == 0;

@@ -16,6 +16,8 @@ struct member_facts {
   bool stalled; // by `shardlet stall`
   bool locked;  // by fsyncLock
   bool lagging; // by `shardlet lag`. An observer that measures a lag sets this field too.
+
+  char ineligible[64]; // why it does not stand for election now, such as "it is in maintenance mode", or ""
 };
 
 // Each reply may be NULL.

@@ -3,6 +3,7 @@
 #include "common/service/faults/fail_command.h"
 
 static bool stalled, fsync_locked;
+static const char *ineligible;
 static struct event changed;
 
 void write_stall_set(bool on) {
@@ -22,8 +23,13 @@ void write_blocks_note_fsync_lock(bool locked) {
   fsync_locked = locked;
 }
 
+void write_blocks_note_ineligible(const char *reason) {
+  ineligible = reason;
+}
+
 void write_blocks_append_state(bson_t *reply) {
   if (stalled) BSON_APPEND_BOOL(reply, "stalled", true);
   if (fsync_locked) BSON_APPEND_BOOL(reply, "fsyncLocked", true);
+  if (ineligible) BSON_APPEND_UTF8(reply, "ineligible", ineligible);
   fail_command_append_state(reply);
 }

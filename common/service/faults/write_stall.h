@@ -15,8 +15,10 @@ struct event *write_stall_event(void);
 
 // Records whether fsync has locked this member, for write_blocks_append_state().
 void write_blocks_note_fsync_lock(bool locked);
+// Records why this member does not stand for election. `reason` is a static string, or NULL if there is no obstacle.
+void write_blocks_note_ineligible(const char *reason);
 // Appends the conditions that can keep a responsive daemon from writing, and omits those that are not set:
-// `stalled: true`, `fsyncLocked: true` and `failCommand` (see fail_command_append_state()).
+// `stalled: true`, `fsyncLocked: true`, `ineligible: REASON` and `failCommand` (see fail_command_append_state()).
 void write_blocks_append_state(bson_t *reply);
 
 #endif

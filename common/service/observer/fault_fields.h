@@ -10,7 +10,7 @@ void faults_keep(bson_t **kept, const bson_t *reply, const char *failure);
 // Copies delayMs, jitterMs, lagMs, clientCuts, stalled, fsyncLocked and failCommand, if these faults are set. A
 // launcher stores none of them.
 void faults_copy_own(const bson_t *faults, bson_t *to);
-// Copies the same fields, and also cutFrom and timers.
+// Copies the same fields, and also cutFrom, timers and ineligible.
 void faults_copy_all(const bson_t *faults, bson_t *to);
 // Appends the array `daemons` of the event `launcher`, with [host, name, state, cutFrom, pid, timers] for each member of
 // the launcher's status. The array is empty if `status` is NULL.

@@ -55,7 +55,12 @@ const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const
   if (v->primary || v->minority_primary)
     return arena_printf(a, "The primary of %s reaches too few members for a majority write%s.", name,
                         v->primary ? "" : ", and it will step down");
-  return arena_printf(a, "There is no primary in %s%s.", name, no_primary_cause(a, v));
+  const char *text = arena_printf(a, "There is no primary in %s%s.", name, no_primary_cause(a, v));
+  for (size_t i = 0; !v->can_elect && i < v->ineligible.n; i++) {
+    const struct roster_daemon *d = v->ineligible.items[i];
+    text = arena_printf(a, "%s %s cannot be elected, because %s.", text, d->name, d->member.ineligible);
+  }
+  return text;
 }
 
 const bson_t *set_verdict_row(struct arena *a, const struct set_verdict *v, const char *set, const char *text) {

@@ -68,6 +68,7 @@ function blockingFault(moment, set) {
 /** @param {Moment} moment @param {string} set @param {Outage['kind']} kind */
 function repairText(moment, set, kind) {
   if (kind === 'no metadata') return 'Repair the config servers.';
+  if (moment.health[set]?.ineligible && !moment.health[set].missing.length) return '';
   if (['no majority', 'no candidate', 'partitioned'].includes(kind)) return 'Select an orange member to repair it.';
   return blockingFault(moment, set)?.repair ?? '';
 }

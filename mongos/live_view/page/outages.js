@@ -15,8 +15,9 @@ export const notableLagSeconds = 2;
 export const isHiddenFromRouter = m => m.role === m.peersSee;
 
 /** @param {Verdict} verdict */
-function electionText({ condition, members, voters, missing }) {
+function electionText({ condition, members, voters, missing, ineligible }) {
   if (condition === 'electing') return 'Enough members are running for an election.';
+  if (ineligible) return `A freeze, fsyncLock, maintenance mode, a full disk or a shutdown keeps ${listText(ineligible)} from being elected.`;
   if (condition === 'no candidate') return 'No remaining member can become primary, because each has priority 0 or is an arbiter.';
   if (condition === 'partitioned') return 'An election needs a majority, but no electable member can reach one.';
   if (members === 1) return 'No other member can replace it.';
