@@ -89,11 +89,13 @@ static enum set_condition judge_without_primary(const struct electorate *e, stru
 struct set_verdict health_judge(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
   struct electorate e = electorate_of(r, &members);
-  struct set_verdict v = {.members = (int)members.n, .voters = (int)e.voters.n};
+  struct set_verdict v = {.voters = (int)e.voters.n};
   for (size_t i = 0; i < members.n; i++) {
     struct roster_daemon *d = members.items[i];
     if (!v.mismatch) v.mismatch = d->mismatch;
     if (daemon_votes(d) && !takes_part(d)) daemon_list_add(r->arena, &v.missing, d);
+    if (d->retired) continue;
+    v.members++;
     if (takes_part(d) && daemon_is(d, "starting")) daemon_list_add(r->arena, &v.starting, d);
   }
   find_primaries(&e, &members, &v);
