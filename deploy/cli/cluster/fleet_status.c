@@ -9,6 +9,7 @@
 #include "deploy/cli/cluster/cluster_ids.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
+#include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/health.h"
 
@@ -68,6 +69,15 @@ static bool append_mismatches(struct operation *op, struct fleet *f, bson_t *rep
   return !notes.n;
 }
 
+// Returns NULL if nothing keeps the set's writes waiting.
+static const char *verdict_text(struct arena *a, const struct set *set, const struct set_verdict *v) {
+  const char *outage = set_verdict_text(a, v, set->name);
+  if (outage || !set->fleet->settings.realistic || set == set->fleet->config || !v->majority_awaits.n) return outage;
+  struct bson_array names = {.bson = arena_bson(a)};
+  for (size_t i = 0; i < v->majority_awaits.n; i++) bson_array_add_str(&names, v->majority_awaits.items[i]->name);
+  return client_wait_text(a, set->name, CLIENT_WAIT_MAJORITY, names.bson);
+}
+
 static void append_verdicts(const struct roster *r, struct fleet *f, bson_t *reply) {
   struct arena *a = r->arena;
   struct bson_array rows = {.bson = arena_bson(a)};
@@ -78,7 +88,7 @@ static void append_verdicts(const struct roster *r, struct fleet *f, bson_t *rep
     for (size_t i = 0; has_mismatch && i < members.n; i++)
       members.items[i]->mismatch = member_mismatch_text(a, members.items[i]->source);
     struct set_verdict v = health_judge(r, set->name);
-    bson_array_add(&rows, set_verdict_row(a, &v, set->name, set_verdict_text(a, &v, set->name)));
+    bson_array_add(&rows, set_verdict_row(a, &v, set->name, verdict_text(a, set, &v)));
   }
   BSON_APPEND_ARRAY(reply, "sets", rows.bson);
 }
