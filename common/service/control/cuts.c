@@ -177,7 +177,7 @@ bool request_cut(struct operation *op, const struct controller *c, const bson_t 
   const char *what = doc_str(request, "what", NULL);
   struct daemon_list asked;
   if (doc_has(request, "from")) return change_partition(op, &x, request, true, reply, err);
-  if (!what) return error_set(err, ERR_BadValue, "The target to cut is missing. An example is sh1-primary.");
+  if (!what) return target_fail_missing(c->roster, "cut", err);
   if (!target_select(c->roster, what, &asked, err)) return false;
   // This is the result if nothing changes, unless a daemon is skipped with another error.
   (void)error_set(err, ERR_BadValue, "%s already cut off", subject(a, &asked));

@@ -132,8 +132,7 @@ static bool advise_signals(const struct process_command *c, const struct daemon_
 bool process_advise(const struct roster *r, const char *name, const char *what, struct error *err) {
   const struct process_command *c = find_command(name);
   struct daemon_list asked;
-  if (!what && c->needs_target)
-    return error_set(err, ERR_BadValue, "The target to %s is missing. An example is sh1-primary.", name);
+  if (!what && c->needs_target) return target_fail_missing(r, name, err);
   if (!target_select(r, what, &asked, err)) return false;
   struct daemon_list daemons = select_fitting(r->arena, c, &asked);
   if (!daemons.n && !what)

@@ -26,7 +26,9 @@ static bool slow_down(struct operation *op, const struct controller *c, bool lag
   struct broadcast_result result;
   int64_t ms = fault_option_ms(a, request, "duration"), jitter_ms = fault_option_ms(a, request, "jitter"),
           for_ms = fault_option_ms(a, request, "for");
-  if (!what) return error_set(err, ERR_BadValue, "The target is missing. An example is sh1-secondary.");
+  if (!what)
+    return error_set(err, ERR_BadValue, "The target is missing. An example is %s-secondary.",
+                     target_example_set(c->roster));
   if (!target_select(c->roster, what, &asked, err)) return false;
   if (lags && (asked.items[0]->is_router || roster_set(c->roster, asked.items[0]->set).n == 1))
     return error_set(err, ERR_BadValue,

@@ -27,7 +27,7 @@ bool request_stall(struct operation *op, const struct controller *c, const bson_
   int64_t for_ms = fault_option_ms(a, request, "for");
   struct daemon_list asked;
   struct broadcast_result result;
-  if (!what) return error_set(err, ERR_BadValue, "The target to stall is missing. An example is sh1-primary.");
+  if (!what) return target_fail_missing(c->roster, "stall", err);
   if (!target_select(c->roster, what, &asked, err)) return false;
   struct daemon_list members = data_members(a, &asked);
   if (!members.n)

@@ -42,7 +42,8 @@ bool request_step_down(struct operation *op, const struct controller *c, const b
   const char *what = doc_str(request, "what", NULL);
   struct daemon_list asked;
   struct election outcome = {0};
-  if (!what) return error_set(err, ERR_BadValue, "The replica set is missing. An example is sh1.");
+  if (!what)
+    return error_set(err, ERR_BadValue, "The replica set is missing. An example is %s.", target_example_set(c->roster));
   // The primary can be an external member, which is not a target.
   const char *named = target_set_of_role(op->arena, what);
   if (named && !strcmp(what + strlen(named), "-primary")) what = named;

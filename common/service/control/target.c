@@ -60,13 +60,26 @@ const char *target_set_of_role(struct arena *a, const char *what) {
   return is_role ? arena_strndup(a, what, (size_t)(role - what)) : NULL;
 }
 
+const char *target_example_set(const struct roster *r) {
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct roster_daemon *d = r->all.items[i];
+    if (!d->is_router && !d->is_config && !d->retired) return d->set;
+  }
+  return "sh1";
+}
+
+bool target_fail_missing(const struct roster *r, const char *command, struct error *err) {
+  return error_set(err, ERR_BadValue, "The target to %s is missing. An example is %s-primary.", command,
+                   target_example_set(r));
+}
+
 static bool select_role(const struct roster *r, const char *what, struct daemon_list *out, struct error *err) {
-  const char *named = target_set_of_role(r->arena, what);
+  const char *named = target_set_of_role(r->arena, what), *example = target_example_set(r);
   if (!named || !collect(r, is_in_set, named, out))
     return error_set(err, ERR_BadValue,
-                     "there is no '%s'. Specify a daemon from 'shardlet status', a replica set (sh1) or a role "
-                     "(sh1-primary, sh1-secondary).",
-                     what);
+                     "there is no '%s'. Specify a daemon from 'shardlet status', a replica set (%s) or a role "
+                     "(%s-primary, %s-secondary).",
+                     what, example, example, example);
   const char *set = out->items[0]->set, *role = what + strlen(named) + 1;
   struct roster_daemon *d = !strcmp(role, "primary") ? election_primary(r, set) : find_secondary(r, set);
   if (!d) return error_set(err, ERR_BadValue, "%s has no %s that responds at the moment", set, role);

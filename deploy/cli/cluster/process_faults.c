@@ -9,6 +9,7 @@
 #include "common/service/control/fault_options.h"
 #include "common/service/control/launcher_client.h"
 #include "common/service/control/requests.h"
+#include "common/service/control/target.h"
 #include "common/service/faults/fault_timers.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/fleet_controller.h"
@@ -142,7 +143,7 @@ static bool run_halt(struct operation *op, struct action *x, const char *fault, 
   struct arena *a = op->arena;
   int64_t for_ms = fault_option_ms(a, x->request, "for");
   bool kills = signal == SIGKILL;
-  if (!x->what) return error_set(err, ERR_BadValue, "The target to %s is missing. An example is sh1-primary.", fault);
+  if (!x->what) return target_fail_missing(fleet_roster(a, x->fleet, NULL), fault, err);
   if (!for_ms && !check_repairable(x, err)) return false;
   for (size_t i = 0; i < x->asked.n; i++) {
     struct member *m = x->asked.members[i];
