@@ -23,6 +23,7 @@ test('the verdict alone decides what the page says about an election', () => {
   for (const [condition, more, expected] of [
     ['electing', {}, /sh1 has no primary.*Enough members/],
     ['no candidate', {}, /sh1 cannot elect.*priority 0/],
+    ['no candidate', { ineligible: ['sh1-2'] }, /sh1 cannot elect.*keeps sh1-2 from being elected/],
     ['partitioned', {}, /sh1 cannot elect.*no electable member can reach/],
     ['no majority', { voters: 2 }, /shardlet-sh1a is unreachable.*only 1 of 2 members/],
     ['no majority', { minorityPrimary: 'shardlet-sh1b' }, /lost its majority.*shardlet-sh1b will step down/],

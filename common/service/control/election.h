@@ -14,7 +14,7 @@ struct election {
 
 // Returns the primary, or NULL. A primary without a majority counts only while too few voters are available to replace it.
 struct roster_daemon *election_primary(const struct roster *r, const char *set);
-// Returns true if some available, electable member can reach a majority.
+// Returns true if some available, electable member can reach a majority, even if it is ineligible at the moment.
 bool election_is_possible(const struct roster *r, const char *set);
 // Returns how long a command waits for a primary, given the parameter failoverTimeMillis.
 int64_t election_limit_ms(int64_t failover_ms);
