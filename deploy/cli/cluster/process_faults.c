@@ -102,7 +102,7 @@ struct action {
   const bson_t *request;
   const char *what;
   struct targets asked, done;
-  struct member *forwarder; // NULL unless one of `asked` has forwarded the request
+  struct member *forwarder; // NULL unless one of `asked` has forwarded the request and is not paused
   bson_t *reply;
 };
 
@@ -246,8 +246,12 @@ bool process_fault_run(struct operation *op, struct fleet *f, const bson_t *requ
   struct action x = {.fleet = f, .request = request, .what = doc_str(request, "what", NULL), .reply = reply};
   if (!targets_find(op, f, x.what, &x.asked, err)) return false;
   x.done.members = arena_alloc(op->arena, x.asked.n * sizeof *x.done.members);
-  for (size_t i = 0; i < x.asked.n; i++)
-    if (x.asked.members[i]->pid == doc_i64(request, FORWARDER_FIELD, -1)) x.forwarder = x.asked.members[i];
+  process_faults_await(op); // another request may have run during the search for a role
+  for (size_t i = 0; i < x.asked.n; i++) {
+    struct member *m = x.asked.members[i];
+    // A paused forwarder reads the reply only after the repair, so it must not signal itself then.
+    if (m->pid == doc_i64(request, FORWARDER_FIELD, -1) && !member_paused(m)) x.forwarder = m;
+  }
   if (!strcmp(name, "kill")) return run_halt(op, &x, "kill", SIGKILL, err);
   if (!strcmp(name, "pause")) return run_halt(op, &x, "pause", SIGSTOP, err);
   if (!strcmp(name, "continue")) return run_continue(op, &x, err);

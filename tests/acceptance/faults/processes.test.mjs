@@ -34,6 +34,11 @@ test('a plain replica set with a launcher', async t => {
     }
   });
 
+  await t.test('concurrent pauses of the receiving daemon all end', async () => {
+    await Promise.all([1, 2, 3].map(() => fault('pause', name, { for: 50 })));
+    await recovers();
+  });
+
   await t.test('a cut reaches a daemon that is still starting', async () => {
     await cluster.kill(name);
     const revived = cluster.revive(name);
