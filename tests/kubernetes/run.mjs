@@ -109,10 +109,13 @@ test('a sharded cluster loses no write', async t => {
   const client = await release.connect(t), admin = client.db('admin'), collection = client.db('app').collection('c');
   await admin.command({ shardCollection: 'app.c', key: { _id: 'hashed' } });
   const verify = startWriter(t, collection);
-  const step = (name, action, { mayFail } = {}) => t.test(name, async s => {
+  let unfinished = false; // Each step needs the state that the previous one leaves.
+  const step = (name, action, { mayFail } = {}) => t.test(name, { skip: unfinished }, async s => {
+    unfinished = true;
     await action(s);
     await release.settle();
     const errors = await verify(s);
+    unfinished = false;
     if (!mayFail) assert.deepEqual(errors, []);
   });
 
@@ -143,7 +146,8 @@ test('a sharded cluster loses no write', async t => {
   await step('all pods are deleted', () => kubectl('delete', 'pods', '-l', release.selector), { mayFail: true });
   await step('a shard and a router are added', async () => {
     await release.upgrade('shards=3,routers=3');
-    await admin.command({ moveChunk: 'app.c', find: { _id: 0 }, to: 'sh3' });
+    // The drain moves this chunk back, which the donor's orphans would prevent.
+    await admin.command({ moveChunk: 'app.c', find: { _id: 0 }, to: 'sh3', _waitForDelete: true });
   });
   await step('harmful changes are rejected', async () => {
     await assert.rejects(release.upgrade('shards=2'), /delete the shard sh3.*removeShard/);
