@@ -14,7 +14,7 @@ import { allowExit, newFolder } from '../support/outcome.mjs';
 import { reservePorts } from '../support/ports.mjs';
 import { until } from '../support/wait.mjs';
 
-const pages = process.argv.length > 2 ? process.argv.slice(2) : ['tutorial-sharding', 'tutorial-failures', 'failures'].map(name => `${root}/deploy/docs/${name}.md`);
+const pages = process.argv.length > 2 ? process.argv.slice(2) : ['tutorial-sharding', 'failures'].map(name => `${root}/deploy/docs/${name}.md`);
 const daemons = 10;
 
 const quote = text => `'${text.replaceAll("'", "'\\''")}'`;
@@ -37,7 +37,7 @@ function extract(page) {
 const varying = [
   [/\\\.\\\.\\\./g, '[^]*'],
   [/\d+\\\.\d(?= s\b)/g, '[\\d.]+'],
-  [/\b\d+(?= inserts\b)/g, '\\d+'],
+  [/\b[\d,]+(?= writes were\b)/g, '[1-9][\\d,]*'],
   [/\b(cfg|sh1|sh2)-\d\b/g, '$1-\\d'],
 ];
 function pattern(shown) {
@@ -76,7 +76,7 @@ async function failToStart(folder) {
   if (status !== 1) throw new Error(`a start without shardd exited with ${status}`);
 }
 
-const changesNothing = command => /^(mongosh|shardlet status)\b/.test(command) && !/insert|update|shardCollection|rs\.(remove|reconfig)|&$/.test(command);
+const changesNothing = command => /^(mongosh|shardlet status|grep)\b/.test(command) && !/insert|update|shardCollection|rs\.(remove|reconfig)|&$/.test(command);
 
 async function check(shell, command, shown) {
   try {
@@ -101,7 +101,12 @@ for (const page of pages) {
     # Each mongosh gets its own home, because concurrent ones would read each other's half-written settings.
     own_home() { local home=$(mktemp -d -p ~); cp -r ~/.mongodb "$home"; echo "$home"; }
     mongosh() { HOME=$(own_home) '${process.execPath}' '${root}/tests/node_modules/mongosh/bin/mongosh.js' "$@" </dev/null; }
-    shardlet() { if [[ $1 == up ]]; then set -- "$@" --port ${port} --with $$; fi; '${bin}/shardlet' "$@" </dev/null; }`);
+    shardlet() {
+      if [[ $1 == up ]]; then set -- "$@" --port ${port} --with $$; fi
+      # In a background job, the program replaces the subshell, so that it receives the job's signals.
+      if [[ $BASHPID != $$ ]]; then exec '${bin}/shardlet' "$@" </dev/null; fi
+      '${bin}/shardlet' "$@" </dev/null
+    }`);
   let ok = true;
   try {
     for (const { command, shown } of extract(fs.readFileSync(page, 'utf8'))) {
