@@ -8,6 +8,23 @@
 
 enum { MAX_PROBES_PER_SECOND = 50 };
 
+// A renamed member must be reported again before the list counts as complete.
+static void set_name(struct member_watch *m, const char *name) {
+  if (m->name && !strcmp(m->name, name)) return;
+  bson_free(m->name);
+  m->name = bson_strdup(name);
+  m->told = (struct told_event){0};
+}
+
+// A connection string has no member ids, so a name from it is only a guess until a member of the set has replied.
+static void confirm_name(struct arena *a, struct member_watch *m) {
+  const struct member_watch *source = member_best_of_set(m);
+  bson_t rows, row;
+  if (source && doc_doc(source->status, "members", &rows) &&
+      array_find_doc(source->status, "members", "name", m->host, &row))
+    set_name(m, member_name(a, m->replica_set, m->host, (size_t)doc_i64(&row, "_id", 0), bson_count_keys(&rows)));
+}
+
 static void follow_member(struct operation *op, void *arg) {
   struct member_watch *m = arg;
   struct member_list *l = m->list;
@@ -17,13 +34,15 @@ static void follow_member(struct operation *op, void *arg) {
     if (op->killed || !m->wanted) break;
     if (l->on_probe) l->on_probe(op, l->ctx, m);
     if (!m->replies) member_await_peers(op, m);
+    if (!m->told.keyframe) confirm_name(op->arena, m);
     if (!member_is_in_transition(m)) member_tell(op->arena, m);
   } while (m->wanted && op_sleep(op, BSON_MAX(l->pause_ms, (int64_t)l->n * 1000 / MAX_PROBES_PER_SECOND), NULL));
   m->wanted = false;
   m->op = NULL;
 }
 
-static void want(struct member_list *l, const char *set, const char *replica_set, const char *name, const char *host) {
+static void want(struct member_list *l, const char *set, const char *replica_set, const char *name, const char *host,
+                 bool is_guess) {
   struct member_watch *m = l->first;
   while (m && (strcmp(m->host, host) != 0 || strcmp(m->set, set) != 0 || !m->op)) m = m->next;
   if (!m) {
@@ -36,8 +55,7 @@ static void want(struct member_list *l, const char *set, const char *replica_set
     l->n++;
     m->op = operation_start(l->observer->loop, "viewMember", follow_member, m);
   }
-  bson_free(m->name);
-  m->name = bson_strdup(name);
+  if (!m->name || !is_guess) set_name(m, name);
   m->wanted = true;
 }
 
@@ -60,14 +78,14 @@ static void want_set(struct arena *a, struct member_list *l, const char *name, c
   if (!replica_set_parse(a, connection, &set, &hosts, &n, &err)) return;
   const struct member_watch *informed = best_informed(l, name, connection);
   if (!informed || !doc_doc(informed->status, "members", &peers)) {
-    for (size_t i = 0; i < n; i++) want(l, name, set, member_name(a, set, hosts[i], i, n), hosts[i]);
+    for (size_t i = 0; i < n; i++) want(l, name, set, member_name(a, set, hosts[i], i, n), hosts[i], true);
     return;
   }
   // Unlike the connection string, a status includes arbiters and hidden members.
   n = bson_count_keys(&peers);
   for (struct array_reader r = array_at(informed->status, "members"); array_next_doc(&r, &peer);) {
     const char *host = doc_str(&peer, "name", "");
-    want(l, name, set, member_name(a, set, host, (size_t)doc_i64(&peer, "_id", 0), n), host);
+    want(l, name, set, member_name(a, set, host, (size_t)doc_i64(&peer, "_id", 0), n), host, false);
   }
 }
 

@@ -44,8 +44,7 @@ bool member_is_better_informed(const struct member_watch *a, const struct member
   return own_row(a->status).applied_ts > own_row(b->status).applied_ts;
 }
 
-// Returns NULL if no member of the set has replied yet.
-static const struct member_watch *best_of_set(const struct member_watch *m) {
+const struct member_watch *member_best_of_set(const struct member_watch *m) {
   const struct member_watch *best = NULL;
   for (const struct member_watch *p = m->list->first; p; p = p->next)
     if (p->wanted && p->status && !strcmp(p->set, m->set) && member_is_better_informed(p, best)) best = p;
@@ -72,7 +71,7 @@ static int64_t next_write_ms(struct operation *op, const struct observer *o, con
 // Returns the age in seconds of the oldest write that the member has not applied. The distance between the last writes
 // of two members would also count the time in which the set was idle.
 static int64_t measure_lag(struct operation *op, const struct member_watch *m) {
-  const struct member_watch *source = best_of_set(m);
+  const struct member_watch *source = member_best_of_set(m);
   if (!source) return 0;
   struct own_row own = own_row(m->status), newest = own_row(source->status);
   int64_t now_ms = reply_date(source->status, "date") + m->probed_ms - source->status_ms + LAG_ROUNDING_MS;
@@ -160,7 +159,7 @@ static bool is_local(const struct observer *o, const char *host) {
 }
 
 static void append_configuration(const struct member_watch *m, bson_t *fields) {
-  const struct member_watch *source = best_of_set(m);
+  const struct member_watch *source = member_best_of_set(m);
   struct member_facts facts = {0};
   if (source)
     member_facts_read(&facts, m->host, (struct member_replies){.config = source->config, .status = source->status});
@@ -201,7 +200,7 @@ void member_await_peers(struct operation *op, const struct member_watch *m) {
   const char *role;
   while (loop_now_ms(op->loop) < m->failed_ms + HEARD_MS && op_sleep(op, PROBE_POLL_MS, NULL)) {
     int64_t heard_ms = last_heard_by_peers(m, &role);
-    bool is_first_round = !m->told.keyframe && !best_of_set(m);
+    bool is_first_round = !m->told.keyframe && !member_best_of_set(m);
     if (heard_ms ? heard_ms > m->failed_ms : !is_first_round) return;
   }
 }

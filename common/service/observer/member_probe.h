@@ -52,6 +52,8 @@ bool member_is_in_transition(struct member_watch *m);
 void member_tell(struct arena *a, struct member_watch *m);
 // Returns true if `a` knows more about the replica set than `b`, which may be NULL. Both must have a status.
 bool member_is_better_informed(const struct member_watch *a, const struct member_watch *b);
+// Returns the best informed member of the same set, or NULL if none has replied yet.
+const struct member_watch *member_best_of_set(const struct member_watch *m);
 void member_free(struct member_watch *m);
 
 #endif

@@ -215,16 +215,21 @@ static int compare_daemons(const void *left, const void *right) {
   return order ? order : strverscmp(a->name, b->name);
 }
 
+// An event can add or rename a daemon.
+static bool is_sorted(const struct picture *p) {
+  for (size_t i = 1; i < p->n; i++)
+    if (compare_daemons(&p->daemons[i - 1], &p->daemons[i]) > 0) return false;
+  return true;
+}
+
 void picture_apply(struct picture *p, const char *type, const bson_t *event) {
-  size_t known = p->n;
   if (!strcmp(type, "member")) apply_member(p, event);
   if (!strcmp(type, "roster")) apply_roster(p, event);
   if (!strcmp(type, "router_states")) apply_routers(p, event);
   if (!strcmp(type, "hold")) apply_hold(p, event);
   if (!strcmp(type, "observer")) apply_observer(p, event);
   if (!strcmp(type, "launcher")) apply_launcher(p, event);
-  bool renamed = p->n && !strcmp(type, "launcher");
-  if (p->n > known || renamed) qsort(p->daemons, p->n, sizeof *p->daemons, compare_daemons);
+  if (!is_sorted(p)) qsort(p->daemons, p->n, sizeof *p->daemons, compare_daemons);
 }
 
 // The term of a primary that the observer does not reach is unknown, so a primary that replies takes precedence.
