@@ -2,12 +2,13 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/control/health.h"
 #include "common/workload/watch_database.h"
 #include "mongos/chaos/orphans.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/testing/internal.h"
 
-enum { PARALLEL_DELETES = 32 };
+enum { PARALLEL_DELETES = 32, CHECK_MS = 2000 };
 
 struct reset {
   struct router *rt;
@@ -17,6 +18,33 @@ struct reset {
   int64_t deleted;
   struct error failure; // its code is 0 if nothing has failed
 };
+
+static const struct shard_call *call_primaries(struct request *r, const struct shard_type *shards, size_t n,
+                                               const char *command) {
+  struct arena *a = r->op->arena;
+  struct target *targets = arena_alloc(a, n * sizeof *targets);
+  for (size_t i = 0; i < n; i++) targets[i] = target_unversioned(shards[i].name);
+  bson_t *body = arena_bson(a);
+  BSON_APPEND_INT32(body, command, 1);
+  struct shard_call *calls = shard_calls_new(a, targets, n, body);
+  if (n > 0) shard_calls_run(r, r->op, calls, n, CALL_DDL);
+  return calls;
+}
+
+// Fails if the primary of a shard is stalled or locked. A shard that does not reply passes, because it may be electing.
+static bool check_shards_unblocked(struct request *r, struct error *err) {
+  struct operation *op = r->op;
+  struct shard_type *shards;
+  size_t n;
+  if (!shard_registry_all(op, router_of(r)->shards, true, &shards, &n, err)) return false;
+  int64_t deadline_ms = op->deadline_ms;
+  op_deadline_in(op, CHECK_MS, op->deadline_code ? op->deadline_code : ERR_ExceededTimeLimit);
+  const struct shard_call *calls = call_primaries(r, shards, n, "_shardletFaults");
+  op->deadline_ms = deadline_ms;
+  for (size_t i = 0; i < n; i++)
+    if (calls[i].ok && !health_check_unblocked(op->arena, calls[i].reply, shards[i].name, err)) return false;
+  return true;
+}
 
 static bool list_collections(struct operation *op, struct reset *x, const char *db, struct error *err) {
   bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "nameOnly", BCON_BOOL(true), "filter", "{", "type", "{",
@@ -67,6 +95,7 @@ bool run_reset(struct request *r, bson_t *reply, struct error *err) {
   struct reset x = {.rt = router_of(r), .arena = r->op->arena};
   const bson_t **databases;
   size_t n;
+  if (!check_shards_unblocked(r, err)) return false;
   recorder_before_emptying(r, NULL);
   if (!catalog_find(r->op, x.rt->config, "databases", arena_bson(x.arena), NULL, 0, &databases, &n, err)) return false;
   for (size_t i = 0; i < n; i++) {
@@ -87,16 +116,11 @@ bool run_reset(struct request *r, bson_t *reply, struct error *err) {
 }
 
 bool run_expire(struct request *r, bson_t *reply, struct error *err) {
-  struct arena *a = r->op->arena;
   struct shard_type *shards;
   size_t n;
-  if (!shard_registry_all(r->op, router_of(r)->shards, true, &shards, &n, err)) return false;
-  struct target *targets = arena_alloc(a, n * sizeof *targets);
-  for (size_t i = 0; i < n; i++) targets[i] = target_unversioned(shards[i].name);
-  bson_t *body = arena_bson(a);
-  BSON_APPEND_INT32(body, "_shardletExpire", 1);
-  struct shard_call *calls = shard_calls_new(a, targets, n, body);
-  if (n > 0) shard_calls_run(r, r->op, calls, n, CALL_DDL);
+  if (!check_shards_unblocked(r, err) || !shard_registry_all(r->op, router_of(r)->shards, true, &shards, &n, err))
+    return false;
+  const struct shard_call *calls = call_primaries(r, shards, n, "_shardletExpire");
   int64_t deleted = 0;
   for (size_t i = 0; i < n; i++) {
     if (!calls[i].ok) {

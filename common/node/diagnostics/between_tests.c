@@ -6,6 +6,8 @@
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
+#include "common/service/control/health.h"
+#include "common/service/faults/write_stall.h"
 #include "common/workload/statements.h"
 #include "common/workload/watch_database.h"
 
@@ -66,6 +68,15 @@ static bool reset_run(struct request *r, bson_t *reply, struct error *err) {
 
 static bool expire_run(struct request *r, bson_t *reply, struct error *err) {
   return check_unsharded(r, err) && ttl_run_expire(r, reply, err);
+}
+
+bool between_tests_admit(struct request *r, struct error *err) {
+  struct repl *repl = request_node(r)->repl;
+  if ((r->command->run != reset_run && r->command->run != expire_run) || !repl_in_office(repl)) return true;
+  bson_t *faults = arena_bson(r->op->arena);
+  write_blocks_append_state(faults);
+  const char *set = request_node(r)->own->standalone ? "this server" : repl_set_name(repl);
+  return health_check_unblocked(r->op->arena, faults, set, err);
 }
 
 const struct command node_between_tests_commands[] = {

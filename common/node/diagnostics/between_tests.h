@@ -6,4 +6,8 @@
 
 extern const struct command node_between_tests_commands[];
 
+// Rejects these commands on a stalled or locked primary, where they would wait and then delete the documents of a later
+// test. Accepts all other commands. Does not yield.
+bool between_tests_admit(struct request *r, struct error *err);
+
 #endif

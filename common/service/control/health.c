@@ -104,6 +104,24 @@ struct set_verdict health_judge(const struct roster *r, const char *set) {
   return v;
 }
 
+const char *health_blocked_text(struct arena *a, enum set_condition condition, const char *set) {
+  if (condition == SET_LOCKED)
+    return arena_printf(a, "The primary of %s is locked by fsyncLock. Writes wait until fsyncUnlock.", set);
+  INVARIANT(condition == SET_STALLED);
+  return arena_printf(a,
+                      "The primary of %s is stalled. Writes wait until the stall ends, and no election follows. "
+                      "'shardlet continue' ends it at once.",
+                      set);
+}
+
+bool health_check_unblocked(struct arena *a, const bson_t *faults, const char *set, struct error *err) {
+  struct member_facts facts = {0};
+  member_facts_read(&facts, "", (struct member_replies){.faults = faults});
+  if (!facts.stalled && !facts.locked) return true;
+  return error_set(err, ERR_OperationFailed, "The command was not run. %s",
+                   health_blocked_text(a, facts.stalled ? SET_STALLED : SET_LOCKED, set));
+}
+
 const char *health_condition_name(enum set_condition condition) {
   static const char *const names[] = {
       [SET_MISMATCHED] = "mismatched",

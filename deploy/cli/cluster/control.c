@@ -58,6 +58,45 @@ void control_tell(struct fleet *f, const char *line) {
   }
 }
 
+// A Unix socket reports POLLHUP only if the client has closed both directions.
+static bool has_hung_up(const struct client *c) {
+  struct pollfd p = {0};
+  return uv_fileno((const uv_handle_t *)&c->pipe, &p.fd) != 0 || poll(&p, 1, 0) > 0;
+}
+
+struct deletion {
+  struct client *client;
+  const bson_t *request;
+  bson_t *fields;
+  struct error *err;
+  bool ok;
+};
+
+static void delete_or_supervise(struct operation *op, size_t branch, void *ctx) {
+  enum { POLL_MS = 20 };
+  struct deletion *d = ctx;
+  struct error ignored;
+  bool timed_out;
+  if (branch == 0)
+    d->ok = router_request_run(op, d->client->fleet, d->request, d->fields, d->err);
+  else
+    while (!has_hung_up(d->client) &&
+           (event_wait_for(op, &d->client->changed, POLL_MS, &timed_out, &ignored) || timed_out))
+      continue;
+  op_end_siblings(op);
+}
+
+// Cancels `reset` and `expire` if the client hangs up, because they could otherwise delete the documents of a later test.
+static bool run_router_request(struct operation *op, struct client *c, const bson_t *request, bson_t *fields,
+                               struct error *err) {
+  const char *name = doc_str(request, "do", "");
+  if (strcmp(name, "reset") != 0 && strcmp(name, "expire") != 0)
+    return router_request_run(op, c->fleet, request, fields, err);
+  struct deletion d = {c, request, fields, err};
+  op_parallel(op, 2, delete_or_supervise, &d);
+  return d.ok;
+}
+
 static void answer(struct operation *op, struct client *c, const char *line) {
   struct error err = {0};
   bson_error_t bad;
@@ -72,7 +111,7 @@ static void answer(struct operation *op, struct client *c, const char *line) {
   else if (ok && !c->fleet->routers && !topology_check_plain_request(doc_str(request, "do", ""), &err))
     ok = false;
   else if (ok && router_command_for(op->arena, request))
-    ok = router_request_run(op, c->fleet, request, &fields, &err);
+    ok = run_router_request(op, c, request, &fields, &err);
   else if (ok)
     ok = action_run(op, c->fleet, request, &fields, &err);
   bson_append_bool(&reply, "ok", -1, ok);
@@ -126,12 +165,6 @@ static const char *next_line(struct operation *op, struct client *c) {
   memmove(c->in.data, end + 1, c->in.len - n - 1);
   c->in.len -= n + 1;
   return line;
-}
-
-// A Unix socket reports POLLHUP only if the client has closed both directions.
-static bool has_hung_up(const struct client *c) {
-  struct pollfd p = {0};
-  return uv_fileno((const uv_handle_t *)&c->pipe, &p.fd) != 0 || poll(&p, 1, 0) > 0;
 }
 
 // Programs such as socat and nc close their sending side after the request, and then read the reply.

@@ -47,11 +47,7 @@ const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const
   const char *name = set_text(set);
   if (v->mismatch) return arena_printf(a, "%s.", v->mismatch);
   if (v->condition == SET_WRITABLE) return NULL;
-  if (v->condition == SET_STALLED)
-    return arena_printf(
-        a, "The primary of %s is stalled. Writes wait until 'shardlet continue', and no election follows.", name);
-  if (v->condition == SET_LOCKED)
-    return arena_printf(a, "The primary of %s is locked by fsyncLock. Writes wait until fsyncUnlock.", name);
+  if (v->condition == SET_STALLED || v->condition == SET_LOCKED) return health_blocked_text(a, v->condition, name);
   if (v->primary || v->minority_primary)
     return arena_printf(a, "The primary of %s reaches too few members for a majority write%s.", name,
                         v->primary ? "" : ", and it will step down");
