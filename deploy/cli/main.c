@@ -27,7 +27,7 @@ static const struct option_group *const router_groups[] = {&selection_group, &ro
 static const struct option_group *const watch_groups[] = {&selection_group, &router_group, &watch_group, &help_group,
                                                           NULL};
 static const struct option_group *const ready_groups[] = {&ready_group, &help_group, NULL};
-static const struct option_group *const logs_groups[] = {&selection_group, &logs_group, &help_group, NULL};
+static const struct option_group *const logs_groups[] = {&logs_group, &help_group, NULL};
 static const struct option_group *const cluster_groups[] = {&selection_group, &help_group, NULL};
 static const struct option_group *const link_groups[] = {&selection_group, &router_group, &link_group, &help_group,
                                                          NULL};

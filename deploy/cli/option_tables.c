@@ -51,10 +51,14 @@ static const struct option up_options[] = {
     {0},
 };
 
+#define SELECT_BY_DATA STRING("data", "DIR", "Select the cluster that uses this data directory.")
+#define SELECT_BY_PORT                                                                                                 \
+  NUMBER("port", "N", 0, 65535,                                                                                        \
+         "Select the cluster whose first router has this port, or the plain set with a member there.")
+
 static const struct option selection_options[] = {
-    STRING("data", "DIR", "Select the cluster that uses this data directory."),
-    NUMBER("port", "N", 0, 65535,
-           "Select the cluster whose first router, or the plain set whose first member, has this port."),
+    SELECT_BY_DATA,
+    SELECT_BY_PORT,
     FLAG("json", "Print the result as JSON."),
     {"follow", 'f', OPTION_FLAG}, // only logs uses it, but released versions accept it in every such command
     {0},
@@ -66,6 +70,9 @@ static const struct option router_options[] = {
 };
 
 static const struct option logs_options[] = {
+    SELECT_BY_DATA,
+    SELECT_BY_PORT,
+    FLAG("json", NULL), // has no effect, but released versions accept it
     {"follow", 'f', OPTION_FLAG, NULL, NULL, "Keep printing new lines. The short form is -f."},
     {0},
 };
@@ -115,7 +122,7 @@ static const struct option help_options[] = {
 // A group without a title continues the section before it.
 const struct option_group up_group = {"Options", up_options, true},
                           selection_group = {"Options", selection_options, false},
-                          router_group = {NULL, router_options, false}, logs_group = {NULL, logs_options, false},
+                          router_group = {NULL, router_options, false}, logs_group = {"Options", logs_options, false},
                           link_group = {NULL, link_options, false}, close_group = {NULL, close_options, false},
                           timer_group = {NULL, timer_options, false}, jitter_group = {NULL, jitter_options, false},
                           hold_group = {NULL, hold_options, false}, release_group = {NULL, release_options, false},

@@ -11,6 +11,15 @@
 #include "deploy/cli/cluster/maintenance.h"
 #include "deploy/cli/cluster/process_faults.h"
 #include "deploy/cli/cluster/shards.h"
+#include "deploy/cli/cluster/targets.h"
+
+static bool find_target(struct operation *op, struct fleet *f, const bson_t *request, bson_t *answer,
+                        struct error *err) {
+  struct targets found;
+  if (!targets_find(op, f, doc_str(request, "what", NULL), &found, err)) return false;
+  targets_append(&found, answer);
+  return true;
+}
 
 static const struct {
   const char *name;
@@ -19,6 +28,7 @@ static const struct {
     {"add-shard", shard_add},
     {"remove-shard", shard_remove},
     {"check-restart", maintenance_check_restart},
+    {"find-target", find_target},
 };
 
 bool action_run(struct operation *op, struct fleet *f, const bson_t *request, bson_t *answer, struct error *err) {

@@ -9,7 +9,8 @@
 #include <dirent.h>
 
 #include "common/base/buf.h"
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/service/control/target.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/text.h"
@@ -153,13 +154,28 @@ static size_t open_files(struct arena *a, const char *path, const char *what, st
   return n;
 }
 
+// Replaces a role in *what with the name of the member that has it now.
+static bool resolve_role(struct arena *a, const char *folder, const char **what, struct error *err) {
+  if (!*what || !target_set_of_role(a, *what)) return true;
+  if (!folder_in_use(folder))
+    return error_set(err, ERR_NonExistentPath,
+                     "No cluster runs in %s, so no member has a role. Specify a daemon or a replica set.", folder);
+  bson_t *request = arena_bson(a);
+  const bson_t *reply;
+  BCON_APPEND(request, "do", "find-target", "what", BCON_UTF8(*what));
+  if (!launcher_request(a, folder, request, &reply, err)) return false;
+  struct array_reader names = array_at(reply, "names");
+  (void)array_next_str(&names, what);
+  return true;
+}
+
 int ask_logs(const char *name, struct command_line *line) {
   struct arena *a = line->arena;
   const struct options *o = line->options;
   const char *what = line->words[0];
   struct error err;
   const char *data = options_string(o, "data", NULL), *folder = data ? data : running_cluster(a, o, &err);
-  if (!folder) {
+  if (!folder || !resolve_role(a, folder, &what, &err)) {
     (void)print_error(&err);
     return 1;
   }
