@@ -307,6 +307,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->auth = router_auth_new(rt);
   rt->testing = testing_new(rt);
   rt->chaos = chaos_new(rt);
+  faults_read_options(o);
   if (!parameters_from_options(&rt->parameters, o, err)) return false;
   failover_time_apply_default();
   if (realistic_failures && !sets_parameter(o, "orderedWritesTogether")) rt->ordered_together = false;

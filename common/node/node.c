@@ -283,6 +283,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   parameters_add_int(&n->parameters, "indexBuildThreads", &compute_thread_setting, COMPUTE_AUTOMATIC,
                      COMPUTE_MAX_THREADS, true);
   n->host_port = node_host_port(n->own->arena, n->program, o->options);
+  faults_read_options(o->options);
   if (!parameters_from_options(&n->parameters, o->options, err)) return false;
   failover_time_apply_default();
   // The data may be a copy of a shard's, and its stored addresses may name a running cluster.

@@ -13,6 +13,7 @@
 #include "common/service/faults/write_stall.h"
 #include "common/repl/retire.h"
 #include "common/repl/consensus/transport.h"
+#include "common/service/faults/election_times.h"
 
 enum {
   CHECK_MS = 200,
@@ -71,8 +72,9 @@ void standing_update(struct repl *r) {
   r->election.electable = electable;
   write_blocks_note_ineligible(standing_obstacle(r));
   consensus_set_eligible(r->consensus, electable);
-  consensus_set_step_down_delay(r->consensus,
-                                (uint32_t)BSON_MAX((int64_t)r->election.timeout_ms, failover_duration_ms(r)));
+  int64_t silence_ms = BSON_MAX((int64_t)r->election.timeout_ms, failover_duration_ms(r));
+  consensus_set_step_down_delay(r->consensus, (uint32_t)silence_ms);
+  election_times_note(failover_duration_ms(r), silence_ms);
   if (failover_time_ms)
     consensus_set_failover_delay(r->consensus,
                                  (uint32_t)(failover_duration_ms(r) + DELAYED_RANK_MS * (int64_t)standing_rank(r, 0)));

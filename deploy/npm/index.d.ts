@@ -139,7 +139,7 @@ export interface Outcome {
   text: string;
   /** The daemons that were affected. */
   names: string[];
-  /** The primary of the replica set afterwards. It is missing if the set has no primary. */
+  /** The primary of the replica set afterwards. It is missing if there is none, or if a timed fault ends before the election. */
   leads?: string;
   /** The time until that result was known, in milliseconds. */
   afterMs?: number;

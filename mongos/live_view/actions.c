@@ -37,7 +37,7 @@ static bool start_admin_command(struct view *v, const char *json) {
 
 // Without a launcher, "continue" ends only a stall.
 static bool is_available(const char *action) {
-  return launcher_there() || (faults_are_allowed() && strcmp(action, "revive") != 0);
+  return faults_are_allowed() && (launcher_there() || strcmp(action, "revive") != 0);
 }
 
 static bool start_fault(struct view *v, const char *action, const char *member, struct error *err) {

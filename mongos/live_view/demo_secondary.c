@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/faults/faults.h"
 #include "mongos/live_view/narration.h"
 
 enum { READ_MS = 4000, READING_TIME_MS = 4000 };
@@ -78,6 +79,8 @@ static bool play(struct operation *op, struct view *v, const struct trio *t, int
 bool demo_secondary(struct operation *op, struct view *v, const char *shard, int customer, struct error *err) {
   struct trio t;
   struct error ignored;
+  if (launcher_there() && !faults_are_allowed())
+    return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
   if (!find_members(op, shard, &t, err)) return false;
   bool ok = play(op, v, &t, customer, err);
   (void)order(op, "continue", t.primary, &ignored);

@@ -39,5 +39,12 @@ bool broadcast_fault(struct operation *op, const struct daemon_list *to, const b
     rejected = calls[i].error.code == ERR_CommandNotFound && !d->member.hidden;
     (void)error_set(err, calls[i].error.code, "%s: %s", d->name, calls[i].error.message);
   }
-  return !rejected && (reached || out->later);
+  if (rejected) return fault_fail_partly(op->arena, &out->done, err);
+  return reached || out->later;
+}
+
+bool fault_fail_partly(struct arena *a, const struct daemon_list *changed, struct error *err) {
+  if (!changed->n) return false;
+  return error_set(err, err->code, "%s\nThe command remains in effect on %s. See 'shardlet status'.",
+                   arena_strdup(a, err->message), daemon_list_text(a, changed));
 }

@@ -13,5 +13,7 @@ struct broadcast_result {
 // it reaches no daemon, or if one that serves clients allows no faults. Sets *out even then. May yield.
 bool broadcast_fault(struct operation *op, const struct daemon_list *to, const bson_t *command, bool repairs,
                      struct broadcast_result *out, struct error *err);
+// Adds to an error that the command has already changed these daemons, if there are any. Returns false.
+bool fault_fail_partly(struct arena *a, const struct daemon_list *changed, struct error *err);
 
 #endif

@@ -21,9 +21,9 @@ struct controller {
                    struct error *err);
   // Returns true if a timer will end the cut between the daemons, or the isolation of `d` if `peer` is NULL.
   bool (*cut_is_timed)(const struct roster_daemon *d, const struct roster_daemon *peer);
-  // Notes that the set of `d` was disturbed at `since_us` (clock_mono_us()). If `outcome` is not NULL, waits for it.
-  void (*settle)(struct operation *op, const struct controller *c, const struct roster_daemon *d, int64_t since_us,
-                 struct election *outcome);
+  // Notes that the set of `d` was disturbed. If `outcome` is not NULL, waits for it.
+  void (*settle)(struct operation *op, const struct controller *c, const struct roster_daemon *d,
+                 struct disturbance change, struct election *outcome);
   // Reports an event, and may be NULL. `d` is NULL if the event concerns no single daemon.
   void (*announce)(const struct controller *c, const char *event, const struct roster_daemon *d, const char *text);
   // Starts an operation that runs cluster_hold_follow() with a controller of its own.

@@ -36,8 +36,9 @@ static bool finish(struct operation *op, const struct change *x, const bson_t *r
                    bson_t *reply) {
   const struct controller *c = x->controller;
   struct election outcome = {0};
+  struct disturbance change = {.since_us = x->begun_us, .for_ms = x->for_ms};
   for (size_t i = 0; i < x->disturbed.n; i++)
-    c->settle(op, c, x->disturbed.items[i], x->begun_us, doc_bool(request, "wait", false) ? &outcome : NULL);
+    c->settle(op, c, x->disturbed.items[i], change, doc_bool(request, "wait", false) ? &outcome : NULL);
   daemon_list_append(op->arena, &x->changed, "names", reply);
   election_append(op->arena, &outcome, text, reply);
   return true;
@@ -115,7 +116,8 @@ static bool change_links(struct operation *op, struct change *x, struct roster_d
     if (peer == d || (c->roster->is_cut(d, peer) == cut && !(cut && changes_timer(x, d, peer)))) continue;
     if (!c->set_link(op, d, peer, cut, x->for_ms, err)) {
       if (err->code == ERR_HostUnreachable && !d->responds && !peer->responds) continue;
-      return false;
+      if (changed.n) daemon_list_add(a, &x->changed, d);
+      return fault_fail_partly(a, &x->changed, err);
     }
     daemon_list_add(a, &changed, peer);
     // Only the links within a replica set can cause an election.
@@ -143,9 +145,14 @@ static bool change_partition(struct operation *op, struct change *x, const bson_
   struct daemon_list near, far;
   if (client_cut_application(from)) return change_clients(op, x, request, cut, reply, err);
   if (!what || !from)
-    return error_set(err, ERR_BadValue, "Two targets are required, as in 'shardlet %s mongos --from cfg'.",
-                     cut ? "cut" : "join");
-  if (!target_select(r, what, &near, err) || !target_select(r, from, &far, err)) return false;
+    return error_set(err, ERR_BadValue, "Two targets are required, as in 'shardlet %s %s'.", cut ? "cut" : "join",
+                     roster_set(r, ROUTER_SET).n ? "mongos --from cfg" : "TARGET --from TARGET");
+  if (!target_select(r, what, &near, err)) return false;
+  if (!target_select(r, from, &far, err)) {
+    if (target_set_of_role(op->arena, from)) return false;
+    return error_set(err, err->code, "%s For an application, specify app:%s, or clients for all applications.",
+                     arena_strdup(op->arena, err->message), from);
+  }
   if (near.n == 1 && far.n == 1 && near.items[0] == far.items[0])
     return error_set(err, ERR_BadValue, "Both targets are %s. Specify two different daemons.", near.items[0]->name);
   // This is the result if nothing changes, unless a link is skipped with another error.
@@ -187,7 +194,7 @@ bool request_cut(struct operation *op, const struct controller *c, const bson_t 
     if (isolate(op, &x, d, true, err))
       daemon_list_add(a, &x.changed, d);
     else if (err->code != ERR_HostUnreachable)
-      return false;
+      return fault_fail_partly(a, &x.changed, err);
   }
   return x.changed.n &&
          finish(op, &x, request,

@@ -82,18 +82,21 @@ static const char *former_primary(const struct roster *r, const char *set) {
   return best ? best->name : NULL;
 }
 
-static void settle(struct operation *op, const struct controller *c, const struct roster_daemon *d, int64_t since_us,
-                   struct election *outcome) {
+static void settle(struct operation *op, const struct controller *c, const struct roster_daemon *d,
+                   struct disturbance change, struct election *outcome) {
   const struct roster *r = c->roster;
   struct error ignored;
-  int64_t after_ms;
   if (!outcome) return;
   const char *former = former_primary(r, d->set);
-  do {
+  int64_t until_us = change.since_us + 1000 * election_limit_ms(failover_time_ms);
+  discover_again(op, r, d->set);
+  if (election_outlasts_fault(op, r, d->set, change, outcome)) return;
+  while (!election_primary(r, d->set) && election_is_possible(r, d->set) && clock_mono_us() < until_us &&
+         op_sleep(op, POLL_MS, &ignored)) {
+    if (election_wait_expired(change, outcome)) return;
     discover_again(op, r, d->set);
-    after_ms = (clock_mono_us() - since_us) / 1000;
-  } while (!election_primary(r, d->set) && election_is_possible(r, d->set) &&
-           after_ms < election_limit_ms(failover_time_ms) && op_sleep(op, POLL_MS, &ignored));
+  }
+  int64_t after_ms = (clock_mono_us() - change.since_us) / 1000;
   if (op_check(op, &ignored)) *outcome = election_describe(r, d->set, former, after_ms);
 }
 

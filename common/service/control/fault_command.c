@@ -22,6 +22,10 @@ bson_t *fault_command_arguments(const struct request *r) {
 
 // The launcher keeps the cuts of its cluster, so it must be the controller.
 static bool forward_to_launcher(struct request *r, bson_t *reply, struct error *err) {
+  if (!faults_are_allowed())
+    return error_set(err, ERR_IllegalOperation,
+                     "Faults are turned off for clients, because the cluster was started with enableTestCommands=0. "
+                     "The shardlet command still injects them if you omit --uri.");
   bson_t *request = fault_command_arguments(r);
   BSON_APPEND_UTF8(request, "do", r->coll);
   if (r->conn) BSON_APPEND_INT64(request, FORWARDER_FIELD, getpid());

@@ -12,8 +12,7 @@ static const char *effect_text(struct arena *a, const struct roster_daemon *d, b
     return arena_printf(a, "%s delays its replies by %lld to %lld ms", d->name, BSON_MAX(ms - jitter_ms, 0),
                         ms + jitter_ms);
   if (!lags) return arena_printf(a, "%s delays its replies by %lld ms", d->name, ms);
-  if (!daemon_is(d, "secondary"))
-    return arena_printf(a, "%s will lag by %lld ms if it becomes a secondary", d->name, ms);
+  if (!daemon_is(d, "secondary")) return arena_printf(a, "%s has a lag of %lld ms", d->name, ms);
   return arena_printf(a, "%s lags behind the primary by %lld ms", d->name, ms);
 }
 
@@ -39,8 +38,10 @@ static bool slow_down(struct operation *op, const struct controller *c, bool lag
   if (!broadcast_fault(op, &asked, command, !ms, &result, err)) return false;
   struct daemon_list done = result.done;
   for (size_t i = 0; i < done.n; i++) {
+    bool dormant = lags && ms && !daemon_is(done.items[i], "secondary");
     const char *line =
-        arena_printf(a, "%s%s", effect_text(a, done.items[i], lags, ms, jitter_ms), fault_time_phrase(a, for_ms));
+        arena_printf(a, "%s%s%s", effect_text(a, done.items[i], lags, ms, jitter_ms), fault_time_phrase(a, for_ms),
+                     dormant ? ". That takes effect if it becomes a secondary" : "");
     controller_announce(c, lags ? "lag" : "delay", done.items[i], line);
     buf_printf(&lines, "%s%s", i ? "\n" : "", line);
   }

@@ -31,7 +31,7 @@ bool step_down_primary(struct operation *op, const struct controller *c, const s
                      "%s is still the primary, because no electable secondary has caught up.", primary->name);
   }
   controller_announce(c, "stepped down", primary, arena_printf(op->arena, "%s stepped down", primary->name));
-  c->settle(op, c, primary, begun_us, outcome);
+  c->settle(op, c, primary, (struct disturbance){.since_us = begun_us}, outcome);
   // The member must be electable for the user's next fault.
   (void)daemon_call(op, primary, unfreeze, CALL_MS, NULL, &ignored);
   return true;

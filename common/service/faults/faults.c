@@ -5,12 +5,14 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/base/options.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/cluster_id.h"
 #include "common/net/server/daemon_stream.h"
 #include "common/service/faults/client_cut_state.h"
 #include "common/service/faults/cut_state.h"
 #include "common/service/faults/daemon_names.h"
+#include "common/service/faults/election_times.h"
 #include "common/service/faults/fault_timers.h"
 #include "common/service/faults/holds.h"
 #include "common/service/faults/write_stall.h"
@@ -20,13 +22,26 @@ enum { STALL_MAX_MS = 5000 };
 
 static int64_t delay_ms, jitter_ms, lag_ms;
 static struct event delay_changed;
+static bool has_explicit_setting;
+
+void faults_read_options(const struct options *o) {
+  static const char prefix[] = "enableTestCommands=";
+  size_t n;
+  const char *const *given = options_list(o, "setParameter", &n);
+  for (size_t i = 0; i < n; i++) has_explicit_setting |= !strncmp(given[i], prefix, strlen(prefix));
+}
 
 bool faults_are_allowed(void) {
-  return test_commands_enabled() || getenv("SHARDLET_CONTROL");
+  return test_commands_enabled() || (getenv("SHARDLET_CONTROL") && !has_explicit_setting);
+}
+
+// The launcher's commands and --chaos use the internal commands, whose names begin with an underscore.
+static bool is_from_own_launcher(const struct request *r) {
+  return getenv("SHARDLET_CONTROL") && *r->name == '_' && client_is_daemon(r);
 }
 
 bool faults_check_allowed(const struct request *r, struct error *err) {
-  return faults_are_allowed() ||
+  return faults_are_allowed() || is_from_own_launcher(r) ||
          error_set(err, ERR_CommandNotFound, "no such command: '%s'. Faults are turned off. " FAULTS_ADVICE, r->name);
 }
 
@@ -192,6 +207,7 @@ static bool state_command(struct request *r, bson_t *reply, struct error *err) {
   cut_append_state(r->op, reply);
   client_cut_append_state(r->op->arena, reply);
   write_blocks_append_state(reply);
+  election_times_append(reply);
   fault_timers_append(r->op->arena, NULL, NULL, reply);
   cluster_id_append(reply);
   BCON_APPEND(reply, "pid", BCON_INT64(getpid()), "hostname", BCON_UTF8(own_hostname(r->op->arena)));

@@ -17,6 +17,8 @@
 //   jitterMs         the largest deviation from delayMs
 //   clientCuts       [{app, close}], without `app` for the cut of all clients
 //   timers           see fault_timers.h
+//
+// A member also reports the fields of election_times.h.
 #ifndef SHARDLET_SERVICE_FAULTS_H
 #define SHARDLET_SERVICE_FAULTS_H
 
@@ -30,9 +32,12 @@ extern const struct command fault_commands[];
   "Start every daemon with --setParameter enableTestCommands=1, as the compose file does unless FAULTS is 0. "         \
   "The Helm chart needs faults=true."
 
-// Returns true if enableTestCommands is set or if the launcher started the process.
+struct options;
+// Records whether the options give enableTestCommands a value. Call it before the daemon listens.
+void faults_read_options(const struct options *o);
+// Returns true if clients may inject faults. If enableTestCommands has no explicit value, they may under a launcher.
 bool faults_are_allowed(void);
-// Fails with CommandNotFound unless faults are allowed.
+// Fails with CommandNotFound unless faults are allowed. Under a launcher, the cluster's own requests always pass.
 bool faults_check_allowed(const struct request *r, struct error *err);
 // Reads a whole number of milliseconds from 0 to FAULT_MAX_MS. Fails with BadValue.
 bool faults_read_millis(const struct request *r, const char *field, int64_t *ms, struct error *err);

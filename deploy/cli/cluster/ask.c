@@ -27,7 +27,9 @@ enum { DOWN_MS = 120000, POLL_MS = 20, MAX_RUNNING = 256 };
 
 static bool has_port(struct arena *a, const char *folder, long port) {
   struct cluster_shape shape;
-  return !port || (shape_read(a, folder, &shape) && shape.port == port);
+  if (!port) return true;
+  return shape_read(a, folder, &shape) && port >= shape.port &&
+         port < shape.port + (shape.plain_set ? shape.members : 1);
 }
 
 // A launcher works in its data directory, so /proc shows where the clusters run.
@@ -170,10 +172,9 @@ int launcher_request_print(const struct command_line *line, const bson_t *reques
 
 // --- the commands ---
 
-static void print_cuts(const bson_t *member) {
-  bson_t names;
+static void print_cuts(struct arena *a, const bson_t *member) {
   bson_iter_t it;
-  if (!doc_doc(member, "cutFrom", &names) || !bson_iter_init(&it, &names)) return;
+  if (!bson_iter_init(&it, untimed_cuts(a, member))) return;
   for (const char *before = "  cut from "; bson_iter_next(&it); before = ", ")
     (void)printf("%s%s", before, bson_iter_utf8(&it, NULL));
 }
@@ -191,7 +192,7 @@ static void print_status(struct arena *a, const bson_t *answer) {
     (void)printf("  %-8s %-11s %-17s", doc_str(&one, "name", ""), doc_str(&one, "state", ""),
                  doc_str(&one, "host", ""));
     if (doc_i64(&one, "pid", 0)) (void)printf(" pid %lld", (long long)doc_i64(&one, "pid", 0));
-    print_cuts(&one);
+    print_cuts(a, &one);
     print_faults(a, &one);
     (void)puts(doc_bool(&one, "failed", false) ? " died unexpectedly" : "");
   }

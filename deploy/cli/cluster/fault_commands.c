@@ -72,7 +72,7 @@ int command_slow_down(const char *name, struct command_line *line) {
   struct error err;
   int64_t ms = 0;
   if (line->n_words < 2) {
-    (void)error_set(&err, ERR_BadValue, "shardlet %s needs a target and a duration, as in 'shardlet %s sh1 200ms'.",
+    (void)error_set(&err, ERR_BadValue, "shardlet %s needs a target and a duration, as in 'shardlet %s TARGET 200ms'.",
                     name, name);
     return print_error(&err);
   }
@@ -101,7 +101,9 @@ int command_hold(const char *name, struct command_line *line) {
     BSON_APPEND_UTF8(request, "step", step->name);
   }
   int code = send_and_print(line, request);
-  if (!line->n_words && !wait && !options_has(line->options, "json")) print_steps();
+  // The list is also useful without a cluster, but not after a cluster has rejected the command.
+  bool rejected = code && (locate_bypasses_launcher(line) || running_cluster(line->arena, line->options, &err));
+  if (!rejected && !line->n_words && !wait && !options_has(line->options, "json")) print_steps();
   return code;
 }
 

@@ -56,13 +56,11 @@ static bool cut_is_timed(const struct roster_daemon *d, const struct roster_daem
   return fault_timer_remaining((struct fault_key){"cut", peer ? peer->name : NULL, d->source}) != 0;
 }
 
-static void settle(struct operation *op, const struct controller *c, const struct roster_daemon *d, int64_t since_us,
-                   struct election *outcome) {
+static void settle(struct operation *op, const struct controller *c, const struct roster_daemon *d,
+                   struct disturbance change, struct election *outcome) {
   struct set *set = ((struct member *)d->source)->set;
-  set_unsettle(set->fleet, set, since_us);
-  if (!outcome) return;
-  set_settled(op, set);
-  *outcome = set->outcome;
+  set_unsettle(set->fleet, set, change.since_us);
+  if (outcome) *outcome = set_await_outcome(op, set, change);
 }
 
 static void announce(const struct controller *c, const char *event, const struct roster_daemon *d, const char *text) {

@@ -195,11 +195,10 @@ bool set_await_members(struct operation *op, struct set *set, struct error *err)
   return true;
 }
 
-static void say_outcome(const struct roster *r, struct set *set, const struct member *before) {
+static void say_outcome(const struct roster *r, struct set *set, const struct member *before, int64_t lost_us) {
   struct fleet *f = set->fleet;
   const struct member *first = fleet_next(f, NULL, set);
-  struct election e =
-      election_describe(r, set->name, before ? before->name : NULL, (clock_mono_us() - set->since_us) / 1000);
+  struct election e = election_describe(r, set->name, before ? before->name : NULL, (clock_mono_us() - lost_us) / 1000);
   bool elects = health_judge(r, set->name).voters > 1;
   if (!e.primary && !elects && !first->pid)
     e.text = arena_printf(r->arena, "%s. Restart it with '%s'", e.text, f->settings.revive_hint);
@@ -216,6 +215,7 @@ static void settle(struct operation *op, void *arg) {
   const struct member *before = set->leader;
   const struct roster *r;
   struct error ignored;
+  int64_t lost_us = set->since_us; // A further fault or repair during an election does not restart its time.
   bool pending;
   do {
     int64_t since_us = set->since_us; // another fault during the look makes the roster obsolete
@@ -223,8 +223,9 @@ static void settle(struct operation *op, void *arg) {
     r = fleet_look(op, f, set);
     bool in_time = (clock_mono_us() - since_us) / 1000 < election_limit_ms(f->settings.failover_ms);
     pending = since_us != set->since_us || (in_time && awaits_primary(r, set));
+    if (since_us != set->since_us && primary_in(r, set)) lost_us = set->since_us;
   } while (pending && op_sleep(op, LOOK_AGAIN_MS, &ignored));
-  if (!f->stopping) say_outcome(r, set, before);
+  if (!f->stopping) say_outcome(r, set, before, lost_us);
   set->settling = false;
   event_signal(&set->settled);
 }
@@ -239,4 +240,17 @@ void set_unsettle(struct fleet *f, struct set *set, int64_t since_us) {
 void set_settled(struct operation *op, struct set *set) {
   struct error ignored;
   while (set->settling && event_wait(op, &set->settled, &ignored)) continue;
+}
+
+struct election set_await_outcome(struct operation *op, struct set *set, struct disturbance change) {
+  struct election early = {0};
+  struct error ignored;
+  bool timed_out;
+  if (change.for_ms && election_outlasts_fault(op, fleet_look(op, set->fleet, set), set->name, change, &early))
+    return early;
+  while (set->settling) {
+    if (election_wait_expired(change, &early)) return early;
+    if (!event_wait_for(op, &set->settled, LOOK_AGAIN_MS, &timed_out, &ignored) && !timed_out) return early;
+  }
+  return set->outcome;
 }

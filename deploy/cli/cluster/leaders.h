@@ -31,5 +31,8 @@ bool set_await_members(struct operation *op, struct set *set, struct error *err)
 // primary and reports it as an event (events.h). set_settled() waits for that operation.
 void set_unsettle(struct fleet *f, struct set *set, int64_t since_us);
 void set_settled(struct operation *op, struct set *set);
+// Works like set_settled(), and returns the outcome. It does not wait beyond the end of a timed fault, and it does not
+// wait at all if an election would outlast that fault.
+struct election set_await_outcome(struct operation *op, struct set *set, struct disturbance change);
 
 #endif

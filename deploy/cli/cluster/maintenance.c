@@ -205,6 +205,7 @@ bool maintenance_restart(struct operation *op, struct fleet *f, const bson_t *re
   if (what && !primary && !check_set_now(op, order.members[0]->set, &cause))
     text = arena_printf(a, "%s; %s", text, cause.message);
   BSON_APPEND_INT64(reply, "afterMs", ms);
-  targets_append_outcome(a, &order, text, NULL, reply);
+  targets_append(&order, reply);
+  BSON_APPEND_UTF8(reply, "text", text);
   return true;
 }

@@ -104,6 +104,7 @@ struct action {
   struct targets asked, done;
   struct member *forwarder; // NULL unless one of `asked` has forwarded the request and is not paused
   bson_t *reply;
+  struct disturbance fault; // zeroed for a repair
 };
 
 static bool contains(const struct targets *t, const struct member *m) {
@@ -123,8 +124,10 @@ static bool check_any_done(struct arena *a, const struct action *x, const char *
 // Waits for the elections if the request asks for that, and appends the reply.
 static bool finish(struct operation *op, const struct action *x, const char *text) {
   bool waits = x->done.n && doc_bool(x->request, "wait", false) && !doc_has(x->reply, OWN_SIGNAL_FIELD);
-  for (size_t i = 0; waits && i < x->done.n; i++) set_settled(op, x->done.members[i]->set);
-  targets_append_outcome(op->arena, &x->done, text, waits ? x->done.members[x->done.n - 1]->set : NULL, x->reply);
+  struct election outcome = {0};
+  for (size_t i = 0; waits && i < x->done.n; i++) outcome = set_await_outcome(op, x->done.members[i]->set, x->fault);
+  targets_append(&x->done, x->reply);
+  election_append(op->arena, &outcome, text, x->reply);
   return true;
 }
 
@@ -145,6 +148,7 @@ static bool run_halt(struct operation *op, struct action *x, const char *fault, 
   bool kills = signal == SIGKILL;
   if (!x->what) return target_fail_missing(fleet_roster(a, x->fleet, NULL), fault, err);
   if (!for_ms && !check_repairable(x, err)) return false;
+  x->fault = (struct disturbance){clock_mono_us(), for_ms, kills};
   for (size_t i = 0; i < x->asked.n; i++) {
     struct member *m = x->asked.members[i];
     struct fault_key key = {fault, .owner = m};
@@ -237,7 +241,8 @@ static bool run_restart(struct operation *op, struct action *x, struct error *er
   *d = (struct detached_restart){x->forwarder, bson_copy(x->request)};
   (void)operation_start(op->loop, "restart", restart_detached, d);
   const char *text = arena_printf(op->arena, "The restart of %s has begun.", targets_text(op->arena, &x->asked));
-  targets_append_outcome(op->arena, &x->asked, text, NULL, x->reply);
+  targets_append(&x->asked, x->reply);
+  BSON_APPEND_UTF8(x->reply, "text", text);
   return true;
 }
 

@@ -26,9 +26,3 @@ void targets_append(const struct targets *t, bson_t *reply) {
   for (size_t i = 0; i < t->n; i++) bson_array_add_str(&names, t->members[i]->name);
   bson_array_end(reply, &names);
 }
-
-void targets_append_outcome(struct arena *a, const struct targets *t, const char *text, const struct set *settled,
-                            bson_t *reply) {
-  targets_append(t, reply);
-  election_append(a, settled ? &settled->outcome : &(struct election){0}, text, reply);
-}

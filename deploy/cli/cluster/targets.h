@@ -15,8 +15,5 @@ bool targets_find(struct operation *op, struct fleet *f, const char *what, struc
 const char *targets_text(struct arena *a, const struct targets *t);
 // Appends the array `names`.
 void targets_append(const struct targets *t, bson_t *reply);
-// Appends `names` and `text`. If `settled` is not NULL, adds the result of that set's last election.
-void targets_append_outcome(struct arena *a, const struct targets *t, const char *text, const struct set *settled,
-                            bson_t *reply);
 
 #endif

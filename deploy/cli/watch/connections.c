@@ -34,7 +34,10 @@ bool explain_login_error(const struct uri *uri, const char *host, struct error *
   else if (uri->user)
     (void)error_set(err, err->code, "The user %s needs the role clusterMonitor.", uri->user);
   else
-    (void)error_set(err, err->code, "%s requires a login. Use --uri mongodb://USER:PASSWORD@%s/.", host, host);
+    (void)error_set(err, err->code,
+                    "%s requires a login. Use --uri mongodb://USER:PASSWORD@%s/. For a launcher's cluster, you can "
+                    "omit --uri and set MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD.",
+                    host, host);
   return true;
 }
 

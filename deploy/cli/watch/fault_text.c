@@ -50,12 +50,31 @@ const char *timer_text(struct arena *a, const bson_t *timer) {
                       doc_str(timer, "from", ""), duration_text(a, doc_i64(timer, "remainingMs", 0)));
 }
 
+const bson_t *untimed_cuts(struct arena *a, const bson_t *row) {
+  struct bson_array names = {.bson = arena_bson(a)};
+  const char *peer;
+  bson_t timer;
+  for (struct array_reader r = array_at(row, "cutFrom"); array_next_str(&r, &peer);)
+    if (!array_find_doc(row, "timers", "from", peer, &timer)) bson_array_add_str(&names, peer);
+  return names.bson;
+}
+
+static bool ends_client_cut(struct arena *a, const bson_t *row, const bson_t *timer) {
+  bson_t cut;
+  for (struct array_reader r = array_at(row, "clientCuts"); array_next_doc(&r, &cut);)
+    if (!strcmp(client_cut_peer(a, &cut), doc_str(timer, "from", ""))) return true;
+  return false;
+}
+
 void fault_remarks_add(struct arena *a, const bson_t *row, const char *separator, struct buf *to) {
   static const char *const durations[][2] = {{"delayMs", "delay"}, {"jitterMs", "jitter"}, {"lagMs", "lag"}};
-  bson_t one;
-  for (struct array_reader r = array_at(row, "clientCuts"); array_next_doc(&r, &one);)
+  bson_t one, timer;
+  for (struct array_reader r = array_at(row, "clientCuts"); array_next_doc(&r, &one);) {
     buf_printf(to, "%scut from %s (%s)", separator, client_cut_peer(a, &one),
                doc_bool(&one, "close", false) ? "closed" : "silent");
+    if (array_find_doc(row, "timers", "from", client_cut_peer(a, &one), &timer))
+      buf_printf(to, " ends in %s", duration_text(a, doc_i64(&timer, "remainingMs", 0)));
+  }
   for (size_t i = 0; i < sizeof durations / sizeof *durations; i++)
     if (doc_has(row, durations[i][0]))
       buf_printf(to, "%s%s %lld ms", separator, durations[i][1], (long long)doc_i64(row, durations[i][0], 0));
@@ -63,5 +82,5 @@ void fault_remarks_add(struct arena *a, const bson_t *row, const char *separator
   if (doc_has(row, "fsyncLocked")) buf_printf(to, "%slocked by fsyncLock", separator);
   if (doc_doc(row, "failCommand", &one)) buf_printf(to, "%sfailCommand for %s", separator, fail_command_text(a, &one));
   for (struct array_reader r = array_at(row, "timers"); array_next_doc(&r, &one);)
-    buf_printf(to, "%s%s", separator, timer_text(a, &one));
+    if (!ends_client_cut(a, row, &one)) buf_printf(to, "%s%s", separator, timer_text(a, &one));
 }

@@ -18,5 +18,7 @@ void timers_append_remaining(struct arena *a, const bson_t *timers, bson_t *row)
 const char *timer_text(struct arena *a, const bson_t *timer);
 // Appends the faults in a row of `status --json`, except cutFrom. `separator` precedes each of them.
 void fault_remarks_add(struct arena *a, const bson_t *row, const char *separator, struct buf *to);
+// Returns the names in the `cutFrom` of a status row that have no timer. fault_remarks_add() describes the others.
+const bson_t *untimed_cuts(struct arena *a, const bson_t *row);
 
 #endif

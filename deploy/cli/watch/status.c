@@ -131,8 +131,8 @@ static const bson_t *describe(struct arena *a, const struct status *s) {
 
 static void print_row(struct arena *a, const bson_t *row, int name_width, int set_width) {
   __attribute__((cleanup(buf_cleanup))) struct buf faults = {0};
-  bson_t peers;
-  if (doc_doc(row, "cutFrom", &peers)) buf_printf(&faults, "; cut from %s", list_text(a, &peers));
+  const bson_t *peers = untimed_cuts(a, row);
+  if (!bson_empty(peers)) buf_printf(&faults, "; cut from %s", list_text(a, peers));
   fault_remarks_add(a, row, "; ", &faults);
   if (doc_has(row, "lagSeconds")) buf_printf(&faults, "; %lld s behind", (long long)doc_i64(row, "lagSeconds", 0));
   if (doc_has(row, "seenOnlyByPeers")) buf_printf(&faults, "; only other members reach it");
