@@ -70,6 +70,35 @@ static bool refuse_existing(struct commit *c, const struct create *x, const stru
                    doc_text(c->arena, x->coll.key), doc_text(c->arena, have->key));
 }
 
+static bool is_key_prefix(const struct shard_key *key, const bson_t *bound) {
+  bson_iter_t it;
+  size_t n = 0;
+  for (bson_iter_init(&it, bound); bson_iter_next(&it); n++) {
+    if (n == key->n || strcmp(bson_iter_key(&it), key->paths[n]) != 0) return false;
+  }
+  return true;
+}
+
+// Completes the bounds of the zones that were defined with a prefix of the shard key. updateZoneKeyRange completes its
+// arguments from now on, so it could not find these ranges otherwise.
+static bool complete_zones(struct commit *c, const struct create *x, struct error *err) {
+  struct shard_key key;
+  struct tag_type *zones;
+  size_t n;
+  if (!shard_key_parse(c->arena, x->coll.key, &key, err) || !catalog_read_tags(c->cs, c->arena, x->ns, &zones, &n, err))
+    return false;
+  for (size_t i = 0; i < n; i++) {
+    struct tag_type *z = &zones[i];
+    bool is_complete = shard_key_is_bound(&key, z->min) && shard_key_is_bound(&key, z->max);
+    if (is_complete || !is_key_prefix(&key, z->min) || !is_key_prefix(&key, z->max)) continue;
+    z->min = shard_key_extend(&key, c->arena, z->min, false);
+    z->max = shard_key_extend(&key, c->arena, z->max, false);
+    bool is_empty = chunk_bound_compare(z->min, z->max) == 0; // such as {a: 1} to {a: 1, b: MinKey}
+    if (is_empty ? !delete_tag(c, z, err) : !commit_put(c, "config.tags", tag_type_doc(c->arena, z), err)) return false;
+  }
+  return true;
+}
+
 static bool commit_create(struct commit *c, void *args, struct error *err) {
   struct create *x = args;
   struct collection_type have;
@@ -85,7 +114,7 @@ static bool commit_create(struct commit *c, void *args, struct error *err) {
     if (!same_uuid || !have.unsplittable || x->coll.unsplittable) return refuse_existing(c, x, &have, err);
     if (!delete_some_chunks(c, have.uuid, CHUNKS_PER_ENTRY, NULL, err)) return false;
   }
-  if (!check_database(c, x, err)) return false;
+  if (!check_database(c, x, err) || (!x->coll.unsplittable && !complete_zones(c, x, err))) return false;
   bson_oid_init(&x->coll.epoch, NULL);
   x->coll.timestamp = c->now;
   x->coll.lastmod_ms = clock_wall_ms();
