@@ -11,6 +11,9 @@
 enum { ID_OPTIONS = 21951, ID_PROFILER_SETTINGS = 48742, ID_STATE_TRANSITION = 21358, ID_STATE_AT_ROTATION = 20722 };
 enum { DEFAULT_THRESHOLD_MS = 100 };
 
+// Stands for the filter of the server's options in hidden_bias.filtered. No database can have this name.
+static const char ALL_DATABASES[] = ".";
+
 // The maps point to these values.
 static const enum filter_effect effects[] = {FILTER_UNSTATED, FILTER_NONE, FILTER_NEUTRAL, FILTER_SELECTIVE};
 
@@ -54,6 +57,8 @@ enum filter_effect log_settings_filter(const struct log_settings *s, const char 
   const enum filter_effect *effect = s->filters ? map_get(s->filters, ns, len) : NULL;
   if (effect) return *effect;
   if (may_be_hidden && map_get(s->hidden->filtered, ns, len)) return FILTER_SELECTIVE;
+  if (may_be_hidden && s->default_filter == FILTER_UNSTATED && map_gets(s->hidden->filtered, ALL_DATABASES))
+    return FILTER_SELECTIVE;
   return s->default_filter == FILTER_NONE && !s->has_start ? FILTER_UNSTATED : s->default_filter;
 }
 
@@ -63,10 +68,10 @@ static int64_t threshold_at(const bson_t *doc, const char *name) {
   return BSON_MAX(doc_i64(doc, name, DEFAULT_THRESHOLD_MS), 0);
 }
 
-static void record_hidden_bias(struct hidden_bias *hidden, const char *db, const bson_t *settings) {
-  int64_t threshold = threshold_at(settings, "slowms");
+static void record_hidden_bias(struct hidden_bias *hidden, const char *db, int64_t threshold,
+                               enum filter_effect filter) {
   if (threshold < FAST_MS) hidden->threshold_ms = BSON_MAX(hidden->threshold_ms, threshold);
-  if (effect_of_settings(settings) == FILTER_SELECTIVE) (void)map_puts(hidden->filtered, db, hidden);
+  if (filter == FILTER_SELECTIVE) (void)map_puts(hidden->filtered, db, hidden);
 }
 
 // slowms applies to the whole server, but a filter applies to one database. The profiling level does not affect the log.
@@ -74,8 +79,9 @@ static bool apply_change(struct log_settings *s, const bson_t *attr) {
   const char *db = doc_str(attr, "db", "");
   bson_t from, to;
   if (!doc_doc(attr, "to", &to)) return false;
-  if (doc_doc(attr, "from", &from)) record_hidden_bias(s->hidden, db, &from);
-  record_hidden_bias(s->hidden, db, &to);
+  if (doc_doc(attr, "from", &from))
+    record_hidden_bias(s->hidden, db, threshold_at(&from, "slowms"), effect_of_settings(&from));
+  record_hidden_bias(s->hidden, db, threshold_at(&to, "slowms"), effect_of_settings(&to));
   if (!s->filters) s->filters = map_in_arena(s->arena);
   (void)map_puts(s->filters, db, (void *)&effects[effect_of_settings(&to)]);
   s->threshold_ms = threshold_at(&to, "slowms");
@@ -92,6 +98,7 @@ static void apply_options(struct log_settings *s, const bson_t *attr, const char
   int64_t threshold = threshold_at(profiling, "slowOpThresholdMs");
   s->is_shard = !strcmp(doc_str(part_at(a, attr, "options.sharding"), "clusterRole", ""), "shardsvr");
   s->default_filter = effect_of_option(doc_str(profiling, "filter", NULL));
+  record_hidden_bias(s->hidden, ALL_DATABASES, threshold, s->default_filter);
   s->threshold_ms = is_rotation && !threshold ? UNKNOWN_THRESHOLD : threshold;
   s->has_start = !is_rotation;
   s->has_change = false;
