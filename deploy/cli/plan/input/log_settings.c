@@ -70,7 +70,9 @@ static int64_t threshold_at(const bson_t *doc, const char *name) {
 
 static void record_hidden_bias(struct hidden_bias *hidden, const char *db, int64_t threshold,
                                enum filter_effect filter) {
-  if (threshold < FAST_MS) hidden->threshold_ms = BSON_MAX(hidden->threshold_ms, threshold);
+  // Operations below the assumed threshold count as a fair sample, so only the lowest one is safe to assume.
+  if (threshold && threshold < (hidden->threshold_ms ? hidden->threshold_ms : FAST_MS))
+    hidden->threshold_ms = threshold;
   if (filter == FILTER_SELECTIVE) (void)map_puts(hidden->filtered, db, hidden);
 }
 

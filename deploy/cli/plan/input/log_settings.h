@@ -10,7 +10,7 @@ enum { UNKNOWN_THRESHOLD = -1 };
 // The settings of any log in the input whose bias the durations do not reveal. A rotated file does not repeat the
 // settings that were changed at run time, so it is assumed to have these until it states others.
 struct hidden_bias {
-  int64_t threshold_ms; // the highest slowms that is too low to be inferred, or 0
+  int64_t threshold_ms; // the lowest slowms that is too low to be inferred, or 0
   struct map *filtered; // the databases that had a selective filter
 };
 
