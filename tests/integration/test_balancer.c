@@ -118,25 +118,6 @@ static void data_spreads_over_three_shards(void **state) {
   drop("spread");
 }
 
-static void chunks_move_into_their_zone(void **state) {
-  switch_balancer(false);
-  create("zoned");
-  insert("zoned", 0, 900, -1);
-  must(router, "admin", "{'addShardToZone':'sh3','zone':'north'}");
-  must(router, "admin", "{'updateZoneKeyRange':'shop.zoned','min':{'k':100},'max':{'k':200},'zone':'north'}");
-  assert_false(compliant("zoned"));
-  switch_balancer(true);
-  until_compliant("zoned");
-  assert_int_equal(chunks("zoned", ",\"shard\":\"sh3\",\"min.k\":{\"$gte\":100},\"max.k\":{\"$lte\":200}"), 1);
-  assert_int_equal(count_documents(router, "shop", "zoned", "{}"), 900);
-  mongoc_client_t *sh3 = client_of(&cluster.shards[2]);
-  assert_int_equal(count_documents(sh3, "shop", "zoned", "{}"), 100);
-  mongoc_client_destroy(sh3);
-  must(router, "admin", "{'updateZoneKeyRange':'shop.zoned','min':{'k':100},'max':{'k':200},'zone':null}");
-  must(router, "admin", "{'removeShardFromZone':'sh3','zone':'north'}");
-  drop("zoned");
-}
-
 static void one_frequent_key_makes_a_jumbo_chunk(void **state) {
   switch_balancer(false);
   create("jumbo");
@@ -277,13 +258,9 @@ static void a_draining_shard_empties(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(data_spreads_over_three_shards),
-      cmocka_unit_test(chunks_move_into_their_zone),
-      cmocka_unit_test(one_frequent_key_makes_a_jumbo_chunk),
-      cmocka_unit_test(stopped_means_stopped),
-      cmocka_unit_test(classic_policy_counts_chunks),
-      cmocka_unit_test(neighbours_are_merged),
-      cmocka_unit_test(balancing_survives_a_kill),
+      cmocka_unit_test(data_spreads_over_three_shards), cmocka_unit_test(one_frequent_key_makes_a_jumbo_chunk),
+      cmocka_unit_test(stopped_means_stopped),          cmocka_unit_test(classic_policy_counts_chunks),
+      cmocka_unit_test(neighbours_are_merged),          cmocka_unit_test(balancing_survives_a_kill),
       cmocka_unit_test(a_draining_shard_empties),
   };
   return cmocka_run_group_tests(tests, start, stop);

@@ -89,17 +89,7 @@ test('an untidy log gives the same result as a clean one', async () => {
   const sortFields = (_, value) => (value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value);
   const variants = {
     'sorted fields': each(line => JSON.stringify(JSON.parse(line.replace(/":(\d{16,})/g, '":{"$$numberLong":"$1"}'), sortFields))),
-    'cut last line': log + log.slice(0, 700),
-    'cut lines inside': each(line => `${line.slice(0, 150)}\n${line}`),
     'cut lines without a line end': each((line, i) => line.slice(0, 1 + 7 * i % (line.length - 1)) + line),
-    'other programs': each(line => `Starting {the "server\n{"level":"info"}\n{"open": [\n${line}`),
-    docker: each(line => `mongo-1  | 2026-01-01T00:00:00.000000000Z ${line}`),
-    'docker files': each(line => JSON.stringify({ log: `${line}\n`, stream: 'stdout' })),
-    journald: each(line => `Jan 01 00:00:00 db1 mongod[812]: ${line}`),
-    windows: `\ufeff${log.replaceAll('\n', '\r\n')}`,
-    'UTF-16': Buffer.from(`\ufeff${log}`, 'utf16le'),
-    'big-endian UTF-16': Buffer.from(log, 'utf16le').swap16(),
-    'two gzip members': Buffer.concat([zlib.gzipSync(log.slice(0, 999)), zlib.gzipSync(log.slice(999))]),
     'too deep': `${findLine('shop.orders', { a: 1 }).replace('"a":1', `"a":${'['.repeat(5000)}${']'.repeat(5000)}`)}${log}`,
   };
   const expected = (await withDump('--queries', fixture('mongod.log.gz'))).collections;

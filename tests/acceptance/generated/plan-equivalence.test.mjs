@@ -1,0 +1,90 @@
+// `shardlet plan` gives the same result for any input as for a plain log of only the operations that should count.
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { BSON, ObjectId } from 'mongodb';
+import { generate, logLine, toBson, writeCollection } from '../../support/datasets.mjs';
+import { seed } from '../../support/environment.mjs';
+import { work, write } from '../../support/program.mjs';
+import { collection, plan } from '../plan/plan.mjs';
+import { ENCODINGS, FAIR_OPTIONS, LAYOUTS, LoggingServer, NS, PACKINGS, drawOperations, operationLines, optionsLine, stateLine, store } from './plan-logs.mjs';
+import { generatedTest } from './rounds.mjs';
+
+const SEED = seed();
+writeCollection(path.join(work, 'dump'), 'app', 'orders', generate(i => ({ customer: i * 77 % 200, phone: i * 53 % 200 }), 200));
+const planOf = async words => collection(await plan('--dump=dump', '--growth=500000', ...words), NS);
+
+/** Omits the description of the ignored input, and the list of shapes, whose ties are in the order of the input. */
+const judgement = ({ verdict, bias, advice, recommendedKey, mix, candidates }) =>
+  ({ verdict, bias, advice, recommendedKey, mix, candidates: candidates.map(({ key, layouts, broadcastShare }) => ({ key, layouts, broadcastShare })) });
+
+async function assertEquivalent(r, actual, operations) {
+  const lines = [optionsLine(FAIR_OPTIONS), ...operations.map(operation => operationLines(operation)[0])];
+  assert.equal(actual.queries, operations.length);
+  assert.deepEqual(judgement(actual), judgement(await planOf(['--queries', write('plain.log', lines.join(''))])));
+  r.reach(actual.verdict);
+}
+
+function assertBiased(r, actual, biases) {
+  assert.ok(biases.includes(actual.bias), `The bias is ${actual.bias} instead of ${biases}.`);
+  assert.deepEqual([actual.verdict, actual.advice], ['not-enough-evidence', 'leave-unsharded']);
+  r.reach(actual.bias);
+}
+
+const periods = ['stated', 'inferred'].flatMap(how => ['fair', 'biased'].flatMap(kind => [`${how} ${kind} filter`, `${how} ${kind} threshold`]));
+const mustReach = ['recommended', 'slow-queries', 'filtered-queries', ...periods, ...Object.keys({ ...LAYOUTS, ...ENCODINGS, ...PACKINGS })];
+
+generatedTest('only the fair periods of a log count', { seed: SEED, rounds: 45, mustReach }, async r => {
+  const server = new LoggingServer(r);
+  server.work();
+  for (let steps = r.pick([1, 2, 6, 12, 16]); steps > 0; steps--) {
+    server[r.pick(['restart', 'change', 'change', 'rotate', 'rotate'])]();
+    server.work();
+  }
+  const actual = await planOf(store(r, path.join(work, `periods${r.number}`), server.files));
+  assert.equal(actual.queries + actual.ignoredQueries, server.fair.length + server.biased.length);
+  if (server.fair.length) await assertEquivalent(r, actual, server.fair);
+  else assertBiased(r, actual, ['slow-queries', 'filtered-queries']);
+});
+
+/** Returns the log, an excerpt or the profile in which a server with this role records the operations. */
+function record(r, role, operations) {
+  const shardVersion = { e: new ObjectId((role === 'shard' ? '1' : '0').repeat(24)) };
+  const form = r.pick(['log', 'log', 'excerpt', ...role === 'router' ? [] : ['profile']]), ms = role === 'slow' ? 150 : 0;
+  // Only a log that states the member's role can show who has served a read with another preference.
+  const modes = role === 'secondary' ? ['secondary', 'secondaryPreferred'] : ['primary'];
+  const mode = r.pick(form === 'log' ? [...modes, 'nearest', 'primaryPreferred', 'secondaryPreferred'] : modes);
+  const isShard = role === 'shard' || role === 'only shard';
+  const commands = operations.map(({ command }) => ({ ...command, $readPreference: { mode }, ...isShard && { shardVersion } }));
+  r.note({ role, form, mode, operations: operations.length });
+  if (form === 'profile') {
+    const entries = commands.map(command => ({ op: command.find ? 'query' : 'command', ns: NS, command, millis: ms }));
+    return r.pick([toBson(entries), BSON.EJSON.stringify(entries, null, 2), entries.map(entry => BSON.EJSON.stringify(entry, { relaxed: false })).join('\n')]);
+  }
+  const states = role === 'router' ? [] : ['SECONDARY', 'PRIMARY', ...role === 'secondary' ? ['SECONDARY'] : []];
+  const head = [optionsLine({ ...!ms && FAIR_OPTIONS, ...isShard && { sharding: { clusterRole: 'shardsvr' } } }), ...states.map(stateLine)];
+  return [...form === 'log' ? head : [], ...commands.map(command => logLine(NS, command, { durationMillis: ms, ...role === 'router' && { nShards: 1 } }))];
+}
+
+const SOURCES = [
+  { counted: ['primary', 'primary'] },
+  { counted: ['primary', 'secondary', 'secondary'] },
+  { counted: ['only shard'] },
+  { counted: ['router'], ignored: ['shard', 'shard'] },
+  { counted: ['router', 'router'], ignored: ['shard'] },
+  { counted: ['shard', 'shard'], bias: 'shard' },
+  { counted: ['secondary'], bias: 'secondary' },
+];
+
+generatedTest('the sources of several servers count in any order', { seed: SEED, rounds: 21, mustReach: ['recommended', 'shard', 'secondary', 'joined'] }, async r => {
+  const { counted, ignored = [], bias } = SOURCES[r.number % SOURCES.length], operations = counted.map(() => drawOperations(r, 'customer', false));
+  let files = r.shuffle([...counted.map((role, i) => record(r, role, operations[i])),
+    ...[...ignored, ...r.chance(0.5) ? ['slow'] : []].map(role => record(r, role, drawOperations(r, 'phone', false)))]);
+  const wholeLogs = files.filter(file => Array.isArray(file) && file[0].includes('initandlisten'));
+  if (wholeLogs.length > 1 && r.chance(0.6)) {
+    files = [wholeLogs.flat(), ...files.filter(file => !wholeLogs.includes(file))];
+    r.reach('joined');
+  }
+  const actual = await planOf(store(r, path.join(work, `sources${r.number}`), files));
+  if (bias) assertBiased(r, actual, [bias]);
+  else await assertEquivalent(r, actual, operations.flat());
+});
