@@ -1,4 +1,4 @@
-// Each unsupported feature of deploy/docs/compatibility.md fails with its code and an error that names it.
+// Each unsupported feature of deploy/docs/reference/differences.md fails with its code, and the error names it.
 //
 // Each row of its table "Unsupported features" has at least one case here.
 #include <setjmp.h>

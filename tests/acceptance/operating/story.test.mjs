@@ -1,4 +1,4 @@
-// Follows deploy/docs/monitoring.md and troubleshooting.md to find a slow query, a hot shard and a stuck migration.
+// Follows deploy/docs/operations.md and troubleshooting.md to find a slow query, a hot shard and a stuck migration.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MaxKey } from 'mongodb';

@@ -4,7 +4,7 @@ import { text } from '../../oracle/text.mjs';
 
 const exact = { promoteValues: false };
 
-// In these the logs differ, as deploy/docs/change-streams.md says: notes, the building of indexes, and what a shard does for a command over all.
+// In these the logs differ, as deploy/docs/reference/differences.md says: notes, the building of indexes, and what a shard does for a command over all.
 const isCompared = ({ op, o, fromMigrate }) => op !== 'n' && !o.startIndexBuild && !(op === 'c' && fromMigrate) && o.create !== 'system.views';
 const apart = e => e.o.applyOps?.[0].o.createIndexes ? e.o.applyOps.map(one => ({ ...one, ts: e.ts, t: e.t, v: e.v, wall: e.wall })) : [e];
 function comparable(entry) {

@@ -39,8 +39,8 @@ function printTable(rows, headings, cells) {
 /** Prints the tables of the samples that were recorded since the last call. */
 export function printTables() {
   const rowsWith = column => [...samples].filter(([, [ours]]) => column in ours[0]), workloads = rowsWith('elapsed'), operations = rowsWith('latency');
-  printTable(workloads, ['Workload', 'Speed ratio', 'Processor ratio', 'Elapsed (ms)', 'Daemons\' processor time (ms)', 'Client\'s processor time (ms)', 'Written (MB)'],
-    both => [format(ratio(both, 'elapsed')), format(ratio(both, 'daemons')), ...['elapsed', 'daemons', 'client', 'written'].map(column => pair(both, column))]);
+  printTable(workloads, ['Workload', 'Speed ratio', 'Processor ratio', 'Elapsed (ms)'],
+    both => [format(ratio(both, 'elapsed')), format(ratio(both, 'daemons')), pair(both, 'elapsed')]);
   printTable(rowsWith('figure'), ['Measurement', 'Ratio', 'Figure'], both => [format(ratio(both, 'figure')), pair(both, 'figure')]);
   printTable(operations, ['Operation', 'Speed ratio', 'Median (ms)', 'Slowest (ms)'], both => [format(ratio(both, 'latency')), pair(both, 'latency'), pair(both, 'slowest')]);
   const overall = (rows, column) => format(median(rows.map(([, both]) => ratio(both, column))));
