@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/query/match/bounds_checker.h"
 #include "common/store/mvcc/view_internal.h"
 
 struct view_scan {
@@ -12,6 +13,7 @@ struct view_scan {
   const struct index *index; // of the collection that is held; NULL: in order of insertion
   const struct key_range *ranges;
   size_t n_ranges;
+  const struct sieve *sieve;
   bool backward, ended, peeked;
   struct scan_row row; // of the files, when peeked: not given yet; its key is in row_key
   struct buf row_key;
@@ -49,6 +51,7 @@ struct view_scan *view_scan_open(struct arena *a, struct view *v, struct collect
   s->collection = collection_ref(c);
   s->index = spec->index;
   s->backward = spec->backward;
+  s->sieve = spec->sieve;
   copy_ranges(a, s, spec);
   s->scan = scan_open(a, c, &ordered);
   if (spec->index && view_multikey(v, c, spec->index)) s->documents = map_new();
@@ -113,6 +116,13 @@ static bool in_ranges(const struct view_scan *s, struct key *key, int64_t *rid) 
   else
     *rid = 0;
   return false;
+}
+
+// Returns whether a key lies outside the bounds of one of its fields. The query's filter does not replace this test,
+// because a sorted merge of several scans takes its order from the keys before it applies the filter.
+static bool is_sifted(const struct view_scan *s, struct key key) {
+  struct buf next __attribute__((cleanup(buf_cleanup))) = {0};
+  return s->sieve && !sieve_passes(s->sieve, key, s->backward, &next);
 }
 
 static const struct ordered_row *find_version(struct view_scan *s, struct view_collection *p,
@@ -201,7 +211,7 @@ bool view_scan_next(struct view_scan *s, struct scan_row *row, struct error *err
   if (x && (!s->peeked || compare(s, x->key, x->rid, s->row.key, s->row.rid) < 0)) {
     s->row.traits = NULL; // it is given later, when they may be gone
     s->given = x->value;
-    *row = (struct scan_row){.file = s->given->file, .rid = x->rid, .key = x->key};
+    *row = (struct scan_row){.file = s->given->file, .rid = x->rid, .key = x->key, .sifted = is_sifted(s, x->key)};
     give(s, row);
     s->known = 0; // the next one is to be found
     return true;

@@ -144,6 +144,13 @@ export class IndexCase {
     return Object.fromEntries(paths.map(path => [path, r.chance(0.7) ? sign * (key[path] === -1 ? -1 : 1) : this.direction()]));
   }
 
+  /** Returns a query whose branches a compound index can merge in order, because each fixes one of its fields. */
+  mergedQuery() {
+    const { r, values, collation } = this, [first, second] = this.paths;
+    const $or = [{ [first]: r.pick(values) }, { [first]: { $gte: values[0] }, [second]: r.pick(values) }];
+    return { filter: { $or }, sort: { [second]: this.direction() }, collation, limit: 5 };
+  }
+
   projection() {
     return Object.fromEntries(this.r.pick([[0], [0], [1], [0, 1]]).map(i => [this.paths[i], 1]));
   }

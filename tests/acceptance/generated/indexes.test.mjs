@@ -103,6 +103,7 @@ generatedTest('indexes agree with a collection scan', { seed: seed(), rounds: 12
   // Without a filter, only the sort can make the planner choose the index.
   for (const collation of c.collation ? COLLATIONS : [undefined])
     checks.push([checkSorted, { find: 'c', sort: { [c.paths[0]]: c.direction() }, projection: { _id: 1 }, collation }]);
+  checks.push(...times(2, () => [checkSorted, { find: 'c', ...c.mergedQuery(), projection: { _id: 1 } }]));
   const sizes = await Promise.all(checks.map(([check, command]) => check(run, command).catch(error => assert.fail(`${show(command)}\n${error.message}`))));
   if (usesTransaction) {
     await session('admin', { commitTransaction: 1 });
