@@ -172,7 +172,7 @@ static void finish_output(struct operation *op, struct client *c) {
   struct error ignored;
   bool timed_out;
   while (!c->gone && (c->writing || c->watches) && !has_hung_up(c) &&
-         event_wait_for(op, &c->changed, HANG_UP_POLL_MS, &timed_out, &ignored))
+         (event_wait_for(op, &c->changed, HANG_UP_POLL_MS, &timed_out, &ignored) || timed_out))
     continue;
 }
 

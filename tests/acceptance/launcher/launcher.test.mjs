@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { allowExit, killProcess, newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
-import { until } from '../../support/wait.mjs';
+import { until, within } from '../../support/wait.mjs';
 import { expectExit, program, shardlet, start, work } from '../../support/program.mjs';
 
 const endedPid = () => String(spawnSync('true').pid);
@@ -80,6 +80,7 @@ test('the control socket replies to a client that has closed its sending side', 
   assert.match((await send(' '.repeat(70000)).closed)[0].text, /longer than 64 KiB/);
   const watcher = send('{"do": "watch"}\n');
   await until(() => watcher.lines.length);
+  await within(1500, watcher.closed); // The launcher must keep an idle watcher, although it polls for a hang-up each second.
   await send('{"do": "kill", "what": "sh1"}\n').closed;
   await until(() => watcher.lines.some(line => line.event === 'killed'));
   watcher.socket.destroy();
