@@ -1,10 +1,11 @@
-// The live view distinguishes a daemon that does not reply from a daemon that cannot be reached.
+// An observer distinguishes a daemon that does not reply from a daemon that cannot be reached.
 #include <netdb.h>
 #include <netinet/in.h>
 #include <semaphore.h>
 #include <unistd.h>
 
-#include "mongos/live_view/daemons.h"
+#include "common/net/remote/control.h"
+#include "common/service/observer/observer.h"
 #include "tests/unit/common/net/net_test.h"
 
 static sem_t lookup_may_finish;
@@ -16,10 +17,15 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
   return EAI_NONAME;
 }
 
+static bool call(struct operation *op, void *ctx, const char *id, bool is_router, const struct remote_command *command,
+                 const bson_t **reply, struct error *err) {
+  return control_call(op, id, is_router, command, reply, err);
+}
+
 static bool fails_as(struct operation *op, const char *host, const char *expected) {
-  struct view v = {.survey = &(struct view_survey){0}};
+  struct observer o = {.call = call};
   const char *failure = "";
-  return !view_probe(op, &v, host, false, probe_command(op->arena, "ping"), &failure) && !strcmp(failure, expected);
+  return !observer_probe(op, &o, host, false, probe_command(op->arena, "ping"), &failure) && !strcmp(failure, expected);
 }
 
 static void probe_names(struct operation *op, void *arg) {
