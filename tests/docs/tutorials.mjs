@@ -1,10 +1,13 @@
-// Runs the commands in the ```console blocks of the tutorials and of failures.md, on free ports, and compares their output with the page.
+// Runs the commands in the ```console blocks of the manual's pages on free ports, and compares their output.
 //
 //   node tests/docs/tutorials.mjs [PAGE...]        BIN is the directory with the programs (default: build)
 //
 // A line that begins with "$ " runs in bash, and a line that begins with "> " runs in mongosh. A block that opens with
 // ```js NAME is saved as the file NAME. In the expected output, "..." matches any text, and times, counts and member
 // numbers match any value. A command that changes nothing is repeated for a while until its output matches.
+//
+// A mongosh line that ends with "{" continues until the line "  }". If a mongosh line shows no output, it runs in the
+// same process as the next mongosh line of its block. Its reply is then ignored, but an error fails the test.
 import { spawn, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -14,10 +17,21 @@ import { allowExit, newFolder } from '../support/outcome.mjs';
 import { reservePorts } from '../support/ports.mjs';
 import { until } from '../support/wait.mjs';
 
-const pages = process.argv.length > 2 ? process.argv.slice(2) : ['tutorial-sharding', 'failures'].map(name => `${root}/deploy/docs/${name}.md`);
+const PAGES = ['tutorial-sharding', 'failures', 'experiments'];
+const pages = process.argv.length > 2 ? process.argv.slice(2) : PAGES.map(name => `${root}/deploy/docs/${name}.md`);
 const daemons = 10;
 
 const quote = text => `'${text.replaceAll("'", "'\\''")}'`;
+
+/** Splits a console block into lines, but keeps the lines for one mongosh process together. */
+function splitBlock(text) {
+  const lines = [];
+  for (const [line] of text.matchAll(/^> .*\{\n[^]*?\n {2}\}$|^.*$/gm)) {
+    if (line.startsWith('> ') && lines.at(-1)?.startsWith('> ')) lines.push(`${lines.pop()};\n${line.slice(2)}`);
+    else lines.push(line);
+  }
+  return lines;
+}
 
 /** Returns the steps of a page as [{ command, shown }]. */
 function extract(page) {
@@ -25,7 +39,7 @@ function extract(page) {
   for (const [, language, file, text] of page.matchAll(/^```(\w+) ?(.*)\n([^]*?)\n```$/gm)) {
     if (file) steps.push({ command: `echo ${quote(text)} >${file}`, shown: [] });
     if (language !== 'console') continue;
-    for (const line of text.split('\n')) {
+    for (const line of splitBlock(text)) {
       if (line.startsWith('$ ')) steps.push({ command: line.slice(2), shown: [] });
       else if (line.startsWith('> ')) steps.push({ command: `mongosh --quiet mongodb://127.0.0.1:27017/shop --eval ${quote(line.slice(2))}`, shown: [] });
       else steps.at(-1).shown.push(line);
@@ -76,7 +90,8 @@ async function failToStart(folder) {
   if (status !== 1) throw new Error(`a start without shardd exited with ${status}`);
 }
 
-const changesNothing = command => /^(mongosh|shardlet status|grep)\b/.test(command) && !/insert|update|shardCollection|rs\.(remove|reconfig)|&$/.test(command);
+const changesNothing = command => /^(mongosh|shardlet status|grep)\b/.test(command)
+  && !/insert|update|shardCollection|createIndex|rs\.(remove|reconfig)|&$/.test(command);
 
 async function check(shell, command, shown) {
   try {
@@ -93,7 +108,8 @@ async function check(shell, command, shown) {
 
 let passed = 0, failed = 0;
 for (const page of pages) {
-  const folder = newFolder('tutorial'), port = await reservePorts(daemons);
+  // A second router uses the port below the first one.
+  const folder = newFolder('tutorial'), port = await reservePorts(daemons + 1) + 1;
   const localize = text => text.replace(/(?<=127\.0\.0\.1:)270\d\d/g, shown => port + (shown - 27017));
   await failToStart(folder);
   const shell = new Shell(folder, { ...process.env, HOME: mongoshHome() }, `

@@ -128,7 +128,8 @@ test('the router holds one commit and one resharding through all their steps', a
 
 test('the manual and the types name every step', async () => {
   const { steps } = await admin.command({ shardletHold: 1 });
-  const [manual, types] = ['deploy/docs/faults.md', 'deploy/npm/index.d.ts'].map(file => fs.readFileSync(path.join(root, file), 'utf8'));
+  const read = file => fs.readFileSync(path.join(root, 'deploy', file), 'utf8');
+  const manual = read('docs/faults.md') + read('docs/sharding.md'), types = read('npm/index.d.ts');
   for (const [operation, list] of Object.entries(steps)) {
     assert.ok(types.includes(`${operation}: ${list.map(step => `'${step.name}'`).join(' | ')};`), operation);
     for (const step of list) assert.ok(manual.includes(`| \`${step.name}\` | ${step.description} |`), step.name);
