@@ -326,8 +326,7 @@ static void query_coordinator(struct operation *op, struct shard *sh, const bson
                 DECISION_TIMEOUT_MS, true, &reply, &err);
   if (!read_outcome(&c, committed, reply, &err)) return;
   log_info("TXN", "Received the decision on a prepared transaction after querying its coordinator",
-           "txnNumber:l committed:b coordinator:s", c.txn_number,
-           c.commit ? decision_command(op->arena, &c) : arena_bson(op->arena), coordinator);
+           "txnNumber:l committed:o coordinator:s", c.txn_number, c.commit, coordinator);
   bson_t *local_reply = arena_bson(op->arena);
   (void)dispatch_local(sh->node.dispatcher, op, "admin", decision_command(op->arena, &c), local_reply, &err);
 }
