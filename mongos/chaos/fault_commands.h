@@ -1,6 +1,6 @@
 // The router's commands for faults: shardletFault, shardletDelay, shardletLag, shardletHold and shardletRelease.
-// deploy/docs/faults.md describes their fields. The router keeps no state for them, so any router can end a fault that
-// another one started.
+// deploy/docs/reference/json.md describes their fields. The router keeps no state for them, so any router can end a
+// fault that another one started.
 #ifndef SHARDLET_MONGOS_CHAOS_FAULT_COMMANDS_H
 #define SHARDLET_MONGOS_CHAOS_FAULT_COMMANDS_H
 

@@ -1,4 +1,5 @@
 // Checks that every relative link in the Markdown files leads to a file, and to a heading if it names one.
+// Checks the same for the pages that messages, help texts and comments name.
 // Also checks that the architecture guide lists every safety rule, and that the functions in its two tables exist.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -6,7 +7,10 @@ import path from 'node:path';
 
 const root = path.resolve(import.meta.dirname, '../..');
 const prose = file => fs.readFileSync(file, 'utf8').replace(/^```[^]*?^```/gm, '');
-const anchors = file => [...prose(file).matchAll(/^#+ (.*)$/gm)].map(([, title]) => title.toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-'));
+const anchorOf = title => title.toLowerCase().replace(/[^\w -]/g, '').replaceAll(' ', '-');
+const anchors = file => [...prose(file).matchAll(/^#+ (.*)$/gm)].map(([, title]) => anchorOf(title));
+const resolves = (file, anchor) => fs.existsSync(file) && (!anchor || anchors(file).includes(anchor));
+const gitLines = (...words) => execFileSync('git', words, { cwd: root, encoding: 'utf8' }).trim().split('\n');
 
 let passed = 0, failed = 0;
 function check(ok, failure) {
@@ -18,12 +22,33 @@ function check(ok, failure) {
   }
 }
 
-for (const name of execFileSync('git', ['ls-files', '*.md'], { cwd: root, encoding: 'utf8' }).trim().split('\n')) {
+for (const name of gitLines('ls-files', '*.md')) {
   const page = path.join(root, name);
   for (const [, link] of prose(page).replace(/`[^`\n]*`/g, '').matchAll(/\]\(([^)\s]+)\)/g)) {
     if (/^[a-z]+:/.test(link)) continue;
     const [file, anchor] = link.split('#'), target = file ? path.resolve(path.dirname(page), file) : page;
-    check(fs.existsSync(target) && (!anchor || anchors(target).includes(anchor)), `${name}: ${link}`);
+    check(resolves(target, anchor), `${name}: ${link}`);
+  }
+}
+
+// Matches the path of a page. A section is named by an anchor, or by its quoted title and "in" or "of" before the path.
+const MENTION = /(?:["']([A-Z][^"'\n]*)["'] (?:in|of) )?(?<![\w./$}*-])([\w./-]*\w\.md)\b(?:#([\w-]+))?/g;
+
+// Returns the text that can name pages, with the lines of each comment joined.
+function mentioningText(name) {
+  const text = fs.readFileSync(path.join(root, name), 'utf8');
+  // Links are checked above. Other names without a folder are examples, such as the file of a report.
+  if (name.endsWith('.md')) return text.match(/(?<![\w./])deploy\/docs\/\S+/g)?.join('\n') ?? '';
+  // The code of tests also names the reports that they write.
+  const lines = text.split('\n').filter(line => !name.startsWith('tests/') || /^\s*(\/\/|\/?\*|#)|docs\/|README/.test(line));
+  return lines.join('\n').replace(/\n\s*(\/\/|#) /g, ' ');
+}
+
+for (const name of gitLines('grep', '-IlE', '[.]md($|[^a-z0-9])')) {
+  for (const [mention, title, file, anchor] of mentioningText(name).matchAll(MENTION)) {
+    // Every folder can have a README, so the root and the manual must not stand in for a missing one.
+    const folders = file.startsWith('README') ? [path.dirname(name)] : [path.dirname(name), '.', 'deploy/docs'];
+    check(folders.some(folder => resolves(path.join(root, folder, file), title ? anchorOf(title) : anchor)), `${name}: ${mention}`);
   }
 }
 

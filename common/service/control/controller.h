@@ -1,7 +1,7 @@
 // The fault commands `step-down`, `cut`, `join`, `delay`, `lag`, `stall`, `hold` and `release`, for every kind of cluster.
 //
 // The process that runs them is the controller: the launcher, or else any daemon of the cluster. The section "Control
-// socket" of deploy/docs/reference/cli.md specifies the requests and the replies.
+// socket" of deploy/docs/reference/json.md specifies the requests and the replies.
 #ifndef SHARDLET_CONTROL_CONTROLLER_H
 #define SHARDLET_CONTROL_CONTROLLER_H
 

@@ -1,4 +1,4 @@
-// The command shardletFault, which every daemon has. deploy/docs/faults.md describes its fields.
+// The command shardletFault, which every daemon has. deploy/docs/reference/json.md describes its fields.
 #ifndef SHARDLET_CONTROL_FAULT_COMMAND_H
 #define SHARDLET_CONTROL_FAULT_COMMAND_H
 

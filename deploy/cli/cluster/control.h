@@ -1,5 +1,5 @@
 // The launcher's control socket: the Unix socket control.sock in the data directory. Each request and each reply is one
-// JSON object on one line. The section "Control socket" of deploy/docs/reference/cli.md specifies them.
+// JSON object on one line. The section "Control socket" of deploy/docs/reference/json.md specifies them.
 //
 // The daemons work in the data directory and have SHARDLET_CONTROL=control.sock in their environment. A daemon that has
 // this variable accepts faults (common/service/faults/faults.h), and a router offers the actions in its live view. The
