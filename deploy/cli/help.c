@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "common/base/invariant.h"
+#include "common/service/faults/holds.h"
 #include "deploy/cli/text.h"
 
 enum { INDENT = 2, GAP = 2, DESCRIPTION_COLUMN = 32 };
@@ -24,13 +26,51 @@ static const char *with_variable(struct arena *a, const struct option *x) {
   return x->help;
 }
 
-void help_add_options(struct arena *a, struct buf *out, const struct option_group *const *groups) {
+static void add_option(struct arena *a, struct buf *out, const struct option_group *group, const struct option *x) {
+  const char *entry = arena_printf(a, "--%s%s%s", x->name, x->argument ? " " : "", x->argument ? x->argument : "");
+  help_add_entry(out, entry, group->layered ? with_variable(a, x) : x->help);
+}
+
+static void add_named_option(struct arena *a, struct buf *out, const struct option_group *const *groups,
+                             const char *name) {
+  const struct option *x = NULL;
+  while (*groups && !(x = option_find((const struct option_group *const[]){*groups, NULL}, name))) groups++;
+  INVARIANT(x);
+  add_option(a, out, *groups, x);
+}
+
+static bool has_name(struct arena *a, const char *names, const char *name) {
+  return names && strstr(arena_printf(a, " %s ", names), arena_printf(a, " %s ", name));
+}
+
+void help_add_options(struct arena *a, struct buf *out, const struct option_group *const *groups,
+                      struct option_listing listing) {
+  __attribute__((cleanup(buf_cleanup))) struct buf tls = {0};
+  if (listing.common) {
+    buf_printf(out, "\nCommon options:\n");
+    for (char *rest = arena_strdup(a, listing.common); rest;) add_named_option(a, out, groups, strsep(&rest, " "));
+  }
+  buf_printf(out, "\n%s:\n", listing.common ? "Other options" : "Options");
   for (; *groups; groups++) {
     if ((*groups)->title) buf_printf(out, "\n%s:\n", (*groups)->title);
     for (const struct option *x = (*groups)->options; x->name; x++) {
-      if (!x->help) continue;
-      const char *entry = arena_printf(a, "--%s%s%s", x->name, x->argument ? " " : "", x->argument ? x->argument : "");
-      help_add_entry(out, entry, (*groups)->layered ? with_variable(a, x) : x->help);
+      if (!x->help || x->unlisted || has_name(a, listing.common, x->name) || has_name(a, listing.ignored, x->name))
+        continue;
+      if (!strncmp(x->name, "tls", 3))
+        buf_printf(&tls, "%s--%s", tls.len ? ", " : "", x->name);
+      else
+        add_option(a, out, *groups, x);
     }
+  }
+  if (!tls.len) return;
+  buf_printf(out, "\nTLS (see " MANUAL_FOLDER "reference/options.md):\n%*s", INDENT, "");
+  text_add_wrapped(out, buf_str(&tls), INDENT, HELP_WIDTH);
+}
+
+void help_add_hold_steps(struct buf *out) {
+  const char *operation = "";
+  for (const struct hold_step *s = hold_steps; s->name; s++) {
+    if (strcmp(operation, s->operation) != 0) buf_printf(out, "\nshardlet hold %s STEP\n", operation = s->operation);
+    buf_printf(out, "  %-18s %s\n", s->name, s->description);
   }
 }

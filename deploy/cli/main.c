@@ -24,22 +24,22 @@ static const struct option_group *const report_groups[] = {&selection_group, &ro
 static const struct option_group *const plan_groups[] = {&plan_group, &candidates_group,  &config_group,
                                                          &help_group, &plan_report_group, NULL};
 static const struct option_group *const router_groups[] = {&selection_group, &router_group, &help_group, NULL};
-static const struct option_group *const watch_groups[] = {&selection_group, &router_group, &watch_group, &help_group,
+static const struct option_group *const watch_groups[] = {&watch_group, &selection_group, &router_group, &help_group,
                                                           NULL};
 static const struct option_group *const ready_groups[] = {&ready_group, &help_group, NULL};
 static const struct option_group *const logs_groups[] = {&logs_group, &help_group, NULL};
 static const struct option_group *const cluster_groups[] = {&selection_group, &help_group, NULL};
-static const struct option_group *const link_groups[] = {&selection_group, &router_group, &link_group, &help_group,
+static const struct option_group *const link_groups[] = {&link_group, &selection_group, &router_group, &help_group,
                                                          NULL};
-static const struct option_group *const timed_groups[] = {&selection_group, &router_group, &timer_group, &help_group,
+static const struct option_group *const timed_groups[] = {&timer_group, &selection_group, &router_group, &help_group,
                                                           NULL};
-static const struct option_group *const cut_groups[] = {&selection_group, &router_group, &link_group, &close_group,
-                                                        &timer_group,     &help_group,   NULL};
-static const struct option_group *const delay_groups[] = {&selection_group, &router_group, &jitter_group,
-                                                          &timer_group,     &help_group,   NULL};
-static const struct option_group *const hold_groups[] = {&selection_group, &router_group, &hold_group, &help_group,
+static const struct option_group *const cut_groups[] = {&link_group,   &close_group, &timer_group, &selection_group,
+                                                        &router_group, &help_group,  NULL};
+static const struct option_group *const delay_groups[] = {&jitter_group, &timer_group, &selection_group,
+                                                          &router_group, &help_group,  NULL};
+static const struct option_group *const hold_groups[] = {&hold_group, &selection_group, &router_group, &help_group,
                                                          NULL};
-static const struct option_group *const release_groups[] = {&selection_group, &router_group, &release_group,
+static const struct option_group *const release_groups[] = {&release_group, &selection_group, &router_group,
                                                             &help_group, NULL};
 static const struct option_group *const demo_groups[] = {&help_group, NULL};
 
@@ -49,62 +49,102 @@ struct launcher_command {
   size_t max_words; // the number of arguments that are not options
   int (*run)(const char *name, struct command_line *line);
   const char *section; // the heading in --help before this command, or NULL
+  const char *example; // a command line without the words "shardlet NAME"
+  const char *page;    // the page of the manual that describes the command
+  const char *details; // a paragraph that only the command's own help prints, or NULL
+  struct option_listing listing;
 };
 
+static const char process_details[] =
+    "If the cluster has no launcher, the command only prints the docker, kubectl or shell command to run instead.";
+
 static const struct launcher_command commands[] = {
-    {"up", "", "Start a cluster and run it until Ctrl-C.", up_groups, 0, launcher_up, "Run a cluster"},
-    {"status", "", "Show each daemon's state, address and process id.", router_groups, 1, command_status},
-    {"ready", "", "Exit with 0 if a daemon can serve, and otherwise print the reason.", ready_groups, 0, command_ready},
+    {"up", "", "Start a cluster and run it until Ctrl-C.", up_groups, 0, launcher_up, "Run a cluster",
+     .example = "--shards 2 --members 3 --detach", .page = "cluster.md",
+     .listing = {.common = "shards members routers realistic port data detach temporary",
+                 .ignored = "clusterAuthMode"}},
+    {"status", "", "Show each daemon's state, address, process id and injected faults.", router_groups, 1,
+     command_status, .example = "--json", .page = "watching.md",
+     .details = "The exit code is 1 if the cluster is still starting, if a daemon has died unexpectedly, or if a "
+                "replica set does not belong to the cluster."},
+    {"ready", "", "Exit with 0 if a daemon can serve, and otherwise print the reason.", ready_groups, 0, command_ready,
+     .example = "--port 27018", .page = "reference/cli.md#readiness"},
     {"watch", "", "Print failures, elections, migrations and stale routers as they occur.", watch_groups, 0,
-     command_watch},
-    {"logs", "[TARGET]", "Print the daemons' logs in time order. Use -f to follow them.", logs_groups, 1, ask_logs},
-    {"down", "", "Stop the cluster.", cluster_groups, 1, ask_down},
-    {"demo", "", "Show a failover that loses no write, and a stale router.", demo_groups, 0, launcher_demo},
+     command_watch, .example = "--write", .page = "watching.md"},
+    {"logs", "[TARGET]", "Print the daemons' logs in time order. Use -f to follow them.", logs_groups, 1, ask_logs,
+     .example = "sh1-primary -f", .page = "troubleshooting.md",
+     .details =
+         "The output starts with the last 64 KiB of each log, and control characters are escaped. A role selects the "
+         "member that has it when the command starts. With --data, the cluster need not be running."},
+    {"down", "", "Stop the cluster.", cluster_groups, 1, ask_down, .example = "--port 27017", .page = "cluster.md",
+     .details = "The command also succeeds if no cluster is running."},
+    {"demo", "", "Show a failover that loses no write, and a stale router.", demo_groups, 0, launcher_demo,
+     .example = "", .page = "install.md"},
 
     {"plan", "", "Recommend shard keys from a dump and a query log, and rehearse them.", plan_groups, 0, command_plan,
-     "Choose a shard key"},
+     "Choose a shard key", .example = "--dump dump --queries mongod.log --report plan.html", .page = "planning.md",
+     .details = "The command needs --dump, --queries or both. It reads only the shard keys from the file of --config, "
+                "and includes them among the candidates."},
 
     {"test", "-- COMMAND",
      "Run a test suite on a temporary sharded cluster, and report its sharding problems. The connection string is in "
      "MONGODB_URI, MONGO_URL and MONGO_URI.",
-     test_groups, SIZE_MAX, command_test, "Test an application"},
-    {"report", "", "Print the sharding report of a running cluster.", report_groups, 0, command_report},
+     test_groups, SIZE_MAX, command_test, "Test an application",
+     .example = "--shardKey 'shop.orders={customerId: 1}' --failOn broadcast-write -- npm test",
+     .page = "testing-applications.md",
+     .details = "The command always records operations, and it implies --strict. If no rule gives a shard key, it also "
+                "implies --shardAll.",
+     .listing = {.common = "shardKey chaos failOn report baseline config env shards",
+                 .ignored = "record clusterAuthMode"}},
+    {"report", "", "Print the sharding report of a running cluster.", report_groups, 0, command_report,
+     .example = "--report sharding.html", .page = "testing-applications.md",
+     .details = "With --failOn, the command also fails if the cluster has never recorded operations.",
+     .listing = {.common = "report failOn baseline clear"}},
     {"label", "[NAME]", "Attach NAME to the findings from now on. Without NAME, remove the label.", router_groups, 1,
-     command_between_tests},
+     command_between_tests, .example = "checkout", .page = "testing-applications.md"},
     {"reset", "", "Delete all documents. Keep collections, indexes, shard keys and users.", router_groups, 0,
-     command_between_tests},
-    {"expire", "", "Delete expired documents now, as the TTL monitor would.", router_groups, 0, command_between_tests},
+     command_between_tests, .example = "--port 27017", .page = "testing-applications.md"},
+    {"expire", "", "Delete expired documents now, as the TTL monitor would.", router_groups, 0, command_between_tests,
+     .example = "--port 27017", .page = "testing-applications.md"},
 
     {"kill", "TARGET", "Kill a daemon with SIGKILL, as in a crash.", timed_groups, 1, command_on_target,
-     "Inject faults"},
-    {"revive", "[TARGET]", "Restart daemons that have exited.", router_groups, 1, command_on_target},
+     "Inject faults", .example = "sh1-primary --for 10s", .page = "faults.md", .details = process_details},
+    {"revive", "[TARGET]", "Restart daemons that have exited.", router_groups, 1, command_on_target, .example = "sh1",
+     .page = "faults.md", .details = process_details},
     {"pause", "TARGET", "Freeze a daemon. Its connections stay open, but it does not respond.", timed_groups, 1,
-     command_on_target},
+     command_on_target, .example = "sh1-primary --for 10s", .page = "faults.md", .details = process_details},
     {"stall", "TARGET", "Make a primary complete no write. It still answers heartbeats and reads.", timed_groups, 1,
-     command_on_target},
-    {"continue", "[TARGET]", "Resume paused and stalled daemons.", router_groups, 1, command_on_target},
+     command_on_target, .example = "sh1-primary --for 10s", .page = "faults.md"},
+    {"continue", "[TARGET]", "Resume paused and stalled daemons.", router_groups, 1, command_on_target,
+     .example = "sh1", .page = "faults.md",
+     .details = "If the cluster has no launcher, the command ends only stalls. For a paused daemon, it prints the "
+                "docker, kubectl or shell command to run instead."},
     {"cut", "TARGET", "Disconnect a daemon from the network, or only from the daemons or clients of --from.",
-     cut_groups, 1, command_on_target},
-    {"join", "[TARGET]", "Reconnect disconnected daemons and clients.", link_groups, 1, command_on_target},
+     cut_groups, 1, command_on_target, .example = "sh1-primary --from mongos --for 10s", .page = "faults.md"},
+    {"join", "[TARGET]", "Reconnect disconnected daemons and clients.", link_groups, 1, command_on_target,
+     .example = "sh1", .page = "faults.md"},
     {"delay", "TARGET TIME", "Delay all replies of a daemon by TIME, such as 200ms. 0 ends the delay.", delay_groups, 2,
-     command_slow_down},
+     command_slow_down, .example = "sh2 200ms --jitter 50ms", .page = "faults.md"},
     {"lag", "TARGET TIME", "Make a secondary apply its log late by TIME, such as 5s. 0 ends the lag.", timed_groups, 2,
-     command_slow_down},
+     command_slow_down, .example = "sh1-secondary 5s", .page = "faults.md"},
     {"hold", "[KIND STEP]",
      "Stop the next migration, commit or resharding at STEP. Without arguments, show the current hold and list the "
      "steps.",
-     hold_groups, 2, command_hold},
-    {"release", "", "End the hold and let the held operation continue.", release_groups, 0, command_release},
+     hold_groups, 2, command_hold, .example = "migration critical-section", .page = "faults.md",
+     .details =
+         "The command does not start the operation. For example, run moveChunk afterwards to start a migration."},
+    {"release", "", "End the hold and let the held operation continue.", release_groups, 0, command_release,
+     .example = "--next", .page = "faults.md"},
 
     {"step-down", "SET", "Make the primary of a replica set hand over to a secondary.", router_groups, 1,
-     command_on_target, "Rehearse maintenance"},
+     command_on_target, "Rehearse maintenance", .example = "sh1", .page = "cluster.md"},
     {"restart", "[TARGET]", "Restart the target or the whole cluster cleanly, one daemon at a time.", router_groups, 1,
-     command_on_target},
+     command_on_target, .example = "sh1", .page = "cluster.md", .details = process_details},
 
     {"add-shard", "", "Start another shard and add it to the cluster.", cluster_groups, 0, command_add_shard,
-     "Resize a cluster"},
+     "Resize a cluster", .example = "--port 27017", .page = "cluster.md"},
     {"remove-shard", "SHARD", "Move all data off a shard and remove it from the cluster.", cluster_groups, 1,
-     command_remove_shard},
+     command_remove_shard, .example = "sh2", .page = "cluster.md"},
     {0},
 };
 
@@ -122,7 +162,8 @@ static void print_commands(struct arena *a, FILE *to) {
     help_add_entry(&out, arena_printf(a, "shardlet %s %s", c->name, c->arguments), c->description);
   }
   buf_printf(&out, "%sIf several clusters are running, select one with --data DIR or --port N.\n", target_help);
-  buf_printf(&out, "Use 'shardlet COMMAND --help' to list the options of a command.\n");
+  buf_printf(&out, "Use 'shardlet COMMAND --help' to see an example and the options of a command.\n");
+  buf_printf(&out, "The manual starts at " MANUAL_FOLDER "README.md in shardlet's repository.\n");
   (void)fputs(buf_str(&out), to);
 }
 
@@ -135,8 +176,15 @@ static void print_help(struct arena *a, const struct launcher_command *c) {
   else
     buf_printf(&out, "Usage: shardlet %s %s%s[options]\n\n", c->name, c->arguments, *c->arguments ? " " : "");
   text_add_wrapped(&out, c->description, 0, HELP_WIDTH);
+  if (c->details) {
+    buf_add_byte(&out, '\n');
+    text_add_wrapped(&out, c->details, 0, HELP_WIDTH);
+  }
+  buf_printf(&out, "\nExample:\n  shardlet %s%s%s\n", c->name, *c->example ? " " : "", c->example);
   if (strstr(c->arguments, "TARGET")) buf_printf(&out, "%s", target_help);
-  if (c->groups != demo_groups) help_add_options(a, &out, c->groups);
+  if (c->groups != demo_groups) help_add_options(a, &out, c->groups, c->listing);
+  if (strstr(c->arguments, "STEP")) help_add_hold_steps(&out);
+  buf_printf(&out, "\nManual: " MANUAL_FOLDER "%s\n", c->page);
   (void)fputs(buf_str(&out), stdout);
 }
 

@@ -13,11 +13,12 @@ static const struct option cluster_options[] = {
     NUMBER("members", "N", 1, MAX_MEMBERS,
            "Number of members in each replica set, from 1 to 7 (default: 1, or 3 with --chaos or --shards 0)."),
     NUMBER("routers", "N", 1, MAX_ROUTERS, "Number of routers, from 1 to 16 (default: 1)."),
-    NUMBER("chunkSize", "MB", 1, 1024, "Chunk size in megabytes. The cluster keeps it (default: 128)."),
+    NUMBER("chunkSize", "MB", 1, 1024, "Chunk size in megabytes, up to 1024. The cluster keeps it (default: 128)."),
     NUMBER("oplogSize", "MB", 1, 1 << 20,
            "Size of the log that each member keeps for change streams, in megabytes (default: 256)."),
     NUMBER("maxConns", "N", 5, 1000000,
-           "Maximum number of client connections to each router, or to each member of a plain set. The cluster's own "
+           "Maximum number of client connections to each router, or to each member of a plain set, at least 5. The "
+           "cluster's own "
            "connections do not count."),
     STRING("storageEngine", "wiredTiger",
            "Report this engine name in serverStatus, because some test suites skip tests without it."),
@@ -41,9 +42,10 @@ static const struct option cluster_options[] = {
 
 static const struct option up_options[] = {
     FLAG("temporary", "Use a temporary data directory, and delete it when the cluster stops."),
-    FLAG("detach", "Continue in the background when the cluster is ready."),
-    FLAG("restart", "Restart a daemon that dies without being told to."),
-    NUMBER("with", "PID", 1, INT_MAX, "Stop the cluster when this process exits."),
+    FLAG("detach", "Continue in the background when the cluster is ready, and print to cluster.log."),
+    FLAG("restart", "Restart a daemon that dies unexpectedly. The delay starts at 1s, and doubles up to 30s if the "
+                    "daemon dies again within a minute."),
+    NUMBER("with", "PID", 1, INT_MAX, "Stop the cluster when this process exits. In a shell script, use --with $$."),
     FLAG("json", "Print the cluster's description and then each event as a line of JSON."),
     FLAG("demo", NULL),                        // for `shardlet demo`
     NUMBER("routerPort", "N", 1, 65535, NULL), // for the servers that a suite starts; see test/own_servers.h
@@ -65,7 +67,7 @@ static const struct option selection_options[] = {
 };
 
 static const struct option router_options[] = {
-    STRING("uri", "URI", "Connect to this router or replica set instead of a launcher."),
+    STRING("uri", "URI", "Select the cluster by the connection string of a router or a replica set."),
     {0},
 };
 
@@ -120,9 +122,8 @@ static const struct option help_options[] = {
 };
 
 // A group without a title continues the section before it.
-const struct option_group up_group = {"Options", up_options, true},
-                          selection_group = {"Options", selection_options, false},
-                          router_group = {NULL, router_options, false}, logs_group = {"Options", logs_options, false},
+const struct option_group up_group = {NULL, up_options, true}, selection_group = {NULL, selection_options, false},
+                          router_group = {NULL, router_options, false}, logs_group = {NULL, logs_options, false},
                           link_group = {NULL, link_options, false}, close_group = {NULL, close_options, false},
                           timer_group = {NULL, timer_options, false}, jitter_group = {NULL, jitter_options, false},
                           hold_group = {NULL, hold_options, false}, release_group = {NULL, release_options, false},

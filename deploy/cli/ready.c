@@ -20,7 +20,7 @@ static const struct option ready_options[] = {
     {0},
 };
 
-const struct option_group ready_group = {"Options", ready_options, false};
+const struct option_group ready_group = {NULL, ready_options, false};
 
 struct probe {
   struct uri uri;

@@ -47,7 +47,7 @@ function mentioningText(name) {
 for (const name of gitLines('grep', '-IlE', '[.]md($|[^a-z0-9])')) {
   for (const [mention, title, file, anchor] of mentioningText(name).matchAll(MENTION)) {
     // Every folder can have a README, so the root and the manual must not stand in for a missing one.
-    const folders = file.startsWith('README') ? [path.dirname(name)] : [path.dirname(name), '.', 'deploy/docs'];
+    const folders = file.startsWith('README') ? [path.dirname(name)] : [path.dirname(name), '.', 'deploy', 'deploy/docs'];
     check(folders.some(folder => resolves(path.join(root, folder, file), title ? anchorOf(title) : anchor)), `${name}: ${mention}`);
   }
 }

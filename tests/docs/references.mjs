@@ -1,4 +1,4 @@
-// Generates the tables in the manual's references of daemon options and server parameters.
+// Generates the tables in the manual's references of the command line, daemon options and server parameters.
 //
 //   node tests/docs/references.mjs write|check        BIN is the directory with the programs (default: build)
 //
@@ -9,10 +9,10 @@ import fs from 'node:fs';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../support/cluster.mjs';
 import { bin, root } from '../support/environment.mjs';
+import { cli } from './cli-reference.mjs';
+import { code, groups, item, table } from './markdown.mjs';
 
 const MISSING = 'DESCRIPTION NEEDED';
-const table = (head, rows) => [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.join(' | ')} |\n`).join('');
-const code = text => text ? `\`${text}\`` : '';
 
 function options() {
   const all = new Map();
@@ -23,14 +23,23 @@ function options() {
     }
   }
   const flag = o => o.name.includes('.') ? '' : code(`--${o.name}${o.argument ? ` ${o.argument}` : ''}`);
-  const rows = support => [...all.values()].filter(o => o.support === support && o.help)
-    .map(o => [flag(o), code(o.yaml), o.daemons, `${o.help}${o.harmless ? ` The value ${code(o.harmless)} is accepted.` : ''}`]);
-  const head = ['Option', 'Setting in a file', 'Daemons'];
+  const having = support => [...all.values()].filter(o => o.support === support && o.help);
+  const meaning = o => `${o.help}${o.harmless ? ` The value ${code(o.harmless)} is accepted.` : ''}`;
+  const spellings = o => flag(o) && o.yaml ? `${code(`--${o.name}`)} (${code(o.yaml)})` : code(o.yaml || `--${o.name}`);
+  const names = same => groups(same, o => o.daemons)
+    .map(part => `${part[0].daemons === 'all' ? '' : `on ${part[0].daemons}, `}${part.map(spellings).join(', ')}`).join('; ');
+  const byReason = support => table(['Reason', 'Options and their settings in a file'],
+    groups(having(support), meaning).map(same => [meaning(same[0]), names(same).replace(/^on/, 'On')]));
+  const implemented = groups(having('implemented'), o => o.daemons).map(same =>
+    `### Options of ${same[0].daemons === 'all' ? 'all daemons' : same[0].daemons}\n\n${
+      table(['Option', 'Setting in a file', 'Meaning'], same.map(o => [flag(o), code(o.yaml), meaning(o)]))}`);
+  const aliases = groups([...all.values()].filter(o => o.sameAs), o => o.sameAs)
+    .map(same => item(`${code(`--${same[0].sameAs}`)}: ${same.map(spellings).join(', ')}`));
   return [
-    `## Implemented options\n\n${table([...head, 'Meaning'], rows('implemented'))}`,
-    `## Other spellings\n\n${table([...head, 'Same as'], [...all.values()].filter(o => o.sameAs).map(o => [flag(o), code(o.yaml), o.daemons, code(`--${o.sameAs}`)]))}`,
-    `## Ignored options\n\n${table([...head, 'Reason'], rows('ignored'))}`,
-    `## Rejected options\n\n${table([...head, 'Reason'], rows('rejected'))}`,
+    '## Implemented options\n', ...implemented,
+    `## Other spellings\n\n${aliases.join('')}`,
+    `## Ignored options\n\n${byReason('ignored')}`,
+    `## Rejected options\n\n${byReason('rejected')}`,
   ].join('\n');
 }
 
@@ -55,7 +64,7 @@ async function parameters(before) {
     [code(name), roles.length === 3 ? 'all' : roles.join(', '), DESCRIBED_DEFAULTS.test(name) ? '' : String(value), description(name)]))}`;
 }
 
-for (const [name, generate] of Object.entries({ options, parameters })) {
+for (const [name, generate] of Object.entries({ cli, options, parameters })) {
   const page = `${root}/deploy/docs/reference/${name}.md`, before = fs.readFileSync(page, 'utf8');
   const now = before.split(/^## /m)[0] + await generate(before);
   if (process.argv[2] === 'write') fs.writeFileSync(page, now);

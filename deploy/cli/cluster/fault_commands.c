@@ -10,6 +10,7 @@
 #include "common/service/faults/holds.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/direct.h"
+#include "deploy/cli/help.h"
 #include "deploy/cli/locate.h"
 #include "deploy/cli/test/router_requests.h"
 #include "deploy/cli/text.h"
@@ -83,11 +84,9 @@ int command_slow_down(const char *name, struct command_line *line) {
 }
 
 static void print_steps(void) {
-  const char *operation = "";
-  for (const struct hold_step *s = hold_steps; s->name; s++) {
-    if (strcmp(operation, s->operation) != 0) (void)printf("\nshardlet hold %s STEP\n", operation = s->operation);
-    (void)printf("  %-18s %s\n", s->name, s->description);
-  }
+  __attribute__((cleanup(buf_cleanup))) struct buf steps = {0};
+  help_add_hold_steps(&steps);
+  (void)fputs(buf_str(&steps), stdout);
 }
 
 int command_hold(const char *name, struct command_line *line) {

@@ -9,12 +9,13 @@ static const struct option plan_options[] = {
     LIST("queries", "PATH...",
          "Read queries from JSON logs of mongod or mongos, exports of system.profile, $listSampledQueries or "
          "$queryStats, or JSON reports of 'shardlet test'. A path may be a directory or a tar or ZIP archive."),
-    STRING("shards", "LIST", "Numbers of shards to compare, such as 2,4,8 (default: 4)."),
-    NUMBER("chunkSize", "MB", 1, 1024, "Chunk size in megabytes (default: 128)."),
-    STRING("growth", "N", "Factor by which the data will grow (default: 1)."),
+    STRING("shards", "LIST", "Up to four numbers of shards to compare, each from 2 to 64, such as 2,4,8 (default: 4)."),
+    NUMBER("chunkSize", "MB", 1, 1024, "Chunk size in megabytes, up to 1024 (default: 128)."),
+    STRING("growth", "N", "Factor by which the data will grow, from 1 to 1000000 (default: 1)."),
     FLAG("try", "Rehearse the recommended or given keys on a temporary cluster, and compare the predictions with "
                 "measurements. In a terminal, the cluster stays open."),
-    NUMBER("trySize", "MB", 1, 4096, "Size of the sample that --try loads from a larger dump (default: 128)."),
+    NUMBER("trySize", "MB", 1, 4096,
+           "Size of the sample that --try loads from a larger dump, up to 4096 (default: 128)."),
     {0},
 };
 
@@ -36,6 +37,5 @@ static const struct option plan_report_options[] = {
 };
 
 // A configuration file is written for `shardlet test`, so only its keys apply to a plan.
-const struct option_group plan_group = {"Options", plan_options, false},
-                          candidates_group = {NULL, candidates_options, true},
+const struct option_group plan_group = {NULL, plan_options, false}, candidates_group = {NULL, candidates_options, true},
                           plan_report_group = {"Report", plan_report_options, false};

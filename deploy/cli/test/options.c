@@ -21,9 +21,9 @@ static const struct option rules_options[] = {
     LIST("shardKey", "PATTERN=KEY",
          "Shard the new collections that match PATTERN by KEY, for example 'shop.*={customerId: 1}'. May be repeated. "
          "The first matching rule applies."),
-    LIST(
-        "unsharded", "PATTERN",
-        "Leave the collections that match PATTERN unsharded, and report nothing about their queries. May be repeated."),
+    LIST("unsharded", "PATTERN",
+         "Leave the collections that match PATTERN unsharded, and report nothing about their queries. This is an "
+         "exception to every --shardKey rule that covers PATTERN. May be repeated."),
     LIST("testFiles", "GLOB",
          "Treat the operations that these files send as those of the tests, which cause no findings. Replaces the "
          "default patterns. May be repeated."),
@@ -33,7 +33,9 @@ static const struct option rules_options[] = {
         "Inject faults while the application runs: migrations, failovers, lost-replies, stale-routers, pauses, retries "
         "(default: all of them)."),
     NUMBER("seed", "N", 0, LONG_MAX, "Seed for --chaos and --strict (default: random with --chaos, otherwise 1)."),
-    LIST("reject", "KINDS", "Make the operations that cause these kinds of findings fail immediately."),
+    LIST("reject", "KINDS",
+         "Make the operations that cause these kinds of findings fail immediately: broadcast-read, broadcast-write, "
+         "cross-shard-transaction, shard-key-update, unstable-paging, unique-index-conflict, not-shardable."),
     STRING("replSet", "NAME",
            "With --shards 0, the name of the replica set (default: rs0). With shards, present the router as the "
            "primary of this set. The router hides failures, so use --shards 0 to test them."),
@@ -59,6 +61,6 @@ static const struct option fetch_options[] = {
     {0},
 };
 
-const struct option_group test_group = {"Options", test_options, true},
+const struct option_group test_group = {NULL, test_options, true},
                           rules_group = {"Sharding tests", rules_options, true},
                           report_group = {"Report", report_options, true}, fetch_group = {NULL, fetch_options, false};

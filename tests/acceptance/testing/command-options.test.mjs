@@ -4,7 +4,6 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { Cluster } from '../../../deploy/npm/index.mjs';
-import { root } from '../../support/environment.mjs';
 import { expectExit, shardlet, temporary, work, write } from '../../support/program.mjs';
 
 async function assertRejected(options, message, env) {
@@ -91,14 +90,4 @@ test('the npm package reports the same mistakes', async () => {
   await assert.rejects(Cluster.start({ chaos: ['floods'] }), /'floods' is not one of/);
   await assert.rejects(Cluster.start({ shard_all: true }), /Did you mean 'shardAll'/);
   assert.deepEqual(fs.readdirSync(temporary), []);
-});
-
-test('the reference lists exactly the commands, options and variables of --help', async () => {
-  const page = fs.readFileSync(path.join(root, 'deploy/docs/reference/cli.md'), 'utf8');
-  const names = (text, pattern) => [...new Set([...text.matchAll(pattern)].map(match => match[1]))].sort();
-  const commands = names(await expectExit(0, ['help']), /^ {2}shardlet ([a-z-]+)/gm);
-  const help = (await Promise.all(commands.map(command => expectExit(0, [command, '--help'])))).join('');
-  assert.deepEqual(names(page, /^\| `shardlet ([a-z-]+)/gm), commands);
-  assert.deepEqual(names(page, /(?<=^\| (?:`--\w+`, )*)`(--\w+)/gm), names(help, /^ {2}(--\w+)/gm));
-  assert.deepEqual(names(page, /^\| `--.*\| `(SHARDLET_\w+)` \|/gm), names(help, /\[(SHARDLET_\w+)\]/g));
 });
