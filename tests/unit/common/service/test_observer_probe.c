@@ -4,7 +4,7 @@
 #include <semaphore.h>
 #include <unistd.h>
 
-#include "common/net/remote/control.h"
+#include "common/service/faults/daemon_names.h"
 #include "common/service/observer/observer.h"
 #include "tests/unit/common/net/net_test.h"
 
