@@ -65,7 +65,9 @@ spec:
             - --liveViewForwarded
             {{- else }}
             - mongod
-            {{- if ne $component "rs0" }}
+            {{- if eq $component "rs0" }}
+            - --storageEngine=wiredTiger
+            {{- else }}
             - {{ eq $component "cfg" | ternary "--configsvr" "--shardsvr" }}
             {{- end }}
             - --replSet={{ $component }}
