@@ -5,15 +5,15 @@ cd "$(dirname "$0")/../.."
 chart=deploy/helm/shardlet prefix=$PWD/tests/.cache/helm
 export PATH=$PATH:$prefix/bin KUBECONFIG=/dev/null
 
-if ! command -v helm >/dev/null; then
-  command -v micromamba >/dev/null || { echo "Skipped the Helm chart, because neither helm nor micromamba is installed." && exit; }
-  micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge kubernetes-helm
-fi
-
 fail() {
   echo "The Helm chart: $*" >&2
   exit 1
 }
+
+if ! command -v helm >/dev/null; then
+  command -v micromamba >/dev/null || fail "install helm or micromamba to check it."
+  micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge kubernetes-helm
+fi
 
 # render RELEASE VALUES: lints the chart with these values, and sets `manifests`.
 render() {
@@ -54,3 +54,39 @@ expect 3 'serviceName: [a-z][a-z0-9-]{0,51}$'
 for values in shards=-1 members=0 routers=0 shard=3 faults=yes; do
   [[ $(helm template $chart --set $values 2>&1) == *schema* ]] || fail "the schema accepts $values."
 done
+
+# The checks of installations and upgrades read the cluster. In this copy, they read the value `global` instead.
+copy=$(mktemp -d)
+trap 'rm -rf "$copy"' EXIT
+cp -r $chart/. "$copy"
+sed -i -E 's/lookup "[^"]+" ("\w+") \.Release\.Namespace (""|\([^)]*\))/dig \1 dict .Values.global/' "$copy/templates/_checks.tpl"
+
+# check KIND JSON TEXT OPTION...: expects the text in Helm's output if a lookup of that kind returns the JSON.
+check() {
+  [[ $(helm template demo "$copy" --set-json "global.$1=$2" "${@:4}" 2>&1) == *"$3"* ]] ||
+    fail "with ${*:4} and the $1 $2, the output lacks '$3'."
+}
+
+# ready_pods REVISION...: prints a list of ready pods of sh1. An empty revision omits its pod.
+ready_pods() {
+  local i items=''
+  for ((i = 1; i <= $#; i++)); do
+    [[ -z ${!i} ]] || items+=',{"status": {"conditions": [{"type": "Ready", "status": "True"}]},
+      "metadata": {"name": "demo-shardlet-sh1-'$((i - 1))'", "labels": {"controller-revision-hash": "'${!i}'"}}}'
+  done
+  echo "{\"items\": [${items#,}]}"
+}
+
+accepted='kind: StatefulSet' layout='"annotations": {"shardlet/layout": "members=3, shards>0, persistence.enabled=true"}'
+check Service "{\"metadata\": {$layout}}" "$accepted" --is-upgrade --set shards=3,routers=1
+check Service "{\"metadata\": {$layout}}" 'would lose data' --is-upgrade --set members=1
+shard='{"items": [{"metadata": {"name": "demo-shardlet-sh3"}}]}'
+check StatefulSet "$shard" 'would delete the shard sh3.' --is-upgrade
+check StatefulSet "$shard" "$accepted" --is-upgrade --set 'drained={sh3}'
+claim='{"items": [{"metadata": {"name": "data-demo-shardlet-sh3-0", "labels": {"app.kubernetes.io/component": "sh3"}, '$layout'}}]}'
+check PersistentVolumeClaim "$claim" 'left the volumes of the shard sh3' --set shards=2
+upgrade=(--is-upgrade --set persistence.enabled=false)
+check Pod "$(ready_pods old old old)" "$accepted" "${upgrade[@]}"
+check Pod "$(ready_pods old old '')" "$accepted" "${upgrade[@]}"
+check Pod "$(ready_pods old '' old)" 'sh1-1 is not ready' "${upgrade[@]}"
+check Pod "$(ready_pods old old new)" 'sh1-0 is not ready' "${upgrade[@]}"

@@ -54,6 +54,30 @@ shardlet/pods: {{ list .Chart.Version (omit .Values "shards" "routers" "drained"
 {{- end -}}
 {{- end }}
 
+{{/*
+A rolling update deletes the last pod of a set at once, even if another member is missing. If that pod is not ready, its
+deletion does no harm, and the upgrade may be its repair.
+*/}}
+{{- define "shardlet.checkMembers" -}}
+{{- $revisions := dict -}}{{/* of the ready pods, by name */}}
+{{- range $pod := (lookup "v1" "Pod" .Release.Namespace "").items -}}
+  {{- range dig "status" "conditions" list $pod -}}
+    {{- if and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp) -}}
+      {{- $_ := dig "labels" "controller-revision-hash" "" $pod.metadata | set $revisions $pod.metadata.name -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- range without (include "shardlet.components" . | splitList " ") "mongos" -}}
+  {{- $set := printf "%s-%s" (include "shardlet.name" $) . -}}
+  {{- $last := get $revisions (printf "%s-%d" $set (sub $.Values.members 1)) -}}
+  {{- range until (int $.Values.members) -}}
+    {{- if and $last (ne $last (get $revisions (printf "%s-%d" $set .))) -}}
+      {{- fail (printf "The pod %s-%d is not ready, or is being replaced. Without persistence, its replica set could lose its majority permanently in an upgrade. Repair the pod if necessary, and repeat the upgrade after this command has succeeded: kubectl -n %s rollout status statefulset %[1]s" $set . $.Release.Namespace) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end }}
+
 {{- define "shardlet.checkVolumes" -}}
 {{- $layout := include "shardlet.layout" . -}}
 {{- $delete := printf "kubectl -n %s delete pvc -l app.kubernetes.io/name=%s,app.kubernetes.io/instance=%s" .Release.Namespace .Chart.Name .Release.Name -}}

@@ -1,5 +1,6 @@
 {{- include "shardlet.checkUpgrade" . }}
 {{- if .Release.IsInstall }}{{ include "shardlet.checkVolumes" . }}{{ else }}{{ include "shardlet.checkShards" . }}{{ end }}
+{{- if and .Release.IsUpgrade (not .Values.persistence.enabled) }}{{ include "shardlet.checkMembers" . }}{{ end }}
 {{- $labels := include "shardlet.labels" (list . (include "shardlet.components" . | splitList " " | last)) -}}
 apiVersion: v1
 kind: Service
