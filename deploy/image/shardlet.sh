@@ -3,6 +3,8 @@
 # `docker exec CONTAINER shardlet status` would not find the cluster. This script therefore runs it as the cluster's user.
 # shellcheck source=deploy/image/common.sh
 . /usr/lib/shardlet/image/common.sh
+# The temporary server of the initialization listens on the address that the probe checks.
+if [[ ${1:-} == ready && -z ${SHARDLET_INITIALIZING:-} ]] && is_initializing; then fail "The initialization scripts are running."; fi
 [[ -z ${REALISTIC:-} ]] || export SHARDLET_REALISTIC=${SHARDLET_REALISTIC:-$REALISTIC}
 if [[ $EUID -eq 0 ]]; then
   pid=$(launcher_pid)

@@ -10,9 +10,10 @@ export function copyImageScripts() {
     fs.rmSync(path.join(work, folder), { recursive: true, force: true });
     fs.mkdirSync(path.join(work, folder));
   }
-  for (const name of ['common', 'entrypoint', 'initialize', 'mongosh']) {
+  for (const name of ['common', 'entrypoint', 'initialize', 'mongosh', 'shardlet']) {
     const text = fs.readFileSync(path.join(root, `deploy/image/${name}.sh`), 'utf8')
       .replaceAll('/usr/lib/shardlet/image', `${work}/image`)
+      .replaceAll('/usr/lib/shardlet/bin', bin)
       .replaceAll('=/docker-entrypoint-initdb.d', `=${work}/init`)
       .replaceAll('/data/db', `${work}/db`)
       .replaceAll('has_cluster_data /data ', `has_cluster_data ${work} `)

@@ -1,15 +1,19 @@
 // `shardlet ready`, and the behaviour of the tools in a Kubernetes pod. tests/kubernetes has the tests with real pods.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import net from 'node:net';
 import os from 'node:os';
 import { test } from 'node:test';
 import { commandsOn } from '../../support/fault-commands.mjs';
+import { copyImageScripts } from '../../support/image.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
-import { expectExit, shardlet } from '../../support/program.mjs';
+import { expectExit, shardlet, work } from '../../support/program.mjs';
 import { add, hello, newStableCluster, primaryOf, restart, run, startSet } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
+import { encode } from '../../support/wire.mjs';
 import { certificate, file } from '../auth/fixtures.mjs';
 
 const becomesReady = daemon => until(async () => (await shardlet(['ready', '--port', daemon.port])).code === 0);
@@ -33,15 +37,40 @@ test('a member is ready if it has its data and its vote, and knows its primary',
   await isNotReady(member, /knows no primary/);
 });
 
+// A real member leaves this state too quickly.
+test('a secondary with a pending vote is not ready', async t => {
+  const server = net.createServer(socket => socket.on('error', () => {}).on('data', request => {
+    const reply = encode({ ok: 1, setName: 'set', secondary: true, primary: '127.0.0.1:1', votePending: true });
+    reply.writeInt32LE(request.readInt32LE(4), 8); // responseTo
+    socket.write(reply);
+  }));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  await isNotReady({ hostPort: `127.0.0.1:${server.address().port}` }, /vote does not count/);
+});
+
+test('in the image, the temporary server of the initialization is ready only for the scripts', async t => {
+  const [server] = await startSet(newStableCluster(t), [{}]), env = { ...process.env, ...copyImageScripts() };
+  const probe = more => spawnSync('shardlet.sh', ['ready', '--port', server.port], { env: { ...env, ...more }, encoding: 'utf8' });
+  await until(() => probe().status === 0);
+  fs.writeFileSync(`${work}/initializing`, '');
+  const { status, stderr } = probe();
+  assert.equal(status, 1);
+  assert.match(stderr, /scripts are running/);
+  assert.equal(probe({ SHARDLET_INITIALIZING: '1' }).status, 0);
+});
+
 test('a router with access control and TLS is ready without a login', async t => {
   certificate('server', '/CN=server', { host: 'IP:127.0.0.1' });
   const port = await reservePorts(3), data = newFolder('data'), uri = `mongodb://127.0.0.1:${port}/`;
   const up = () => expectExit(0, ['up', '--detach', '--data', data, '--port', port, '--shards', 1, '--auth', '--tlsMode', 'requireTLS',
-    '--tlsCertificateKeyFile', file('server.pem'), '--tlsCAFile', file('server.crt'), '--tlsAllowConnectionsWithoutCertificates']);
+    '--tlsCertificateKeyFile', file('server.pem'), '--tlsCAFile', file('server.crt')]);
   const down = () => expectExit(0, ['down', '--data', data]);
   t.after(down);
   await up();
-  await expectExit(0, ['ready', '--uri', `${uri}?tls=true&tlsCAFile=${file('server.crt')}`]);
+  const secure = `${uri}?tls=true&tlsCAFile=${file('server.crt')}`;
+  await expectExit(0, ['ready', '--uri', `${secure}&tlsCertificateKeyFile=${file('server.pem')}`]);
+  await commandsOn(secure).rejects('ready', /is not ready/);
   await commandsOn(uri).rejects('ready', /is not ready/);
   await expectExit(2, ['ready', '--uri', uri, '--port', port]);
 
