@@ -65,8 +65,9 @@ static const struct launcher_command commands[] = {
                  .ignored = "clusterAuthMode"}},
     {"status", "", "Show each daemon's state, address, process id and injected faults.", router_groups, 1,
      command_status, .example = "--json", .page = "watching.md",
-     .details = "The exit code is 1 if the cluster is still starting, if a daemon has died unexpectedly, or if a "
-                "replica set does not belong to the cluster."},
+     .details = "Under a launcher, the exit code is 1 if the cluster is still starting, if a daemon has died "
+                "unexpectedly, or if a replica set does not belong to the cluster. Without a launcher, or with --uri, "
+                "it is 1 if a replica set has no primary or no router is reachable."},
     {"ready", "", "Exit with 0 if a daemon can serve, and otherwise print the reason.", ready_groups, 0, command_ready,
      .example = "--port 27018", .page = "reference/cli.md#readiness"},
     {"watch", "", "Print failures, elections, migrations and stale routers as they occur.", watch_groups, 0,

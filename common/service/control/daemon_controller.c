@@ -10,6 +10,7 @@
 #include "common/service/control/requests.h"
 #include "common/service/control/target.h"
 #include "common/service/faults/cut_state.h"
+#include "common/service/faults/daemon_names.h"
 #include "common/service/faults/faults.h"
 
 enum { CALL_MS = 10000, POLL_MS = 20 };
@@ -144,6 +145,15 @@ static bool request_continue(struct operation *op, const struct controller *c, c
   return BSON_APPEND_UTF8(reply, "text", text);
 }
 
+static bool fail_faults_off(struct arena *a, struct error *err) {
+  if (!runs_in_pod()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
+  const char *namespace_option = kubectl_command(a) + strlen("kubectl");
+  return error_set(err, ERR_IllegalOperation,
+                   "Faults are turned off. This command turns them on, and replaces every pod:\n"
+                   "  helm%s upgrade RELEASE CHART --reuse-values --set faults=true",
+                   namespace_option);
+}
+
 bool daemon_controller_command(struct request *r, const struct discovery_seeds *seeds, bson_t *reply,
                                struct error *err) {
   const char *name = r->coll;
@@ -154,7 +164,7 @@ bool daemon_controller_command(struct request *r, const struct discovery_seeds *
     return roster && process_advise(roster, name, doc_str(r->body, "what", NULL), err);
   }
   fault_request *run = fault_request_find(name);
-  if (!faults_are_allowed()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
+  if (!faults_are_allowed()) return fail_faults_off(r->op->arena, err);
   if (daemon_controller_run(r->op, seeds, run, r->body, reply, err)) return true;
   // With a member's own code, the client would conclude that this daemon lacks shardletFault.
   if (err->code == ERR_CommandNotFound) err->code = ERR_IllegalOperation;

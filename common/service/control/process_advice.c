@@ -9,14 +9,17 @@
 
 static const struct process_command {
   const char *name, *docker, *signal, *otherwise;
+  const char *repair; // the command that ends this fault, or NULL
   bool needs_target, repairs;
 } commands[] = {
-    {"kill", "kill", "KILL", "Send SIGKILL to", .needs_target = true},
-    {"pause", "pause", "STOP", "Send SIGSTOP to", .needs_target = true},
+    {"kill", "kill", "KILL", "Send SIGKILL to", .repair = "revive", .needs_target = true},
+    {"pause", "pause", "STOP", "Send SIGSTOP to", .repair = "continue", .needs_target = true},
     {"continue", "unpause", "CONT", "Send SIGCONT to", .repairs = true},
     {"revive", "start", NULL, "Use the original command line to start", .repairs = true},
     {"restart", "restart", NULL, "Stop and start, one at a time,"},
 };
+
+#define NO_TIMER "\nWithout a launcher, --for has no effect on this fault. "
 
 static const struct process_command *find_command(const char *name) {
   for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
@@ -100,7 +103,12 @@ static bool advise_kubectl(struct arena *a, const struct process_command *c, con
   else if (daemons->n > 1)
     advice = arena_printf(a, "%s rollout restart statefulset%s", kubectl, stateful_set_names(a, daemons));
   if (!strcmp(c->name, "kill"))
-    advice = arena_printf(a, "%s\nFor a clean shutdown instead of a crash:\n  %s", advice, deletion);
+    advice = arena_printf(
+        a, "%s\nFor a clean shutdown instead of a crash:\n  %s" NO_TIMER "Kubernetes restarts the daemon by itself.",
+        advice, deletion);
+  else if (c->repair)
+    advice = arena_printf(a, "%s" NO_TIMER "To end it, run:\n  %s", advice,
+                          pod_signal_command(a, find_command(c->repair)->signal, pods, daemons->n > 1));
   return error_set(err, ERR_IllegalOperation, "shardlet has no access to Kubernetes. Run this:\n  %s", advice);
 }
 
@@ -112,9 +120,12 @@ static bool advise_docker(struct arena *a, const struct process_command *c, cons
   // From inside the network, a disconnected container looks like a stopped or a paused one.
   if (c->repairs)
     alternative = arena_printf(a, "%s\nAfter 'docker network disconnect', use 'docker network connect'.", alternative);
+  const char *repair =
+      c->repair ? arena_printf(a, NO_TIMER "To end it, run:\n  docker %s%s", find_command(c->repair)->docker, names)
+                : "";
   return error_set(err, ERR_IllegalOperation,
-                   "shardlet has no access to Docker. Run this on the host:\n  docker %s%s%s", c->docker, names,
-                   alternative);
+                   "shardlet has no access to Docker. Run this on the host:\n  docker %s%s%s%s", c->docker, names,
+                   alternative, repair);
 }
 
 static bool advise_signals(const struct process_command *c, const struct daemon_list *daemons, struct error *err) {
@@ -125,6 +136,7 @@ static bool advise_signals(const struct process_command *c, const struct daemon_
     buf_printf(&text, "\n  %s (%s)", d->name, d->id);
     if (pid && c->signal) buf_printf(&text, ": kill -%s %lld", c->signal, pid);
   }
+  if (c->repair) buf_printf(&text, NO_TIMER "%s these daemons afterwards.", find_command(c->repair)->otherwise);
   return error_set(err, ERR_IllegalOperation, "This cluster has no launcher. %s these daemons on their machines:%s",
                    c->otherwise, buf_str(&text));
 }

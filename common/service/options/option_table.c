@@ -10,7 +10,7 @@ enum daemons { MEMBER = 1, ROUTER = 2, ALL = MEMBER | ROUTER };
 static const char LOG_FORMAT[] = "The contents and format of the log are fixed.";
 static const char NO_SOCKET[] = "The daemons do not listen on Unix domain sockets.";
 static const char CONNECTIONS[] = "Only --maxConns limits connections.";
-static const char DURABLE[] = "Every write is on disk before it is acknowledged.";
+static const char DURABLE[] = "Every write is on disk before it is acknowledged, unless syncFiles is false.";
 static const char STORAGE[] = "Data is stored in SQLite, with a directory for each collection.";
 static const char KEY_FILE[] = "Members authenticate each other only with --keyFile.";
 static const char MECHANISMS[] = "Only SCRAM and X.509 authentication are available.";

@@ -58,13 +58,14 @@ const char *running_cluster(struct arena *a, const struct options *o, struct err
   size_t n = find_running(a, options_int(o, "port", 0), found);
   if (n == 1) return found[0];
   if (!n && runs_in_pod() && !options_has(o, "port")) {
+    const char *kubectl = kubectl_command(a), *namespace_option = kubectl + strlen("kubectl");
     (void)error_set(err, ERR_NonExistentPath,
                     "This command needs the launcher of 'shardlet up', which this pod does not run. Under Helm:\n"
                     "  logs           %s logs POD\n"
-                    "  down           helm uninstall RELEASE\n"
-                    "  add-shard      helm upgrade RELEASE CHART --reuse-values --set shards=N\n"
+                    "  down           helm%s uninstall RELEASE\n"
+                    "  add-shard      helm%s upgrade RELEASE CHART --reuse-values --set shards=N\n"
                     "  remove-shard   the command removeShard in mongosh, then helm upgrade",
-                    kubectl_command(a));
+                    kubectl, namespace_option, namespace_option);
     return NULL;
   }
   if (!n && runs_in_container() && !options_has(o, "port")) {

@@ -43,7 +43,7 @@ export function repairAdvice(moment, d, silent) {
 
 /** @param {Moment} moment */
 export function faultsOffAdvice({ hello }) {
-  if (hello.kubectl) return 'Faults are turned off. To turn them on, run `helm upgrade RELEASE CHART --reuse-values --set faults=true`';
+  if (hello.kubectl) return `Faults are turned off. To turn them on, run \`${hello.kubectl.replace('kubectl', 'helm')} upgrade RELEASE CHART --reuse-values --set faults=true\``;
   return hello.container
     ? 'Faults are turned off. To turn them on, remove FAULTS=0 from the file .env and from your environment, and run `docker compose up -d`'
     : 'Faults are turned off. To turn them on, start every daemon with `--setParameter enableTestCommands=1`';
