@@ -4,6 +4,8 @@
 
 #include "common/net/remote/remote.h"
 
+#define APPLICATION_DRIVER "shardlet client" // the driver's name in the handshake
+
 // Works like remotes_new(), but the handshake is that of a driver. Client cuts and failCommand therefore apply.
 struct remotes *application_remotes_new(struct loop *l, const char *app_name);
 

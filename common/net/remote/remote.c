@@ -148,7 +148,7 @@ static bool check_cluster(struct operation *op, struct remotes *r, struct channe
 static bool shake_hands(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
                         struct error *err) {
   bson_t *hello = BCON_NEW("hello", BCON_INT32(1), "client", "{", "application", "{", "name", BCON_UTF8(r->app_name),
-                           "}", "driver", "{", "name", BCON_UTF8(r->is_application ? "shardlet client" : "shardlet"),
+                           "}", "driver", "{", "name", BCON_UTF8(r->is_application ? APPLICATION_DRIVER : "shardlet"),
                            "version", BCON_UTF8(shardlet_own_version), "}", "os", "{", "type", "Linux", "}",
                            CURSOR_OWNER_FIELD, BCON_INT64(r->cursor_owner.id), "}");
   if (!r->is_application)

@@ -17,6 +17,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/loop/probe.h"
+#include "common/net/remote/application.h"
 #include "common/net/remote/control.h"
 #include "common/net/security/security.h"
 #include "common/net/server/balanced.h"
@@ -57,7 +58,7 @@ struct connection *connection_new(struct server *s) {
 }
 
 static void log_connection(const struct connection *c, const char *message) {
-  log_event(c->from_application ? LOG_INFO : LOG_DEBUG, "NETWORK", message, "remote:s connectionId:l connectionCount:l",
+  log_event(c->counted ? LOG_INFO : LOG_DEBUG, "NETWORK", message, "remote:s connectionId:l connectionCount:l",
             c->remote, (int64_t)c->id, (int64_t)c->server->n_connections);
 }
 
@@ -111,18 +112,26 @@ static bool passes_client_cuts(struct connection *c, const bson_t *first_request
   return mode != CLIENTS_CLOSED;
 }
 
+// The writer of `shardlet watch` meets faults as an application does, but it must not use up the applications' limit.
+static bool is_from_own_client(const bson_t *first_request) {
+  bson_t client, driver;
+  return doc_doc(first_request, "client", &client) && doc_doc(&client, "driver", &driver) &&
+         !strcmp(doc_str(&driver, "name", ""), APPLICATION_DRIVER);
+}
+
 // Logs a connection at its first request, so that other daemons and checks of the port stay out of the default log.
 // Returns false if the connection exceeds the limit for applications (connection_limit.h).
 static bool announce(struct connection *c, const bson_t *first_request) {
   struct server *s = c->server;
   c->announced = true;
-  if (!is_from_daemon(first_request)) {
+  c->from_application = !is_from_daemon(first_request);
+  if (c->from_application && !is_from_own_client(first_request)) {
     s->n_from_applications++;
     if (exempt_internal_connections && connections_exceed_limit(s)) {
       s->n_from_applications--;
       return false;
     }
-    c->from_application = true;
+    c->counted = true;
   }
   log_connection(c, "Connection accepted");
   return true;
@@ -143,7 +152,7 @@ static void connection_free(struct connection *c) {
   else
     s->connections = c->next;
   s->n_connections--;
-  s->n_from_applications -= c->from_application;
+  s->n_from_applications -= c->counted;
   if (c->on_close) c->on_close(c->upgrade_ctx);
   if (c->balanced && !s->closing) s->on_balanced_close(s->ctx, c->id);
   log_connection(c, "Connection ended");

@@ -39,6 +39,7 @@ struct connection {
   char name[24], remote[64];
   bson_t *client;
   bool announced, from_application, control; // set at the first request
+  bool counted;                              // it is included in the server's n_from_applications
 
   struct frame frame;      // the message that is arriving
   struct error *rejection; // the reply to that message if it is being discarded, and otherwise NULL
