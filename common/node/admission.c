@@ -3,6 +3,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/node/catalog/ddl_fence.h"
 #include "common/node/concern_limit.h"
+#include "common/node/diagnostics/between_tests.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/final_reply.h"
@@ -76,8 +77,8 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
   if (n->own->standalone && needs_replica_set(r->command->name))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
-  return fail_command_before(r, err) && maintenance_admit(r, err) && state_allows(n, r, err) &&
-         final_reply_admit(r, err) && ddl_fence_admit(r, err) && transaction_enter(r, err);
+  return fail_command_before(r, err) && between_tests_admit(r, err) && maintenance_admit(r, err) &&
+         state_allows(n, r, err) && final_reply_admit(r, err) && ddl_fence_admit(r, err) && transaction_enter(r, err);
 }
 
 // The code that decides about a label: the command's, else its write concern error's.

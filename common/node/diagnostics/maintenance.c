@@ -5,7 +5,6 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/node/diagnostics/between_tests.h"
 #include "common/service/faults/write_stall.h"
 #include "common/service/parameters/cluster_parameters.h"
 #include "common/service/requests/known_fields.h"
@@ -130,7 +129,6 @@ static bool aborts_transaction(const struct node *n, const struct request *r) {
 bool maintenance_admit(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   default_max_time_apply(n->own->default_max_time_ms, r);
-  if (!between_tests_admit(r, err)) return false;
   if (repl_is_stalled(n->repl) && waits_for_stall(n, r) && !repl_await_stall(r->op, n->repl, err))
     return aborts_transaction(n, r);
   if (repl_in_office(n->repl) && commits_changes(n, r)) return repl_await_resume(r->op, n->repl, err);
