@@ -34,8 +34,8 @@ static void one_identity(void **state) {
   mongoc_client_t *c = client_of(&shard);
   bson_t reply;
   must_answer(c, "admin", &reply, "{'validate':'system.version'}");
-  assert_int_equal(reply_i64(&reply, "nrecords"), 1);
-  assert_int_equal(reply_i64(&reply, "keysPerIndex._id_"), 1);
+  assert_int_equal(reply_i64(&reply, "nrecords"), 2); // the identity and the compatibility version
+  assert_int_equal(reply_i64(&reply, "keysPerIndex._id_"), 2);
   bson_destroy(&reply);
   mongoc_client_destroy(c);
   assert_int_equal(process_end(&shard, SIGTERM), 0);
