@@ -130,7 +130,8 @@ test('a sharded cluster loses no write', async t => {
     })));
     await other.client.close();
   });
-  await step("a primary's pod is deleted", () => shell(lineWith(notes, 'delete pod')));
+  // The command fails during an election, which a busy machine can cause at any time.
+  await step("a primary's pod is deleted", () => untilNoError(() => shell(lineWith(notes, 'delete pod'))));
   await step('a primary is killed', async () => {
     await followAdvice(release, 'mongos-0', 'kill', 'sh2-primary');
     await until(async () => (await release.pods()).some(pod => pod.status.containerStatuses[0].restartCount));
