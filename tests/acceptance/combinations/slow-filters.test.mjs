@@ -14,8 +14,8 @@ const { router, admin } = cluster, members = await cluster.everyMember();
 const partial = { partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('(a+)+(?>b)')] } } }, hint = 'u_1';
 
 // Each start position stays below PCRE2's limits. No two texts are equal, so none of them is decided in advance.
-let texts = 0;
-const slow = (matches, repeats = 6) => `${`${'a'.repeat(17)}c`.repeat(repeats)}${texts++}${matches ? 'ab' : 'b'}`;
+let texts = 0, letters = 17;
+const slow = (matches, repeats = 6) => `${`${'a'.repeat(letters)}c`.repeat(repeats)}${texts++}${matches ? 'ab' : 'b'}`;
 const documents = (n = N) => range(n).map(_id => ({ _id, u: _id, s: slow(_id % 2) }));
 const odd = range(N).filter(n => n % 2);
 const indexed = async (c, session) => (await c.find({}, { session, hint }).toArray()).map(d => d._id);
@@ -37,6 +37,17 @@ async function check(c, ids, copies = 3) {
 function processorMs(pid) {
   const fields = fs.readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ');
   return 10 * (Number(fields[11]) + Number(fields[12]));
+}
+
+// A filter may use ten processor seconds for a document, so a slow machine or a sanitizer needs shorter texts. Each
+// letter doubles the time, and 60 repeats must still exceed LIMIT_MS.
+{
+  const c = await create('calibration'), primary = await cluster.member('sh1'), repeats = 10;
+  const pid = Number((await primary.db('admin').command({ serverStatus: 1 })).pid), before = processorMs(pid);
+  await c.insertOne({ s: slow(true, repeats) });
+  const repeatMs = (processorMs(pid) - before) / repeats;
+  letters -= Math.max(0, Math.floor(Math.log2(60 * repeatMs / LIMIT_MS)));
+  console.log(`A repeat took ${repeatMs} ms, so the texts have runs of ${letters} letters.`);
 }
 
 // Each member is read throughout a test. The log of slow steps would miss a step that still answers `ping`.
