@@ -45,14 +45,17 @@ void concern_limit_admit(struct request *r) {
   int64_t limit_ms = concern_commit_limit_ms(concern_of(r));
   unsigned flags = r->command->flags;
   bool may_write = flags & CMD_WRITE || command_is(r->command, TRAIT_MAY_WRITE);
+  // A transaction waits for its write concern only when it ends.
   if (!may_write || (r->autocommit_given && !(flags & CMD_ENDS_TRANSACTION))) return;
   // An aggregation gets the default write concern only through its nested writes.
   bool may_need_state = limit_ms || realistic_failures || !(flags & CMD_WRITE);
+  // A nested command has no connection. It shares the state that its outermost command has set here.
   if (r->conn && may_need_state && has_client_concern(r)) {
     state->for_client = !(flags & CMD_INTERNAL);
     state->limit_ms = flags & CMD_WRITE ? limit_ms : 0;
   }
   if (!state->for_client || !(flags & CMD_WRITE)) return;
+  // If the outermost command has set no limit, the nested write's own write concern supplies it.
   if (!state->limit_ms) state->limit_ms = limit_ms;
   if (realistic_failures && !r->has_write_concern) apply_implicit_default(r);
 }

@@ -18,7 +18,8 @@ export function shardletCommand({ hello }, words) {
 
 /** @type {Record<string, {docker: string, signal?: string}>} */
 const processActions = {
-  kill: { docker: 'kill', signal: 'KILL' }, pause: { docker: 'pause', signal: 'STOP' }, continue: { docker: 'unpause', signal: 'CONT' }, revive: { docker: 'start' },
+  kill: { docker: 'kill', signal: 'KILL' }, pause: { docker: 'pause', signal: 'STOP' },
+  continue: { docker: 'unpause', signal: 'CONT' }, revive: { docker: 'start' },
 };
 
 /** Returns the command line for "kill", "pause", "continue" or "revive". @param {Moment} moment @param {string} action @param {Daemon} d */
@@ -26,13 +27,17 @@ export function processCommand(moment, action, d) {
   const [host, port] = splitId(d.router ?? d.host), { docker, signal } = processActions[action], name = shellWord(d.name);
   if (moment.daemons[d.host]) return shardletCommand(moment, `${action} ${name}`);
   const { kubectl } = moment.hello;
-  if (kubectl) return signal ? `${kubectl} exec ${name} -- sh -c 'kill -${signal} $(cat $SHARDLET_RUN_PREFIX*)'` : `${kubectl} get pod ${name} # Kubernetes restarts it.`;
+  if (kubectl) return signal ? `${kubectl} exec ${name} -- sh -c 'kill -${signal} $(cat $SHARDLET_RUN_PREFIX*)'`
+    : `${kubectl} get pod ${name} # Kubernetes restarts it.`;
   if (moment.hello.container) return `docker ${docker} ${host}`;
   if (!signal) return `# Start ${name} with its original command line.`;
   return `kill -${signal} $(lsof -t -i :${port} -s TCP:LISTEN)${d.local || d.host.startsWith('127.') ? '' : ` # on ${host}`}`;
 }
 
-/** Explains how to repair a daemon that does not reply. Commands are in backquotes. @param {Moment} moment @param {Daemon} d @param {boolean} silent false if it refuses connections */
+/**
+ * Explains how to repair a daemon that does not reply. Commands are in backquotes.
+ * @param {Moment} moment @param {Daemon} d @param {boolean} silent false if it refuses connections
+ */
 export function repairAdvice(moment, d, silent) {
   const launched = d.host in moment.daemons, { container } = moment.hello, [host] = splitId(d.router ?? d.host);
   if (!silent && !launched && !container) return 'If it has exited, start it with its original command line.';
@@ -43,7 +48,8 @@ export function repairAdvice(moment, d, silent) {
 
 /** @param {Moment} moment */
 export function faultsOffAdvice({ hello }) {
-  if (hello.kubectl) return `Faults are turned off. To turn them on, run \`${hello.kubectl.replace('kubectl', 'helm')} upgrade RELEASE CHART --reuse-values --set faults=true\``;
+  if (hello.kubectl)
+    return `Faults are turned off. To turn them on, run \`${hello.kubectl.replace('kubectl', 'helm')} upgrade RELEASE CHART --reuse-values --set faults=true\``;
   return hello.container
     ? 'Faults are turned off. To turn them on, remove FAULTS=0 from the file .env and from your environment, and run `docker compose up -d`'
     : 'Faults are turned off. To turn them on, start every daemon with `--setParameter enableTestCommands=1`';
@@ -51,7 +57,8 @@ export function faultsOffAdvice({ hello }) {
 
 /** @param {Moment} moment */
 function secondaryAdvice(moment) {
-  if (moment.hello.kubectl) return 'This demonstration needs a member that stays down, but Kubernetes restarts it. Try it on a cluster from `shardlet up --members 3`';
+  if (moment.hello.kubectl)
+    return 'This demonstration needs a member that stays down, but Kubernetes restarts it. Try it on a cluster from `shardlet up --members 3`';
   const [shard = 'a shard'] = shardsOf(moment), primary = primaryOf(moment, shard), members = membersOf(moment, shard);
   const [reader, other] = members.filter(m => m.role === 'secondary');
   if (members.length !== 3 || !primary || !other) return `This demonstration requires three healthy members in ${shard}.`;

@@ -42,9 +42,11 @@ function keepsWaiting(moment, set) {
 
 /** Names the shards that an outage leaves usable. Returns '' if another fault might block them. @param {Moment} moment */
 function unaffectedText(moment) {
-  if (!moment.config || outageOf(moment, 'config') || moment.hold?.state === 'held' || moment.migrations.some(m => m.slow) || moment.cluster?.resharding) return '';
+  if (!moment.config || outageOf(moment, 'config') || moment.hold?.state === 'held'
+    || moment.migrations.some(m => m.slow) || moment.cluster?.resharding) return '';
   if (moment.routers.some(r => injectedFaults(moment, r).length)) return '';
-  const usable = shardsOf(moment).filter(set => primaryOf(moment, set) && !outageOf(moment, set) && !keepsWaiting(moment, set) && !cutFrom(moment, primaryOf(moment, set)).length
+  const usable = shardsOf(moment).filter(set => primaryOf(moment, set) && !outageOf(moment, set) && !keepsWaiting(moment, set)
+    && !cutFrom(moment, primaryOf(moment, set)).length
     && !primaryOf(moment, set).failCommand);
   return usable.length ? ` Requests that need only ${usable.length > 3 ? `the ${usable.length} available shards` : usable.join(' or ')} continue.` : '';
 }
@@ -76,10 +78,12 @@ function repairText(moment, set, kind) {
 /** Returns the faults that stop requests, starting with the gravest. @param {Moment} moment @returns {Sentence[]} */
 export function outageSentences(moment) {
   if (daemonsOf(moment).some(d => d.role === 'unknown'))
-    return [['This router reaches no other daemon', 'Either it has lost its network, or all other daemons have stopped. Their states are unknown, and the map shows the last known state.']];
+    return [['This router reaches no other daemon',
+      'Either it has lost its network, or all other daemons have stopped. Their states are unknown, and the map shows the last known state.']];
   const own = ownRouter(moment), isolated = own?.role === 'cut off';
   /** @type {Sentence[]} */
-  const all = isolated ? [['This router is cut off the network', `${own.name} serves no clients, and the map shows the last known state. The page still observes the other daemons. ${toRun(moment, 'reconnect it', 'join')}`]] : [];
+  const all = isolated ? [['This router is cut off the network',
+    `${own.name} serves no clients, and the map shows the last known state. The page still observes the other daemons. ${toRun(moment, 'reconnect it', 'join')}`]] : [];
   for (const set of [...shardsOf(moment), 'config']) {
     const outage = outageOf(moment, set);
     if (!outage || (isolated && outage.kind === 'no route')) continue;
@@ -88,7 +92,8 @@ export function outageSentences(moment) {
     all.push([outage.headline, `${outage.cause} ${effect}${hangs} ${repairText(moment, set, outage.kind)}`.trim()]);
   }
   if (!moment.config && !outageOf(moment, 'config'))
-    all.push(['This router is waiting for the config servers', 'Its last request to them failed or took more than two seconds, so the map may be out of date.']);
+    all.push(['This router is waiting for the config servers',
+      'Its last request to them failed or took more than two seconds, so the map may be out of date.']);
   return all;
 }
 
@@ -108,9 +113,11 @@ function slowdownSentences(moment) {
   for (const set of new Set(running.map(d => d.set))) {
     const daemons = running.filter(d => d.set === set);
     for (const { value, names, target } of groupsOf(daemons, delayText))
-      all.push([`Replies of ${names} are delayed by ${value}`, `Commands run at once, and replication is not delayed. ${toRun(moment, 'end the delay', `delay ${target} 0`)}`]);
+      all.push([`Replies of ${names} are delayed by ${value}`,
+        `Commands run at once, and replication is not delayed. ${toRun(moment, 'end the delay', `delay ${target} 0`)}`]);
     for (const { value, group, names, target } of groupsOf(daemons, lagText))
-      all.push([`A lag of ${value} is set on ${names}`, `${stale}${waitText(moment, group) || ' The lag has no effect on a primary.'} ${toRun(moment, 'end it', `lag ${target} 0`)}`]);
+      all.push([`A lag of ${value} is set on ${names}`,
+        `${stale}${waitText(moment, group) || ' The lag has no effect on a primary.'} ${toRun(moment, 'end it', `lag ${target} 0`)}`]);
   }
   for (const m of Object.values(moment.members))
     if (m.role === 'secondary' && m.lag >= notableLagSeconds && !m.lagMs) all.push([`${m.name} lags by ${m.lag} s`, stale + waitText(moment, [m])]);
@@ -135,7 +142,8 @@ function failureSentences(moment) {
   /** @type {Sentence[]} */
   const all = failed.sort((a, b) => b.since - a.since).map(m => [`${m.name} ${faultText[m.role]}`, survivalText(moment, m)]);
   for (const r of moment.routers)
-    if (isAway(r.role) && !r.own) all.push([`The router ${r.name} ${faultText[r.role]}`, 'A router stores no data. Clients that know another router can continue there.']);
+    if (isAway(r.role) && !r.own)
+      all.push([`The router ${r.name} ${faultText[r.role]}`, 'A router stores no data. Clients that know another router can continue there.']);
   return all;
 }
 
@@ -155,7 +163,8 @@ export function faultSentences(moment) {
     all.push([`This router cannot reach ${m.name}`, `The other members report it as ${m.role}.`]);
   all.push(...injectedSentences(moment), ...slowdownSentences(moment));
   for (const d of daemonsOf(moment))
-    if (!isAway(d.role) && !steadyRoles.includes(d.role)) all.push([`${d.name} is ${d.role === 'other' ? 'neither primary nor secondary' : d.role}`, 'It serves no reads or writes in this state.']);
+    if (!isAway(d.role) && !steadyRoles.includes(d.role))
+      all.push([`${d.name} is ${d.role === 'other' ? 'neither primary nor secondary' : d.role}`, 'It serves no reads or writes in this state.']);
   if (hold?.state === 'waiting' && !moment.demo?.startsWith('walk-'))
     all.push([`The next ${hold.operation} will stop at the step ‘${hold.step}’`, `Nothing is held yet. ${toRun(moment, 'remove the hold', 'release')}`]);
   return all;

@@ -18,7 +18,10 @@ const keyNames = c => Object.entries(c.key).map(([name, kind]) => (kind === 'has
 const rejectionMs = 15000;
 const narrationMs = 15000;
 
-/** Returns the headline of a recent rejection, unless a member has failed since. @param {Moment} moment @param {number} at @returns {[string, string] | null} */
+/**
+ * Returns the headline of a recent rejection, unless a member has failed since.
+ * @param {Moment} moment @param {number} at @returns {[string, string] | null}
+ */
 function rejectionSentence(moment, at) {
   const e = moment.rejection;
   if (!e || at - e.time > rejectionMs || Object.values(moment.members).some(m => m.fault && m.fault.at > e.time)) return null;
@@ -30,7 +33,8 @@ function moveSentence(move, step) {
   const range = rangeText(move.min, move.max), blocked = move.steps.length ? ` for ${duration((move.steps[4] ?? 0) + (move.steps[5] ?? 0))}` : '';
   return [`A chunk migrates from ${move.from} to ${move.to}`, [
     `The donor ${move.from} accepts the migration of the chunk ${range}.`, `The donor checks that it owns the chunk ${range}.`,
-    `The recipient ${move.to} creates the indexes and starts to copy.`, `The recipient copies the documents. Reads and writes still go to the donor ${move.from}.`,
+    `The recipient ${move.to} creates the indexes and starts to copy.`,
+    `The recipient copies the documents. Reads and writes still go to the donor ${move.from}.`,
     `In the critical section, writes are blocked${blocked} while the recipient applies the last changes.`,
     `The config servers record ${move.to} as the owner, but they notify no router. The donor’s copies are now orphans.`,
   ][step]];
@@ -39,7 +43,8 @@ function moveSentence(move, step) {
 /** @type {Record<string, [string, string]>} */
 const demoSentences = {
   sample: ['Loading the sample data', 'The collection live_view.orders has the shard key customerId and receives 20,000 orders.'],
-  increasing: ['An increasing shard key overloads one shard', 'Each new customer has the highest ID so far, so every insert goes to the last chunk. No other shard receives any.'],
+  increasing: ['An increasing shard key overloads one shard',
+    'Each new customer has the highest ID so far, so every insert goes to the last chunk. No other shard receives any.'],
   hashed: ['A hashed shard key spreads the writes', 'The IDs still increase, but their hashes are spread over all chunks, and so are the inserts.'],
   bulk: ['Comparing bulk inserts', 'The same 30 documents are inserted in three ways. An ordered insert takes MongoDB’s round trips with --realistic '
     + 'or orderedWritesTogether=false, and by default shardlet sends it to all shards at once. The second run delays every reply of one shard by 50 ms.'],
@@ -99,14 +104,19 @@ export function lostSentence(moment, ms, silent) {
 /** @param {Request} ask @param {number} step @param {Collection | null} c @param {number} shards @returns {[string, string]} */
 function askSentence(ask, step, c, shards) {
   const text = `${ask.op}(${ask.text.replace(/^\{ /, '{').replace(/ \}$/, '}')})`, stale = ask.legs.find(leg => leg[3] === 'stale');
-  const asked = [...new Set(ask.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]))], headline = `The operation is targeted to ${asked.length} of ${many(shards, 'shard')}`;
+  const asked = [...new Set(ask.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]))],
+    headline = `The operation is targeted to ${asked.length} of ${many(shards, 'shard')}`;
   if (ask.error) return ['The operation failed', `${text} returned an error: ${ask.error}`];
   if (stale) {
     return step < 3
-      ? ['The router’s routing table is stale', `The router sends ${text} to ${stale[0]}${step ? ', which rejects the outdated version with StaleConfig.' : '.'}`]
-      : ['The router refreshes its routing table and retries', `The router sends ${text} to ${asked.join(', ')}. The client sees no error and waits ${duration(ask.us / 1000)}.`];
+      ? ['The router’s routing table is stale',
+        `The router sends ${text} to ${stale[0]}${step ? ', which rejects the outdated version with StaleConfig.' : '.'}`]
+      : ['The router refreshes its routing table and retries',
+        `The router sends ${text} to ${asked.join(', ')}. The client sees no error and waits ${duration(ask.us / 1000)}.`];
   }
-  if (ask.from && ask.from[0] === ask.to?.[0]) return [headline, `${text} contains the shard key, and the routing table assigns that value to ${asked.join(', ')}.`];
+  if (ask.from && ask.from[0] === ask.to?.[0])
+    return [headline, `${text} contains the shard key, and the routing table assigns that value to ${asked.join(', ')}.`];
   if (ask.from) return [headline, `${text} restricts the shard key to a range, whose chunks are on ${asked.join(' and ')}.`];
-  return ['The operation is broadcast', `${text} does not restrict the shard key${c ? ` (${keyNames(c)})` : ''}, so the router queries every shard that owns a chunk.`];
+  return ['The operation is broadcast',
+    `${text} does not restrict the shard key${c ? ` (${keyNames(c)})` : ''}, so the router queries every shard that owns a chunk.`];
 }

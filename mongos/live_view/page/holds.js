@@ -31,7 +31,10 @@ const stepTexts = (donor, recipient) => ({
   },
 });
 
-/** Returns the names of an operation's steps, the index of one step, and its explanation. @param {string} operation @param {string} name @param {string} donor */
+/**
+ * Returns the names of an operation's steps, the index of one step, and its explanation.
+ * @param {string} operation @param {string} name @param {string} donor
+ */
 export function holdStep(operation, name, donor, recipient = 'the recipient') {
   const texts = stepTexts(donor, recipient)[operation], names = Object.keys(texts), step = names.indexOf(name);
   return { names: names.map(n => n.replace('-', ' ')), step, text: `Step ${step + 1} of ${names.length}: ${texts[name]}` };

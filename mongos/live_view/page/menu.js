@@ -9,9 +9,13 @@ import { isAway, listText } from './words.js';
 /** @type {Record<string, string>} */
 const actionNames = { kill: 'Kill', pause: 'Pause', cut: 'Cut off', stall: 'Stall writes', revive: 'Restart', continue: 'Resume', join: 'Reconnect' };
 /** @type {Record<string, string[]>} */
-const repairs = { killed: ['revive'], stopped: ['revive'], unreachable: ['revive'], paused: ['continue'], unresponsive: ['continue'], 'cut off': ['join'], unknown: [] };
+const repairs = { killed: ['revive'], stopped: ['revive'], unreachable: ['revive'],
+  paused: ['continue'], unresponsive: ['continue'], 'cut off': ['join'], unknown: [] };
 
-/** Returns true if the router can apply an action. A launcher controls only the daemons that it has started. @param {Moment} moment @param {string} action @param {Daemon} d */
+/**
+ * Returns true if the router can apply an action. A launcher controls only the daemons that it has started.
+ * @param {Moment} moment @param {string} action @param {Daemon} d
+ */
 export function canAct(moment, action, d) {
   if (!moment.hello.actions.includes(action)) return false;
   return moment.hello.launcher ? d.host in moment.daemons : action !== 'continue' || !isAway(d.role);
@@ -34,7 +38,8 @@ function adviceFor(moment, d) {
   const commands = `\`${processCommand(moment, 'kill', d)}\` \`${processCommand(moment, 'pause', d)}\``;
   if (canAct(moment, 'kill', d) && moment.hello.kubectl)
     return `Kubernetes restarts it after “Kill”. “Pause” lasts five seconds. For a lasting fault, run \`${processCommand(moment, 'pause', d)}\``;
-  if (canAct(moment, 'kill', d)) return `${moment.hello.container ? 'Docker restarts it after “Kill”. ' : ''}“Pause” lasts five seconds. For a lasting fault, run one of: ${commands}`;
+  if (canAct(moment, 'kill', d))
+    return `${moment.hello.container ? 'Docker restarts it after “Kill”. ' : ''}“Pause” lasts five seconds. For a lasting fault, run one of: ${commands}`;
   return `To kill or pause it, run one of: ${commands} ${moment.hello.launcher ? '' : faultsOffAdvice(moment)}`;
 }
 
@@ -45,7 +50,8 @@ export function openMenu(menu, beside, moment, d, act) {
   const buttons = actionsFor(moment, d).map(action => button(actionNames[action], () => act(action, d)));
   for (const b of buttons) b.role = 'menuitem';
   advice.append(...withCommands([...manualRepairs, adviceFor(moment, d)].join(' ')));
-  menu.replaceChildren(element('b', d.name), element('small', `${d.router ?? d.host}\n${d.role}${peers.length ? `, cut from ${listText(peers)}` : ''}`), ...buttons, advice);
+  menu.replaceChildren(element('b', d.name), element('small', `${d.router ?? d.host}\n${d.role}${peers.length ? `, cut from ${listText(peers)}` : ''}`),
+    ...buttons, advice);
   menu.hidden = false;
   const at = beside.getBoundingClientRect();
   menu.style.left = `${Math.max(8, Math.min(at.right + 6, innerWidth - menu.offsetWidth - 8))}px`;

@@ -25,12 +25,17 @@ static enum channel best_channel(const struct queried_collection *c) {
   return operations(direct) >= operations(shard) ? CHANNEL_DIRECT : CHANNEL_SHARD;
 }
 
+// Returns true if the channel's operations were recorded by a mongod. If that is a shard, it sees only a part of them.
+static bool channel_lacks_router(enum channel channel, const struct collection_queries *r) {
+  if (channel == CHANNEL_SHARD) return operations(r) > 0;
+  return channel == CHANNEL_DIRECT && lacks_router(r);
+}
+
 static struct evidence describe(const struct queries *q, const struct queried_collection *c, enum channel channel) {
   const struct collection_queries *r = c->records[channel];
   const struct collection_queries *slow = c->records[CHANNEL_SLOW], *shard = c->records[CHANNEL_SHARD];
   struct evidence e = {.ns = c->ns,
-                       .lacks_router =
-                           channel == CHANNEL_SHARD ? operations(r) > 0 : channel == CHANNEL_DIRECT && lacks_router(r),
+                       .lacks_router = channel_lacks_router(channel, r),
                        .has_test_report = r->of_test_report > 0,
                        .ignored_slow = slow && slow != r ? slow->count : 0,
                        .ignored_of_shards = shard && shard != r ? shard->count : 0,
