@@ -1,6 +1,6 @@
 // Checks that every relative link in the Markdown files leads to a file, and to a heading if it names one.
 // Checks the same for the pages that messages, help texts and comments name.
-// Also checks that the architecture guide lists every safety rule, and that the functions in its two tables exist.
+// Also checks that the architecture guide lists every safety rule, and that its functions and paths exist.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -24,7 +24,7 @@ function check(ok, failure) {
 
 for (const name of gitLines('ls-files', '*.md')) {
   const page = path.join(root, name);
-  for (const [, link] of prose(page).replace(/`[^`\n]*`/g, '').matchAll(/\]\(([^)\s]+)\)/g)) {
+  for (const [, link] of prose(page).replace(/`[^`\n]*`/g, '').matchAll(/(?:\]\(|\b(?:src|href)=")([^)"\s]+)[)"]/g)) {
     if (/^[a-z]+:/.test(link)) continue;
     const [file, anchor] = link.split('#'), target = file ? path.resolve(path.dirname(page), file) : page;
     check(resolves(target, anchor), `${name}: ${link}`);
@@ -34,14 +34,14 @@ for (const name of gitLines('ls-files', '*.md')) {
 // Matches the path of a page. A section is named by an anchor, or by its quoted title and "in" or "of" before the path.
 const MENTION = /(?:["']([A-Z][^"'\n]*)["'] (?:in|of) )?(?<![\w./$}*-])([\w./-]*\w\.md)\b(?:#([\w-]+))?/g;
 
-// Returns the text that can name pages, with the lines of each comment joined.
+// Returns the text that can name pages, with the lines of each comment and each string joined.
 function mentioningText(name) {
   const text = fs.readFileSync(path.join(root, name), 'utf8');
   // Links are checked above. Other names without a folder are examples, such as the file of a report.
   if (name.endsWith('.md')) return text.match(/(?<![\w./])deploy\/docs\/\S+/g)?.join('\n') ?? '';
   // The code of tests also names the reports that they write.
   const lines = text.split('\n').filter(line => !name.startsWith('tests/') || /^\s*(\/\/|\/?\*|#)|docs\/|README/.test(line));
-  return lines.join('\n').replace(/\n\s*(\/\/|#) /g, ' ');
+  return lines.join('\n').replace(/\n\s*(\/\/|#|\*) /g, ' ').replace(/"\n\s*"|' \+\n\s*'/g, '').replaceAll('\\"', '"').replaceAll('\\n', ' ');
 }
 
 for (const name of gitLines('grep', '-IlE', '[.]md($|[^a-z0-9])')) {
@@ -76,6 +76,11 @@ for (const [rule, , enforcers] of rules) {
 }
 check(steps.length, `${GUIDE}: the reading order has no rows`);
 for (const [number, files, start] of steps) checkFunctions(`row ${number} of the reading order`, `${files} ${start}`);
+
+const defined = new Set(gitLines('grep', '-hoP', '^\\S[^(]*?\\b\\K\\w+(?=\\()', '--', '*.c', '*.h'));
+for (const [, name] of guide.matchAll(/`(\w+)\(\)`/g)) check(defined.has(name), `${GUIDE}: no file defines ${name}()`);
+for (const [, file] of guide.matchAll(/`((?:common|configsvr|deploy|mongos|proto|shardd|tests)\/[\w./-]+)`/g))
+  check(resolves(path.join(root, file)), `${GUIDE}: ${file} does not exist`);
 
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed || !passed ? 1 : 0;
