@@ -2,9 +2,9 @@
 //
 //   node tests/docs/tutorials.mjs [PAGE...]        BIN is the directory with the programs (default: build)
 //
-// A line that begins with "$ " runs in bash, and a line that begins with "> " runs in mongosh. A block that opens with
-// ```js NAME is saved as the file NAME. In the expected output, "..." matches any text, and times, counts and member
-// numbers match any value. A command that changes nothing is repeated for a while until its output matches.
+// A line that begins with "$ " runs in bash, and a line that begins with "> " runs in mongosh. In the expected output,
+// "..." matches any text, and times, counts and member numbers match any value. A command that changes nothing is
+// repeated for a while until its output matches.
 //
 // A mongosh line that ends with "{" continues until the line "  }". If a mongosh line shows no output, it runs in the
 // same process as the next mongosh line of its block. Its reply is then ignored, but an error fails the test.
@@ -36,9 +36,7 @@ function splitBlock(text) {
 /** Returns the steps of a page as [{ command, shown }]. */
 function extract(page) {
   const steps = [];
-  for (const [, language, file, text] of page.matchAll(/^```(\w+) ?(.*)\n([^]*?)\n```$/gm)) {
-    if (file) steps.push({ command: `echo ${quote(text)} >${file}`, shown: [] });
-    if (language !== 'console') continue;
+  for (const [, text] of page.matchAll(/^```console\n([^]*?)\n```$/gm)) {
     for (const line of splitBlock(text)) {
       if (line.startsWith('$ ')) steps.push({ command: line.slice(2), shown: [] });
       else if (line.startsWith('> ')) steps.push({ command: `mongosh --quiet mongodb://127.0.0.1:27017/shop --eval ${quote(line.slice(2))}`, shown: [] });
