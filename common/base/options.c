@@ -76,6 +76,7 @@ struct options *options_parse(struct arena *a, const struct option *table, int a
 }
 
 const char *options_help(struct arena *a, const char *program, const char *summary, const struct option *table) {
+  enum { NAME_WIDTH = 26 };
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   buf_printf(&text, "%s: %s\n\nUsage: %s [options]\n\n", program, summary, program);
   for (const struct option *opt = table; opt->name; opt++) {
@@ -83,7 +84,9 @@ const char *options_help(struct arena *a, const char *program, const char *summa
     char left[64];
     (void)snprintf(left, sizeof left, "--%s%s%s", opt->name, opt->argument ? " " : "",
                    opt->argument ? opt->argument : "");
-    buf_printf(&text, "  %-26s %s\n", left, opt->help);
+    bool fits = strlen(left) < NAME_WIDTH;
+    if (!fits) buf_printf(&text, "  %s\n", left);
+    buf_printf(&text, "  %-*s %s\n", NAME_WIDTH, fits ? left : "", opt->help);
   }
   return arena_strdup(a, buf_str(&text));
 }

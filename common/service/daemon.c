@@ -28,6 +28,7 @@
 #include "common/query/script/engine.h"
 #include "common/query/script/script.h"
 #include "common/service/faults/fault_timers.h"
+#include "common/service/options/daemon_help.h"
 #include "common/service/options/option_effects.h"
 #include "common/service/options/option_table.h"
 #include "common/service/profiling/report.h"
@@ -283,8 +284,7 @@ static const char *any_port(struct arena *a) {
 static bool print_information(struct arena *a, const struct daemon *d, const struct option *table,
                               const struct options *o) {
   if (options_has(o, "help")) {
-    (void)fputs(options_help(a, options_has(o, "mongod") ? "mongod" : d->program, d->summary, table), stdout);
-    (void)puts("\nMongoDB's other options are accepted or rejected by name; see reference/options.md in the manual.");
+    daemon_help_print(a, options_has(o, "mongod") ? "mongod" : d->program, d->summary, table);
   } else if (options_has(o, "version")) {
     // The first line is MongoDB's, which tools that start clusters look for.
     (void)printf("%s version v%s\nshardlet %s (%s)\n", strcmp(d->program, "mongos") != 0 ? "db" : "mongos",

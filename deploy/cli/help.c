@@ -43,28 +43,42 @@ static bool has_name(struct arena *a, const char *names, const char *name) {
   return names && strstr(arena_printf(a, " %s ", names), arena_printf(a, " %s ", name));
 }
 
+static void add_name(struct buf *names, const struct option *x) {
+  buf_printf(names, "%s--%s", names->len ? ", " : "", x->name);
+}
+
+static void add_section_of_names(struct buf *out, const char *title, struct buf *names) {
+  if (!names->len) return;
+  buf_printf(out, "\n%s:\n%*s", title, INDENT, "");
+  text_add_wrapped(out, buf_str(names), INDENT, HELP_WIDTH);
+}
+
 void help_add_options(struct arena *a, struct buf *out, const struct option_group *const *groups,
                       struct option_listing listing) {
-  __attribute__((cleanup(buf_cleanup))) struct buf tls = {0};
+  __attribute__((cleanup(buf_cleanup))) struct buf tls = {0}, of_test = {0};
   if (listing.common) {
     buf_printf(out, "\nCommon options:\n");
     for (char *rest = arena_strdup(a, listing.common); rest;) add_named_option(a, out, groups, strsep(&rest, " "));
   }
   buf_printf(out, "\n%s:\n", listing.common ? "Other options" : "Options");
   for (; *groups; groups++) {
-    if ((*groups)->title) buf_printf(out, "\n%s:\n", (*groups)->title);
+    const char *title = (*groups)->title;
     for (const struct option *x = (*groups)->options; x->name; x++) {
       if (!x->help || x->unlisted || has_name(a, listing.common, x->name) || has_name(a, listing.ignored, x->name))
         continue;
-      if (!strncmp(x->name, "tls", 3))
-        buf_printf(&tls, "%s--%s", tls.len ? ", " : "", x->name);
-      else
+      if (!strncmp(x->name, "tls", 3)) {
+        add_name(&tls, x);
+      } else if (has_name(a, listing.of_test, x->name)) {
+        add_name(&of_test, x);
+      } else {
+        if (title) buf_printf(out, "\n%s:\n", title);
+        title = NULL;
         add_option(a, out, *groups, x);
+      }
     }
   }
-  if (!tls.len) return;
-  buf_printf(out, "\nTLS (see " MANUAL_FOLDER "reference/options.md):\n%*s", INDENT, "");
-  text_add_wrapped(out, buf_str(&tls), INDENT, HELP_WIDTH);
+  add_section_of_names(out, "TLS (see " MANUAL_FOLDER "reference/options.md)", &tls);
+  add_section_of_names(out, "Shard keys, chaos and the report (see 'shardlet test --help')", &of_test);
 }
 
 void help_add_hold_steps(struct buf *out) {

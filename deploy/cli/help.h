@@ -12,6 +12,7 @@ enum { HELP_WIDTH = 100 };
 struct option_listing {
   const char *common;  // are listed first, in this order
   const char *ignored; // are not listed, because the command accepts them only for compatibility
+  const char *of_test; // are only named, because the help of `shardlet test` describes them
 };
 
 // Appends a command or an option with its description in a second column.

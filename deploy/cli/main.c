@@ -62,7 +62,9 @@ static const struct launcher_command commands[] = {
     {"up", "", "Start a cluster and run it until Ctrl-C.", up_groups, 0, launcher_up, "Run a cluster",
      .example = "--shards 2 --members 3 --detach", .page = "cluster.md",
      .listing = {.common = "shards members routers realistic port data detach temporary",
-                 .ignored = "clusterAuthMode"}},
+                 .ignored = "clusterAuthMode",
+                 .of_test =
+                     "shardAll shardKey unsharded testFiles strict chaos seed reject report failOn baseline saveKeys"}},
     {"status", "", "Show each daemon's state, address, process id and injected faults.", router_groups, 1,
      command_status, .example = "--json", .page = "watching.md",
      .details = "Under a launcher, the exit code is 1 if the cluster is still starting, if a daemon has died "
@@ -99,53 +101,58 @@ static const struct launcher_command commands[] = {
                  .ignored = "record clusterAuthMode"}},
     {"report", "", "Print the sharding report of a running cluster.", report_groups, 0, command_report,
      .example = "--report sharding.html", .page = "testing-applications.md",
-     .details = "With --failOn, the command also fails if the cluster has never recorded operations.",
-     .listing = {.common = "report failOn baseline clear"}},
+     .details = "The cluster must record its operations, as after 'shardlet up --record'. With --failOn, the command "
+                "fails if the cluster has never done so.",
+     .listing = {.common = "report failOn baseline saveKeys clear"}},
     {"label", "[NAME]", "Attach NAME to the findings from now on. Without NAME, remove the label.", router_groups, 1,
-     command_between_tests, .example = "checkout", .page = "testing-applications.md"},
+     command_between_tests, .example = "checkout", .page = "testing-applications.md#between-tests"},
     {"reset", "", "Delete all documents. Keep collections, indexes, shard keys and users.", router_groups, 0,
-     command_between_tests, .example = "--port 27017", .page = "testing-applications.md"},
+     command_between_tests, .example = "--port 27017", .page = "testing-applications.md#between-tests"},
     {"expire", "", "Delete expired documents now, as the TTL monitor would.", router_groups, 0, command_between_tests,
-     .example = "--port 27017", .page = "testing-applications.md"},
+     .example = "--port 27017", .page = "testing-applications.md#between-tests"},
 
     {"kill", "TARGET", "Kill a daemon with SIGKILL, as in a crash.", timed_groups, 1, command_on_target,
-     "Inject faults", .example = "sh1-primary --for 10s", .page = "faults.md", .details = process_details},
+     "Inject faults", .example = "sh1-primary --for 10s", .page = "faults.md#kill-pause-and-cut",
+     .details = process_details},
     {"revive", "[TARGET]", "Restart daemons that have exited.", router_groups, 1, command_on_target, .example = "sh1",
      .page = "faults.md", .details = process_details},
     {"pause", "TARGET", "Freeze a daemon. Its connections stay open, but it does not respond.", timed_groups, 1,
-     command_on_target, .example = "sh1-primary --for 10s", .page = "faults.md", .details = process_details},
+     command_on_target, .example = "sh1-primary --for 10s", .page = "faults.md#kill-pause-and-cut",
+     .details = process_details},
     {"stall", "TARGET", "Make a primary complete no write. It still answers heartbeats and reads.", timed_groups, 1,
-     command_on_target, .example = "sh1-primary --for 10s", .page = "faults.md"},
+     command_on_target, .example = "sh1-primary --for 10s", .page = "faults.md#stall-a-primary"},
     {"continue", "[TARGET]", "Resume paused and stalled daemons.", router_groups, 1, command_on_target,
      .example = "sh1", .page = "faults.md",
      .details = "If the cluster has no launcher, the command ends only stalls. For a paused daemon, it prints the "
                 "docker, kubectl or shell command to run instead."},
     {"cut", "TARGET", "Disconnect a daemon from the network, or only from the daemons or clients of --from.",
-     cut_groups, 1, command_on_target, .example = "sh1-primary --from mongos --for 10s", .page = "faults.md"},
+     cut_groups, 1, command_on_target, .example = "sh1-primary --from mongos --for 10s",
+     .page = "faults.md#kill-pause-and-cut"},
     {"join", "[TARGET]", "Reconnect disconnected daemons and clients.", link_groups, 1, command_on_target,
      .example = "sh1", .page = "faults.md"},
     {"delay", "TARGET TIME", "Delay all replies of a daemon by TIME, such as 200ms. 0 ends the delay.", delay_groups, 2,
-     command_slow_down, .example = "sh2 200ms --jitter 50ms", .page = "faults.md"},
+     command_slow_down, .example = "sh2 200ms --jitter 50ms", .page = "faults.md#delay-and-lag"},
     {"lag", "TARGET TIME", "Make a secondary apply its log late by TIME, such as 5s. 0 ends the lag.", timed_groups, 2,
-     command_slow_down, .example = "sh1-secondary 5s", .page = "faults.md"},
+     command_slow_down, .example = "sh1-secondary 5s", .page = "faults.md#delay-and-lag"},
     {"hold", "[KIND STEP]",
      "Stop the next migration, commit or resharding at STEP. Without arguments, show the current hold and list the "
      "steps.",
-     hold_groups, 2, command_hold, .example = "migration critical-section", .page = "faults.md",
+     hold_groups, 2, command_hold, .example = "migration critical-section",
+     .page = "faults.md#hold-an-operation-at-a-step",
      .details =
          "The command does not start the operation. For example, run moveChunk afterwards to start a migration."},
     {"release", "", "End the hold and let the held operation continue.", release_groups, 0, command_release,
-     .example = "--next", .page = "faults.md"},
+     .example = "", .page = "faults.md#hold-an-operation-at-a-step"},
 
     {"step-down", "SET", "Make the primary of a replica set hand over to a secondary.", router_groups, 1,
-     command_on_target, "Rehearse maintenance", .example = "sh1", .page = "cluster.md"},
+     command_on_target, "Rehearse maintenance", .example = "sh1", .page = "cluster.md#planned-maintenance"},
     {"restart", "[TARGET]", "Restart the target or the whole cluster cleanly, one daemon at a time.", router_groups, 1,
-     command_on_target, .example = "sh1", .page = "cluster.md", .details = process_details},
+     command_on_target, .example = "sh1", .page = "cluster.md#planned-maintenance", .details = process_details},
 
     {"add-shard", "", "Start another shard and add it to the cluster.", cluster_groups, 0, command_add_shard,
-     "Resize a cluster", .example = "--port 27017", .page = "cluster.md"},
+     "Resize a cluster", .example = "--port 27017", .page = "cluster.md#resize-a-cluster"},
     {"remove-shard", "SHARD", "Move all data off a shard and remove it from the cluster.", cluster_groups, 1,
-     command_remove_shard, .example = "sh2", .page = "cluster.md"},
+     command_remove_shard, .example = "sh2", .page = "cluster.md#resize-a-cluster"},
     {0},
 };
 
@@ -185,7 +192,7 @@ static void print_help(struct arena *a, const struct launcher_command *c) {
   if (strstr(c->arguments, "TARGET")) buf_printf(&out, "%s", target_help);
   if (c->groups != demo_groups) help_add_options(a, &out, c->groups, c->listing);
   if (strstr(c->arguments, "STEP")) help_add_hold_steps(&out);
-  buf_printf(&out, "\nManual: " MANUAL_FOLDER "%s\n", c->page);
+  buf_printf(&out, "\nManual: " MANUAL_FOLDER "%s in shardlet's repository\n", c->page);
   (void)fputs(buf_str(&out), stdout);
 }
 

@@ -18,8 +18,7 @@ static const struct option cluster_options[] = {
            "Size of the log that each member keeps for change streams, in megabytes (default: 256)."),
     NUMBER("maxConns", "N", 5, 1000000,
            "Maximum number of client connections to each router, or to each member of a plain set, at least 5. The "
-           "cluster's own "
-           "connections do not count."),
+           "cluster's own connections do not count."),
     STRING("storageEngine", "wiredTiger",
            "Report this engine name in serverStatus, because some test suites skip tests without it."),
     FLAG("realistic", "Make a failure look to a client as it does on MongoDB, with its waits and its errors."),
@@ -28,14 +27,13 @@ static const struct option cluster_options[] = {
            "as fast as possible, or 10s with --realistic)."),
     NUMBER("port", "N", 0, 65000,
            "Port of the first router, or of the first member of a plain set. The other daemons use neighboring ports. "
-           "0 finds free ports (default: 27017 for "
-           "up, 0 for test)."),
+           "0 finds free ports (default: 27017 for up, 0 for test)."),
     STRING("bind", "LIST",
            "Addresses on which the routers or the members of a plain set listen, separated by commas (default: "
            "127.0.0.1)."),
     STRING("data", "DIR", "Directory for data and logs (default: shardlet-data for up, a temporary one for test)."),
     LIST("setParameter", "NAME=VALUE", "Set a server parameter on the daemons that have it. May be repeated."),
-    FLAG("liveViewForwarded", "Serve the live view through a forwarded port too, as a container needs."),
+    FLAG("liveViewForwarded", "Serve the routers' live view through a forwarded port too, as a container needs."),
     STRING("programs", "DIR", "Directory that contains mongos, configsvr and shardd."),
     {0},
 };

@@ -19,7 +19,9 @@ function commandSection(commands) {
 
 // Lists each option once, together with the other options of the same commands.
 function optionSections(commands) {
-  const uses = commands.flatMap(({ name, options }) => options.map(o => ({ ...o, name }))).filter(o => o.option !== '--help');
+  const ofTest = commands.find(c => c.name === 'test').options;
+  const optionsOf = c => [...c.options, ...ofTest.filter(o => c.onlyNamed.includes(o.option.split(' ')[0]))];
+  const uses = commands.flatMap(c => optionsOf(c).map(o => ({ ...o, name: c.name }))).filter(o => o.option !== '--help');
   const options = groups(uses, o => o.option + o.meaning).map(same => ({ ...same[0], names: same.map(o => o.name) }));
   const sections = groups(options, o => o.names.join());
   const selecting = options.find(o => o.option === '--data DIR' && o.names.includes('status')).names;

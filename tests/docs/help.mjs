@@ -1,9 +1,12 @@
-// Reads the help of the program `shardlet`, for the command-line reference and for the tests of the help.
+// Reads the help of the programs, for the command-line reference and for the tests of the help.
 import { execFileSync } from 'node:child_process';
 import { bin } from '../support/environment.mjs';
 
 const help = (...words) => execFileSync(`${bin}/shardlet`, ['help', ...words], { encoding: 'utf8' });
 const unwrap = text => text.trim().replace(/\s+/g, ' ');
+
+export const daemonHelp = name => execFileSync(`${bin}/${name}`, ['--help'], { encoding: 'utf8' });
+export const exampleOf = text => text.match(/^Example:\n {2}(.*)$/m)?.[1];
 
 function readCommand(name) {
   const text = help(name);
@@ -12,9 +15,9 @@ function readCommand(name) {
   return {
     name, text, description, details,
     usage: usage.replace(/^Usage: shardlet | \[options\]/g, ''),
-    example: text.match(/^Example:\n {2}(.*)$/m)?.[1],
-    page: text.match(/^Manual: (.*)$/m)?.[1],
-    // The TLS options have no entries of their own, so they are not included.
+    example: exampleOf(text),
+    page: text.match(/^Manual: (\S+)/m)?.[1],
+    onlyNamed: text.match(/(?<=\(see .*\):\n)(?: {2}.*\n)+/g)?.join('').match(/--\w+/g) ?? [],
     options: [...entries].map(([, option, meaning]) => ({ option, meaning: unwrap(meaning) })),
   };
 }

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { root } from '../support/environment.mjs';
 import { expectExit, program, shardlet, start } from '../support/program.mjs';
-import { readCommands } from './help.mjs';
+import { daemonHelp, readCommands } from './help.mjs';
 
 const commands = readCommands();
 const named = name => commands.find(command => command.name === name);
@@ -39,6 +39,17 @@ test('the common options come first, and no option is listed twice', () => {
   assert.deepEqual(['up', 'test', 'cut'].map(name => offered(name)[0]), ['--shards', '--shardKey', '--from']);
   for (const { name } of commands) assert.deepEqual(offered(name), [...new Set(offered(name))]);
   assert.match(named('hold').text, /^ {2}before-prepare /m);
+});
+
+test('the help of test describes the options that up only names', () => {
+  const names = named('up').onlyNamed.filter(option => !option.startsWith('--tls'));
+  assert.ok(names.includes('--chaos'));
+  assert.deepEqual(names.filter(option => !offered('test').includes(option)), []);
+});
+
+test('a daemon does not offer a role that it rejects', () => {
+  const roles = name => daemonHelp(name).match(/(?<=^ {2}--)(shardsvr|configsvr)/gm);
+  assert.deepEqual(['shardd', 'configsvr', 'mongod'].map(roles), [['shardsvr'], null, ['shardsvr', 'configsvr']]);
 });
 
 test('an option without an effect is accepted but not offered', async () => {

@@ -39,16 +39,15 @@ static const struct option rules_options[] = {
     STRING("replSet", "NAME",
            "With --shards 0, the name of the replica set (default: rs0). With shards, present the router as the "
            "primary of this set. The router hides failures, so use --shards 0 to test them."),
-    FLAG("record", "Record operations for the report. The other sharding and report options imply this, except "
-                   "--strict and --seed."),
+    FLAG("record", "Record operations for the report. Shard key rules, --chaos, --reject and the options of the report "
+                   "imply this."),
     {0},
 };
 
 static const struct option report_options[] = {
     LIST("report", "FILE",
          "Write the report to FILE as JSON (.json), JUnit XML (.xml), Markdown (.md), HTML (.html) or SARIF (.sarif). "
-         "May be "
-         "repeated."),
+         "May be repeated."),
     LIST("failOn", "KINDS", "Exit with 1 if the report has a finding of these kinds, separated by commas, or \"all\"."),
     STRING("baseline", "FILE",
            "Do not fail for the findings that this earlier JSON report contains. Chaos spares their operations."),
