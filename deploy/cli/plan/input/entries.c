@@ -267,8 +267,7 @@ static void take_timed(struct entries *e, const struct timed_entry *t, bool is_f
   take_operation(&x, t->attr,
                  t->is_line && doc_doc(t->entry, "truncated", &truncated) && doc_has(&truncated, "command"));
   e->skipped[x.result]++;
-  e->assumes_threshold |=
-      is_fair && t->is_line && x.result == SKIP_NONE && !e->settings.has_start && !e->settings.has_change;
+  e->assumes_threshold |= is_fair && x.result == SKIP_NONE && !e->settings.has_start && !e->settings.has_change;
 }
 
 // A sample from a higher verbosity of commands lacks the entries of write statements, even if the slow period had some.
@@ -301,7 +300,9 @@ static void add_timed(struct entries *e, const bson_t *entry) {
   view_timed(&t, entry);
   int64_t ms = doc_i64(t.attr, t.is_line ? "durationMillis" : "millis", e->periods.threshold_ms);
   enum filter_effect filter = t.is_line ? log_settings_filter(&e->settings, doc_str(t.attr, "ns", "")) : FILTER_NONE;
-  if (filter == FILTER_UNSTATED && !e->assumes_filter) e->assumes_filter = is_application_operation(t.attr);
+  // A rotated log repeats the filter of the server's options, even if that filter was replaced at run time.
+  bool is_assumed = filter == FILTER_UNSTATED || (filter == FILTER_NEUTRAL && !e->settings.has_start);
+  if (is_assumed && !e->assumes_filter) e->assumes_filter = is_application_operation(t.attr);
   if (filter == FILTER_NEUTRAL || filter == FILTER_SELECTIVE) {
     take_timed(e, &t, filter == FILTER_NEUTRAL, filter);
   } else if (periods_continues(&e->periods, ms)) {
