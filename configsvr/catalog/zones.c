@@ -1,6 +1,7 @@
 // Zones: which shards are in one, which ranges of a collection belong to it.
 #include <string.h>
 
+#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/chunk_commands.h"
@@ -164,6 +165,19 @@ static bool log_range(struct commit *c, const struct range *x, const struct tag_
   return commit_log(c, "updateZoneKeyRange", x->ns, details, err);
 }
 
+// Finds the row whose stored bounds equal the arguments. A zone that is older than the shard key may not fit that key,
+// so completing the arguments would fail or miss it.
+static bool find_literal_row(struct commit *c, const struct range *x, struct tag_type *same, bool *found,
+                             struct error *err) {
+  if (!find_row(c, x, x->min, x->max, same, found, err)) return false;
+  *found = *found && doc_compare(same->min, x->min) == 0 && doc_compare(same->max, x->max) == 0;
+  return true;
+}
+
+static bool remove_row(struct commit *c, const struct range *x, const struct tag_type *row, struct error *err) {
+  return delete_tag(c, row, err) && log_range(c, x, row, err);
+}
+
 static bool commit_range(struct commit *c, void *args, struct error *err) {
   const struct range *x = args;
   const bson_t *min, *max;
@@ -172,6 +186,9 @@ static bool commit_range(struct commit *c, void *args, struct error *err) {
   if (x->zone) {
     if (!zone_exists(c, x->zone, &exists, err)) return false;
     if (!exists) return error_set(err, ERR_ZoneNotFound, "zone %s does not exist", x->zone);
+  } else {
+    if (!find_literal_row(c, x, &row, &found, err)) return false;
+    if (found) return remove_row(c, x, &row, err);
   }
   if (!complete_bounds(c, x, &min, &max, err)) return false;
   if (chunk_bound_compare(min, max) >= 0) {
@@ -179,7 +196,7 @@ static bool commit_range(struct commit *c, void *args, struct error *err) {
                      doc_text(c->arena, max));
   }
   if (!find_row(c, x, min, max, &row, &found, err)) return false;
-  if (!x->zone) return !found || (delete_tag(c, &row, err) && log_range(c, x, &row, err));
+  if (!x->zone) return !found || remove_row(c, x, &row, err);
   if (found && strcmp(row.tag, x->zone) == 0) return true;
   if (!found) row = (struct tag_type){.ns = x->ns, .min = min, .max = max};
   row.tag = x->zone;
