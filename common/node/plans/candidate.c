@@ -153,10 +153,10 @@ static void prefer_near(struct arena *a, const struct match *m, const struct ind
   b->fields[i] = together.fields[i];
 }
 
-// The fields before the words have to be given.
+// Returns whether the filter fixes the fields before the words. A field without any possible value counts as fixed.
 static bool leads_to_words(const struct index *index, const struct index_bounds *b) {
   for (size_t i = 0; i < b->n_fields && strcmp(b->fields[i].path, "_fts") != 0; i++) {
-    if (!field_is_points(&b->fields[i])) return false;
+    if (b->fields[i].n && !field_is_points(&b->fields[i])) return false;
   }
   return true;
 }
