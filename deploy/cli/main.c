@@ -105,7 +105,7 @@ static const struct launcher_command commands[] = {
                 "fails if the cluster has never done so.",
      .listing = {.common = "report failOn baseline saveKeys clear"}},
     {"label", "[NAME]", "Attach NAME to the findings from now on. Without NAME, remove the label.", router_groups, 1,
-     command_between_tests, .example = "checkout", .page = "testing-applications.md#between-tests"},
+     command_between_tests, .example = "checkout", .page = "testing-applications.md#source-lines"},
     {"reset", "", "Delete all documents. Keep collections, indexes, shard keys and users.", router_groups, 0,
      command_between_tests, .example = "--port 27017", .page = "testing-applications.md#between-tests"},
     {"expire", "", "Delete expired documents now, as the TTL monitor would.", router_groups, 0, command_between_tests,

@@ -46,7 +46,8 @@ const char *value_label(struct arena *a, const struct value_size *v) {
 
 const char *value_remarks(struct arena *a, const struct plan *p, const struct candidate *c) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
-  if (p->settings.growth > 1 && c->has_values && c->values_grow) buf_printf(&text, " Its values are assumed to grow.");
+  if (p->settings.growth > 1 && c->has_values && c->values_grow)
+    buf_printf(&text, " The number of documents for each value is assumed to grow.");
   size_t shown = 0,
          limit = c->largest_value_share >= NOTABLE_SHARE || c->problems[PROBLEM_JUMBO_VALUE] ? SHOWN_VALUES : 0;
   for (; shown < c->n_largest && shown < limit && c->largest[shown].value && c->largest[shown].documents > 1; shown++)
