@@ -323,6 +323,7 @@ void study_finish(struct study *s, struct plan *plan, size_t n_collections) {
                               .has_collated_queries = s->queries && has_many_collated_queries(s->queries),
                               .documents = s->sample.documents,
                               .bytes = s->sample.bytes,
+                              .workload = s->queries,
                               .queries = s->queries ? s->queries->count : 0,
                               .writes = s->queries ? s->queries->writes : 0,
                               .inserts = s->inserts,

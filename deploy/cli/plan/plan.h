@@ -113,6 +113,8 @@ struct collection_plan {
   const struct candidate *choices[2];  // NULL unless the verdict is VERDICT_CHOICE
   const struct candidate *current;     // NULL unless `current_key` was evaluated
 
+  const struct collection_queries *workload; // NULL if there are no queries
+
   const struct candidate *blocked; // a better key that needs its `change`, or NULL
   const bson_t *current_key;       // NULL unless the input shows that the collection is sharded
   const bson_t *indexes, *options; // from the dump: an array and a document, which are empty if unknown

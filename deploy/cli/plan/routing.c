@@ -202,6 +202,22 @@ static shard_set owners_of(const struct placed_key *p) {
   return owners;
 }
 
+// The rounding error of a sum depends on the order of the queries. It must not decide a tie or a threshold.
+static void round_share(double *share) {
+  static const double steps = 1e12;
+  *share = round(*share * steps) / steps;
+}
+
+static void round_shares(const struct routing *r) {
+  struct candidate *c = r->candidate;
+  round_share(&c->broadcast_share);
+  round_share(&c->scattered_share);
+  for (size_t l = 0; l < r->n_layouts; l++) {
+    round_share(&c->layouts[l].targeted);
+    for (size_t i = 0; i < r->placed[l].shards; i++) round_share(&c->layouts[l].shares[MEASURE_QUERIES][i]);
+  }
+}
+
 void route_queries(const struct study *s, const struct proposal *p, const struct key_values *values,
                    const struct placed_key *placed, struct candidate *c) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new(), *scratch = arena_new();
@@ -214,4 +230,5 @@ void route_queries(const struct study *s, const struct proposal *p, const struct
     if (placed[l].shards > placed[r.largest_layout].shards) r.largest_layout = l;
   }
   for (size_t i = 0; i < s->queries->n_shapes; i++) route_shape(&r, s->queries->shapes[i]);
+  round_shares(&r);
 }

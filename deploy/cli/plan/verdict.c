@@ -48,27 +48,31 @@ static bool reaches_clearly_more(const struct candidate *x, const struct candida
   return other->scattered_share - x->scattered_share >= CLEARLY_MORE_REACH;
 }
 
-// Returns the share of the queries that restrict the key `x` but not the other key. Unlisted shapes do not count.
-static double exclusive_share(const struct candidate *x, const struct candidate *other) {
+// Returns the share of the queries that restrict the key `x` but not the other key.
+static double exclusive_share(const struct collection_queries *q, const struct candidate *x,
+                              const struct candidate *other) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  struct shard_key key;
+  struct shard_key key, other_key;
   struct error ignored;
-  double share = 0;
-  if (!shard_key_parse(a, x->key, &key, &ignored)) return 0;
-  for (size_t i = 0; i < other->n_shapes; i++) {
-    const struct affected_shape *s = &other->shapes[i];
-    if (s->effect != EFFECT_SEVERAL_SHARDS && shape_reach(s->shape, &key) != REACH_NO_KEY) share += s->share;
+  int64_t count = 0;
+  if (!q || !shard_key_parse(a, x->key, &key, &ignored) || !shard_key_parse(a, other->key, &other_key, &ignored))
+    return 0;
+  for (size_t i = 0; i < q->n_shapes; i++) {
+    const struct query_shape *s = q->shapes[i];
+    if (shape_reach(s->shape, &other_key) == REACH_NO_KEY && shape_reach(s->shape, &key) != REACH_NO_KEY)
+      count += s->count;
   }
-  return share;
+  return (double)count / (double)q->count;
 }
 
-static bool is_rival(const struct plan_settings *settings, const struct candidate *x, const struct candidate *best) {
+static bool is_rival(const struct plan_settings *settings, const struct collection_plan *c, const struct candidate *x,
+                     const struct candidate *best) {
   double extra_work = mean_work(settings, x) - mean_work(settings, best);
   if (x == best || !is_usable(x)) return false;
   if (x->concentrates_inserts) return extra_work <= SIMILAR_WORK && serves_queries(x) && reaches_clearly_more(x, best);
   if (extra_work > CLEARLY_LESS_WORK || fabs(x->scattered_share - best->scattered_share) > SIMILAR_REACH) return false;
   return 1 - fmin(x->scattered_share, best->scattered_share) + ROUNDING >= MIN_REACH_OF_A_CHOICE &&
-         fmax(exclusive_share(x, best), exclusive_share(best, x)) >= CLEARLY_MORE_REACH;
+         fmax(exclusive_share(c->workload, x, best), exclusive_share(c->workload, best, x)) >= CLEARLY_MORE_REACH;
 }
 
 static const struct candidate *find_best(const struct collection_plan *c) {
@@ -85,7 +89,7 @@ static const struct candidate *find_best(const struct collection_plan *c) {
 struct finalists find_finalists(const struct plan_settings *settings, const struct collection_plan *c) {
   struct finalists f = {.best = find_best(c)};
   for (size_t i = 0; f.best && !f.rival && i < c->n_candidates; i++) {
-    if (is_rival(settings, &c->candidates[i], f.best)) f.rival = &c->candidates[i];
+    if (is_rival(settings, c, &c->candidates[i], f.best)) f.rival = &c->candidates[i];
   }
   return f;
 }
