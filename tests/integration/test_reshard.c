@@ -125,15 +125,6 @@ static void zones_and_shards_as_asked(void **state) {
   assert_int_equal(count_on(0, "{}") + count_on(2, "{}"), N);
 }
 
-static void hashed_zones_are_split_ahead(void **state) {
-  work("{'drop':'c'}");
-  admin("{'updateZoneKeyRange':'test.c','zone':'z','min':{'a':1,'h':" LEAST "},'max':{'a':2,'h':" LEAST "}}");
-  admin("{'shardCollection':'test.c','key':{'a':1,'h':'hashed'},'presplitHashedZones':true}");
-  assert_int_equal(rows("chunks", "{}"), 4);
-  assert_int_equal(rows("chunks", "{'max':{'a':1,'h':0},'shard':'sh2'}"), 1);
-  assert_int_equal(rows("chunks", "{'min':{'a':1,'h':0},'shard':'sh3'}"), 1);
-}
-
 static void unsharded_and_back(void **state) {
   expect(73, "{'untrackUnshardedCollection':'test.c'}");
   admin("{'unshardCollection':'test.c','toShard':'sh3'}");
@@ -424,7 +415,6 @@ int main(void) {
       cmocka_unit_test_setup(an_old_transaction_holds_up_no_other, fill),
       cmocka_unit_test_setup(too_late_to_abort, fill),
       cmocka_unit_test(a_multi_update_across_the_switch),
-      cmocka_unit_test(hashed_zones_are_split_ahead),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

@@ -16,12 +16,13 @@ export const KINDS = ['plain', 'partial', 'sparse', 'wildcard', 'plain', 'partia
 const isNested = path => path.startsWith('o.');
 
 export class IndexCase {
-  constructor(r) {
+  constructor(r, overrides) {
     this.r = r;
     // The round's number enumerates the combinations of the main properties.
     this.kind = KINDS[r.number % KINDS.length];
     this.hasArrays = r.number % 2 === 1 && this.kind !== 'hashed';
     this.collation = r.number % 3 === 2 ? r.pick(COLLATIONS.slice(0, 2)) : undefined;
+    Object.assign(this, overrides);
     this.values = r.pick(this.collation ? [...STRINGS, ...STRINGS, OBJECTS] : r.pick([NUMBERS, NUMBERS, STRINGS, OTHERS]));
     this.outlier = r.pick([...NUMBERS, ...STRINGS, ...OTHERS].flat());
     this.paths = r.shuffle(r.pick([['a', 'b', 'c'], ['a', 'b', 'c'], ['a', 'b', 'o.x'], ['a', 'o.x', 'o.y']]));
@@ -151,7 +152,28 @@ export class IndexCase {
     return { filter: { $or }, sort: { [second]: this.direction() }, collation, limit: 5 };
   }
 
+  /** Returns a query with min or max for a plain index. If the case has no arrays, the filter `scanned` is equivalent. */
+  boundedQuery() {
+    const { r, collation } = this, fields = Object.entries(this.indexes[0].key), filter = r.pick([{}, this.filter()]);
+    const end = r.pick(['min', 'max']), bound = Object.fromEntries(fields.map(([path]) => [path, this.value()]));
+    const order = fields.map(([path, direction]) => ({ $multiply: [direction, { $cmp: [{ $ifNull: [`$${path}`, null] }, { $literal: bound[path] }] }] }));
+    const $expr = { [end === 'min' ? '$gte' : '$lt']: [order, fields.map(() => 0)] };
+    return { filter, [end]: bound, hint: 'main', collation, scanned: { $and: [filter, { $expr }] } };
+  }
+
   projection() {
     return Object.fromEntries(this.r.pick([[0], [0], [1], [0, 1]]).map(i => [this.paths[i], 1]));
   }
+}
+
+/** A case whose only index is a plain one on a and b. Its arrays have elements that few other documents share. */
+export class CompoundCase extends IndexCase {
+  values = [1, 2, 3, 4, 5];
+  paths = ['a', 'b', 'c'];
+  arrayPaths = ['a'];
+  indexes = [{ name: 'main', key: { a: this.direction(), b: this.direction() } }];
+
+  constructor(r) { super(r, { kind: 'plain', collation: undefined }); }
+
+  array() { return [this.value(), ...times(2, () => this.r.below(100) - 50)]; }
 }

@@ -1,77 +1,22 @@
-// A query returns the same result with any index as with a collection scan.
-import assert from 'node:assert/strict';
+// A query returns the same result with any index and any shard key as with a collection scan.
+import { after } from 'node:test';
+import { launchCluster } from '../../support/cluster.mjs';
 import { seed } from '../../support/environment.mjs';
 import { newMember } from '../../support/member.mjs';
 import { connect, inTransaction } from './connection.mjs';
-import { COLLATIONS, IndexCase, KINDS } from './index-cases.mjs';
-import { generatedTest, show, times } from './rounds.mjs';
+import { COLLATIONS, CompoundCase, IndexCase, KINDS } from './index-cases.mjs';
+import { checkNearest, checkRanking, distinctCheck, drawBounded, drawCheck, drawFind, drawSummary, findCheck, groupCheck, runChecks } from './index-checks.mjs';
+import { GeoCase, TextCase } from './index-special.mjs';
+import { generatedTest, times } from './rounds.mjs';
 
-const DOCUMENTS = 30, QUERIES = 30, EXPLAINED = 4, SCAN = { hint: { $natural: 1 } };
+const SEED = seed(), DOCUMENTS = 30, QUERIES = 30, EXPLAINED = 4;
 const member = connect((await newMember()).host, { promoteValues: false });
-
-/** Describes a value with its types. It sorts the fields, because a covered query returns them in the order of the index. */
-function typed(value) {
-  if (Array.isArray(value)) return `[${value.map(typed)}]`;
-  if (value?.constructor === Object) return `{${Object.keys(value).sort().map(name => `${name}: ${typed(value[name])}`)}}`;
-  return value?._bsontype ? `${value._bsontype}(${value})` : JSON.stringify(value);
-}
-
-async function rows(run, command) {
-  let { cursor } = await run(command);
-  const found = cursor.firstBatch;
-  while (!cursor.id.isZero()) {
-    ({ cursor } = await run({ getMore: cursor.id, collection: 'c', batchSize: 7 }));
-    found.push(...cursor.nextBatch);
-  }
-  return found;
-}
-
-async function checkFind(run, command) {
-  const [actual, expected] = await Promise.all([rows(run, command), rows(run, { ...command, ...SCAN, batchSize: undefined })]);
-  assert.deepEqual(actual.map(typed).sort(), expected.map(typed).sort());
-  return expected.length;
-}
-
-/** Accepts any order of ties. Two scans that break the ties in opposite directions show where each group of ties ends. */
-async function checkSorted(run, command) {
-  const { skip = 0, limit = Infinity, sort, projection, batchSize: _, ...query } = command;
-  const scan = _id => rows(run, { ...query, ...SCAN, sort: { ...sort, _id }, projection: { ...projection, _id: 1 } });
-  const [actual, up, down] = await Promise.all([rows(run, command), scan(1), scan(-1)]), tiesAt = [];
-  while (tiesAt.length < up.length) {
-    const start = tiesAt.length, end = up.findIndex(row => row._id.value === down[start]._id.value);
-    assert.ok(end >= start, 'The scans disagree.');
-    const ties = up.slice(start, end + 1).map(({ _id, ...fields }) => typed(projection._id ? { _id } : fields));
-    tiesAt.push(...ties.map(() => ties));
-  }
-  assert.equal(actual.length, up.slice(skip, skip + limit).length);
-  for (const [i, row] of actual.map(typed).entries()) {
-    const ties = tiesAt[skip + i];
-    assert.ok(ties.includes(row), `Row ${i} is ${row} instead of one of ${ties}.`);
-    ties.splice(ties.indexOf(row), 1);
-  }
-  return actual.length;
-}
-
-/** Compares counts, distinct values or groups. Any of several equal values may represent them. */
-async function checkSummary(run, command) {
-  const [actual, expected] = (await Promise.all([run(command), run({ ...command, ...SCAN })])).map(reply =>
-    (reply.values ?? reply.cursor?.firstBatch ?? [reply.n]).map(value => typed(value).replace(/Int32|Long|Double|Decimal128/g, ''))
-      .map(text => (command.collation?.strength ? text.toLowerCase() : text)).sort());
-  assert.deepEqual(actual, expected);
-  return expected.length;
-}
-
-function drawCheck(r, c, usesTransaction) {
-  const { filter, ...options } = c.query(), key = r.pick(c.paths.slice(0, 2));
-  if (r.chance(0.25)) {
-    const group = { aggregate: 'c', pipeline: [{ $match: filter }, { $group: { _id: `$${key}` } }], cursor: {} };
-    const count = usesTransaction ? { ...group, pipeline: [{ $match: filter }, { $count: 'n' }] } : { count: 'c', query: filter };
-    return [checkSummary, { ...r.pick([count, { distinct: 'c', key, query: filter }, group]), ...options }];
-  }
-  const find = { find: 'c', filter, ...options, projection: r.chance(0.35) ? { ...c.projection(), _id: 0 } : { _id: 1 }, ...r.chance(0.1) && { batchSize: 2 } };
-  if (r.chance(0.55)) return [checkFind, find];
-  return [checkSorted, { ...find, sort: c.sort(), ...r.chance(0.35) && { skip: r.below(3), limit: 1 + r.below(5) } }];
-}
+// With this limit, even a short scan tries to prove that its collection has no orphans.
+const cluster = await launchCluster({ shards: 2, setParameter: { internalOrphanProofRows: 2, orphanCleanupDelaySecs: 900 } });
+const router = connect(`127.0.0.1:${cluster.port}`, { promoteValues: false });
+after(() => cluster.stop());
+await router('admin', { balancerStop: 1 });
+await router('admin', { enableSharding: 'test', primaryShard: 'sh1' });
 
 async function recordPlan(r, c, command) {
   const plan = JSON.stringify((await member('test', { explain: command, verbosity: 'queryPlanner' })).queryPlanner?.winningPlan ?? {});
@@ -83,32 +28,110 @@ async function recordPlan(r, c, command) {
   if (!plan.includes('"FETCH"')) r.reach('covered');
 }
 
-const mustReach = ['sorted by the index', 'covered', 'transaction',
-  ...KINDS.flatMap(kind => [kind, `${kind} unused`, `${kind} collated`, ...kind === 'hashed' ? [] : [`${kind} multikey`]])];
+// A transaction makes the last writes, or precedes them, or follows them.
+const TRANSACTIONS = ['writes', 'writes', 'precedes', 'follows'];
 
-generatedTest('indexes agree with a collection scan', { seed: seed(), rounds: 126, mustReach }, async r => {
-  const c = new IndexCase(r), half = DOCUMENTS / 2, startsWithArrays = r.chance(0.5), usesTransaction = r.chance(0.2);
-  const session = usesTransaction ? inTransaction(member) : member, run = command => session('test', command);
+/** Fills a collection, and runs random checks and the given ones. */
+async function play(r, c, givenChecks, transaction = r.chance(0.25) && r.pick(TRANSACTIONS)) {
+  const half = DOCUMENTS / 2, startsWithArrays = r.chance(0.5);
+  const session = transaction ? inTransaction(member) : member, run = command => session('test', command), runOutside = command => member('test', command);
   const setup = r.shuffle([{ createIndexes: 'c', indexes: c.indexes }, { insert: 'c', documents: times(half, i => c.document(i, startsWithArrays)) }]);
   // These writes move documents into and out of the indexes, and they can make an index multikey.
   const writes = [
     { insert: 'c', documents: times(half, i => c.document(half + i, startsWithArrays)) },
     { update: 'c', updates: times(half, i => ({ q: { _id: 2 * i }, u: c.document(2 * i, true) })) },
     { update: 'c', updates: [{ q: { _id: { $mod: [7, 1] } }, u: { $set: { a: c.value() } }, multi: true }] },
+    { delete: 'c', deletes: [{ q: { _id: { $mod: [11, 3] } }, limit: 0 }] },
   ];
-  [...setup, { usesTransaction }, ...writes].forEach(r.note);
-  await Promise.all([...setup.map(command => member('test', command)), ...writes.map(run)]);
+  [...setup, { transaction }, ...writes].forEach(r.note);
+  await Promise.all([...[{ drop: 'c' }, ...setup].map(runOutside), transaction === 'precedes' && run({ find: 'c', limit: 1 }),
+    ...writes.map(transaction === 'writes' ? run : runOutside)]);
 
-  const checks = times(QUERIES, () => drawCheck(r, c, usesTransaction));
-  // Without a filter, only the sort can make the planner choose the index.
-  for (const collation of c.collation ? COLLATIONS : [undefined])
-    checks.push([checkSorted, { find: 'c', sort: { [c.paths[0]]: c.direction() }, projection: { _id: 1 }, collation }]);
-  checks.push(...times(2, () => [checkSorted, { find: 'c', ...c.mergedQuery(), projection: { _id: 1 } }]));
-  const sizes = await Promise.all(checks.map(([check, command]) => check(run, command).catch(error => assert.fail(`${show(command)}\n${error.message}`))));
-  if (usesTransaction) {
+  const checks = [...times(QUERIES, () => drawCheck(r, c, transaction)), ...givenChecks];
+  const sizes = await runChecks(run, checks).catch(async error => {
+    await member('admin', { killAllSessions: [] }); // an open transaction would block the next test
+    throw error;
+  });
+  if (transaction) {
     await session('admin', { commitTransaction: 1 });
-    r.reach('transaction');
+    r.reach(`transaction ${transaction}`);
   }
   await Promise.all(checks.filter(([, command], i) => command.find && sizes[i]).slice(0, EXPLAINED).map(([, command]) => recordPlan(r, c, command)));
-  await member('test', { drop: 'c' });
+}
+
+/** Returns checks without a filter. Only a sort or a group can then make the planner choose the index. */
+function unfilteredChecks(r, c) {
+  return (c.collation ? COLLATIONS : [undefined]).flatMap(collation =>
+    [findCheck(c, { sort: { [c.paths[0]]: c.direction() }, collation }), drawSummary(r, c, { filter: {}, collation }, true)]);
+}
+
+const mustReach = ['sorted by the index', 'covered', ...TRANSACTIONS.map(kind => `transaction ${kind}`),
+  ...KINDS.flatMap(kind => [kind, `${kind} unused`, `${kind} collated`, ...kind === 'hashed' ? [] : [`${kind} multikey`]])];
+
+generatedTest('indexes agree with a collection scan', { seed: SEED, rounds: 112, mustReach }, r => {
+  const c = new IndexCase(r), bounded = times(c.kind === 'plain' ? 4 : 0, () => drawBounded(r, c));
+  return play(r, c, [...unfilteredChecks(r, c), findCheck(c, c.mergedQuery()), ...bounded]);
+});
+
+// These plans rely on the keys of the index, which a transaction computes itself for the changed documents.
+generatedTest('a compound index supplies merged sorts and distinct values', { seed: SEED, rounds: 10 }, r => {
+  const c = new CompoundCase(r);
+  const summaries = [distinctCheck, groupCheck].flatMap(check => [{}, { a: { $gte: 3 } }].flatMap(filter => ['a', 'b'].map(key => check(c, { filter }, key))));
+  return play(r, c, [...summaries, ...times(6, () => findCheck(c, c.mergedQuery())), ...times(4, () => drawBounded(r, c))], [false, ...TRANSACTIONS][r.number % 5]);
+});
+
+// Random queries seldom imply a partial filter, so this test tries every pair of conditions on three values.
+const CONDITIONS = [{ $exists: true }, { $type: 'int' }, { $type: 'number' }, { $eq: null }, { $in: [1, 3] }, { $in: [2, null] },
+  ...['$eq', '$lt', '$lte', '$gt', '$gte'].map(operator => ({ [operator]: 2 })),
+  ...['$gt', '$gte'].flatMap(lower => ['$lt', '$lte'].map(upper => ({ [lower]: 1, [upper]: 3 })))];
+const EDGES = [...CONDITIONS, { $exists: false }, { $ne: 2 }, { $ne: null }, { $in: [1, 2] }, { $in: [2, 3] }, { $in: [3, 4] }, { $not: { $lt: 2 } }];
+
+generatedTest('a partial index answers only the conditions that imply its own', { seed: SEED, rounds: CONDITIONS.length }, async r => {
+  const run = command => member('test', command), partialFilterExpression = Object.fromEntries(r.shuffle([['a', CONDITIONS[r.number % CONDITIONS.length]], ['b', 1]]));
+  const documents = [undefined, null, NaN, 0, 1, 2, 2.5, 3, 4, 'a', [], [0, 4]].map((a, _id) => ({ _id, a, b: 1 }));
+  r.note(partialFilterExpression);
+  await Promise.all([{ drop: 'c' }, { createIndexes: 'c', indexes: [{ key: { b: 1 }, name: 'main', partialFilterExpression }] }, { insert: 'c', documents }].map(run));
+  await runChecks(run, EDGES.map(a => findCheck({}, { filter: { a, b: 1 } })));
+});
+
+generatedTest('text indexes agree with regular expressions', { seed: SEED, rounds: 8, mustReach: ['text'] }, r => {
+  const c = new TextCase(r);
+  return play(r, c, times(4, () => [checkRanking, { find: 'c', filter: { ...c.search()[0], ...c.otherClauses() }, limit: 1 + r.below(5) }]));
+});
+
+generatedTest('geospatial indexes agree with a collection scan', { seed: SEED, rounds: 8, mustReach: ['2d', '2dsphere'] }, r => {
+  const c = new GeoCase(r, r.number % 2 ? '2d' : '2dsphere');
+  return play(r, c, times(4, () => [checkNearest, { others: c.otherClauses(), nearness: c.nearness() }]));
+});
+
+/** Shards the collection, and moves every other chunk. The donor keeps the orphans, and the recipient gets several files. */
+async function distribute(r, c, key) {
+  const admin = command => router('admin', command), values = [null, ...c.values.filter(value => !/M..Key/.test(value._bsontype))];
+  const bounds = times(3, () => Object.fromEntries(Object.entries(key).map(([path, kind]) => [path, r.pick(kind === 1 ? values : [-(2n ** 62n), 0n, 2n ** 62n])])));
+  const ignore = pattern => error => { if (!pattern.test(error.message)) throw error; };
+  r.note({ key, bounds });
+  await router('test', { createIndexes: 'c', indexes: [{ key, name: 'key' }] }).catch(ignore(/already exists/));
+  await router('test', { createIndexes: 'c', indexes: [{ key: { ...key, z: 1 }, name: 'wider', collation: c.collation }] });
+  await admin({ shardCollection: 'test.c', key });
+  for (const middle of bounds) await admin({ split: 'test.c', middle }).catch(ignore(/boundary key/));
+  const chunks = (await router('config', { find: 'chunks', sort: { min: 1 } })).cursor.firstBatch, parity = r.below(2);
+  for (const { min, max } of chunks.filter((_, i) => i % 2 === parity)) await admin({ moveRange: 'test.c', min, max, toShard: 'sh2' });
+}
+
+const SHARD_KEYS = [[1], [1, 1], ['hashed'], [1], [1, 'hashed']];
+
+generatedTest('a sharded collection with orphans agrees with an unsharded copy', { seed: SEED, rounds: 12 }, async r => {
+  const c = new IndexCase(r, { hasArrays: false, copy: 'copy' }), run = command => router('test', command), paths = c.paths.slice(r.pick([0, 0, 1]));
+  const documents = times(DOCUMENTS, i => c.document(i));
+  const insert = some => Promise.all(['c', c.copy].map(name => run({ insert: name, documents: some })));
+  [c.indexes, documents].forEach(r.note);
+  await run({ createIndexes: 'c', indexes: c.indexes });
+  await insert(documents.slice(10));
+  await distribute(r, c, Object.fromEntries(SHARD_KEYS[r.number % SHARD_KEYS.length].map((kind, i) => [paths[i], kind])));
+  await insert(documents.slice(0, 10));
+  // Without a filter, the command count includes the orphans, as it does on MongoDB.
+  const isExact = ([, command]) => !command.count || Object.keys(command.query).length;
+  const equalities = c.values.map((value, i) => drawFind(r, c, { filter: { [paths[0]]: value }, collation: c.collation, hint: i % 2 ? 'wider' : undefined }));
+  await runChecks(run, [...times(QUERIES, () => drawCheck(r, c)).filter(isExact), ...unfilteredChecks(r, c), ...equalities]);
+  for (const drop of ['c', c.copy]) await run({ drop });
 });

@@ -18,6 +18,7 @@ export class Placement {
   constructor(key) { this.key = key; }
 
   get fields() { return Object.keys(this.key); }
+  get whole() { return { min: this.fields.map(() => -Infinity), max: this.fields.map(() => Infinity) }; }
   chunkAt(key) { return this.chunks.find(chunk => contains(chunk, key)); }
   isZoneBound(key) { return this.ranges.some(({ min, max }) => !compare(min, key) || !compare(max, key)); }
   isLastOfUsedZone(shard, zone) { return `${[...this.zones[zone]]}` === shard && this.ranges.some(range => range.zone === zone); }
@@ -25,6 +26,17 @@ export class Placement {
   /** Returns whether the balancer may leave a chunk on its shard. */
   allows(chunk) {
     return chunk.shard !== this.draining && this.ranges.every(range => !overlap(range, chunk) || this.zones[range.zone].has(chunk.shard));
+  }
+
+  /** Returns whether presplitHashedZones accepts a zone range. The range must have all hashes of its first prefix. */
+  canPresplit({ min, max }) {
+    const hashed = Object.values(this.key).indexOf('hashed');
+    if (!hashed) return sameRange({ min, max }, this.whole);
+    return min.every((value, i) => (i < hashed ? typeof value === 'bigint' : value === -Infinity)) && compare(min.slice(0, hashed), max) < 0;
+  }
+
+  splitAtZones() {
+    for (const { min, max } of this.ranges) for (const key of [min, max]) this.split(key);
   }
 
   split(key) {

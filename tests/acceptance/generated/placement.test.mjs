@@ -1,6 +1,6 @@
 // Administrative steps in any order and spelling give the chunks, zones and placement of documents that a model predicts.
 import assert from 'node:assert/strict';
-import { after } from 'node:test';
+import { after, test } from 'node:test';
 import { Decimal128, Double, MaxKey, MinKey } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { seed } from '../../support/environment.mjs';
@@ -9,8 +9,9 @@ import { connect } from './connection.mjs';
 import { Placement, compare, contains, overlap, sameRange } from './placement-model.mjs';
 import { generatedTest, show, times } from './rounds.mjs';
 
-const SHARDS = ['sh1', 'sh2', 'sh3'], ZONES = ['east', 'west'], MAX_BALANCER_ROUNDS = 60;
+const SEED = seed(), SHARDS = ['sh1', 'sh2', 'sh3'], ZONES = ['east', 'west'], MAX_BALANCER_ROUNDS = 60;
 const KEYS = [{ k: 1 }, { k: 1, j: 1 }, { k: 'hashed' }, { k: 1, j: 1 }, { k: 1, j: 'hashed' }];
+const HASHED_KEYS = [{ k: 1, j: 'hashed' }, { k: 1, j: 'hashed', m: 1 }, { k: 1, m: 1, j: 'hashed' }, { k: 'hashed', j: 1 }];
 const VALUES = [-1n, 0n, 1n], HASH_STEP = 2n ** 62n;
 const DOCUMENTS = times(30, _id => ({ _id, k: _id % 5 - 2, j: _id % 3 - 1, m: _id % 2 }));
 
@@ -32,8 +33,8 @@ class Procedure extends Placement {
   name = 'c';
   documents = [];
 
-  constructor(r) {
-    super(KEYS[r.number % KEYS.length]);
+  constructor(r, keys) {
+    super(keys[r.number % keys.length]);
     Object.assign(this, { r, db: `round${r.number}`, primary: r.pick(SHARDS) });
   }
 
@@ -50,11 +51,13 @@ class Procedure extends Placement {
   }
 
   drawRange() {
-    const ends = [-Infinity, Infinity].map(end => this.fields.map(() => end)), known = this.ranges.flatMap(({ min, max }) => [min, max]);
+    const ends = Object.values(this.whole), known = this.ranges.flatMap(({ min, max }) => [min, max]);
     const shortEnd = [Infinity, ...ends[0].slice(1)];
     const [min, max] = times(2, () => (this.r.chance(0.55) ? this.drawBound() : this.r.pick([...ends, shortEnd, ...known]))).sort(compare);
     return compare(min, max) && min[0] !== Infinity ? { min, max } : this.drawRange();
   }
+
+  drawFreeRanges() { return times(9, () => this.drawRange()).filter(range => !this.ranges.some(other => overlap(range, other))); }
 
   spell(bound) {
     const number = n => this.r.pick([Number(n), n, new Double(Number(n)), Decimal128.fromString(`${n}`)]);
@@ -89,6 +92,11 @@ class Procedure extends Placement {
 
   // --- steps ---
 
+  async begin() {
+    await this.admin({ enableSharding: this.db, primaryShard: this.spellShard(this.primary) });
+    await this.keepZonesUsable();
+  }
+
   async insert() {
     this.r.note('insert');
     await run(this.db, { createIndexes: this.name, indexes: [{ key: this.key, name: Object.entries(this.key).flat().join('_') }] });
@@ -100,6 +108,50 @@ class Procedure extends Placement {
     this.chunks = await this.readChunks();
     if (this.documents.length) assert.deepEqual(this.chunks.map(chunk => chunk.shard), [this.primary]);
     else this.checkZones();
+  }
+
+  /** Each shard of a zone gets one chunk of each of its ranges. */
+  async presplit() {
+    const isValid = this.ranges.length && this.ranges.every(range => this.canPresplit(range));
+    if (!await this.admin({ shardCollection: this.ns, key: this.key, presplitHashedZones: true }, !isValid && /presplitHashedZones/)) return;
+    this.chunks = await this.readChunks();
+    this.checkZones();
+    for (const range of this.ranges) {
+      const chunks = this.chunks.filter(chunk => overlap(range, chunk));
+      assert.deepEqual(chunks.map(chunk => chunk.shard).sort(), this.recipients.filter(shard => this.zones[range.zone].has(shard)));
+      if (chunks.length !== 2) continue;
+      assert.deepEqual(chunks[0].max, range.min.map((value, i) => (this.isHashed(this.fields[i]) ? 0n : value)));
+      this.r.reach('halved zone');
+    }
+  }
+
+  /** The collection keeps its zones if the command has the same key and no zones. */
+  async reshard() {
+    const { r } = this, command = { reshardCollection: this.ns, key: this.key, forceRedistribution: true };
+    if (r.chance(0.7)) {
+      Object.assign(this, { key: command.key = r.pick([...KEYS, { j: 1, k: 1 }]), ranges: [] });
+      for (let n = r.pick([0, 2, 3, 3]); n > 0; n--) this.assign(this.drawFreeRanges()[0] ?? r.pick(this.ranges), r.pick(ZONES));
+      command.zones = r.shuffle(this.ranges).map(({ min, max, zone }) => ({ zone, min: this.spellZoneBound(min), max: this.spellZoneBound(max) }));
+    }
+    r.reach(command.zones ? 'replaced zones' : 'kept zones');
+    // This placement respects the zones. The command names either its ranges, or its shards, or neither.
+    this.chunks = [this.whole];
+    this.split(this.drawBound());
+    this.splitAtZones();
+    for (const chunk of this.chunks) chunk.shard = r.pick(SHARDS.filter(shard => this.allows({ ...chunk, shard })));
+    this.merge(() => true);
+    const form = r.pick(['ranges', 'shards', 'neither']), shards = form === 'neither' ? SHARDS : [...new Set(this.chunks.map(chunk => chunk.shard))];
+    r.reach(`distribution by ${form}`);
+    if (form === 'ranges') {
+      const shardDistribution = r.shuffle(this.chunks).map(({ min, max, shard }) => ({ shard, min: this.spell(min), max: this.spell(max) }));
+      await this.admin({ ...command, shardDistribution });
+      return this.splitAtZones();
+    }
+    const numInitialChunks = this.documents.length ? 1 + r.below(4) : 1;
+    await this.admin({ ...command, numInitialChunks, ...form === 'shards' && { shardDistribution: shards.map(shard => ({ shard })) } });
+    this.chunks = await this.readChunks();
+    assert.ok(this.chunks.length >= numInitialChunks && this.chunks.every(chunk => shards.includes(chunk.shard)), show(this.chunks));
+    this.checkZones();
   }
 
   async joinZone(shard = this.r.pick(this.recipients), zone = this.r.pick(ZONES)) {
@@ -123,7 +175,7 @@ class Procedure extends Placement {
     if (await this.admin(command, overlaps && /overlapping/)) this.assign(range, zone);
   }
 
-  addRange() { return this.updateRange(times(9, () => this.drawRange()).find(range => !this.ranges.some(other => overlap(range, other)))); }
+  addRange() { return this.updateRange(this.drawFreeRanges()[0]); }
   changeRange() { return this.updateRange(this.r.pick([...this.ranges, ...this.ranges, this.drawRange()]), this.r.pick([null, null, ...ZONES])); }
 
   async splitAtKey() {
@@ -197,7 +249,7 @@ class Procedure extends Placement {
   async balance() {
     const rounds = async () => Number((await run('admin', { balancerStatus: 1 })).numBalancerRounds), start = await rounds();
     const isCompliant = async () => (await run('admin', { balancerCollectionStatus: this.ns })).balancerCompliant, before = this.chunks.length;
-    for (const { min, max } of this.ranges) for (const key of [min, max]) this.split(key);
+    this.splitAtZones();
     const staying = this.chunks.filter(chunk => this.allows(chunk));
     assert.equal(await isCompliant(), this.chunks.length === before && staying.length === before);
     if (staying.length < this.chunks.length) this.r.reach('migration by the balancer');
@@ -209,9 +261,11 @@ class Procedure extends Placement {
     for (const chunk of staying) assert.equal(this.chunkAt(chunk.min).shard, chunk.shard, `${show(chunk)} has migrated without a reason.`);
   }
 
-  /** Completes the drain, and restores the cluster for the next round. */
+  /** Checks the documents, completes the drain, and restores the cluster for the next round. */
   async finish() {
     const { draining } = this;
+    await this.checkDocuments();
+    assert.deepEqual((await run(this.db, { checkMetadataConsistency: 1 })).cursor.firstBatch, []);
     if (draining === this.primary) {
       assert.deepEqual((await this.admin({ removeShard: draining })).dbsToMove, [this.db]);
       await this.admin({ movePrimary: this.db, to: this.spellShard(this.recipients[0]) });
@@ -235,7 +289,7 @@ class Procedure extends Placement {
   checkZones() {
     assert.deepEqual(this.chunks.filter(chunk => !this.allows(chunk)), []);
     const before = structuredClone(this.chunks);
-    for (const { min, max } of this.ranges) for (const key of [min, max]) this.split(key);
+    this.splitAtZones();
     assert.deepEqual(before, this.chunks);
   }
 
@@ -262,19 +316,56 @@ const mustReach = ['prefix', 'prefix before sharding', 'refined zone up to MaxKe
   ...['min', 'max', 'min,max'].map(bounds => `moveRange by ${bounds}`),
   ...['updateZoneKeyRange', 'removeShardFromZone', 'removeShard', 'mergeChunks', 'split'].map(name => `${name} rejected`)];
 
-generatedTest('administrative steps give the predicted placement', { seed: seed(), rounds: 12, mustReach }, async r => {
-  const p = new Procedure(r), free = r.shuffle([...ANY_TIME, ...r.number % 3 === 2 ? ['drain'] : []]);
+generatedTest('administrative steps give the predicted placement', { seed: SEED, rounds: 12, mustReach }, async r => {
+  const p = new Procedure(r, KEYS), free = r.shuffle([...ANY_TIME, ...r.number % 3 === 2 ? ['drain'] : []]);
   // Every other round shards a collection that has documents.
   free.splice(r.number % 2 ? 0 : free.length, 0, 'insert');
   const early = free.splice(0, 1 + r.below(7)), optional = [...r.chance(0.7) ? ['refineKey'] : [], ...r.chance(0.3) ? ['rename'] : []];
-  await p.admin({ enableSharding: p.db, primaryShard: p.spellShard(p.primary) });
-  await p.keepZonesUsable();
+  await p.begin();
   for (const step of early) await p[step]();
   for (const step of ['shardCollection', ...r.shuffle([...free, ...WHEN_SHARDED, ...optional]), 'balance']) {
     await p[step]();
     await p.checkCatalog();
   }
-  await p.checkDocuments();
-  assert.deepEqual((await run(p.db, { checkMetadataConsistency: 1 })).cursor.firstBatch, []);
   await p.finish();
+});
+
+const reshardings = ['replaced zones', 'kept zones', ...['ranges', 'shards', 'neither'].map(form => `distribution by ${form}`)];
+
+generatedTest('a resharding follows the zones and the requested distribution', { seed: SEED, rounds: 4, mustReach: reshardings }, async r => {
+  const p = new Procedure(r, KEYS);
+  for (const step of ['begin', 'insert', 'joinZone', 'addRange', 'shardCollection', ...r.number % 2 ? ['drain'] : []]) await p[step]();
+  for (const step of [...r.shuffle(['reshard', 'reshard', 'addRange', 'changeRange', 'refineKey']), 'reshard']) {
+    await p[step]();
+    await p.checkCatalog();
+  }
+  await p.finish();
+});
+
+generatedTest('presplitHashedZones spreads each zone over its shards', { seed: SEED, rounds: 8, mustReach: ['halved zone', 'shardCollection rejected'] }, async r => {
+  const p = new Procedure(r, HASHED_KEYS);
+  await p.begin();
+  for (const step of r.shuffle(['joinZone', 'joinZone', 'joinZone', ...r.number % 3 ? ['drain'] : []])) await p[step]();
+  // One invalid range fails the command, wherever it lies among valid ones.
+  for (let invalid = 0; !p.ranges.length;) {
+    for (const range of [...p.drawFreeRanges(), p.whole]) {
+      if (p.ranges.some(other => overlap(range, other)) || (!p.canPresplit(range) && ++invalid > 4)) continue;
+      await p.updateRange(range);
+      if (p.canPresplit(range)) continue;
+      await p.presplit();
+      await p.updateRange(range, null);
+    }
+  }
+  for (const step of ['presplit', 'checkCatalog', 'insert', 'finish']) await p[step]();
+});
+
+test('a zone that does not fit the shard key can be removed', async () => {
+  const range = { updateZoneKeyRange: 'unfit.c', min: { j: 0 }, max: { j: 1 } };
+  await run('unfit', { insert: 'c', documents: DOCUMENTS });
+  await run('admin', { addShardToZone: 'sh1', zone: 'east' });
+  await run('admin', { ...range, zone: 'east' });
+  await run('admin', { shardCollection: 'unfit.c', key: { _id: 1 } });
+  await assert.rejects(run('admin', { ...range, min: { m: 0 }, max: { m: 1 }, zone: null }), /not a prefix/);
+  await run('admin', { ...range, zone: null });
+  assert.deepEqual(await find('config', 'tags'), []);
 });

@@ -1,13 +1,16 @@
-// `shardlet plan` gives the same result for any input as for a plain log of only the operations that should count.
+// `shardlet plan` gives the same result for any input as for a plain dump and a plain log of only the operations that should count.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import path from 'node:path';
 import { BSON, ObjectId } from 'mongodb';
 import { generate, logLine, toBson, writeCollection } from '../../support/datasets.mjs';
 import { seed } from '../../support/environment.mjs';
 import { work, write } from '../../support/program.mjs';
-import { collection, plan } from '../plan/plan.mjs';
-import { ENCODINGS, FAIR_OPTIONS, LAYOUTS, LoggingServer, NS, PACKINGS, drawOperations, operationLines, optionsLine, stateLine, store } from './plan-logs.mjs';
-import { generatedTest } from './rounds.mjs';
+import { collection, kinds, plan } from '../plan/plan.mjs';
+import { DUMP_FORMS, DUMP_PACKINGS, drawCollections, writeFiles } from './plan-dumps.mjs';
+import { ENCODINGS, FAIR_OPTIONS, LAYOUTS, LoggingServer, NS, PACKINGS, changeLine, drawOperations, operationLines, optionsLine, stateLine, store } from './plan-logs.mjs';
+import { RECORDERS, drawVariedOperations, spellOperation } from './plan-spellings.mjs';
+import { generatedTest, times } from './rounds.mjs';
 
 const SEED = seed();
 writeCollection(path.join(work, 'dump'), 'app', 'orders', generate(i => ({ customer: i * 77 % 200, phone: i * 53 % 200 }), 200));
@@ -15,7 +18,7 @@ const planOf = async words => collection(await plan('--dump=dump', '--growth=500
 
 /** Omits the description of the ignored input, and the list of shapes, whose ties are in the order of the input. */
 const judgement = ({ verdict, bias, advice, recommendedKey, mix, candidates }) =>
-  ({ verdict, bias, advice, recommendedKey, mix, candidates: candidates.map(({ key, layouts, broadcastShare }) => ({ key, layouts, broadcastShare })) });
+  ({ verdict, bias, advice, recommendedKey, mix, candidates: candidates.map(x => [x.key, x.layouts, x.broadcastShare, kinds(x)]) });
 
 async function assertEquivalent(r, actual, operations) {
   const lines = [optionsLine(FAIR_OPTIONS), ...operations.map(operation => operationLines(operation)[0])];
@@ -44,6 +47,22 @@ generatedTest('only the fair periods of a log count', { seed: SEED, rounds: 45, 
   assert.equal(actual.queries + actual.ignoredQueries, server.fair.length + server.biased.length);
   if (server.fair.length) await assertEquivalent(r, actual, server.fair);
   else assertBiased(r, actual, ['slow-queries', 'filtered-queries']);
+});
+
+// The durations in these files look like a fair sample. `options` are those that the server repeats after a rotation.
+const HIDDEN_BIASES = [
+  ...[undefined, {}, FAIR_OPTIONS].map(options => ({ options })),
+  { isProfile: true },
+  ...[undefined, FAIR_OPTIONS, { operationProfiling: { filter: '{"$sampleRate": 0.5}' } }].map(options => ({ options, filter: { op: 'query' } })),
+];
+
+generatedTest('a change of the settings also applies to a file that is read before it', { seed: SEED, rounds: HIDDEN_BIASES.length }, async r => {
+  const { options, isProfile, filter } = HIDDEN_BIASES[r.number % HIDDEN_BIASES.length], millis = r.pick([1, 4]);
+  const entries = drawOperations(r, 'phone', false).map(({ type, command }) =>
+    (isProfile ? `${JSON.stringify({ op: type, ns: NS, command, millis })}\n` : logLine(NS, command, { durationMillis: millis })));
+  const change = changeLine('app', ...r.shuffle([{ slowms: 100 }, filter ? { slowms: 100, filter } : { slowms: millis }]));
+  const files = [write('hidden.log', (options ? optionsLine(options, 'conn3') : '') + entries.join('')), write('change.log', change)];
+  assertBiased(r, await planOf(files.flatMap(file => ['--queries', file])), [filter ? 'filtered-queries' : 'slow-queries']);
 });
 
 /** Returns the log, an excerpt or the profile in which a server with this role records the operations. */
@@ -87,4 +106,37 @@ generatedTest('the sources of several servers count in any order', { seed: SEED,
   const actual = await planOf(store(r, path.join(work, `sources${r.number}`), files));
   if (bias) assertBiased(r, actual, [bias]);
   else await assertEquivalent(r, actual, operations.flat());
+});
+
+generatedTest('operations count alike in every spelling and source', { seed: SEED, rounds: 5 }, async r => {
+  const operations = drawVariedOperations(r), recorders = Object.values(RECORDERS);
+  const file = recorders[r.number % recorders.length](r.shuffle(operations).map(operation => spellOperation(r, operation)));
+  await assertEquivalent(r, await planOf(store(r, path.join(work, `spellings${r.number}`), [file])), operations);
+});
+
+generatedTest('queries count alike if each has its own shape', { seed: SEED, rounds: 1, mustReach: ['choice'] }, async r => {
+  const operations = times(120, i => ({ type: 'command', command: { find: 'orders', filter: { [i % 2 ? 'customer' : 'phone']: i * 77 % 200 } } }));
+  const lines = r.shuffle(operations).map(({ command }, i) => logLine(NS, { ...command, filter: { ...command.filter, [`field${i}`]: { $ne: 1 } } }));
+  await assertEquivalent(r, await planOf(['--queries', write('shapes.log', lines.join(''))]), operations);
+});
+
+/** Omits the texts and the order of ties, which follow the order of the indexes. */
+async function judgeDumps(paths) {
+  const { collections } = await plan('--growth=500000', ...paths.flatMap(dump => ['--dump', dump]));
+  const describe = x => [JSON.stringify(x.key), [x.distinctValues, x.layouts, kinds(x)]];
+  return Object.fromEntries(collections.map(c => [c.ns, [c.documents, c.bytes, c.verdict, Object.fromEntries(c.candidates.map(describe))]]));
+}
+
+const dumps = Object.keys(DUMP_FORMS).flatMap(form => Object.keys(DUMP_PACKINGS).map(packing => ({ form, packing })));
+
+generatedTest('collections count alike in every form of a dump', { seed: SEED, rounds: dumps.length }, async r => {
+  const { form, packing } = dumps[r.number % dumps.length], collections = drawCollections(r), folder = path.join(work, `dump${r.number}`);
+  r.note({ form, packing, folder });
+  for (const { db, name, documents, indexes, options } of collections) {
+    writeCollection(`${folder}-plain`, db, name, documents, indexes, options);
+    if (form === 'exports') fs.rmSync(`${folder}-plain/${db}/${encodeURIComponent(name)}.metadata.json`);
+  }
+  const actual = await judgeDumps(DUMP_PACKINGS[packing](folder, writeFiles(r, folder, DUMP_FORMS[form](r, collections))));
+  assert.deepEqual(actual, await judgeDumps([`${folder}-plain`]));
+  for (const { db, name, documents } of collections) assert.deepEqual(actual[`${db}.${name}`].slice(0, 2), [documents.length, toBson(documents).length]);
 });

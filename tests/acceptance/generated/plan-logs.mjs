@@ -12,6 +12,7 @@ const SELECTIVE = [{ millis: { $gt: 2 } }, { $expr: { $gt: ['$docsExamined', 9] 
 
 const line = (id, msg, attr, ctx = 'conn7') => `${JSON.stringify({ t: { $date: '2026-01-01T00:00:00.000+00:00' }, s: 'I', c: 'CONTROL', id, ctx, msg, attr })}\n`;
 export const optionsLine = (options, ctx = 'initandlisten') => line(21951, 'Options set by command line', { options }, ctx);
+export const changeLine = (db, from, to) => line(48742, 'Profiler settings changed', { from, to, db });
 export const stateLine = newState => line(21358, 'Replica set state transition', { newState });
 export const FAIR_OPTIONS = { operationProfiling: { slowOpThresholdMs: 0 } };
 
@@ -69,7 +70,7 @@ export class LoggingServer {
   change() {
     const { r } = this, db = r.pick(['app', 'app', 'app', 'admin', 'apple']), to = { level: r.below(3), ...this.drawSettings() };
     r.note({ db, to });
-    this.log(line(48742, 'Profiler settings changed', { from: { level: 0, slowms: this.slowms, filter: this.filterOf(db) }, to, db }));
+    this.log(changeLine(db, { level: 0, slowms: this.slowms, filter: this.filterOf(db) }, to));
     this.filters[db] = to.filter;
     Object.assign(this, { slowms: to.slowms, statesThreshold: true, statesFilter: this.statesFilter || db === 'app' });
   }

@@ -1,7 +1,7 @@
 // A change stream that is resumed from any token of any reply continues exactly like an uninterrupted stream.
 import assert from 'node:assert/strict';
 import { after } from 'node:test';
-import { MaxKey, Timestamp } from 'mongodb';
+import { Long, MaxKey, Timestamp, UUID } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { seed } from '../../support/environment.mjs';
 import { PATIENCE_MS } from '../../support/wait.mjs';
@@ -102,11 +102,22 @@ class History {
       () => this.transaction([this.insertion('c', Array(2).fill(key()))]),
       () => this.transaction([this.insertion('c', keys()), ...r.shuffle([this.insertion('d', [0]), replace(key()), remove()])]),
       () => this.send({ createIndexes: 'c', indexes: [{ key: { n: 1 }, name: 'n' }] }),
+      () => this.send({ ...this.insertion('c', keys()), lsid: { id: new UUID() }, txnNumber: Long.ONE }),
+      () => this.dropNamesakes(),
       ...this.isSharded ? [() => this.move(2, 'sh1')] : [],
     ]);
+    // A resharding gives the collection another UUID, but it does not invalidate the stream.
+    const reshard = { reshardCollection: `${this.db}.c`, key: { k: 'hashed' }, numInitialChunks: 2 };
+    if (this.isSharded && r.number % 2) writes.push(() => this.send(reshard, 'admin'), () => this.send(update()));
     const invalidations = r.shuffle(['drop', 'rename', 'dropDatabase']).flatMap(kind =>
       [() => this.invalidate(kind), () => this.send(this.insertion('c', [1])), () => this.send(this.insertion('d', [0]))]);
     return [() => this.send(this.insertion('c', keys())), ...writes, ...invalidations];
+  }
+
+  /** Drops a collection and a database whose names begin with the watched names. */
+  async dropNamesakes() {
+    for (const command of [{ create: 'cc' }, { drop: 'cc' }]) await this.send(command);
+    for (const command of [{ create: 'c' }, { dropDatabase: 1 }]) await this.send(command, `${this.db}x`);
   }
 
   async invalidate(kind) {
@@ -158,16 +169,19 @@ async function checkTokens(r, stream, whole, count, batchSize) {
   }
 }
 
+/** Starts a stream at the times of some events, and at the next possible time. */
 async function checkStartTimes(r, stream, events) {
-  for (const { clusterTime } of r.shuffle(events.filter(event => event.clusterTime)).slice(0, 3)) {
-    const reader = new Reader(stream, { startAtOperationTime: clusterTime });
-    await reader.finish(() => undefined);
-    assert.deepEqual(reader.events, events.slice(events.findIndex(event => event.clusterTime?.equals(clusterTime))));
+  const eventTimes = events.map(event => event.clusterTime?.toBigInt());
+  for (const time of new Set(r.shuffle(eventTimes.slice(0, -1).filter(Boolean)).slice(0, 6).flatMap(at => [at, at + 1n]))) {
+    const reader = new Reader(stream, { startAtOperationTime: new Timestamp(time) }), position = eventTimes.findIndex(at => at >= time);
+    await reader.finish(() => 1, 1);
+    // A hidden invalidate event has no time that the test could compare.
+    if (reader.events[0].clusterTime) assert.deepEqual(reader.events[0], events[position]);
   }
 }
 
 function drawStream(r, run, db, scope, hidesInvalidate) {
-  const options = { showExpandedEvents: r.chance(0.6), ...r.chance(0.5) && { fullDocument: 'whenAvailable', fullDocumentBeforeChange: 'whenAvailable' } };
+  const options = { showExpandedEvents: r.chance(0.6), showSystemEvents: r.chance(0.5), ...r.chance(0.5) && { fullDocument: 'whenAvailable', fullDocumentBeforeChange: 'whenAvailable' } };
   const hidden = ['invalidate', ...['update', 'delete', 'drop', 'rename', 'dropDatabase'].filter(() => r.chance(0.4))];
   return { run, db, scope, options, hidesInvalidate, stages: hidesInvalidate ? [{ $match: { operationType: { $nin: hidden } } }] : [] };
 }
@@ -210,7 +224,7 @@ async function playLargeEvents(r, run, isSharded) {
 }
 
 // With these limits, small transactions span several log entries, and a stream reads the log in several steps.
-const setParameter = { transactionPartSizeBytes: 1024, internalStreamEvents: 4 };
+const setParameter = { transactionPartSizeBytes: 1024, internalStreamEvents: 4, internalStreamWindowEntries: 3 };
 const topologies = await Promise.all([['a replica set', 0], ['a sharded cluster', 2]].map(async ([name, shards]) => {
   const cluster = await launchCluster({ shards, members: 1, setParameter }), run = connect(`127.0.0.1:${cluster.port}`);
   after(() => cluster.stop());

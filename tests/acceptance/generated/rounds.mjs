@@ -28,7 +28,7 @@ function choices(seed) {
  * `note(value)` to add a line to the report of a failure, and `reach(name)` to record that a situation has occurred.
  * The test fails if a situation in `mustReach` never occurs. A quick run is too short to promise that for every seed.
  */
-export function generatedTest(name, { seed, rounds, mustReach }, play) {
+export function generatedTest(name, { seed, rounds, mustReach = [] }, play) {
   const { LONG, ROUND } = process.env, file = path.relative(root, process.argv[1]);
   test(name, async t => {
     const reached = {}, reach = situation => { reached[situation] = (reached[situation] ?? 0) + 1; };

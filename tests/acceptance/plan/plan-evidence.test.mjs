@@ -99,10 +99,9 @@ test('a filter is a bias, and the remedy unsets it', async () => {
   assert.match(filtered.samplingCommand, /getSiblingDB\("app"\).*filter: "unset"/);
 });
 
-test('a bias that only another file or a later line reveals is found', async () => {
+test('a bias that only a later line reveals is found', async () => {
   for (const [bias, settings] of [['slow-queries', { slowms: 2 }], ['filtered-queries', { slowms: 100, filter: { op: 'query' } }]]) {
     const rotated = byPhone(100, 3), end = change(settings, { slowms: 0 });
-    assertBiased(await planOf([rotated, change({ slowms: 100 }, settings)]), bias);
     assertFair(await planOf(rotated + end + byCustomer(30)), 30, bias);
     const piped = await start('sh', ['-c', 'f=$1; shift; cat "$f" | "$0" plan --json --queries - "$@"', program, write('piped.log', rotated + end), ...withDump]).done;
     assert.match(collection(JSON.parse(piped.stdout), 'app.orders').warning, /Pass the logs as files/);
