@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "common/base/strict.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 
@@ -178,6 +177,10 @@ static bool along_zones(struct list *l, const struct initial_chunks_spec *spec, 
   const bson_t *at = shard_key_global_min(spec->key, l->arena);
   for (size_t i = 0; i < spec->n_zones; i++) {
     const struct tag_type *z = &spec->zones[i];
+    if (!shard_key_is_bound(spec->key, z->min) || !shard_key_is_bound(spec->key, z->max)) {
+      return error_set(err, ERR_InvalidOptions, "the zone range [%s, %s) does not fit the shard key %s",
+                       doc_text(l->arena, z->min), doc_text(l->arena, z->max), doc_text(l->arena, spec->key->pattern));
+    }
     if (doc_compare_values(at, z->min) < 0) add(l, at, z->min, shards[holes++ % n]);
     const char *shard = next_of_zone(spec, i);
     if (!shard)
@@ -194,32 +197,12 @@ static bool along_zones(struct list *l, const struct initial_chunks_spec *spec, 
   return true;
 }
 
-static bool fits_key(const struct shard_key *key, const bson_t *bound) {
-  bson_iter_t hash;
-  if (!shard_key_is_bound(key, bound)) return false;
-  if (!strict_mode() || key->hashed < 0 || !bson_iter_init_find(&hash, bound, key->paths[key->hashed])) return true;
-  return !iter_is_number(&hash) || BSON_ITER_HOLDS_INT64(&hash);
-}
-
-// Only an empty collection takes its chunks from the zones, but MongoDB checks the zones of every collection.
-static bool check_zones(struct arena *a, const struct initial_chunks_spec *spec, struct error *err) {
-  if (spec->unsplittable || (!spec->empty && !strict_mode())) return true;
-  for (size_t i = 0; i < spec->n_zones; i++) {
-    const struct tag_type *z = &spec->zones[i];
-    if (fits_key(spec->key, z->min) && fits_key(spec->key, z->max)) continue;
-    return error_set(err, ERR_InvalidOptions, "the zone range [%s, %s) does not fit the shard key %s",
-                     doc_text(a, z->min), doc_text(a, z->max), doc_text(a, spec->key->pattern));
-  }
-  return true;
-}
-
 bool initial_chunks(struct arena *a, const struct initial_chunks_spec *spec, struct initial_chunk **out, size_t *n,
                     struct error *err) {
   struct list l = {.arena = a};
   if (spec->presplit_hashed_zones && (!spec->empty || !spec->n_zones || spec->key->hashed < 0))
     return error_set(err, PRESPLIT_NOT_POSSIBLE,
                      "presplitHashedZones needs an empty collection, zones, and a shard key with a hashed field");
-  if (!check_zones(a, spec, err)) return false;
   bool ok = true;
   if (spec->unsplittable || !spec->empty || (spec->n_zones == 0 && spec->key->hashed != 0)) {
     add(&l, shard_key_global_min(spec->key, a), shard_key_global_max(spec->key, a), spec->primary);

@@ -442,14 +442,6 @@ test('strict mode rejects the extensions', async () => {
     [166, () => db.command({ mapReduce: 'view', map: 'function () {}', reduce: 'function () {}', out: { inline: 1 } })],
     [121, () => db.collection('checked').replaceOne({ _id: 1 }, { qty: -1 })],
     [20, async () => admin.command({ renameCollection: (await db.createCollection(`new${n++}`)).namespace, to: `strict.system.new${n}` })],
-    ...[['a', 1], ['_id', 'hashed']].map(([field, _id]) => [72, async () => {
-      const zoned = db.collection(`new${n++}`);
-      await zoned.insertOne({});
-      await zoned.createIndex({ _id });
-      await admin.command({ addShardToZone: 'sh1', zone: 'z' });
-      await admin.command({ updateZoneKeyRange: zoned.namespace, min: { [field]: 0 }, max: { [field]: 1 }, zone: 'z' });
-      await admin.command({ shardCollection: zoned.namespace, key: { _id } });
-    }]),
     [175, async () => {
       const c = db.collection(`new${n++}`);
       await c.insertMany([{}, {}, {}]);
