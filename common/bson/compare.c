@@ -65,7 +65,7 @@ static int compare_binary(const bson_value_t *a, const bson_value_t *b) {
   if (a->value.v_binary.subtype != b->value.v_binary.subtype) {
     return compare_u64(a->value.v_binary.subtype, b->value.v_binary.subtype);
   }
-  return memcmp(a->value.v_binary.data, b->value.v_binary.data, na);
+  return na ? memcmp(a->value.v_binary.data, b->value.v_binary.data, na) : 0; // an empty index bound has no data
 }
 
 static int compare_regex(const bson_value_t *a, const bson_value_t *b) {
