@@ -1,7 +1,7 @@
 // Runs every command of the launcher against every kind of changed member, in a shard and in the config servers.
 import assert from 'node:assert/strict';
 import net from 'node:net';
-import { test } from 'node:test';
+import { describe, test } from 'node:test';
 import { reservePorts } from '../../support/ports.mjs';
 import { ask, ChangedCluster, KINDS, PORTS } from './changed-sets.mjs';
 
@@ -65,21 +65,24 @@ async function expectRejections(c, kind) {
   await c.checkData();
 }
 
-for (const set of ['sh1', 'cfg']) {
-  for (const [title, kind] of Object.entries(KINDS)) {
-    if (set === 'cfg' && kind.state === 'arbiter') continue; // config servers cannot have one
-    for (const lost of [false, true]) {
-      test(`${set} has ${title}, which is ${lost ? 'lost' : 'running'}`, async t => {
-        const c = await new ChangedCluster(t, set).start(kind.members), name = await c.change(kind);
-        if (lost) await (kind.external ? c.external.stop('SIGKILL') : c.run('kill', name));
-        if (lost) await c.awaitState(name, kind.external ? 'unreachable' : kind.own ? 'killed' : 'removed');
-        await injectFaults(c, kind);
-        await runOrExplain(c, ['restart'], /is not running\. Run 'shardlet revive'|no config server is available/);
-        await (lost && kind.essential ? expectRejections(c, kind) : resize(c, kind));
-      });
+// Each case waits for elections most of the time. In sequence, the cases would exceed the runner's time limit.
+describe('changed members', { concurrency: 3 }, () => {
+  for (const set of ['sh1', 'cfg']) {
+    for (const [title, kind] of Object.entries(KINDS)) {
+      if (set === 'cfg' && kind.state === 'arbiter') continue; // config servers cannot have one
+      for (const lost of [false, true]) {
+        test(`${set} has ${title}, which is ${lost ? 'lost' : 'running'}`, async t => {
+          const c = await new ChangedCluster(t, set).start(kind.members), name = await c.change(kind);
+          if (lost) await (kind.external ? c.external.stop('SIGKILL') : c.run('kill', name));
+          if (lost) await c.awaitState(name, kind.external ? 'unreachable' : kind.own ? 'killed' : 'removed');
+          await injectFaults(c, kind);
+          await runOrExplain(c, ['restart'], /is not running\. Run 'shardlet revive'|no config server is available/);
+          await (lost && kind.essential ? expectRejections(c, kind) : resize(c, kind));
+        });
+      }
     }
   }
-}
+});
 
 test('new members do not contact the former port of the config servers', async t => {
   const c = await new ChangedCluster(t, 'sh1').start(1);
