@@ -132,8 +132,8 @@ static void on_stepping_up(struct operation *op, void *ctx) {
 static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
   struct node *n = ctx;
   local_role_changed(n);
+  node_topology_check(n); // wakes the waiting hellos before the interrupted transactions reply
   transactions_tick(n);
-  node_topology_check(n);
   const struct repl_hooks *h = &n->own->repl_hooks;
   if (h->role_changed) h->role_changed(h->ctx, state, term);
   if (state != MEMBER_PRIMARY) return;

@@ -54,13 +54,11 @@ export function allJobs(build) {
   const isDebian = !unpackaged && !/ubuntu/i.test(fs.readFileSync('/etc/os-release', 'utf8'));
   const withoutArm64 = isDebian && spawnSync('qemu-aarch64', ['--version']).status === 0 ? undefined : 'it needs Debian for the cross build, and qemu-user';
   const measuresMemory = 'tests/acceptance/plan/plan-memory.test.mjs';
-  // The long cases of these files need a prompt client. The outage script gives each check ten seconds, and a delayed
-  // driver can process a step-down's error before its monitor's reply.
-  const needIdleMachine = ['testing/outage', 'set-client/set-client'].map(name => `tests/acceptance/${name}.test.mjs`);
+  const timesItsChecks = 'tests/acceptance/testing/outage.test.mjs'; // the example's script gives each check ten seconds
   return [
     ...files.filter(file => file.endsWith('.test.mjs')).map(file => ({
       ...scriptJob(file === measuresMemory ? ordinary : build, file),
-      alone: build !== ordinary && needIdleMachine.includes(file),
+      alone: file === timesItsChecks,
     })),
     scriptJob(build, 'tests/acceptance/auth/run.mjs'),
     scriptJob(build, 'tests/acceptance/streams/under-faults.mjs'),
