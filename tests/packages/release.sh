@@ -75,5 +75,6 @@ done
 exec ${run[*]@Q} "$bin/shardlet" "\${words[@]}"
 END
 chmod +x "$work/bin/shardlet"
+ln -s "$root/bin/shardd" "$work/bin/shardd" # the replay's plain replica set runs outside the root
 BIN=$work/bin "$(tests/node.sh)" tests/oracle/run.mjs replay "$@"
 if grep -s . "$root/tmp/unexpected-exits"; then fail "a daemon has exited unexpectedly"; fi
