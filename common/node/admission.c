@@ -146,7 +146,8 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   if (needs_topology_version(n, r, reply, err)) {
     node_topology_check(n);
     topology_append(&n->own->topology, reply);
-    // As in MongoDB, the waiting hello replies first. Otherwise, the driver would mark this member as unknown.
+    // If this error precedes the reply to a waiting hello, the driver briefly marks the member as unknown. The yield
+    // gives MongoDB's order, unless the operation was killed.
     if (!n->own->stopping && !client_is_daemon(r)) (void)op_yield(r->op, NULL);
   }
   if (!repl_config(n->repl) || n->own->standalone) return; // no clock before the set is initiated, or without one

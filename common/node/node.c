@@ -132,7 +132,7 @@ static void on_stepping_up(struct operation *op, void *ctx) {
 static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
   struct node *n = ctx;
   local_role_changed(n);
-  node_topology_check(n); // wakes the waiting hellos before the interrupted transactions reply
+  node_topology_check(n); // wakes the waiting hellos before the next line interrupts the transactions
   transactions_tick(n);
   const struct repl_hooks *h = &n->own->repl_hooks;
   if (h->role_changed) h->role_changed(h->ctx, state, term);
