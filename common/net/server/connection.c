@@ -3,7 +3,6 @@
 // While a request runs, what arrives is kept as it is (connection.early) up to a limit, then reading stops: a client
 // that sends without reading costs a bounded amount of memory. The next request begins when little output waits.
 // buffers.h limits the memory of all connections together, and connection_client.c describes the client.
-// connection_faults.h applies the injected faults.
 #include "common/net/loop/operation_internal.h"
 #include "common/net/server/connection.h"
 
@@ -11,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/log.h"
 #include "common/base/memory.h"
@@ -18,15 +18,17 @@
 #include "common/net/loop/loop_internal.h"
 #include "common/net/loop/probe.h"
 #include "common/net/remote/application.h"
+#include "common/net/remote/control.h"
 #include "common/net/security/security.h"
 #include "common/net/server/balanced.h"
-#include "common/net/server/connection_faults.h"
+#include "common/net/server/client_cuts.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/server/cut.h"
 #include "common/net/server/daemon_stream.h"
 #include "common/net/server/delivery.h"
 #include "common/net/server/disconnects.h"
 #include "common/net/server/http_notice.h"
+#include "common/net/server/last_reply.h"
 #include "proto/reply.h"
 
 enum {
@@ -36,6 +38,8 @@ enum {
   KEEPALIVE_SECONDS = 120,
   PROBE_BYTES = 4096, // a larger request is no ping or hello
 };
+
+static void proceed(struct connection *c);
 
 // --- beginning and end of a connection ---
 
@@ -71,6 +75,22 @@ bool connection_is_daemon_stream(const struct connection *c) {
   return c && !c->from_application && !c->client;
 }
 
+// Returns the appName of a handshake, or "" if there is none.
+static const char *application_of(const bson_t *first_request) {
+  bson_t client, application;
+  bool named = doc_doc(first_request, "client", &client) && doc_doc(&client, "application", &application);
+  return named ? doc_str(&application, "name", "") : "";
+}
+
+// Recognizes a control connection at its first request. Returns false if a cut forbids the request.
+static bool passes_cut(struct connection *c, const bson_t *request) {
+  if (!c->announced && !c->closing && !strcmp(application_of(request), CONTROL_APPLICATION)) {
+    c->control = true;
+    cut_set_exempt(c->server->loop, &c->tcp, true);
+  }
+  return c->control || !c->server->loop->cut;
+}
+
 size_t connections_counted(const struct server *s) {
   return exempt_internal_connections ? s->n_from_applications : s->n_connections;
 }
@@ -80,6 +100,16 @@ bool connections_exceed_limit(const struct server *s) {
   log_warn("NETWORK", "Connection refused because there are too many connections", "connectionCount:l maxConns:l",
            (int64_t)connections_counted(s) - 1, (int64_t)s->options.max_connections);
   return true;
+}
+
+// Decides at the first request whether client cuts apply to a connection. Returns false if a cut closes it.
+static bool passes_client_cuts(struct connection *c, const bson_t *first_request) {
+  const char *name = application_of(first_request);
+  if (c->control || !c->from_application) return true;
+  c->application = bson_strdup(strlen(name) <= MAX_APPLICATION_BYTES ? name : "");
+  enum client_cut_mode mode = client_cuts_mode(c->application);
+  c->silenced = mode == CLIENTS_SILENCED;
+  return mode != CLIENTS_CLOSED;
 }
 
 // The writer of `shardlet watch` meets faults as an application does, but it must not use up the applications' limit.
@@ -111,7 +141,7 @@ void connection_begin(struct connection *c) {
   connection_note_remote(c);
   (void)uv_tcp_nodelay(&c->tcp, 1);
   (void)uv_tcp_keepalive(&c->tcp, 1, KEEPALIVE_SECONDS);
-  connection_proceed(c);
+  proceed(c);
 }
 
 static void connection_free(struct connection *c) {
@@ -164,7 +194,7 @@ void connection_abort(struct connection *c, int32_t code) {
 void connection_finish(struct connection *c) {
   c->ending = true;
   event_signal(&c->resumed);
-  connection_proceed(c);
+  proceed(c);
 }
 
 // The other side has gone: nobody waits for the running request's reply.
@@ -179,13 +209,58 @@ static void lost(struct connection *c) {
     c->abandoned = true;
     c->server->n_abandoned++;
   }
-  connection_proceed(c);
+  proceed(c);
 }
 
 void connection_notice_disconnects(struct connection *c) {
   if (delivery_is_abandoned(c)) lost(c);
   // One turn suffices, because the killed fibers are ready and their next wait fails at once.
   if (c->server->n_abandoned) (void)op_yield(c->op, NULL);
+}
+
+// --- injected faults ---
+
+static bool has_input(const struct connection *c) {
+  return c->early.len || c->frame.bytes.len;
+}
+
+void connection_apply_client_cuts(struct connection *c) {
+  if (!c->application || c->postpones_cuts) return;
+  enum client_cut_mode mode = client_cuts_mode(c->application);
+  if (mode == CLIENTS_CLOSED) {
+    connection_abort(c, ERR_ClientDisconnect);
+  } else if (c->silenced != (mode == CLIENTS_SILENCED)) {
+    c->silenced = !c->silenced;
+    c->has_backlog = c->silenced || c->op || has_input(c);
+    event_signal(&c->resumed);
+    proceed(c);
+  }
+}
+
+// Makes the running request wait until a silent cut is repaired. Returns false if the connection ends first. A client
+// that connects during the cut and gives up therefore leaves nothing behind.
+static bool outlasts_silence(struct connection *c) {
+  while (c->silenced && !c->gone && !c->ending) event_await(c->op, &c->resumed);
+  return !c->silenced;
+}
+
+void connection_postpone_cuts(struct connection *c) {
+  c->postpones_cuts = true;
+  if (!c->closing) cut_set_exempt(c->server->loop, &c->tcp, true);
+}
+
+void connection_signal_after_reply(struct connection *c, int signal) {
+  c->signal_after_reply = signal;
+}
+
+static void apply_postponed_faults(struct connection *c) {
+  if (c->signal_after_reply) (void)kill(getpid(), c->signal_after_reply);
+  c->signal_after_reply = 0;
+  c->postpones_cuts = false;
+  if (c->control || c->closing) return;
+  cut_set_exempt(c->server->loop, &c->tcp, false);
+  c->ending |= c->server->loop->cut;
+  connection_apply_client_cuts(c);
 }
 
 // --- output ---
@@ -211,7 +286,7 @@ static void on_written(uv_write_t *write, int status) {
   if (status < 0)
     lost(c);
   else
-    connection_proceed(c);
+    proceed(c);
 }
 
 static size_t unsent(const struct connection *c) {
@@ -271,7 +346,7 @@ static void send_message(struct connection *c, int32_t response_to, int32_t opco
 int32_t connection_send(struct connection *c, int32_t response_to, uint32_t flags, const bson_t *body) {
   if (unsent(c) > MESSAGE_MAX_BYTES)
     lost(c); // it does not read what it asked for
-  else if (connection_outlasts_silence(c))
+  else if (outlasts_silence(c))
     send_message(c, response_to, OP_MSG, flags, false, body);
   return c->last_id;
 }
@@ -324,9 +399,8 @@ static void answer(struct connection *c, struct operation *op) {
     refuse(c, m.request_id, m.opcode, whole, &err);
     return;
   }
-  if (!connection_passes_cut(c, &m.body) ||
-      (!c->announced && !(announce(c, &m.body) && connection_passes_client_cuts(c, &m.body))) ||
-      !connection_outlasts_silence(c)) {
+  if (!passes_cut(c, &m.body) || (!c->announced && !(announce(c, &m.body) && passes_client_cuts(c, &m.body))) ||
+      !outlasts_silence(c)) {
     c->ending = true;
     return;
   }
@@ -342,7 +416,7 @@ static void answer(struct connection *c, struct operation *op) {
   if (!is_probe(&m.body)) fiber_end_probe(s->loop);
   bson_t reply = BSON_INITIALIZER;
   s->handler(s->ctx, op, c, &m, &reply);
-  if (c->expects_reply && !bson_empty(&reply) && connection_outlasts_silence(c)) {
+  if (c->expects_reply && !bson_empty(&reply) && outlasts_silence(c)) {
     fiber_join_writers(s->loop);
     send_message(c, m.request_id, m.opcode, 0, m.compressor != COMPRESSOR_NONE, &reply);
   }
@@ -377,7 +451,8 @@ static void run_request(struct operation *op, void *arg) {
   memory_charge_to(NULL);
   memory_account_close(op->fiber->memory);
   op->fiber->memory = NULL;
-  connection_faults_after_request(c);
+  if (c->postpones_cuts) apply_postponed_faults(c);
+  if (c->has_backlog) c->has_backlog = c->silenced || has_input(c);
   buf_free(&c->request);
   buffers_release_request(&c->server->buffers, &c->large);
   c->op = NULL;
@@ -388,7 +463,7 @@ static void run_request(struct operation *op, void *arg) {
   if (c->closed)
     connection_free(c);
   else
-    connection_proceed(c);
+    proceed(c);
 }
 
 static void start_request(struct connection *c) {
@@ -531,7 +606,7 @@ static void take_bytes(struct connection *c, const uint8_t *data, size_t len) {
     while (used < len && takes_requests(c)) used += feed(c, data + used, len - used);
   }
   if (used < len && !c->ending) buf_add(&c->early, data + used, len - used);
-  connection_proceed(c);
+  proceed(c);
 }
 
 static void take_encrypted(struct connection *c, const uint8_t *data, size_t len) {
@@ -598,7 +673,8 @@ static void read_when_due(struct connection *c) {
     lost(c);
 }
 
-void connection_proceed(struct connection *c) {
+// Whatever is due: the next request, reading, closing. Called after everything that may have changed that.
+static void proceed(struct connection *c) {
   if (c->closing) return;
   if (!c->op && !c->ending && !c->silenced) {
     if (c->upgraded)
@@ -618,7 +694,7 @@ void connection_proceed(struct connection *c) {
 static void on_admitted(struct claim *claim) {
   struct connection *c = claim->owner;
   if (!c->closing && !c->ending) frame_grew(c);
-  connection_proceed(c);
+  proceed(c);
 }
 
 static size_t bytes_moved(const struct claim *claim) {

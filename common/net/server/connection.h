@@ -103,8 +103,7 @@ void connection_begin(struct connection *c);       // after uv_accept()
 void connection_abort(struct connection *c, int32_t code);
 // Closes it as soon as it is idle and its output is out.
 void connection_finish(struct connection *c);
-// Starts the next request, resumes reading or closes the socket, as the connection's state requires. Call it after every
-// change of that state. Does not yield.
-void connection_proceed(struct connection *c);
+// Silences, closes or resumes the connection, as the current client cuts require.
+void connection_apply_client_cuts(struct connection *c);
 
 #endif

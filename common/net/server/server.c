@@ -9,7 +9,6 @@
 #include "common/net/server/balanced.h"
 #include "common/net/server/client_cuts.h"
 #include "common/net/server/connection.h"
-#include "common/net/server/connection_faults.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/security/security.h"
