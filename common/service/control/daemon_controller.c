@@ -74,13 +74,12 @@ static bool cut_is_timed(const struct roster_daemon *d, const struct roster_daem
 // --- elections ---
 
 // The roster still has the states from before the change.
-static const char *former_primary(const struct roster *r, const char *set) {
+static int64_t primary_term(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
-  const struct roster_daemon *best = NULL;
+  int64_t term = 0;
   for (size_t i = 0; i < members.n; i++)
-    if (daemon_is(members.items[i], "primary") && (!best || members.items[i]->member.term > best->member.term))
-      best = members.items[i];
-  return best ? best->name : NULL;
+    if (daemon_is(members.items[i], "primary")) term = BSON_MAX(term, members.items[i]->member.term);
+  return term;
 }
 
 static void settle(struct operation *op, const struct controller *c, const struct roster_daemon *d,
@@ -88,7 +87,7 @@ static void settle(struct operation *op, const struct controller *c, const struc
   const struct roster *r = c->roster;
   struct error ignored;
   if (!outcome) return;
-  const char *former = former_primary(r, d->set);
+  int64_t former_term = primary_term(r, d->set);
   int64_t until_us = change.since_us + 1000 * election_limit_ms(failover_time_ms);
   discover_again(op, r, d->set);
   if (election_outlasts_fault(op, r, d->set, change, outcome)) return;
@@ -98,7 +97,7 @@ static void settle(struct operation *op, const struct controller *c, const struc
     discover_again(op, r, d->set);
   }
   int64_t after_ms = (clock_mono_us() - change.since_us) / 1000;
-  if (op_check(op, &ignored)) *outcome = election_describe(r, d->set, former, after_ms);
+  if (op_check(op, &ignored)) *outcome = election_describe(r, d->set, former_term, after_ms);
 }
 
 // --- holds ---

@@ -1,7 +1,5 @@
 #include "common/service/control/election.h"
 
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/service/control/health.h"
 #include "common/service/faults/election_times.h"
@@ -84,7 +82,7 @@ static const char *explain_no_primary(const struct roster *r, const char *set, d
                       v.voters - (int)v.missing.n, v.voters);
 }
 
-struct election election_describe(const struct roster *r, const char *set, const char *former, int64_t after_ms) {
+struct election election_describe(const struct roster *r, const char *set, int64_t former_term, int64_t after_ms) {
   const struct roster_daemon *d = election_is_possible(r, set) ? election_primary(r, set) : NULL;
   struct election e = {.primary = d ? d->name : NULL, .after_ms = after_ms};
   double seconds = (double)after_ms / 1000;
@@ -92,7 +90,7 @@ struct election election_describe(const struct roster *r, const char *set, const
     e.text = explain_no_primary(r, set, seconds);
   else if (d->is_router)
     e.text = arena_printf(r->arena, "%s is available", d->name);
-  else if (former && !strcmp(former, d->name))
+  else if (former_term && former_term == d->member.term)
     e.text = arena_printf(r->arena, "%s is still the primary", d->name);
   else
     e.text = arena_printf(r->arena, "%s became the primary after %.1f s", d->name, seconds);

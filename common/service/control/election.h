@@ -31,8 +31,9 @@ bool election_outlasts_fault(struct operation *op, const struct roster *r, const
                              struct election *outcome);
 // Returns true and sets *outcome if the time of the fault is over, which ends a command's wait for the primary.
 bool election_wait_expired(struct disturbance fault, struct election *outcome);
-// Describes the set's state. `former` is the name of the primary before the change, or NULL.
-struct election election_describe(const struct roster *r, const char *set, const char *former, int64_t after_ms);
+// Describes the set's state. `former_term` is the term of the primary before the change, or 0 if there was none.
+// A name would not suffice, because the same member can lose its role and be elected again.
+struct election election_describe(const struct roster *r, const char *set, int64_t former_term, int64_t after_ms);
 // Appends `text` to a reply. If the election is known, adds it to the text, and appends `leads` and `afterMs`.
 void election_append(struct arena *a, const struct election *e, const char *text, bson_t *reply);
 

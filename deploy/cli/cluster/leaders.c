@@ -195,17 +195,19 @@ bool set_await_members(struct operation *op, struct set *set, struct error *err)
   return true;
 }
 
-static void say_outcome(const struct roster *r, struct set *set, const struct member *before, int64_t lost_us) {
+static void say_outcome(const struct roster *r, struct set *set, const struct member *before, int64_t former_term,
+                        int64_t lost_us) {
   struct fleet *f = set->fleet;
   const struct member *first = fleet_next(f, NULL, set);
-  struct election e = election_describe(r, set->name, before ? before->name : NULL, (clock_mono_us() - lost_us) / 1000);
+  struct election e = election_describe(r, set->name, former_term, (clock_mono_us() - lost_us) / 1000);
   bool elects = health_judge(r, set->name).voters > 1;
   if (!e.primary && !elects && !first->pid)
     e.text = arena_printf(r->arena, "%s. Restart it with '%s'", e.text, f->settings.revive_hint);
   e.text = arena_strdup(f->arena, e.text);
   set->outcome = e;
   set->leader = e.primary ? primary_in(r, set) : NULL;
-  if (set->leader && set->leader != before) event_say(f, "leads", set->leader, "%s", e.text);
+  if (set->leader && (set->leader != before || set->leader->facts.term != former_term))
+    event_say(f, "leads", set->leader, "%s", e.text);
   if (!set->leader && elects) event_say(f, "no primary", first, "%s", e.text);
 }
 
@@ -213,6 +215,7 @@ static void settle(struct operation *op, void *arg) {
   struct set *set = arg;
   struct fleet *f = set->fleet;
   const struct member *before = set->leader;
+  int64_t former_term = before ? before->facts.term : 0;
   const struct roster *r;
   struct error ignored;
   int64_t lost_us = set->since_us; // A further fault or repair during an election does not restart its time.
@@ -225,7 +228,7 @@ static void settle(struct operation *op, void *arg) {
     pending = since_us != set->since_us || (in_time && awaits_primary(r, set));
     if (since_us != set->since_us && primary_in(r, set)) lost_us = set->since_us;
   } while (pending && op_sleep(op, LOOK_AGAIN_MS, &ignored));
-  if (!f->stopping) say_outcome(r, set, before, lost_us);
+  if (!f->stopping) say_outcome(r, set, before, former_term, lost_us);
   set->settling = false;
   event_signal(&set->settled);
 }

@@ -57,18 +57,18 @@ test('a plain set with a slow failover', async t => {
   });
 });
 
-test('an election that outlasts a kill', async t => {
-  const { cluster, connect, says } = await launch(t, { failoverTime: '2s' }); // keeps the revived member from winning
-  const secondaries = (await cluster.status()).filter(member => member.state === 'secondary');
-  const freeze = replSetFreeze => Promise.all(secondaries.map(({ host }) =>
-    connect(`mongodb://${host}/`, { directConnection: true }).db('admin').command({ replSetFreeze })));
-  await freeze(600);
-  const election = new Promise(resolve => cluster.on('event', event => event.event === 'leads' && resolve(event)));
-  const reply = await says('kill rs0-primary --for 2100ms');
-  await freeze(0);
-  assert.match(reply, /the fault ended before a primary was found/);
+test('a killed primary is elected again after the kill has ended', async t => {
+  const { cluster, connect, says } = await launch(t, { failoverTime: '2s' }); // the command replies before the election
+  const members = await cluster.status(), events = [];
+  for (const { host } of members.filter(member => member.state === 'secondary')) {
+    await connect(`mongodb://${host}/`, { directConnection: true }).db('admin').command({ replSetFreeze: 600 });
+  }
+  cluster.on('event', event => events.push(event));
+  assert.match(await says('kill rs0-primary --for 2100ms'), /the fault ended before a primary was found/);
+  const election = await until(() => events.find(event => event.event === 'leads'));
+  assert.equal(election.name, members.find(member => member.state === 'primary').name);
   // No election is possible during the fault, so this bound holds on any machine.
-  assert.ok(Number((await election).text.match(/after ([\d.]+) s/)[1]) >= 1.5);
+  assert.ok(Number(election.text.match(/became the primary after ([\d.]+) s/)[1]) >= 1.5);
 });
 
 test('a set whose member ids are not their positions, and whose last member allows no faults', async t => {
