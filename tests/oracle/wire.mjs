@@ -2,9 +2,10 @@
 // order of numeric field names, fields given twice and some types, and its sessions and retries hide what the server answers.
 import net from 'node:net';
 import { BSON } from 'mongodb';
+import { PATIENCE_MS } from '../support/wait.mjs';
 
 const OP_MSG = 2013, HEADER = 16, BODY = HEADER + 4 + 1; // flags, the kind of the only section
-const deadlineMs = Number(process.env.PATIENCE ?? 60) * 1000;
+const deadlineMs = Number(process.env.PATIENCE) * 1000 || PATIENCE_MS;
 
 const STABLE_COMMANDS = new Set(`aggregate bulkWrite collMod count create createIndexes delete drop dropDatabase dropIndexes explain find
   findAndModify getMore insert killCursors listCollections listDatabases listIndexes update`.split(/\s+/));
