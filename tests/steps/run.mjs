@@ -12,7 +12,7 @@ import { collections } from './operands.mjs';
 
 const { values: options, positionals: wanted } = parseArgs({
   allowPositionals: true,
-  options: { limit: { type: 'string', default: '1000' }, time: { type: 'string', default: '300' }, stop: { type: 'string' }, jobs: { type: 'string', default: '2' } },
+  options: { limit: { type: 'string', default: '2000' }, time: { type: 'string', default: '300' }, stop: { type: 'string' }, jobs: { type: 'string', default: '2' } },
 });
 const LIMIT = Number(options.limit), TIME = Number(options.time), BRIEF_TIME = TIME / 10, GOAL = 100, DATABASE = 'steps';
 const STOPPED = { maxTimeMS: [50], killOp: [11601], SIGTERM: [91, 11600, 11602] };
