@@ -33,6 +33,12 @@ $(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c deploy/libra
 	$(call announce,CC,$<)
 	$(Q)$(CC) $(TEST_CFLAGS) $(call use_precompiled,tests/precompiled) $(CMOCKA_CFLAGS) -MMD -MP -c $< -o $@
 
+# gold and lld link the many test programs several times as fast as the default linker. TEST_LINKER is empty if neither
+# can link an empty program with this build's flags. It is computed once, at its first use.
+working_linker = $(shell for option in -fuse-ld=gold -fuse-ld=lld; do echo 'int main(void) { return 0; }' | \
+	$(CC) $(LDFLAGS) $$option -x c -o $(BUILD)/linker-check - 2>/dev/null && echo $$option && break; done; rm -f $(BUILD)/linker-check)
+TEST_LINKER = $(eval TEST_LINKER := $(working_linker))$(TEST_LINKER)
+
 # --- the harness: tests/support ---
 # Only harness.c needs libmongoc. A cmocka program runs its cases through failed_case.c.
 support_objects = $(1:%=$(BUILD)/obj/tests/support/%.o)
@@ -54,7 +60,7 @@ define unit_rule
 $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(CASE_RUNNER) $(TEST_SUPPORT) $(call unit_support,$(call unit_layer,$(1))) $(call unit_link,$(1))
 	@mkdir -p $$(@D)
 	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) -o $$@ $$^ $(LDLIBS_ALL) $(LIBS_$(call unit_layer,$(1))) $(CMOCKA_LIBS)
+	@$(CC) $(LDFLAGS) $$(TEST_LINKER) -o $$@ $$^ $(LDLIBS_ALL) $(LIBS_$(call unit_layer,$(1))) $(CMOCKA_LIBS)
 endef
 $(foreach t,$(UNIT_SOURCES),$(eval $(call unit_rule,$(t))))
 
@@ -67,7 +73,7 @@ define integration_rule
 $(patsubst tests/integration/%.c,$(BUILD)/integration/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(patsubst %.c,$(BUILD)/obj/%.o,$(INTEGRATION_SUPPORT)) $(CASE_RUNNER) $(HARNESS) $(LINK)
 	@mkdir -p $$(@D)
 	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) -o $$@ $$^ $(LDLIBS_ALL) $(MONGOC_LIBS) $(CMOCKA_LIBS)
+	@$(CC) $(LDFLAGS) $$(TEST_LINKER) -o $$@ $$^ $(LDLIBS_ALL) $(MONGOC_LIBS) $(CMOCKA_LIBS)
 endef
 $(foreach t,$(INTEGRATION_SOURCES),$(eval $(call integration_rule,$(t))))
 
@@ -83,7 +89,7 @@ $(CHAOS_CHECKS:tests/%.c=$(BUILD)/%): $(CASE_RUNNER)
 define link_chaos
 	@mkdir -p $(@D)
 	@echo "  LD  $@"
-	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL) $(MONGOC_LIBS) $(CMOCKA_LIBS)
+	@$(CC) $(LDFLAGS) $(TEST_LINKER) -o $@ $^ $(LDLIBS_ALL) $(MONGOC_LIBS) $(CMOCKA_LIBS)
 endef
 $(BUILD)/chaos/%: $(BUILD)/obj/tests/chaos/%.o $(CHAOS_PARTS) $(LINK)
 	$(link_chaos)

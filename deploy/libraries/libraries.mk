@@ -86,9 +86,11 @@ SQLITE_ARCHIVE := $(call system_archive,libsqlite3.a)
 UV_ARCHIVE = $(call system_archive,libuv_a.a libuv.a)
 # $(call prefer_archive,OPTION,ARCHIVE,LINKER OPTIONS) replaces the option with the archive, if the system has it.
 prefer_archive = $(patsubst $(1),$(or $(2),$(1)),$(3))
+# $(call needed_by,SHARED LIBRARY) lists the file names of the shared libraries that it is linked with.
+needed_by = $(shell objdump -p $(1) 2>/dev/null | sed -n 's/^ *NEEDED *//p')
 # The libraries that MONGOC_ARCHIVE needs. They depend on how the distribution configured it, so the shared library is asked.
 MONGOC_ARCHIVE_LIBS = $(addprefix -l:,$(filter-out libbson% libc.% ld-%,\
-	$(shell objdump -p $(dir $(MONGOC_ARCHIVE))lib$(MONGOC_PACKAGE:lib%=%).so | sed -n 's/^ *NEEDED *//p')))
+	$(call needed_by,$(dir $(MONGOC_ARCHIVE))lib$(MONGOC_PACKAGE:lib%=%).so)))
 
 # --- raft: only 0.22.1 is tested, and 0.22.0 can free a batch of entries twice ---
 # These are the files of the state machine. shardlet has its own storage and transport.
@@ -140,7 +142,7 @@ S2_ARCHIVE := $(CACHE)/libs2.a
 S2_STATIC_LIBS = -Wl,--gc-sections $(S2_ARCHIVE) $(ABSEIL_LIBS) -lcrypto -lstdc++
 ifneq ($(call installed,libs2-dev,0.10.0),)
 # S2's headers use libraries that it is linked with, whose names differ between releases.
-S2_LIBS := -Wl,--copy-dt-needed-entries -ls2 -Wl,--no-copy-dt-needed-entries -lstdc++
+S2_LIBS := -ls2 $(addprefix -l:,$(filter libabsl%,$(call needed_by,/usr/lib/$(TRIPLET)/libs2.so))) -lstdc++
 ABSEIL_LIBS := -Wl,--start-group /usr/lib/$(TRIPLET)/libabsl_*.a -Wl,--end-group
 SYSTEM_PACKAGES += libabsl-dev
 else
