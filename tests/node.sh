@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the npm packages of tests/, and prints the path of a Node.js that the driver supports (20.19 or newer).
-# With --dev, it also installs the packages that check scripts and pages. A later call without --dev keeps them.
+# With --dev, it also installs mongosh and the packages that check scripts and pages. A later call without --dev keeps them.
 # If the system's Node.js is older, as in Debian 12, a newer one is installed from npm.
 set -euo pipefail
 cd "$(dirname "$0")"

@@ -2,7 +2,8 @@
 
 # --- the tiers: see tests/README.md ---
 # $(call run_tier,TIER,OPTION OF node.sh) is a recipe. The runner builds the programs that the selected tests need.
-run_tier = $(Q)node=$$(tests/node.sh $(2)) && BUILD=$(BUILD) JOBS=$(JOBS) exec "$$node" tests/runner/main.mjs $(1) $(T)
+# CASE can select a long case in any tier, so it needs the packages of the long tests.
+run_tier = $(Q)node=$$(tests/node.sh $(if $(CASE),--dev,$(2))) && BUILD=$(BUILD) JOBS=$(JOBS) exec "$$node" tests/runner/main.mjs $(1) $(T)
 .PHONY: test tests check test-sanitized test-long soak unit integration
 test tests check: test-deps
 	$(call run_tier,quick)
@@ -11,7 +12,7 @@ test-sanitized: test-deps
 test-long: long-deps
 	$(call run_tier,long,--dev)
 soak: test-deps fuzz-deps
-	$(call run_tier,soak)
+	$(call run_tier,soak,--dev)
 unit integration: test-deps
 	$(call run_tier,quick tests/$@)
 $(addprefix unit-,$(LAYERS) $(DAEMONS) chaos): unit-%: test-deps

@@ -392,7 +392,7 @@ static void in_shell(const char *node, const struct process *p, const char *scri
 
 static bool find_node(char node[300]) {
   *node = 0;
-  FILE *f = popen("tests/node.sh 2>/dev/null", "r");
+  FILE *f = popen("tests/node.sh --dev 2>/dev/null", "r");
   if (fgets(node, 300, f)) node[strcspn(node, "\n")] = 0;
   if (pclose(f) == 0 && *node) return true;
   print_message("no node.js for mongosh here: not tried\n");

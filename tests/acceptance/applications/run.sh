@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs transactions.mjs. Its packages are installed here, so that nobody gets them who only wants mongosh.
+# Runs transactions.mjs. Its packages are installed here, because no other test needs them.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 node=$(tests/node.sh)

@@ -1,6 +1,6 @@
 // Records fixtures/evidence/ with a real MongoDB. The committed files come from 8.0.23.
 //
-//   MONGODB=DIRECTORY_OF_MONGOD node tests/acceptance/plan/record-evidence.mjs
+//   MONGODB=DIRECTORY_OF_MONGOD "$(tests/node.sh --dev)" tests/acceptance/plan/record-evidence.mjs
 //
 // The servers start with their default settings for logging. mongosh runs the command that `shardlet plan` prints for
 // each biased log. Every operation has the name of its period as its comment, so that a test can count the entries.
