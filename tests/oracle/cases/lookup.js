@@ -220,14 +220,17 @@ aggregate([[...Array(20)].reduce(p => ({$lookup: {from: 'nowhere', pipeline: [p]
 aggregate([[...Array(21)].reduce(p => ({$lookup: {from: 'nowhere', pipeline: [p], as: 'x'}}), {$match: {}}), {$count: 'n'}])
 //= error 232 MaxSubPipelineDepthExceeded
 //: Maximum number of nested sub-pipelines exceeded. Limit is 20
-// Results that are larger than a document may be.
-aggregate([{$match: {_id: 1}}, {$lookup: {from: 'c', pipeline: [{$set: {s: {$range: [0, 500000]}}}], as: 'x'}}, {$project: {n: {$size: '$x'}}}])
+// Results that are larger than a document may be. Each string has 6 MiB, so three of them exceed a shard's batch.
+aggregate([{$match: {_id: 1}}, {$lookup: {from: 'c', pipeline: [{$set: {s: {$reduce: {input: {$range: [0, 21]}, initialValue: 'xyz', in: {$concat: ['$$value', '$$value']}}}}}], as: 'x'}}, {$project: {n: {$size: '$x'}}}])
 //= [{_id: 1, n: 5}]
-aggregate([{$match: {_id: 1}}, {$lookup: {from: 'c', pipeline: [{$set: {s: {$range: [0, 500000]}}}], as: 'x'}}])
+aggregate([{$match: {_id: 1}}, {$lookup: {from: 'c', pipeline: [{$set: {s: {$reduce: {input: {$range: [0, 21]}, initialValue: 'xyz', in: {$concat: ['$$value', '$$value']}}}}}], as: 'x'}}])
 //= error 10334 BSONObjectTooLarge
-//: PlanExecutor error during aggregation :: caused by :: BSONObj size: 29444773 (0x1C14AA5) is invalid. Size must be between 0 and 16793600(16MB) First element: _id: 1
-aggregate([{$match: {_id: 1}}, {$lookup: {from: 'c', pipeline: [{$set: {s: {$range: [0, 500000]}}}], as: 'x'}}, {$unwind: '$x'}, {$project: {n: {$size: '$x.s'}}}])
-//= [{_id: 1, n: 500000}, {_id: 1, n: 500000}, {_id: 1, n: 500000}, {_id: 1, n: 500000}, {_id: 1, n: 500000}]
+//: PlanExecutor error during aggregation :: caused by :: BSONObj size: 31457603 (0x1E00143) is invalid. Size must be between 0 and 16793600(16MB) First element: _id: 1
+aggregate([{$match: {_id: 1}}, {$lookup: {from: 'c', pipeline: [{$set: {s: {$reduce: {input: {$range: [0, 21]}, initialValue: 'xyz', in: {$concat: ['$$value', '$$value']}}}}}], as: 'x'}}, {$unwind: '$x'}, {$project: {n: {$strLenBytes: '$x.s'}}}])
+//= [{_id: 1, n: 6291456}, {_id: 1, n: 6291456}, {_id: 1, n: 6291456}, {_id: 1, n: 6291456}, {_id: 1, n: 6291456}]
+// Arrays of that size are slow, so this case has only one form.
+range: aggregate([{$match: {_id: 1}}, {$lookup: {from: 'c', pipeline: [{$set: {s: {$range: [0, 500000]}}}], as: 'x'}}, {$project: {n: {$size: '$x'}}}])
+//= [{_id: 1, n: 5}]
 
 index({g: 1})
 aggregate([{$lookup: {from: 'c', localField: 'g', foreignField: 'g', as: 'x'}}, {$set: {x: {$map: {input: {$sortArray: {input: '$x', sortBy: {_id: 1}}}, in: '$$this._id'}}}}])
