@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
+import { keepFolder, makeFolder } from './folders.mjs';
 
 /**
  * @typedef {import('./jobs.mjs').Job} Job
@@ -25,7 +25,7 @@ const groups = new Map();
 process.on('exit', () => {
   const folders = [...groups.values()];
   for (const pid of groups.keys()) killGroup(pid);
-  if (folders.length) console.error(`\nThe logs of the interrupted tests are in ${folders.join(' ')}`);
+  if (folders.length) console.error(`\nThe logs of the interrupted tests are in ${folders.map(keepFolder).join(' ')}`);
 });
 
 /** @param {number} pid */
@@ -53,16 +53,16 @@ function skippedCases(output) {
 }
 
 /**
- * Runs a job, and kills the processes that it leaves behind. Removes the job's directory unless the job fails. If `settings`
- * has CASE, the job runs the matching cases of all tiers.
- * @param {Job} job @param {NodeJS.ProcessEnv} settings the environment @param {number} limit seconds @returns {Promise<Result>}
+ * Runs a job, and kills the processes that it leaves behind. Keeps the job's directory on disk if the job fails, and
+ * removes it otherwise. If `settings` has CASE, the job runs the matching cases of all tiers.
+ * @param {Job} job @param {NodeJS.ProcessEnv} settings the environment @param {number} limit seconds
+ * @param {string} [memory] the result of prepareMemory() @returns {Promise<Result>}
  */
-export async function execute(job, settings, limit) {
+export async function execute(job, settings, limit, memory) {
   const usesNodeTest = job.file.endsWith('.test.mjs'), hasCases = usesNodeTest || job.file.endsWith('.c');
   const absent = settings.CASE && !hasCases ? 'CASE does not apply to this script' : job.absent;
   if (absent) return { job, status: 'skipped', elapsed: 0, processor: 0, skipped: [absent], output: '', folder: '' };
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-job.')), log = path.join(folder, 'output.txt'), begun = performance.now();
-  fs.chmodSync(folder, 0o755); // some tests run a daemon as another user
+  const folder = makeFolder(memory), log = path.join(folder, 'output.txt'), begun = performance.now();
   const pattern = settings.CASE ?? '', omitted = pattern ? [] : job.omitted ?? [], [program, ...words] = job.command;
   const fd = fs.openSync(log, 'a');
   const child = spawn('bash', ['-c', TIMED, job.file, program, ...usesNodeTest ? nodeTestOptions(omitted, pattern) : [], ...words], {
@@ -88,8 +88,11 @@ export async function execute(job, settings, limit) {
   const failed = code !== 0 || (ranNothing && !pattern && !skipped.length);
   if (ranNothing && pattern && !failed && !skipped.length) skipped.push(`no case matches '${pattern}'`);
   if (!failed) await fs.promises.rm(folder, { recursive: true, force: true, maxRetries: 10 });
+  const kept = failed ? keepFolder(folder) : folder;
   return {
-    job, output, skipped, folder,
+    job, skipped,
+    folder: kept,
+    output: output.replaceAll(folder, kept),
     status: failed ? 'FAILED' : ranNothing ? 'skipped' : 'ok',
     elapsed: (performance.now() - begun) / 1000,
     processor: [...times.matchAll(/(\d+)m([\d.]+)s/g)].reduce((sum, match) => sum + Number(match[1]) * 60 + Number(match[2]), 0),

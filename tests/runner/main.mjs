@@ -8,6 +8,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { execute } from './execute.mjs';
+import { prepareMemory } from './folders.mjs';
 import { allJobs, builds } from './jobs.mjs';
 import { HEADING, resultLine, summary } from './report.mjs';
 import { soakJobs, soakRound } from './soak.mjs';
@@ -65,11 +66,13 @@ async function runTier(name, names) {
 
   /** @type {import('./execute.mjs').Result[]} */
   const results = [];
-  const begun = performance.now(), env = environment(tier.long, seed);
+  const begun = performance.now(), env = environment(tier.long, seed), workers = Math.min(Math.ceil(cores * tier.jobsPerCore), MOST_JOBS);
+  // The long tiers stay on disk, because they measure times and memory, and their races depend on the duration of a sync.
+  const memory = tier.long || process.env.TMPDIR ? undefined : prepareMemory(Math.min(workers, jobs.length));
   /** @param {Iterable<Job>} queue an iterator that the workers share */
   const work = async queue => {
     for (const job of queue) {
-      const result = await execute(job, env, tier.limit);
+      const result = await execute(job, env, tier.limit, memory);
       if (process.env.V === '1') process.stdout.write(result.output);
       console.log(resultLine(result));
       results.push(result);
@@ -78,7 +81,7 @@ async function runTier(name, names) {
   if (!soaks && jobs.length > 1) console.log(`Running ${jobs.length} test files ...`);
   console.log(HEADING);
   const queue = soaks ? soakJobs(seed, minutes) : jobs.filter(job => !job.alone).values();
-  await Promise.all(Array.from({ length: Math.min(Math.ceil(cores * tier.jobsPerCore), MOST_JOBS) }, () => work(queue)));
+  await Promise.all(Array.from({ length: workers }, () => work(queue)));
   await work(jobs.filter(job => job.alone));
   const command = tier.command + (seed === 1 ? '' : ` SEED=${seed}`) + (process.env.CASE ? ` CASE='${process.env.CASE.replaceAll("'", "'\\''")}'` : '');
   console.log(summary(results, command, (performance.now() - begun) / 1000));

@@ -5,6 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { execute } from './execute.mjs';
+import { makeFolder, prepareMemory } from './folders.mjs';
 import { builds, scriptJob } from './jobs.mjs';
 import { summary } from './report.mjs';
 import { parseTiers, selectJobs } from './tiers.mjs';
@@ -26,6 +27,25 @@ test('only a failed job keeps its directory', async () => {
   assert.equal(fs.existsSync(passed.folder), false);
   assert.deepEqual(fs.readdirSync(failed.folder).sort(), ['log', 'output.txt']);
   assert.match(summary([passed, failed], 'make test', 1), /the reason.*make test T=a.sh.*1 passed, 1 failed, 0 skipped$/s);
+});
+
+test('no directory stays in memory', async () => {
+  const memory = fs.mkdtempSync(path.join(work, 'memory.'));
+  assert.equal((await execute(shellJob(`[[ $TMPDIR == '${memory}'/* ]]`), env, 600, memory)).status, 'ok');
+  const failed = await execute(shellJob('mkfifo "$TMPDIR/pipe"; echo -n "$TMPDIR/pipe"; exit 3'), env, 600, memory);
+  assert.deepEqual(fs.readdirSync(memory), []);
+  assert.equal(path.dirname(failed.output), failed.folder);
+  assert.ok(fs.statSync(failed.output).isFIFO());
+
+  const running = makeFolder(memory), abandoned = makeFolder(memory), foreign = fs.mkdtempSync(path.join(memory, 'other.'));
+  for (const folder of [abandoned, foreign]) fs.utimesSync(folder, 0, 0);
+  prepareMemory(1, memory);
+  assert.deepEqual([running, abandoned, foreign].map(fs.existsSync), [true, false, true]);
+});
+
+test('the jobs use the disk if the memory is missing or too small', () => {
+  assert.equal(prepareMemory(1, path.join(work, 'missing')), undefined);
+  assert.equal(prepareMemory(1e6, work), undefined);
 });
 
 test('a job fails if it hangs, is killed or runs no case', async () => {
