@@ -13,6 +13,7 @@
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/server/connection_limit.h"
+#include "common/net/server/disconnects.h"
 #include "common/service/aggregation/spill_files.h"
 #include "common/service/faults/fail_command.h"
 #include "common/service/faults/faults.h"
@@ -22,6 +23,7 @@
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/query_stats.h"
+#include "common/service/requests/request.h"
 #include "common/service/requests/system_variables.h"
 #include "common/service/start_note.h"
 #include "mongos/analysis/analyze.h"
@@ -30,6 +32,7 @@
 #include "mongos/chaos/fault_commands.h"
 #include "mongos/cursors/leases.h"
 #include "mongos/cursors/router_cursor.h"
+#include "mongos/ddl/departed_drops.h"
 #include "mongos/diagnostics/maintenance.h"
 #include "mongos/live_view/live_view.h"
 #include "mongos/load_balancer.h"
@@ -116,12 +119,14 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   router_concern_admit(r);
   if (rt->watched) view_request_begins(rt->view, r);
   if (r->has_lsid && !logical_sessions_use(rt->sessions, r, r->lsid, err)) return false;
-  if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {
+  // A getMore is interrupted in its handler instead, which knows whether the error needs the label of a change stream.
+  if (rt->stopping && !(r->command->flags & CMD_ANY_STATE) && command_counter(r->command) != COUNTER_GETMORE) {
     return error_set(err, ERR_ShutdownInProgress, "The server is in quiesce mode and will shut down");
   }
   if (!quiesce_admit(r, err)) return false;
   testing_arrive(r);
-  return fail_command_before(r, err) && transactions_enter(r, err) && testing_admit(r, err) && chaos_admit(r, err);
+  return fail_command_before(r, err) && transactions_enter(r, err) && departed_drops_admit(r, err) &&
+         testing_admit(r, err) && chaos_admit(r, err);
 }
 
 // Whether a driver may send the same write again: under its txnNumber every shard executes it once.
@@ -190,7 +195,9 @@ static bool listen_to_clients(struct router *rt, const struct options *o, struct
                              .what = "mongos"};
   while (addresses[s.n_bind_ips] != NULL) s.n_bind_ips++;
   rt->server = server_listen(rt->loop, &s, handle, rt, err);
-  return rt->server != NULL && load_balancer_listen(rt, err);
+  if (rt->server == NULL) return false;
+  server_select_survivors(rt->server, dispatcher_outlives_client, rt->dispatcher);
+  return load_balancer_listen(rt, err);
 }
 
 static bool wait_for_config_servers(struct operation *op, struct router *rt, struct error *err) {

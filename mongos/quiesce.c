@@ -4,6 +4,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/service/profiling/client.h"
 #include "common/workload/watch_database.h"
@@ -60,7 +61,7 @@ struct running {
 static bool count_running(void *ctx, struct operation *op) {
   struct running *n = ctx;
   const struct request *r = op->parent ? NULL : operation_request(op);
-  if (!r || !is_client_work(r)) return true;
+  if (!r || !is_client_work(r) || operation_concern(op)->client_has_left) return true;
   n->commands++;
   n->continued += r->autocommit_given || may_open_cursor(r);
   return true;

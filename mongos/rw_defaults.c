@@ -61,7 +61,9 @@ const bson_t *router_write_concern(const struct request *r) {
 void router_concern_admit(const struct request *r) {
   int64_t limit_ms = concern_commit_limit_ms(router_write_concern(r));
   if (!(limit_ms || realistic_failures) || client_is_daemon(r)) return;
-  *operation_concern(r->op) = (struct concern_state){.for_client = true, .limit_ms = limit_ms};
+  struct concern_state *state = operation_concern(r->op);
+  state->for_client = true;
+  state->limit_ms = limit_ms;
 }
 
 void router_rw_defaults_append(const struct request *r, enum call_kind kind, bson_t *body) {

@@ -61,6 +61,11 @@ static bool needs_replica_set(const char *command) {
   return !strncmp(command, "replSet", 7) || !strncmp(command, "_raft", 5) || !strcmp(command, "shardletFault");
 }
 
+static bool member_admits(struct request *r, struct error *err) {
+  return between_tests_admit(r, err) && maintenance_admit(r, err) && state_allows(request_node(r), r, err) &&
+         final_reply_admit(r, err) && ddl_fence_admit(r, err);
+}
+
 bool node_admit(void *daemon, struct request *r, struct error *err) {
   struct node *n = daemon;
   unsigned flags = r->command->flags;
@@ -68,7 +73,8 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   system_variables_bind(r, &n->clock);
   client_note(r, NULL);
   strict_mode_adopt(doc_i64(r->body, STRICT_MODE_FIELD, 0));
-  if (n->own->stopping && !(flags & CMD_ANY_STATE)) {
+  // A getMore is interrupted in its handler instead, which knows whether the error needs the label of a change stream.
+  if (n->own->stopping && !(flags & CMD_ANY_STATE) && command_counter(r->command) != COUNTER_GETMORE) {
     return error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
   }
   if (command_counter(r->command) == COUNTER_COMMAND) n->own->ops.command++;
@@ -77,8 +83,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
   if (n->own->standalone && needs_replica_set(r->command->name))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
-  return fail_command_before(r, err) && between_tests_admit(r, err) && maintenance_admit(r, err) &&
-         state_allows(n, r, err) && final_reply_admit(r, err) && ddl_fence_admit(r, err) && transaction_enter(r, err);
+  return fail_command_before(r, err) && transaction_enter(r, member_admits, err);
 }
 
 // The code that decides about a label: the command's, else its write concern error's.

@@ -1,7 +1,8 @@
 // Orders requests after the commands that have already replied.
 //
 // F1. Once a client has a reply, its command is done, abandoned, or ordered before every later request that changes the
-//     same data. This includes the replies after wtimeout, maxTimeMS and killOp.
+//     same data. This includes the replies after wtimeout, maxTimeMS and killOp. A client that has disconnected has no
+//     reply, so its write may continue (common/net/server/disconnects.h).
 //
 // A command that replies early can leave three things behind:
 //
@@ -20,8 +21,8 @@
 
 #include "common/node/node.h"
 
-// Enforces the rule before a command runs. Fails if the sender has left, if the wait is interrupted, or if this member
-// steps down. The command has then had no effect. May yield.
+// Enforces the rule before a command runs. Fails if a disconnect has killed it, if the wait is interrupted, or if this
+// member steps down. The command has then had no effect. May yield.
 bool final_reply_admit(struct request *r, struct error *err);
 
 #endif

@@ -17,6 +17,7 @@
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/isolation.h"
 #include "common/net/server/connection_limit.h"
+#include "common/net/server/disconnects.h"
 #include "common/node/catalog/ddl_fence.h"
 #include "common/node/catalog/feature_version.h"
 #include "common/node/concern_limit.h"
@@ -28,6 +29,7 @@
 #include "common/service/process_commands.h"
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/query_stats.h"
+#include "common/service/requests/request.h"
 #include "common/service/aggregation/spill_files.h"
 #include "common/service/faults/fail_points.h"
 #include "common/service/faults/faults.h"
@@ -296,6 +298,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   listen.max_connections = (size_t)options_int(o->options, "maxConns", 20000);
   n->server = server_listen(l, &listen, on_request, n, err);
   if (!n->server) return false;
+  server_select_survivors(n->server, dispatcher_outlives_client, n->dispatcher);
   node_background(n, "timer", tick, n);
   node_background(n, "LogicalSessionCacheRefresh", record_sessions, n);
   ttl_monitor_start(n->own->ttl);

@@ -3,26 +3,16 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/requests/request.h"
 #include "mongos/chaos/idempotence.h"
 #include "mongos/testing/statements.h"
-
-bool request_writes_output(const struct request *r) {
-  bson_t pipeline, stage;
-  bson_iter_t it;
-  if (!doc_doc(r->body, "pipeline", &pipeline)) return doc_has(r->body, "out"); // mapReduce
-  for (bson_iter_init(&it, &pipeline); bson_iter_next(&it);) {
-    iter_doc(&stage, &it);
-    if (doc_has(&stage, "$out") || doc_has(&stage, "$merge")) return true;
-  }
-  return false;
-}
 
 enum retry_class retry_class_of(const struct request *r) {
   const struct command *c = r->command;
   if (c->flags & CMD_ENDS_TRANSACTION) return strcmp(c->name, "abortTransaction") ? RETRY_BY_DRIVER : RETRY_NOT_NEEDED;
   if (r->autocommit_given) return RETRY_BY_TRANSACTION;
   if (command_is(c, TRAIT_WRITES_DOCUMENTS)) return r->has_txn_number ? RETRY_BY_DRIVER : RETRY_NEVER_WRITE;
-  if (c->flags & CMD_WRITE || (command_is(c, TRAIT_MAY_WRITE) && request_writes_output(r)))
+  if (c->flags & CMD_WRITE || (command_is(c, TRAIT_MAY_WRITE) && command_writes_output(r->body)))
     return RETRY_NEVER_DEFINITION;
   return RETRY_NOT_NEEDED;
 }

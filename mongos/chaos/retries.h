@@ -19,8 +19,6 @@ enum write_risk {
   WRITE_NOT_IDEMPOTENT // changes a document again if it is sent again
 };
 
-// Returns whether an aggregate or mapReduce command names a destination for its results.
-bool request_writes_output(const struct request *r);
 enum retry_class retry_class_of(const struct request *r);
 // Judges a write of the class RETRY_NEVER_WRITE after it was applied. May yield.
 enum write_risk write_risk_of(const struct request *r);

@@ -78,7 +78,7 @@ struct primary_job {
 enum { REPEAT_PAUSE_MS = 500 };
 
 // Returns true if a command is sent again because the primary shard could not reach another replica set. MongoDB's DDL
-// coordinators wait without a limit. The router waits instead, so that the shard holds no lock for a client that has left.
+// coordinators wait without a limit. The router waits instead, so that the shard holds no lock meanwhile.
 static bool awaits_other_set(struct operation *op, struct router *rt, const struct shard_call *call) {
   return call->reply != NULL && call->err.code == ERR_FailedToSatisfyReadPreference && call_is_for_client(op) &&
          replica_set_answers(op, rt->config);

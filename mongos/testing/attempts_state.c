@@ -3,8 +3,8 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/requests/request.h"
 #include "common/net/loop/operation_internal.h"
-#include "mongos/chaos/retries.h"
 #include "mongos/testing/attempts.h"
 
 enum { LIFETIME_MS = 60 * 1000, SWEEP_FROM = 1000 };
@@ -91,7 +91,7 @@ void attempt_add_step(struct attempt *x, const struct step *step) {
 
 const char *changed_name(const struct request *r) {
   if (r->command == NULL || r->autocommit_given) return NULL;
-  bool has_output = (is_command(r, "aggregate") || is_command(r, "mapReduce")) && request_writes_output(r);
+  bool has_output = (is_command(r, "aggregate") || is_command(r, "mapReduce")) && command_writes_output(r->body);
   if (has_output || is_command(r, "bulkWrite") || is_command(r, "renameCollection") || is_command(r, "shardletReset") ||
       is_command(r, "shardletExpire"))
     return "";

@@ -15,6 +15,7 @@ void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number
   t->lsid = doc_copy(t->arena, lsid);
   t->read_concern = read_concern != NULL ? doc_copy(t->arena, read_concern) : NULL;
   t->for_client = NULL;
+  t->lost_statement = false;
   t->placement_time = 0;
   t->participants = NULL;
   t->n = t->cap = 0;

@@ -226,7 +226,7 @@ bool transaction_commit_was_rejected(const struct error *err) {
   return transaction_is_undone(err->code) || err->code == ERR_TransactionTooOld || err->code == ERR_BSONObjectTooLarge;
 }
 
-static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
+static bool commit_or_recover(struct request *r, bson_t *reply, struct error *err) {
   struct transaction *t = r->transaction;
   if (t->state == TRANSACTION_COMMITTED) {
     operation_note_event(r->op, t->event_time);
@@ -261,6 +261,12 @@ static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
   transaction_set_state(router_of(r), t, TRANSACTION_ABORTED, error_code_name(err->code, name));
   transaction_abort_later(router_of(r), t);
   return false;
+}
+
+// MongoDB's router fails the command if maxTimeMS ends the wait for the write concern. A driver then does not retry.
+static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
+  if (!commit_or_recover(r, reply, err)) return false;
+  return !doc_has(reply, "writeConcernError") || op_check(r->op, err) || err->code != ERR_MaxTimeMSExpired;
 }
 
 enum { END_FLAGS = CMD_WRITE | CMD_ADMIN_ONLY | CMD_ENDS_TRANSACTION };

@@ -218,7 +218,22 @@ static bool start_or_continue(struct request *r, struct transaction *t, struct e
   return true;
 }
 
-static void release_transaction(struct transaction *t) {
+// Aborts an open transaction that lacks a statement (rule T8). No command may be using the transaction.
+static void abort_if_incomplete(struct router *rt, struct transaction *t) {
+  if (!t->lost_statement || t->state != TRANSACTION_OPEN) return;
+  transaction_set_state(rt, t, TRANSACTION_ABORTED, "Interrupted");
+  transaction_abort_later(rt, t);
+}
+
+static void note_lost_statement(const struct request *r) {
+  struct transaction *t = map_get(router_of(r)->transactions->by_session, r->lsid, sizeof(session_id));
+  if (t == NULL || t->number != r->txn_number || r->starts_transaction) return;
+  t->lost_statement = true;
+  if (t->n_commands == 0) abort_if_incomplete(router_of(r), t);
+}
+
+static void release_transaction(struct router *rt, struct transaction *t) {
+  abort_if_incomplete(rt, t);
   transaction_times_rest(&t->times);
   mutex_unlock(&t->mutex);
   INVARIANT(t->n_commands > 0);
@@ -244,10 +259,12 @@ bool transactions_enter(struct request *r, struct error *err) {
   t->n_commands++;
   if (!mutex_lock(r->op, &t->mutex, err)) {
     t->n_commands--;
+    if (!(r->command->flags & CMD_ENDS_TRANSACTION)) note_lost_statement(r);
     return false;
   }
+  abort_if_incomplete(router_of(r), t);
   if (!start_or_continue(r, t, err)) {
-    release_transaction(t);
+    release_transaction(router_of(r), t);
     return false;
   }
   return attach_request(r, t);
@@ -285,6 +302,7 @@ void transactions_leave(struct request *r, bson_t *reply, const struct error *er
   // MongoDB's router gives this error no label, so the driver repeats neither the commit nor the transaction.
   bool gave_up = realistic_failures && err != NULL && err->code == ERR_FailedToSatisfyReadPreference;
   if (r->autocommit_given && !gave_up) append_label(r, reply, err);
+  if (transaction_statement_is_lost(r, err)) note_lost_statement(r);
   r->transaction = NULL;
   if (t == NULL || r->conn == NULL) return;
   transaction_count_statements(&router_of(r)->transactions->counts, t);
@@ -298,7 +316,7 @@ void transactions_leave(struct request *r, bson_t *reply, const struct error *er
   }
   // MongoDB's router tries to abort before it replies, unless a coordinator has taken over. Only that wait is imitated.
   if (gave_up && (statement || transaction_writers(t) < 2)) transaction_await_primaries(r->op, router_of(r), t);
-  release_transaction(t);
+  release_transaction(router_of(r), t);
 }
 
 // --- currentOp ---

@@ -16,6 +16,8 @@ struct concern_state {
   bool for_client;
   bool reads_for_write; // the operation runs a pipeline that writes to its own source
   bool times_itself;    // the current wait observes the limit, so the operation need not be killed
+  bool outlives_client; // a disconnect does not kill the operation (common/net/server/disconnects.h)
+  bool client_has_left; // such a disconnect has happened, so no reply will be sent
   // The code of the error that has ended the wait for a proposed write, or 0. The reply reports that write's result with
   // a writeConcernError. The operation must not write again, because a further statement would not see that write.
   int32_t unconfirmed;

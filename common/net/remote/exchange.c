@@ -1,6 +1,7 @@
 // One command on one channel, and the two by which a daemon logs in on a new one.
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/remote/remote_internal.h"
 #include "common/net/security/user.h"
@@ -40,6 +41,13 @@ static bool read_reply(struct arena *a, struct buf bytes, int32_t request_id, co
   return true;
 }
 
+// Returns true if the command is a part of a write that outlives its client. A statement of a transaction does not count,
+// because the router aborts the transaction at its deadline.
+static bool may_outlive_client(struct operation *op, const struct remote_command *cmd) {
+  return cmd->for_client && operation_concern(op)->outlives_client &&
+         (!doc_has(cmd->body, "autocommit") || doc_has(cmd->body, "statements"));
+}
+
 // The other side has the same maxTimeMS, which it began to count a little later. Only its error can say what the command
 // was waiting for, so the reply is awaited briefly beyond the deadline. The caller of an optional command needs that time
 // for the other shards' replies.
@@ -47,10 +55,17 @@ static bool receive(struct operation *op, struct channel *c, const struct remote
                     struct buf *bytes, struct error *err) {
   enum { GRACE_MS = 100 };
   int64_t deadline = op->deadline_ms;
-  if (deadline < OPERATION_NO_DEADLINE - GRACE_MS && op->deadline_code == ERR_MaxTimeMSExpired && !cmd->optional &&
-      doc_has(cmd->body, "maxTimeMS"))
-    op->deadline_ms += GRACE_MS;
+  bool limited =
+      deadline < OPERATION_NO_DEADLINE - GRACE_MS && op->deadline_code == ERR_MaxTimeMSExpired && !cmd->optional;
+  bool outlives = limited && may_outlive_client(op, cmd);
+  if (outlives || (limited && doc_has(cmd->body, "maxTimeMS"))) op->deadline_ms += GRACE_MS;
   bool ok = channel_receive(op, c, until_ms, bytes, err);
+  // A driver with timeoutMS disconnects at the deadline. Closing the channel would then cancel a write that a frozen
+  // member has yet to read, and rule F1 requires that only before a reply.
+  if (!ok && outlives && err->code == ERR_MaxTimeMSExpired && operation_concern(op)->client_has_left) {
+    op->deadline_ms = OPERATION_NO_DEADLINE;
+    ok = channel_receive(op, c, until_ms, bytes, err);
+  }
   op->deadline_ms = deadline;
   return ok;
 }

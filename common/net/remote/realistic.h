@@ -6,6 +6,7 @@
 // - If failoverTimeMillis is 0, a failover takes MongoDB's time: 10 s, or the set's own electionTimeoutMillis.
 // - A frozen primary receives requests until it is replaced. A client's request that has reached a frozen member waits
 //   until that member resumes or exits, or until the request's limit ends.
+// - An application's write continues after a disconnect (common/net/server/disconnects.h).
 // - A search for a member lasts 15 s, or failoverTimeMillis plus 5 s if that is longer. Requests that wait for the same
 //   refresh of the routing table or of the list of shards share its failure.
 // - A client gets error 133 after a failed search, even if an earlier attempt may have run. In a transaction, that error

@@ -12,9 +12,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/loop/probe.h"
 #include "common/net/remote/application.h"
@@ -197,6 +199,42 @@ void connection_finish(struct connection *c) {
   proceed(c);
 }
 
+// Counts the running request among those that continue without their clients. Returns false if it exceeds a limit.
+static bool keep_departed(struct connection *c) {
+  struct server *s = c->server;
+  size_t bytes = c->large.state == CLAIM_RUNS ? c->large.bytes : c->request.len;
+  if (s->n_departed >= BSON_MIN(MAX_DEPARTED_REQUESTS, s->options.max_connections / 2) ||
+      s->departed_bytes + bytes > MESSAGE_MAX_BYTES) {
+    log_warn("NETWORK", "Interrupting a write because too many writes of disconnected clients are waiting",
+             "connectionId:l waiting:l waitingBytes:l", (int64_t)c->id, (int64_t)s->n_departed,
+             (int64_t)s->departed_bytes);
+    return false;
+  }
+  s->n_departed++;
+  s->departed_bytes += c->departed_bytes = bytes;
+  operation_concern(c->op)->client_has_left = true;
+  return true;
+}
+
+// Kills the running request after a disconnect, unless it outlives its client (disconnects.h).
+static void handle_departure(struct connection *c) {
+  INVARIANT(c->gone && !c->abandoned && !c->departed_bytes);
+  if (!c->op || !c->expects_reply || c->has_backlog) return;
+  if (operation_concern(c->op)->outlives_client && keep_departed(c)) return;
+  operation_kill(c->op, ERR_ClientDisconnect);
+  c->abandoned = true;
+  c->server->n_abandoned++;
+}
+
+// Removes a finished request from the counts of handle_departure().
+static void forget_departure(struct connection *c) {
+  c->server->n_abandoned -= c->abandoned;
+  c->server->n_departed -= c->departed_bytes > 0;
+  c->server->departed_bytes -= c->departed_bytes;
+  c->abandoned = false;
+  c->departed_bytes = 0;
+}
+
 // The other side has gone: nobody waits for the running request's reply.
 static void lost(struct connection *c) {
   if (c->gone) return;
@@ -204,11 +242,7 @@ static void lost(struct connection *c) {
   if (c->reading) (void)uv_read_stop((uv_stream_t *)&c->tcp);
   c->reading = false;
   event_signal(&c->resumed);
-  if (c->op && c->expects_reply && !c->has_backlog) {
-    operation_kill(c->op, ERR_ClientDisconnect);
-    c->abandoned = true;
-    c->server->n_abandoned++;
-  }
+  handle_departure(c);
   proceed(c);
 }
 
@@ -227,7 +261,10 @@ static bool has_input(const struct connection *c) {
 void connection_apply_client_cuts(struct connection *c) {
   if (!c->application || c->postpones_cuts) return;
   enum client_cut_mode mode = client_cuts_mode(c->application);
-  if (mode == CLIENTS_CLOSED) {
+  if (mode == CLIENTS_CLOSED && c->op && operation_concern(c->op)->outlives_client) {
+    lost(c);
+    close_socket(c);
+  } else if (mode == CLIENTS_CLOSED) {
     connection_abort(c, ERR_ClientDisconnect);
   } else if (c->silenced != (mode == CLIENTS_SILENCED)) {
     c->silenced = !c->silenced;
@@ -412,7 +449,11 @@ static void answer(struct connection *c, struct operation *op) {
     return;
   }
   c->expects_reply = !(m.opcode == OP_MSG && m.flags & MSG_MORE_TO_COME);
-  if (c->gone && c->expects_reply && !c->has_backlog) return; // a request that expects no reply still runs
+  if (s->outlives_client && c->counted)
+    operation_concern(op)->outlives_client = s->outlives_client(s->survivors_ctx, &m.body);
+  if (c->gone) handle_departure(c);
+  // An abandoned statement must reach the handler, which aborts its transaction (rule T8).
+  if (c->abandoned && !(c->from_application && doc_has(&m.body, "autocommit"))) return;
   if (!is_probe(&m.body)) fiber_end_probe(s->loop);
   bson_t reply = BSON_INITIALIZER;
   s->handler(s->ctx, op, c, &m, &reply);
@@ -456,8 +497,7 @@ static void run_request(struct operation *op, void *arg) {
   buf_free(&c->request);
   buffers_release_request(&c->server->buffers, &c->large);
   c->op = NULL;
-  c->server->n_abandoned -= c->abandoned;
-  c->abandoned = false;
+  forget_departure(c);
   send_bytes(c, &c->held);
   buf_free(&c->held);
   if (c->closed)
@@ -470,7 +510,7 @@ static void start_request(struct connection *c) {
   c->request = frame_take(&c->frame);
   if (c->large.state == CLAIM_MOVES) c->large.state = CLAIM_RUNS;
   c->server->traffic.requests++;
-  c->expects_reply = true; // until the message has been parsed
+  c->expects_reply = false; // answer() handles a disconnect that precedes the parsing
   c->op = operation_start(c->server->loop, c->name, run_request, c);
   if (c->request.len <= PROBE_BYTES) fiber_make_probe(c->op->fiber); // until answer() has parsed it
   if (c->server->closing) operation_kill(c->op, c->server->closing_code);

@@ -19,7 +19,10 @@ struct server {
   void (*on_balanced_close)(void *ctx, uint64_t connection); // balanced.h
   struct connection *connections;
   size_t n_connections, n_from_applications, n_created;
-  size_t n_abandoned; // the connections with `abandoned`
+  size_t n_abandoned;                // the connections with `abandoned`
+  size_t n_departed, departed_bytes; // of the requests that continue without their clients (disconnects.h)
+  bool (*outlives_client)(void *ctx, const bson_t *command); // NULL if no command does
+  void *survivors_ctx;
   bool closing;
   int32_t closing_code; // what the requests that still run were killed with
   struct event changed; // a connection has gone
@@ -46,8 +49,9 @@ struct connection {
   struct buf early;        // what came while a request was running: not looked at yet
   struct buf request;      // the message that is being answered
   struct operation *op;    // answers it; NULL = idle
-  bool expects_reply;      // the running request's sender waits for one
+  bool expects_reply;      // the running request has been parsed, and its sender waits for a reply
   bool abandoned;          // a disconnect has killed the running request
+  size_t departed_bytes;   // the size of the running request if it continues after a disconnect, and otherwise 0
   int32_t last_id;         // requestID of our last message
 
   struct claim large;  // of the message that arrives or is answered, if it is large

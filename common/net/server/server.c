@@ -6,10 +6,12 @@
 
 #include "common/base/log.h"
 #include "common/net/loop/loop_internal.h"
+#include "common/net/remote/realistic.h"
 #include "common/net/server/balanced.h"
 #include "common/net/server/client_cuts.h"
 #include "common/net/server/connection.h"
 #include "common/net/server/connection_limit.h"
+#include "common/net/server/disconnects.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/security/security.h"
 
@@ -198,6 +200,11 @@ bool server_listen_balanced(struct server *s, int port, void (*on_close)(void *c
 void server_on_http(struct server *s, void (*fn)(void *ctx, int socket), void *ctx) {
   s->on_http = fn;
   s->http_ctx = ctx;
+}
+
+void server_select_survivors(struct server *s, bool (*outlives_client)(void *ctx, const bson_t *command), void *ctx) {
+  s->outlives_client = realistic_failures ? outlives_client : NULL;
+  s->survivors_ctx = ctx;
 }
 
 int server_port(const struct server *s) {

@@ -18,6 +18,7 @@
 #include "common/service/logical_sessions.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/service/profiling/report.h"
+#include "common/service/streams/output.h"
 #include "common/node/internal.h"
 
 // A router renews the leases of its cursors every 4 seconds. If it stops for longer than this and longer than
@@ -339,7 +340,10 @@ bool cursor_get_more(struct request *r, bson_t *reply, struct error *err) {
   struct buf batch __attribute__((cleanup(buf_cleanup))) = {0};
   (void)writer_begin(&batch);
   bool more;
-  if (!await_batch(r, c, batch_size, &batch, &more, err)) return failed_during(err, "Executor error during getMore");
+  if (!await_batch(r, c, batch_size, &batch, &more, err)) {
+    if (c->tells) (void)stream_label_error(err, r->op->arena); // only a change stream has this hook
+    return failed_during(err, "Executor error during getMore");
+  }
   return end_batch(r, c, "nextBatch", &batch, more && !c->killed, reply, err);
 }
 

@@ -43,6 +43,7 @@ struct transaction {
   bool replaced;              // a restored transaction has taken its place; its running command frees it
   bool failed;                // it must be aborted when its running command finishes
   bool ending;                // its running command commits, prepares or aborts it
+  bool awaits_majority;       // its commit has reached the wait for a majority, even if it has ended since
   int32_t statements;         // the number that it has executed (rule T6)
   // It is a router's internal transaction. It is aborted soon if the router sends no further command.
   bool for_client;
@@ -53,6 +54,7 @@ struct transaction {
 
 struct transactions {
   struct map *by_lsid;
+  struct arrival *arrivals;          // the statements that wait for admission, in the order of their arrival
   int64_t lifetime_s;                // parameter transactionLifetimeLimitSeconds
   int64_t memory_limit_mb;           // parameter transactionMemoryLimitMB
   int64_t part_bytes;                // parameter transactionPartSizeBytes

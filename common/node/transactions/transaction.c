@@ -1,6 +1,7 @@
 // Starts, continues and ends the transactions of this member. See transaction.h. Start at transaction_enter().
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "common/base/buf.h"
 #include "common/base/invariant.h"
@@ -8,6 +9,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/service/logical_sessions.h"
+#include "common/service/profiling/client.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/internal.h"
@@ -98,6 +100,15 @@ void transaction_check_in(struct transaction *t) {
 
 void transaction_fail(struct transaction *t) {
   t->failed = true;
+}
+
+// Aborts a transaction if it is open. If a command is using it, the abort follows that command.
+static void abort_if_open(struct transaction *t) {
+  if (t->state != TRANSACTION_OPEN) return;
+  if (t->active_op)
+    transaction_fail(t);
+  else
+    transaction_end(t, TRANSACTION_ABORTED);
 }
 
 bool transaction_wrote(const struct transaction *t) {
@@ -213,7 +224,7 @@ static void reset_and_open(struct transaction *t, int64_t txn_number) {
   transaction_times_begin(&t->times);
   t->read_concern = t->event_session = NULL;
   t->coordinator = NULL;
-  t->failed = t->fenced = t->prepared = t->committed_read_only = t->for_client = false;
+  t->failed = t->fenced = t->prepared = t->committed_read_only = t->for_client = t->awaits_majority = false;
   t->statements = t->n_parts = 0;
   t->counted_bytes = 0;
 }
@@ -293,8 +304,7 @@ static bool end_older(struct request *r, struct error *err) {
   struct transaction *t = transaction_find(request_node(r), r->lsid);
   if (!t || t->txn_number >= r->txn_number) return true;
   if (t->state == TRANSACTION_PREPARED) return await_decision(r, &t, err);
-  if (t->state == TRANSACTION_OPEN && t->active_op) transaction_fail(t);
-  if (t->state == TRANSACTION_OPEN && !t->active_op) transaction_end(t, TRANSACTION_ABORTED);
+  abort_if_open(t);
   return true;
 }
 
@@ -318,7 +328,7 @@ static bool enter_nested(struct request *r, struct error *err) {
   return true;
 }
 
-bool transaction_enter(struct request *r, struct error *err) {
+static bool enter(struct request *r, struct error *err) {
   if (!r->has_txn_number || r->command->flags & CMD_ENDS_TRANSACTION) return true;
   if (!r->autocommit_given) return end_older(r, err);
   if (!repl_in_office(request_node(r)->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
@@ -334,8 +344,48 @@ bool transaction_enter(struct request *r, struct error *err) {
   return t != NULL;
 }
 
+// An application's statement that has arrived, but has not checked its transaction out yet.
+struct arrival {
+  const struct request *r;
+  struct event ended;
+  struct arrival *prev, *next;
+};
+
+// Waits until the earlier statements of the request's transaction are admitted or rejected.
+static bool await_earlier_statements(struct request *r, struct error *err) {
+  for (;;) {
+    struct arrival *last = NULL;
+    for (struct arrival *a = request_node(r)->own->transactions->arrivals; a && a->r != r; a = a->next)
+      if (a->r->txn_number == r->txn_number && !memcmp(a->r->lsid, r->lsid, sizeof r->lsid)) last = a;
+    if (!last) return true;
+    if (!event_wait(r->op, &last->ended, err)) return wait_failed(r->op, err, "another command of the same session");
+  }
+}
+
+// Aborts the transaction of a statement that will not run (rule T8). As on MongoDB, a repeated start has no effect.
+static void abort_without_statement(const struct request *r) {
+  struct transaction *t = transaction_find(request_node(r), r->lsid);
+  if (t && t->txn_number == r->txn_number && !r->starts_transaction) abort_if_open(t);
+}
+
+bool transaction_enter(struct request *r, bool (*admit)(struct request *r, struct error *err), struct error *err) {
+  // A router enforces rule T8 itself.
+  if (!r->autocommit_given || client_is_daemon(r)) return admit(r, err) && enter(r, err);
+  if (r->command->flags & CMD_ENDS_TRANSACTION) return await_earlier_statements(r, err) && admit(r, err);
+  struct transactions *all = request_node(r)->own->transactions;
+  struct arrival *a = arena_zalloc(r->op->arena, sizeof *a);
+  a->r = r;
+  DL_APPEND(all->arrivals, a);
+  bool ok = await_earlier_statements(r, err) && admit(r, err) && enter(r, err);
+  if (!ok) abort_without_statement(r);
+  DL_DELETE(all->arrivals, a);
+  event_signal(&a->ended);
+  return ok;
+}
+
 void transaction_leave(struct request *r, bson_t *reply, const struct error *err) {
   struct transaction *t = r->transaction;
+  if (transaction_statement_is_lost(r, err)) abort_without_statement(r);
   if (!t) return;
   r->transaction = NULL;
   if (!r->conn) return; // the enclosing statement continues
@@ -472,11 +522,7 @@ struct session_filter {
 static bool kill_one(void *ctx, const void *key, size_t len, void *value) {
   const struct session_filter *filter = ctx;
   struct transaction *t = value;
-  if (t->state != TRANSACTION_OPEN || (filter->lsid && memcmp(filter->lsid, t->lsid, sizeof t->lsid) != 0)) return true;
-  if (t->active_op)
-    transaction_fail(t);
-  else
-    transaction_end(t, TRANSACTION_ABORTED);
+  if (!filter->lsid || !memcmp(filter->lsid, t->lsid, sizeof t->lsid)) abort_if_open(t);
   return true;
 }
 

@@ -24,8 +24,11 @@ void transactions_free(struct transactions *all); // Accepts NULL.
 
 // Admits a command, and sets r->transaction if the command is a statement of a transaction. May wait for another
 // command of the session. Fails with errors such as NoSuchTransaction, TransactionTooOld and TransactionCommitted.
-bool transaction_enter(struct request *r, struct error *err);
-// Finishes an admitted command. `err` is NULL if it has succeeded. Appends readOnly to the reply for a router.
+//
+// admit() runs first. It makes the member's other checks, and it may yield. If it rejects an application's statement, the
+// transaction is aborted. While it waits, the later commands of that transaction wait too (rule T8).
+bool transaction_enter(struct request *r, bool (*admit)(struct request *r, struct error *err), struct error *err);
+// Finishes any command. `err` is NULL if it has succeeded. Appends readOnly to the reply for a router.
 void transaction_leave(struct request *r, bson_t *reply, const struct error *err);
 
 // Returns the view through which the statements read. The first call opens it. Fails with SnapshotTooOld.

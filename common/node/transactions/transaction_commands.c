@@ -4,6 +4,8 @@
 #include "common/node/sessions/sessions.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
+#include "common/service/profiling/client.h"
+#include "common/service/requests/concern_error.h"
 
 static bool commit_changes(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
   // If the command is interrupted, its client may already have a reply from the router (rule F1).
@@ -12,12 +14,15 @@ static bool commit_changes(struct request *r, struct transaction *t, uint64_t *i
     return false;
   }
   transaction_add_commit_record(t, 0);
-  return transaction_propose(r, t, index, err);
+  bool ok = transaction_propose(r, t, index, err);
+  t->awaits_majority = *index != 0;
+  return ok;
 }
 
 // Commits a read-only transaction. Its reads are valid only if this member is still primary in the transaction's term.
 static bool commit_reads(struct request *r, struct transaction *t, struct error *err) {
   const struct repl *repl = t->node->repl;
+  t->awaits_majority = true;
   bool ok = repl_barrier(r->op, t->node->repl, err);
   if (ok && t->term != repl_term(repl)) ok = error_set(err, ERR_NotWritablePrimary, "not primary");
   transaction_end(t, ok ? TRANSACTION_COMMITTED : TRANSACTION_ABORTED);
@@ -49,10 +54,20 @@ static bool handle_commit(struct request *r, uint64_t time, uint64_t *index, str
   return step == STEP_LOG ? transaction_outcome_from_log(r, m, NULL, &time, err) : ok;
 }
 
+// Reports an expired maxTimeMS as a write concern error if the commit only lacks a majority, because MongoDB has committed
+// locally by then. Returns false if the error stands. A router needs the error, because it records the outcome.
+static bool report_as_concern_error(const struct request *r, bson_t *reply, const struct error *err) {
+  const struct transaction *t = transaction_find(request_node(r), r->lsid);
+  if (err->code != ERR_MaxTimeMSExpired || client_is_daemon(r)) return false;
+  if (!t || t->txn_number != r->txn_number || !t->awaits_majority) return false;
+  concern_error_append_code(reply, r->has_write_concern ? &r->write_concern : NULL, err->code);
+  return true;
+}
+
 static bool commit_run(struct request *r, bson_t *reply, struct error *err) {
   uint64_t index = 0, time = 0;
   (void)doc_timestamp(r->body, "commitTimestamp", &time);
-  if (!handle_commit(r, time, &index, err)) return false;
+  if (!handle_commit(r, time, &index, err)) return report_as_concern_error(r, reply, err);
   if (!index) session_note_event(r, -1); // the commit is repeated, or the transaction has only read
   node_write_concern(r, index ? index : repl_last_applied(request_node(r)->repl).index, reply);
   return true;

@@ -76,6 +76,17 @@ struct profile *dispatcher_profile(struct dispatcher *d) {
   return &d->profile;
 }
 
+bool dispatcher_outlives_client(void *dispatcher, const bson_t *command) {
+  const struct dispatcher *d = dispatcher;
+  bson_iter_t first;
+  if (!bson_iter_init(&first, command) || !bson_iter_next(&first)) return false;
+  const struct entry *e = map_gets(d->by_name, bson_iter_key(&first));
+  // The tools' own commands are excluded, because a late shardletReset would delete the next test's documents.
+  if (!e || e->command.flags & CMD_INTERNAL || !strncmp(e->command.name, "shardlet", strlen("shardlet"))) return false;
+  return e->command.flags & CMD_WRITE || doc_has(command, "autocommit") ||
+         (command_is(&e->command, TRAIT_MAY_WRITE) && command_writes_output(command));
+}
+
 // --- running a command ---
 
 // What the command's flags ask for.
@@ -124,7 +135,7 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
   if (r->guard && !r->guard->admit(r, err)) return false;
   bson_iter_t help;
   if (doc_get(r->body, "help", &help) && bson_iter_as_bool(&help)) return answer_help(r, &help, reply, err);
-  bool inside = d->hooks.routes && request_is_parsed_in_transaction(r);
+  bool inside = request_is_parsed_in_transaction(r, d->hooks.routes);
   if (!check_flags(r, err) || !request_check_api(r, err) ||
       (!inside && !known_fields_check(e->command.definition, r, err)))
     return false;

@@ -226,3 +226,14 @@ void request_detached(struct request *out, struct operation *op, void *daemon, c
   *out = (struct request){.op = op, .daemon = daemon, .command = command};
   (void)request_parse(out, m, db, &ignored);
 }
+
+bool command_writes_output(const bson_t *command) {
+  bson_t pipeline, stage;
+  bson_iter_t it;
+  if (!doc_doc(command, "pipeline", &pipeline)) return doc_has(command, "out");
+  for (bson_iter_init(&it, &pipeline); bson_iter_next(&it);) {
+    iter_doc(&stage, &it);
+    if (doc_has(&stage, "$out") || doc_has(&stage, "$merge")) return true;
+  }
+  return false;
+}

@@ -1,4 +1,4 @@
-// The envelope of a command. Internal to common/net.
+// The envelope of a command.
 #ifndef SHARDLET_SERVICE_REQUEST_H
 #define SHARDLET_SERVICE_REQUEST_H
 
@@ -18,8 +18,13 @@ bool request_check_concerns(const struct request *r, struct error *err);
 // Whether the command can be part of a transaction, as it says that it is, with these options (request_transaction.c).
 bool request_check_transaction(const struct request *r, struct error *err);
 bool request_take_read_concern(struct request *r, const bson_t *concern, struct error *err);
-// Whether a router finds a mistake in its fields as a part of its transaction, which that ends. As in MongoDB.
-bool request_is_parsed_in_transaction(const struct request *r);
+// Returns true if an invalid field of the request aborts its transaction, as in MongoDB. `routes` is set on a router.
+bool request_is_parsed_in_transaction(const struct request *r, bool routes);
 bool request_check_statement(const struct request *r, struct error *err); // options whose refusal ends a transaction
+
+// Returns true for an aggregate with $out or $merge, and for a mapReduce. Does not yield.
+bool command_writes_output(const bson_t *command);
+// Returns true if MongoDB continues the command after a disconnect. Pass it to server_select_survivors(). Does not yield.
+bool dispatcher_outlives_client(void *dispatcher, const bson_t *command);
 
 #endif

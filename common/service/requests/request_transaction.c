@@ -12,15 +12,20 @@ static bool level_allowed(const struct request *r) {
   return r->read_level == LEVEL_LOCAL || r->read_level == LEVEL_MAJORITY || r->read_level == LEVEL_SNAPSHOT;
 }
 
+static bool reject_collection(const struct request *r, struct error *err) {
+  return error_set(err, ERR_OperationNotSupportedInTransaction,
+                   "Cannot run command against the '%s' collection in a transaction.", r->ns);
+}
+
 // Users' collections in `admin` are allowed.
 static bool check_place(const struct request *r, struct error *err) {
   if (!strcmp(r->db, "config") || !strcmp(r->db, "local"))
     return error_set(err, ERR_OperationNotSupportedInTransaction,
                      "Cannot run command against the %s database in a transaction.",
                      r->db[0] == 'c' ? "config" : "'local'");
-  return !r->coll || strncmp(r->coll, "system.", 7) != 0 ||
-         error_set(err, ERR_OperationNotSupportedInTransaction,
-                   "Cannot run command against the '%s' collection in a transaction.", r->ns);
+  // A statement on another system collection is rejected later, because it aborts its transaction on MongoDB.
+  bool reserved = r->coll && (!strcmp(r->coll, "system.views") || !strcmp(r->coll, "system.profile"));
+  return !reserved || reject_collection(r, err);
 }
 
 static bool check_command(const struct request *r, struct error *err) {
@@ -37,12 +42,14 @@ static bool check_command(const struct request *r, struct error *err) {
                    "Cannot run killCursors as the first operation in a multi-document transaction.");
 }
 
-bool request_is_parsed_in_transaction(const struct request *r) {
-  return r->autocommit_given && command_is(r->command, TRAIT_LATE_FIELD_CHECK);
+bool request_is_parsed_in_transaction(const struct request *r, bool routes) {
+  return r->autocommit_given && command_is(r->command, TRAIT_LATE_FIELD_CHECK) &&
+         (routes || !strcmp(r->command->name, "distinct"));
 }
 
 bool request_check_statement(const struct request *r, struct error *err) {
   if (!r->autocommit_given) return true;
+  if (r->coll && !strncmp(r->coll, "system.", 7)) return reject_collection(r, err);
   if (doc_bool(r->body, "tailable", false)) return invalid(err, "A tailable cursor cannot be opened in a transaction");
   return !doc_bool(r->body, "explain", false) ||
          error_set(err, ERR_OperationNotSupportedInTransaction,

@@ -1,6 +1,12 @@
 // Transactions as clients, routers and members speak of them.
 #include "common/service/requests/transaction_protocol.h"
 
+bool transaction_statement_is_lost(const struct request *r, const struct error *err) {
+  if (!err || !r->autocommit_given || r->transaction || !r->conn || !r->command) return false;
+  return !(r->command->flags & CMD_ENDS_TRANSACTION) &&
+         (err->code == r->op->killed || err->code == ERR_ExceededMemoryLimit);
+}
+
 bool transaction_is_undone(int32_t code) {
   return code == ERR_NoSuchTransaction || code == ERR_WriteConflict;
 }

@@ -52,6 +52,10 @@
 
 #include "common/service/requests/command.h"
 
+// Returns true if the daemon has given up on a client's statement before that statement reached its transaction, because
+// it was killed or lacked memory. The transaction must then be aborted (rule T8). `err` is NULL on success.
+bool transaction_statement_is_lost(const struct request *r, const struct error *err);
+
 // Returns true if this error from a commit proves that the transaction has not committed and never will.
 bool transaction_is_undone(int32_t code);
 

@@ -1,0 +1,15 @@
+// Orders a router's writes after the drops and renames whose clients have disconnected.
+//
+// With realisticFailures, such a command continues. While it waits for an unavailable shard, MongoDB blocks its
+// collection, but shardlet's coordinator does not. The command could therefore remove a write that its client has sent
+// after giving up. The router prevents that by making later writes wait for the command.
+#ifndef SHARDLET_MONGOS_DEPARTED_DROPS_H
+#define SHARDLET_MONGOS_DEPARTED_DROPS_H
+
+#include "common/service/requests/command.h"
+
+// Waits for those commands if they could undo the request. If the request is itself a drop or a rename, registers it
+// until its operation ends. Fails if the wait is interrupted. May yield.
+bool departed_drops_admit(struct request *r, struct error *err);
+
+#endif

@@ -1,0 +1,25 @@
+// Failed statements, departed clients and expired commits have MongoDB's recorded outcomes.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { test } from 'node:test';
+import { RECORD, commitTimeLimits, departedClients, failedStatements } from './cells.mjs';
+import { Deployment, TOPOLOGIES } from './deployment.mjs';
+
+const recorded = JSON.parse(fs.readFileSync(RECORD, 'utf8'));
+
+/** Returns the replies before the repair. shardlet may abort a transaction whose commit is interrupted before its decision. */
+const earlyReplies = outcomes => Object.values(outcomes).map(text => text.split(', after')[0].replace('50 writeConcernError 50', '50'));
+
+for (const topology of TOPOLOGIES) {
+  for (const realistic of [false, true]) {
+    test(`a ${topology} ${realistic ? 'with' : 'without'} realisticFailures`, async t => {
+      const d = await Deployment.start(topology, { realistic, members: 3 }), expected = recorded[topology];
+      t.after(() => d.cluster.stop());
+      assert.deepEqual(await failedStatements(d), expected.failedStatements);
+      if (realistic) assert.deepEqual(await departedClients(d), expected.departedClients);
+      const commits = await commitTimeLimits(d);
+      assert.deepEqual(earlyReplies(commits), earlyReplies(expected.commitTimeLimits));
+      assert.equal(commits['one write'], expected.commitTimeLimits['one write']);
+    });
+  }
+}
