@@ -204,20 +204,20 @@ uninstall:
 	$(Q)rm -rf "$(INSTALL)/bin/shardlet" "$(INSTALL)/lib/shardlet" "$(INSTALL)/share/man/man1/shardlet.1.gz" \
 	  "$(INSTALL)/share/bash-completion/completions/shardlet"
 
-C_FILES = $(shell git ls-files '*.c' '*.h' '*.cc')
+LIST_C_FILES := git ls-files '*.c' '*.h' '*.cc'
 lint-quick: lint-deps
-	$(Q)clang-format --dry-run --Werror $(C_FILES)
+	$(Q)$(LIST_C_FILES) | xargs -P $(JOBS) -n 200 clang-format --dry-run --Werror
 	$(Q)tests/layers.sh
 	$(Q)tests/allocations.sh
+# scripts.sh uses only one core, so it runs beside tidy.sh.
 lint: lint-quick
-	$(Q)tests/scripts.sh
 	$(Q)$(MAKE) --no-print-directory -s fetch
-	$(Q)tests/tidy.sh
+	$(Q)echo tests/scripts.sh tests/tidy.sh | xargs -P 2 -n 1 bash
 lint-chart:
 	$(Q)tests/kubernetes/lint.sh
 
 format: lint-deps
-	$(Q)clang-format -i $(C_FILES)
+	$(Q)$(LIST_C_FILES) | xargs -P $(JOBS) -n 200 clang-format -i
 
 bench: deps
 	$(build) all
