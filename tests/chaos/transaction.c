@@ -3,7 +3,7 @@
 
 #include <stdarg.h>
 
-enum { COMMIT_MS = 20000, COMMIT_PAUSE_MS = 50, PERCENT_ABORTED = 4 };
+enum { COMMIT_MS = 20000, COMMIT_PAUSE_MS = 50, PERCENT_ABORTED = 4, PERCENT_IGNORED_ERRORS = 50 };
 
 static bool labelled(const bson_t *reply, const char *label) {
   return mongoc_error_has_label(reply, label);
@@ -22,6 +22,12 @@ static enum outcome commit(struct worker *w, bson_error_t *why) {
     if (!unknown || now_ms() > end || atomic_load(&w->run->stop)) return OUTCOME_UNKNOWN;
     wait_ms(COMMIT_PAUSE_MS);
   }
+}
+
+// Commits as an application does that has caught the error of a statement.
+static void commit_after_error(struct worker *w, const bson_error_t *cause) {
+  if (mongoc_client_session_commit_transaction(w->session, NULL, NULL))
+    report_violation(&w->run->report, "T8: a transaction committed after error %u: %s", cause->code, cause->message);
 }
 
 static bool begin(struct worker *w, const char *concern, bson_error_t *why) {
@@ -47,6 +53,8 @@ enum outcome transaction_run(struct worker *w, const char *kind, const char *con
   if (begin(w, concern, &why)) {
     if (body(w, ctx, &why) && !rng_chance(&w->rng, PERCENT_ABORTED))
       o = commit(w, &why);
+    else if (why.domain == MONGOC_ERROR_SERVER && rng_chance(&w->rng, PERCENT_IGNORED_ERRORS))
+      commit_after_error(w, &why);
     else
       (void)mongoc_client_session_abort_transaction(w->session, NULL);
   }

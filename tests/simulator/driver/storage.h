@@ -100,7 +100,7 @@ void constants_check(struct writer *w);
 // --- storage_replies.c ---
 
 void replies_create_collection(struct actor *a);
-// Checks rule F1 in a database of its own until the run stops. It is the routine of the actor's thread.
+// Checks the rules F1 and T8 in a database of its own until the run stops. It is the routine of the actor's thread.
 void *replies_run(void *actor);
 
 // --- storage_operator.c ---

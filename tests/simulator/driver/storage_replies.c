@@ -1,4 +1,5 @@
-// Checks that a reply is final (rule F1 in common/node/final_reply.h). See storage.h.
+// Checks that a reply is final (rule F1 in common/node/final_reply.h), and that a transaction does not commit without
+// a failed statement (rule T8). See storage.h.
 //
 // In each round, a command gets a time limit that often expires. The client then reverses the command's effect with a
 // second request. After a pause, the data must show the effect of that request.
@@ -68,6 +69,26 @@ static bool delete_after_commit(struct round *r) {
          delete_documents(r);
 }
 
+// Commits although a statement may have failed. Without a router, a stall makes that statement wait for its admission.
+static bool commit_after_error(struct round *r) {
+  struct actor *a = r->actor;
+  const char *fields = TEXT(a, "%s,'autocommit':false", session_next(a, &a->session));
+  if (reply_code(actor_call(a, REPLIES_DB, TEXT(a, "%s,%s,'startTransaction':true", insert_command(r), fields))))
+    return false;
+  if (!fleet_is_sharded(&a->run->fleet))
+    (void)actor_call(a, "admin", TEXT(a, "'_shardletStallWrites':true,'forMs':%d", LONGEST_LIMIT_MS));
+  r->first = TEXT(a, "'delete':'c','deletes':[{'q':{'round':%d},'limit':0}],%s,'maxTimeMS':%d", r->number, fields,
+                  (int)draw_magnitude(&a->rng, 1, 2 * LONGEST_LIMIT_MS));
+  int code = reply_code(actor_call(a, REPLIES_DB, r->first));
+  bool committed = !reply_code(actor_call(a, "admin", TEXT(a, "'commitTransaction':1,%s", fields)));
+  if (code == ERR_HostUnreachable) return false; // the statement may never have arrived
+  if (code) situations_note(SITUATION_COMMIT_AFTER_ERROR);
+  if (code && committed)
+    report_violation(&a->run->report, "T8: a transaction committed after error %d of %s", code, r->first);
+  r->expected = 0;
+  return true;
+}
+
 static bool insert_after_drop(struct round *r) {
   struct actor *a = r->actor;
   r->collection = TEXT(a, "d%d", r->dropped_number);
@@ -99,7 +120,8 @@ void replies_create_collection(struct actor *a) {
 }
 
 void *replies_run(void *actor) {
-  static bool (*const kinds[])(struct round *) = {delete_after_insert, delete_after_commit, insert_after_drop};
+  static bool (*const kinds[])(struct round *) = {delete_after_insert, delete_after_commit, commit_after_error,
+                                                  insert_after_drop};
   struct actor *a = actor;
   for (struct round r = {.actor = a, .number = 1}; !atomic_load(&a->run->stop); r.number++) {
     r.collection = "c";

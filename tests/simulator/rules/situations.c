@@ -15,6 +15,7 @@ static const struct {
     [SITUATION_EARLY_WRITE] = {"A request follows the early reply to a write"},
     [SITUATION_EARLY_COMMIT] = {"A request follows the early reply to a commit"},
     [SITUATION_EARLY_DDL] = {"A request follows the early reply to a drop"},
+    [SITUATION_COMMIT_AFTER_ERROR] = {"A client commits after a statement has failed"},
     [SITUATION_LAST_SECONDARY] = {"A secondary without a primary serves a checked read"},
     [SITUATION_LAST_PRIMARY] = {"A former primary without a successor serves a checked read"},
     [SITUATION_REALISTIC_RECOVERY] = {"A cluster with realisticFailures recovers from a failover"},
