@@ -48,6 +48,7 @@
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/transaction.h"
 #include "common/node/users/users.h"
+#include "common/repl/periodic_noop.h"
 
 enum {
   TICK_MS = 100,
@@ -69,9 +70,11 @@ static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
   int64_t period = period_effective_ms(TICK_MS);
   struct commit_stall stall = {0};
+  struct idle_period idle = {0};
   for (int64_t ms = period; op_sleep_periodic(op, period, NULL); ms += period) {
     arena_reset(op->arena);
     concern_limit_tick(n, &stall, period);
+    if (!n->own->standalone) periodic_noop_tick(n->repl, &idle);
     store_tick(op, n->store);
     node_topology_check(n);
     transactions_tick(n);
@@ -273,6 +276,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   n->spill_files = spill_files_new(n->own->arena, l, options_string(o->options, "dbpath", NULL), &n->parameters);
   n->own->ttl = ttl_monitor_new(n);
   table_scans_add_parameter(&n->parameters);
+  periodic_noop_add_parameters(&n->parameters);
   n->auth = node_auth_new(n);
   n->store_cache_kb = STORE_CACHE_KB_DEFAULT;
   n->log_kb = LOG_KB_DEFAULT;

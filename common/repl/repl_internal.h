@@ -282,7 +282,10 @@ void survivors_adopt(struct repl *r, const bson_t *config); // the set has anoth
 
 // --- waits.c ---
 uint64_t waits_propose_barrier(struct repl *r); // its index; 0: not the leader
-uint64_t waits_propose_noop(struct repl *r);    // an entry with a time of its own; its index, 0: not the leader
+// Proposes an entry that only advances the time. Returns its index, or 0 if this member cannot propose.
+uint64_t waits_propose_noop(struct repl *r, bool periodic);
+// Returns the time of the log's last entry if that entry follows `index`, and 0 otherwise.
+uint64_t waits_last_time_after(const struct repl *r, uint64_t index);
 
 // --- status.c ---
 const char *status_primary(const struct repl *r); // the primary's address; NULL = unknown now

@@ -136,7 +136,7 @@ void roles_follow(struct repl *r) {
   if (r->role.leading && (!leads || r->role.leading != term)) end_leading(r);
   if (leads && !r->role.leading) begin_leading(r, term);
   if (r->role.leading) follow_transfer(r);
-  if (r->role.leading && !r->role.first_of_term) r->role.first_of_term = waits_propose_noop(r);
+  if (r->role.leading && !r->role.first_of_term) r->role.first_of_term = waits_propose_noop(r, false);
   if (!r->role.leading) set_idle_state(r);
   if (leader != r->role.known_leader) {
     give_up_silent(r, r->role.known_leader);

@@ -12,6 +12,7 @@
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/store/entry_times.h"
 #include "common/store/internal.h"
 #include "common/store/reads/relocation.h"
 #include "common/store/tables/rebuild.h"
@@ -52,7 +53,7 @@ static bool may_be_returning(const struct store_file *f, const struct change *c)
 
 static void remember(void *file, int64_t rid, const bson_t *old) {
   const struct store_file *f = file;
-  history_add(&f->store->history, f->store->entry_at, f->core->number, rid, old);
+  history_add(&f->store->history, f->store->change_at, f->core->number, rid, old);
 }
 
 static void apply_put(struct store *s, const struct change *c) {
@@ -202,12 +203,13 @@ static void apply_change(struct store *s, const struct change *c) {
 struct application {
   struct store *store;
   const uint8_t *end; // of the entry's list
+  struct entry_times times;
 };
 
 static bool apply_next(void *ctx, const struct change *c) {
   struct application *a = ctx;
   a->store->last_change = bson_get_data(&c->raw) + c->raw.len >= a->end;
-  a->store->change++;
+  a->store->change_at = entry_times_advance(&a->times, a->store->change++);
   apply_change(a->store, c);
   arena_reset(a->store->arena);
   breath_pause_if_due();
@@ -233,7 +235,8 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   s->entry = index;
   s->change = 0;
   s->last_ts = entry_ts(entry);
-  if (!doc_timestamp(entry, "at", &s->entry_at)) s->entry_at = s->last_ts;
+  bool is_commit = doc_timestamp(entry, "at", &s->entry_at);
+  if (!is_commit) s->entry_at = s->last_ts;
   if (!doc_timestamp(entry, "prepared", &s->history.prepared_at)) s->history.prepared_at = 0;
   s->in_group = pause && doc_has(entry, "part");
   s->pause = pause;
@@ -242,7 +245,8 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   s->entry_wall = doc_get(entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall) ? bson_iter_date_time(&wall) : 0;
   bson_t list;
   int64_t start_us = clock_mono_us();
-  struct application a = {.store = s};
+  struct application a = {.store = s,
+                          .times = is_commit ? (struct entry_times){.time = s->entry_at} : entry_times_of(entry)};
   breath = (struct breath){.pause = pause, .ctx = ctx, .since_us = start_us};
   s->policy.entry_bytes = entry->len;
   s->policy.entry_documents = 0;
@@ -260,6 +264,10 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
 
 uint64_t store_applied(const struct store *s) {
   return s->applied;
+}
+
+uint64_t store_last_change(const struct store *s) {
+  return s->last_change_index;
 }
 
 uint64_t store_patched_bytes(const struct store *s) {

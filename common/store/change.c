@@ -24,11 +24,13 @@ void changes_init(struct change_list *l) {
 
 void changes_cleanup(struct change_list *l) {
   buf_free(&l->entry);
+  buf_free(&l->operations.starts);
 }
 
 void changes_clear(struct change_list *l) {
   l->n = 0;
-  l->updates = 0;
+  buf_clear(&l->operations.starts);
+  l->operations = (struct change_operations){.starts = l->operations.starts};
   l->first = 0;
   l->stored_bytes = 0;
   l->bytes = ENTRY_OVERHEAD;
@@ -62,6 +64,8 @@ const bson_t *changes_finish(struct change_list *l, uint64_t ts, int64_t wall_ms
   if (l->at) writer_u64(b, BSON_TYPE_TIMESTAMP, "at", l->at);
   if (l->prepared_at) writer_u64(b, BSON_TYPE_TIMESTAMP, "prepared", l->prepared_at);
   if (l->first) writer_u64(b, BSON_TYPE_TIMESTAMP, "first", l->first);
+  if (l->operations.n > 1)
+    writer_binary(b, "starts", BSON_SUBTYPE_BINARY, l->operations.starts.data, l->operations.n * sizeof(uint32_t));
   writer_end(b, 0);
   writer_set_u64(b->data + TS_AT, ts);
   writer_set_u64(b->data + WALL_AT, (uint64_t)wall_ms);
@@ -126,7 +130,7 @@ static void append_name(struct change_list *l, struct buf *change, const struct 
   l->has_named = true;
 }
 
-static bool keeps_images(const struct collection *c) {
+bool collection_keeps_images(const struct collection *c) {
   bson_t images;
   return !bson_empty(c->options) && doc_doc(c->options, "changeStreamPreAndPostImages", &images) &&
          doc_bool(&images, "enabled", false);
@@ -196,7 +200,6 @@ static bool has_same_key(const bson_t *shard_key, const bson_t *a, const bson_t 
 
 void change_update(struct change_list *l, const struct collection *c, struct document_place to, const bson_t *before,
                    const bson_t *after, const bson_t *outline, const struct document_place *from) {
-  l->updates++;
   if (from) leave_place(l, c, *from, before);
   struct buf *change = begin_document(l, "p", c, to);
   writer_document(change, "d", after);
@@ -205,14 +208,13 @@ void change_update(struct change_list *l, const struct collection *c, struct doc
   if (before->len > after->len) l->stored_bytes += before->len - after->len;
   if (!append_measurement_key(change, c, before) && !has_same_key(c->shard_key, before, after))
     append_document_key(change, c->shard_key, before);
-  if (keeps_images(c)) writer_document(change, "b", before);
+  if (collection_keeps_images(c)) writer_document(change, "b", before);
   append_name(l, change, c);
   end(l);
 }
 
 void change_patch(struct change_list *l, const struct collection *c, struct document_place at, const bson_t *before,
                   const bson_t *excerpt, const bson_t *outline, struct patch patch) {
-  l->updates++;
   struct buf *change = begin_document(l, "patch", c, at);
   writer_document(change, "d", excerpt);
   writer_true(change, "o");
@@ -221,7 +223,7 @@ void change_patch(struct change_list *l, const struct collection *c, struct docu
   l->stored_bytes += BSON_MAX(patch_new_size(patch), before->len);
   if (!append_measurement_key(change, c, before) && !has_same_key(c->shard_key, before, excerpt))
     append_document_key(change, c->shard_key, before);
-  if (keeps_images(c)) writer_document(change, "b", before);
+  if (collection_keeps_images(c)) writer_document(change, "b", before);
   append_name(l, change, c);
   end(l);
 }
@@ -236,7 +238,7 @@ void change_remove(struct change_list *l, const struct collection *c, struct doc
   l->stored_bytes += before->len;
   if (!append_measurement_key(change, c, before) && !is_id_only(c->shard_key))
     append_document_key(change, c->shard_key, before);
-  if (keeps_images(c)) writer_document(change, "b", before);
+  if (collection_keeps_images(c)) writer_document(change, "b", before);
   append_name(l, change, c);
   end(l);
 }
@@ -424,6 +426,11 @@ void change_session(struct change_list *l, const uint8_t lsid[16], int64_t txn_n
 
 void change_noop(struct change_list *l) {
   (void)begin(l, "noop");
+  end(l);
+}
+
+void change_periodic_noop(struct change_list *l) {
+  writer_true(begin(l, "noop"), "periodic");
   end(l);
 }
 

@@ -3,12 +3,14 @@
 // An entry contains effects on files, not requests. The primary builds it, and every member applies it in the same way.
 // Field names are short because they are repeated for every written document. Below, "?" marks an optional field.
 //
-//   {ts: Timestamp, wall: Date, c: [change, ...], at?: Timestamp, prepared?: Timestamp, part?, first?: Timestamp}
+//   {ts: Timestamp, wall: Date, c: [change, ...], at?: Timestamp, prepared?: Timestamp, part?, first?: Timestamp,
+//    starts?: Binary}
 //
 // `at` is the commit time of a cross-shard transaction. Snapshots contain the changes from that time on, although it
 // can be earlier than `ts`. `prepared` is the time at which this shard prepared the transaction that the entry commits.
 // `part` links the entries of a large transaction (entry_group.h). If an entry has `first`, no other entry has a time
-// from `first` to `ts`. local.oplog.rs uses that interval to give each operation a time of its own.
+// from `first` to `ts`. `starts` assigns these times to the changes (entry_times.h). Without it, only local.oplog.rs
+// uses them.
 //
 // A change is {k: kind, ...}. In most kinds, `u` is the collection's UUID, `f` is a file id, and `r` is a record id
 // (rid). `min` and `max` are encoded shard keys. Any change can have these fields:
@@ -75,7 +77,7 @@
 //
 // Changes without an effect on the store
 //
-//   noop      {}                                    Advances the time of the log.
+//   noop      {periodic?: true}                     Advances the time of the log.
 //   noop      {e, u?, from, ns?, dropTarget?}       Reports a DDL event of the whole cluster. See change_tell().
 //   noop      {e, u?, from, w: fields}              Reports an expanded event. See change_announce().
 //   noop      {u, ns, orphans: [_id, ...]}          Lists the documents that a `range` or an `unfile` deletes.
@@ -85,6 +87,14 @@
 #include "common/base/buf.h"
 #include "common/bson/patch.h"
 #include "common/store/store.h"
+
+// The operations of an entry under construction (common/repl/writes/operations.h).
+struct change_operations {
+  struct buf starts;    // the field `starts`, followed by the starts of the other documents of the current batch
+  uint32_t n;           // the entry has the field only if this exceeds 1
+  uint32_t batch_room;  // the number of documents that the current batch can still take
+  uint32_t after_event; // the number of operations that follow the last one with a change event
+};
 
 struct change_list { // an entry under construction
   bson_t finished;   // a view of `entry`
@@ -98,11 +108,11 @@ struct change_list { // an entry under construction
   uint64_t at;          // the field `at`; 0 = none
   uint64_t prepared_at; // when this shard prepared the transaction that the entry commits; 0 = it did not
   uint64_t first;       // the field `first`; 0 = none
-  uint32_t updates;     // the number of changes that are users' updates
   uint32_t position;    // if not 0, every change gets `z`: the position of its statement in the client's batch
   uint8_t named[16];    // the UUID of the collection that was named last
   bool has_named;
   bool of_move; // the changes belong to a migration, and each gets `m: true`
+  struct change_operations operations;
 };
 
 void changes_init(struct change_list *l);
@@ -130,6 +140,7 @@ void change_update(struct change_list *l, const struct collection *c, struct doc
 // Adds a user's update as a patch. The collection must not be internal, because the daemons read those changes whole.
 void change_patch(struct change_list *l, const struct collection *c, struct document_place at, const bson_t *before,
                   const bson_t *excerpt, const bson_t *outline, struct patch patch);
+bool collection_keeps_images(const struct collection *c); // Returns whether its changes have the field `b`.
 // Adds a user's delete, with the document key and pre-image that change streams need.
 void change_remove(struct change_list *l, const struct collection *c, struct document_place at, const bson_t *before);
 // Adds the creation of a collection. `indexes` is an array of {id, spec} without the _id index.
@@ -167,6 +178,7 @@ void change_orphans(struct change_list *l, const struct collection *c, const bso
 void change_session(struct change_list *l, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id,
                     const bson_t *reply, const struct collection *c, const struct key *shard_key);
 void change_noop(struct change_list *l);
+void change_periodic_noop(struct change_list *l);
 // Adds an event for a DDL operation that all shards have performed: "drop", "rename" or "dropDatabase". `uuid` is NULL
 // for "dropDatabase". `to` is the new name of a renamed collection, and NULL otherwise.
 void change_tell(struct change_list *l, const char *what, const uint8_t *uuid, const char *from, const char *to,
@@ -187,6 +199,9 @@ struct change {
 // Calls fn for each change of the entry, until fn returns false.
 void changes_each(const bson_t *entry, bool (*fn)(void *ctx, const struct change *c), void *ctx);
 uint64_t entry_ts(const bson_t *entry);
+
+// Returns the index of the last entry that has written to a file in this process, or 0.
+uint64_t store_last_change(const struct store *s);
 
 // The result of the last applied `range` change. The primary uses it to pace a range deletion.
 struct slice_result {

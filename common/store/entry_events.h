@@ -5,7 +5,7 @@
 
 #include "common/store/change.h"
 
-// Returns the cluster time of the entry's events, or 0 if it has none. Changes of migrations and of internal databases
+// Returns the entry's cluster time, or 0 if the entry has no events. Changes of migrations and of internal databases
 // do not count. The writes to a time series collection count, although streams skip them. Does not yield.
 uint64_t entry_event_time(const bson_t *entry);
 

@@ -153,9 +153,11 @@ struct store {
   bool delays_bulk; // a file with scattered writes is being checkpointed
   uint64_t generation;
   struct history history;
-  struct map *names; // of collections that were dropped or renamed since history.since -> when
-  uint64_t last_ts;  // of the last entry
-  uint64_t entry_at; // the time of its changes
+  struct map *names;          // of collections that were dropped or renamed since history.since -> when
+  uint64_t last_ts;           // of the last entry
+  uint64_t entry_at;          // the time from which snapshots contain all its changes
+  uint64_t change_at;         // the same for the change that is being applied
+  uint64_t last_change_index; // see store_last_change()
   uint32_t numbers;
   uint32_t next_file, file_counter; // as applied; running ahead (0 = to be taken from it)
   // The entry that is being applied.

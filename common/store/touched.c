@@ -70,6 +70,7 @@ void core_mark_stale(struct collection_core *c) {
 
 void store_end_entry(struct store *s) {
   for (size_t i = 0; i < s->n_touched; i++) complete(s, s->touched[i]);
+  if (s->n_touched) s->last_change_index = s->entry;
   s->n_touched = 0;
   while (s->stale) {
     struct collection_core *c = s->stale;

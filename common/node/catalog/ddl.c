@@ -18,6 +18,7 @@
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
+#include "common/repl/writes/operations.h"
 #include "common/service/requests/oplog_operation.h"
 #include "common/store/catalog/description.h"
 
@@ -106,7 +107,9 @@ void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, co
   }
   bson_append_array_end(&description, &list);
   bson_append_document_end(about, &description);
-  change_announce(write_changes(w), what, c->uuid, c->ns, about);
+  struct change_list *l = write_changes(w);
+  write_begin_operation(w);
+  change_announce(l, what, c->uuid, c->ns, about);
 }
 
 // [{id, spec}] of normalised specs, numbered from 1: _id's index is 0.

@@ -6,6 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/internal.h"
+#include "common/repl/writes/operations.h"
 #include "common/service/requests/oplog_operation.h"
 #include "common/sharding/chunk_map.h"
 #include "common/store/catalog/description.h"
@@ -71,7 +72,9 @@ static void evict(struct batch *b, struct collection *c, const struct scan_row *
                   struct capped_room *room) {
   bson_value_t id;
   if (!document_id(doc, &id)) id = value_null();
-  change_delete(write_preceding_changes(b->w), c, row->file, row->rid, &id);
+  struct change_list *l = write_preceding_changes(b->w);
+  write_begin_operation(b->w);
+  change_delete(l, c, row->file, row->rid, &id);
   room->count--;
   room->bytes -= doc->len;
   room->after = row->rid;
@@ -199,7 +202,9 @@ static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *e
   }
   bson_t *about = arena_bson(d->op->arena);
   BCON_APPEND(about, "operationDescription", "{", "size", BCON_INT64(size), "}");
-  change_announce(write_changes(w), "convertToCapped", c->uuid, c->ns, about);
+  struct change_list *l = write_changes(w);
+  write_begin_operation(w);
+  change_announce(l, "convertToCapped", c->uuid, c->ns, about);
   return ddl_commit(d, w, err) && (d->quiet || doc_has(d->command, REPLAY_FIELD) || trim_all(d, ns, err));
 }
 

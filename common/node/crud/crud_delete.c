@@ -8,8 +8,10 @@
 #include "common/node/crud/local_database.h"
 #include "common/node/crud/orphans.h"
 #include "common/node/crud/preparation.h"
+#include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
+#include "common/repl/writes/operations.h"
 
 static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *before, const bson_t *after) {
   const struct delete_statement *s = statement;
@@ -34,6 +36,7 @@ enum step delete_document(struct batch *b, void *statement, struct collection *c
   struct change_list *l = write_changes(b->w);
   INVARIANT_SLOW(access_owns(b->access, b->scratch, row->doc)); // a routed write never changes an orphan
   l->of_move = orphan_is_written(b, c, row->doc);
+  write_add_to_batch(b->w, collection_keeps_images(c) ? 1 : b->oplog_batch);
   change_remove(l, c, (struct document_place){row->file, row->rid}, row->doc);
   l->of_move = false;
   batch_wrote(b, c, row->file, row->rid, NULL);
@@ -66,6 +69,10 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, const
   struct delete_statement s;
   if (spec->len > QUERY_LARGE && !batch_pause(b, err)) return OUTCOME_ABORT; // others run while it is parsed
   if (!delete_statement_parse(b->r, a, spec, &s, err)) return batch_refuse(b, i, total, err);
+  // The TTL monitor sends a statement for each document, but MongoDB logs its deletes like those of a deleteMany.
+  bool expires = !b->r->conn && doc_has(b->r->body, EXPIRY_FIELD);
+  b->oplog_batch = s.multi || expires ? OPLOG_DELETE_BATCH : 1;
+  if (!expires) write_end_batch(b->w);
   const bson_t *answer;
   enum outcome outcome = batch_run(b, i, total, delete_evaluate, &s, &answer, err);
   int32_t deleted = outcome == OUTCOME_ANSWERED ? (int32_t)doc_i64(answer, "n", 0) : s.deleted;

@@ -12,6 +12,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
 #include "common/query/buckets.h"
+#include "common/repl/writes/operations.h"
 #include "common/service/requests/bucket_insert.h"
 #include "common/store/mvcc/view.h"
 
@@ -57,6 +58,28 @@ static enum step evaluate_insert(struct batch *b, void *statement, struct error 
   return step == STEP_DONE ? insert_step(b, c, &p, err) : step;
 }
 
+// Returns whether MongoDB begins an oplog entry at the document `i`. Its router sends an ordered insert in runs of
+// consecutive statements.
+static bool begins_oplog_batch(const struct batch *b, size_t i) {
+  return i % OPLOG_INSERT_BATCH == 0 ||
+         (b->for_client && session_statement_id(&b->ids, i) != (int64_t)session_statement_id(&b->ids, i - 1) + 1);
+}
+
+static enum outcome insert_one(struct batch *b, size_t i, size_t total, struct insert_statement *s, struct error *err) {
+  const bson_t *answer;
+  if (begins_oplog_batch(b, i)) {
+    write_end_batch(b->w);
+    b->oplog_batch = OPLOG_INSERT_BATCH;
+  }
+  enum outcome outcome = batch_run(b, i, total, evaluate_insert, s, &answer, err);
+  // If a document fails, MongoDB inserts the others of its batch one at a time.
+  if (!b->transaction && (outcome == OUTCOME_FAILED || outcome == OUTCOME_STOP)) {
+    write_split_batch(b->w);
+    b->oplog_batch = 1;
+  }
+  return outcome;
+}
+
 // Both forms of the command: an array in the body, or a section of documents.
 static bool insert_all(struct batch *b, struct documents *docs, int32_t *n, struct error *err) {
   bson_t *answer = arena_bson(b->op->arena), doc, recorded;
@@ -67,8 +90,7 @@ static bool insert_all(struct batch *b, struct documents *docs, int32_t *n, stru
     BSON_APPEND_INT32(answer, "n", 1);
   for (size_t i = 0; documents_next(docs, &doc); i++) {
     struct insert_statement s = {.r = b->r, .doc = &doc, .answer = answer, .arrives = arrives};
-    const bson_t *before;
-    switch (batch_run(b, i, docs->count, evaluate_insert, &s, &before, err)) {
+    switch (insert_one(b, i, docs->count, &s, err)) {
     case OUTCOME_ANSWERED: (*n)++; break;
     case OUTCOME_DONE:
       (*n)++;

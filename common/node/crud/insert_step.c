@@ -10,6 +10,7 @@
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
 #include "common/node/plans/executor.h"
+#include "common/repl/writes/operations.h"
 #include "common/sharding/chunk_map.h"
 #include "common/sharding/chunk_moves.h"
 #include "common/sharding/version.h"
@@ -65,6 +66,7 @@ enum step insert_step(struct batch *b, struct collection *c, const struct prepar
   write_expect(b->w, doc->len);
   struct change_list *l = write_changes(b->w);
   l->of_move = orphan_is_written(b, c, doc);
+  write_add_to_batch(b->w, c->traits->capped ? 1 : b->oplog_batch);
   change_put(l, c, file->id, rid, doc);
   l->of_move = false;
   batch_wrote(b, c, file->id, rid, doc);

@@ -2,6 +2,7 @@
 #include "common/node/crud/orphans.h"
 
 #include "common/node/plans/ownership.h"
+#include "common/repl/writes/operations.h"
 #include "common/store/catalog/description.h"
 #include "common/store/mvcc/view.h"
 
@@ -31,6 +32,7 @@ enum step orphan_remove(struct batch *b, struct collection *c, const bson_t *doc
   if (step != STEP_DONE) return step;
   struct change_list *l = write_changes(b->w);
   l->of_move = true;
+  write_begin_operation(b->w);
   change_delete(l, c, file, rid, &id);
   l->of_move = false;
   batch_wrote(b, c, file, rid, NULL);

@@ -16,6 +16,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
 #include "common/query/update/outline.h"
+#include "common/repl/writes/operations.h"
 #include "common/service/requests/rejection.h"
 #include "common/sharding/chunk_map.h"
 #include "common/sharding/shard_key.h"
@@ -105,6 +106,7 @@ static enum step place_update(struct batch *b, const struct update_statement *s,
 static void add_departure(struct batch *b, struct collection *c, const struct exec_row *row, const bson_t *after,
                           const bson_t *answer, const struct shard_point *at) {
   struct change_list *l = write_changes(b->w);
+  write_begin_operation(b->w);
   change_remove(l, c, (struct document_place){row->file, row->rid}, row->doc);
   batch_wrote(b, c, row->file, row->rid, NULL);
   batch_record(b, l, answer, c, at);
@@ -121,6 +123,7 @@ static void add_update(struct batch *b, struct collection *c, const struct exec_
   struct document_place from = {row->file, row->rid};
   INVARIANT_SLOW(access_owns(b->access, b->scratch, row->doc)); // a routed write never changes an orphan
   l->of_move = orphan_is_written(b, c, row->doc) && orphan_is_written(b, c, after);
+  write_begin_operation(b->w);
   if (file == row->file) {
     if (!update_log_patch(b, l, c, from, row->doc, after, outline))
       change_update(l, c, from, row->doc, after, outline, NULL);

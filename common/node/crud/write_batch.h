@@ -90,6 +90,7 @@ struct batch {
   struct reservation reserved;
   struct capped_room *capped; // see crud/capped.h; NULL until a capped collection is written
   bool unkeyed_record;        // the statement's record for retries migrates with every chunk
+  uint32_t oplog_batch;       // the limit of write_add_to_batch() for the current statement's documents
   int64_t started_us;
   uint64_t started_at;   // the cluster time at which the command began
   bool prepared_checked; // batch_await_prepared() has been called for the current statement

@@ -47,8 +47,7 @@ static void report_index(struct validation *v, const struct index *i, int64_t ke
 }
 
 static bool count_documents(struct request *r, struct collection *c, struct validation *v, struct error *err) {
-  struct repl *repl = request_node(r)->repl;
-  uint64_t from = repl_last_applied(repl).index;
+  uint64_t from = store_last_change(c->store);
   if (!count_by_index(r, c, NULL, &v->records, err)) return false;
   for (size_t i = 0; i < c->n_indexes; i++) {
     const struct index *x = c->indexes[i];
@@ -57,7 +56,7 @@ static bool count_documents(struct request *r, struct collection *c, struct vali
     if (!count_by_index(r, c, x, &keys, err)) return false;
     bool plausible = x->form->sparse || x->partial_filter || x->form->type == &wildcard_type || keys == v->records;
     // Counts of different moments agree only when nothing was written between them.
-    bool comparable = repl_last_applied(repl).index == from;
+    bool comparable = store_last_change(c->store) == from;
     report_index(v, x, keys, plausible || !comparable);
     if (plausible) continue;
     bson_array_add_str(comparable ? &v->errors : &v->warnings,

@@ -172,6 +172,7 @@ static bool delete_batch(struct operation *op, void *ctx, bool *more, struct err
   BSON_APPEND_UTF8(cmd, "delete", e->c->name);
   BSON_APPEND_ARRAY(cmd, "deletes", deletes.bson);
   BSON_APPEND_BOOL(cmd, "ordered", false);
+  BSON_APPEND_BOOL(cmd, EXPIRY_FIELD, true);
   // Under whatever placement is known when the documents are deleted. A member outside a cluster rejects versions.
   struct chunk_version any = chunk_version_ignored();
   if (!e->c->internal && node_cluster_role(e->m->node, op->arena)) chunk_version_append(cmd, "shardVersion", &any);

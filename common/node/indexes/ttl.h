@@ -11,6 +11,8 @@
 
 #include "common/node/node.h"
 
+#define EXPIRY_FIELD "$_expiry" // marks the monitor's delete commands
+
 struct ttl_monitor *ttl_monitor_new(struct node *n); // adds its parameters
 void ttl_monitor_free(struct ttl_monitor *m);        // NULL is allowed
 void ttl_monitor_start(struct ttl_monitor *m);       // a fiber of the node's, which node_stop() ends

@@ -12,13 +12,15 @@
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"
 #include "common/store/entry_group.h"
+#include "common/store/entry_times.h"
 
 enum { VERSION = 2 };
 
 struct operation_doc {
   bson_t *doc; // {op, ns, ui, o, o2}
+  uint64_t ts;
   int32_t stmt_id;
-  bool retryable;
+  bool retryable, of_move;
   struct operation_doc *next;
 };
 
@@ -29,10 +31,13 @@ struct conversion {
   int64_t term;
   struct operation_doc *first, **end, *last;
   size_t n;
+  struct entry_times times;
+  uint32_t changes; // the number of changes that have been read
+  bool has_starts;  // see entry_times.h
   struct change_names names;
   const char *other; // kind of the last change that is not shown as an operation; NULL = none
   bool of_move;      // the entry has changes of a move
-  bool has_session, in_transaction;
+  bool has_session, in_transaction, of_ordered_write;
   bool grouped;           // the entry is a part of an entry group
   struct entry_part part; // zero otherwise
   uint8_t lsid[16];
@@ -43,6 +48,7 @@ struct conversion {
 static bson_t *begin(struct conversion *x, const char *op, const char *ns, const uint8_t uuid[16]) {
   struct operation_doc *o = arena_zalloc(x->arena, sizeof *o);
   o->doc = arena_bson(x->arena);
+  o->ts = x->times.time;
   BSON_APPEND_UTF8(o->doc, "op", op);
   BSON_APPEND_UTF8(o->doc, "ns", ns);
   if (uuid) doc_append_uuid(o->doc, "ui", uuid);
@@ -232,13 +238,23 @@ static void add_drop_database(struct conversion *x, const char *db) {
   bson_append_document_end(doc, &o);
 }
 
+// Returns whether a commit record ends the internal transaction of an ordered write, whose statements MongoDB runs without
+// a transaction. Only a change of the shard key has `told`.
+static bool commits_ordered_write(const struct change *record) {
+  bson_t answer;
+  return doc_doc(&record->raw, "r", &answer) && doc_bool(&answer, "own", false) && !doc_has(&answer, "told");
+}
+
 // The record of a retryable write stands behind the change that it is of.
 static void add_session(struct conversion *x, const struct change *change) {
+  int32_t statement = (int32_t)doc_i64(&change->raw, "s", 0);
+  x->of_ordered_write = statement < 0 && commits_ordered_write(change);
+  if (x->of_ordered_write) return;
   x->has_session = doc_uuid(&change->raw, "l", x->lsid);
   x->txn_number = doc_i64(&change->raw, "t", 0);
-  int32_t statement = (int32_t)doc_i64(&change->raw, "s", 0);
   x->in_transaction |= statement < 0;
-  if (!x->last || statement < 0) return; // a transaction's record is of all of them
+  // A transaction's record covers all operations. A second record belongs to a statement that changed nothing.
+  if (!x->last || statement < 0 || x->last->retryable) return;
   x->last->retryable = true;
   x->last->stmt_id = statement;
 }
@@ -249,6 +265,7 @@ static bool add_change(void *ctx, const struct change *change) {
   const struct collection *c = store_collection_by_uuid(x->store, change->uuid);
   const char *kind = doc_str(&change->raw, "e", change->kind);
   bool put = !strcmp(kind, "p"), write = put || !strcmp(kind, "d");
+  (void)entry_times_advance(&x->times, x->changes++);
   if (c && !strcmp(c->ns, DONE_NS)) return true; // it tells of the change beside it
   if (c && !strcmp(c->ns, PREPARED_PARTS_NS))
     x->other = "prepare";
@@ -269,9 +286,9 @@ static bool add_change(void *ctx, const struct change *change) {
   } else if (kind != change->kind)
     add_announced(x, change, kind);
   else
-    x->other = arena_strdup(x->arena, change->kind);
+    x->other = doc_has(&change->raw, "periodic") ? "periodic" : arena_strdup(x->arena, change->kind);
   bool of_move = doc_bool(&change->raw, "m", false);
-  for (struct operation_doc *d = *added; of_move && d; d = d->next) BSON_APPEND_BOOL(d->doc, "fromMigrate", true);
+  for (struct operation_doc *d = *added; of_move && d; d = d->next) d->of_move = true;
   x->of_move |= of_move;
   return true;
 }
@@ -297,6 +314,7 @@ static const char *message_of(const char *kind) {
                   {"range", "documents of a range that moved away were deleted"},
                   {"prepare", "a part of a prepared transaction was stored or deleted"},
                   {"local", "the configuration of the replica set changed"},
+                  {"periodic", "periodic noop"},
                   {"noop", "nothing: a time is reached"}};
   for (size_t i = 0; kind && i < sizeof messages / sizeof *messages; i++)
     if (!strcmp(messages[i].kind, kind)) return messages[i].message;
@@ -305,16 +323,18 @@ static const char *message_of(const char *kind) {
 
 static void append_operation(const struct operation_doc *d, bson_t *to) {
   bson_concat(to, d->doc);
+  if (d->of_move) BSON_APPEND_BOOL(to, "fromMigrate", true);
   if (d->retryable) BSON_APPEND_INT32(to, "stmtId", d->stmt_id);
 }
 
-static void append_apply_ops(const struct conversion *x, bson_t *out) {
+static void append_apply_ops(const struct conversion *x, const struct operation_doc *from,
+                             const struct operation_doc *end, bson_t *out) {
   bson_t o, one;
   BSON_APPEND_UTF8(out, "op", "c");
   BSON_APPEND_UTF8(out, "ns", "admin.$cmd");
   BSON_APPEND_DOCUMENT_BEGIN(out, "o", &o);
   struct bson_array list = BSON_ARRAY_BEGIN(&o, "applyOps");
-  for (const struct operation_doc *d = x->first; d; d = d->next) {
+  for (const struct operation_doc *d = from; d != end; d = d->next) {
     bson_array_begin_doc(&list, &one);
     append_operation(d, &one);
     bson_array_end_doc(&list, &one);
@@ -322,7 +342,7 @@ static void append_apply_ops(const struct conversion *x, bson_t *out) {
   bson_array_end(&o, &list);
   if (x->in_transaction && x->part.left) BSON_APPEND_BOOL(&o, "partialTxn", true);
   bson_append_document_end(out, &o);
-  if (x->of_move) BSON_APPEND_BOOL(out, "fromMigrate", true);
+  if (x->has_starts && from ? from->of_move : x->of_move) BSON_APPEND_BOOL(out, "fromMigrate", true);
 }
 
 static void append_nothing(const struct conversion *x, bson_t *out) {
@@ -354,17 +374,21 @@ static void leave_notes_out(struct conversion *x) {
   }
 }
 
-// Returns the document of the operation `only`, or of the whole entry if that is NULL.
-static const bson_t *make_document(const struct conversion *x, const struct operation_doc *only, uint64_t ts) {
+// Returns the document of the operations from `from` up to, but not including, `end`. Both are NULL if there are none.
+static const bson_t *make_document(const struct conversion *x, const struct operation_doc *from,
+                                   const struct operation_doc *end, uint64_t ts) {
   bson_t *out = arena_bson(x->arena);
-  if (x->has_session) {
+  bool single = from && from->next == end && !x->in_transaction;
+  // An eviction from a capped collection does not belong to the session of the insert.
+  bool has_session = x->has_session && (!single || from->retryable || !x->has_starts);
+  if (has_session) {
     session_append_id(out, "lsid", x->lsid);
     BSON_APPEND_INT64(out, "txnNumber", x->txn_number);
   }
-  if (only) {
-    append_operation(only, out);
-  } else if (x->first || (x->grouped && x->in_transaction)) {
-    append_apply_ops(x, out);
+  if (single) {
+    append_operation(from, out);
+  } else if (from || (x->grouped && x->in_transaction)) {
+    append_apply_ops(x, from, end, out);
   } else {
     append_nothing(x, out);
   }
@@ -374,32 +398,38 @@ static const bson_t *make_document(const struct conversion *x, const struct oper
   bson_iter_t wall;
   if (doc_get(x->entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall))
     BSON_APPEND_DATE_TIME(out, "wall", bson_iter_date_time(&wall));
-  if (!x->has_session) return out;
+  if (!has_session) return out;
   uint64_t previous = x->part.previous;
   BCON_APPEND(out, "prevOpTime", "{", "ts", BCON_TIMESTAMP((int32_t)(previous >> 32), (int32_t)previous), "t",
               BCON_INT64(previous ? x->term : -1), "}");
-  if (!only && x->n > 1 && !x->in_transaction) BSON_APPEND_INT32(out, "multiOpType", 1);
+  if (from && !single && !x->in_transaction) BSON_APPEND_INT32(out, "multiOpType", 1);
   return out;
 }
 
-static bool has_time_for_each_operation(const struct conversion *x) {
-  uint64_t first;
-  return x->n == 1 || (doc_timestamp(x->entry, "first", &first) && first + x->n - 1 <= entry_ts(x->entry));
+// Gives each operation of an entry without `starts` its own time, if the entry has reserved enough times. An ordered
+// write keeps the one time under which earlier releases show it, because a reader may resume from that time.
+static void spread_over_reserved_times(struct conversion *x) {
+  uint64_t first, ts = entry_ts(x->entry) - x->n;
+  if (!doc_timestamp(x->entry, "first", &first) || first > ts + 1 || x->of_ordered_write) return;
+  for (struct operation_doc *d = x->first; d; d = d->next) d->ts = ++ts;
 }
 
 void oplog_each_document(struct arena *a, struct store *s, int64_t term, const bson_t *entry,
                          void (*fn)(void *ctx, const bson_t *doc), void *ctx) {
-  struct conversion x = {.arena = a, .store = s, .entry = entry, .term = term};
+  struct conversion x = {.arena = a, .store = s, .entry = entry, .term = term, .times = entry_times_of(entry)};
+  x.has_starts = x.times.left > 0;
   x.end = &x.first;
   x.grouped = entry_part_read(entry, &x.part);
   entry_part_each_record(entry, add_change, &x);
   changes_each_told(entry, add_change, &x);
   leave_notes_out(&x);
-  if (!x.first || x.in_transaction || !has_time_for_each_operation(&x)) {
-    fn(ctx, make_document(&x, NULL, entry_ts(entry)));
+  if (!x.first || x.in_transaction) {
+    fn(ctx, make_document(&x, x.first, NULL, entry_ts(entry)));
     return;
   }
-  // The last document has the entry's own time, which is the member's optime.
-  uint64_t ts = entry_ts(entry) - x.n;
-  for (const struct operation_doc *d = x.first; d; d = d->next) fn(ctx, make_document(&x, d, ++ts));
+  if (!x.has_starts) spread_over_reserved_times(&x);
+  for (const struct operation_doc *from = x.first, *end = from; from; from = end) {
+    while (end && end->ts == from->ts) end = end->next;
+    fn(ctx, make_document(&x, from, end, from->ts));
+  }
 }

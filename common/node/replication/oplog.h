@@ -2,12 +2,13 @@
 // retryable write or a transaction.
 //
 // One change of a document is i (insert), u (what changed, {$v: 2, diff}, or the whole new version) or d; a change of a
-// collection is a command (c), one of a view a write to system.views. A transaction, and several of them in one entry,
+// collection is a command (c), one of a view a write to system.views. A transaction, and several of them at one time,
 // are one applyOps command, without the daemons' notes about them. Everything else is op n with a word in o.msg.
 // Each part of a large transaction is an applyOps command. As in MongoDB, prevOpTime links the parts, and all but the
 // last have partialTxn: true.
 //
-// Outside a transaction, an entry with several updates yields one document for each operation (`first` in change.h).
+// Outside a transaction, an entry yields one document for each of its times (common/store/entry_times.h). The internal
+// transaction of a router's ordered write appears as ordinary writes of the client.
 #ifndef SHARDLET_NODE_OPLOG_H
 #define SHARDLET_NODE_OPLOG_H
 

@@ -63,10 +63,9 @@ static void add(struct late_commits *l, uint64_t index, const struct stream_plac
 
 static bool look_at(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
   struct late_commits *l = ctx;
-  bool late = false;
   if (doc_has(entry, "at")) {
-    struct stream_place p = log_events_place(l->spec, entry, &late);
-    if (late) add(l, index, &p);
+    struct entry_place p = log_events_place(l->spec, entry);
+    if (p.late) add(l, index, &p.first);
   }
   l->next = index + 1;
   l->last_ts = entry_ts(entry);
@@ -115,6 +114,10 @@ bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t fr
   // This is repeated within a window, because a transaction that was undecided may have committed since.
   return l->next > applied.index ||
          (late_index_end(op, l->node->own->late_index, l->next, *settled, &end, err) && look_up_to(op, l, end, err));
+}
+
+uint64_t late_commits_next_time(const struct late_commits *l) {
+  return l->list ? l->list->place.ts : UINT64_MAX;
 }
 
 uint64_t late_commits_take(struct late_commits *l, const struct stream_place *before) {

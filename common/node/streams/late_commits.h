@@ -16,6 +16,8 @@ struct late_commits *late_commits_new(struct arena *a, struct node *n, const str
 // log, and the late ones among them are known. *more: the next call can settle more once the stream has got that far.
 bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t from, uint64_t *settled, bool *more,
                        struct error *err);
+// Returns the time of the first late commit, or UINT64_MAX if none is known.
+uint64_t late_commits_next_time(const struct late_commits *l);
 // Takes the first one, if its events come before this place: its index in the log. 0: there is none.
 uint64_t late_commits_take(struct late_commits *l, const struct stream_place *before);
 

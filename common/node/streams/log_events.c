@@ -15,6 +15,7 @@
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"
 #include "common/store/entry_group.h"
+#include "common/store/entry_times.h"
 
 // The layout of a txnOpIndex. It has 53 bits, so that JavaScript can represent it.
 enum { COORDINATOR_BITS = 16, PARTICIPANT_BITS = 13, NUMBER_BITS = 24, POSITION_BITS = 17 };
@@ -24,6 +25,9 @@ struct reading {
   struct stream_place place; // of the next change
   uint64_t first_index;      // of the entry's place
   uint32_t number;           // of the next change, counting also those that cannot be events
+  struct entry_times times;
+  uint64_t from, until; // the times of the wanted events, inclusive
+  bool met_start;       // an event has exactly the token at which the stream starts
   int64_t wall_ms;
   struct change_names names;
   // Of a transaction.
@@ -139,10 +143,17 @@ static void add_start_marker(struct reading *r) {
   put(r->x, marker);
 }
 
+static bool is_start(const struct reading *r) {
+  struct stream_place whole = r->x->spec->start;
+  whole.fragment = 0;
+  return place_compare(&r->place, &whole) == 0;
+}
+
 static void add(struct reading *r, bson_t *event) {
   const bson_t *slice;
   int after = compare_with_start(r);
   if (after < 0) return;
+  r->met_start |= is_start(r);
   // The content of the event at which the stream resumes matters only if it invalidates the stream.
   if (!after && !stream_spec_ends(r->x->spec, event)) {
     add_start_marker(r);
@@ -318,7 +329,9 @@ static bool read_change(void *ctx, const struct change *c) {
   bool write = !strcmp(c->kind, "p") || !strcmp(c->kind, "d");
   uint64_t least = r->by_position ? index_of_statement(r, c) : 0;
   if (least > r->place.index) r->place.index = least;
-  if (r->place.ts > start->ts || r->place.index >= start->index)
+  r->place.ts = entry_times_advance(&r->times, r->number);
+  if (r->place.ts > r->until) return false;
+  if (r->place.ts >= r->from && (r->place.ts > start->ts || r->place.index >= start->index))
     add_change(r, c);
   else if (write)
     (void)find_collection(r, c);
@@ -372,19 +385,46 @@ static bool place_entry(struct reading *r, const struct stream_spec *s, const bs
   return late;
 }
 
-struct stream_place log_events_place(const struct stream_spec *s, const bson_t *entry, bool *late) {
-  struct reading r = {0};
-  if (s->shard) read_transaction(&r, entry);
-  *late = place_entry(&r, s, entry);
-  return r.place;
+// Gives the events the times of their operations, unless they belong to a transaction.
+static void read_times(struct reading *r, const bson_t *entry) {
+  bool one_time = r->in_transaction || r->decided_by || doc_has(entry, "part");
+  r->times = one_time ? (struct entry_times){.time = r->place.ts} : entry_times_of(entry);
+  r->place.ts = r->times.time;
 }
 
-void log_events_add(struct log_events *x, const bson_t *entry) {
-  struct reading r = {.x = x};
+struct entry_place log_events_place(const struct stream_spec *s, const bson_t *entry) {
+  struct reading r = {0};
+  if (s->shard) read_transaction(&r, entry);
+  bool late = place_entry(&r, s, entry);
+  read_times(&r, entry);
+  return (struct entry_place){.first = r.place, .last_ts = r.times.time + r.times.left, .late = late};
+}
+
+static void read_changes(struct reading *r, const bson_t *entry) {
+  (r->x->spec->migrations ? changes_each_told : changes_each)(entry, read_change, r);
+}
+
+// A release before 0.7 gives all events of an entry the time of its last operation. It can meet an entry with several times
+// after a downgrade, or if it joins the set later. If the stream starts at such a token, this function adds the entry's
+// remaining events as that release would, and returns true.
+static bool continue_at_one_time(const struct reading *r, const bson_t *entry) {
+  const struct stream_place *start = &r->x->spec->start;
+  if (!r->times.left || !start->event || start->ts != entry_ts(entry)) return false;
+  struct reading trial = *r;
+  size_t before = r->x->n;
+  trial.times = (struct entry_times){.time = start->ts};
+  read_changes(&trial, entry);
+  if (!trial.met_start) r->x->n = before;
+  return trial.met_start;
+}
+
+void log_events_add(struct log_events *x, const bson_t *entry, uint64_t from, uint64_t until) {
+  struct reading r = {.x = x, .from = BSON_MAX(from, x->spec->start.ts), .until = until};
   bson_iter_t wall;
   read_transaction(&r, entry);
   (void)place_entry(&r, x->spec, entry);
-  if (r.place.ts < x->spec->start.ts) return;
+  read_times(&r, entry);
+  if (r.times.time + r.times.left < r.from) return;
   if (doc_get(entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall)) r.wall_ms = bson_iter_date_time(&wall);
-  (x->spec->migrations ? changes_each_told : changes_each)(entry, read_change, &r);
+  if (!continue_at_one_time(&r, entry)) read_changes(&r, entry);
 }

@@ -3,6 +3,8 @@
 // invariant: an event's place depends on its entry alone, not on who watches, so that any member and any stream can go
 // on behind it. Nothing that a move or the deletion of a range does is an event, but with showMigrationEvents.
 //
+// Outside a transaction, an event has the time of its operation (common/store/entry_times.h).
+//
 // The txnOpIndex of an event is the number of its change in the entry. Entries of different shards may have the same
 // time, and a router's stream must not mix the events of a transaction with others. For a router, the higher bits of a
 // transaction's txnOpIndex therefore hold a hash of the coordinator's name, followed by a hash of the participant's name.
@@ -22,10 +24,14 @@ struct log_events {
   size_t n, cap;
 };
 
-// Returns a place that is before the entry's events, and after the events of all entries that precede it in the stream.
-// *late: entries before it may have later places (late_commits.h).
-struct stream_place log_events_place(const struct stream_spec *s, const bson_t *entry, bool *late);
-// Adds what the entry says that comes after the stream's start and is watched.
-void log_events_add(struct log_events *x, const bson_t *entry);
+struct entry_place {
+  struct stream_place first; // before the entry's events, and after those of all entries that precede it in the stream
+  uint64_t last_ts;          // no event of the entry is later
+  bool late;                 // earlier entries may have later places (late_commits.h)
+};
+
+struct entry_place log_events_place(const struct stream_spec *s, const bson_t *entry);
+// Adds the entry's watched events that follow the stream's start and whose times are from `from` to `until`, inclusive.
+void log_events_add(struct log_events *x, const bson_t *entry, uint64_t from, uint64_t until);
 
 #endif

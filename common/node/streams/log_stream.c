@@ -1,6 +1,7 @@
 // Reading the log for a change stream. See log_stream.h.
 #include "common/node/streams/log_stream.h"
 
+#include "common/base/invariant.h"
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/node/internal.h"
@@ -15,8 +16,9 @@ struct log_stream {
   struct arena *window; // of the events that were read and not given yet
   struct log_events events;
   size_t at;
-  uint64_t next; // index in the log; 0 = to be looked for
-  uint64_t read; // all events up to this time have been given
+  uint64_t next;    // index in the log; 0 = to be looked for
+  uint64_t next_ts; // that entry's events before this time have been read; 0 = none
+  uint64_t read;    // all events up to this time have been given
   struct late_commits *late;
   bool more; // the last fill() ended at the end of a window, before the end of the log
 };
@@ -71,26 +73,42 @@ static bool has_room(const struct filling *f) {
   return f->ok && (!f->s->events.n || (f->s->events.n < (size_t)tunables.stream_events && f->bytes < MOST_BYTES));
 }
 
-static bool add_entry(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
+static bool add_commit(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
   struct filling *f = ctx;
   f->bytes += entry->len;
-  log_events_add(&f->s->events, entry);
+  log_events_add(&f->s->events, entry, 0, UINT64_MAX);
   return true;
 }
 
 // false: there is no room for more.
 static bool add_late(struct filling *f, const struct stream_place *before) {
   for (uint64_t index; has_room(f) && (index = late_commits_take(f->s->late, before));)
-    if (!repl_read_entry(f->op, f->s->node->repl, index, add_entry, f, f->err)) f->ok = false;
+    if (!repl_read_entry(f->op, f->s->node->repl, index, add_commit, f, f->err)) f->ok = false;
   return has_room(f);
+}
+
+// Adds an entry and the late commits that precede its events. Another shard has chosen the time of a late commit, so that
+// time can lie between two operations of the entry. Returns false if the rest of the entry must wait for the next fill().
+static bool add_entry(struct filling *f, const bson_t *entry, struct entry_place p) {
+  struct log_stream *s = f->s;
+  do {
+    if (s->next_ts) p.first.ts = s->next_ts;
+    if (p.first.ts > f->settled || !add_late(f, &p.first)) return false;
+    // At equal times, the events of a transaction come last.
+    uint64_t late_ts = late_commits_next_time(s->late), until = BSON_MIN(late_ts, f->settled);
+    INVARIANT(until >= p.first.ts);
+    f->bytes += entry->len;
+    log_events_add(&s->events, entry, p.first.ts, until);
+    s->next_ts = until < p.last_ts ? until + 1 : 0;
+  } while (s->next_ts);
+  return true;
 }
 
 static bool take_entry(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
   struct filling *f = ctx;
   struct log_stream *s = f->s;
-  bool late;
-  struct stream_place p = log_events_place(s->spec, entry, &late);
-  f->stopped = p.ts > f->settled || (!late && !(add_late(f, &p) && add_entry(f, index, term, entry)));
+  struct entry_place p = log_events_place(s->spec, entry);
+  f->stopped = p.late ? p.first.ts > f->settled : !add_entry(f, entry, p);
   if (!f->stopped) s->next = index + 1;
   return !f->stopped;
 }

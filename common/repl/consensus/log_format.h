@@ -11,6 +11,8 @@
 // groups and the change `depart`.
 enum { LOG_FORMAT = 2 };
 #define LOG_FORMAT_FIELD "logFormat" // in the replies to _raftStream and _isSelf
+// These replies also state that the member reads the field `starts` of entries (common/store/entry_times.h).
+#define READS_STARTS_FIELD "readsStarts"
 
 // Returns the format of a member that does not state one, which is of release 0.1 or 0.2. Returns 0 if the member does not
 // reply. May yield.

@@ -50,6 +50,7 @@ struct peer {
   struct consensus_message acknowledged; // the last successful append result that was sent to it; term 0 = none
   int64_t answered;                      // loop_now_ms() of the last append result that was sent to it
   bool reads_flags;      // false for releases 0.1 and 0.2, which take any flag of a report for `electable`
+  bool ignores_starts;   // it outlasts the connection, because the same release may return
   int64_t ping_at;       // loop_now_ms() at which the next ping is due
   int64_t pinged_us;     // clock_mono_us() of the last ping
   int64_t round_trip_ms; // of the last answered ping
@@ -136,6 +137,12 @@ const char *transport_mismatch(const struct transport *t, uint64_t id) {
   return p ? p->mismatch : NULL;
 }
 
+bool transport_any_ignores_starts(const struct transport *t) {
+  for (size_t i = 0; i < t->n_peers; i++)
+    if (t->peers[i]->ignores_starts) return true;
+  return false;
+}
+
 // --- members that reject the connection ---
 
 static void set_mismatch(struct peer *p, const char *reason) {
@@ -198,6 +205,7 @@ static void on_open(void *ctx) {
   p->connections++;
   set_mismatch(p, NULL);
   p->reads_flags = format != 0;
+  p->ignores_starts = !doc_bool(stream_reply(p->out), READS_STARTS_FIELD, false);
   if (format) set_format(p, format);
   need_format(p);
 }

@@ -30,6 +30,8 @@ bool transport_is_connected(const struct transport *t, uint64_t id);
 int64_t transport_round_trip_ms(const struct transport *t, uint64_t id);
 // Returns the reason if the process at a member's address belongs to another set, and NULL otherwise.
 const char *transport_mismatch(const struct transport *t, uint64_t id);
+// Returns true if a member ran a release without READS_STARTS_FIELD (log_format.h) when it was last connected.
+bool transport_any_ignores_starts(const struct transport *t);
 
 const struct report *transport_report(const struct transport *t, uint64_t id); // the last one; NULL = none
 // Knows all members of the list, so that reports go to each; forgets members that are in no list any more and silent:

@@ -10,6 +10,7 @@
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/store/backpressure.h"
+#include "common/store/entry_times.h"
 
 enum {
   CHECK_MS = 200,
@@ -227,28 +228,34 @@ static bool resolve_part(struct operation *op, struct repl *r, uint64_t index, s
   return true;
 }
 
-// The time of the first document in [from, below). *at: its index; false: there is none.
-static bool time_from(struct operation *op, struct repl *r, uint64_t from, uint64_t below, uint64_t *at, uint64_t *ts) {
+// Finds the first document in [from, below), and returns false if there is none. Sets *at to its index, and *first and
+// *last to the times of its first and last operation.
+static bool time_from(struct operation *op, struct repl *r, uint64_t from, uint64_t below, uint64_t *at,
+                      uint64_t *first, uint64_t *last) {
   for (*at = from; *at < below; (*at)++) {
     struct entry *e = raft_log_get(r->log, *at);
-    struct log_position p = {0};
     if (e)
       e = entry_ref(e);
     else if (raft_log_read(op, r->log, *at, 1, 1, &e) != 1)
       return false;
-    bool found = take_position(e, &p);
+    bool found = e->type == ENTRY_COMMAND;
+    if (found) {
+      bson_t doc;
+      entry_doc(e, &doc);
+      *first = entry_times_of(&doc).time;
+      *last = entry_ts(&doc);
+    }
     entry_unref(e);
-    *ts = p.optime.ts;
     if (found) return true;
   }
   return false;
 }
 
 bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t *index, struct error *err) {
-  uint64_t first = raft_log_oldest(r->log), low = first, high = r->apply.index + 1, at, found;
+  uint64_t first = raft_log_oldest(r->log), low = first, high = r->apply.index + 1, at, begins, ends;
   while (low < high) {
     uint64_t middle = low + (high - low) / 2;
-    if (time_from(op, r, middle, high, &at, &found) && found < ts)
+    if (time_from(op, r, middle, high, &at, &begins, &ends) && ends < ts)
       low = at + 1;
     else
       high = middle;
@@ -256,7 +263,7 @@ bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t 
   *index = low;
   // What was cut is older than the first entry that is left.
   if (low > first || first <= 1 || ts > r->apply.last.ts ||
-      (time_from(op, r, first, r->apply.index + 1, &at, &found) && found <= ts))
+      (time_from(op, r, first, r->apply.index + 1, &at, &begins, &ends) && begins <= ts))
     return op_check(op, err);
   return error_set(err, ERR_ChangeStreamHistoryLost, "the log does not reach back to that time any more");
 }

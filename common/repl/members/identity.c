@@ -15,6 +15,7 @@ void repl_identity(const struct repl *r, bson_t *reply) {
   BSON_APPEND_UTF8(reply, "set", r->set_name);
   BSON_APPEND_UTF8(reply, "role", r->program);
   BSON_APPEND_INT32(reply, LOG_FORMAT_FIELD, LOG_FORMAT);
+  BSON_APPEND_BOOL(reply, READS_STARTS_FIELD, true);
   BSON_APPEND_BOOL(reply, "initiated", r->consensus || r->members.initiating);
   if (!r->consensus) return;
   bson_oid_t set;

@@ -54,11 +54,11 @@ bool repl_barrier(struct operation *op, struct repl *r, struct error *err) {
   }
 }
 
-uint64_t waits_propose_noop(struct repl *r) {
+uint64_t waits_propose_noop(struct repl *r, bool periodic) {
   if (r->proposals.deferred) return 0; // timestamps in the log must ascend
   struct change_list list;
   changes_init(&list);
-  change_noop(&list);
+  (periodic ? change_periodic_noop : change_noop)(&list);
   const bson_t *doc = changes_finish(&list, cluster_clock_tick(r->clock), clock_wall_ms());
   struct entry *e = entry_new(ENTRY_COMMAND, 0, bson_get_data(doc), doc->len);
   uint64_t index = consensus_propose(r->consensus, drive_now(), e);
@@ -67,8 +67,7 @@ uint64_t waits_propose_noop(struct repl *r) {
   return index;
 }
 
-// Of the last entry in the log, if that comes after the index; else 0.
-static uint64_t last_time_after(const struct repl *r, uint64_t index) {
+uint64_t waits_last_time_after(const struct repl *r, uint64_t index) {
   const struct entry *e;
   bson_t doc;
   for (uint64_t i = raft_log_last(r->log); i > index && (e = raft_log_get(r->log, i)); i--) {
@@ -118,9 +117,9 @@ static bool wait_applied(struct operation *op, struct repl *r, uint64_t ts, bool
   bool proposed = false, asked = false;
   while (r->apply.last.ts < ts && (required || can_catch_up(r))) {
     bool primary = repl_is_primary(r), timed_out = false;
-    if (primary && !proposed && last_time_after(r, r->apply.index) < ts) {
+    if (primary && !proposed && waits_last_time_after(r, r->apply.index) < ts) {
       cluster_clock_advance(r->clock, ts);
-      proposed = waits_propose_noop(r) != 0;
+      proposed = waits_propose_noop(r, false) != 0;
     }
     if (!primary && (loop_now_ms(op->loop) >= ask_at || (!asked && has_applied_all(r)))) {
       asked = true;
@@ -153,7 +152,7 @@ bool repl_reach_time(struct operation *op, struct repl *r, uint64_t ts, struct e
 
 // A secondary hears of a commit with the next entry, else only with the next heartbeat. 0: nothing is to be asked.
 static uint64_t time_to_ask_for(const struct repl *r) {
-  uint64_t ts = r->consensus && !r->role.leading ? last_time_after(r, consensus_commit(r->consensus)) : 0;
+  uint64_t ts = r->consensus && !r->role.leading ? waits_last_time_after(r, consensus_commit(r->consensus)) : 0;
   return ts > r->apply.asked_for ? ts : 0;
 }
 

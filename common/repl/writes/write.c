@@ -17,6 +17,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/repl/breathe.h"
+#include "common/repl/consensus/transport.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/stall.h"
@@ -213,14 +214,23 @@ static int32_t check_entry(const struct write *w, const bson_t *doc) {
   return 0;
 }
 
-// Returns the time of the open entry. MongoDB's oplog has a document for each update, and readers resume after the time
-// of such a document. An entry with several updates therefore reserves a time for each change.
+// Reserves a time for each operation of the open entry, and returns the last one.
 static uint64_t reserve_times(struct write *w) {
+  struct change_operations *o = &w->list.operations;
   uint64_t first = cluster_clock_tick(w->ps->clock);
-  if (w->list.updates < 2 || w->list.at) return first;
+  if (o->n < 2) return first;
+  INVARIANT(o->n <= w->list.n);
   w->list.first = first;
-  w->ps->clock->time += w->list.n - 1;
+  w->ps->clock->time += o->n - 1;
+  // All members must give an event the same resume token.
+  if (transport_any_ignores_starts(w->repl->transport)) o->n = 0;
   return w->ps->clock->time;
+}
+
+// A direct write to a shard can end with orphans, which have no events.
+static uint64_t last_event_time(const struct change_list *l, const bson_t *entry) {
+  uint64_t time = entry_event_time(entry);
+  return time && !l->at && l->operations.after_event < l->operations.n ? time - l->operations.after_event : time;
 }
 
 // send_entry() and send_group() return 0 and set *ts to the time of the last entry, or return an error code.
@@ -228,7 +238,7 @@ static int32_t send_entry(struct write *w, uint64_t *ts) {
   *ts = reserve_times(w);
   const bson_t *doc = changes_finish(&w->list, *ts, clock_wall_ms());
   int32_t code = check_entry(w, doc);
-  w->open->event_time = entry_event_time(doc);
+  w->open->event_time = last_event_time(&w->list, doc);
   w->open->stored_bytes = w->list.stored_bytes;
   return code ? code : proposal_send(w->ps, w->open, doc, *ts) ? 0 : ERR_NotWritablePrimary;
 }

@@ -37,7 +37,7 @@ bool write_is_unwanted(const struct write *w);
 // Returns the size of the unproposed changes, and their number in *changes.
 size_t write_bytes(const struct write *w, uint32_t *changes);
 size_t write_lock_bytes(const struct write *w); // Returns the approximate memory of a held write's locks.
-// write_save() serializes a held write as {ns: [namespaces], locks, c: changes}. A later primary passes the document to
+// write_save() serializes a held write as {ns: [namespaces], locks, c: changes, starts}. A later primary passes it to
 // write_restore() before any other write runs. That function takes the same locks, and returns false if one is held.
 void write_save(const struct write *w, bson_t *out);
 bool write_restore(struct write *w, const bson_t *saved);

@@ -31,6 +31,8 @@ void write_save(const struct write *w, bson_t *out) {
   bson_t changes;
   changes_so_far(&w->list, &changes);
   BSON_APPEND_ARRAY(out, "c", &changes);
+  const struct change_operations *o = &w->list.operations;
+  if (o->n > 1) BSON_APPEND_BINARY(out, "starts", BSON_SUBTYPE_BINARY, o->starts.data, o->n * sizeof(uint32_t));
 }
 
 struct part_saving {
@@ -77,6 +79,13 @@ static bool again(void *ctx, const struct change *c) {
   return true;
 }
 
+static void restore_operations(struct change_list *l, const bson_t *saved) {
+  bson_value_t starts;
+  if (!doc_value(saved, "starts", &starts) || starts.value_type != BSON_TYPE_BINARY) return;
+  buf_add(&l->operations.starts, starts.value.v_binary.data, starts.value.v_binary.data_len);
+  l->operations.n = BSON_MIN(starts.value.v_binary.data_len / sizeof(uint32_t), l->n);
+}
+
 bool write_restore(struct write *w, const bson_t *saved) {
   bson_t locks;
   bson_iter_t it;
@@ -87,5 +96,6 @@ bool write_restore(struct write *w, const bson_t *saved) {
     if (len < 2 || !write_take_lock(w, (enum lock_kind)b[0], b + 2, len - 2, (enum lock_mode)b[1])) return false;
   }
   changes_each(saved, again, &w->list); // not split, because a change can depend on the names in the preceding ones
+  restore_operations(&w->list, saved);
   return true;
 }

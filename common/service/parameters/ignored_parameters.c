@@ -18,7 +18,7 @@ bool parameter_is_ignored(const char *name) {
                                          "enableFlowControl",
                                          "taskExecutorPoolSize",
                                          "connPoolMax*",
-                                         "writePeriodicNoops",
+                                         "writePeriodicNoops", // members implement this and the next one
                                          "periodicNoopIntervalSecs",
                                          "enableElectionHandoff",
                                          "maxTransactionLockRequestTimeoutMillis",

@@ -14,6 +14,8 @@
 // 3  partialEntry and partialChanges of a file that was committed in the middle of an entry (touched.c)
 // 3  movedMembers in the configuration of a replica set (common/repl/members/addresses.h)
 // 3  $time and $ns in the stored reply of a retryable write (session_time.h, session_names.h)
+//
+// The field `starts` of log entries and prepare records (entry_times.h) needs no number, because a release can ignore it.
 #ifndef SHARDLET_STORE_FORMAT_H
 #define SHARDLET_STORE_FORMAT_H
 

@@ -6,7 +6,8 @@ import { start } from '../../support/suite-cluster.mjs';
 import * as scenes from './scenes.mjs';
 import { play } from './stage.mjs';
 
-const { router, member } = await start();
+// A write that yields ends its log entry, and with it a batch of the oplog.
+const { router, member } = await start({ setParameter: { enableTestCommands: 1, internalSliceMicros: 100000 } });
 const clients = { router, cfg: await member('cfg'), sh1: await member('sh1'), sh2: await member('sh2') };
 
 for (const [name, scene] of Object.entries(scenes))

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Decimal128, Double, Long, Timestamp, UUID } from 'mongodb';
 import { range, start } from '../../support/suite-cluster.mjs';
+import { PATIENCE_MS, until } from '../../support/wait.mjs';
 
 const cluster = await start({ setParameter: { enableTestCommands: true } });
 const { router, admin } = cluster, shards = [await cluster.member('sh1'), await cluster.member('sh2')];
@@ -195,4 +196,35 @@ test("a batch ends with its last event's token, unless the log has later entries
   assert.ok(attempts.some(({ event, batch }) => batch === event));
   const { event, batch } = await readNewEvent(() => router.db('clock').collection('c').insertOne({}));
   assert.ok(batch > event);
+});
+
+test('a transaction that is decided between two updates of an updateMany has its events between them', async () => {
+  const c = await cluster.sharded('between', range(10).map(i => ({ _id: 100 + i })));
+  const coordinator = shards[0].db('admin'), point = 'hangBeforeWritingDecision';
+  // The clocks run ahead of the wall clock, so that the decision gets exactly the time after the gossiped one.
+  const gossip = (shard, clusterTime) => shard.withSession(async session => {
+    const { $clusterTime } = await shard.db('admin').command({ ping: 1 });
+    session.advanceClusterTime({ ...$clusterTime, clusterTime });
+    await shard.db('admin').command({ ping: 1 }, { session });
+  });
+  async function attempt() {
+    const { count } = await coordinator.command({ configureFailPoint: point, mode: 'alwaysOn' });
+    const committed = router.withSession(session => session.withTransaction(async () => {
+      for (const _id of [1, 200]) await c.replaceOne({ _id }, { version: new UUID() }, { session, upsert: true });
+    }));
+    const { $clusterTime } = await coordinator.command({ waitForFailPoint: point, timesEntered: count + 1, maxTimeMS: PATIENCE_MS });
+    const startAtOperationTime = new Timestamp({ t: $clusterTime.clusterTime.t + 60, i: 1 });
+    await gossip(shards[1], startAtOperationTime);
+    const { operationTime } = await shards[1].db('between').command({ update: 'c', updates: [{ q: { _id: { $lt: 110 } }, u: { $inc: { n: 1 } }, multi: true }] });
+    await gossip(shards[0], new Timestamp(operationTime.toBigInt() - 5n));
+    await coordinator.command({ configureFailPoint: point, mode: 'off' });
+    await committed;
+    const events = await eventsFrom('between', { startAtOperationTime });
+    return events.find(e => e.lsid).clusterTime.lessThan(operationTime) && events;
+  }
+  // A message between the shards can advance the coordinator's clock further.
+  const all = tokens(await until(attempt));
+  assert.equal(all.length, 12);
+  assert.deepEqual(all, all.toSorted());
+  for (const [i, _data] of all.entries()) assert.deepEqual(tokens(await eventsFrom('between', { resumeAfter: { _data } })), all.slice(i + 1));
 });

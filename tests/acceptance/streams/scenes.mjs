@@ -2,6 +2,8 @@
 import { Double, Timestamp } from 'mongodb';
 import { text } from '../../oracle/text.mjs';
 
+export * from './write-times.mjs';
+
 const expanded = { showExpandedEvents: true }, system = { ...expanded, showSystemEvents: true }, lookup = { fullDocument: 'updateLookup' };
 const only = type => [{ $match: { operationType: type } }];
 const type = e => e.operationType, pad = 'x'.repeat(200);

@@ -6,7 +6,6 @@ const exact = { promoteValues: false };
 
 // In these the logs differ, as deploy/docs/reference/differences.md says: notes, the building of indexes, and what a shard does for a command over all.
 const isCompared = ({ op, o, fromMigrate }) => op !== 'n' && !o.startIndexBuild && !(op === 'c' && fromMigrate) && o.create !== 'system.views';
-const apart = e => e.o.applyOps?.[0].o.createIndexes ? e.o.applyOps.map(one => ({ ...one, ts: e.ts, t: e.t, v: e.v, wall: e.wall })) : [e];
 function comparable(entry) {
   if (entry.o.commitIndexBuild) entry.o = { createIndexes: entry.o.commitIndexBuild, ...entry.o.indexes[0] };
   if (entry.o2?.numRecords) delete entry.o2;
@@ -62,13 +61,13 @@ export class Stage {
     return ['error', e.code, ...e.errorLabels].join(' ');
   }
 
-  /** Says what a stream has up to now, and returns it. on: 1 is the database; the rest are fields of the command. */
+  /** Says what a stream has up to now, and returns it. on: 1 is the database; silent: only returns it; the rest are fields of the command. */
   async events(options = {}, how = {}) {
-    const { via = 'router', db = this.name, on = 'c', stages = [], show = e => e, ...more } = how;
+    const { via = 'router', db = this.name, on = 'c', stages = [], show = e => e, silent, ...more } = how;
     const end = (await this.now()).subtract(1).toString(16).toUpperCase().padStart(16, '0'), session = this[via].startSession(), all = [];
     const run = async command => (await this[via].db(db).command(command, { session, ...exact })).cursor;
     const start = options.resumeAfter || options.startAfter ? {} : { startAtOperationTime: this.start };
-    this.say(`> ${text(options).replace(/_data: '\w{20,}'/, '')} ${text({ ...how, show: undefined })}`);
+    if (!silent) this.say(`> ${text(options).replace(/_data: '\w{20,}'/, '')} ${text({ ...how, show: undefined })}`);
     try {
       let cursor = await run({ aggregate: on, pipeline: [{ $changeStream: { ...start, ...options } }, ...stages], cursor: {}, ...more });
       const collection = cursor.ns.slice(db.length + 1);
@@ -79,7 +78,7 @@ export class Stage {
         if (!batch.length) await this.passTime();
         cursor = await run({ getMore: cursor.id, collection, maxTimeMS: 20 });
       }
-      for (const event of all) this.say(show(event));
+      if (!silent) for (const event of all) this.say(show(event));
       if (cursor.id.isZero()) this.say('closed'); else await run({ killCursors: collection, cursors: [cursor.id] });
     } catch (e) { this.say(this.failure(e)); }
     await session.endSession();
@@ -114,7 +113,7 @@ export class Stage {
     const ns = new RegExp(`^${this.name}(\\.|$)`);
     this.say(`> the log of ${via}`);
     for await (const entry of this[via].db('local').collection('oplog.rs').find({ ts: { $gte: this.start }, $or: [{ ns }, { 'o.applyOps.ns': ns }], ...filter }, exact))
-      for (const one of apart(entry).filter(isCompared)) this.say(comparable(one));
+      if (isCompared(entry)) this.say(comparable(entry));
   }
 }
 
