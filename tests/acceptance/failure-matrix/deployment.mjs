@@ -17,6 +17,10 @@ const TOPOLOGIES = {
   psa: { sh1: 3 }, // The third member is an arbiter.
 };
 const ELECTION_MS = 7000;
+const POOL_SIZE = 80; // This exceeds the number of requests that one router has to send at once.
+
+/** Routers and drivers get this time to discover a change of the topology. */
+export const SETTLE_MS = 2000;
 
 /** Is false if BIN has the programs of MongoDB. */
 export const isShardlet = fs.existsSync(path.join(bin, 'shardlet'));
@@ -75,8 +79,8 @@ export class Deployment {
     await this.admin({ moveChunk: `app.${name}`, find: { _id: 'a' }, to: 'sh1' });
   }
 
-  #healthy() {
-    return Promise.all(Object.keys(this.cluster.sets).map(name => untilNoError(async () => {
+  #healthy(names = Object.keys(this.cluster.sets)) {
+    return Promise.all(names.map(name => untilNoError(async () => {
       const { primary, secondaries } = await this.roles(name);
       if (!primary || secondaries.length !== this.dataMembers(name) - 1) return false;
       return (await run(primary, { replSetGetStatus: 1 })).members.every(member => [1, 2, 7].includes(member.state));
@@ -89,9 +93,26 @@ export class Deployment {
     return this.cluster.daemon('mongos', `mongos-${this.cluster.daemons.length}`, ['--configdb', this.cluster.sets.cfg.hosts]);
   }
 
-  connect(settings, router = this.router) {
-    const members = this.cluster.sets.sh1.members.map(member => member.hostPort);
-    return new MongoClient(router ? `mongodb://${router.hostPort}/` : `mongodb://${members}/?replicaSet=sh1`, settings);
+  connect(settings, routers = [this.router], Client = MongoClient) {
+    const hosts = (this.sharded ? routers : this.cluster.sets.sh1.members).map(daemon => daemon.hostPort);
+    return new Client(`mongodb://${hosts}/${this.sharded ? '' : '?replicaSet=sh1'}`, settings);
+  }
+
+  /**
+   * Makes a router open POOL_SIZE connections to the primary of sh1, with updates that wait for a transaction.
+   * A request reaches a paused member only if the router already has a free connection to it.
+   */
+  async warmPool(router) {
+    const client = this.connect({ maxPoolSize: 0 }, [router]), session = client.startSession();
+    const update = options => client.db('app').collection('writes').updateOne({ _id: 'a-pool' }, { $inc: { n: 1 } }, options);
+    try {
+      await update({ upsert: true });
+      session.startTransaction();
+      await update({ session });
+      await Promise.all([...Array.from({ length: POOL_SIZE }, () => update()), sleep(2000).then(() => session.abortTransaction())]);
+    } finally {
+      await client.close();
+    }
   }
 
   admin(command) { return this.client.db('admin').command(command); }
@@ -104,6 +125,14 @@ export class Deployment {
   }
 
   elected(name) { return untilNoError(async () => (await this.roles(name)).primary, `${name} has a primary`); }
+
+  /** Waits until a majority has the latest write of the set's primary. */
+  replicating(name) {
+    return untilNoError(async () => {
+      const command = { find: 'system.version', limit: 1, readConcern: { level: 'linearizable' } };
+      return run(await this.elected(name), command);
+    }, `${name} replicates`);
+  }
 
   async steppedDown(name) {
     await sleep(ELECTION_MS);
@@ -130,6 +159,16 @@ export class Deployment {
       daemon.stopped = false;
       return daemon.exit ? daemon.start() : daemon.signal('SIGCONT');
     }));
+  }
+
+  /** Stops the daemons cleanly and starts them again, one at a time. If they are members of `set`, waits for its health after each. */
+  async restartInTurn(daemons, set) {
+    for (const daemon of daemons) {
+      await daemon.stop('SIGTERM');
+      await daemon.start();
+      if (set) await this.#healthy([set]);
+      await sleep(SETTLE_MS);
+    }
   }
 
   async repair() {

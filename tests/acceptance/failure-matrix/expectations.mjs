@@ -32,10 +32,17 @@ export const compare = (failure, { cell, outcome }) => (outcomesOfMongoDB(failur
 /** Returns the results of compare() that the test accepts for a cell. */
 export const accepted = (failure, cell) => known.get(`${failure} | ${cell}`) ?? [EQUAL];
 
-/** Returns true if an acknowledged write is missing, a write was applied twice, or a transaction has committed on only one shard. */
+/**
+ * Returns true if an acknowledged write is missing, a write was applied more often than the application sent it,
+ * only a part of a transaction has committed, or a change stream has skipped or repeated an event.
+ */
 export function breaksGuarantee({ cell, outcome, later }) {
   const result = later ? `${later.outcome}; ${later.effect}` : outcome;
-  return /^ok; (absent|not done|only on|counters 0)|counters .*[2-9]/.test(result) || (/commit|withTransaction/.test(cell) && result.includes('only on'));
+  const missing = /(^|then )ok; (absent|not done|only on|counters 0|copies 0)/;
+  const mayBeRepeated = cell.includes('repeated') && !result.startsWith('ok');
+  const tooOften = mayBeRepeated ? /(counters|copies) .*[3-9]/ : /(counters|copies) .*[2-9]/;
+  const partial = /commit|withTransaction/.test(cell) && /only on|half/.test(result);
+  return missing.test(result) || tooOften.test(result) || partial || /wrong (events|counters)/.test(result);
 }
 
 /** Adds the outcomes of one run on MongoDB to the file. */

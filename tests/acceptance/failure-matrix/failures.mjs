@@ -1,5 +1,12 @@
 // The failures of the matrix. Each prepares its waves, injects a fault and starts the waves. The trial repairs the deployment afterwards.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hello } from '../../support/replica-set.mjs';
+import { SETTLE_MS } from './deployment.mjs';
+import { loops, waitingStreams } from './ongoing.mjs';
+import { timeouts } from './timeouts.mjs';
+
+// This pause outlasts the clients' short limits, and it ends well before an election.
+const BRIEF_PAUSE_MS = 4100;
 
 // A shard takes part in one migration at a time, so only one wave of a failure has one.
 const noMigration = { skip: /moveChunk/ };
@@ -7,6 +14,8 @@ const noMigration = { skip: /moveChunk/ };
 const noRunning = { skip: /running/ };
 // While the driver has no server, an insert and the read after it wait together and then race.
 const noReadAfterWrite = { skip: /after a w:1/ };
+// The driver selects the paused member or another one at random.
+const noNearest = { skip: /nearest/ };
 
 /** Applies a method of the deployment to the primary, to one secondary or to all members of a set. */
 const singleFault = (topology, set, method, target, selection) => ({
@@ -52,17 +61,83 @@ const rollback = (topology, method) => ({
   },
 });
 
-const primaryPaused = {
-  topology: 'sharded',
+/**
+ * Prepares the waiting streams and the clients that give up, and returns the functions that start these two waves.
+ * They get their own router, so that they take no connections from the ordinary operations.
+ */
+async function prepareForPause(trial, deployment) {
+  const routers = deployment.sharded ? [await deployment.addRouter()] : undefined;
+  if (routers) await deployment.warmPool(routers[0]);
+  return {
+    giveUp: await trial.wave('gives up', { from: timeouts, routers }),
+    endStreams: await trial.wave('throughout', { from: waitingStreams, routers }),
+  };
+}
+
+const primaryPaused = (topology, selection) => ({
+  topology,
   async run(trial, deployment) {
-    const [first, second] = await Promise.all([trial.wave('at once'), trial.wave('after the election', { skip: /running|moveChunk/ })]);
+    const { giveUp, endStreams } = await prepareForPause(trial, deployment);
+    const [first, second] = await Promise.all([trial.wave('at once', selection), trial.wave('after the election', { skip: /running|moveChunk/ })]);
     deployment.pause((await deployment.roles('sh1')).primary);
-    await first();
+    await Promise.all([first(), giveUp()]);
     await deployment.elected('sh1');
-    await sleep(2000);
-    await second();
+    await sleep(SETTLE_MS);
+    // A driver finds the new primary before MongoDB's secondary follows it, so a wtimeout would race with that secondary.
+    if (!deployment.sharded) await deployment.replicating('sh1');
+    await Promise.all([second(), endStreams()]);
+    await sleep(22000); // MongoDB's new primary can delay requests for 20 seconds, which would make a repeated request time out.
+    trial.announceRecovery();
   },
-};
+});
+
+const primaryPausedBriefly = topology => ({
+  topology,
+  async run(trial, deployment) {
+    if (deployment.sharded) await deployment.warmPool(deployment.router);
+    const { giveUp, endStreams } = await prepareForPause(trial, deployment);
+    // The insert and the read after it would wait together and then race.
+    const start = await trial.wave('at once', noReadAfterWrite);
+    const { primary } = await deployment.roles('sh1'), { electionId } = await hello(primary);
+    deployment.pause(primary);
+    await Promise.all([start(), giveUp(), sleep(BRIEF_PAUSE_MS)]);
+    await deployment.revive(primary);
+    await sleep(2 * SETTLE_MS); // The primary executes the requests that have waited.
+    trial.announceRecovery();
+    await endStreams();
+    if (!electionId.equals((await hello(primary)).electionId)) throw new Error('The brief pause has caused an election.');
+  },
+});
+
+const primaryTerminated = topology => ({
+  topology,
+  async run(trial, deployment) {
+    const endStreams = await trial.wave('throughout', { from: waitingStreams });
+    await singleFault(topology, 'sh1', 'terminate', 'primary').run(trial, deployment);
+    await deployment.exiting;
+    await sleep(SETTLE_MS);
+    await endStreams();
+  },
+});
+
+/** Restarts the given sets side by side, each with its primary last. In a sharded cluster, the clients' two routers follow. */
+const rollingRestart = (topology, sets) => ({
+  topology,
+  async run(trial, deployment) {
+    const routers = deployment.sharded ? [deployment.router, await deployment.addRouter()] : undefined;
+    const afterwards = await trial.wave('afterwards', { routers, ...noRunning });
+    const endOngoing = await trial.wave('throughout', { from: [...waitingStreams, ...loops], routers });
+    await sleep(SETTLE_MS);
+    await Promise.all(sets.map(async set => {
+      const { primary, secondaries } = await deployment.roles(set);
+      await deployment.restartInTurn([...secondaries, primary], set);
+    }));
+    if (routers) await deployment.restartInTurn(routers);
+    await endOngoing();
+    await sleep(SETTLE_MS);
+    await afterwards();
+  },
+});
 
 const configKilled = {
   topology: 'config',
@@ -92,8 +167,10 @@ export const failures = {
   'nothing': singleFault('sharded', 'sh1', 'kill', 'none'),
   'primary-steps-down': singleFault('sharded', 'sh1', 'stepDown', 'primary'),
   'primary-killed': singleFault('sharded', 'sh1', 'kill', 'primary'),
-  'primary-paused': primaryPaused,
-  'primary-terminated': singleFault('sharded', 'sh1', 'terminate', 'primary'),
+  'primary-paused': primaryPaused('sharded'),
+  'primary-paused-briefly': primaryPausedBriefly('sharded'),
+  'primary-terminated': primaryTerminated('sharded'),
+  'rolling-restart': rollingRestart('config', ['cfg', 'sh1']),
   'secondary-killed': singleFault('sharded', 'sh1', 'kill', 'secondary'),
   'secondaries-killed': majorityLost('sharded', 'sh1', 'kill'),
   'rollback-after-pause': rollback('sharded', 'pause'),
@@ -104,6 +181,10 @@ export const failures = {
   'config-killed': configKilled,
   'set-primary-steps-down': singleFault('set', 'sh1', 'stepDown', 'primary'),
   'set-primary-killed': singleFault('set', 'sh1', 'kill', 'primary', noReadAfterWrite),
+  'set-primary-paused': primaryPaused('set', noNearest),
+  'set-primary-paused-briefly': primaryPausedBriefly('set'),
+  'set-primary-terminated': primaryTerminated('set'),
+  'set-rolling-restart': rollingRestart('set', ['sh1']),
   'set-secondaries-killed': majorityLost('set', 'sh1', 'kill'),
   'set-rollback-after-kill': rollback('set', 'kill'),
   'psa-secondary-killed': singleFault('psa', 'sh1', 'kill', 'secondary'),

@@ -1,19 +1,23 @@
-// The operations of the failure matrix. Unless its name says otherwise, an operation uses sh1 and the driver's defaults.
+// The ordinary operations of the failure matrix. Unless its name says otherwise, an operation uses sh1 and the driver's defaults.
 //   setUp(x, deployment)  creates its data, through another client
 //   open(x)               runs before the failure, and its result is passed to run()
 //   run(x, opened)        runs during the failure; a string that it returns is part of the outcome
+//   afterError(x, opened) runs if run() has failed; the outcome has both results
 //   effect(x)             reports after the repair whether the write is present
 //   client                has the options of its client
 //   sharded               is true if it needs a sharded cluster
-// `x` is the result of contextOf() in trial.mjs.
+//   limitMs               replaces the time after which its outcome is "waits"
+//   outlastsRepair        is true if its result after the repair is compared even if it has reached that limit
+// `x` is the result of contextOf() in trial.mjs. In open(), run() and afterError(), `x.observer` is the context of the other client,
+// and the promise `x.recovered` resolves when a pause has ended or the paused primary has been replaced.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { within } from '../../support/wait.mjs';
 
-const SHORT_MS = 3000; // This limit expires before any election or step-down.
-const ignore = () => {};
+export const SHORT_MS = 3000; // This limit expires before any election or step-down.
+export const ignore = () => {};
 const presence = found => (found ? 'present' : 'absent');
 const found = async cursor => `${(await cursor.toArray()).length} found`;
-const both = x => ({ _id: { $in: [x.a, x.z] } });
+export const both = x => ({ _id: { $in: [x.a, x.z] } });
 const whichOfBoth = name => async x => {
   const ids = await x[name].distinct('_id', both(x));
   return ids.length === 1 ? `only on ${ids[0] === x.a ? 'sh1' : 'sh2'}` : presence(ids.length);
@@ -64,8 +68,8 @@ const insert = (name, options, more) => ({
   effect: async x => presence(await x.writes.findOne({ _id: x.a })),
   ...more,
 });
-const increment = { $inc: { n: 1 } };
-const counters = {
+export const increment = { $inc: { n: 1 } };
+export const counters = {
   setUp: x => x.writes.insertMany([{ _id: x.a, n: 0 }, { _id: x.z, n: 0 }]),
   effect: async x => `counters ${(await x.writes.find(both(x)).sort({ _id: 1 }).toArray()).map(doc => doc.n).join(' and ')}`,
 };
@@ -154,13 +158,13 @@ const streams = [
 ];
 
 // Creates the collection "c" with one document, in the operation's own database.
-const collectionOn = primaryShard => async (x, deployment) => {
+export const collectionOn = primaryShard => async (x, deployment) => {
   if (deployment.sharded) await x.admin.command({ enableSharding: x.name, primaryShard });
   await x.db.collection('c').insertOne({ _id: 1 });
 };
-const exists = (x, name) => x.db.listCollections({ name }).hasNext();
+export const exists = (x, name) => x.db.listCollections({ name }).hasNext();
 const config = (x, name) => x.client.db('config').collection(name);
-const done = yes => (yes ? 'done' : 'not done');
+export const done = yes => (yes ? 'done' : 'not done');
 const administration = [
   {
     name: 'insert into a new collection',

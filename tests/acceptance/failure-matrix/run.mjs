@@ -1,6 +1,6 @@
 // Compares what a client sees during failures with the recorded outcomes of MongoDB. See README.md.
 //
-//   node run.mjs [--record] [--without-realistic] [--tries=N] [--jobs=N] [--log=FILE] [FAILURE...]
+//   node run.mjs [--record] [--without-realistic] [--tries=N] [--jobs=N] [--cells=PATTERN] [--log=FILE] [FAILURE...]
 import fs from 'node:fs';
 import { parseArgs } from 'node:util';
 import { Deployment, isShardlet } from './deployment.mjs';
@@ -15,11 +15,12 @@ const { values: options, positionals } = parseArgs({
     'without-realistic': { type: 'boolean', default: false },
     'tries': { type: 'string', default: '3' },
     'jobs': { type: 'string', default: isShardlet ? '4' : '1' },
+    'cells': { type: 'string', default: '' },
     'log': { type: 'string' },
   },
 });
 const names = positionals.length ? positionals : Object.keys(failures);
-const tries = Number(options.tries), jobs = Number(options.jobs);
+const tries = Number(options.tries), jobs = Number(options.jobs), selected = new RegExp(options.cells);
 
 function reject(message) {
   console.error(message);
@@ -29,7 +30,7 @@ for (const name of names) if (!Object.hasOwn(failures, name)) reject(`There is n
 if (![tries, jobs].every(number => Number.isInteger(number) && number > 0)) reject('--tries and --jobs must be positive whole numbers.');
 if (options.record === isShardlet) reject(isShardlet ? '--record needs the programs of MongoDB in BIN.' : 'BIN does not have the programs of shardlet.');
 
-/** Runs a failure on a new deployment, and returns its cells. */
+/** Runs a failure on a new deployment, and returns its selected cells. */
 async function measure(failure) {
   const { topology, run } = failures[failure];
   const deployment = new Deployment(topology, !options['without-realistic']), trial = new Trial(deployment);
@@ -37,8 +38,8 @@ async function measure(failure) {
     await deployment.start();
     await run(trial, deployment);
     const cells = await trial.finish();
-    if (options.log) fs.appendFileSync(options.log, cells.map(cell => `${JSON.stringify({ failure, ...cell })}\n`).join(''));
-    return cells;
+    if (options.log) fs.appendFileSync(options.log, cells.map(cell => `${JSON.stringify({ failure, ...cell, equal: compare(failure, cell) === EQUAL })}\n`).join(''));
+    return cells.filter(({ cell }) => selected.test(`${failure} | ${cell}`));
   } finally {
     await trial.close();
     await deployment.destroy();
@@ -90,6 +91,6 @@ await Promise.all(Array.from({ length: jobs }, async () => {
     else console.log(`ok      ${failure}`);
   }
 }));
-if (!options.record) console.log(`${total.equal} of ${total.cells} cells were equal in the first try.`);
+if (total.cells) console.log(`${total.equal} of ${total.cells} cells (${(100 * total.equal / total.cells).toFixed(1)}%) were equal in the first try.`);
 // An operation that never ended can still have timers.
 process.exit();

@@ -1,7 +1,8 @@
 // One run of one failure. A wave is a group of operations that start together. Each operation has its own client and its own
 // documents, so that its outcome does not depend on the others.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { untilNoError, within } from '../../support/wait.mjs';
+import { PATIENCE_MS, untilNoError, within } from '../../support/wait.mjs';
+import { MongoClient as MongoClient6 } from './driver-6/index.mjs';
 import { operations } from './operations.mjs';
 
 const LIMIT_MS = 27000;     // The client's limit. It covers an election timeout and one search of a router for a primary, but not two searches.
@@ -18,6 +19,17 @@ function classify(error) {
   return [kind, ...LABELS.filter(label => error.hasErrorLabel(label))].join(' ');
 }
 
+const resultOf = promise => promise.then(
+  value => ({ outcome: typeof value === 'string' ? `ok (${value})` : 'ok' }),
+  error => ({ outcome: classify(error), message: error.message }));
+
+async function perform({ operation, own, opened }) {
+  const first = await resultOf(operation.run(own, opened));
+  if (!operation.afterError || first.outcome.startsWith('ok')) return first;
+  const second = await resultOf(operation.afterError(own, opened));
+  return { ...first, ...second, outcome: `${first.outcome}, then ${second.outcome}` };
+}
+
 /** Returns the context of an operation. `a` and `z` are its own ids on sh1 and sh2, and `db` is its own database. */
 function contextOf(client, name) {
   const collections = ['items', 'writes', 'accounts', 'events'].map(each => [each, client.db('app').collection(each)]);
@@ -28,26 +40,35 @@ let serial = 0;
 
 export class Trial {
   #cells = [];
+  #observers = [];
+  #resolveRecovered;
+  #recovered = new Promise(resolve => { this.#resolveRecovered = resolve; });
 
   constructor(deployment) { this.deployment = deployment; }
 
   /**
    * Prepares a wave while everything is healthy, and returns the function that starts it.
-   * `only` and `skip` match the names of operations. `coldRouter` is a router that gets no request before the wave.
+   * `only` and `skip` match the names of the operations in `from`. `coldRouter` is a router that gets no request before the wave.
+   * `routers` replace the deployment's router, also for the preparation.
    */
-  async wave(moment, { only = /./, skip, coldRouter } = {}) {
+  async wave(moment, { from = operations, only = /./, skip, coldRouter, routers } = {}) {
     const { deployment } = this;
     const fits = ({ name, sharded, open }) => (deployment.sharded || !sharded) && only.test(name) && !skip?.test(name) && !(coldRouter && open);
-    const cells = operations.filter(fits).map(operation => {
+    const observerClient = routers ? deployment.connect({ socketTimeoutMS: PATIENCE_MS }, routers) : deployment.client;
+    if (routers) this.#observers.push(observerClient);
+    const cells = from.filter(fits).map(operation => {
       const name = `op${++serial}`;
-      const client = deployment.connect({ serverSelectionTimeoutMS: SELECTION_MS, ...operation.client }, coldRouter);
-      return { moment, operation, own: contextOf(client, name), observer: contextOf(deployment.client, name) };
+      const settings = { serverSelectionTimeoutMS: SELECTION_MS, ...operation.client };
+      const client = deployment.connect(settings, coldRouter ? [coldRouter] : routers, settings.timeoutMS ? MongoClient6 : undefined);
+      const observer = contextOf(observerClient, name);
+      return { moment, operation, observer, own: { ...contextOf(client, name), observer, recovered: this.#recovered } };
     });
     this.#cells.push(...cells);
     await Promise.all(cells.map(({ operation, observer }) => operation.setUp?.(observer, deployment)));
-    await this.#warmCaches();
+    await this.#warmCaches(observerClient);
     await Promise.all(cells.map(async cell => {
-      await cell.own.admin.command({ ping: 1 });
+      // On a busy machine, the first request can exceed a client's short limit.
+      await untilNoError(() => cell.own.admin.command({ ping: 1 }));
       cell.opened = await cell.operation.open?.(cell.own);
     }));
     return async () => {
@@ -56,8 +77,8 @@ export class Trial {
     };
   }
 
-  async #warmCaches() {
-    const { items, writes, accounts, events, a, z } = contextOf(this.deployment.client, `warm${++serial}`);
+  async #warmCaches(client) {
+    const { items, writes, accounts, events, a, z } = contextOf(client, `warm${++serial}`);
     await Promise.all([writes, accounts, events].map(each => each.insertMany([{ _id: a }, { _id: z }])));
     await writes.deleteOne({ _id: a }, { writeConcern: { w: this.deployment.dataMembers('sh1') } });
     await Promise.all([...Array(20).fill('primary'), ...Array(12).fill('secondaryPreferred')].map(readPreference => items.find({}, { readPreference }).toArray()));
@@ -65,11 +86,12 @@ export class Trial {
 
   #start(cell) {
     const began = Date.now();
-    cell.ended = cell.operation.run(cell.own, cell.opened)
-      .then(value => ({ outcome: typeof value === 'string' ? `ok (${value})` : 'ok' }), error => ({ outcome: classify(error), message: error.message }))
-      .then(result => cell.end = { ...result, ms: Date.now() - began });
-    cell.seen = within(LIMIT_MS, cell.ended, { outcome: 'waits' });
+    cell.ended = perform(cell).then(result => cell.end = { ...result, ms: Date.now() - began });
+    cell.seen = within(cell.operation.limitMs ?? LIMIT_MS, cell.ended, { outcome: 'waits' });
   }
+
+  /** Lets the clients that have given up continue. */
+  announceRecovery() { this.#resolveRecovered(); }
 
   /** Waits until each operation has ended or has reached the client's limit. */
   outcomes() { return Promise.all(this.#cells.map(cell => cell.seen)); }
@@ -83,11 +105,15 @@ export class Trial {
     return Promise.all(this.#cells.map(async ({ moment, operation, observer, end }, i) => {
       const effect = operation.effect && await untilNoError(() => operation.effect(observer), `the effect of ${operation.name}`);
       const cell = `${moment}: ${operation.name}`;
-      // An operation that still waits at the repair races with it, so its effect is only logged.
+      if (seen[i].outcome === 'waits' && operation.outlastsRepair && end) return { cell, ...end, outcome: `waits, then ${end.outcome}` };
+      // Any other operation that still waits at the repair races with it, so its effect is only logged.
       if (seen[i].outcome === 'waits') return { cell, outcome: 'waits', later: { ...end, effect } };
       return { cell, ...seen[i], outcome: effect ? `${seen[i].outcome}; ${effect}` : seen[i].outcome };
     }));
   }
 
-  close() { return within(3000, Promise.allSettled(this.#cells.map(cell => cell.own.client.close()))); }
+  close() {
+    const clients = [...this.#cells.map(cell => cell.own.client), ...this.#observers];
+    return within(3000, Promise.allSettled(clients.map(client => client.close())));
+  }
 }
