@@ -7,6 +7,7 @@ import { timeouts } from './timeouts.mjs';
 
 // This pause outlasts the clients' short limits, and it ends well before an election.
 const BRIEF_PAUSE_MS = 4100;
+const DRIVER_HEARTBEAT_MS = 10000;
 
 // A shard takes part in one migration at a time, so only one wave of a failure has one.
 const noMigration = { skip: /moveChunk/ };
@@ -134,7 +135,8 @@ const rollingRestart = (topology, sets) => ({
     }));
     if (routers) await deployment.restartInTurn(routers);
     await endOngoing();
-    await sleep(SETTLE_MS);
+    // A transaction is bound to its router, which the driver discovers again only with its next heartbeat.
+    await sleep(routers ? DRIVER_HEARTBEAT_MS : SETTLE_MS);
     await afterwards();
   },
 });
