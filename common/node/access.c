@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "common/node/transactions/transaction.h"
 #include "common/repl/breathe.h"
 #include "common/service/requests/concern_error.h"
@@ -50,7 +51,7 @@ bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, 
   // A router would take the missing databases for empty ones.
   if (cluster_id_catalog_is_replaced() && !strcmp(ns, "config.databases"))
     return error_set(err, ERR_ShardingStateNotInitialized, CATALOG_REPLACED_TEXT);
-  if (!enter_hooks(r, a, h, write, err)) return false;
+  if (!catalog_use(r, ns, err) || !enter_hooks(r, a, h, write, err)) return false;
   if (!r->transaction && r->read_level != LEVEL_SNAPSHOT) return true;
   h->access.view = r->transaction ? transaction_view(r->transaction, r, err)
                                   : view_begin(a, h->node->store, r->at_cluster_time, err);

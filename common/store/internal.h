@@ -78,6 +78,7 @@ struct collection_core { // one collection as it is now
   uint64_t adopted; // the time at which a range arrived last
   struct departures departures;
   uint64_t created;           // the time of its creation; 0 = before this process began
+  uint64_t redefined;         // the time of view_note_definition(); 0 = none
   struct follower *followers; // open scans that follow relocations (reads/relocation.h)
   bool relocated;             // a document has moved between its files in this process
   char *ns;

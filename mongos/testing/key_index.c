@@ -4,6 +4,7 @@
 // A ranged key cannot be without an index, so a substitute with one more field serves it while the index is replaced.
 #include <string.h>
 
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "mongos/testing/internal.h"
 
@@ -23,7 +24,7 @@ const char *default_index_name(struct arena *a, const bson_t *key) {
 bool key_index_create(struct request *r, const char *ns, const bson_t *key, const char *name, struct error *err) {
   bson_t *body = BCON_NEW("createIndexes", BCON_UTF8(collection_name(ns)), "indexes", "[", "{", "key",
                           BCON_DOCUMENT((bson_t *)key), "name", BCON_UTF8(name), "collation", "{", "locale", "simple",
-                          "}", "}", "]");
+                          "}", "}", "]", "comment", RULE_COMMENT);
   return command_on(r->op, router_of(r), ns, body, err) != NULL;
 }
 
@@ -55,7 +56,8 @@ bool key_index_is_redefined(struct arena *a, const bson_t *indexes, const bson_t
 
 bool key_index_drop(struct request *r, const char *ns, const char *name) {
   struct error ignored;
-  bson_t *body = BCON_NEW("dropIndexes", BCON_UTF8(collection_name(ns)), "index", BCON_UTF8(name));
+  bson_t *body =
+      BCON_NEW("dropIndexes", BCON_UTF8(collection_name(ns)), "index", BCON_UTF8(name), "comment", RULE_COMMENT);
   return command_on(r->op, router_of(r), ns, body, &ignored) != NULL;
 }
 

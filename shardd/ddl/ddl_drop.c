@@ -21,6 +21,7 @@
 #include "common/net/remote/realistic.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/expected_uuid.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
@@ -301,6 +302,7 @@ static bool decide_database(struct operation *op, struct shard *sh, const char *
     const char *ns = doc_str(tracked[i], "_id", NULL);
     if (ns && doc_uuid(tracked[i], "uuid", uuid) && !prepare_drop(op, sh, ns, uuid, err)) return false;
   }
+  if (!catalog_await_transactions(op, &sh->node, db, err)) return false;
   metadata_block_database(sh->metadata, db, true);
   // The block does not stop the commit of an open transaction, so the decision waits for it (rule F2).
   struct ddl d = {.op = op, .node = &sh->node};

@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "common/sharding/catalog_client.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
@@ -29,7 +30,8 @@ static bool block(struct operation *op, struct shard *sh, const char *ns, const 
   if (!migrations_hold(op, sh->migrations, ns, true, err)) return false;
   // invariant: what became of an earlier primary's migrations is found out, by this refresh, while the config server
   // still knows the collection by the name that they have in the log
-  bool ok = metadata_refresh(op, sh->metadata, ns, err) && section_enter(op, sh, ns, owner, owner, true, err);
+  bool ok = metadata_refresh(op, sh->metadata, ns, err) && catalog_await_transactions(op, &sh->node, ns, err) &&
+            section_enter(op, sh, ns, owner, owner, true, err);
   migrations_release(sh->migrations, ns);
   if (!ok) return false;
   if (local_put_now(op, &sh->node, SECTIONS_NS, section_document(op->arena, ns, owner, owner, true), err)) return true;

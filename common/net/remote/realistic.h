@@ -27,6 +27,8 @@
 // - If maxTimeMS ends the wait for a proposed write, the reply has the write's result and a writeConcernError. The same
 //   holds for a step-down, unless the write is retryable.
 // - If a step-down ends the wait for a write concern, the code is InterruptedDueToReplStateChange.
+// - A client's transaction conflicts with a client's change of the catalog, and a DDL command waits for the transactions
+//   that have used its collection (common/node/transactions/catalog_conflicts.h).
 #ifndef SHARDLET_NET_REMOTE_REALISTIC_H
 #define SHARDLET_NET_REMOTE_REALISTIC_H
 

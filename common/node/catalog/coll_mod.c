@@ -24,6 +24,7 @@
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
 #include "common/node/plans/planner.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "common/query/index/index_form.h"
 #include "common/sharding/shard_key.h"
 #include "common/store/reads/scan.h"
@@ -415,7 +416,8 @@ static enum ddl_effect evaluate_coll_mod(struct ddl *d, struct write *w, void *c
   if (m->of_index && !add_index_change(d, w, c, &m->index, m->body, m->reply, &alters, err)) return DDL_FAILS;
   if (!m->of_index) announce(d, w, c, NULL, m->body);
   if (!add_options(d, w, c, m->body, &alters, err)) return DDL_FAILS;
-  return alters ? DDL_EXCLUSIVE : DDL_COMPATIBLE;
+  // In MongoDB, even a collMod that changes nothing conflicts with transactions.
+  return alters || catalog_change_conflicts(d->command) ? DDL_EXCLUSIVE : DDL_COMPATIBLE;
 }
 
 static bool change_all(struct ddl *d, struct coll_mod *m, struct error *err) {

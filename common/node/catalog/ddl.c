@@ -13,6 +13,7 @@
 #include "common/node/catalog/rename_condition.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/concern_limit.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/profiler.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -40,7 +41,12 @@ bool ddl_may_act(struct ddl *d, struct error *err) {
          (node_still(d->node, d->access, true, err) && check_uuid(d, COLLECTION_UUID, d->access->ns, err));
 }
 
+static bool await_transactions(const struct ddl *d, const char *ns, struct error *err) {
+  return d->is_creation || !catalog_change_conflicts(d->command) || catalog_await_transactions(d->op, d->node, ns, err);
+}
+
 static bool lock(struct ddl *d, struct write *w, const char *ns, bool exclusive, struct error *err) {
+  if (exclusive && !await_transactions(d, ns, err)) return false;
   write_atomic(w);
   if (d->quiet) write_of_move(w);
   if (!write_await_namespace(d->op, w, ns, exclusive, err)) return false;
@@ -82,6 +88,8 @@ bool ddl_commit(struct ddl *d, struct write *w, struct error *err) {
     write_abandon(w);
     return false;
   }
+  const struct collection *c = d->access ? ddl_namespace(d->node->store, d->access->ns) : NULL;
+  if (c && catalog_change_conflicts(d->command)) catalog_note_change(d->node, c);
   bool router_retries = d->command && doc_has(d->command, "clientOperationKey");
   if (!operation_may_write(d->op, err) ||
       !(d->ends_request ? node_commit_last(d->op, w, router_retries, err) : write_commit(d->op, w, err)))
@@ -326,6 +334,7 @@ bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_targe
   if (d->command) { // a rejected rename must not disturb transactions (ddl_evaluate.h)
     if (!lock_for_rename(d, w, from, to, drop_target, false, err)) return false;
     write_abandon(w);
+    if (!await_transactions(d, to, err) || !await_transactions(d, from, err)) return false;
   }
   if (!lock_for_rename(d, w, from, to, drop_target, true, err)) return false;
   struct collection *source = store_collection(d->node->store, from), *target = store_collection(d->node->store, to);

@@ -19,8 +19,10 @@ struct ddl {
   bool quiet;        // the change is part of an operation on several shards, whose coordinator reports the change event
   bool
       only_if_present; // ddl_create_indexes() changes nothing, and fails with IndexNotFound unless all indexes are ready
-  bson_t *builds;      // index builds are described in here instead of waited for; NULL: they are waited for
-  uint64_t index;      // out: log position of the last change, for the write concern
+  bool
+      is_creation; // the change creates the collection or its first indexes, so it does not wait for readers of the name
+  bson_t *builds;  // index builds are described in here instead of waited for; NULL: they are waited for
+  uint64_t index;  // out: log position of the last change, for the write concern
   // Runs under the change's locks, just before the change is proposed, and can reject it. It must not yield. May be NULL.
   bool (*may_commit)(struct operation *op, void *ctx, struct error *err);
   void *ctx;
@@ -88,6 +90,8 @@ void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, co
 struct index_build;
 // Builds an index that is declared, or joins the build that runs.
 struct index_build *index_build_start(struct node *n, const struct collection *c, uint32_t index_id);
+// Makes the end of the build conflict with transactions (catalog_conflicts.h).
+void index_build_set_conflicts(struct index_build *b);
 bool index_build_wait(struct operation *op, struct index_build *b, struct error *err);
 // The same for those of ddl.builds, {<index id>: collection's UUID, ...}, also on a later primary. err: what has ended
 // one, also before this call.

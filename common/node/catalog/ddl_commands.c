@@ -18,6 +18,7 @@
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/indexes/commit_quorum.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
 #include "common/repl/writes/limited.h"
@@ -51,6 +52,7 @@ static bool create_unless_there(struct ddl *d, const char *ns, const bson_t *com
   struct arena *a = d->op->arena;
   const bson_t *options = create_options(a, command);
   struct collection_spec spec = {.ns = ns, .options = options, .indexes = time_series_first_indexes(a, options)};
+  d->is_creation = true;
   *created = ddl_create(d, &spec, err);
   if (*created || err->code != ERR_NamespaceExists) return *created;
   const struct collection *there = ddl_namespace(d->node->store, ns);
@@ -154,7 +156,7 @@ bool drop_database_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_IllegalOperation, "Dropping the '%s' database is prohibited.", r->db);
   }
   struct ddl d = {.op = r->op, .node = request_node(r), .ends_request = true};
-  if (!ddl_drop_database(&d, r->db, err)) return false;
+  if (!catalog_await_transactions(r->op, d.node, r->db, err) || !ddl_drop_database(&d, r->db, err)) return false;
   BSON_APPEND_UTF8(reply, "dropped", r->db);
   await_concern(r, d.index, reply);
   return true;
@@ -216,8 +218,10 @@ static bool create_for_indexes(struct request *r, struct ddl *d, bool *created, 
   if (r->transaction) return *created = creation_add(r, r->ns, arena_bson(r->op->arena), err);
   if (n->hooks.may_create && !n->hooks.may_create(r->op, n->hooks.ctx, r, r->ns, err)) return false;
   if (store_collection(n->store, r->ns)) return true;
+  d->is_creation = true;
   bool ok = ddl_create(d, &(struct collection_spec){.ns = r->ns}, err);
   *created = ok;
+  d->is_creation = ok && !r->has_database_version; // MongoDB's shard creates the indexes in a separate step
   if (ok || err->code != ERR_NamespaceExists) return ok;
   *err = (struct error){0}; // somebody else was faster
   return true;
@@ -235,7 +239,7 @@ static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, str
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'createIndexes.indexes' is missing but a required field");
   if (!commit_quorum_check(r, err) || !ddl_begin(&d, r, r->ns, err)) return false;
   d.only_if_present = doc_bool(r->body, "$_onlyIfPresent", false);
-  if (!create_for_indexes(r, &d, &created, err)) return false;
+  if (!catalog_check_unchanged(r, r->ns, true, err) || !create_for_indexes(r, &d, &created, err)) return false;
   d.builds = builds;
   bool ok = r->transaction ? ddl_create_indexes_in(&d, transaction_write(r->transaction), request_collection(r, r->ns),
                                                    specs, &done, err)

@@ -15,6 +15,7 @@
 #include "common/node/crud/pending_versions.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/node/transactions/transaction.h"
@@ -63,6 +64,7 @@ static void find_client(struct batch *b) {
 bool batch_begin(struct batch *b, struct request *r, const char *ns, struct error *err) {
   struct arena *a = r->op->arena;
   *b = (struct batch){.r = r, .n = request_node(r), .op = r->op, .ns = ns, .started_us = clock_mono_us()};
+  if (!catalog_await_changes(r, ns, err)) return false;
   b->ordered = doc_bool(r->body, "ordered", true);
   b->expects_uuid = doc_has(r->body, COLLECTION_UUID);
   b->transaction = r->transaction;
@@ -367,6 +369,7 @@ enum step batch_collection(struct batch *b, bool create, struct collection **out
   if (checked != STEP_DONE) return checked;
   *out = request_collection(b->r, b->ns);
   b->in_draft = b->transaction && *out && collection_is_draft(*out);
+  if (!catalog_check_unchanged(b->r, b->ns, true, err)) return STEP_FAILED;
   if (b->transaction && !view_covers(b->access->view, b->ns, *out, err)) return STEP_FAILED;
   if (create && *out && is_newer_than_snapshot(b, *out)) {
     error_set(

@@ -9,6 +9,7 @@
 #include "common/node/indexes/partial_filter.h"
 #include "common/node/internal.h"
 #include "common/node/plans/planner.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "common/query/index/index_form.h"
 #include "common/query/type_names.h"
 #include "common/sharding/shard_key.h"
@@ -270,7 +271,9 @@ static bool build(struct ddl *d, const uint8_t uuid[16], const struct wanted *wa
   bson_t *builds = d->builds ? d->builds : arena_bson(d->op->arena);
   for (size_t i = 0; i < want->n_ids; i++) {
     doc_append_uuid(builds, arena_printf(d->op->arena, "%u", want->ids[i]), uuid);
-    if (c) (void)index_build_start(d->node, c, want->ids[i]); // all: none depends on somebody who waits
+    // All builds start now, so that none depends on a client that waits for it.
+    struct index_build *b = c ? index_build_start(d->node, c, want->ids[i]) : NULL;
+    if (b && catalog_change_conflicts(d->command)) index_build_set_conflicts(b);
   }
   return d->builds || index_builds_follow(d->op, d->node, builds, err);
 }

@@ -18,6 +18,7 @@
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/crud/write_batch.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "common/query/index/index_form.h"
 #include "common/store/lookahead.h"
 #include "common/store/tables/build_progress.h"
@@ -41,6 +42,7 @@ struct index_build {
   struct error err;
   bool done;
   bool incomplete; // the last step found a file that needs another slice
+  bool conflicts;  // see index_build_set_conflicts()
   size_t waiters;
 };
 
@@ -196,6 +198,7 @@ static bool conclude(struct operation *op, struct index_build *b, const struct e
   struct collection *c = build_target(b, &i);
   if (!c) return true;
   const char *ns = arena_strdup(op->arena, c->ns), *name = arena_strdup(op->arena, i->name);
+  if (b->conflicts && !catalog_await_transactions(op, b->node, ns, err)) return false;
   if (!write_await_namespace(op, w, ns, true, err)) return false;
   c = build_target(b, &i);
   // Writes and transactions that ended during the wait may have added duplicates, and a migration may have added a file.
@@ -212,6 +215,7 @@ static bool conclude(struct operation *op, struct index_build *b, const struct e
     note_refusal(op->arena, b, w, refusal);
   }
   ddl_announce_indexes(op->arena, w, ready ? "createIndexes" : "abortIndexBuild", c, &i->spec, 1);
+  if (b->conflicts) catalog_note_change(b->node, c);
   if (!write_commit(op, w, err)) return false;
   log_info("INDEX", ready ? "Index build done" : "Index build failed, the index is removed", "namespace:s index:s", ns,
            name);
@@ -268,6 +272,10 @@ struct index_build *index_build_start(struct node *n, const struct collection *c
     return b;
   }
   return NULL; // ready, or not there
+}
+
+void index_build_set_conflicts(struct index_build *b) {
+  b->conflicts = true;
 }
 
 bool index_build_wait(struct operation *op, struct index_build *b, struct error *err) {

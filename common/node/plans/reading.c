@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/node/catalog/expected_uuid.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "common/service/aggregation/spill_files.h"
 #include "common/node/crud/local_database.h"
 #include "common/node/catalog/views.h"
@@ -37,7 +38,7 @@ bool reading_open(struct request *r, struct arena *a, const char *ns, struct rea
   out->ns = arena_strdup(a, ns);
   if (!node_read_concern(r, err) || !enter(r, a, out, err)) return false;
   // A read without a view does not yield from the version check to the opened executor.
-  if (!expected_uuid_check_request(r, ns, err)) return false;
+  if (!catalog_check_unchanged(r, ns, false, err) || !expected_uuid_check_request(r, ns, err)) return false;
   out->collection = request_collection(r, ns);
   if (out->query.sort) out->query.spilling = spill_files_for(n->spill_files, r->body);
   if (!out->collection && (virtual_is(ns) || virtual_is_own(n, ns)))

@@ -7,6 +7,7 @@
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/catalog_conflicts.h"
 #include "common/node/transactions/internal.h"
 #include "common/store/catalog/draft.h"
 #include "common/store/catalog/successor.h"
@@ -19,11 +20,22 @@ struct creation {
   struct access *access; // has the namespace, and the version check that allowed the collection on this shard
 };
 
+static const struct creation *find_creation(const struct transaction *t, const char *ns) {
+  const struct creation *c = t->creations;
+  while (c && strcmp(c->access->ns, ns) != 0) c = c->next;
+  return c;
+}
+
+bool transaction_has_draft(const struct transaction *t, const char *ns) {
+  return find_creation(t, ns) != NULL;
+}
+
 struct collection *request_collection(const struct request *r, const char *ns) {
   struct store *s = request_node(r)->store;
-  for (const struct creation *c = r->transaction ? r->transaction->creations : NULL; c; c = c->next)
-    if (!strcmp(c->access->ns, ns)) return store_collection_by_uuid(s, c->uuid);
-  return namespace_is_aside(ns) ? NULL : store_collection(s, ns);
+  const struct creation *draft = r->transaction ? find_creation(r->transaction, ns) : NULL;
+  if (draft) return store_collection_by_uuid(s, draft->uuid);
+  struct collection *c = namespace_is_aside(ns) ? NULL : store_collection(s, ns);
+  return c && !catalog_hides(r, c) ? c : NULL;
 }
 
 static bool may_add(const struct request *r, const char *ns, const bson_t *options, struct error *err) {

@@ -9,7 +9,7 @@
 #include "common/node/node.h"
 
 // Returns the collection as the request sees it, which is its transaction's draft or else the stored collection.
-// Returns NULL if neither exists.
+// Returns NULL if neither exists, or if catalog_hides() applies.
 struct collection *request_collection(const struct request *r, const char *ns);
 // Creates a draft in the request's transaction. Fails with NamespaceExists or TransactionTooLarge, or with
 // OperationNotSupportedInTransaction for a view. May yield in the version check.

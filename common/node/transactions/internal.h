@@ -50,6 +50,7 @@ struct transaction {
   const bson_t *event_session; // the client's {lsid, txnNumber} for change events; NULL if they name no session
   int64_t idle_since_ms;       // the loop time at which its last command finished
   struct creation *creations;  // its draft collections (creations.h), in `arena`
+  struct name_list *used;      // the namespaces that it has used (catalog_conflicts.h), in `arena`
 };
 
 struct transactions {
@@ -63,6 +64,9 @@ struct transactions {
   int64_t started, committed, aborted;
   int64_t prepared, prepared_committed, prepared_aborted;
   int64_t retried_commands, retried_statements; // of retryable writes, which MongoDB counts here
+  // These fields belong to catalog_conflicts.c.
+  struct name_list *waiting_changes; // the scopes of the changes that wait for transactions
+  struct event names_released, change_admitted;
 };
 
 // --- transaction.c ---
@@ -86,6 +90,10 @@ struct transaction *transaction_restore(struct node *n, const uint8_t lsid[16], 
 void transaction_fence(struct request *r);
 // Corrects the state after transaction_fence() if the Raft log shows that the transaction has committed.
 void transaction_mark_committed(struct request *r);
+
+// --- creations.c ---
+
+bool transaction_has_draft(const struct transaction *t, const char *ns);
 
 // --- outcome.c ---
 

@@ -132,7 +132,8 @@ static void create_in_catalog(struct store *s, const struct change *ch) {
   field_doc(&options, &ch->raw, "o");
   field_doc(&shard_key, &ch->raw, "sk");
   struct collection_core *c = core_new(s, ch->uuid, ns, &options, &shard_key);
-  c->created = s->entry_at;
+  // A view can contain the documents of a transaction that was only prepared at the view's time.
+  c->created = s->history.prepared_at ? s->history.prepared_at : s->entry_at;
   core_mark_stale(c);
   if (ch->file) add_first_indexes(c, &ch->raw); // a view has neither files nor indexes
   catalog_put_collection(c);

@@ -101,6 +101,15 @@ bool view_predates(const struct view *v, const struct collection *c) {
   return core_of(c)->created > v->time;
 }
 
+void view_note_definition(const struct collection *c, uint64_t time) {
+  core_of(c)->redefined = time;
+}
+
+bool view_predates_definition(const struct view *v, const struct collection *c) {
+  uint64_t time = core_of(c)->redefined;
+  return time > v->time && time <= v->store->last_ts;
+}
+
 // --- versions ---
 
 static struct version *add_version(struct view *v, struct view_collection *p, int64_t rid, const bson_t *doc) {

@@ -37,6 +37,10 @@ bool view_has_history(struct view *v, const struct collection *c, struct error *
 
 // Returns whether the collection was created after the view's time.
 bool view_predates(const struct view *v, const struct collection *c);
+// Records in memory that the first entry at or after `time` changes the collection's indexes or options.
+void view_note_definition(const struct collection *c, uint64_t time);
+// Returns whether the last such entry is applied and later than the view's time.
+bool view_predates_definition(const struct view *v, const struct collection *c);
 
 // --- Reading. These work as in reads/scan.h, except that rows are always merged in order. ---
 struct view_scan;

@@ -1,0 +1,155 @@
+// See catalog_conflicts.h.
+#include "common/node/transactions/catalog_conflicts.h"
+
+#include <string.h>
+
+#include "common/base/invariant.h"
+#include "common/base/strict.h"
+#include "common/bson/doc.h"
+#include "common/net/loop/wait_reason.h"
+#include "common/net/remote/realistic.h"
+#include "common/node/internal.h"
+#include "common/node/transactions/internal.h"
+
+enum { LOCK_REQUEST_MS = 5 }; // MongoDB's default of maxTransactionLockRequestTimeoutMillis
+
+struct name_list {
+  struct name_list *next;
+  const char *name;
+};
+
+// Returns the request's transaction if it is subject to conflicts, and otherwise NULL.
+static struct transaction *client_transaction(const struct request *r) {
+  return realistic_failures && r->transaction && !r->transaction->for_client ? r->transaction : NULL;
+}
+
+static bool is_in_scope(const char *ns, const char *scope) {
+  size_t n = strlen(scope);
+  return !strncmp(ns, scope, n) && ns[n] == (strchr(scope, '.') ? '\0' : '.');
+}
+
+static bool has_used(const struct transaction *t, const char *scope) {
+  for (const struct name_list *x = t->used; x; x = x->next)
+    if (is_in_scope(x->name, scope)) return true;
+  return false;
+}
+
+// Returns true if a waiting change concerns `ns`. It ignores a change that waits for `t`, which may be NULL.
+static bool change_is_waiting(const struct transactions *all, const char *ns, const struct transaction *t) {
+  for (const struct name_list *x = all->waiting_changes; x; x = x->next)
+    if (is_in_scope(ns, x->name) && !(t && has_used(t, x->name))) return true;
+  return false;
+}
+
+// --- statements ---
+
+static void release_names(void *transaction) {
+  struct transaction *t = transaction;
+  t->used = NULL;
+  event_signal(&t->node->own->transactions->names_released);
+}
+
+bool catalog_use(struct request *r, const char *ns, struct error *err) {
+  struct transaction *t = client_transaction(r);
+  if (!t || has_used(t, ns)) return true;
+  const struct transactions *all = t->node->own->transactions;
+  if (change_is_waiting(all, ns, t) && !op_sleep(r->op, LOCK_REQUEST_MS, err)) return false;
+  if (change_is_waiting(all, ns, t))
+    return error_set(err, ERR_LockTimeout,
+                     "Unable to acquire IX lock on '%s' within %dms, because a DDL command is waiting for it", ns,
+                     LOCK_REQUEST_MS);
+  INVARIANT(t->arena && t->active_op);
+  if (!t->used) arena_on_free(t->arena, release_names, t);
+  struct name_list *x = arena_alloc(t->arena, sizeof *x);
+  *x = (struct name_list){t->used, arena_strdup(t->arena, ns)};
+  t->used = x;
+  return true;
+}
+
+bool catalog_await_changes(struct request *r, const char *ns, struct error *err) {
+  struct transactions *all = request_node(r)->own->transactions;
+  if (!realistic_failures || client_transaction(r)) return true;
+  if (r->transaction && transaction_has_namespace(r->transaction, ns)) return true;
+  while (change_is_waiting(all, ns, NULL))
+    if (!event_wait(r->op, &all->change_admitted, err))
+      return wait_failed(r->op, err, "a DDL command on %s, which waits for a transaction", ns);
+  return true;
+}
+
+// A collection with a shard key or an adopted range may be new only on this shard, or a shard key rule may have created it.
+bool catalog_hides(const struct request *r, const struct collection *c) {
+  const struct transaction *t = client_transaction(r);
+  struct error ignored;
+  return t && t->view && view_predates(t->view, c) && bson_empty(c->shard_key) &&
+         view_covers(t->view, c->ns, c, &ignored);
+}
+
+static bool write_conflict(const char *ns, struct error *err) {
+  return error_set(err, ERR_WriteConflict,
+                   "Unable to write to collection '%s' due to catalog changes; please retry the operation", ns);
+}
+
+static bool snapshot_unavailable(const char *ns, struct error *err) {
+  return error_set(err, ERR_SnapshotUnavailable,
+                   "Collection %s has undergone a catalog change since the transaction's snapshot", ns);
+}
+
+bool catalog_check_unchanged(const struct request *r, const char *ns, bool write, struct error *err) {
+  const struct transaction *t = client_transaction(r);
+  if (!t || transaction_has_draft(t, ns)) return true;
+  INVARIANT(t->view);
+  const struct collection *stored = store_collection(t->node->store, ns);
+  const struct collection *c = stored ? stored : store_view(t->node->store, ns);
+  struct error uncovered;
+  // SnapshotUnavailable means a drop or a rename here. The caller reports the view's other errors.
+  if (!view_covers(t->view, ns, c, &uncovered))
+    return !write || uncovered.code != ERR_SnapshotUnavailable || write_conflict(ns, err);
+  if (!c) return true;
+  bool routed_untracked = r->has_database_version && bson_empty(c->shard_key);
+  if (catalog_hides(r, c))
+    return !routed_untracked || (stored && transaction_reads_snapshot(t)) || snapshot_unavailable(ns, err);
+  if (!view_predates_definition(t->view, c)) return true;
+  if (write) return !stored || write_conflict(ns, err);
+  return !routed_untracked || snapshot_unavailable(ns, err);
+}
+
+// --- changes ---
+
+bool catalog_change_conflicts(const bson_t *command) {
+  return realistic_failures && command && strcmp(doc_str(command, "comment", ""), RULE_COMMENT) != 0;
+}
+
+struct user_search {
+  const char *scope;
+  bool found;
+};
+
+static bool find_user(void *ctx, const void *key, size_t len, void *transaction) {
+  struct user_search *s = ctx;
+  s->found = has_used(transaction, s->scope);
+  return !s->found;
+}
+
+static bool is_in_use(const struct transactions *all, const char *scope) {
+  struct user_search s = {.scope = scope};
+  map_each(all->by_lsid, find_user, &s);
+  return s.found;
+}
+
+bool catalog_await_transactions(struct operation *op, struct node *n, const char *scope, struct error *err) {
+  struct transactions *all = n->own->transactions;
+  if (!realistic_failures || !is_in_use(all, scope)) return true;
+  struct name_list waiting = {all->waiting_changes, scope}, **link = &all->waiting_changes;
+  all->waiting_changes = &waiting;
+  bool ok = true;
+  while (ok && is_in_use(all, scope)) ok = event_wait(op, &all->names_released, err);
+  while (*link != &waiting) link = &(*link)->next;
+  *link = waiting.next;
+  event_signal(&all->change_admitted);
+  return ok || wait_failed(op, err, "the lock on %s, which an open or prepared transaction holds", scope);
+}
+
+// All earlier entries have at most the clock's time, and the next entry has a later time.
+void catalog_note_change(const struct node *n, const struct collection *c) {
+  view_note_definition(c, n->clock.time + 1);
+}
