@@ -138,9 +138,18 @@ static bool is_open(const struct guard *g, const struct command *c) {
   return rule && rule->scope == OPEN;
 }
 
+static bool bypasses_default_time(struct request *r) {
+  const struct login *l = connection_login(r->conn);
+  const struct user *user;
+  struct error ignored;
+  if (!auth_of(r)->security->access_control || (l && l->member)) return true;
+  return login_user(r, &user, &ignored) && user &&
+         privileges_allow(user->privileges, RESOURCE_CLUSTER, "bypassDefaultMaxTimeMS");
+}
+
 struct auth *auth_new(struct loop *l, const struct auth_hooks *hooks, struct parameters *parameters) {
   struct auth *a = object_new(sizeof *a);
-  *a = (struct auth){.guard = {admit, answered, is_open},
+  *a = (struct auth){.guard = {admit, answered, is_open, bypasses_default_time},
                      .hooks = *hooks,
                      .security = loop_security(l),
                      .users = user_cache_new(&a->hooks),

@@ -6,6 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/bson/path.h"
+#include "common/service/requests/guard.h"
 #include "common/service/requests/known_fields.h"
 
 static bool unknown_field(const bson_iter_t *it, struct error *err) {
@@ -26,20 +27,24 @@ static bool take_max_time(const bson_t *given, bson_t *out, struct error *err) {
   return BSON_APPEND_INT64(out, "readOperations", default_max_time_of(given));
 }
 
+// The expiry time is only stored. Images are a part of the Raft log, and they are removed with it.
 static bool take_change_streams(const bson_t *given, bson_t *out, struct error *err) {
-  bson_iter_t it;
+  bson_iter_t it, expiry;
   bson_t images;
+  int64_t seconds = 0;
   for (bool more = bson_iter_init(&it, given); more && bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "preAndPostImages") != 0) return unknown_field(&it, err);
     iter_doc(&images, &it);
-    if (doc_i64(&images, "expireAfterSeconds", 0) > 0)
-      return error_set(err, ERR_CommandNotSupported,
-                       "a time for expireAfterSeconds is not supported: pre- and post-images are part of the log, and "
-                       "go with it (replSetResizeOplog)");
-    if (bson_count_keys(&images) != 1 || strcmp(doc_str(&images, "expireAfterSeconds", ""), "off") != 0)
-      return error_set(err, ERR_BadValue, "preAndPostImages must be {expireAfterSeconds: 'off'}");
+    seconds = doc_get(&images, "expireAfterSeconds", &expiry) && iter_is_number(&expiry) ? iter_i64(&expiry) : 0;
+    if (bson_count_keys(&images) != 1 ||
+        (seconds <= 0 && strcmp(doc_str(&images, "expireAfterSeconds", ""), "off") != 0))
+      return error_set(err, ERR_BadValue,
+                       "preAndPostImages must have only expireAfterSeconds, which must be a positive number or 'off'");
   }
-  BCON_APPEND(out, "preAndPostImages", "{", "expireAfterSeconds", "off", "}");
+  if (seconds > 0)
+    BCON_APPEND(out, "preAndPostImages", "{", "expireAfterSeconds", BCON_INT64(seconds), "}");
+  else
+    BCON_APPEND(out, "preAndPostImages", "{", "expireAfterSeconds", "off", "}");
   return true;
 }
 
@@ -138,6 +143,7 @@ static bool only_reads(const struct request *r) {
 
 void default_max_time_apply(int64_t ms, struct request *r) {
   if (!ms || !r->conn || !only_reads(r) || doc_has(r->body, "maxTimeMS")) return;
+  if (!r->guard || r->guard->bypasses_default_time(r)) return;
   r->max_time_ms = ms;
   op_deadline_in(r->op, ms, ERR_MaxTimeMSExpired);
 }

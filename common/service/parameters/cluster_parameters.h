@@ -12,7 +12,8 @@
 bool cluster_parameters_get(struct dispatcher *d, struct request *r, bson_t *reply, struct error *err);
 bool cluster_parameter_set(struct dispatcher *d, struct request *r, uint64_t time, struct error *err);
 
-int64_t default_max_time_of(const bson_t *stored);          // milliseconds, 0 = none; stored NULL: it was never set
-void default_max_time_apply(int64_t ms, struct request *r); // to a client's read that has no maxTimeMS
+int64_t default_max_time_of(const bson_t *stored); // milliseconds, 0 = none; stored NULL: it was never set
+// Limits a client's read that has no maxTimeMS, unless the client may bypass the default. May yield.
+void default_max_time_apply(int64_t ms, struct request *r);
 
 #endif

@@ -11,6 +11,8 @@ struct guard {
   // After the command has succeeded. May add to the reply, and may yield. err: Unauthorized.
   bool (*answered)(struct request *r, bson_t *reply, struct error *err);
   bool (*is_open)(const struct guard *g, const struct command *c); // to who has not logged in
+  // Returns true if the admitted client has the action bypassDefaultMaxTimeMS. Without access control, every client has it. May yield.
+  bool (*bypasses_default_time)(struct request *r);
 };
 
 // Sets r->sent, and takes passwords and proofs out of r->body: so no handler puts them into an error.

@@ -7,6 +7,7 @@
   "Config shards are not supported, so the config servers are always dedicated. Start a replica set with --shardsvr, " \
   "and add it with sh.addShard()."
 #define NEWER "This command was added in MongoDB 8.3, and shardlet implements 8.0. "
+#define ANALYSIS "Only a router has this command. To compare shard keys for a replica set, run 'shardlet plan'."
 #define SEARCH "Search indexes are not supported without MongoDB Atlas."
 
 // The commands of 8.3 fail with CommandNotFound, as they do on 8.0, because clients detect the version by that code.
@@ -19,6 +20,8 @@ static const struct {
     {"createSearchIndexes", ERR_SearchNotEnabled, SEARCH},
     {"updateSearchIndex", ERR_SearchNotEnabled, SEARCH},
     {"dropSearchIndex", ERR_SearchNotEnabled, SEARCH},
+    {"analyzeShardKey", ERR_CommandNotFound, ANALYSIS},
+    {"configureQueryAnalyzer", ERR_CommandNotFound, ANALYSIS},
     {"transitionFromDedicatedConfigServer", ERR_CommandNotSupported, CONFIG_SHARDS},
     {"transitionToDedicatedConfigServer", ERR_CommandNotSupported, CONFIG_SHARDS},
     {"transitionToShardedCluster", ERR_CommandNotSupported, CONFIG_SHARDS},

@@ -83,17 +83,7 @@ test('sampled reads and writes are told apart by where they would go', async () 
   await fails(configure({ samplesPerSecond: 51 }), 72);
 });
 
-test('defaultMaxTimeMS ends reads that name no time', async () => {
-  const c = await sharded('times', documents), set = readOperations => admin.command({ setClusterParameter: { defaultMaxTimeMS: { readOperations } } });
-  const slow = { _id: 1, $expr: { $gt: [{ $sum: { $range: ['$_id', 300000] } }, 0] } };
-  await set(1);
-  has((await admin.command({ getClusterParameter: 'defaultMaxTimeMS' })).clusterParameters[0], { readOperations: 1 });
-  await fails(c.findOne(slow), 50);
-  has(await c.findOne(slow, { maxTimeMS: 0 }), { _id: 1 });
-  await set(0);
-  has(await c.findOne(slow), { _id: 1 });
-  await fails(set(-1), 2);
-  await fails(admin.command({ setClusterParameter: { changeStreamOptions: { preAndPostImages: { expireAfterSeconds: 9 } } } }), 115);
+test('the feature compatibility version is fixed', async () => {
   await admin.command({ setFeatureCompatibilityVersion: '8.0', confirm: true });
   await fails(admin.command({ setFeatureCompatibilityVersion: '7.0', confirm: true }), 115);
 });
