@@ -8,12 +8,13 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
+#include "common/net/remote/realistic.h"
 #include "mongos/chaos/chaos.h"
 #include "mongos/chaos/orphans.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/testing/internal.h"
 
-enum { INDEX_TRIES = 5 };
+enum { INDEX_TRIES = 5, CLAIM_POLL_MS = 5 };
 
 // --- one decision at a time for each collection ---
 
@@ -239,6 +240,20 @@ static bool shard_postponed(struct request *r, const char *ns, struct error *err
   return true;
 }
 
+// Returns collection_entry() after the claims on the collection have ended. With realisticFailures, the DDL command that
+// holds a claim may be waiting for the request's transaction, which therefore waits only until the collection exists.
+static const bson_t *await_entry(struct operation *op, struct testing *t, const struct request *r, const char *ns,
+                                 struct error *err) {
+  if (!realistic_failures || r == NULL || !r->autocommit_given)
+    return await_claims(op, t, ns, err) ? collection_entry(op, t->rt, ns, err) : NULL;
+  for (;;) {
+    const bson_t *entry = collection_entry(op, t->rt, ns, err);
+    const struct claim *c = map_gets(t->creating, ns);
+    if (entry == NULL || c == NULL || (c->r != NULL && !bson_empty(entry))) return entry;
+    if (!op_sleep(op, CLAIM_POLL_MS, err)) return NULL;
+  }
+}
+
 // That a collection exists unsharded is not cached, because another router may drop it without notice.
 bool testing_before_creation(struct operation *op, struct router *rt, const struct placement *p, bool *changed,
                              struct error *err) {
@@ -250,7 +265,7 @@ bool testing_before_creation(struct operation *op, struct router *rt, const stru
   const bson_t *key = rule_for(op->arena, t, p->ns, &is_default);
   if (key == NULL || (r != NULL && transaction_creates(r, p->ns))) return true;
   *changed = true;
-  const bson_t *entry = await_claims(op, t, p->ns, err) ? collection_entry(op, rt, p->ns, err) : NULL;
+  const bson_t *entry = await_entry(op, t, r, p->ns, err);
   if (entry == NULL) return false;
   bool indexes = r != NULL && is_command(r, "createIndexes");
   if (r != NULL && r->op == op && !indexes && postponed_end(t, p->ns) && !bson_empty(entry))

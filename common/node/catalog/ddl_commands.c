@@ -70,6 +70,7 @@ bool create_run(struct request *r, bson_t *reply, struct error *err) {
   }
   struct node *n = request_node(r);
   if (r->transaction) return creation_add(r, r->ns, create_options(r->op->arena, r->body), err);
+  if (!ddl_namespace(n->store, r->ns) && !catalog_delay_creation(r, err)) return false;
   if (n->hooks.may_create && !n->hooks.may_create(r->op, n->hooks.ctx, r, r->ns, err)) return false;
   if (doc_has(r->body, "viewOn") && !ddl_namespace(n->store, r->ns) &&
       !view_check(r->op->arena, n->store, r->ns, create_options(r->op->arena, r->body), err))

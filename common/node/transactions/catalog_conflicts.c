@@ -11,7 +11,10 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
 
-enum { LOCK_REQUEST_MS = 5 }; // MongoDB's default of maxTransactionLockRequestTimeoutMillis
+enum {
+  LOCK_REQUEST_MS = 5, // MongoDB's default of maxTransactionLockRequestTimeoutMillis
+  CREATION_MS = 20,    // about the time that MongoDB needs on a local disk
+};
 
 struct name_list {
   struct name_list *next;
@@ -74,6 +77,11 @@ bool catalog_await_changes(struct request *r, const char *ns, struct error *err)
     if (!event_wait(r->op, &all->change_admitted, err))
       return wait_failed(r->op, err, "a DDL command on %s, which waits for a transaction", ns);
   return true;
+}
+
+bool catalog_delay_creation(struct request *r, struct error *err) {
+  bool is_internal = r->transaction && r->transaction->for_client;
+  return !realistic_failures || is_internal || op_sleep(r->op, CREATION_MS, err);
 }
 
 // A collection with a shard key or an adopted range may be new only on this shard, or a shard key rule may have created it.

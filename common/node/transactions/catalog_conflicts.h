@@ -23,6 +23,9 @@
 bool catalog_use(struct request *r, const char *ns, struct error *err);
 // Makes a write outside a client's transaction wait for the changes that are waiting. Fails only if it is interrupted.
 bool catalog_await_changes(struct request *r, const char *ns, struct error *err);
+// Delays the creation of a collection by `create` or by a transaction. An object mapper's `create` would otherwise often
+// end before the first transaction begins, which hides their race. Fails only if it is interrupted.
+bool catalog_delay_creation(struct request *r, struct error *err);
 // Fails with WriteConflict or SnapshotUnavailable if a change since the snapshot forbids the statement. Call it after
 // node_enter(). Does not yield.
 bool catalog_check_unchanged(const struct request *r, const char *ns, bool write, struct error *err);

@@ -53,7 +53,7 @@ bool creation_add(struct request *r, const char *ns, const bson_t *options, stru
   struct node *n = t->node;
   struct write *w = transaction_write(t);
   struct creation *c = arena_zalloc(t->arena, sizeof *c);
-  if (!may_add(r, ns, options, err) || !transaction_has_room(t, err) ||
+  if (!may_add(r, ns, options, err) || !transaction_has_room(t, err) || !catalog_delay_creation(r, err) ||
       !node_enter(r, t->arena, ns, true, &c->access, err))
     return false;
   if (n->hooks.may_create && !n->hooks.may_create(r->op, n->hooks.ctx, r, ns, err)) return false;
@@ -90,8 +90,9 @@ bool creations_claim(struct transaction *t, struct error *err) {
 }
 
 bool creations_claim_distributed(const struct request *r, struct transaction *t, struct error *err) {
+  if (!creations_claim(t, err)) return false; // a retry can succeed after this error
   if (t->creations && !t->for_client && strict_mode() && !doc_has(r->body, DISPLACED_FIELD))
     return error_set(err, ERR_OperationNotSupportedInTransaction,
                      "Cannot create new collections inside distributed transactions");
-  return creations_claim(t, err);
+  return true;
 }

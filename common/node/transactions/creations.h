@@ -12,7 +12,7 @@
 // Returns NULL if neither exists, or if catalog_hides() applies.
 struct collection *request_collection(const struct request *r, const char *ns);
 // Creates a draft in the request's transaction. Fails with NamespaceExists or TransactionTooLarge, or with
-// OperationNotSupportedInTransaction for a view. May yield in the version check.
+// OperationNotSupportedInTransaction for a view. May yield.
 bool creation_add(struct request *r, const char *ns, const bson_t *options, struct error *err);
 // Locks the names of the drafts exclusively, and the names of their databases in shared mode. Call it in the
 // uninterrupted step that commits or prepares. If it fails with WriteConflict, the caller must abort.
