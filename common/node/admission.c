@@ -22,6 +22,7 @@
 #include "common/service/requests/rejection.h"
 #include "common/service/requests/system_variables.h"
 #include "common/service/requests/transaction_protocol.h"
+#include "common/workload/strict_checks.h"
 
 // A member that is neither primary nor secondary (starting, recovering, removed) serves no data. A primary that stood
 // still and may have been replaced finds out first.
@@ -66,6 +67,12 @@ static bool member_admits(struct request *r, struct error *err) {
          final_reply_admit(r, err) && ddl_fence_admit(r, err);
 }
 
+// A router has already checked the requests that it forwards.
+static bool strict_mode_allows(struct node *n, const struct request *r, struct error *err) {
+  if (!strict_mode() || r->command->flags & CMD_OP_QUERY || client_is_daemon(r)) return true;
+  return strict_check_request(n->dispatcher, r, r->transaction ? transaction_read_concern(r->transaction) : NULL, err);
+}
+
 bool node_admit(void *daemon, struct request *r, struct error *err) {
   struct node *n = daemon;
   unsigned flags = r->command->flags;
@@ -83,7 +90,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
   if (n->own->standalone && needs_replica_set(r->command->name))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
-  return fail_command_before(r, err) && transaction_enter(r, member_admits, err);
+  return fail_command_before(r, err) && transaction_enter(r, member_admits, err) && strict_mode_allows(n, r, err);
 }
 
 // The code that decides about a label: the command's, else its write concern error's.

@@ -54,6 +54,9 @@ typedef bool (*statement_fn)(void *ctx, const struct statement *s);
 // Calls fn for every statement until fn returns false, and returns false in that case. Skips the malformed parts of a
 // command. Yields only if fn does.
 bool statements_of_command(const struct sent_command *c, statement_fn fn, void *ctx);
+// Does the same for a received request, including its document sequences and bulkWrite. `find_view` may be NULL.
+bool statements_of_request(const struct request *r, const bson_t *(*find_view)(const void *request, const char *ns),
+                           statement_fn fn, void *ctx);
 // Calls fn for one element of `documents`, `updates` or `deletes`, and returns its result.
 bool statement_of_write(enum write_kind kind, const char *ns, const bson_t *doc, size_t index, statement_fn fn,
                         void *ctx);

@@ -6,7 +6,7 @@
 #include "common/workload/statements.h"
 #include "mongos/router.h"
 
-// Works like statements_of_command(). It also reads document sequences and bulkWrite, and resolves the known views.
+// Works like statements_of_request(), and resolves the known views.
 bool statements_each(const struct request *r, statement_fn fn, void *ctx);
 
 #endif

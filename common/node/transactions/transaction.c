@@ -416,6 +416,10 @@ struct view *transaction_view(struct transaction *t, struct request *r, struct e
   return t->view;
 }
 
+const bson_t *transaction_read_concern(const struct transaction *t) {
+  return t->read_concern;
+}
+
 bool transaction_reads_snapshot(const struct transaction *t) {
   return t->read_concern && !strcmp(doc_str(t->read_concern, "level", ""), "snapshot");
 }

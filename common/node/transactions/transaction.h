@@ -33,7 +33,8 @@ void transaction_leave(struct request *r, bson_t *reply, const struct error *err
 
 // Returns the view through which the statements read. The first call opens it. Fails with SnapshotTooOld.
 struct view *transaction_view(struct transaction *t, struct request *r, struct error *err);
-bool transaction_reads_snapshot(const struct transaction *t); // Returns true for the read concern `snapshot`.
+const bson_t *transaction_read_concern(const struct transaction *t); // Returns NULL if it has none.
+bool transaction_reads_snapshot(const struct transaction *t);        // Returns true for the read concern `snapshot`.
 // Returns the write that collects the transaction's changes.
 struct write *transaction_write(struct transaction *t);
 // Returns true if the transaction holds the namespace lock, which delays migrations and DDL operations.

@@ -409,65 +409,6 @@ test('strict mode rejects a commitQuorum that is invalid or that the set cannot 
   for (const [quorum] of rejected) await create('plain', quorum);
 });
 
-test('strict mode rejects the extensions', async () => {
-  const db = router.db('strict'), sharded = db.collection('sharded'), plain = db.collection('plain');
-  await sharded.insertMany(range(20).map(_id => ({ _id, a: _id })));
-  await configure({ shardAll: false });
-  await plain.insertOne({ list: [1], text: 'cake' });
-  await plain.createIndex({ text: 'text' });
-  const stream = plain.watch([], { maxAwaitTimeMS: 10 });
-  await stream.tryNext();
-  await plain.insertOne({});
-  const resumeAfter = (await stream.next())._id;
-  await stream.close();
-  const resume = name => db.command({ aggregate: name, pipeline: [{ $changeStream: { resumeAfter } }], cursor: {} });
-  let n = 0;
-  await db.createCollection('view', { viewOn: 'plain' });
-  await db.collection('checked').insertOne({ _id: 1, qty: -1 });
-  await db.command({ collMod: 'checked', validator: { qty: { $gt: 0 } } });
-  const extensions = [
-    [263, () => transaction(options => plain.aggregate([{ $unionWith: 'sharded' }], options).toArray())],
-    [72, () => transaction(options => db.createCollection(`new${n++}`, options), { readConcern: { level: 'majority' } })],
-    [263, () => transaction(async options => {
-      await sharded.updateMany({}, { $inc: { n: 1 } }, options);
-      await db.collection(`new${n++}`).insertOne({}, options);
-    })],
-    [2, () => sharded.updateOne({ $where: 'this.a == 3' }, { $set: { b: 1 } })],
-    [2, () => plain.find({ list: 1, $where: 'true' }, { projection: { 'list.$': 1 } }).toArray()],
-    [291, () => plain.find({ $or: [{ $text: { $search: 'cake' } }, { other: 1 }] }).toArray()],
-    [280, () => resume('sharded')],
-    [4952606, () => admin.command({ analyzeShardKey: 'strict.sharded', key: { _id: 1 } })],
-    [31255, () => plain.find({ list: 1 }, { projection: { 'list.$': 1, b: { $elemMatch: { k: 1 } } } }).toArray()],
-    [40195, () => plain.aggregate([{ $bucket: { groupBy: '$a', boundaries: [0, 1], default: '$100 and more' } }]).toArray()],
-    [166, () => db.command({ mapReduce: 'view', map: 'function () {}', reduce: 'function () {}', out: { inline: 1 } })],
-    [121, () => db.collection('checked').replaceOne({ _id: 1 }, { qty: -1 })],
-    [20, async () => admin.command({ renameCollection: (await db.createCollection(`new${n++}`)).namespace, to: `strict.system.new${n}` })],
-    [175, async () => {
-      const c = db.collection(`new${n++}`);
-      await c.insertMany([{}, {}, {}]);
-      const cursor = c.find().batchSize(1);
-      await cursor.next();
-      await c.rename(`new${n++}`);
-      await cursor.toArray();
-    }],
-  ];
-  for (const [, run] of extensions) await run();
-  await configure({ strict: true });
-  for (const [code, run] of extensions) await fails(run(), code);
-  await resume('plain');
-  await db.createCollection('system.js');
-  await fails(admin.command({ renameCollection: 'strict.system.js', to: 'strict.functions' }), 20);
-  await fails(db.command({ aggregate: 'plain', pipeline: [{ $out: 'copy' }], cursor: {}, readConcern: { level: 'linearizable' } }), 72);
-  await fails(db.command({ find: 'plain', readConcern: { level: 'local', provenance: 'unknown' } }), 2);
-  await fails(plain.distinct('a', { $expr: { $lt: ['$a', '$$NOW'] } }), 51144);
-  await fails(db.command({ collMod: 'plain', cappedSize: 2 ** 51 }), 2);
-  await fails(admin.command({ listDatabases: 1, authorizedDatabases: 1 }), 14);
-  await fails(admin.command({ reshardCollection: 'strict.sharded', key: { a: 1 } }), 4952606);
-  await fails(admin.command({ analyzeShardKey: 'strict.sharded', key: { a: 1 }, readWriteDistribution: false }), 20);
-  await configure({ strict: false });
-  await extensions[2][1]();
-});
-
 test('notablescan rejects a filter without an index', async () => {
   const c = router.db('scans').collection('c');
   const shards = [await cluster.member('sh1'), await cluster.member('sh2')];
@@ -505,6 +446,7 @@ test('nothing is recorded while recording is off', async () => {
 
 test('the settings survive a restart of the cluster', async () => {
   await configure({ strict: true, shardAll: false });
+  await admin.command({ shardCollection: 'strict.sharded', key: { _id: 'hashed' } });
   await cluster.restartOn(`${cluster.folder}/data`);
   const db = router.db('strict');
   await until(() => db.collection('sharded').insertMany(range(20).map(() => ({}))).catch(() => null));

@@ -1,0 +1,285 @@
+// See strict_checks.h.
+#include "common/workload/strict_checks.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/service/streams/resume_token.h"
+#include "common/workload/statements.h"
+
+enum { ERR_VARIABLE_UNAVAILABLE = 51144, TOKEN_SEARCH_BATCHES = 20 };
+
+struct subject {
+  struct dispatcher *dispatcher;
+  const struct request *r;
+  const bson_t *transaction_concern;
+};
+
+// Runs a command on this daemon, and destroys `body`. Returns NULL if it fails, because the request reports its own errors.
+static const bson_t *ask(const struct subject *x, const char *db, bson_t *body) {
+  bson_t *reply = arena_bson(x->r->op->arena);
+  struct error ignored;
+  if (x->r->has_read_preference) BSON_APPEND_DOCUMENT(body, "$readPreference", &x->r->read_preference);
+  bool ok = dispatch_local(x->dispatcher, x->r->op, db, body, reply, &ignored);
+  bson_destroy(body);
+  return ok ? reply : NULL;
+}
+
+static bool has_bytes(const bson_t *doc, const char *text) {
+  return memmem(bson_get_data(doc), doc->len, text, strlen(text) + 1) != NULL;
+}
+
+bool filter_has_operator(const bson_t *filter, const char *name) {
+  bson_iter_t it, each;
+  bson_t branch;
+  for (bson_iter_init(&it, filter); bson_iter_next(&it);) {
+    if (strcmp(bson_iter_key(&it), name) == 0) return true;
+    if (bson_iter_key(&it)[0] != '$' || !BSON_ITER_HOLDS_ARRAY(&it)) continue;
+    for (bson_iter_recurse(&it, &each); bson_iter_next(&each);) {
+      iter_doc(&branch, &each);
+      if (filter_has_operator(&branch, name)) return true;
+    }
+  }
+  return false;
+}
+
+bool strict_reject_where(struct error *err) {
+  return error_set(err, ERR_BadValue, "$where is not allowed in this context");
+}
+
+// --- options ---
+
+static bool check_provenance(const struct subject *x, struct error *err) {
+  const struct request *r = x->r;
+  static const char known[] =
+      " clientSupplied implicitDefault customDefault getLastErrorDefaults internalWriteDefault ";
+  const bson_t *concern = part_at(r->op->arena, r->sent, "readConcern");
+  const char *given = doc_str(concern, "provenance", NULL);
+  if (!doc_has(concern, "provenance")) return true;
+  if (given == NULL) return error_set(err, ERR_TypeMismatch, "BSON field 'readConcern.provenance' must be a string");
+  return strstr(known, arena_printf(r->op->arena, " %s ", given)) != NULL ||
+         error_set(err, ERR_BadValue, "'%s' is not a valid value of 'readConcern.provenance'", given);
+}
+
+static bool check_creation(const struct subject *x, struct error *err) {
+  const struct request *r = x->r;
+  const bson_t *concern = x->transaction_concern;
+  return concern == NULL || strcmp(doc_str(concern, "level", "local"), "local") == 0 ||
+         error_set(err, ERR_InvalidOptions, "%s needs the read concern 'local' in a transaction", r->name);
+}
+
+static bool check_list_databases(const struct subject *x, struct error *err) {
+  const struct request *r = x->r;
+  bson_iter_t it;
+  return !doc_get(r->body, "authorizedDatabases", &it) || !iter_is_number(&it) ||
+         error_set(err, ERR_TypeMismatch, "BSON field 'listDatabases.authorizedDatabases' must be a boolean");
+}
+
+static bool check_coll_mod(const struct subject *x, struct error *err) {
+  const struct request *r = x->r;
+  return doc_i64(r->body, "cappedSize", 0) <= INT64_C(1) << 50 ||
+         error_set(err, ERR_BadValue, "BSON field 'cappedSize' value must be <= 1125899906842624");
+}
+
+static bool check_distinct(const struct subject *x, struct error *err) {
+  const struct request *r = x->r;
+  const bson_t *filter = part_at(r->op->arena, r->body, "query");
+  return !has_bytes(filter, "$$NOW") || !filter_has_operator(filter, "$expr") ||
+         error_set(err, ERR_VARIABLE_UNAVAILABLE, "The variable '$$NOW' is not available in distinct");
+}
+
+static bool check_rename(const struct subject *x, struct error *err) {
+  const struct request *r = x->r;
+  const char *to = doc_str(r->body, "to", ""), *name = strchr(to, '.');
+  const char *source = r->coll != NULL ? strchr(r->coll, '.') : NULL;
+  if (source != NULL && strcmp(source, ".system.js") == 0)
+    return error_set(err, ERR_IllegalOperation, "system.js cannot be renamed");
+  if (name == NULL || strncmp(name, ".system.", strlen(".system.")) != 0) return true;
+  return namespace_is_internal(to) || error_set(err, ERR_IllegalOperation, "Invalid system namespace: %s", to);
+}
+
+static bool check_map_reduce(const struct subject *x, struct error *err) {
+  const struct request *r = x->r;
+  if (r->coll == NULL) return true;
+  bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(r->coll), "}");
+  const bson_t *reply = ask(x, r->db, body);
+  return reply == NULL ||
+         strcmp(doc_str(part_at(r->op->arena, reply, "cursor.firstBatch.0"), "type", ""), "view") != 0 ||
+         error_set(err, ERR_CommandNotSupportedOnView, "mapReduce on a view is not supported");
+}
+
+// --- filters ---
+
+static bool has_index_for(const bson_t *indexes, const bson_t *branch) {
+  bson_iter_t field, it, first;
+  bson_t spec, key;
+  for (bson_iter_init(&field, branch); bson_iter_next(&field);) {
+    if (bson_iter_key(&field)[0] == '$') return true; // nested operators are not analyzed
+    for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+      iter_doc(&spec, &it);
+      if (!doc_doc(&spec, "key", &key) || !bson_iter_init(&first, &key) || !bson_iter_next(&first)) continue;
+      if (strcmp(bson_iter_key(&first), bson_iter_key(&field)) == 0 || strstr(bson_iter_key(&first), "$**"))
+        return true;
+    }
+  }
+  return false;
+}
+
+static bool check_branches(const struct subject *x, const char *ns, const bson_t *branches, struct error *err) {
+  struct arena *a = x->r->op->arena;
+  bson_t branch, *only_or = arena_bson(a);
+  doc_append_array(only_or, "$or", branches);
+  if (!filter_has_operator(only_or, "$text") || !namespace_valid(ns, NULL)) return true;
+  const bson_t *reply = ask(x, namespace_database(a, ns), BCON_NEW("listIndexes", BCON_UTF8(strchr(ns, '.') + 1)));
+  const bson_t *indexes = reply != NULL ? part_at(a, reply, "cursor.firstBatch") : NULL;
+  if (indexes == NULL || !has_bytes(indexes, "_fts")) return true;
+  bson_iter_t it;
+  for (bson_iter_init(&it, branches); bson_iter_next(&it);) {
+    iter_doc(&branch, &it);
+    if (!has_index_for(indexes, &branch))
+      return error_set(err, ERR_NoQueryExecutionPlans, "Every branch of an $or that contains $text must have an index");
+  }
+  return true;
+}
+
+// A valid filter has at most one $text, so the search follows only the first condition that contains it.
+static bool check_text_in_or(const struct subject *x, const char *ns, const bson_t *filter, struct error *err) {
+  bson_t list, condition;
+  bson_iter_t it;
+  for (bool more = doc_doc(filter, "$and", &list) && bson_iter_init(&it, &list); more && bson_iter_next(&it);) {
+    iter_doc(&condition, &it);
+    if (filter_has_operator(&condition, "$text")) return check_text_in_or(x, ns, &condition, err);
+  }
+  return !doc_doc(filter, "$or", &list) || check_branches(x, ns, &list, err);
+}
+
+struct filter_check {
+  const struct subject *subject;
+  struct error *err;
+};
+
+static bool check_filter(void *ctx, const struct statement *s) {
+  const struct filter_check *c = ctx;
+  return s->method == METHOD_INSERT || !has_bytes(s->filter, "$text") ||
+         check_text_in_or(c->subject, s->ns, s->filter, c->err);
+}
+
+static bool check_find(const struct subject *x, struct error *err) {
+  const struct request *r = x->r;
+  bson_iter_t it;
+  for (bson_iter_init(&it, part_at(r->op->arena, r->body, "projection")); bson_iter_next(&it);) {
+    const char *last = strrchr(bson_iter_key(&it), '.');
+    if (last != NULL && strcmp(last, ".$") == 0 &&
+        filter_has_operator(part_at(r->op->arena, r->body, "filter"), "$where"))
+      return strict_reject_where(err);
+  }
+  return true;
+}
+
+// --- pipelines ---
+
+static bool has_stage(const bson_t *stages, const char *name) {
+  bson_iter_t it, stage, facet;
+  bson_t spec, inner;
+  for (bson_iter_init(&it, stages); bson_iter_next(&it) && first_field(&it, &stage);) {
+    const char *here = bson_iter_key(&stage);
+    iter_doc(&spec, &stage);
+    if (strcmp(here, name) == 0) return true;
+    if (strcmp(here, "$lookup") == 0 && doc_doc(&spec, "pipeline", &inner) && has_stage(&inner, name)) return true;
+    for (bson_iter_init(&facet, &spec); strcmp(here, "$facet") == 0 && bson_iter_next(&facet);) {
+      iter_doc(&inner, &facet);
+      if (has_stage(&inner, name)) return true;
+    }
+  }
+  return false;
+}
+
+// Compares the events of a batch with a token. Returns a negative number while the stream has not reached the token, 0
+// if it has the token's event, and a positive number if it has passed the token.
+static int compare_batch(struct arena *a, const bson_t *cursor, const char *token) {
+  bson_iter_t it;
+  bson_t event;
+  const bson_t *batch = part_at(a, cursor, doc_has(cursor, "firstBatch") ? "firstBatch" : "nextBatch");
+  for (bson_iter_init(&it, batch); bson_iter_next(&it);) {
+    iter_doc(&event, &it);
+    int order = strcmp(doc_str(part_at(a, &event, "_id"), "_data", ""), token);
+    if (order >= 0) return order;
+  }
+  return strcmp(doc_str(part_at(a, cursor, "postBatchResumeToken"), "_data", ""), token);
+}
+
+// Reads the stream from the token's time, without the client's stages. An undecided search counts as a success.
+static bool stream_has_event(const struct subject *x, const bson_t *options, uint64_t time, const char *token) {
+  const struct request *r = x->r;
+  struct arena *a = r->op->arena;
+  bson_t *spec = arena_bson(a), *body = bson_new();
+  bson_copy_to_excluding_noinit(options, spec, "resumeAfter", "startAfter", "fullDocument", "fullDocumentBeforeChange",
+                                NULL);
+  doc_append_ts(spec, "startAtOperationTime", time);
+  doc_append_iter(body, NULL, &r->first);
+  BCON_APPEND(body, "pipeline", "[", "{", "$changeStream", BCON_DOCUMENT(spec), "}", "]", "cursor", "{", "}");
+  const char *name = r->coll != NULL ? r->coll : "$cmd.aggregate";
+  int order = -1;
+  int64_t id = 0;
+  for (int i = 0; i < TOKEN_SEARCH_BATCHES && order < 0 && (i == 0 || id != 0); i++) {
+    if (i > 0) {
+      body = BCON_NEW("getMore", BCON_INT64(id), "collection", BCON_UTF8(name), "maxTimeMS", BCON_INT32(50));
+    }
+    const bson_t *reply = ask(x, r->db, body);
+    if (reply == NULL) break;
+    id = doc_i64(part_at(a, reply, "cursor"), "id", 0);
+    order = compare_batch(a, part_at(a, reply, "cursor"), token);
+  }
+  if (id != 0) (void)ask(x, r->db, BCON_NEW("killCursors", BCON_UTF8(name), "cursors", "[", BCON_INT64(id), "]"));
+  return order <= 0;
+}
+
+static bool check_resume_token(const struct subject *x, const bson_t *options, struct error *err) {
+  const struct request *r = x->r;
+  struct arena *a = r->op->arena;
+  struct stream_place place;
+  struct error ignored; // the stream itself reports an invalid token
+  const bson_t *token = part_at(a, options, doc_has(options, "resumeAfter") ? "resumeAfter" : "startAfter");
+  if (bson_empty(token) || !place_of_token(a, token, &place, &ignored)) return true;
+  if (!place.event || place.invalidate || place.fragment != 0) return true;
+  if (stream_has_event(x, options, place.ts, doc_str(token, "_data", ""))) return true;
+  bson_t *labels = arena_bson(a);
+  BCON_APPEND(labels, "errorLabels", "[", "NonResumableChangeStreamError", "]");
+  error_set(err, ERR_ChangeStreamFatalError, "cannot resume stream; the resume token was not found");
+  return error_extra(err, a, labels);
+}
+
+static bool check_aggregate(const struct subject *x, struct error *err) {
+  const struct request *r = x->r;
+  const bson_t *stages = part_at(r->op->arena, r->body, "pipeline");
+  if (r->autocommit_given && has_stage(stages, "$unionWith"))
+    return error_set(err, ERR_OperationNotSupportedInTransaction, "A transaction cannot use $unionWith");
+  if (r->read_level == LEVEL_LINEARIZABLE && (has_stage(stages, "$out") || has_stage(stages, "$merge")))
+    return error_set(err, ERR_InvalidOptions, "$out and $merge cannot be used with the read concern 'linearizable'");
+  return check_resume_token(x, part_at(r->op->arena, stages, "0.$changeStream"), err);
+}
+
+bool strict_check_request(struct dispatcher *d, const struct request *r, const bson_t *transaction_concern,
+                          struct error *err) {
+  static const struct {
+    const char *command;
+    bool (*check)(const struct subject *x, struct error *err);
+  } checks[] = {
+      {"find", check_find},
+      {"aggregate", check_aggregate},
+      {"distinct", check_distinct},
+      {"create", check_creation},
+      {"createIndexes", check_creation},
+      {"collMod", check_coll_mod},
+      {"renameCollection", check_rename},
+      {"mapReduce", check_map_reduce},
+      {"listDatabases", check_list_databases},
+  };
+  struct subject x = {d, r, transaction_concern};
+  if (r->has_read_concern && !check_provenance(&x, err)) return false;
+  for (size_t i = 0; i < sizeof checks / sizeof *checks; i++) {
+    if (!strcmp(r->command->name, checks[i].command) && !checks[i].check(&x, err)) return false;
+  }
+  return !strcmp(r->command->name, "insert") ||
+         statements_of_request(r, NULL, check_filter, &(struct filter_check){&x, err});
+}
