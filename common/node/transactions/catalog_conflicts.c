@@ -21,6 +21,11 @@ struct name_list {
   const char *name;
 };
 
+void transactions_add_lock_parameter(struct transactions *all, struct parameters *to) {
+  all->lock_request_ms = LOCK_REQUEST_MS;
+  parameters_add_int(to, "maxTransactionLockRequestTimeoutMillis", &all->lock_request_ms, INT32_MIN, INT32_MAX, true);
+}
+
 // Returns the request's transaction if it is subject to conflicts, and otherwise NULL.
 static struct transaction *client_transaction(const struct request *r) {
   return realistic_failures && r->transaction && !r->transaction->for_client ? r->transaction : NULL;
@@ -52,15 +57,31 @@ static void release_names(void *transaction) {
   event_signal(&t->node->own->transactions->names_released);
 }
 
+static bool await_admission(struct operation *op, const struct transaction *t, const char *ns, struct error *err) {
+  struct transactions *all = t->node->own->transactions;
+  int64_t limit_ms = all->lock_request_ms < 0 ? INT32_MAX : all->lock_request_ms;
+  if (!change_is_waiting(all, ns, t)) return true;
+  for (int64_t end = loop_now_ms(op->loop) + limit_ms; change_is_waiting(all, ns, t);) {
+    int64_t left = end - loop_now_ms(op->loop);
+    bool timed_out = false;
+    if (left <= 0)
+      return error_set(err, ERR_LockTimeout,
+                       "Unable to acquire IX lock on '%s' within %dms, because a DDL command is waiting for it", ns,
+                       (int)limit_ms);
+    if (!event_wait_for(op, &all->change_admitted, left, &timed_out, err) && !timed_out)
+      return wait_failed(op, err, "a DDL command on %s, which waits for a transaction", ns);
+  }
+  // The change now has the namespace lock. A first statement must take its snapshot after that change is applied.
+  struct write *w = write_begin(op, t->node->repl);
+  if (!write_await_namespace(op, w, ns, false, err)) return false;
+  write_abandon(w);
+  return true;
+}
+
 bool catalog_use(struct request *r, const char *ns, struct error *err) {
   struct transaction *t = client_transaction(r);
   if (!t || has_used(t, ns)) return true;
-  const struct transactions *all = t->node->own->transactions;
-  if (change_is_waiting(all, ns, t) && !op_sleep(r->op, LOCK_REQUEST_MS, err)) return false;
-  if (change_is_waiting(all, ns, t))
-    return error_set(err, ERR_LockTimeout,
-                     "Unable to acquire IX lock on '%s' within %dms, because a DDL command is waiting for it", ns,
-                     LOCK_REQUEST_MS);
+  if (!await_admission(r->op, t, ns, err)) return false;
   INVARIANT(t->arena && t->active_op);
   if (!t->used) arena_on_free(t->arena, release_names, t);
   struct name_list *x = arena_alloc(t->arena, sizeof *x);

@@ -19,7 +19,7 @@
 // --- statements ---
 
 // Records that the request's transaction, if any, uses the namespace until it ends. If a change is waiting, yields
-// briefly and can fail with LockTimeout. Call it before the version check.
+// and can fail with LockTimeout. Call it before the version check.
 bool catalog_use(struct request *r, const char *ns, struct error *err);
 // Makes a write outside a client's transaction wait for the changes that are waiting. Fails only if it is interrupted.
 bool catalog_await_changes(struct request *r, const char *ns, struct error *err);

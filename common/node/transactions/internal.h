@@ -66,6 +66,7 @@ struct transactions {
   int64_t retried_commands, retried_statements; // of retryable writes, which MongoDB counts here
   // These fields belong to catalog_conflicts.c.
   struct name_list *waiting_changes; // the scopes of the changes that wait for transactions
+  int64_t lock_request_ms;           // parameter maxTransactionLockRequestTimeoutMillis; negative = unlimited
   struct event names_released, change_admitted;
 };
 
@@ -91,8 +92,9 @@ void transaction_fence(struct request *r);
 // Corrects the state after transaction_fence() if the Raft log shows that the transaction has committed.
 void transaction_mark_committed(struct request *r);
 
-// --- creations.c ---
+// --- catalog_conflicts.c and creations.c ---
 
+void transactions_add_lock_parameter(struct transactions *all, struct parameters *to);
 bool transaction_has_draft(const struct transaction *t, const char *ns);
 
 // --- outcome.c ---

@@ -32,6 +32,7 @@ struct transactions *transactions_new(struct node *n) {
   all->prepared_set = prepared_set_new(n);
   all->lifetime_s = LIFETIME_S;
   parameters_add_int(&n->parameters, "transactionLifetimeLimitSeconds", &all->lifetime_s, 1, INT32_MAX, true);
+  transactions_add_lock_parameter(all, &n->parameters);
   transactions_add_size_parameters(all, &n->parameters);
   return all;
 }

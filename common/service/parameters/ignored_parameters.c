@@ -21,7 +21,7 @@ bool parameter_is_ignored(const char *name) {
                                          "writePeriodicNoops", // members implement this and the next one
                                          "periodicNoopIntervalSecs",
                                          "enableElectionHandoff",
-                                         "maxTransactionLockRequestTimeoutMillis",
+                                         "maxTransactionLockRequestTimeoutMillis", // members implement it
                                          "maxIndexBuildMemoryUsageMegabytes",
                                          "maxNumActiveUserIndexBuilds",
                                          "indexBuildMinAvailableDiskSpaceMB",

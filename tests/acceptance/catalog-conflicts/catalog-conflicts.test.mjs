@@ -104,6 +104,20 @@ for (const topology of TOPOLOGIES) {
   });
 }
 
+test('maxTransactionLockRequestTimeoutMillis lets a transaction wait behind a change', async t => {
+  const c = await set.db('patient').createCollection('c'), reader = await beginWithRead(set, c), indexed = c.createIndex({ a: 1 });
+  const limit = ms => set.db('admin').command({ setParameter: 1, maxTransactionLockRequestTimeoutMillis: ms });
+  await untilChangeWaits(set, c);
+  await limit(-1);
+  t.after(() => limit(5));
+  const session = set.startSession();
+  session.startTransaction();
+  const inserted = c.insertOne({}, { session });
+  await fails(c.insertOne({}, { maxTimeMS: 50 }), 50);
+  await Promise.all([reader.commitTransaction(), indexed, inserted]);
+  await session.commitTransaction();
+});
+
 test('a migration does not wait for a reader', async () => {
   const admin = router.db('admin'), c = router.db('moved').collection('c');
   await admin.command({ enableSharding: 'moved', primaryShard: 'sh1' });
