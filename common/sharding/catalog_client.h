@@ -54,6 +54,8 @@ void catalog_log_rows(struct operation *op, struct replica_set *config, const ch
 struct shard_registry;
 struct shard_registry *shard_registry_new(struct loop *l, struct remotes *r, struct replica_set *config);
 void shard_registry_free(struct shard_registry *g);
+// Returns NULL if the name is not in the loaded list. Does not yield.
+struct replica_set *shard_registry_find(const struct shard_registry *g, const char *shard);
 // Reloads the list if the name is unknown. Fails with ShardNotFound (70) if it is still unknown.
 struct replica_set *shard_registry_get(struct operation *op, struct shard_registry *g, const char *shard,
                                        struct error *err);

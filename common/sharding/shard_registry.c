@@ -129,7 +129,7 @@ bool shard_registry_follow(struct operation *op, struct shard_registry *g, struc
          (n == 0 || shard_registry_reload(op, g, err));
 }
 
-static struct replica_set *find(const struct shard_registry *g, const char *shard) {
+struct replica_set *shard_registry_find(const struct shard_registry *g, const char *shard) {
   const struct shard_type wanted = {.name = shard};
   const struct shard_type *s = g->loaded ? bsearch(&wanted, g->shards, g->n_shards, sizeof wanted, by_name) : NULL;
   return s ? monitor_of(g, s, NULL) : NULL;
@@ -137,18 +137,18 @@ static struct replica_set *find(const struct shard_registry *g, const char *shar
 
 struct replica_set *shard_registry_get(struct operation *op, struct shard_registry *g, const char *shard,
                                        struct error *err) {
-  struct replica_set *set = find(g, shard);
+  struct replica_set *set = shard_registry_find(g, shard);
   // All members of a silent one may have been replaced while nobody here looked: config.shards has the new ones.
   int64_t now = loop_now_ms(op->loop);
   if (set && !replica_set_primary(set) && replica_set_primary(g->config) && now - g->looked_ms >= LOOK_MS &&
       !replica_set_answers(op, set)) {
     g->looked_ms = now;
     struct error ignored;
-    if (shard_registry_reload(op, g, &ignored)) set = find(g, shard);
+    if (shard_registry_reload(op, g, &ignored)) set = shard_registry_find(g, shard);
   }
   if (set) return set;
   if (!shard_registry_reload(op, g, err)) return NULL;
-  set = find(g, shard);
+  set = shard_registry_find(g, shard);
   if (!set) error_set(err, ERR_ShardNotFound, "Shard %s not found", shard);
   return set;
 }

@@ -4,6 +4,7 @@
 
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/service/profiling/profiler.h"
 #include "common/service/requests/collection_uuid.h"
 #include "mongos/cursors/router_cursor.h"
@@ -92,6 +93,8 @@ static bool append_rename_options(const struct request *r, bool same_database, b
 }
 
 static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
+  // Unlike other writes, a rename does not take effect on MongoDB if its time limit expires during a pause of the shard.
+  if (r->max_time_ms) operation_concern(r->op)->outlives_client = false;
   const char *ns, *db, *coll, *to, *to_db, *to_coll;
   if (!namespace_argument(r, &ns, &db, &coll, err) || !request_required_str(r, "to", &to, err) ||
       !split_namespace(r, to, &to_db, &to_coll, err)) {

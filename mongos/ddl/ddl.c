@@ -9,6 +9,7 @@
 #include "common/net/loop/wait_reason.h"
 #include "common/service/requests/collection_uuid.h"
 #include "common/service/requests/concern_error.h"
+#include "mongos/ddl/departed_drops.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
@@ -96,7 +97,9 @@ static bool primary_attempt(struct operation *op, struct router *rt, const struc
   struct shard_call call = {.target = target_database(p), .db = j->command_db != NULL ? j->command_db : p->db};
   for (;;) {
     call.body = with_remaining_time(op, j->body);
+    departed_drops_note_call(op, &call);
     shard_call_run(j->r, op, &call, CALL_DDL);
+    departed_drops_note_call(op, NULL);
     if (call.ok || !j->waits || !awaits_other_set(op, rt, &call)) break;
     if (!op_sleep(op, REPEAT_PAUSE_MS, err)) return wait_failed(op, err, "another replica set: %s", call.err.message);
   }

@@ -8,11 +8,14 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/wait_reason.h"
 
+enum { RECHECK_MS = 500 }; // an election can end the wait
+
 // A running drop, dropDatabase, dropIndexes or renameCollection. It is allocated in its operation's arena.
 struct drop {
   const struct concern_state *state;
   const char *scopes[2]; // namespaces or databases; the second is "" unless the command is a rename
   bool only_indexes;
+  const struct shard_call *call; // the running call to the coordinator, or NULL
   struct event ended;
   struct drop *prev, *next;
 };
@@ -48,10 +51,17 @@ static bool could_undo(const struct drop *d, const struct request *r) {
   return affects(d, scope_of(r)) || affects(d, doc_str(r->body, "to", ""));
 }
 
+static bool hangs_on_replaced_primary(const struct drop *d, const struct router *rt) {
+  const struct replica_set *set =
+      d->call && d->call->host ? shard_registry_find(rt->shards, d->call->target.shard) : NULL;
+  const char *primary = set ? replica_set_primary(set) : NULL;
+  return primary && strcmp(primary, d->call->host) != 0;
+}
+
 // Returns a drop for which the request must wait, or NULL. A nested command of a drop waits only for older drops.
 static struct drop *find_blocker(const struct request *r) {
   for (struct drop *d = drops; d && d->state != operation_concern(r->op); d = d->next)
-    if (d->state->client_has_left && could_undo(d, r)) return d;
+    if (d->state->client_has_left && could_undo(d, r) && !hangs_on_replaced_primary(d, router_of(r))) return d;
   return NULL;
 }
 
@@ -78,7 +88,14 @@ static void register_if_drop(const struct request *r) {
 bool departed_drops_admit(struct request *r, struct error *err) {
   if (!(r->command->flags & CMD_WRITE) || !operation_concern(r->op)->outlives_client) return true;
   register_if_drop(r);
+  bool timed_out;
   for (struct drop *d; (d = find_blocker(r));)
-    if (!event_wait(r->op, &d->ended, err)) return wait_failed(r->op, err, "an earlier drop or rename");
+    if (!event_wait_for(r->op, &d->ended, RECHECK_MS, &timed_out, err) && !timed_out)
+      return wait_failed(r->op, err, "an earlier drop or rename");
   return true;
+}
+
+void departed_drops_note_call(struct operation *op, const struct shard_call *call) {
+  for (struct drop *d = drops; d; d = d->next)
+    if (d->state == operation_concern(op)) d->call = call;
 }

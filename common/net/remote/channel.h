@@ -23,11 +23,12 @@ struct channel {
   char *host;                  // the name by which it was opened
   bool control;                // see control.h
   bool connected, direct;
-  int connect_error;     // libuv's code if the connection attempt has failed, else 0
-  bool logged_in;        // as a member of the cluster
-  bool movable;          // what waits here may be asked of another host instead
-  bool patient;          // the call keeps waiting if the host stops answering
-  int64_t idle_since_ms; // the loop's time when it was returned to its pool
+  int connect_error;              // libuv's code if the connection attempt has failed, else 0
+  bool logged_in;                 // as a member of the cluster
+  bool movable;                   // what waits here may be asked of another host instead
+  bool patient;                   // the call keeps waiting if the host stops answering
+  const bool *patience_has_ended; // NULL, or a flag of the running call that overrides `patient`
+  int64_t idle_since_ms;          // the loop's time when it was returned to its pool
   int32_t last_id;
   int32_t fail_code; // 0 = usable
   const char *fail_text;

@@ -41,11 +41,10 @@ static bool read_reply(struct arena *a, struct buf bytes, int32_t request_id, co
   return true;
 }
 
-// Returns true if the command is a part of a write that outlives its client. A statement of a transaction does not count,
-// because the router aborts the transaction at its deadline.
+// Returns true if the command is a part of a write that outlives its client. A transaction's first statement on a shard
+// does not count, because MongoDB's router aborts that transaction at its deadline.
 static bool may_outlive_client(struct operation *op, const struct remote_command *cmd) {
-  return cmd->for_client && operation_concern(op)->outlives_client &&
-         (!doc_has(cmd->body, "autocommit") || doc_has(cmd->body, "statements"));
+  return cmd->for_client && operation_concern(op)->outlives_client && !doc_has(cmd->body, "startTransaction");
 }
 
 // The other side has the same maxTimeMS, which it began to count a little later. Only its error can say what the command
@@ -59,11 +58,16 @@ static bool receive(struct operation *op, struct channel *c, const struct remote
       deadline < OPERATION_NO_DEADLINE - GRACE_MS && op->deadline_code == ERR_MaxTimeMSExpired && !cmd->optional;
   bool outlives = limited && may_outlive_client(op, cmd);
   if (outlives || (limited && doc_has(cmd->body, "maxTimeMS"))) op->deadline_ms += GRACE_MS;
+  // An abandoned commit holds its session, so it must follow an election. The driver's retry would otherwise hang too.
+  if (cmd->for_client && doc_has(cmd->body, "statements"))
+    c->patience_has_ended = &operation_concern(op)->client_has_left;
   bool ok = channel_receive(op, c, until_ms, bytes, err);
+  c->patience_has_ended = NULL;
   // A driver with timeoutMS disconnects at the deadline. Closing the channel would then cancel a write that a frozen
   // member has yet to read, and rule F1 requires that only before a reply.
   if (!ok && outlives && err->code == ERR_MaxTimeMSExpired && operation_concern(op)->client_has_left) {
     op->deadline_ms = OPERATION_NO_DEADLINE;
+    c->patient = false; // a member that has been replaced can no longer apply the write
     ok = channel_receive(op, c, until_ms, bytes, err);
   }
   op->deadline_ms = deadline;
@@ -76,6 +80,8 @@ bool exchange(struct operation *op, struct remotes *r, struct channel *c, const 
   const struct user_name *user = c->logged_in ? operation_user(op) : NULL;
   c->movable = cmd->movable;
   fiber_join_writers(op->loop);
+  // receive() may have waited beyond the deadline, after which no further part of the write may start.
+  if (cmd->for_client && operation_concern(op)->client_has_left && !op_check(op, err)) return false;
   if (!send_command(r, c, cmd, user, sent)) return error_set(err, c->fail_code, "%s", c->fail_text);
   if (!receive(op, c, cmd, until_ms, &bytes, err)) return false;
   return read_reply(op->arena, bytes, c->last_id, reply, err);

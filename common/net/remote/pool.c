@@ -111,10 +111,15 @@ void pool_close_unused(struct pool *p, int64_t since_ms) {
   }
 }
 
+static bool is_patient(const struct channel *c) {
+  return c->patient && !(c->patience_has_ended && *c->patience_has_ended);
+}
+
 void pool_fail_busy(struct pool *p, enum pool_victims victims, int32_t code, const char *text) {
   p->silent = true;
   for (struct channel *c = p->busy; c; c = c->next)
-    if (victims == POOL_ALL || (!c->patient && (victims == POOL_IMPATIENT || c->movable))) channel_fail(c, code, text);
+    if (victims == POOL_ALL || (!is_patient(c) && (victims == POOL_IMPATIENT || c->movable)))
+      channel_fail(c, code, text);
   for (struct opening *o = p->openings; o; o = o->next)
     if (victims == POOL_ALL || !o->patient) opening_fail(o, code, text);
 }

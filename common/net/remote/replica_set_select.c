@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
@@ -271,7 +272,9 @@ bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mod
     bool not_run = surely_not_run(err, *sent.may_have_run);
     if (!not_run) unknown = *err;
     bool injected = is_injected(cmd, err);
-    if (!idempotent && (!not_run || injected)) return false;
+    // MongoDB's router never resends such a write, so an abandoned one must not appear on the next primary.
+    bool abandoned = cmd->for_client && *reply && operation_concern(op)->client_has_left;
+    if (!idempotent && (!not_run || injected || abandoned)) return false;
     if (!injected && awaits_successor(mode, err->code) && loop_now_ms(op->loop) + pause < patience_ends) {
       if (!op_sleep(op, pause, err)) return wait_failed(op, err, "a primary of replica set %s", s->name);
       pause = pause * 2 < HANDOVER_MAX_PAUSE_MS ? pause * 2 : HANDOVER_MAX_PAUSE_MS;
