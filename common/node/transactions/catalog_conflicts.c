@@ -11,20 +11,12 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
 
-enum {
-  LOCK_REQUEST_MS = 5, // MongoDB's default of maxTransactionLockRequestTimeoutMillis
-  CREATION_MS = 20,    // about the time that MongoDB needs on a local disk
-};
+enum { CREATION_MS = 20 }; // about the time that MongoDB needs on a local disk
 
 struct name_list {
   struct name_list *next;
   const char *name;
 };
-
-void transactions_add_lock_parameter(struct transactions *all, struct parameters *to) {
-  all->lock_request_ms = LOCK_REQUEST_MS;
-  parameters_add_int(to, "maxTransactionLockRequestTimeoutMillis", &all->lock_request_ms, INT32_MIN, INT32_MAX, true);
-}
 
 // Returns the request's transaction if it is subject to conflicts, and otherwise NULL.
 static struct transaction *client_transaction(const struct request *r) {
@@ -101,7 +93,7 @@ bool catalog_await_changes(struct request *r, const char *ns, struct error *err)
 }
 
 bool catalog_delay_creation(struct request *r, struct error *err) {
-  bool is_internal = r->transaction && r->transaction->for_client;
+  bool is_internal = r->transaction ? r->transaction->for_client : strstr(r->ns, ".tmp.agg_out.") != NULL;
   return !realistic_failures || is_internal || op_sleep(r->op, CREATION_MS, err);
 }
 
@@ -125,7 +117,7 @@ static bool snapshot_unavailable(const char *ns, struct error *err) {
 
 bool catalog_check_unchanged(const struct request *r, const char *ns, bool write, struct error *err) {
   const struct transaction *t = client_transaction(r);
-  if (!t || transaction_has_draft(t, ns)) return true;
+  if (!t || transaction_find_creation(t, ns)) return true;
   INVARIANT(t->view);
   const struct collection *stored = store_collection(t->node->store, ns);
   const struct collection *c = stored ? stored : store_view(t->node->store, ns);
@@ -175,6 +167,9 @@ bool catalog_await_transactions(struct operation *op, struct node *n, const char
   while (*link != &waiting) link = &(*link)->next;
   *link = waiting.next;
   event_signal(&all->change_admitted);
+  if (ok && !repl_in_office(n->repl))
+    return error_set(err, ERR_InterruptedDueToReplStateChange,
+                     "this member stepped down while the command was waiting");
   return ok || wait_failed(op, err, "the lock on %s, which an open or prepared transaction holds", scope);
 }
 

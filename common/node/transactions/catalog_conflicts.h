@@ -37,7 +37,7 @@ bool catalog_hides(const struct request *r, const struct collection *c);
 // Returns true if a DDL command conflicts with transactions. `command` is NULL for a daemon's own step.
 bool catalog_change_conflicts(const bson_t *command);
 // Waits until no transaction uses `scope`, which is a namespace or a database. The caller should request its lock
-// without yielding first, so that it precedes the writes that have waited. Fails only if it is interrupted.
+// without yielding first, so that it precedes the writes that have waited. Fails after an interruption or a step-down.
 bool catalog_await_transactions(struct operation *op, struct node *n, const char *scope, struct error *err);
 // Records that the next log entry changes the definition of `c`. Call it in the step that proposes the entry.
 void catalog_note_change(const struct node *n, const struct collection *c);

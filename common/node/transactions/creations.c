@@ -14,25 +14,9 @@
 
 enum { MAX_CREATIONS = 256 }; // applying one log entry creates the files of all of them and keeps them open
 
-struct creation {
-  struct creation *next;
-  uint8_t uuid[16];
-  struct access *access; // has the namespace, and the version check that allowed the collection on this shard
-};
-
-static const struct creation *find_creation(const struct transaction *t, const char *ns) {
-  const struct creation *c = t->creations;
-  while (c && strcmp(c->access->ns, ns) != 0) c = c->next;
-  return c;
-}
-
-bool transaction_has_draft(const struct transaction *t, const char *ns) {
-  return find_creation(t, ns) != NULL;
-}
-
 struct collection *request_collection(const struct request *r, const char *ns) {
   struct store *s = request_node(r)->store;
-  const struct creation *draft = r->transaction ? find_creation(r->transaction, ns) : NULL;
+  const struct creation *draft = r->transaction ? transaction_find_creation(r->transaction, ns) : NULL;
   if (draft) return store_collection_by_uuid(s, draft->uuid);
   struct collection *c = namespace_is_aside(ns) ? NULL : store_collection(s, ns);
   return c && !catalog_hides(r, c) ? c : NULL;

@@ -17,6 +17,13 @@ enum transaction_state {
   TRANSACTION_ABORTED,
 };
 
+// A draft collection (creations.h).
+struct creation {
+  struct creation *next;
+  uint8_t uuid[16];
+  struct access *access; // has the namespace, and the version check that allowed the collection on this shard
+};
+
 // The last transaction of a session. The structure remains after the transaction has ended, until the session ends.
 struct transaction {
   struct node *node;
@@ -91,11 +98,7 @@ struct transaction *transaction_restore(struct node *n, const uint8_t lsid[16], 
 void transaction_fence(struct request *r);
 // Corrects the state after transaction_fence() if the Raft log shows that the transaction has committed.
 void transaction_mark_committed(struct request *r);
-
-// --- catalog_conflicts.c and creations.c ---
-
-void transactions_add_lock_parameter(struct transactions *all, struct parameters *to);
-bool transaction_has_draft(const struct transaction *t, const char *ns);
+const struct creation *transaction_find_creation(const struct transaction *t, const char *ns); // Returns NULL if none.
 
 // --- outcome.c ---
 

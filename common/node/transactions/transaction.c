@@ -20,6 +20,7 @@ enum {
   PREPARED_IN_PROGRESS = 267,
   AWAIT_DECISION_MS = 5,
   LIFETIME_S = 60,
+  LOCK_REQUEST_MS = 5,
   // A router's internal transaction is aborted after it has been idle for ABANDONED_MS if its connection has closed,
   // and after MAX_IDLE_MS in any case. The first delay exists because a running router may close a connection too.
   ABANDONED_MS = 1000,
@@ -32,7 +33,9 @@ struct transactions *transactions_new(struct node *n) {
   all->prepared_set = prepared_set_new(n);
   all->lifetime_s = LIFETIME_S;
   parameters_add_int(&n->parameters, "transactionLifetimeLimitSeconds", &all->lifetime_s, 1, INT32_MAX, true);
-  transactions_add_lock_parameter(all, &n->parameters);
+  all->lock_request_ms = LOCK_REQUEST_MS;
+  parameters_add_int(&n->parameters, "maxTransactionLockRequestTimeoutMillis", &all->lock_request_ms, INT32_MIN,
+                     INT32_MAX, true);
   transactions_add_size_parameters(all, &n->parameters);
   return all;
 }
@@ -432,6 +435,12 @@ struct write *transaction_write(struct transaction *t) {
   // The change events of an internal transaction are numbered by statement, which needs all of its changes at once.
   if (!t->for_client) write_split_at(t->write, (size_t)t->node->own->transactions->part_bytes);
   return t->write;
+}
+
+const struct creation *transaction_find_creation(const struct transaction *t, const char *ns) {
+  const struct creation *c = t->creations;
+  while (c && strcmp(c->access->ns, ns) != 0) c = c->next;
+  return c;
 }
 
 bool transaction_has_namespace(const struct transaction *t, const char *ns) {

@@ -21,7 +21,8 @@ for (const [name, { limits, evicted }] of Object.entries(cases)) {
     while (events.at(-1)?.operationType !== 'insert') events.push(await stream.next());
     await stream.close();
     assert.equal(events.length, evicted + 1);
-    assert.equal(new Set(events.map(event => `${event.clusterTime}`)).size, 1);
+    // Each event has its own cluster time, but the wall time is that of the log entry.
+    assert.equal(new Set(events.map(event => event.wallTime.getTime())).size, 1);
   });
 }
 

@@ -51,6 +51,9 @@ static void check_request(struct client *c, const struct request_kind *kind, int
   int64_t begun = virtual_now(), idle_before = virtual_idle_time();
   for (int i = 0; i < MAX_REQUEST_STEPS && kind->steps[i].db; i++) send_step(c, &kind->steps[i]);
   int64_t idle = virtual_idle_time() - idle_before;
+  enum { CREATION_MS = 20 }; // realisticFailures adds this delay on purpose
+  bool is_delayed = scenario.realistic && strstr(kind->steps[0].command, "'create':");
+  if (is_delayed) idle = BSON_MAX(idle - (CREATION_MS + 1) * MILLISECOND, 0);
   if (idle)
     report_violation(&a->run->report, "'%s' waited %lld of its %lld us for a timer, after a pause of %d ms", kind->name,
                      (long long)(idle / MICROSECOND), (long long)((virtual_now() - begun) / MICROSECOND), pause_ms);
