@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/streams/resume_token.h"
 #include "common/workload/statements.h"
 
@@ -81,10 +82,18 @@ static bool check_coll_mod(const struct subject *x, struct error *err) {
          error_set(err, ERR_BadValue, "BSON field 'cappedSize' value must be <= 1125899906842624");
 }
 
+static bool reads_view(const struct subject *x) {
+  const struct request *r = x->r;
+  if (r->coll == NULL) return false;
+  bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(r->coll), "}");
+  const bson_t *reply = ask(x, r->db, body);
+  return reply != NULL && !strcmp(doc_str(part_at(r->op->arena, reply, "cursor.firstBatch.0"), "type", ""), "view");
+}
+
 static bool check_distinct(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
   const bson_t *filter = part_at(r->op->arena, r->body, "query");
-  return !has_bytes(filter, "$$NOW") || !filter_has_operator(filter, "$expr") ||
+  return !has_bytes(filter, "$$NOW") || !filter_has_operator(filter, "$expr") || reads_view(x) ||
          error_set(err, ERR_VARIABLE_UNAVAILABLE, "The variable '$$NOW' is not available in distinct");
 }
 
@@ -99,33 +108,56 @@ static bool check_rename(const struct subject *x, struct error *err) {
 }
 
 static bool check_map_reduce(const struct subject *x, struct error *err) {
-  const struct request *r = x->r;
-  if (r->coll == NULL) return true;
-  bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(r->coll), "}");
-  const bson_t *reply = ask(x, r->db, body);
-  return reply == NULL ||
-         strcmp(doc_str(part_at(r->op->arena, reply, "cursor.firstBatch.0"), "type", ""), "view") != 0 ||
-         error_set(err, ERR_CommandNotSupportedOnView, "mapReduce on a view is not supported");
+  return !reads_view(x) || error_set(err, ERR_CommandNotSupportedOnView, "mapReduce on a view is not supported");
 }
 
 // --- filters ---
 
-static bool has_index_for(const bson_t *indexes, const bson_t *branch) {
-  bson_iter_t field, it, first;
-  bson_t spec, key;
-  for (bson_iter_init(&field, branch); bson_iter_next(&field);) {
-    if (bson_iter_key(&field)[0] == '$') return true; // nested operators are not analyzed
-    for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
-      iter_doc(&spec, &it);
-      if (!doc_doc(&spec, "key", &key) || !bson_iter_init(&first, &key) || !bson_iter_next(&first)) continue;
-      if (strcmp(bson_iter_key(&first), bson_iter_key(&field)) == 0 || strstr(bson_iter_key(&first), "$**"))
-        return true;
-    }
-  }
-  return false;
+// Returns true if a condition may be constant, in which case MongoDB removes it before it plans the query.
+static bool has_empty_list(const bson_iter_t *field) {
+  bson_t condition, list;
+  iter_doc(&condition, field);
+  return (doc_doc(&condition, "$in", &list) || doc_doc(&condition, "$nin", &list) ||
+          doc_doc(&condition, "$all", &list)) &&
+         bson_empty(&list);
 }
 
-static bool check_branches(const struct subject *x, const char *ns, const bson_t *branches, struct error *err) {
+// Returns true if the filter or its $and has a condition on the field.
+static bool always_constrains(const bson_t *filter, const char *field) {
+  bson_t condition;
+  for (struct array_reader all = array_at(filter, "$and"); array_next_doc(&all, &condition);)
+    if (always_constrains(&condition, field)) return true;
+  return doc_has(filter, field);
+}
+
+// Returns a document with the fields for which a branch can use an index. MongoDB pushes the filter's other conditions
+// into the branch, and they can supply the first field of a compound index.
+static const bson_t *usable_fields(struct arena *a, const bson_t *indexes, const bson_t *filter) {
+  bson_t spec, key, *fields = arena_bson(a);
+  bson_iter_t it, first;
+  for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+    iter_doc(&spec, &it);
+    if (!doc_doc(&spec, "key", &key) || !bson_iter_init(&first, &key) || !bson_iter_next(&first)) continue;
+    if (always_constrains(filter, bson_iter_key(&first)))
+      bson_concat(fields, &key);
+    else
+      doc_append_iter(fields, NULL, &first);
+  }
+  return fields;
+}
+
+// Returns false only if MongoDB certainly has no index for the branch. Nested operators are not analyzed.
+static bool has_index_for(const bson_t *usable, const bson_t *branch) {
+  bson_iter_t field;
+  for (bson_iter_init(&field, branch); bson_iter_next(&field);)
+    if (bson_iter_key(&field)[0] == '$' || has_empty_list(&field) || doc_has(usable, bson_iter_key(&field)))
+      return true;
+  return bson_empty(branch) || has_bytes(usable, "$**");
+}
+
+static bool check_branches(const struct subject *x, const struct statement *s, const bson_t *branches,
+                           struct error *err) {
+  const char *ns = s->ns;
   struct arena *a = x->r->op->arena;
   bson_t branch, *only_or = arena_bson(a);
   doc_append_array(only_or, "$or", branches);
@@ -133,24 +165,26 @@ static bool check_branches(const struct subject *x, const char *ns, const bson_t
   const bson_t *reply = ask(x, namespace_database(a, ns), BCON_NEW("listIndexes", BCON_UTF8(strchr(ns, '.') + 1)));
   const bson_t *indexes = reply != NULL ? part_at(a, reply, "cursor.firstBatch") : NULL;
   if (indexes == NULL || !has_bytes(indexes, "_fts")) return true;
+  const bson_t *usable = usable_fields(a, indexes, s->filter);
   bson_iter_t it;
   for (bson_iter_init(&it, branches); bson_iter_next(&it);) {
     iter_doc(&branch, &it);
-    if (!has_index_for(indexes, &branch))
+    if (!has_index_for(usable, &branch))
       return error_set(err, ERR_NoQueryExecutionPlans, "Every branch of an $or that contains $text must have an index");
   }
   return true;
 }
 
 // A valid filter has at most one $text, so the search follows only the first condition that contains it.
-static bool check_text_in_or(const struct subject *x, const char *ns, const bson_t *filter, struct error *err) {
+static bool check_text_in_or(const struct subject *x, const struct statement *s, const bson_t *filter,
+                             struct error *err) {
   bson_t list, condition;
   bson_iter_t it;
   for (bool more = doc_doc(filter, "$and", &list) && bson_iter_init(&it, &list); more && bson_iter_next(&it);) {
     iter_doc(&condition, &it);
-    if (filter_has_operator(&condition, "$text")) return check_text_in_or(x, ns, &condition, err);
+    if (filter_has_operator(&condition, "$text")) return check_text_in_or(x, s, &condition, err);
   }
-  return !doc_doc(filter, "$or", &list) || check_branches(x, ns, &list, err);
+  return !doc_doc(filter, "$or", &list) || check_branches(x, s, &list, err);
 }
 
 struct filter_check {
@@ -161,7 +195,7 @@ struct filter_check {
 static bool check_filter(void *ctx, const struct statement *s) {
   const struct filter_check *c = ctx;
   return s->method == METHOD_INSERT || !has_bytes(s->filter, "$text") ||
-         check_text_in_or(c->subject, s->ns, s->filter, c->err);
+         check_text_in_or(c->subject, s, s->filter, c->err);
 }
 
 static bool check_find(const struct subject *x, struct error *err) {

@@ -58,3 +58,15 @@ test('a rejection aborts its transaction, and a secondary checks requests too', 
   await c.insertOne({}, { writeConcern: { w: 3 } });
   await fails(c.findOne({ $or: [{ $text: { $search: 'cake' } }, { other: 1 }] }, { readPreference: 'secondary' }), 291);
 });
+
+test('strict mode accepts similar requests that MongoDB accepts', async t => {
+  const db = (await connect(t, { shards: 0, strict: true })).db('shop'), c = db.collection('c'), search = { $text: { $search: 'cake' } };
+  await c.insertOne({ text: 'cake', tenant: 1, a: 1 });
+  await c.createIndexes([{ key: { text: 'text' } }, { key: { tenant: 1, a: 1 } }]);
+  const $or = [search, { a: 1 }];
+  for (const filter of [{ tenant: 1, $or }, { $and: [{ tenant: 1 }, { $or }] }, { $or: [search, { z: { $in: [] } }] }, { $or: [search, {}] }])
+    assert.equal((await c.find(filter).toArray()).length, 1);
+  await fails(c.findOne({ $or }), 291);
+  const view = await db.createCollection('view', { viewOn: 'c', pipeline: [] });
+  assert.deepEqual(await view.distinct('a', { $expr: { $lt: ['$day', '$$NOW'] } }), [1]);
+});
