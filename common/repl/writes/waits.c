@@ -1,4 +1,6 @@
 // Waiting for what is applied: barriers and times.
+#include <string.h>
+
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
@@ -111,11 +113,30 @@ static bool has_applied_all(const struct repl *r) {
   return r->apply.index >= consensus_commit(r->consensus);
 }
 
+static bool note_if_noop(void *only_noops, const struct change *c) {
+  return *(bool *)only_noops = !strcmp(c->kind, "noop");
+}
+
+// Returns true if the committed log reaches `ts`, and if its unapplied entries up to that time change nothing.
+static bool lacks_only_noops(const struct repl *r, uint64_t ts) {
+  const struct entry *e;
+  bool only_noops = true;
+  for (uint64_t i = r->apply.index + 1;
+       only_noops && i <= consensus_commit(r->consensus) && (e = raft_log_get(r->log, i)); i++) {
+    if (e->type != ENTRY_COMMAND) continue;
+    bson_t doc;
+    entry_doc(e, &doc);
+    changes_each(&doc, note_if_noop, &only_noops);
+    if (entry_ts(&doc) >= ts) return only_noops;
+  }
+  return false;
+}
+
 static bool wait_applied(struct operation *op, struct repl *r, uint64_t ts, bool required, struct error *err) {
   if (!r->consensus) return not_primary(r, err);
   int64_t ask_at = loop_now_ms(op->loop) + REPLICATION_MS;
   bool proposed = false, asked = false;
-  while (r->apply.last.ts < ts && (required || can_catch_up(r))) {
+  while (r->apply.last.ts < ts && (required || (can_catch_up(r) && !lacks_only_noops(r, ts)))) {
     bool primary = repl_is_primary(r), timed_out = false;
     if (primary && !proposed && waits_last_time_after(r, r->apply.index) < ts) {
       cluster_clock_advance(r->clock, ts);

@@ -57,3 +57,14 @@ test('a primary without a majority logs at most one no-op', async t => {
   await until(async () => (await noops(primary)).at(-1)?.wall > continued);
   assert.ok((await noops(primary)).filter(({ wall }) => wall > paused && wall < continued).length <= 1);
 });
+
+test('a causal read on a secondary does not wait for the no-ops that its client has heard of', async t => {
+  const [primary, secondary] = await startSet(newStableCluster(t), [{}, { priority: 0 }, { priority: 0 }], ['--setParameter', 'periodicNoopIntervalSecs=1']);
+  const { operationTime } = await run(primary, { insert: 'c', documents: [{}], writeConcern: { w: 3 } }, 'shop');
+  await run(secondary, { fsync: 1, lock: true });
+  await awaitNoops(await primary.client(), 1);
+  const client = await secondary.client(), session = client.startSession();
+  session.advanceOperationTime(operationTime);
+  session.advanceClusterTime((await run(primary, { ping: 1 })).$clusterTime);
+  assert.equal(await client.db('shop').collection('c').countDocuments({}, { session, maxTimeMS: 60000 }), 1);
+});
