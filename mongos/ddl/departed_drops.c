@@ -4,9 +4,11 @@
 #include <string.h>
 #include <utlist.h>
 
+#include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/wait_reason.h"
+#include "mongos/transactions/transaction.h"
 
 enum { RECHECK_MS = 500 }; // an election can end the wait
 
@@ -15,6 +17,7 @@ struct drop {
   const struct concern_state *state;
   const char *scopes[2]; // namespaces or databases; the second is "" unless the command is a rename
   bool only_indexes;
+  int64_t arrived_us;            // clock_mono_us()
   const struct shard_call *call; // the running call to the coordinator, or NULL
   struct event ended;
   struct drop *prev, *next;
@@ -46,6 +49,9 @@ static bool affects_bulk_write(const struct drop *d, const struct request *r) {
 }
 
 static bool could_undo(const struct drop *d, const struct request *r) {
+  // An older transaction comes first, because the drop may be waiting for it.
+  if (r->transaction && clock_mono_us() - transaction_times_open_us(&r->transaction->times) < d->arrived_us)
+    return false;
   if (d->only_indexes && command_is(r->command, TRAIT_WRITES_DOCUMENTS)) return false;
   if (!strcmp(r->command->name, "bulkWrite")) return affects_bulk_write(d, r);
   return affects(d, scope_of(r)) || affects(d, doc_str(r->body, "to", ""));
@@ -80,14 +86,21 @@ static void register_if_drop(const struct request *r) {
   *d = (struct drop){
       .state = operation_concern(r->op),
       .scopes = {arena_strdup(r->op->arena, scope_of(r)), arena_strdup(r->op->arena, doc_str(r->body, "to", ""))},
-      .only_indexes = only_indexes};
+      .only_indexes = only_indexes,
+      .arrived_us = clock_mono_us()};
   DL_APPEND(drops, d);
   arena_on_free(r->op->arena, end_drop, d);
 }
 
 bool departed_drops_admit(struct request *r, struct error *err) {
-  if (!(r->command->flags & CMD_WRITE) || !operation_concern(r->op)->outlives_client) return true;
+  if ((r->command->flags & (CMD_WRITE | CMD_ENDS_TRANSACTION)) != CMD_WRITE ||
+      !operation_concern(r->op)->outlives_client)
+    return true;
   register_if_drop(r);
+  // A transaction must not wait, because it may hold a lock that the drop needs.
+  if (r->transaction)
+    return !find_blocker(r) || error_set(err, ERR_LockTimeout,
+                                         "Unable to lock %s, because a drop or rename is waiting for it", scope_of(r));
   bool timed_out;
   for (struct drop *d; (d = find_blocker(r));)
     if (!event_wait_for(r->op, &d->ended, RECHECK_MS, &timed_out, err) && !timed_out)

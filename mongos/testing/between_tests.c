@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/server/disconnects.h"
 #include "common/service/control/health.h"
 #include "common/workload/watch_database.h"
 #include "mongos/chaos/orphans.h"
@@ -96,6 +97,7 @@ bool run_reset(struct request *r, bson_t *reply, struct error *err) {
   const bson_t **databases;
   size_t n;
   if (!check_shards_unblocked(r, err)) return false;
+  if (!server_end_survivors(r->op, x.rt->server, err)) return false;
   recorder_before_emptying(r, NULL);
   if (!catalog_find(r->op, x.rt->config, "databases", arena_bson(x.arena), NULL, 0, &databases, &n, err)) return false;
   for (size_t i = 0; i < n; i++) {

@@ -263,7 +263,7 @@ static bool commit_or_recover(struct request *r, bson_t *reply, struct error *er
   return false;
 }
 
-// MongoDB's router fails the command if maxTimeMS ends the wait for the write concern. A driver then does not retry.
+// Fails if maxTimeMS has ended the wait for the write concern, because a driver would retry after any other code.
 static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
   if (!commit_or_recover(r, reply, err)) return false;
   return !doc_has(reply, "writeConcernError") || op_check(r->op, err) || err->code != ERR_MaxTimeMSExpired;

@@ -18,8 +18,8 @@
 // T6. A shard prepares or commits only if it has executed the number of statements that the router has counted.
 // T7. A snapshot waits for the transactions that were prepared before its time
 //     (common/node/transactions/prepared_wait.h).
-// T8. If a daemon rejects or abandons a statement, the transaction cannot commit, and a commit never overtakes a waiting
-//     statement. As on MongoDB, the rule excludes a command that cannot be parsed, is not authorized or is not allowed in
+// T8. If a daemon rejects or abandons a statement, the transaction cannot commit, and a commit never overtakes a statement
+//     that the daemon has read. As on MongoDB, the rule excludes a command that cannot be parsed, is not authorized or is not allowed in
 //     a transaction, and the effects of failCommand. It also holds on a replica set without a router.
 #ifndef SHARDLET_SHARDD_COORDINATOR_H
 #define SHARDLET_SHARDD_COORDINATOR_H

@@ -16,6 +16,9 @@ enum { MAX_DEPARTED_REQUESTS = 1000 };
 // Sets the function that selects the commands that outlive their clients with realisticFailures. It must not yield.
 void server_select_survivors(struct server *s, bool (*outlives_client)(void *ctx, const bson_t *command), void *ctx);
 
+// Kills the requests that have outlived their clients, and waits for their end. Fails if that wait is interrupted.
+bool server_end_survivors(struct operation *op, struct server *s, struct error *err);
+
 // Orders a request after the disconnects that have arrived before it. A process that was paused or busy finds requests
 // and disconnects in its sockets together, and the event loop reports them in any order. It could otherwise run a request
 // whose sender has given up after that sender's next request.

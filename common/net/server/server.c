@@ -207,6 +207,15 @@ void server_select_survivors(struct server *s, bool (*outlives_client)(void *ctx
   s->survivors_ctx = ctx;
 }
 
+bool server_end_survivors(struct operation *op, struct server *s, struct error *err) {
+  while (s->n_departed) {
+    for (struct connection *c = s->connections; c; c = c->next)
+      if (c->departed_bytes) operation_kill(c->op, ERR_ClientDisconnect);
+    if (!op_sleep(op, 1, err)) return false;
+  }
+  return true;
+}
+
 int server_port(const struct server *s) {
   return s->port;
 }

@@ -56,8 +56,8 @@ static bool run_batch(struct operation *op, void *ctx, bool *more, struct error 
   part.body = batch_body(op->arena, b, p->at, n, part.coll);
   (void)doc_get(part.body, part.name, &part.first);
   part.has_write_concern = false; // once, at the end
-  bool ok = request_check_transaction(&part, err) && known_fields_check(command_definition_of(part.name), &part, err) &&
-            run[first->kind](&part, reply, err);
+  bool ok = request_check_transaction(&part, err) && request_check_statement(&part, err) &&
+            known_fields_check(command_definition_of(part.name), &part, err) && run[first->kind](&part, reply, err);
   if (!ok && ends_command(b->r, err)) return false;
   if (ok)
     bulk_add_reply(b, p->at, n, reply);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/net/server/disconnects.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
@@ -55,7 +56,9 @@ static bool reset_run(struct request *r, bson_t *reply, struct error *err) {
   struct reset x = {.dispatcher = request_node(r)->dispatcher};
   bson_t *body = arena_bson(r->op->arena), *listed = arena_bson(r->op->arena), entry;
   BCON_APPEND(body, "listDatabases", BCON_INT32(1), "nameOnly", BCON_BOOL(true));
-  if (!check_unsharded(r, err) || !dispatch_local(x.dispatcher, r->op, "admin", body, listed, err)) return false;
+  if (!check_unsharded(r, err) || !server_end_survivors(r->op, request_node(r)->server, err) ||
+      !dispatch_local(x.dispatcher, r->op, "admin", body, listed, err))
+    return false;
   for (struct array_reader databases = array_at(listed, "databases"); array_next_doc(&databases, &entry);) {
     x.db = doc_str(&entry, "name", "");
     // The writer of `shardlet watch` would report its documents as lost.

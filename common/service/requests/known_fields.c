@@ -154,8 +154,7 @@ static bool check_document(const char *where, const char *words, const char *mor
   return check_required(where, words, doc, err);
 }
 
-// What of findAndModify does not go together.
-static bool check_modify(const bson_t *body, struct error *err) {
+bool known_fields_check_modify(const bson_t *body, struct error *err) {
   bool removes = doc_bool(body, "remove", false), updates = doc_has(body, "update");
   const char *why = NULL;
   if (removes && updates) why = "Cannot specify both an update and remove=true";
@@ -185,7 +184,7 @@ static bool check_body(const struct command_definition *k, const bson_t *body, s
   if (!check_document(called(k), k->fields, generic, body, err)) return false;
   if (!strcmp(k->name, "aggregate")) return collection_uuid_check_aggregate(body, err);
   if (!strcmp(k->name, "killCursors")) return check_cursor_ids(body, err);
-  return strcmp(k->name, "findAndModify") != 0 || check_modify(body, err);
+  return strcmp(k->name, "findAndModify") != 0 || doc_has(body, "autocommit") || known_fields_check_modify(body, err);
 }
 
 // The form of an update's pipeline; what its stages say is judged with the statement.

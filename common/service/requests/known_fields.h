@@ -20,4 +20,8 @@ bool known_fields_contain(const char *fields, const char *name);
 // Says that a field's value is less than the least that it may be. Returns false.
 bool field_below(struct error *err, const char *field, int64_t least, int64_t actual);
 
+// Rejects contradictory options of findAndModify. In a transaction, request_check_statement() makes this check, because the
+// error must abort the transaction.
+bool known_fields_check_modify(const bson_t *body, struct error *err);
+
 #endif

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/requests/known_fields.h"
 #include "common/service/requests/request.h"
 
 static bool invalid(struct error *err, const char *why) {
@@ -50,6 +51,7 @@ bool request_is_parsed_in_transaction(const struct request *r, bool routes) {
 bool request_check_statement(const struct request *r, struct error *err) {
   if (!r->autocommit_given) return true;
   if (r->coll && !strncmp(r->coll, "system.", 7)) return reject_collection(r, err);
+  if (!strcmp(r->command->name, "findAndModify") && !known_fields_check_modify(r->body, err)) return false;
   if (doc_bool(r->body, "tailable", false)) return invalid(err, "A tailable cursor cannot be opened in a transaction");
   return !doc_bool(r->body, "explain", false) ||
          error_set(err, ERR_OperationNotSupportedInTransaction,

@@ -30,6 +30,7 @@ function badStatements(c) {
     'an unknown field of findAndModify': { findAndModify: c, remove: true, bad: 1 },
     'an unknown field of aggregate': { ...aggregate(), bad: 1 },
     'an unknown field of create': { create: 'other', bad: 1 },
+    'a findAndModify without an action': { findAndModify: c },
     'a negative maxTimeMS': { ...insert, maxTimeMS: -1 },
     'a write concern': { ...insert, writeConcern: { w: 1 } },
     'a read concern': { find: c, readConcern: { level: 'local' } },
@@ -45,6 +46,7 @@ function badStatements(c) {
     'a write to config': { ...insert, $db: 'config' },
     'a write to local': { ...insert, $db: 'local' },
     'a write to system.js': { ...insert, insert: 'system.js' },
+    'a bulkWrite to system.js': { bulkWrite: 1, ops: [{ insert: 0, document: {} }], nsInfo: [{ ns: 'app.system.js' }], $db: 'admin' },
     'a write to system.views': { ...insert, insert: 'system.views' },
     'a read of system.views': { find: 'system.views' },
     'a slow read': { find: c, filter: { $where: 'sleep(2000)' }, maxTimeMS: 50 },
@@ -131,7 +133,7 @@ export async function commitTimeLimits(d) {
     for (const [i, statement] of statementsOf(collection).entries()) await d.send({ ...statement, ...transaction, ...i ? {} : { startTransaction: true } });
     const request = { ...commit(transaction), writeConcern: { w: 'majority' } };
     await d.whilePaused(d.secondaries, async () => {
-      for (let i = 0; i < 3; i++) replies.push(describe(await d.send({ ...request, maxTimeMS: 300 })));
+      for (let i = 0; i < 3; i++) replies.push(describe(await d.send({ ...request, maxTimeMS: i ? 100 : 1000 })));
     });
     outcomes[name] = `${replies.join(', ')}, after the repair: ${describe(await d.send(request))}, counters: [${await counters(collection)}]`;
   }

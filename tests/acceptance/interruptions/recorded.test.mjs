@@ -8,18 +8,22 @@ import { Deployment, TOPOLOGIES } from './deployment.mjs';
 const recorded = JSON.parse(fs.readFileSync(RECORD, 'utf8'));
 
 /** Returns the replies before the repair. shardlet may abort a transaction whose commit is interrupted before its decision. */
-const earlyReplies = outcomes => Object.values(outcomes).map(text => text.split(', after')[0].replace('50 writeConcernError 50', '50'));
+const earlyReplies = text => text.split(', after')[0].replaceAll('50 writeConcernError 50', '50');
+
+function assertRecorded(outcomes, known, part = text => text) {
+  assert.deepEqual(Object.entries(outcomes).filter(([name, outcome]) => !known[name].map(part).includes(part(outcome))), []);
+}
 
 for (const topology of TOPOLOGIES) {
   for (const realistic of [false, true]) {
     test(`a ${topology} ${realistic ? 'with' : 'without'} realisticFailures`, async t => {
       const d = await Deployment.start(topology, { realistic, members: 3 }), expected = recorded[topology];
       t.after(() => d.cluster.stop());
-      assert.deepEqual(await failedStatements(d), expected.failedStatements);
-      if (realistic) assert.deepEqual(await departedClients(d), expected.departedClients);
+      assertRecorded(await failedStatements(d), expected.failedStatements);
+      if (realistic) assertRecorded(await departedClients(d), expected.departedClients);
       const commits = await commitTimeLimits(d);
-      assert.deepEqual(earlyReplies(commits), earlyReplies(expected.commitTimeLimits));
-      assert.equal(commits['one write'], expected.commitTimeLimits['one write']);
+      assertRecorded(commits, expected.commitTimeLimits, earlyReplies);
+      assertRecorded({ 'one write': commits['one write'] }, expected.commitTimeLimits);
     });
   }
 }

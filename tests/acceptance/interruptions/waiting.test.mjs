@@ -103,6 +103,24 @@ function testDepartedWrites(deployment) {
     assert.equal(await counters(c), '0,1,0');
   });
 
+  test('a reset ends the writes of departed clients', async () => {
+    const d = deployment(), c = await d.newCollection();
+    await d.admin({ configureFailPoint: 'failCommand', mode: { times: 1 }, data: { failCommands: ['update'], blockConnection: true, blockTimeMS: 600000 } });
+    await d.abandon('reset', increment(c, 1));
+    await d.admin({ shardletReset: 1 });
+    assert.deepEqual(await d.running('reset'), []);
+  });
+
+  test('the drop of a departed client lets an older transaction finish', async () => {
+    const d = deployment(), { c, transaction, statement } = await begin(d);
+    await d.abandon('drop', { drop: c.collectionName });
+    assert.equal((await d.send({ ...statement, ...newTransaction(), startTransaction: true })).code, 24);
+    assert.equal((await d.send(statement)).nModified, 1);
+    assert.equal((await d.send(commit(transaction))).ok, 1);
+    await d.untilRunning('drop', 0);
+    assert.equal(await counters(c), '');
+  });
+
   test('the writes of departed clients are limited in number and in size', async () => {
     const d = deployment();
     for (const [bytes, batch, batches, kept] of [[0, 350, 3, 1000], [1e6 - 500, 25, 2, 48], [0, 1, 1, 1]]) {
