@@ -82,18 +82,23 @@ static bool check_coll_mod(const struct subject *x, struct error *err) {
          error_set(err, ERR_BadValue, "BSON field 'cappedSize' value must be <= 1125899906842624");
 }
 
-static bool reads_view(const struct subject *x) {
+static bool collection_has_type(const struct subject *x, const char *type) {
   const struct request *r = x->r;
   if (r->coll == NULL) return false;
   bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(r->coll), "}");
   const bson_t *reply = ask(x, r->db, body);
-  return reply != NULL && !strcmp(doc_str(part_at(r->op->arena, reply, "cursor.firstBatch.0"), "type", ""), "view");
+  return reply != NULL && !strcmp(doc_str(part_at(r->op->arena, reply, "cursor.firstBatch.0"), "type", ""), type);
 }
 
 static bool check_distinct(const struct subject *x, struct error *err) {
   const struct request *r = x->r;
   const bson_t *filter = part_at(r->op->arena, r->body, "query");
-  return !has_bytes(filter, "$$NOW") || !filter_has_operator(filter, "$expr") || reads_view(x) ||
+  if (!has_bytes(filter, "$$NOW") || has_bytes(filter, "$literal") || !filter_has_operator(filter, "$expr") ||
+      !collection_has_type(x, "collection"))
+    return true;
+  // MongoDB fails only when it evaluates the filter for a document.
+  const bson_t *counted = ask(x, r->db, BCON_NEW("count", BCON_UTF8(r->coll), "limit", BCON_INT32(1)));
+  return counted == NULL || doc_i64(counted, "n", 0) == 0 ||
          error_set(err, ERR_VARIABLE_UNAVAILABLE, "The variable '$$NOW' is not available in distinct");
 }
 
@@ -108,18 +113,23 @@ static bool check_rename(const struct subject *x, struct error *err) {
 }
 
 static bool check_map_reduce(const struct subject *x, struct error *err) {
-  return !reads_view(x) || error_set(err, ERR_CommandNotSupportedOnView, "mapReduce on a view is not supported");
+  return !collection_has_type(x, "view") ||
+         error_set(err, ERR_CommandNotSupportedOnView, "mapReduce on a view is not supported");
 }
 
 // --- filters ---
 
-// Returns true if a condition may be constant, in which case MongoDB removes it before it plans the query.
-static bool has_empty_list(const bson_iter_t *field) {
-  bson_t condition, list;
-  iter_doc(&condition, field);
-  return (doc_doc(&condition, "$in", &list) || doc_doc(&condition, "$nin", &list) ||
-          doc_doc(&condition, "$all", &list)) &&
-         bson_empty(&list);
+// Returns true if the filter has an $elemMatch, or an empty document or list. MongoDB rewrites such a filter before it
+// looks for indexes, so its verdict cannot be predicted.
+static bool may_be_rewritten(const bson_t *filter) {
+  bson_iter_t it;
+  bson_t part;
+  for (bson_iter_init(&it, filter); bson_iter_next(&it);) {
+    if (!BSON_ITER_HOLDS_DOCUMENT(&it) && !BSON_ITER_HOLDS_ARRAY(&it)) continue;
+    iter_doc(&part, &it);
+    if (!strcmp(bson_iter_key(&it), "$elemMatch") || may_be_rewritten(&part)) return true;
+  }
+  return bson_empty(filter);
 }
 
 // Returns true if the filter or its $and has a condition on the field.
@@ -150,9 +160,8 @@ static const bson_t *usable_fields(struct arena *a, const bson_t *indexes, const
 static bool has_index_for(const bson_t *usable, const bson_t *branch) {
   bson_iter_t field;
   for (bson_iter_init(&field, branch); bson_iter_next(&field);)
-    if (bson_iter_key(&field)[0] == '$' || has_empty_list(&field) || doc_has(usable, bson_iter_key(&field)))
-      return true;
-  return bson_empty(branch) || has_bytes(usable, "$**");
+    if (bson_iter_key(&field)[0] == '$' || doc_has(usable, bson_iter_key(&field))) return true;
+  return has_bytes(usable, "$**");
 }
 
 static bool check_branches(const struct subject *x, const struct statement *s, const bson_t *branches,
@@ -194,7 +203,7 @@ struct filter_check {
 
 static bool check_filter(void *ctx, const struct statement *s) {
   const struct filter_check *c = ctx;
-  return s->method == METHOD_INSERT || !has_bytes(s->filter, "$text") ||
+  return s->method == METHOD_INSERT || !has_bytes(s->filter, "$text") || may_be_rewritten(s->filter) ||
          check_text_in_or(c->subject, s, s->filter, c->err);
 }
 

@@ -2,12 +2,14 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/remote/realistic.h"
 #include "common/net/server/disconnects.h"
 #include "common/service/control/health.h"
 #include "common/workload/watch_database.h"
 #include "mongos/chaos/orphans.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/testing/internal.h"
+#include "mongos/testing/peers.h"
 
 enum { PARALLEL_DELETES = 32, CHECK_MS = 2000 };
 
@@ -92,12 +94,26 @@ static void delete_worker(struct operation *op, size_t worker, void *ctx) {
   }
 }
 
+bool run_end_survivors(struct request *r, bson_t *reply, struct error *err) {
+  return server_end_survivors(r->op, router_of(r)->server, err);
+}
+
+// The writes of disconnected clients would otherwise reach the next test.
+static bool end_survivors_everywhere(struct request *r, struct error *err) {
+  bson_t *body = arena_bson(r->op->arena);
+  struct router_reply *replies;
+  size_t n;
+  BSON_APPEND_INT32(body, "_shardletEndSurvivors", 1);
+  return server_end_survivors(r->op, router_of(r)->server, err) &&
+         other_routers_call(r->op, router_of(r), body, &replies, &n, err);
+}
+
 bool run_reset(struct request *r, bson_t *reply, struct error *err) {
   struct reset x = {.rt = router_of(r), .arena = r->op->arena};
   const bson_t **databases;
   size_t n;
   if (!check_shards_unblocked(r, err)) return false;
-  if (!server_end_survivors(r->op, x.rt->server, err)) return false;
+  if (realistic_failures && !end_survivors_everywhere(r, err)) return false;
   recorder_before_emptying(r, NULL);
   if (!catalog_find(r->op, x.rt->config, "databases", arena_bson(x.arena), NULL, 0, &databases, &n, err)) return false;
   for (size_t i = 0; i < n; i++) {

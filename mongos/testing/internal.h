@@ -244,6 +244,7 @@ void order_admit(struct request *r);
 void order_finish(struct request *r, bson_t *reply);
 
 // between_tests.c
+bool run_end_survivors(struct request *r, bson_t *reply, struct error *err);
 bool run_reset(struct request *r, bson_t *reply, struct error *err);
 bool run_expire(struct request *r, bson_t *reply, struct error *err);
 

@@ -148,6 +148,8 @@ const struct command router_testing_commands[] = {
     {"shardletReset", NULL, ADMIN, run_reset, "Deletes all documents, and keeps collections, indexes and users."},
     {"shardletExpire", NULL, ADMIN, run_expire, "Runs one TTL pass on all shards."},
     {"_shardletReload", NULL, ADMIN | CMD_INTERNAL, run_reload, "Reloads the settings of shardletConfigure."},
+    {"_shardletEndSurvivors", NULL, ADMIN | CMD_INTERNAL, run_end_survivors,
+     "Ends the writes of disconnected clients."},
     {"_shardletRecords", NULL, ADMIN | CMD_INTERNAL, run_export_records, "Returns this router's records."},
     {"_shardletFailedAttempt", NULL, ADMIN | CMD_INTERNAL, run_failed_attempt,
      "Stores the statements of a transaction whose commit chaos has failed on another router."},

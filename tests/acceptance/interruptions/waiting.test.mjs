@@ -107,7 +107,8 @@ function testDepartedWrites(deployment) {
     const d = deployment(), c = await d.newCollection();
     await d.admin({ configureFailPoint: 'failCommand', mode: { times: 1 }, data: { failCommands: ['update'], blockConnection: true, blockTimeMS: 600000 } });
     await d.abandon('reset', increment(c, 1));
-    await d.admin({ shardletReset: 1 });
+    const other = d.config ? await d.cluster.daemon('mongos', 'second', ['--configdb', `cfg/${d.config.hostPort}`]) : d.entry;
+    assert.equal((await d.send({ shardletReset: 1, $db: 'admin' }, other)).ok, 1);
     assert.deepEqual(await d.running('reset'), []);
   });
 

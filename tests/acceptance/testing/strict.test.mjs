@@ -67,6 +67,9 @@ test('strict mode accepts similar requests that MongoDB accepts', async t => {
   for (const filter of [{ tenant: 1, $or }, { $and: [{ tenant: 1 }, { $or }] }, { $or: [search, { z: { $in: [] } }] }, { $or: [search, {}] }])
     assert.equal((await c.find(filter).toArray()).length, 1);
   await fails(c.findOne({ $or }), 291);
+  await c.createIndex({ 'tags.name': 1 });
+  assert.ok(await c.findOne({ $or: [search, { tags: { $elemMatch: { name: 1 } } }] }));
+  assert.deepEqual(await (await db.createCollection('empty')).distinct('a', { $expr: { $lt: ['$day', '$$NOW'] } }), []);
   const view = await db.createCollection('view', { viewOn: 'c', pipeline: [] });
   assert.deepEqual(await view.distinct('a', { $expr: { $lt: ['$day', '$$NOW'] } }), [1]);
 });
