@@ -60,16 +60,16 @@ async function noCursors() {
   for (const daemon of cluster.daemons) await until(async () => !await openCursors(daemon), `${daemon.name} has no cursor`);
 }
 
-/** Returns a socket that the daemon has accepted. */
-async function connect(daemon) {
+/** Returns a socket that the daemon has accepted. `greeting` is its first request. */
+async function connect(daemon, greeting = { ping: 1 }) {
   const socket = net.connect(daemon.port, '127.0.0.1');
-  socket.write(encode({ ping: 1, $db: 'admin' }));
+  socket.write(encode({ ...greeting, $db: 'admin' }));
   await once(socket, 'data');
   return socket;
 }
 
-async function sendAndDisconnect(daemon, commands) {
-  const sockets = await Promise.all(commands.map(() => connect(daemon)));
+async function sendAndDisconnect(daemon, commands, greeting) {
+  const sockets = await Promise.all(commands.map(() => connect(daemon, greeting)));
   await whilePaused(daemon, () => Promise.all(sockets.map((socket, i) => once(socket.end(encode(inSession(commands[i]))), 'finish'))));
   for (const socket of sockets) socket.destroy();
 }
@@ -112,7 +112,9 @@ test('a read that fails on one shard closes its cursor on the other', async () =
 });
 
 test('a statement whose sender has disconnected leaves no transaction', async () => {
-  await sendAndDisconnect(shard, range(5).map(() => ({ insert: 'c', documents: [{ k: -3 }], txnNumber: 1n, autocommit: false, startTransaction: true, $db: 'app' })));
+  const statement = { insert: 'c', documents: [{ k: -3 }], txnNumber: 1n, autocommit: false, startTransaction: true, $db: 'app' };
+  // With realisticFailures, this holds only for a daemon's statement, because an application's statement continues.
+  await sendAndDisconnect(shard, range(5).map(() => statement), { hello: 1, ...process.env.LONG && { internalClient: {} } });
   await until(async () => !Number((await status(shard)).transactions.currentOpen));
 });
 

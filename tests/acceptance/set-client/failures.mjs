@@ -106,6 +106,7 @@ export async function observe(name, set, settings) {
   const o = new Observer(set.uri, { ...failures[name].settings, ...settings });
   try {
     await o.start();
+    await sleep(1000); // The driver does not monitor a member during its first 500 ms.
     await failures[name].run(o, set);
     return o.seen;
   } finally {
