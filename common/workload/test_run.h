@@ -1,4 +1,5 @@
-// The environment variables and settings through which `shardlet test` sets up its routers.
+// The environment variables and settings through which `shardlet test` sets up its routers, or the members of a plain
+// replica set.
 #ifndef SHARDLET_WORKLOAD_TEST_RUN_H
 #define SHARDLET_WORKLOAD_TEST_RUN_H
 
@@ -7,8 +8,13 @@
 // The directory to which the paths of source files are relative.
 #define SOURCES_VARIABLE "SHARDLET_SOURCES"
 // Set if the router stands in for a mongod that the suite has started. The value is the name of the replica set that
-// its clients expect, or is empty.
+// its clients expect, or is empty. It is also set for a member that the suite has started, which ignores the value.
 #define STAND_IN_VARIABLE "SHARDLET_STAND_IN"
+// The path of a file that holds a shardletConfigure command as BSON. A member applies it before it accepts connections.
+#define SETTINGS_VARIABLE "SHARDLET_TEST_SETTINGS"
+// The file in the run's directory that a primary creates before the chaos kind `crashes` kills it. It holds the id of
+// the process as decimal text. No member crashes while the file exists.
+#define CRASH_FILE "crashed"
 
 // The values of the setting `survey`, with which --saveBaseline searches for the findings that any seed could cause.
 // During a survey, chaos follows no schedule, and it reports each write that it could fail instead of failing it.
