@@ -43,6 +43,7 @@ const statements = {
   findAndModify: options => one({ findAndModify: 'c', ...options }),
   run: command => one(command),
   cost: ({ commands: [explain] }) => one({ explain, verbosity: 'executionStats' }),
+  shards: ({ commands: [explain] }) => one({ explain, verbosity: 'queryPlanner', comment: 'shards' }),
   all: (...several) => ({ commands: several.flatMap(s => s.commands) }),
 };
 const settings = {

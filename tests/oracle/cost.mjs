@@ -4,6 +4,16 @@ import { BSON } from 'mongodb';
 /** Whether a command is that of `cost()`. @param {Record<string, any>} command */
 export const asksCost = command => Object.keys(command)[0] === 'explain' && command.verbosity === 'executionStats';
 
+/** Returns whether a command is that of `shards()`. @param {Record<string, any>} command */
+export const asksShards = command => Object.keys(command)[0] === 'explain' && command.comment === 'shards';
+
+/** Describes how many shards a router's explain lists. @param {Buffer} reply */
+export function shardsOf(reply) {
+  const plan = BSON.deserialize(reply, { allowObjectSmallerThanBufferSize: true });
+  const n = Object.keys(plan.shards ?? plan.queryPlanner?.winningPlan.shards ?? {}).length;
+  return n === 1 ? 'reaches 1 shard' : `reaches ${n} shards`;
+}
+
 /** The outermost statistics: a router's sums, or those of each shard's part of a pipeline. @returns {Record<string, number>[]} */
 function statistics(/** @type {any} */ part) {
   if (!part || typeof part !== 'object') return [];

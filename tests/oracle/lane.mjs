@@ -1,6 +1,6 @@
 // A collection of one form in a database of its own, on which cases run one after the other. Several lanes work at once.
 import { BSON } from 'mongodb';
-import { asksCost, costOf } from './cost.mjs';
+import { asksCost, asksShards, costOf, shardsOf } from './cost.mjs';
 import { underTest } from './servers.mjs';
 import { Connection } from './wire.mjs';
 import { document, fields, value } from './text.mjs';
@@ -174,6 +174,7 @@ export class Lane {
   async answerTo(command) {
     const reply = await this.connection.send(this.db, command), has = fields(reply);
     if (!['Double(1)', '1'].includes(get(reply, has, 'ok'))) return failure(reply, has); // MongoDB's routers say 1 of count on a view
+    if (asksShards(command)) return { answer: shardsOf(reply) };
     if (asksCost(command)) return { answer: costOf(command, reply) };
     const cursor = has.find(f => f.name === 'cursor');
     if (!cursor) return plainAnswer(reply, has);
