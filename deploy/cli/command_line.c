@@ -269,7 +269,8 @@ static void start_source(struct reader *r, enum setting_source source) {
 bool command_line_read(struct arena *a, const struct option_group *const *groups, int argc, char **argv,
                        struct command_line *line, struct error *err) {
   struct reader r = {line, groups, FROM_COMMAND_LINE};
-  *line = (struct command_line){.arena = a, .words = arena_zalloc(a, (size_t)argc * sizeof *line->words)};
+  *line = (struct command_line){
+      .arena = a, .arguments = argv, .words = arena_zalloc(a, (size_t)argc * sizeof *line->words)};
   const struct option *table = NULL;
   for (const struct option_group *const *g = groups; *g; g++) {
     table = options_join(a, table, (*g)->options);

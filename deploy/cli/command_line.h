@@ -22,6 +22,7 @@ struct command_line {
   struct setting *settings; // the same with their places, including flags that are turned off
   size_t n_settings, settings_cap;
   struct shard_rules rules;
+  char **arguments;   // the command's name and all its arguments as given; ends with NULL
   const char **words; // the arguments that are not options; ends with NULL
   size_t n_words;
   size_t n_before_dashes; // the number of words before "--"

@@ -95,11 +95,12 @@ static const struct launcher_command commands[] = {
      test_groups, SIZE_MAX, command_test, "Test an application",
      .example = "--shardKey 'shop.orders={customerId: 1}' --failOn broadcast-write -- npm test",
      .page = "testing-applications.md",
-     .details = "The command always records operations, and it implies --strict. If no rule gives a shard key, it also "
-                "implies --shardAll.",
+     .details = "The command records operations, and it implies --strict. If no rule gives a shard key, it also "
+                "implies --shardAll. With --shards 0, the suite runs on a plain replica set, which records operations "
+                "only for --chaos or an option of the report.",
      .listing = {.common = "shardKey chaos failOn report baseline config env shards",
                  .ignored = "record clusterAuthMode"}},
-    {"report", "", "Print the sharding report of a running cluster.", report_groups, 0, command_report,
+    {"report", "", "Print the report of a running cluster or replica set.", report_groups, 0, command_report,
      .example = "--report sharding.html", .page = "testing-applications.md",
      .details = "The cluster must record its operations, as after 'shardlet up --record'. With --failOn, the command "
                 "fails if the cluster has never done so.",

@@ -3,7 +3,11 @@ import { EventEmitter } from 'node:events';
 /** A shard key pattern, such as `{ customerId: 1 }` or `{ _id: 'hashed' }`. */
 export type ShardKey = Record<string, 1 | 'hashed'>;
 
-export type FaultKind = 'migrations' | 'failovers' | 'lost-replies' | 'stale-routers' | 'pauses' | 'retries';
+export type FaultKind = 'migrations' | 'failovers' | 'lost-replies' | 'stale-routers' | 'pauses' | 'retries' | 'conflicts' | 'streams'
+  | 'crashes';
+
+/** "aimed" means retries, conflicts, streams and lost-replies. "all" means the first six kinds, or "aimed" on a plain replica set. */
+export type FaultGroup = 'all' | 'aimed';
 
 /** The kinds of findings for which the router can fail an operation. */
 export type RejectableKind = 'broadcast-read' | 'broadcast-write' | 'cross-shard-transaction' | 'shard-key-update' | 'unstable-paging'
@@ -34,7 +38,7 @@ export interface ReportOptions extends ReportFileOptions {
 export interface Options extends ReportFileOptions {
   /**
    * The number of shards, which are named sh1, sh2 and so on. The default is 2. 0 starts a plain replica set, with targets such as
-   * "rs0-primary". It has no router, so it rejects the options and methods for shards, holds, chaos, labels and reports.
+   * "rs0-primary". It has no router, so it rejects the options and methods for shards and holds.
    */
   shards?: number;
   /** The number of members in each replica set, from 1 to 7. The default is 1, or 3 with `chaos` or `shards: 0`. */
@@ -71,8 +75,8 @@ export interface Options extends ReportFileOptions {
   shardKey?: string | string[] | Record<string, ShardKey>;
   /** Rejects most requests that only shardlet accepts, and varies the order of unsorted results. */
   strict?: boolean;
-  /** Injects faults while the application runs. `true` selects all kinds. */
-  chaos?: boolean | FaultKind | FaultKind[];
+  /** Injects faults while the application runs. `true` means "all". */
+  chaos?: boolean | FaultKind | FaultGroup | (FaultKind | FaultGroup)[];
   /** The seed for `chaos` and `strict`. The default is random with `chaos`, and otherwise 1. */
   seed?: number;
   /** Makes the operations that cause these kinds of findings fail immediately. */
@@ -178,14 +182,21 @@ export interface ShardOutcome {
 export interface ChaosEvent {
   /** An ISO 8601 time. */
   at: string;
-  action: 'migration' | 'failover' | 'lost-reply' | 'stale-router' | 'pause';
-  /** A replica set or a namespace. */
+  action: 'migration' | 'failover' | 'lost-reply' | 'stale-router' | 'pause' | 'retry' | 'conflict' | 'stream' | 'crash';
+  /** A replica set, a member or a namespace. */
   target: string;
   /** The donor and recipient of a migration, or the command that lost its reply. */
   detail?: string;
   moment: 'before-operation' | 'between-batches' | 'in-transaction' | 'before-reply';
-  /** The number of the operation that triggered the fault, counted by its router. */
+  /** The number of the operation that triggered the fault, counted by its router or member. */
   operation: number;
+  /** These describe that operation, or the first statement of its transaction. */
+  ns?: string;
+  method?: string;
+  shape?: Record<string, unknown>;
+  sites?: Finding['sites'];
+  /** Whether the operation was retried or resumed. It is missing if that is unknown. */
+  outcome?: 'retried' | 'not-retried';
 }
 
 export interface ClusterEvent {
@@ -250,6 +261,8 @@ export interface Finding {
 }
 
 export interface Report {
+  /** Set for a plain replica set, whose `collections` have only `ns` and `inserts`. */
+  topology?: 'replicaSet';
   /** The number of recorded operations. */
   operations: number;
   /** The number of operations that were not counted, because they belong to the tests. */
@@ -334,7 +347,7 @@ export class Cluster extends EventEmitter {
   reset(): Promise<void>;
   /** Runs one pass of the TTL monitor on all shards, and resolves when it has finished. */
   expire(): Promise<void>;
-  /** Returns the sharding report, and writes the files that the options name. `failOn` sets the property `fails` of findings. */
+  /** Returns the report, and writes the files that the options name. `failOn` sets the property `fails` of findings. */
   report(options?: ReportOptions): Promise<Report>;
   /** Returns the report as the command line prints it. */
   reportText(options?: ReportOptions): Promise<string>;

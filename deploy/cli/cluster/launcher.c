@@ -26,6 +26,7 @@
 #include "deploy/cli/cluster/recovery.h"
 #include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/cluster/topology.h"
+#include "deploy/cli/test/plain_members.h"
 #include "deploy/cli/test/publish.h"
 #include "deploy/cli/test/router_requests.h"
 #include "deploy/cli/text.h"
@@ -120,7 +121,18 @@ static void launcher_stop(struct fleet *f) {
 // --- what comes from outside ---
 
 static void on_end(struct fleet *f, struct member *m) {
+  bool by_chaos = f->settings.configure && plain_member_crashed(RUN_FOLDER, m->pid, m->how);
+  m->kill_requested |= by_chaos;
   diagnostics_note_exit(f, m);
+  // A client can reach a plain set before the launcher has reported it as up.
+  if (by_chaos && !f->stopping) {
+    if (f->up)
+      event_say(f, "killed", m, "%s (pid %ld) was killed by chaos, and restarts after the election. " CRASH_ADVICE,
+                m->name, (long)m->pid);
+    set_unsettle(f, m->set, clock_mono_us());
+    member_revive_after_election(m);
+    return;
+  }
   if (f->stopping || !f->up) return;
   if (m->stop_signal) {
     event_say(f, "stopped", m, "%s (pid %ld) has stopped", m->name, (long)m->pid);
@@ -215,7 +227,7 @@ static void describe(const struct fleet *f) {
   (void)printf("\n");
 }
 
-static void describe_testing(struct arena *a, const bson_t *in_force) {
+static void describe_testing(struct arena *a, const struct fleet *f, const bson_t *in_force) {
   bson_t list;
   const char *parts = doc_bool(in_force, "shardAll", false) ? ", --shardAll" : "";
   if (doc_doc(in_force, "shardKeys", &list) && !bson_empty(&list))
@@ -224,7 +236,7 @@ static void describe_testing(struct arena *a, const bson_t *in_force) {
   if (doc_doc(in_force, "reject", &list) && !bson_empty(&list)) parts = arena_printf(a, "%s, --reject", parts);
   if (doc_doc(in_force, "chaos", &list) && !bson_empty(&list))
     parts = arena_printf(a, "%s, --chaos with --seed %lld", parts, (long long)doc_i64(in_force, "seed", 0));
-  if (*parts) (void)printf("Sharding tests: %s.\n", parts + 2);
+  if (*parts) (void)printf("%s: %s.\n", f->routers ? "Sharding tests" : "Failover tests", parts + 2);
   if (doc_bool(in_force, "record", false))
     (void)printf("Operations are recorded. 'shardlet report' prints the report.\n");
   (void)printf("\n");
@@ -290,8 +302,8 @@ static bool start_all(struct operation *op, struct fleet *f, struct error *err) 
 // A cluster whose config servers have no majority must start, so that the user can repair it.
 static bool configure(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
   struct error cause;
-  *in_force = NULL;
-  if (!f->routers) return true;
+  *in_force = f->routers ? NULL : f->settings.configure;
+  if (!f->routers) return true; // The members have read the settings at their start.
   if (!f->config_is_read_only && !f->routers_wait)
     return balancing_set_chunk_size(op, f, err) && router_configure(op, f, in_force, err);
   if (!f->settings.chunk_mb && !f->settings.configure) return true;
@@ -348,7 +360,7 @@ static void start(struct operation *op, void *arg) {
       describe_as_json(op, f);
     else
       describe(f);
-    if (in_force && !f->settings.json) describe_testing(op->arena, in_force);
+    if (in_force && !f->settings.json) describe_testing(op->arena, f, in_force);
     (void)fflush(stdout);
     if (f->settings.demo) demo_start(f);
     leave_terminal(l);
@@ -361,11 +373,16 @@ static void start(struct operation *op, void *arg) {
   }
 }
 
-static bool prepare(struct launcher *l, struct options *o, struct error *err) {
+static bool prepare(struct launcher *l, const struct launch *launch, struct error *err) {
   struct fleet *f = &l->fleet;
-  if (!settings_read(f->arena, o, &f->settings, err)) return false;
+  if (!settings_read(f->arena, launch->options, &f->settings, err)) return false;
   if (chdir(f->settings.data) != 0)
     return error_set(err, ERR_InvalidPath, "Cannot enter the directory %s.", f->settings.shown);
+  if (f->settings.plain_set && launch->configure) {
+    const char *run = arena_printf(f->arena, "%s/" RUN_FOLDER, f->settings.data);
+    if (!plain_members_write_settings(f->arena, run, launch->configure, err)) return false;
+    plain_members_use_settings(f->arena, run);
+  }
   return !f->settings.first || settings_keep_shape(&f->settings, err);
 }
 
@@ -391,7 +408,7 @@ int launcher_run(struct arena *a, const struct launch *launch) {
   struct launcher l = {.fleet.arena = a, .ready_fd = launch->ready_fd, .report = launch->report};
   struct fleet *f = &l.fleet;
   struct error err = {0};
-  if (!log_open("/dev/null", true, &err) || !prepare(&l, launch->options, &err)) {
+  if (!log_open("/dev/null", true, &err) || !prepare(&l, launch, &err)) {
     if (f->settings.temporary && f->settings.data) folder_remove(f->settings.data);
     return print_error(&err);
   }

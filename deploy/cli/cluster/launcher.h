@@ -6,7 +6,7 @@
 
 struct launch {
   struct options *options;
-  const bson_t *configure;              // the router's shardletConfigure command, or NULL
+  const bson_t *configure;              // the shardletConfigure command, or NULL
   const struct report_settings *report; // for the report when the cluster stops, or NULL
   // If this is not -1, the launcher writes a byte to it when the cluster is ready, and then prints to cluster.log.
   int ready_fd;

@@ -113,6 +113,18 @@ static void restart(struct operation *op, void *arg) {
   if (member_revive(op, f, m, &ignored)) set_unsettle(f, m->set, begun_us);
 }
 
+static void revive_after_election(struct operation *op, void *member) {
+  struct member *m = member;
+  struct error ignored; // A failed start is reported as an event.
+  set_settled(op, m->set);
+  int64_t begun_us = clock_mono_us();
+  if (member_revive(op, m->set->fleet, m, &ignored)) set_unsettle(m->set->fleet, m->set, begun_us);
+}
+
+void member_revive_after_election(struct member *m) {
+  (void)operation_start(m->set->fleet->loop, "revive", revive_after_election, m);
+}
+
 bool fleet_is_restarting(const struct fleet *f) {
   for (size_t i = 0; f->settings.restart && i < f->n; i++)
     if (f->members[i].failed) return true;

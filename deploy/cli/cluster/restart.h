@@ -18,5 +18,7 @@ bool member_revive(struct operation *op, struct fleet *f, struct member *m, stru
 bool fleet_is_restarting(const struct fleet *f);
 // Restarts a failed daemon in a fiber of its own. The delay grows if the daemon fails repeatedly.
 void member_restart_later(struct fleet *f, struct member *m);
+// Revives a killed primary in a fiber of its own, after the election that set_unsettle() has begun to follow.
+void member_revive_after_election(struct member *m);
 
 #endif

@@ -17,7 +17,7 @@ struct settings {
   const char *revive_hint;
   struct access_settings access;
   struct server_parameters parameters;
-  const bson_t *configure; // the router's shardletConfigure command, or NULL
+  const bson_t *configure; // the shardletConfigure command, or NULL
   int port; // of the first router. The replica sets use the ports above it, and further routers the ports below it.
   int router_port; // replaces `port` for the first router; 0 if it does not
   int shards, members, routers;

@@ -6,10 +6,9 @@
 
 #define NEEDS_ROUTER "%s needs a sharded cluster. A plain replica set (--shards 0) has no router and no shards."
 
-static const char *const router_options[] = {
-    "routers", "chunkSize", "shardAll", "unsharded", "testFiles", "chaos",        "seed",  "reject",
-    "record",  "report",    "failOn",   "baseline",  "saveKeys",  "saveBaseline", "sites", NULL};
-static const char *const router_requests[] = {"add-shard", "remove-shard", "hold", "release", "report", "label", NULL};
+static const char *const router_options[] = {"routers", "chunkSize", "shardAll", "unsharded",
+                                             "reject",  "saveKeys",  NULL};
+static const char *const router_requests[] = {"add-shard", "remove-shard", "hold", "release", NULL};
 
 bool topology_is_plain(const struct options *o) {
   return options_int(o, "shards", 1) == 0;

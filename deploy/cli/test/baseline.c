@@ -73,11 +73,15 @@ static void add_spare(struct baseline *b, const char *token) {
   if (!map_puts(b->tokens, token, b)) bson_array_add_str(&b->spares, token);
 }
 
-// A suspect with the cause "retry" is only a transaction that chaos has aborted.
+bool suspect_is_guess(const bson_t *suspect) {
+  const char *cause = doc_str(suspect, "cause", "");
+  return !strcmp(cause, "retry") || !strcmp(cause, "stream");
+}
+
 static void add_spares(struct arena *a, struct baseline *b, const bson_t *report, const char *array) {
   struct sentences tokens = {0};
   for (const bson_t **entry = array_docs(a, report, array, NULL); *entry; entry++) {
-    bool is_accepted = strcmp(array, "suspects") != 0 || strcmp(doc_str(*entry, "cause", ""), "retry") != 0;
+    bool is_accepted = strcmp(array, "suspects") != 0 || !suspect_is_guess(*entry);
     if (is_accepted) sentences_add_array(a, &tokens, *entry, "spares");
   }
   for (size_t i = 0; i < tokens.n; i++) add_spare(b, tokens.all[i]);
@@ -142,13 +146,12 @@ bool baseline_has_version(const struct baseline *b) {
   return b->has_version;
 }
 
-void baseline_append_version(struct arena *a, bson_t *report) {
-  bson_t kinds;
+void baseline_append_version(bson_t *report, bool plain_set) {
   BSON_APPEND_INT32(report, "baselineVersion", BASELINE_VERSION);
-  BSON_APPEND_ARRAY_BEGIN(report, "kinds", &kinds);
+  struct bson_array kinds = BSON_ARRAY_BEGIN(report, "kinds");
   for (const struct kind *k = finding_kinds; k->name; k++)
-    BSON_APPEND_UTF8(&kinds, arena_printf(a, "%td", k - finding_kinds), k->name);
-  bson_append_array_end(report, &kinds);
+    if (!plain_set || kind_occurs_on_plain_set(k)) bson_array_add_str(&kinds, k->name);
+  bson_array_end(report, &kinds);
 }
 
 static bool has_all_tokens(const struct map *set, const bson_t *finding) {

@@ -11,8 +11,10 @@ enum { BASELINE_VERSION = 2 }; // The first reports have no version.
 // Reads the file that the setting names into the arena. Returns NULL and sets BadValue if it is not a report.
 const struct baseline *baseline_read(struct arena *a, const struct setting *s, struct error *err);
 const struct baseline *baseline_of(struct arena *a, const bson_t *report);
-const bson_t *baseline_spares(const struct baseline *b);       // Returns the array for the router's setting `spares`.
-void baseline_append_version(struct arena *a, bson_t *report); // Appends `baselineVersion` and `kinds`.
+const bson_t *baseline_spares(const struct baseline *b);      // Returns the array for the router's setting `spares`.
+void baseline_append_version(bson_t *report, bool plain_set); // Appends `baselineVersion` and `kinds`.
+// Returns true if an entry of `suspects` is only a transaction or a stream that chaos has interrupted.
+bool suspect_is_guess(const bson_t *suspect);
 bool baseline_has_version(const struct baseline *b);
 bool baseline_has(const struct baseline *b, const bson_t *finding, const char *group);
 // Returns whether the version that wrote the baseline was unable to report such a finding. If `b` is NULL, returns

@@ -18,11 +18,11 @@ struct baseline_search {
   const bson_t *configure;
   struct bson_array findings;
   struct bson_array of_tests;  // the suspects that are errors in the tests' own operations
-  struct bson_array guesses;   // transactions that are spared because the command fails without a finding
+  struct bson_array guesses;   // operations that are spared because the command fails without a finding
   struct map *groups, *tokens; // sets
   enum survey stage;
   int runs, exit_code;
-  bool has_chaos, aborts_statements, done;
+  bool has_chaos, aborts_statements, plain_set, done;
 };
 
 struct baseline_search *baseline_search_new(struct arena *a, const bson_t *configure) {
@@ -50,7 +50,7 @@ static const bson_t *document_of(const struct baseline_search *s) {
   bson_t *doc = arena_bson(s->arena);
   BCON_APPEND(doc, "findings", BCON_ARRAY(s->findings.bson), "suspects", BCON_ARRAY(s->of_tests.bson));
   if (keeps_guesses(s)) BSON_APPEND_ARRAY(doc, "spared", s->guesses.bson);
-  baseline_append_version(s->arena, doc);
+  baseline_append_version(doc, s->plain_set);
   return doc;
 }
 
@@ -88,15 +88,16 @@ static void add_findings(struct baseline_search *s, const bson_t *report) {
 
 static void add_suspects(struct baseline_search *s, const bson_t *report, bool guesses) {
   for (const bson_t **x = array_docs(s->arena, report, "suspects", NULL); *x; x++) {
-    bool is_retry = !strcmp(doc_str(*x, "cause", ""), "retry");
-    if (is_retry == guesses && add_tokens(s->arena, s->tokens, *x))
+    if (suspect_is_guess(*x) == guesses && add_tokens(s->arena, s->tokens, *x))
       bson_array_add(guesses ? &s->guesses : &s->of_tests, *x);
   }
 }
 
 void baseline_search_add(struct baseline_search *s, const bson_t *report, int exit_code) {
   size_t known = map_count(s->tokens);
-  bool had_faults = s->stage == SURVEY_OFF || doc_i64(part_at(s->arena, report, "chaos.counts"), "retries", 0) > 0;
+  const bson_t *counts = part_at(s->arena, report, "chaos.counts");
+  bool had_faults = s->stage == SURVEY_OFF || doc_i64(counts, "retries", 0) || doc_i64(counts, "conflicts", 0);
+  s->plain_set = report_is_of_plain_set(report);
   s->exit_code = exit_code;
   add_findings(s, report);
   add_suspects(s, report, false);
@@ -124,7 +125,7 @@ bool baseline_search_save(const struct baseline_search *s, const struct output_f
   if (keeps_guesses(s))
     (void)fprintf(stderr,
                   "The command failed without a finding until chaos spared %s. The file lists them under \"spared\".\n",
-                  text_count(a, s->guesses.n, "more transaction"));
+                  text_count(a, s->guesses.n, "more operation"));
   if (!s->done)
     (void)fputs("It is incomplete, because the last run still found something new.\n", stderr);
   else if (s->exit_code)

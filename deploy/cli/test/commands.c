@@ -1,4 +1,4 @@
-// The commands that a router executes: report, label, reset and expire. The primary of a plain set executes the last two.
+// The commands that a router or a member of a plain set executes: report, label, reset and expire.
 #include "deploy/cli/test/commands.h"
 
 #include <stdio.h>
@@ -6,6 +6,7 @@
 
 #include "common/bson/doc.h"
 #include "deploy/cli/cluster/ask.h"
+#include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/locate.h"
 #include "deploy/cli/primary.h"
 #include "deploy/cli/test/formats.h"
@@ -51,6 +52,7 @@ int command_report(const char *name, struct command_line *line) {
   BSON_APPEND_BOOL(request, "clear", options_has(line->options, "clear"));
   const bson_t *report = send_request(line, request, &err);
   if (!report) return print_error(&err);
+  if (report_is_of_plain_set(report) && !topology_reject_option(line, "saveKeys", &err)) return print_error(&err);
   // Otherwise a build would pass although nothing was checked.
   if (settings.fail_on[0] && !doc_bool(report, "recording", true) && !doc_i64(report, "operations", 0)) {
     (void)error_set(&err, ERR_IllegalOperation,

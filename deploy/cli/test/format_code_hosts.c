@@ -151,6 +151,7 @@ void format_sarif(const struct report *r, struct buf *out) {
   struct arena *a = r->arena;
   struct bson_array rules = {.bson = arena_bson(a)}, results = {.bson = arena_bson(a)};
   for (const struct kind *k = finding_kinds; k->name; k++) {
+    if (r->plain_set && !kind_occurs_on_plain_set(k)) continue;
     bson_t *rule = arena_bson(a);
     BCON_APPEND(rule, "id", BCON_UTF8(k->name), "shortDescription", "{", "text", BCON_UTF8(k->title), "}");
     BCON_APPEND(rule, "fullDescription", "{", "text", BCON_UTF8(arena_printf(a, "%s. %s", k->title, k->help)), "}",

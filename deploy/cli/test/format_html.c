@@ -11,7 +11,7 @@ static const char head[] =
     "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
     "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
     "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n"
-    "<title>Sharding report</title>\n<style>\n"
+    "<style>\n"
     ":root { color-scheme: light dark; --line: #8884; --failing: light-dark(#b3261e, #ff8a80); }\n"
     "body { font: 15px/1.5 system-ui, sans-serif; max-width: 75rem; margin: 2rem auto; padding: 0 1rem; }\n"
     "h1 { margin-bottom: 0; } h2 { margin: 2rem 0 .5rem; } h3 { margin: 1.5rem 0 0; } p { margin: .3rem 0; }\n"
@@ -32,7 +32,7 @@ static const char head[] =
     ".failing { color: var(--failing); font-weight: 600; } .minor { opacity: .7; }\n"
     "@media (max-width: 45rem) { th { display: none; } td { display: block; border: 0; padding: .1rem 0; }\n"
     "  tr { display: block; border-bottom: 1px solid var(--line); padding: .4rem 0; } .count { text-align: left; } }\n"
-    "</style>\n</head>\n<body>\n<h1>Sharding report</h1>\n";
+    "</style>\n";
 
 static const char *html(const struct report *r, const char *text) {
   return text_html(r->arena, text);
@@ -68,7 +68,9 @@ static void add_tiles(const struct report *r, struct buf *out) {
     buf_printf(out, "<a class=\"tile minor\" href=\"#default\"><b>%lld</b>Only under the default key</a>\n",
                (long long)of_probe);
   for (size_t i = 0; i < r->n_collections; i++) keys += r->collections[i].has_better_key;
-  buf_printf(out, "</div>\n<p><a href=\"#keys\">%s</a></p>\n", text_count(r->arena, keys, "suggested shard key"));
+  buf_printf(out, "</div>\n");
+  if (!r->plain_set)
+    buf_printf(out, "<p><a href=\"#keys\">%s</a></p>\n", text_count(r->arena, keys, "suggested shard key"));
 }
 
 static void add_summary(const struct report *r, struct buf *out) {
@@ -79,8 +81,13 @@ static void add_summary(const struct report *r, struct buf *out) {
              html(r, r->verdict), r->uncounted ? html(r, r->uncounted) : "");
   for (const char *const *gap = r->gaps; *gap; gap++) buf_printf(out, "<p>%s</p>\n", html(r, *gap));
   if (r->chaos) buf_printf(out, "<p>%s</p>\n", html(r, r->chaos));
+  if (r->chaos_advice) buf_printf(out, "<p>%s</p>\n", html(r, r->chaos_advice));
   if (r->failure) buf_printf(out, "<p class=\"failing\">%s</p>\n", html(r, r->failure));
-  if (r->causes[0]) add_list(r, out, r->causes, "span");
+  for (const struct causes *c = r->causes; c < r->causes + CAUSE_LISTS; c++) {
+    if (!*c->items) continue;
+    buf_printf(out, "<p>%s</p>\n", c->heading);
+    add_list(r, out, c->items, "span");
+  }
   add_tiles(r, out);
   if (!n) return;
   buf_printf(out, "<h2>Fix first</h2>\n<ol>\n");
@@ -205,9 +212,9 @@ static void add_section(const struct report *r, struct buf *out, const char *hea
 }
 
 void format_html(const struct report *r, struct buf *out) {
-  buf_printf(out, "%s", head);
+  buf_printf(out, "%s<title>%s</title>\n</head>\n<body>\n<h1>%s</h1>\n", head, r->title, r->title);
   add_summary(r, out);
-  add_collections(r, out);
+  if (!r->plain_set) add_collections(r, out);
   add_issues(r, out, false);
   add_issues(r, out, true);
   add_section(r, out, "Notes", r->notes);

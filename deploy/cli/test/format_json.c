@@ -89,6 +89,6 @@ void format_json(const struct report *r, struct buf *out) {
     else
       doc_append_iter(doc, NULL, &it);
   }
-  baseline_append_version(r->arena, doc);
+  baseline_append_version(doc, r->plain_set);
   json_add_report(r->arena, out, doc);
 }

@@ -58,9 +58,10 @@ void format_junit(const struct report *r, struct buf *out) {
   const char *totals =
       arena_printf(r->arena, "tests=\"%zu\" failures=\"%zu\" errors=\"0\"", r->n_findings + r->n_collections, failures);
   buf_printf(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"shardlet\" %s>\n", totals);
-  buf_printf(out, "  <testsuite name=\"Sharding report\" %s skipped=\"%zu\">\n", totals, r->n_findings - failures);
+  buf_printf(out, "  <testsuite name=\"%s\" %s skipped=\"%zu\">\n", r->title, totals, r->n_findings - failures);
   for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
-    const char *summary = arena_printf(r->arena, "%s. %s %s", c->sharding, c->advice, paragraph(r, c->details));
+    const char *summary =
+        r->plain_set ? "" : arena_printf(r->arena, "%s. %s %s", c->sharding, c->advice, paragraph(r, c->details));
     buf_printf(out, "    <testcase classname=\"shardlet.collections\" name=\"%s\">\n", xml(r, c->ns));
     buf_printf(out, "      <system-out>%s</system-out>\n    </testcase>\n", xml(r, summary));
   }
@@ -72,6 +73,7 @@ void format_junit(const struct report *r, struct buf *out) {
   for (const char *const *line = r->of_tests; *line; line++) buf_printf(out, "Not counted: %s\n", xml(r, *line));
   for (const char *const *note = r->notes; *note; note++) buf_printf(out, "%s\n", xml(r, *note));
   if (r->chaos) buf_printf(out, "%s\n", xml(r, r->chaos));
+  if (r->chaos_advice) buf_printf(out, "%s\n", xml(r, r->chaos_advice));
   buf_printf(out, "%s</system-out>\n  </testsuite>\n</testsuites>\n", xml(r, r->verdict));
 }
 
@@ -84,13 +86,17 @@ static const char *markdown(const struct report *r, const char *text) {
 static void markdown_add_summary(const struct report *r, struct buf *out) {
   const struct issue *urgent[URGENT_ISSUES];
   size_t omitted, n = report_most_urgent(r, URGENT_ISSUES, urgent, &omitted);
-  buf_printf(out, "# Sharding report\n\n");
+  buf_printf(out, "# %s\n\n", r->title);
   if (r->warning) buf_printf(out, "**%s**\n\n", markdown(r, r->warning));
   buf_printf(out, "%s. %s %s\n", r->headline, r->verdict, r->uncounted ? markdown(r, r->uncounted) : "");
   for (const char *const *gap = r->gaps; *gap; gap++) buf_printf(out, "\n%s\n", markdown(r, *gap));
   if (r->chaos) buf_printf(out, "\n%s\n", markdown(r, r->chaos));
-  if (r->failure) buf_printf(out, "\n**%s**\n\n", r->failure);
-  for (const char *const *cause = r->causes; *cause; cause++) buf_printf(out, "- %s\n", markdown(r, *cause));
+  if (r->chaos_advice) buf_printf(out, "\n%s\n", markdown(r, r->chaos_advice));
+  if (r->failure) buf_printf(out, "\n**%s**\n", r->failure);
+  for (const struct causes *c = r->causes; c < r->causes + CAUSE_LISTS; c++) {
+    if (*c->items) buf_printf(out, "\n%s\n\n", c->heading);
+    for (const char *const *item = c->items; *item; item++) buf_printf(out, "- %s\n", markdown(r, *item));
+  }
   if (n) buf_printf(out, "\n## Fix first\n\n| | Problem | Source | Operation |\n| ---: | --- | --- | --- |\n");
   for (size_t i = 0; i < n; i++)
     buf_printf(out, "| %zu | %s | %s | %s |\n", i + 1, markdown(r, urgent[i]->first->kind->title),
@@ -129,14 +135,18 @@ static void markdown_add_section(const struct report *r, struct buf *out, const 
   for (; *items; items++) buf_printf(out, "- %s\n", markdown(r, *items));
 }
 
-void format_markdown(const struct report *r, struct buf *out) {
-  markdown_add_summary(r, out);
+static void markdown_add_collections(const struct report *r, struct buf *out) {
   if (r->n_collections)
     buf_printf(out,
                "\n## Collections\n\n| Collection | Shard key | Operations | Advice |\n| --- | --- | ---: | --- |\n");
   for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++)
     buf_printf(out, "| %s | %s | %lld | %s %s |\n", markdown(r, c->ns), markdown(r, c->sharding),
                (long long)c->operations, markdown(r, c->advice), markdown(r, paragraph(r, c->details)));
+}
+
+void format_markdown(const struct report *r, struct buf *out) {
+  markdown_add_summary(r, out);
+  if (!r->plain_set) markdown_add_collections(r, out);
   markdown_add_issues(r, out, false);
   markdown_add_issues(r, out, true);
   markdown_add_section(r, out, "Spared by chaos", r->spared);

@@ -6,6 +6,7 @@
 
 enum { WIDTH = 120, MAX_LINES = 40, MAX_ISSUES = 10, MAX_COLLECTIONS = 10, MAX_NOTES = 4, MAX_COLUMN = 44 };
 enum { MIN_ISSUES = 3, MIN_COLLECTIONS = 2, MAX_OPERATION = 100 };
+enum { MAX_CAUSES = 4, MAX_PLAIN_CAUSES = 6 }; // in each list; the report of a plain set needs no room for keys
 
 struct layout {
   size_t issues, collections, notes;
@@ -145,13 +146,24 @@ static void add_notes(const struct report *r, const struct layout *l, struct buf
     buf_printf(out, "The report files have %s.\n", text_count(r->arena, (int64_t)(n - l->notes), "more note"));
 }
 
-void format_failure(const struct report *r, struct buf *out) {
-  if (!r->failure) return;
-  add_paragraph(r, out, 0, r->failure);
-  for (const char *const *cause = r->causes; *cause; cause++) {
+static void add_causes(const struct report *r, const struct causes *causes, size_t limit, struct buf *out) {
+  size_t n = 0;
+  if (*causes->items) buf_printf(out, "%s\n", causes->heading);
+  for (; causes->items[n]; n++) {
+    if (n >= limit) continue;
     buf_printf(out, "  - ");
-    text_add_wrapped(out, text_plain(r->arena, *cause), strlen("  - "), WIDTH);
+    text_add_wrapped(out, text_plain(r->arena, causes->items[n]), strlen("  - "), WIDTH);
   }
+  if (n > limit)
+    buf_printf(out, "    ... and %zu more. Run the failed test alone, or list all of them with --report report.html.\n",
+               n - limit);
+}
+
+void format_failure(const struct report *r, struct buf *out) {
+  if (r->failure) add_paragraph(r, out, 0, r->failure);
+  for (size_t i = 0; i < CAUSE_LISTS; i++)
+    add_causes(r, &r->causes[i], r->plain_set ? MAX_PLAIN_CAUSES : MAX_CAUSES, out);
+  if ((r->failure || r->n_failing) && r->settings->repetition) buf_printf(out, "%s", r->settings->repetition);
 }
 
 static size_t count_lines(const struct buf *text) {
@@ -179,11 +191,12 @@ void format_terminal(const struct report *r, struct buf *out) {
   do {
     buf_clear(&text);
     if (r->warning) add_paragraph(r, &text, 0, r->warning);
-    buf_printf(&text, "Sharding report: %s\n", r->headline);
+    buf_printf(&text, "%s: %s\n", r->title, r->headline);
     add_issues(r, &l, &text);
-    add_collections(r, &l, &text);
+    if (!r->plain_set) add_collections(r, &l, &text);
     add_notes(r, &l, &text);
     if (r->chaos) add_paragraph(r, &text, 0, r->chaos);
+    if (r->chaos_advice) add_paragraph(r, &text, 0, r->chaos_advice);
     buf_printf(&text, "%s\n", r->verdict);
   } while (count_lines(&text) + other_lines > MAX_LINES && shrink(&l));
   buf_add(out, text.data, text.len);

@@ -6,7 +6,7 @@
 #include "deploy/cli/test/report.h"
 
 void format_terminal(const struct report *r, struct buf *out);    // shortens long lists
-void format_failure(const struct report *r, struct buf *out);     // the last lines, if the command has failed
+void format_failure(const struct report *r, struct buf *out);     // the last lines, if the run has failed
 void format_annotations(const struct report *r, struct buf *out); // workflow commands of GitHub Actions
 void format_sarif(const struct report *r, struct buf *out);
 void format_json(const struct report *r, struct buf *out);

@@ -36,6 +36,17 @@ const struct kind finding_kinds[] = {
     {0},
 };
 
+bool kind_occurs_on_plain_set(const struct kind *k) {
+  static const char *const names[] = {"retry-differs", "outside-transaction", "parallel-in-transaction", "not-retried"};
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+    if (!strcmp(k->name, names[i])) return true;
+  return false;
+}
+
+bool report_is_of_plain_set(const bson_t *reply) {
+  return !strcmp(doc_str(reply, "topology", ""), "replicaSet");
+}
+
 const struct kind *kind_named(struct arena *a, const char *name) {
   for (const struct kind *k = finding_kinds; k->name; k++) {
     if (!strcmp(k->name, name)) return k;

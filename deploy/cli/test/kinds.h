@@ -14,6 +14,11 @@ struct kind {
 
 extern const struct kind finding_kinds[]; // ends with an entry whose name is NULL
 
+// Returns true if a plain replica set can report this kind.
+bool kind_occurs_on_plain_set(const struct kind *k);
+// Returns true if a member of a plain replica set has written this reply to shardletReport.
+bool report_is_of_plain_set(const bson_t *reply);
+
 // Returns a kind with only a name and a title if a newer router has reported it.
 const struct kind *kind_named(struct arena *a, const char *name);
 

@@ -28,10 +28,10 @@ static const struct option rules_options[] = {
          "Treat the operations that these files send as those of the tests, which cause no findings. Replaces the "
          "default patterns. May be repeated."),
     FLAG("strict", "Reject most requests that only shardlet accepts, and vary the order of unsorted results."),
-    LIST(
-        "chaos", "[KINDS]",
-        "Inject faults while the application runs: migrations, failovers, lost-replies, stale-routers, pauses, retries "
-        "(default: all of them)."),
+    LIST("chaos", "[KINDS]",
+         "Inject faults while the application runs. With shards, the default is \"all\": migrations, failovers, "
+         "lost-replies, stale-routers, pauses, retries. With --shards 0, it is \"aimed\": retries, conflicts, streams, "
+         "lost-replies. The kind crashes needs --shards 0, and is never a default."),
     NUMBER("seed", "N", 0, LONG_MAX, "Seed for --chaos and --strict (default: random with --chaos, otherwise 1)."),
     LIST("reject", "KINDS",
          "Make the operations that cause these kinds of findings fail immediately: broadcast-read, broadcast-write, "

@@ -4,10 +4,13 @@
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/base/version.h"
@@ -18,6 +21,8 @@
 #include "deploy/cli/cluster/settings.h"
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/child.h"
+#include "deploy/cli/test/plain_members.h"
+#include "deploy/cli/test/test_settings.h"
 #include "deploy/cli/text.h"
 
 static const char settings_file[] = "server.bson", running_suffix[] = ".running";
@@ -99,9 +104,51 @@ static bool read_settings(struct test_cluster *c, int argc, char **argv, struct 
   return true;
 }
 
+// Forwards signals to a child until it exits, and returns its wait status. The caller has blocked `watched`.
+static int await_server(pid_t server, const sigset_t *watched, bool *stopping) {
+  int status = 0;
+  while (waitpid(server, &status, WNOHANG) == 0) {
+    int number = sigwaitinfo(watched, NULL);
+    if (number <= 0 || number == SIGCHLD) continue;
+    *stopping = true;
+    (void)kill(server, number);
+  }
+  return status;
+}
+
+// Returns in a child process, and again in a new one `down_ms` after chaos has killed that child. The parent keeps the
+// process id that the suite knows, and it exits when the server does. Returns false if no child can be created.
+static bool fork_revivable(const char *run, int64_t down_ms) {
+  static const int numbers[] = {SIGCHLD, SIGINT, SIGTERM};
+  sigset_t watched, before;
+  (void)sigemptyset(&watched);
+  for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) (void)sigaddset(&watched, numbers[i]);
+  (void)signal(SIGCHLD, SIG_DFL);
+  for (;;) {
+    (void)sigprocmask(SIG_BLOCK, &watched, &before);
+    pid_t parent = getpid(), server = fork();
+    bool stopping = false;
+    int status = server > 0 ? await_server(server, &watched, &stopping) : 0;
+    (void)sigprocmask(SIG_SETMASK, &before, NULL);
+    if (server <= 0) return server == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent;
+    if (stopping || !plain_member_crashed(run, server, status))
+      _exit(WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_SIGNAL_BASE + WTERMSIG(status));
+    (void)poll(NULL, 0, (int)down_ms);
+  }
+}
+
+// Returns a time in which a set replaces a killed primary. This process has no credentials with which it could follow
+// the election.
+static int64_t election_ms(const struct options *o, int64_t failover_ms) {
+  enum { MARGIN_MS = 2000, REALISTIC_MS = 10000 };
+  return MARGIN_MS + (!failover_ms && options_has(o, "realistic") ? REALISTIC_MS : failover_ms);
+}
+
 // Replaces this process with one mongod, which the suite initiates itself. Returns false after an error.
-static bool become_mongod(struct arena *a, const struct options *o, int argc, char **argv, struct error *err) {
+static bool become_mongod(const struct test_cluster *c, int argc, char **argv, struct error *err) {
   enum { OWN_WORDS = 8 };
+  struct arena *a = c->arena;
+  const struct options *o = c->options;
   size_t n;
   int64_t failover_ms;
   const char *programs = programs_find(a, options_string(o, "programs", NULL));
@@ -117,7 +164,12 @@ static bool become_mongod(struct arena *a, const struct options *o, int argc, ch
   for (size_t i = 0; i < n; i++) *end++ = arena_printf(a, "--setParameter=%s", parameters[i]);
   // A suite for an older version of MongoDB selects an engine that version 8.0 lacks.
   for (int i = 1; i < argc; i++) *end++ = !strcmp(argv[i - 1], "--storageEngine") ? "wiredTiger" : argv[i];
-  (void)execv(words[0], (char *const *)words);
+  if (!bson_empty(c->configure)) {
+    plain_members_use_settings(a, c->run);
+    (void)setenv(STAND_IN_VARIABLE, c->stand_in, 1);
+  }
+  bool may_crash = *c->stand_in && configure_command_injects(a, c->configure, "crashes");
+  if (!may_crash || fork_revivable(c->run, election_ms(o, failover_ms))) (void)execv(words[0], (char *const *)words);
   return error_set(err, ERR_OperationFailed, "Cannot start %s: %s.", words[0], strerror(errno));
 }
 
@@ -134,7 +186,7 @@ int own_server_main(struct arena *a, int argc, char **argv) {
   struct error err = {0};
   if (argument(argc, argv, "--version", NULL)) return printf("db version v%s\n", shardlet_version) < 0;
   if (!read_settings(&c, argc, argv, &err)) return print_error(&err);
-  if (topology_is_plain(c.options) && !become_mongod(a, c.options, argc, argv, &err)) return print_error(&err);
+  if (topology_is_plain(c.options) && !become_mongod(&c, argc, argv, &err)) return print_error(&err);
   int code = test_cluster_start(&c);
   if (code) return code;
   const char *mark = arena_printf(a, "%s/%ld%s", c.run, (long)getpid(), running_suffix);

@@ -9,7 +9,7 @@
 #define OWN_SERVER_PROGRAM "shardlet-mongod"
 
 // Creates the link in the run's directory, and names it in the environment of this process. Returns false and sets errno
-// if that fails. `configure` is NULL for a plain set.
+// if that fails. `configure` is NULL for a plain set without a report.
 bool own_servers_offer(const struct command_line *line, const bson_t *configure, const char *run);
 // Returns the number of servers that have started and have not saved their records.
 size_t own_servers_unreported(const char *run);

@@ -26,9 +26,11 @@ const char *callers_text(struct arena *a, const bson_t *doc);
 const char *all_callers_text(struct arena *a, const bson_t *doc);
 struct map *map_in_arena(struct arena *a);
 
-void read_collections(struct report *r); // report_collections.c
-void read_findings(struct report *r);    // report_findings.c; needs the collections
-void read_omissions(struct report *r);   // report_omissions.c; needs the collections
+void read_collections(struct report *r);                    // report_collections.c
+void read_findings(struct report *r);                       // report_findings.c; needs the collections
+void read_omissions(struct report *r);                      // report_omissions.c; needs the collections
+void read_chaos(struct report *r, struct sentences *notes); // report_faults.c; needs the collections
+void read_failure(struct report *r);                        // the same
 bool finding_is_of_probe(const struct report *r, const struct finding *f);
 
 #endif

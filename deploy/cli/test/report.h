@@ -65,10 +65,20 @@ struct collection_summary {
   bool is_sharded;
 };
 
+// One part of the explanation of a failed command.
+struct causes {
+  const char *heading;
+  const char **items; // the most relevant first; ends with NULL
+};
+
+enum { CAUSES_KNOWN, CAUSES_OF_CHAOS, CAUSES_OF_SHARDING, CAUSE_LISTS };
+
 struct report {
   struct arena *arena;
   const bson_t *source; // the router's reply
   const struct report_settings *settings;
+  bool plain_set; // the report is about a plain replica set, so it must not mention shards
+  const char *title;
   const char *headline;                   // "4,112 operations on 3 collections"
   struct collection_summary *collections; // the busiest first
   size_t n_collections;
@@ -78,18 +88,19 @@ struct report {
   size_t n_findings, n_known, n_failing;
   struct issue *issues; // in the same order
   size_t n_issues;
-  const char **notes;    // sentences; ends with NULL
-  const char *uncounted; // a sentence about the operations of the tests, or NULL
-  const char *warning;   // precedes everything else; may be NULL
-  const char **gaps;     // sentences about the operations without a source line; ends with NULL
-  const char **of_tests; // one line for each shape that belongs to the tests; ends with NULL
-  const char **spared;   // one line for each operation that chaos has spared; ends with NULL
-  const char *unlisted;  // a sentence about the findings of the default key, or NULL
-  const char *chaos;     // a summary; NULL if chaos was off
-  const char **events;   // one line for each injected fault; ends with NULL
-  const char *verdict;   // counts the findings, and states whether they fail the run
-  const char *failure;   // states that the command has failed; NULL if it has not
-  const char **causes;   // its possible causes; ends with NULL
+  const char **notes;                // sentences; ends with NULL
+  const char *uncounted;             // a sentence about the operations of the tests, or NULL
+  const char *warning;               // precedes everything else; may be NULL
+  const char **gaps;                 // sentences about the operations without a source line; ends with NULL
+  const char **of_tests;             // one line for each shape that belongs to the tests; ends with NULL
+  const char **spared;               // one line for each operation that chaos has spared; ends with NULL
+  const char *unlisted;              // a sentence about the findings of the default key, or NULL
+  const char *chaos;                 // a summary; NULL if chaos was off
+  const char *chaos_advice;          // explains a crash, or suggests another kind; may be NULL
+  const char **events;               // one line for each injected fault; ends with NULL
+  const char *verdict;               // counts the findings, and states whether they fail the run
+  const char *failure;               // states that the command has failed; NULL if it has not
+  struct causes causes[CAUSE_LISTS]; // empty if it has not
 };
 
 void report_read(struct arena *a, const bson_t *reply, const struct report_settings *settings, struct report *r);

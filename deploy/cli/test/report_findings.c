@@ -3,6 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/workload/statements.h"
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
 
@@ -25,7 +26,10 @@ static void read_finding(const struct report *r, const bson_t *doc, struct findi
   sites_add(a, &f->sites, doc);
   const struct baseline *baseline = r->settings->baseline;
   f->known = baseline && baseline_has(baseline, doc, f->group);
-  f->fails = !f->known && report_settings_fails_on(r->settings, f->kind->name) && !baseline_predates(baseline, doc);
+  // Without a baseline, newer checks are lenient only in the kinds of run that existed before those checks.
+  bool all_checks = !baseline && (r->plain_set || doc_has(part_at(a, r->source, "chaos.counts"), "conflicts"));
+  f->fails = !f->known && report_settings_fails_on(r->settings, f->kind->name) &&
+             (all_checks || !baseline_predates(baseline, doc));
 }
 
 // The router orders the findings by kind and then by count. This keeps that order otherwise.

@@ -42,15 +42,18 @@ static bool call_plain_set(struct operation *op, struct set *set, const bson_t *
   return true;
 }
 
-bool router_call(struct operation *op, struct fleet *f, const bson_t *body, const bson_t **result, struct error *err) {
-  if (!f->routers) return call_plain_set(op, f->entry, body, result, err);
+// Runs a command on the first router that responds, or on the first such member of a plain set. The report needs no
+// primary, so it is available even if a suite has left the set without a majority.
+static bool call_any(struct operation *op, struct fleet *f, const bson_t *body, const bson_t **result,
+                     struct error *err) {
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = ROUTER_REQUEST_MS};
-  (void)error_set(err, ERR_HostUnreachable, "No router is running. '%s' restarts a router that has exited.",
-                  f->settings.revive_hint);
+  const char *daemon = f->routers ? "router" : "member";
+  (void)error_set(err, ERR_HostUnreachable, "No %s is running. '%s' restarts a %s that has exited.", daemon,
+                  f->settings.revive_hint, daemon);
   for (size_t i = 0; i < f->n; i++) {
     const struct member *m = &f->members[i];
     const bson_t *reply;
-    if (!is_router(m) || !m->pid || m->cut || member_paused(m)) continue;
+    if (m->set != f->entry || !m->pid || m->cut || member_paused(m)) continue;
     if (remote_call(op, f->remotes, m->host, &command, &reply, err)) {
       *result = router_result(op->arena, reply);
       return true;
@@ -60,10 +63,14 @@ bool router_call(struct operation *op, struct fleet *f, const bson_t *body, cons
   return false;
 }
 
+bool router_call(struct operation *op, struct fleet *f, const bson_t *body, const bson_t **result, struct error *err) {
+  return f->routers ? call_any(op, f, body, result, err) : call_plain_set(op, f->entry, body, result, err);
+}
+
 static bool stop_chaos(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
   bson_t *command = arena_bson(op->arena);
   BCON_APPEND(command, "shardletConfigure", BCON_INT32(1), "chaos", "[", "]");
-  return router_call(op, f, command, in_force, err);
+  return call_any(op, f, command, in_force, err);
 }
 
 bool router_configure(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
@@ -81,7 +88,7 @@ bool router_final_report(struct operation *op, struct fleet *f, const bson_t **r
   // The report is worth having even if the config servers cannot store the change.
   if (f->settings.configure && doc_doc(f->settings.configure, "chaos", &faults) && !bson_empty(&faults))
     (void)stop_chaos(op, f, &ignored, err);
-  return router_call(op, f, command, report, err);
+  return call_any(op, f, command, report, err);
 }
 
 bool router_request_run(struct operation *op, struct fleet *f, const bson_t *request, bson_t *fields,
@@ -91,12 +98,13 @@ bool router_request_run(struct operation *op, struct fleet *f, const bson_t *req
     return error_set(err, ERR_ShutdownInProgress, "The cluster is %s.", f->stopping ? "stopping" : "still starting");
   const char *name = doc_str(request, "do", "");
   // These commands write to every shard, so they would otherwise fail late and leave their work half done.
-  bool resets = !strcmp(name, "reset");
-  if ((resets || !strcmp(name, "expire")) && !check_cluster_now(op, f, resets, err)) return false;
+  bool resets = !strcmp(name, "reset"), writes = resets || !strcmp(name, "expire");
+  if (writes && !check_cluster_now(op, f, resets, err)) return false;
   bool is_report = !strcmp(name, "report");
-  bool ok = is_report && doc_bool(request, "final", false)
-                ? router_final_report(op, f, &result, err)
-                : router_call(op, f, router_command_for(op->arena, request), &result, err);
+  const bson_t *command = router_command_for(op->arena, request);
+  bool ok = is_report && doc_bool(request, "final", false) ? router_final_report(op, f, &result, err)
+            : writes                                       ? router_call(op, f, command, &result, err)
+                                                           : call_any(op, f, command, &result, err);
   if (!ok) return false;
   if (doc_bool(request, "bson", false))
     return BSON_APPEND_BINARY(fields, "bson", BSON_SUBTYPE_BINARY, bson_get_data(result), result->len);

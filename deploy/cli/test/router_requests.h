@@ -15,7 +15,7 @@ const bson_t *router_result(struct arena *a, const bson_t *reply);
 // Runs an admin command on the first router that responds, or on the primary of a plain set. Sets *result to
 // router_result() of its reply.
 bool router_call(struct operation *op, struct fleet *f, const bson_t *body, const bson_t **result, struct error *err);
-// Runs such a request with router_call(), and appends the fields of the control socket's reply.
+// Runs such a request, and appends the fields of the control socket's reply.
 bool router_request_run(struct operation *op, struct fleet *f, const bson_t *request, bson_t *fields,
                         struct error *err);
 // Sends the settings' shardletConfigure. If there is none and an earlier run configured the cluster, turns off chaos

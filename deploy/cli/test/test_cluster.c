@@ -12,6 +12,7 @@
 #include "common/bson/doc.h"
 #include "common/workload/test_run.h"
 #include "deploy/cli/cluster/launcher.h"
+#include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/child.h"
 #include "deploy/cli/test/commands.h"
 
@@ -20,14 +21,16 @@ static int run_launcher(struct test_cluster *c, pid_t parent, int description_fd
   (void)setsid(); // Ctrl-C is for the command, which may still need the cluster for its cleanup
   (void)dup2(description_fd, STDOUT_FILENO);
   if (!options_has(o, "data")) options_set(o, "temporary", "true");
-  (void)setenv(RUN_VARIABLE, c->run, 1);
+  if (c->configure) (void)setenv(RUN_VARIABLE, c->run, 1);
   if (c->stand_in) (void)setenv(STAND_IN_VARIABLE, c->stand_in, 1);
   options_set(o, "json", "true");
   options_set(o, "with", arena_printf(c->arena, "%ld", (long)parent));
   // The nine members of a chaos cluster would otherwise spend more time on heartbeats than on a typical suite. The
   // failovers of chaos are leadership transfers, so they do not wait for the longer election timeout.
-  struct launch launch = {
-      .options = o, .configure = c->configure, .ready_fd = description_fd, .long_periods = options_has(o, "chaos")};
+  struct launch launch = {.options = o,
+                          .configure = c->configure,
+                          .ready_fd = description_fd,
+                          .long_periods = options_has(o, "chaos") && !topology_is_plain(o)};
   return launcher_run(c->arena, &launch);
 }
 

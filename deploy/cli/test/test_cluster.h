@@ -10,7 +10,7 @@
 struct test_cluster {
   struct arena *arena;
   struct options *options;
-  const bson_t *configure; // the router's shardletConfigure command; NULL for a plain set
+  const bson_t *configure; // the shardletConfigure command; NULL for a plain set without a report
   const char *run;         // the value of RUN_VARIABLE for the daemons; a relative path is inside the data directory
   const char *stand_in;    // the value of STAND_IN_VARIABLE, or NULL
   // test_cluster_start() sets these.

@@ -6,6 +6,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/security/security.h"
+#include "common/workload/statements.h"
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/baseline_search.h"
 #include "deploy/cli/test/environment.h"
@@ -15,7 +16,9 @@
 #include "deploy/cli/test/commands.h"
 #include "deploy/cli/test/hooks.h"
 #include "deploy/cli/test/own_servers.h"
+#include "deploy/cli/test/plain_members.h"
 #include "deploy/cli/test/publish.h"
+#include "deploy/cli/test/repetition.h"
 #include "deploy/cli/text.h"
 
 struct test_run {
@@ -28,6 +31,13 @@ struct test_run {
 
 // --- the options ---
 
+static bool wants_report(const struct command_line *line) {
+  static const char *const names[] = {"json", "saveBaseline", "sites", "testFiles"};
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+    if (options_has(line->options, names[i])) return true;
+  return !topology_is_plain(line->options) || options_imply_recording(line);
+}
+
 static bool read_options(struct test_run *t, struct error *err) {
   struct command_line *line = t->line;
   if (line->n_before_dashes || !line->n_words)
@@ -36,9 +46,9 @@ static bool read_options(struct test_run *t, struct error *err) {
     return false;
   command_line_default(line, "port", "0");
   command_line_default(line, "strict", "true");
-  if (topology_is_plain(line->options))
-    return topology_reject_option(line, "json", err); // It selects the report's format.
-  if (!rules_have_key(&line->rules)) command_line_default(line, "shardAll", "true");
+  if (!wants_report(line)) return true;
+  if (!topology_is_plain(line->options) && !rules_have_key(&line->rules))
+    command_line_default(line, "shardAll", "true");
   command_line_default(line, "sites", "true");
   options_set(line->options, "record", "true");
   return report_settings_read(line, &t->report, err) && publish_check(t->arena, &t->report, err) &&
@@ -47,8 +57,7 @@ static bool read_options(struct test_run *t, struct error *err) {
 
 // --- the run's directory ---
 
-// The routers of an earlier run on the same data directory may have left files. The data directory can also hold the
-// user's own files, so the name of the run's directory must be one that only shardlet uses.
+// The routers of an earlier run on the same data directory may have left files.
 static void clear_earlier_run(const struct test_run *t) {
   const char *data = options_string(t->line->options, "data", NULL);
   if (data && !folder_in_use(data)) folder_remove(arena_printf(t->arena, "%s/%s", data, t->cluster.run));
@@ -72,6 +81,8 @@ static void announce(const struct test_run *t) {
       options_has(o, "chaos") ? arena_printf(t->arena, " with chaos (--seed %ld)", options_int(o, "seed", 0)) : "";
   (void)fprintf(stderr, "shardlet: running the command against %s%s\n", doc_str(t->cluster.description, "uri", ""),
                 seed);
+  if (configure_command_injects(t->arena, t->cluster.configure, "crashes"))
+    (void)fputs("shardlet: chaos kills the primary at one operation. " CRASH_ADVICE "\n", stderr);
 }
 
 // A daemon that exits by itself can make tests fail for reasons that have nothing to do with the application.
@@ -107,9 +118,14 @@ static const bson_t *fetch_report(const struct test_run *t) {
   return report;
 }
 
+// A fault can end the command before any of its operations is recorded.
+static bool was_used(struct arena *a, const bson_t *report) {
+  return doc_i64(report, "operations", 0) > 0 || !bson_empty(part_at(a, report, "chaos.events"));
+}
+
 // Returns the exit code that the report asks for.
 static int conclude(const struct test_run *t, const bson_t *report) {
-  bool json = options_has(t->line->options, "json"), used = doc_i64(report, "operations", 0) > 0;
+  bool json = options_has(t->line->options, "json"), used = was_used(t->arena, report);
   if (used && !json) (void)putchar('\n');
   int code = publish_report(t->arena, report, &t->report, json ? PRINT_JSON : used ? PRINT_TEXT : PRINT_FAILURE);
   if (used) return code;
@@ -120,9 +136,10 @@ static int conclude(const struct test_run *t, const bson_t *report) {
                   t->report.exit_code);
   (void)fputs(
       "The command must connect to the address in MONGODB_URI, MONGO_URL or MONGO_URI, or use mongodb-memory-server.\n"
-      "If it reads another variable, add --env NAME. If it uses a fixed address, add --port N.\n"
-      "If it expects a replica set, add --replSet NAME.\n",
+      "If it reads another variable, add --env NAME. If it uses a fixed address, add --port N.\n",
       stderr);
+  (void)fprintf(stderr, "If it expects %s replica set, add --replSet NAME.\n",
+                topology_is_plain(t->line->options) ? "another" : "a");
   return 1;
 }
 
@@ -140,7 +157,7 @@ static const bson_t *run_once(struct test_run *t) {
   announce(t);
   t->report.exit_code = child_run(t->line->words);
   warn_of_exited_daemons(t);
-  const bson_t *report = topology_is_plain(t->line->options) ? NULL : fetch_report(t);
+  const bson_t *report = t->cluster.configure ? fetch_report(t) : NULL;
   test_cluster_stop(&t->cluster);
   environment_restore(original);
   return report;
@@ -153,7 +170,7 @@ static int save_baseline(struct test_run *t) {
   while ((t->cluster.configure = baseline_search_next(search))) {
     report = run_once(t);
     if (!report || child_caught_signal()) return 1;
-    if (!doc_i64(report, "operations", 0)) return conclude(t, report);
+    if (!was_used(t->arena, report)) return conclude(t, report);
     baseline_search_add(search, report, t->report.exit_code);
   }
   t->report.baseline = baseline_search_result(search);
@@ -163,19 +180,20 @@ static int save_baseline(struct test_run *t) {
 
 static int run_and_report(struct test_run *t) {
   const bson_t *report = run_once(t);
-  if (topology_is_plain(t->line->options)) return 0;
+  if (!t->cluster.configure) return 0;
   return report ? conclude(t, report) : 1;
 }
 
 int command_test(const char *name, struct command_line *line) {
   struct test_run t = {.arena = line->arena,
                        .line = line,
-                       .cluster = {.arena = line->arena, .options = line->options, .run = "shardlet-test-run"}};
+                       .cluster = {.arena = line->arena, .options = line->options, .run = RUN_FOLDER}};
   struct error err = {0};
   if (!read_options(&t, &err)) return print_error(&err);
   int code = child_check_program(t.arena, line->words[0], &err);
   if (code) (void)print_error(&err);
   if (code) return code;
+  if (options_has(line->options, "chaos")) t.report.repetition = repetition_text(line);
   int verdict = t.report.new_baseline.path ? save_baseline(&t) : run_and_report(&t);
   return t.report.exit_code ? t.report.exit_code : verdict;
 }

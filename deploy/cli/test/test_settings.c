@@ -9,6 +9,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/workload/statements.h"
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/kinds.h"
 
@@ -18,8 +19,27 @@ enum { RANDOM_SEEDS = 999999, FAILOVER_MEMBERS = 3 };
 static const char *const rejectable_kinds[] = {
     "broadcast-read",  "broadcast-write",       "cross-shard-transaction", "shard-key-update",
     "unstable-paging", "unique-index-conflict", "not-shardable",           NULL};
-static const char *const fault_kinds[] = {"migrations", "failovers", "lost-replies", "stale-routers", "pauses",
-                                          "retries",    NULL};
+
+enum { IN_ALL = 1, IN_AIMED = 2 };
+
+// The group "all" must keep its released kinds, because a new fault could fail a run that has passed before.
+static const struct fault_kind {
+  const char *name;
+  int groups;
+  bool needs_election;
+  const char *not_plain; // the reason why a plain set lacks the kind, or NULL
+} fault_kinds[] = {
+    {"migrations", IN_ALL, false, "has no chunks to move"},
+    {"failovers", IN_ALL, true, "has no router to hide an election. Use --chaos=crashes, or 'shardlet step-down'"},
+    {"lost-replies", IN_ALL | IN_AIMED, false, NULL},
+    {"stale-routers", IN_ALL, false, "has no router"},
+    {"pauses", IN_ALL, false, "has no router to schedule them. Use 'shardlet pause'"},
+    {"retries", IN_ALL | IN_AIMED, false, NULL},
+    {"conflicts", IN_AIMED, false, NULL},
+    {"streams", IN_AIMED, false, NULL},
+    {"crashes", 0, true, NULL},
+};
+enum { FAULT_KINDS = sizeof fault_kinds / sizeof *fault_kinds };
 
 // --- lists of kinds ---
 
@@ -50,10 +70,8 @@ static const char *const *read_kinds(const struct command_line *line, const char
                                      struct error *err) {
   struct arena *a = line->arena;
   const char **kinds = arena_zalloc(a, (position_in(valid, "") + 1) * sizeof *kinds);
-  bool is_switch = valid == fault_kinds;
   for (const struct setting *s = NULL; (s = command_line_next(line, name, s));) {
-    if (is_switch && !strcmp(s->text, "false")) continue;
-    char *rest, *words = arena_strdup(a, is_switch && !strcmp(s->text, "true") ? "all" : s->text);
+    char *rest, *words = arena_strdup(a, s->text);
     const char *word = strtok_r(words, ", ", &rest);
     if (!word && !wrong_kind(a, s, s->text, valid, err)) return NULL;
     for (; word; word = strtok_r(NULL, ", ", &rest)) {
@@ -62,6 +80,52 @@ static const char *const *read_kinds(const struct command_line *line, const char
       for (size_t i = 0; valid[i]; i++)
         if (all || !strcmp(word, valid[i])) add_once(kinds, valid[i]);
     }
+  }
+  return kinds;
+}
+
+// A group runs the faults that the cluster allows, but a kind that the user has named must not be ignored.
+static bool check_named_fault(const struct options *o, const struct setting *s, const struct fault_kind *k,
+                              struct error *err) {
+  long members = options_int(o, "members", FAILOVER_MEMBERS);
+  if (topology_is_plain(o) && k->not_plain)
+    return error_set(err, ERR_BadValue, "%s: the kind %s needs a sharded cluster. A plain replica set (--shards 0) %s.",
+                     s->place, k->name, k->not_plain);
+  if (!topology_is_plain(o) && !strcmp(k->name, "crashes"))
+    return error_set(
+        err, ERR_BadValue,
+        "%s: the kind crashes needs a plain replica set (--shards 0), because a router would hide most crashes.",
+        s->place);
+  return !k->needs_election || members >= FAILOVER_MEMBERS ||
+         error_set(err, ERR_BadValue, "%s: %s need at least 3 members in each replica set, but --members is %ld.",
+                   s->place, k->name, members);
+}
+
+// Adds the kinds for which one word of --chaos stands.
+static bool add_faults(const struct command_line *line, const struct setting *s, const char *word, const char **kinds,
+                       struct error *err) {
+  const char *valid[FAULT_KINDS + 2] = {[FAULT_KINDS] = "aimed"};
+  int group = !strcmp(word, "aimed") ? IN_AIMED : 0;
+  if (!strcmp(word, "all")) group = topology_is_plain(line->options) ? IN_AIMED : IN_ALL;
+  for (size_t i = 0; i < FAULT_KINDS; i++) {
+    const struct fault_kind *k = &fault_kinds[i];
+    bool named = !strcmp(word, k->name);
+    if (named && !check_named_fault(line->options, s, k, err)) return false;
+    if (named || k->groups & group) add_once(kinds, k->name);
+    valid[i] = k->name;
+  }
+  return group || contains(valid, word) || wrong_kind(line->arena, s, word, valid, err);
+}
+
+// Returns the kinds of --chaos, as read_kinds() does for other options.
+static const char *const *read_faults(const struct command_line *line, struct error *err) {
+  const char **kinds = arena_zalloc(line->arena, (FAULT_KINDS + 1) * sizeof *kinds);
+  for (const struct setting *s = NULL; (s = command_line_next(line, "chaos", s));) {
+    if (!strcmp(s->text, "false")) continue;
+    char *rest, *words = arena_strdup(line->arena, !strcmp(s->text, "true") ? "all" : s->text);
+    const char *first = strtok_r(words, ", ", &rest);
+    for (const char *word = first ? first : s->text; word; word = strtok_r(NULL, ", ", &rest))
+      if (!add_faults(line, s, word, kinds, err)) return NULL;
   }
   return kinds;
 }
@@ -131,7 +195,7 @@ bool report_settings_fails_on(const struct report_settings *s, const char *kind)
   return contains(s->fail_on, kind);
 }
 
-// --- the router's settings ---
+// --- the daemons' settings ---
 
 static void append_list(bson_t *command, const char *name, const char *const *words) {
   struct bson_array array = BSON_ARRAY_BEGIN(command, name);
@@ -166,7 +230,7 @@ static void append_globs(struct arena *a, struct bson_array *array, const char *
   }
 }
 
-static bool wants_recording(const struct command_line *line) {
+bool options_imply_recording(const struct command_line *line) {
   static const char *const names[] = {"record", "shardAll", "chaos",    "reject",
                                       "report", "failOn",   "baseline", "saveKeys"};
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
@@ -176,22 +240,11 @@ static bool wants_recording(const struct command_line *line) {
 }
 
 static bool wants_configuration(const struct command_line *line) {
+  if (topology_is_plain(line->options)) return options_imply_recording(line);
   for (const struct option *x = rules_group.options; x->name; x++) {
     if (command_line_next(line, x->name, NULL)) return true;
   }
-  return wants_recording(line);
-}
-
-// A plain --chaos runs the faults that the cluster's size allows. A request for failovers must not be ignored.
-static bool check_failovers(const struct command_line *line, struct error *err) {
-  long members = options_int(line->options, "members", FAILOVER_MEMBERS);
-  for (const struct setting *s = NULL; members < FAILOVER_MEMBERS && (s = command_line_next(line, "chaos", s));) {
-    if (strstr(s->text, "failovers"))
-      return error_set(err, ERR_BadValue,
-                       "%s: failovers need at least 3 members in each replica set, but --members is %ld.", s->place,
-                       members);
-  }
-  return true;
+  return options_imply_recording(line);
 }
 
 static bool append_replica_set(const struct command_line *line, bson_t *body, struct error *err) {
@@ -206,13 +259,20 @@ static bool append_replica_set(const struct command_line *line, bson_t *body, st
   return BSON_APPEND_UTF8(body, "replSet", name);
 }
 
+bool configure_command_injects(struct arena *a, const bson_t *command, const char *kind) {
+  bson_iter_t it;
+  for (bool any = command && bson_iter_init(&it, part_at(a, command, "chaos")); any && bson_iter_next(&it);)
+    if (BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), kind)) return true;
+  return false;
+}
+
 const bson_t *configure_command_with(struct arena *a, const bson_t *command, const struct baseline *baseline,
                                      enum survey survey) {
   bson_t *body = arena_bson(a);
   bson_copy_to_excluding_noinit(command, body, "spares", "survey", "thorough", NULL);
   BSON_APPEND_ARRAY(body, "spares", baseline ? baseline_spares(baseline) : arena_bson(a));
   BSON_APPEND_INT32(body, "survey", (int32_t)survey);
-  BSON_APPEND_BOOL(body, "thorough", baseline && baseline_has_version(baseline));
+  BSON_APPEND_BOOL(body, "thorough", baseline ? baseline_has_version(baseline) : doc_bool(command, "thorough", false));
   return body;
 }
 
@@ -220,28 +280,30 @@ bool configure_command_read(struct command_line *line, const struct baseline *ba
                             struct error *err) {
   struct arena *a = line->arena;
   const struct options *o = line->options;
-  const char *const *faults = read_kinds(line, "chaos", fault_kinds, err);
+  const char *const *faults = read_faults(line, err);
   const char *const *rejected = faults ? read_kinds(line, "reject", rejectable_kinds, err) : NULL;
   struct bson_array test_files = {.bson = arena_bson(a)};
   *command = NULL;
-  if (!rejected || !check_failovers(line, err)) return false;
+  if (!rejected) return false;
   for (const struct setting *s = NULL; (s = command_line_next(line, "unsharded", s));)
     if (!rules_add_unsharded(a, &line->rules, s->text, s->place, err)) return false;
   for (const struct setting *s = NULL; (s = command_line_next(line, "testFiles", s));)
     append_globs(a, &test_files, s->text);
-  if (topology_is_plain(o) || !wants_configuration(line)) return true;
+  if (!wants_configuration(line)) return true;
   command_line_default(line, "seed", faults[0] ? arena_printf(a, "%d", (int)(random_u64() % RANDOM_SEEDS) + 1) : "1");
   bson_t *body = arena_bson(a);
   BSON_APPEND_INT32(body, "shardletConfigure", 1);
   BSON_APPEND_BOOL(body, "shardAll", options_has(o, "shardAll"));
   append_rules(body, &line->rules);
-  BSON_APPEND_BOOL(body, "record", wants_recording(line));
+  BSON_APPEND_BOOL(body, "record", options_imply_recording(line));
   append_list(body, "reject", rejected);
   BSON_APPEND_BOOL(body, "strict", options_has(o, "strict"));
   BSON_APPEND_INT64(body, "seed", options_int(o, "seed", 1));
   append_list(body, "chaos", faults);
   BSON_APPEND_ARRAY(body, "testFiles", test_files.bson);
-  if (!append_replica_set(line, body, err)) return false;
+  // Other runs need a baseline for this setting, so that they keep the faults of the releases that lacked it.
+  BSON_APPEND_BOOL(body, "thorough", topology_is_plain(o) || contains(faults, "conflicts"));
+  if (!topology_is_plain(o) && !append_replica_set(line, body, err)) return false;
   *command = configure_command_with(a, body, baseline, SURVEY_OFF);
   return true;
 }

@@ -23,6 +23,7 @@ struct report_settings {
   const char *const *fail_on;      // kinds of findings; ends with NULL
   const struct baseline *baseline; // NULL without --baseline
   int exit_code;                   // of the command of `shardlet test`
+  const char *repetition;          // lines that say how to repeat that run, for the terminal; may be NULL
 };
 
 // Reads an option that names a file, and checks that the file can be written.
@@ -30,10 +31,14 @@ bool output_file_read(struct arena *a, const struct setting *s, struct output_fi
 bool report_settings_read(const struct command_line *line, struct report_settings *s, struct error *err);
 bool report_settings_fails_on(const struct report_settings *s, const char *kind);
 
-// Builds the router's shardletConfigure command. Sets *command to NULL if no option asks for one. Sets the default
+// Returns true if an option needs recorded operations.
+bool options_imply_recording(const struct command_line *line);
+// Builds the shardletConfigure command. Sets *command to NULL if no option asks for one. Sets the default
 // seed in `line`. Chaos spares the operations of the baseline, which may be NULL.
 bool configure_command_read(struct command_line *line, const struct baseline *baseline, const bson_t **command,
                             struct error *err);
+// Returns true if such a command turns on this kind of chaos. `command` may be NULL.
+bool configure_command_injects(struct arena *a, const bson_t *command, const char *kind);
 // Returns a copy of such a command with another baseline and survey.
 const bson_t *configure_command_with(struct arena *a, const bson_t *command, const struct baseline *baseline,
                                      enum survey survey);

@@ -53,19 +53,18 @@ test('a plain set serves clients and the commands of the launcher', async t => {
     assert.deepEqual([await c.countDocuments(), await series.countDocuments(), (await c.indexes()).length], [0, 0, 2]);
   });
   assert.match(await expectExit(0, ['logs', 'rs0', ...selected]), /rs0-3/);
-  for (const command of ['add-shard', 'remove-shard rs0', 'hold', 'release', 'report', 'label']) await fails([...command.split(' '), ...selected], NEEDS_ROUTER);
-  await fails(['report', '--uri', cluster.uri], /needs the router of a sharded cluster/);
+  for (const command of ['add-shard', 'remove-shard rs0', 'hold', 'release']) await fails([...command.split(' '), ...selected], NEEDS_ROUTER);
   await cluster.kill('rs0-secondary');
   await assert.rejects(cluster.reset(), /rs0 cannot elect a primary/);
 });
 
 test('invalid options of a plain set fail before a directory exists', async () => {
   const plain = words => upWords('never', ['--shards', 0, '--port', 0, ...words]);
-  for (const option of ['--chaos', '--routers=2', '--chunkSize=1', '--shardAll', '--shardKey=a.b={k: 1}', '--report=r.json', '--failOn=all'])
+  for (const option of ['--chaos=migrations', '--chaos=aimed,pauses', '--routers=2', '--chunkSize=1', '--shardAll', '--shardKey=a.b={k: 1}', '--saveKeys=k.yaml'])
     await fails(plain([option]), NEEDS_ROUTER);
-  await fails(plain([]), /SHARDLET_RECORD needs/, { SHARDLET_RECORD: '1' });
-  await fails(upWords('never', ['--config', write('c.yaml', 'shards: 0\nchaos: true\nport: 0\n')]), /line 2: chaos needs/);
-  for (const option of ['--json', '--saveBaseline=b.json']) await fails(['test', '--shards', 0, option, '--', 'true'], NEEDS_ROUTER);
+  await fails(plain([]), /SHARDLET_REJECT needs/, { SHARDLET_REJECT: 'all' });
+  await fails(upWords('never', ['--config', write('c.yaml', 'shards: 0\nchaos: failovers\nport: 0\n')]), /line 2: chaos: the kind failovers needs/);
+  await fails(plain(['--chaos=crashes', '--members=2']), /crashes need at least 3 members/);
   for (const name of ['', 'a/b', 'x'.repeat(49), 'cluster', 'sh1']) await fails(plain([`--replSet=${name}`]), /^--replSet: the/);
   await fails(plain(['--setParameter', 'orderedWritesTogether=true']), /no member of a plain replica set has/);
   assert.ok(!fs.existsSync(`${work}/never`));
@@ -80,7 +79,7 @@ test('a directory keeps its kind, its name and its data', async () => {
     if (lost) fs.rmSync(`${work}/kept/cluster.shape`, { recursive: true });
     await fails(upWords('kept', ['--shards', 1]), /contains a plain replica set/);
     await fails(upWords('kept', ['--replSet', 'other']), /contains the replica set shop/);
-    await fails(upWords('kept', ['--chaos']), NEEDS_ROUTER);
+    await fails(upWords('kept', ['--shardAll']), NEEDS_ROUTER);
   }
   const second = await up('kept');
   assert.deepEqual([second.uri, states(second.members)], [first.uri, states(first.members)]);

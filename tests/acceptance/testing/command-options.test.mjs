@@ -29,6 +29,7 @@ test('mistakes on the command line', async () => {
     [['--shardKey', 'a.b={x: 1}', '--shardKey', 'a.b={y: 1}'], /already has a shard key/],
     [['--chaos=migrations,floods'], /--chaos: 'floods' is not one of .* failovers/],
     [['--chaos', 'failovers', '--members', '1'], /at least 3 members/],
+    [['--chaos=all,crashes'], /crashes needs a plain replica set/],
     [['--seed', 'seven'], /--seed: 'seven' is not a whole number/],
     [['--failOn', 'broadcast'], /--failOn: 'broadcast' is not one of/],
     [['--failOn', ''], /--failOn: '' is not one of/],

@@ -268,11 +268,20 @@ onLoad({
     track(prototype, `findOne findOneAndUpdate findOneAndReplace findOneAndDelete findAndModify count countDocuments distinct
       insert insertOne insertMany update updateOne updateMany replaceOne remove deleteOne deleteMany bulkWrite mapReduce rename
       createIndex createIndexes ensureIndex dropIndex dropIndexes indexes indexExists indexInformation stats`, { driver: true });
-    track(prototype, 'find aggregate listIndexes', { driver: true, lazy: true });
+    track(prototype, 'find aggregate listIndexes watch', { driver: true, lazy: true });
     driverIsWrapped = true;
   },
-  'mongodb/lib/db.js': exports => track(prototypeOf(exports, 'Db'), 'command createCollection createIndex renameCollection setProfilingLevel', { driver: true }),
-  'mongodb/lib/mongo_client.js': exports => track(prototypeOf(exports, 'MongoClient'), 'bulkWrite', { driver: true }),
+  'mongodb/lib/db.js'(exports) {
+    track(prototypeOf(exports, 'Db'), 'command createCollection createIndex renameCollection setProfilingLevel', { driver: true });
+    track(prototypeOf(exports, 'Db'), 'watch', { driver: true, lazy: true });
+  },
+  'mongodb/lib/mongo_client.js'(exports) {
+    track(prototypeOf(exports, 'MongoClient'), 'bulkWrite', { driver: true });
+    track(prototypeOf(exports, 'MongoClient'), 'watch', { driver: true, lazy: true });
+  },
+  // A change stream creates a new cursor whenever it resumes. Each cursor gets the line of watch().
+  'mongodb/lib/change_stream.js': exports => track(prototypeOf(exports, 'ChangeStream'), '_createChangeStreamCursor', { driver: true, lazy: true }),
+  'mongodb/lib/cursor/change_stream_cursor.js': exports => track(exports.ChangeStreamCursor.prototype, '_initialize', { driver: true }),
   'mongodb/lib/bulk/common.js': exports => track(exports.BulkOperationBase?.prototype, 'execute', { driver: true }),
   'mongodb/lib/cursor/abstract_cursor.js': exports => track(exports.AbstractCursor.prototype, CURSOR_READS, { driver: true }),
   'mongodb/lib/cursor/find_cursor.js': exports => track(exports.FindCursor.prototype, 'count', { driver: true }),
@@ -295,7 +304,7 @@ onLoad({
   }),
   'mongoose/lib/model.js'(Model) {
     rememberDefinitions(Model);
-    track(Model, `${QUERIES} aggregate`, { lazy: true });
+    track(Model, `${QUERIES} aggregate watch`, { lazy: true });
     track(Model, 'create insertOne insertMany bulkWrite bulkSave populate init syncIndexes createIndexes ensureIndexes');
     track(Model.prototype, 'save $save remove');
     track(Model.prototype, 'deleteOne', { lazy: true });
@@ -304,6 +313,7 @@ onLoad({
     track(Document.prototype, 'populate execPopulate');
     track(Document.prototype, 'update updateOne replaceOne', { lazy: true });
   },
+  'mongoose/lib/connection.js': Connection => track(Connection.prototype, 'watch'),
   'mongoose/lib/query.js': Query => track(Query.prototype, 'exec cursor'),
   'mongoose/lib/aggregate.js': Aggregate => track(Aggregate.prototype, 'exec cursor'),
 });
