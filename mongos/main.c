@@ -26,6 +26,7 @@
 #include "common/service/requests/request.h"
 #include "common/service/requests/system_variables.h"
 #include "common/service/start_note.h"
+#include "common/workload/testing/tracker.h"
 #include "mongos/analysis/analyze.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/chaos/chaos.h"
@@ -124,7 +125,7 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
     return error_set(err, ERR_ShutdownInProgress, "The server is in quiesce mode and will shut down");
   }
   if (!quiesce_admit(r, err)) return false;
-  testing_arrive(r);
+  tracker_arrive(r);
   return fail_command_before(r, err) && transactions_enter(r, err) && departed_drops_admit(r, err) &&
          testing_admit(r, err) && chaos_admit(r, err);
 }

@@ -20,8 +20,6 @@ bool chaos_migrates(const struct router *rt);
 // Returns whether the request's transaction is spared and has written to a collection in which chaos has migrated a
 // range. Without that migration, it might have written to only one shard. Does not yield.
 bool chaos_displaced(const struct request *r);
-// Notes that the application has retried the transaction of a session, although the retry has sent no statement.
-void chaos_note_retry(struct router *rt, const uint8_t lsid[16]);
 
 // Waits for the running fault, and records the findings that are still undecided. Call it before findings are exported.
 void chaos_settle(struct operation *op, struct router *rt);

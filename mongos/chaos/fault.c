@@ -25,11 +25,6 @@ static enum gate_state gate_state_of(enum fault_kind kind) {
   return is_migration(kind) ? GATE_MIGRATION : GATE_FAILOVER;
 }
 
-const char *time_of_day(struct arena *a, int64_t at_ms) {
-  int ms = (int)(at_ms % 86400000);
-  return arena_printf(a, "%02d:%02d:%02d.%03d UTC", ms / 3600000, ms / 60000 % 60, ms / 1000 % 60, ms % 1000);
-}
-
 unsigned faults_possible(struct fault_runner *f, const char *ns, enum moment moment) {
   if (f->running) return 0;
   const struct routing *routing = ns ? routing_cache_peek(f->rt->cache, ns) : NULL;
@@ -49,7 +44,7 @@ static struct replica_set *choose_set(struct operation *op, struct fault_runner 
   struct placement p;
   struct target *targets;
   if (*f->shard) return shard_registry_get(op, rt->shards, f->shard, err);
-  bool ordinary = f->event.moment == BEFORE_OPERATION && f->history.counts[f->event.kind] > 0;
+  bool ordinary = f->event.moment == BEFORE_OPERATION && f->history->counts[f->event.kind] > 0;
   if (!*f->ns || (ordinary && random_below(&f->random, CONFIG_ONE_IN) == 0)) return rt->config;
   if (!placement_get(op, rt, f->ns, false, &p, err)) return NULL;
   if (p.kind != PLACE_PRIMARY && p.kind != PLACE_CHUNKS) return rt->config;
@@ -82,9 +77,9 @@ static bool inject(struct operation *op, struct fault_runner *f, struct error *e
 // A kind that cannot be injected, such as a failover in a set of one member, is tried less and less often.
 static void note_failure(struct fault_runner *f, const struct error *err) {
   enum fault_kind kind = f->event.kind;
-  bson_strncpy(f->history.failures[kind], err->message, sizeof f->history.failures[kind]);
-  if (!bson_utf8_validate(f->history.failures[kind], strlen(f->history.failures[kind]), false))
-    f->history.failures[kind][0] = 0; // it was cut inside a character
+  bson_strncpy(f->history->failures[kind], err->message, sizeof f->history->failures[kind]);
+  if (!bson_utf8_validate(f->history->failures[kind], strlen(f->history->failures[kind]), false))
+    f->history->failures[kind][0] = 0; // it was cut inside a character
   f->backoff[kind] = BSON_MIN(2 * f->backoff[kind] + BACKOFF_MIN, BACKOFF_MAX);
   f->retry_from[kind] = f->schedule.operations + f->backoff[kind];
   schedule_owe(&f->schedule, kind);
@@ -136,7 +131,7 @@ static void run(struct operation *op, void *arg) {
   f->succeeded =
       may_start ? inject(op, f, &err) : error_set(&err, ERR_ConflictingOperationInProgress, "another router was busy");
   if (f->succeeded) {
-    fault_history_add(&f->history, &f->event);
+    fault_history_add(f->history, &f->event);
     view_chaos_injected(f->rt, fault_names[kind].action, f->event.target, f->event.detail);
     f->backoff[kind] = 0;
     if (is_migration(kind)) confirm_migration(f, news);

@@ -3,9 +3,10 @@
 #ifndef SHARDLET_MONGOS_CHAOS_FAULT_H
 #define SHARDLET_MONGOS_CHAOS_FAULT_H
 
+#include "common/workload/testing/history.h"
 #include "mongos/chaos/gate.h"
-#include "mongos/chaos/history.h"
 #include "mongos/chaos/migrated.h"
+#include "mongos/chaos/schedule.h"
 
 enum { FAULT_TEXT_BYTES = 400 };
 
@@ -13,7 +14,7 @@ struct fault_runner {
   struct router *rt;
   struct schedule schedule;
   struct gate gate;
-  struct fault_history history;
+  struct fault_history *history; // the injector's
   struct migrated_collections migrated;
   uint64_t random;      // for targets; separate from the schedule's, so that the data cannot change the sequence
   bool keep_orphans;    // the application reads from secondaries, whose cursors an early range deletion would end
@@ -48,7 +49,5 @@ bool fault_await(struct fault_runner *f, struct operation *op, int64_t ms, struc
 const char *fault_migration_of(const struct fault_runner *f, const char *ns);
 // Runs the command with which a router announces the start or the end of its fault.
 void fault_answer(struct fault_runner *f, const struct request *r, bson_t *reply);
-// Formats a wall-clock time as "10:42:07.310 UTC".
-const char *time_of_day(struct arena *a, int64_t at_ms);
 
 #endif

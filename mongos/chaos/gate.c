@@ -88,7 +88,7 @@ void gate_open(struct gate *g, int64_t owner) {
 bool gate_tell_others(struct operation *op, struct router *rt, enum gate_state state, int64_t owner, const bson_t *news,
                       size_t *others) {
   bson_t *command = arena_bson(op->arena);
-  struct router_reply *replies;
+  struct peer_reply *replies;
   struct error err;
   BCON_APPEND(command, "_shardletChaosGate", BCON_INT32((int32_t)state), "owner", BCON_INT64(owner));
   bson_concat(command, news);

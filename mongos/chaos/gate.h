@@ -3,7 +3,8 @@
 #ifndef SHARDLET_MONGOS_CHAOS_GATE_H
 #define SHARDLET_MONGOS_CHAOS_GATE_H
 
-#include "mongos/chaos/retries.h"
+#include "common/workload/testing/retries.h"
+#include "mongos/router.h"
 
 enum gate_state {
   GATE_OPEN,

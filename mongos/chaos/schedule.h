@@ -6,19 +6,7 @@
 #ifndef SHARDLET_MONGOS_CHAOS_SCHEDULE_H
 #define SHARDLET_MONGOS_CHAOS_SCHEDULE_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-enum fault_kind {
-  FAULT_MIGRATION,
-  FAULT_FAILOVER,
-  FAULT_LOST_REPLY,
-  FAULT_STALE_ROUTER,
-  FAULT_PAUSE,
-  FAULT_RETRY, // takes no turns (first_commits.h)
-  FAULT_KINDS,
-};
-enum moment { BEFORE_OPERATION, BETWEEN_BATCHES, IN_TRANSACTION, BEFORE_REPLY, MOMENTS };
+#include "common/workload/testing/history.h"
 
 struct schedule {
   uint64_t random;

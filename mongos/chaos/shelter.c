@@ -1,11 +1,11 @@
 #include "mongos/chaos/shelter.h"
 
+#include "common/workload/testing/attempts.h"
 #include "mongos/routing/routing_cache.h"
-#include "mongos/testing/attempts.h"
 #include "mongos/transactions/transaction.h"
 
 bool shelter_covers(const struct request *r) {
-  const struct attempt *x = attempt_of(r);
+  const struct attempt *x = current_attempt(r);
   return x && x->victim.finding.ns && (x->victim.spared || request_is_exempt(r));
 }
 
@@ -16,8 +16,8 @@ static bool invalidate_routing(void *router, const struct statement *s) {
 
 bool shelter_admit(struct gate *g, struct request *r, struct error *err) {
   struct router *rt = router_of(r);
-  struct victim *victim = &attempt_of(r)->victim;
-  if (r->starts_transaction || !victim->spared) victim_note_suspect(rt->testing, victim, "spared");
+  struct victim *victim = &current_attempt(r)->victim;
+  if (r->starts_transaction || !victim->spared) victim_note_suspect(process_tracker, victim, "spared");
   victim->spared = true;
   if (!gate_hold(g, r, err)) return false;
   // The transaction has read nothing yet, so a migration for which it has waited does not conflict with it.

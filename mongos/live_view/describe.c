@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/workload/shape.h"
+#include "common/workload/testing/requests.h"
 #include "mongos/live_view/json.h"
 #include "mongos/routing/routing_cache.h"
-#include "common/workload/shape.h"
-#include "mongos/testing/statements.h"
 #include "mongos/transactions/transaction.h"
 
 enum { MAX_SHAPE_TEXT_BYTES = 1024, MAX_FILTER_BYTES = 64 * 1024 };

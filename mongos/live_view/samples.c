@@ -10,11 +10,11 @@
 #include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
 #include "common/query/match/bounds.h"
-#include "mongos/routing/routing_cache.h"
+#include "common/workload/testing/requests.h"
+#include "mongos/live_view/describe.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
-#include "mongos/live_view/describe.h"
-#include "mongos/testing/statements.h"
+#include "mongos/routing/routing_cache.h"
 #include "mongos/testing/testing.h"
 
 enum {

@@ -101,7 +101,7 @@ bool run_end_survivors(struct request *r, bson_t *reply, struct error *err) {
 // The writes of disconnected clients would otherwise reach the next test.
 static bool end_survivors_everywhere(struct request *r, struct error *err) {
   bson_t *body = arena_bson(r->op->arena);
-  struct router_reply *replies;
+  struct peer_reply *replies;
   size_t n;
   BSON_APPEND_INT32(body, "_shardletEndSurvivors", 1);
   return server_end_survivors(r->op, router_of(r)->server, err) &&

@@ -1,4 +1,4 @@
-// The explanations and remedies of findings, and the counting of their occurrences. The texts may contain namespaces,
+// The explanations and remedies of findings. The texts may contain namespaces,
 // field names and key patterns. They never contain a value or the message of an error, which may quote a document.
 #include <string.h>
 
@@ -6,14 +6,6 @@
 #include "mongos/testing/internal.h"
 
 #define ALLOW_HINT "add the comment \"shardlet:allow\""
-
-struct finding describe_statement(enum finding_kind kind, const struct statement *s, const bson_t *shape) {
-  return (struct finding){.kind = kind,
-                          .ns = s->ns,
-                          .command = method_command(s->method),
-                          .method = method_name(s->method),
-                          .shape = shape};
-}
 
 // --- statements ---
 
@@ -167,44 +159,7 @@ struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bso
                 "duplicate key error for _id."};
 }
 
-// --- occurrences ---
-
-// Returns whether the router can miss a finding if its operation has no source line.
-static bool needs_hook(const struct finding *f) {
-  return kind_concerns_chaos(f->kind) || (strcmp(f->method, "deleteMany") == 0 && bson_empty(f->shape));
-}
-
-void finding_count_from(struct testing *t, const struct origin *origin, struct finding *f) {
-  if (f == NULL) {
-    t->records->overflow++;
-    return;
-  }
-  struct origin counted = *origin;
-  counted.newly_counted |= origin->newly_located && needs_hook(f);
-  tally_add(t->records->arena, origin->is_test ? &f->tests : &f->application, &counted);
-  records_add_name(t->records, &f->labels, t->settings.label);
-}
-
-static void count_request(const struct request *r, const struct origin *origin, struct finding *f) {
-  struct testing *t = testing_of(r);
-  finding_count_from(t, origin, f);
-  if (f == NULL) return;
-  records_add_name(t->records, &f->app_names, app_name_of(r));
-  if (r->comment != NULL) records_add_name(t->records, &f->labels, doc_str(r->comment, "comment", NULL));
-}
-
-void finding_count(const struct request *r, struct finding *f) {
-  struct origin origin = origin_of(r);
-  count_request(r, &origin, f);
-}
-
-struct finding *finding_note(const struct request *r, const struct finding *description) {
-  struct testing *t = testing_of(r);
-  if (!t->settings.record || request_is_exempt(r)) return NULL;
-  struct finding *f = records_finding(t->records, description);
-  finding_count(r, f);
-  return f;
-}
+// --- rejecting ---
 
 bool finding_enforce(const struct request *r, const struct finding *description, struct error *err) {
   const struct finding *f = description;
@@ -212,44 +167,8 @@ bool finding_enforce(const struct request *r, const struct finding *description,
   if (!is_rejected(t, f->kind) || request_is_exempt(r)) return true;
   struct origin origin = origin_of(r);
   origin.is_test = false; // the report must explain every operation that it has made fail
-  if (t->settings.record) count_request(r, &origin, records_finding(t->records, f));
-  t->records->operations += t->settings.record;
+  if (t->tracker->settings.record) finding_count_request(r, &origin, records_finding(t->tracker->records, f));
+  t->tracker->records->operations += t->tracker->settings.record;
   return error_set(err, ERR_OperationFailed, "shardlet rejected this %s on %s as %s. %s %s", f->method, f->ns,
                    finding_kind_name(f->kind), f->explanation, f->remedy);
-}
-
-struct subject_search {
-  struct arena *arena;
-  struct finding *finding;
-};
-
-// A batch is not retryable if any statement changes many documents, so such a statement represents the batch.
-static bool take_statement(void *ctx, const struct statement *s) {
-  const struct subject_search *x = ctx;
-  bool multi = s->method == METHOD_UPDATE_MANY || s->method == METHOD_DELETE_MANY;
-  if (s->index > 0 && !multi) return true;
-  struct buf shape __attribute__((cleanup(buf_cleanup))) = {0};
-  if (s->method != METHOD_INSERT) shape_append(&shape, s->filter, false);
-  bool fits = shape.len > 0 && shape.len <= MAX_SHAPE_BYTES;
-  *x->finding = describe_statement(x->finding->kind, s,
-                                   fits ? arena_bson_copy(x->arena, shape.data, shape.len) : arena_bson(x->arena));
-  return !multi && s->method >= METHOD_INSERT;
-}
-
-struct finding describe_request(const struct request *r, enum finding_kind kind) {
-  struct arena *a = r->op->arena;
-  const char *cursor_on = is_command(r, "getMore") ? doc_str(r->body, "collection", NULL) : NULL;
-  struct finding f = {.kind = kind, .command = r->command->name, .method = r->command->name, .shape = arena_bson(a)};
-  f.ns = r->ns != NULL ? r->ns : cursor_on != NULL ? arena_printf(a, "%s.%s", r->db, cursor_on) : r->db;
-  (void)statements_each(r, take_statement, &(struct subject_search){a, &f});
-  return f;
-}
-
-void suspect_note(const struct request *r, const char *cause) {
-  struct testing *t = testing_of(r);
-  if (!t->settings.record) return;
-  struct finding f = describe_request(r, FINDING_SUSPECT);
-  f.cause = cause;
-  f.explanation = f.remedy = "";
-  finding_count(r, records_finding(t->records, &f));
 }

@@ -4,45 +4,25 @@
 
 #include "common/base/buf.h"
 #include "common/base/map.h"
+#include "common/workload/testing/occurrences.h"
+#include "common/workload/testing/records.h"
+#include "common/workload/testing/requests.h"
+#include "common/workload/testing/sites.h"
 #include "mongos/analysis/subject.h"
 #include "mongos/routing/placement.h"
 #include "mongos/testing/peers.h"
-#include "mongos/testing/records.h"
-#include "mongos/testing/sites.h"
-#include "mongos/testing/statements.h"
-
-enum { RETRY_SLOTS = 1024, CLIENT_SLOTS = 256 };
-
-struct known_client {
-  uint64_t connection;
-  const bson_t *metadata; // belongs to the connection
-  const char *app_name;   // points into the metadata; NULL if there is none
-  bool is_application;
-};
+#include "mongos/testing/testing.h"
 
 enum { INDEX_COMMAND_SLOTS = 4093 };
 
 struct testing {
   struct router *rt;
-  struct testing_settings settings;
-  struct arena *settings_memory;
+  struct tracker *tracker;
   bool has_rules; // shardAll is on, or there is an explicit rule
   bool active;    // at least one feature needs the hooks
 
-  struct records *records;  // records.h; shardletReport replaces it when it clears the records
-  struct buf shape;         // scratch space, valid until the next yield
   struct map *views;        // namespace -> bson_t {ns, pipeline}
   struct map *transactions; // session id -> struct observed_transaction (transactions.c)
-  struct {
-    uint8_t session[16];
-    int64_t number;
-  } last_writes[RETRY_SLOTS];                // the last retryable write of recent sessions
-  struct known_client clients[CLIENT_SLOTS]; // a cache by connection id (requests.c)
-
-  struct site_reader *sites;
-  struct map *retry_until;  // group of a spared victim -> int64_t, monotonic milliseconds (sparing.c)
-  struct map *attempts;     // session id -> struct attempt (attempts.h)
-  struct map *last_changes; // namespace -> struct last_change (attempts_state.c)
 
   const char *set_name;    // the replica set for which the router stands in, or NULL (stand_in.c)
   const char *member_host; // its name in that set; NULL before replSetInitiate
@@ -60,25 +40,14 @@ static inline struct testing *testing_of(const struct request *r) {
   return router_of(r)->testing;
 }
 
-static inline bool is_command(const struct request *r, const char *name) {
-  return r->command->name[0] == name[0] && strcmp(r->command->name, name) == 0;
-}
-
-// requests.c
-const char *app_name_of(const struct request *r);  // NULL if the client has none
-bool is_from_application(const struct request *r); // like testing_is_application(), but on any database
-bool request_is_exempt(const struct request *r);   // its comment contains shardlet:allow
 static inline bool is_rejected(const struct testing *t, enum finding_kind kind) {
-  return t->settings.reject & 1U << kind;
+  return t->tracker->settings.reject & 1U << kind;
 }
 
-// Returns whether a fault can turn a finding of this kind into a failed test.
-static inline bool kind_concerns_chaos(enum finding_kind kind) {
-  return kind >= FINDING_RETRY_DIFFERS && kind <= FINDING_NOT_RETRIED;
-}
+// host.c
+struct tracker *router_tracker_new(struct router *rt);
 
 // settings.c
-void settings_init(struct testing *t);
 bool run_configure(struct request *r, bson_t *reply, struct error *err);
 bool run_label(struct request *r, bson_t *reply, struct error *err);
 bool run_reload(struct request *r, bson_t *reply, struct error *err);
@@ -112,15 +81,6 @@ struct finding describe_paging(struct arena *a, const struct statement *s, const
 struct finding describe_unique_conflict(struct arena *a, const char *ns, const bson_t *index, const bson_t *key,
                                         bool index_fails);
 struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bson_t *key);
-// These two set only the kind and the subject. A request is represented by one of its statements.
-struct finding describe_statement(enum finding_kind kind, const struct statement *s, const bson_t *shape);
-struct finding describe_request(const struct request *r, enum finding_kind kind);
-void finding_count_from(struct testing *t, const struct origin *origin, struct finding *f); // `f` may be NULL
-void suspect_note(const struct request *r, const char *cause); // notes a request that may make a test fail
-// Counts one occurrence with the request's appName and labels. `f` may be NULL.
-void finding_count(const struct request *r, struct finding *f);
-// Counts one occurrence unless the request is exempt. Returns the record or NULL.
-struct finding *finding_note(const struct request *r, const struct finding *description);
 // Records the finding and fails with it, if the setting `reject` contains its kind and the request is not exempt.
 bool finding_enforce(const struct request *r, const struct finding *description, struct error *err);
 
@@ -128,27 +88,6 @@ bool finding_enforce(const struct request *r, const struct finding *description,
 // Describes an error that occurs only on sharded collections. `noted` is the result of rejections_take(). Returns false
 // for any other error. The caller fills in the namespace, the command, the method and the shape.
 bool describe_rejection(const struct request *r, int32_t code, unsigned noted, struct finding *out);
-
-// attempts.c: only attempts_finish() yields.
-void attempts_arrive(const struct request *r);
-void attempts_note_statement(const struct request *r, const struct statement *s, const bson_t *shape, bool had_effect);
-void attempts_finish(struct request *r, const struct error *err);
-void attempts_note_empty_retry(struct testing *t, const uint8_t lsid[16]);
-
-// attempts_state.c
-void attempt_free(void *attempt); // accepts NULL
-
-// attempts_peers.c
-bool run_failed_attempt(struct request *r, bson_t *reply, struct error *err);
-bool run_changed_steps(struct request *r, bson_t *reply, struct error *err);
-
-// saved_records.c: `chaos` is a document that may have the report's field of that name.
-// Writes the records if the router stands in for a server of the suite. Fails with OperationFailed.
-bool saved_records_write(struct router *rt, struct arena *a, struct records *all, const bson_t *chaos,
-                         struct error *err);
-void saved_records_leave(struct testing *t); // Writes the records of any other router of a run, which is stopping.
-// Adds the records and the faults of those servers, and returns their number. May yield.
-size_t saved_records_read(struct operation *op, struct records *all, bool clear, const bson_t **chaos);
 
 // recorder.c
 void recorder_record(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections);
@@ -247,10 +186,6 @@ void order_finish(struct request *r, bson_t *reply);
 bool run_end_survivors(struct request *r, bson_t *reply, struct error *err);
 bool run_reset(struct request *r, bson_t *reply, struct error *err);
 bool run_expire(struct request *r, bson_t *reply, struct error *err);
-
-// omissions.c
-// Appends the report's fields `withoutLine` and `testShapes`. Does not yield.
-void omissions_append(struct arena *a, struct records *all, bson_t *reply);
 
 // report.c
 bool run_report(struct request *r, bson_t *reply, struct error *err);

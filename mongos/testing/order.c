@@ -44,7 +44,7 @@ static bool contains_text(const bson_t *doc, const char *text) {
 
 // Chaos usually has a random seed. If the order followed it, a suite would fail in different tests in each run.
 static int64_t order_seed(const struct request *r) {
-  const struct testing_settings *s = &testing_of(r)->settings;
+  const struct testing_settings *s = &process_tracker->settings;
   return bson_empty(s->chaos) ? s->seed : SEED_UNDER_CHAOS;
 }
 

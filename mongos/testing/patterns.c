@@ -27,7 +27,7 @@ const char *first_matching_pattern(const bson_t *rules, const char *ns) {
 bool rule_leaves_unsharded(const struct testing *t, const char *ns) {
   bson_iter_t it;
   bson_t rule;
-  for (bson_iter_init(&it, t->settings.shard_keys); bson_iter_next(&it);) {
+  for (bson_iter_init(&it, t->tracker->settings.shard_keys); bson_iter_next(&it);) {
     iter_doc(&rule, &it);
     if (namespace_matches(doc_str(&rule, "pattern", ""), ns)) return !doc_bool(&rule, "key", false);
   }
@@ -42,12 +42,12 @@ const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns,
   if (!t->has_rules || namespace_is_internal(ns) || strncmp(name, "system.", strlen("system.")) == 0 ||
       is_temporary_of_out(ns))
     return NULL;
-  for (bson_iter_init(&it, t->settings.shard_keys); bson_iter_next(&it);) {
+  for (bson_iter_init(&it, t->tracker->settings.shard_keys); bson_iter_next(&it);) {
     iter_doc(&rule, &it);
     if (namespace_matches(doc_str(&rule, "pattern", ""), ns))
       return doc_bool(&rule, "key", false) ? doc_copy(a, part_at(a, &rule, "key")) : NULL;
   }
-  if (!t->settings.shard_all) return NULL;
+  if (!t->tracker->settings.shard_all) return NULL;
   *is_default = true;
   bson_t *key = arena_bson(a);
   BSON_APPEND_UTF8(key, is_gridfs(ns, ".chunks") ? "files_id" : "_id", "hashed");

@@ -17,7 +17,7 @@ struct round {
   struct router *rt;
   struct arena *arena;
   const bson_t *body;
-  struct router_reply *replies;
+  struct peer_reply *replies;
 };
 
 // A router is named after its machine, but by default it listens only on loopback.
@@ -29,7 +29,7 @@ static const char *address_of(struct arena *a, const struct router *rt, const ch
 
 static void call_router(struct operation *op, size_t i, void *ctx) {
   const struct round *x = ctx;
-  struct router_reply *out = &x->replies[i];
+  struct peer_reply *out = &x->replies[i];
   struct remote_command command = {.db = "admin", .body = x->body, .timeout_ms = TIMEOUT_MS};
   const char *address = address_of(op->arena, x->rt, out->name);
   const bson_t *reply;
@@ -40,7 +40,7 @@ static void call_router(struct operation *op, size_t i, void *ctx) {
   if (ok) out->reply = doc_copy(x->arena, reply);
 }
 
-bool other_routers_call(struct operation *op, struct router *rt, const bson_t *body, struct router_reply **replies,
+bool other_routers_call(struct operation *op, struct router *rt, const bson_t *body, struct peer_reply **replies,
                         size_t *n, struct error *err) {
   const bson_t **rows;
   bson_t *filter = arena_bson(op->arena);

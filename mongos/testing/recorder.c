@@ -5,62 +5,15 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/workload/testing/attempts.h"
+#include "common/workload/testing/observation.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/testing/internal.h"
 
 enum { INDEXES_VALID_MS = 1000, STATEMENTS_BETWEEN_YIELDS = 1024 };
 
-// A list in a reply whose entries name statements by their position, in ascending order.
-struct indexed_list {
-  bson_t entries, entry;
-  bson_iter_t it;
-  const char *index_field;
-  bool has_entry;
-};
-
-struct observation {
-  struct indexed_list errors, upserts;
-  struct testing *t;
-  struct request *r;
-  const bson_t *reply;
-  const struct error *err; // the error of the whole command, until a statement has taken it
-  unsigned rejections;     // the result of rejections_take()
-  struct origin origin;
-  enum gap gap; // only if the origin has no line
-  size_t statements;
-  const char *last_ns; // the collection of the previous statement
-};
-
-static void list_open(struct indexed_list *l, const bson_t *doc, const char *field, const char *index_field) {
-  l->index_field = index_field;
-  l->has_entry = doc_doc(doc, field, &l->entries) && bson_iter_init(&l->it, &l->entries) && bson_iter_next(&l->it);
-}
-
-static const bson_t *list_entry(struct indexed_list *l, size_t index) {
-  for (; l->has_entry; l->has_entry = bson_iter_next(&l->it)) {
-    iter_doc(&l->entry, &l->it);
-    int64_t at = doc_i64(&l->entry, l->index_field, -1);
-    if (at >= (int64_t)index) return at == (int64_t)index ? &l->entry : NULL;
-  }
-  return NULL;
-}
-
-// --- shapes ---
-
-// Builds the key of a shape record in the scratch buffer, and makes *shape a view of the shape in it.
-static void build_shape(struct testing *t, const struct statement *s, const struct routing *routing, bson_t *shape) {
-  const bson_t *collation = routing != NULL && routing->tracked ? routing->collection.default_collation : NULL;
-  buf_clear(&t->shape);
-  buf_add_byte(&t->shape, (uint8_t)s->method);
-  shape_append(&t->shape, s->filter, is_collated(s->options, collation));
-  doc_view(shape, t->shape.data + 1, t->shape.len - 1);
-}
-
-// The findings whose shapes are not kept share one shape, so that they still fail a build.
-static const bson_t *overflow_shape(struct arena *a) {
-  bson_t *shape = arena_bson(a);
-  BSON_APPEND_UTF8(shape, "$overflow", "?");
-  return shape;
+static const bson_t *default_collation(const struct routing *routing) {
+  return routing != NULL && routing->tracked ? routing->collection.default_collation : NULL;
 }
 
 // --- paging ---
@@ -74,15 +27,15 @@ static bool is_fixed_or_sorted(const struct statement *s, const char *path) {
 static bool pages_unstably(struct request *r, const struct statement *s) {
   struct testing *t = testing_of(r);
   if (!s->pages || is_fixed_or_sorted(s, "_id") || (s->sort != NULL && doc_has(s->sort, "$natural"))) return false;
-  struct collection_record *c = records_collection(t->records, s->ns);
+  struct collection_record *c = records_collection(t->tracker->records, s->ns);
   if (has_unique_order(c, s)) return false;
   if (c == NULL || clock_mono_ms() < c->unique_read_ms + INDEXES_VALID_MS) return true;
   struct error ignored;
   const bson_t *entry = s->sort == NULL ? collection_entry(r->op, t->rt, s->ns, &ignored) : NULL;
   if (entry != NULL && doc_bool(part_at(r->op->arena, entry, "options"), "capped", false)) return false;
   const bson_t *indexes = collection_indexes(r->op, t->rt, s->ns);
-  note_unique_indexes(t->records, s->ns, indexes);
-  c = records_collection(t->records, s->ns);
+  note_unique_indexes(t->tracker->records, s->ns, indexes);
+  c = records_collection(t->tracker->records, s->ns);
   if (c != NULL) c->unique_read_ms = clock_mono_ms();
   return !has_unique_order(c, s);
 }
@@ -111,15 +64,15 @@ static const bson_t *future_key(struct request *r, const char *ns) {
 // Applications often read a collection before its first insert. May yield.
 static struct collection_record *collection_of(struct request *r, const char *ns) {
   struct testing *t = testing_of(r);
-  struct collection_record *c = records_collection(t->records, ns);
+  struct collection_record *c = records_collection(t->tracker->records, ns);
   if (c == NULL || c->sharded || c->reason != NULL || c->probed_generation == c->generation) return c;
   const struct routing *routing = routing_cache_peek(t->rt->cache, ns);
   if (routing != NULL && routing->tracked) return c;
   const bson_t *key = future_key(r, ns);
-  c = records_collection(t->records, ns);
+  c = records_collection(t->tracker->records, ns);
   if (c == NULL) return NULL;
   c->probed_generation = c->generation;
-  if (key != NULL) records_set_key(t->records, c, key);
+  if (key != NULL) records_set_key(t->tracker->records, c, key);
   return c;
 }
 
@@ -134,7 +87,7 @@ static void learn_key(struct records *all, struct collection_record *c, const st
 
 // Returns whether the statement failed. Sets *rejection to a finding if it failed only because of sharding.
 static bool take_error(struct observation *o, const struct statement *s, struct finding *rejection) {
-  const bson_t *entry = list_entry(&o->errors, s->index);
+  const bson_t *entry = indexed_list_entry(&o->errors, s->index);
   const struct error *err = o->err;
   int32_t code = err != NULL ? err->code : entry != NULL ? (int32_t)doc_i64(entry, "code", 0) : 0;
   rejection->cause = NULL;
@@ -152,42 +105,12 @@ static void note_rejection(const struct observation *o, const struct statement *
   finding_note(o->r, f);
 }
 
-static int64_t documents_written(const struct observation *o, const struct statement *s) {
-  bson_t last;
-  if (s->method == METHOD_INSERT) return 1;
-  if (doc_doc(o->reply, "lastErrorObject", &last)) return doc_i64(&last, "n", 0);
-  int64_t n = doc_i64(o->reply, "n", 0) + doc_i64(o->reply, "nMatched", 0) + doc_i64(o->reply, "nDeleted", 0) +
-              doc_i64(o->reply, "nUpserted", 0);
-  return n > 1 && s->method != METHOD_UPDATE_MANY && s->method != METHOD_DELETE_MANY ? 1 : n;
-}
-
 static bool adds_document(struct observation *o, const struct statement *s) {
   bson_t last;
   if (s->method == METHOD_INSERT) return true;
   if (!s->upsert) return false;
   return doc_doc(o->reply, "lastErrorObject", &last) ? doc_has(&last, "upserted")
-                                                     : list_entry(&o->upserts, s->index) != NULL;
-}
-
-static bool deletes_all(const struct statement *s) {
-  return s->method == METHOD_DELETE_MANY && bson_empty(s->filter);
-}
-
-static bool is_clean_up(const struct observation *o, const struct statement *s) {
-  return deletes_all(s) && (o->origin.file == NULL || o->origin.is_test || o->origin.library != NULL);
-}
-
-static void count_origin(const struct observation *o, const struct statement *s) {
-  struct records *all = o->t->records;
-  if (o->origin.line == 0 && !o->origin.is_test) all->gaps[o->gap]++;
-  if (o->origin.library != NULL && !is_clean_up(o, s))
-    return; // it does not show that the project has code outside of its tests
-  if (is_clean_up(o, s))
-    all->clean_ups++;
-  else if (o->origin.file != NULL)
-    ++*(o->origin.is_test ? &all->from_tests : &all->from_application);
-  else
-    all->without_site += s->method != METHOD_INSERT;
+                                                     : indexed_list_entry(&o->upserts, s->index) != NULL;
 }
 
 static void classify(const struct observation *o, const struct statement *s, struct collection_record *c,
@@ -199,7 +122,7 @@ static void classify(const struct observation *o, const struct statement *s, str
     record->broadcast = NULL;
   }
   c->by_reach[record->reach]++;
-  if (record->reach != REACH_NO_KEY || request_is_exempt(o->r) || is_clean_up(o, s)) return;
+  if (record->reach != REACH_NO_KEY || request_is_exempt(o->r) || observed_clean_up(o, s)) return;
   if (record->broadcast == NULL) {
     struct finding f = describe_broadcast(a, s, shape, c->key);
     f.shape = record->shape;
@@ -211,19 +134,10 @@ static void classify(const struct observation *o, const struct statement *s, str
 // Counts a statement that has a filter, and returns the shape that its findings show.
 static const bson_t *count_shape(const struct observation *o, const struct statement *s, struct collection_record *c,
                                  const struct routing *routing) {
-  struct testing *t = o->t;
   struct shape_record unkept = {0};
   bson_t shape;
-  build_shape(t, s, routing, &shape);
-  struct shape_record *record = records_shape(t->records, c, t->shape.data, t->shape.len);
-  if (record == NULL) {
-    t->records->overflow++;
-    unkept.shape = overflow_shape(o->r->op->arena);
-    record = &unkept;
-  }
-  // No key could target a deleteMany({}), so it says nothing about the choice of a key.
-  if (!deletes_all(s) && !request_is_exempt(o->r))
-    tally_add(t->records->arena, o->origin.is_test ? &record->tests : &record->application, &o->origin);
+  tracker_build_shape(o->t, s, default_collation(routing), &shape);
+  struct shape_record *record = observation_count_shape(o, s, c, &unkept);
   record->multi_upsert |= s->upsert && s->method == METHOD_UPDATE_MANY;
   if (c->sharded)
     classify(o, s, c, record, &shape);
@@ -250,7 +164,7 @@ static void record_effects(struct observation *o, const struct statement *s, str
   if (s->update.value_type != BSON_TYPE_EOD && !is_fixture) sample_update(o->t->records, c, s, shape);
   if (!c->sharded) return;
   if (o->r->changed_shard_key) note_key_update(o, s, c->key, shape);
-  if (o->r->autocommit_given) transaction_note_write(o->r, s, c->key, documents_written(o, s));
+  if (o->r->autocommit_given) transaction_note_write(o->r, s, c->key, observed_writes(o, s));
 }
 
 static bool record_statement(void *ctx, const struct statement *s) {
@@ -263,21 +177,20 @@ static bool record_statement(void *ctx, const struct statement *s) {
   struct finding rejection;
   bson_t no_filter = BSON_INITIALIZER;
   bool failed = take_error(o, s, &rejection), inserts = s->method == METHOD_INSERT;
-  o->statements++;
-  all->operations++;
-  count_origin(o, s);
+  observation_count(o, s);
   if (c == NULL) {
     all->overflow++;
     return true;
   }
-  const struct routing *routing = inserts && s->ns == o->last_ns ? NULL : routing_cache_peek(o->t->rt->cache, s->ns);
+  const struct routing *routing =
+      inserts && s->ns == o->last_ns ? NULL : routing_cache_peek(router_of(o->r)->cache, s->ns);
   learn_key(all, c, routing, inserts && !failed);
   if (inserts && s->ns != o->last_ns) records_add_name(all, &c->app_names, app_name_of(o->r));
   o->last_ns = s->ns;
   c->inserts += inserts;
   if (inserts && !o->origin.is_test) tally_add(all->arena, &c->inserters, &o->origin);
   const bson_t *shape = inserts ? &no_filter : count_shape(o, s, c, routing);
-  if (!failed) attempts_note_statement(o->r, s, shape, documents_written(o, s) > 0);
+  if (!failed) attempts_note_statement(o->r, s, shape, observed_writes(o, s) > 0);
   if (unstable) {
     struct finding f = describe_paging(a, s, shape);
     finding_note(o->r, &f);
@@ -290,20 +203,8 @@ static bool record_statement(void *ctx, const struct statement *s) {
   return o->err == NULL;
 }
 
-// A driver repeats a retryable write with the same transaction number.
-static bool is_repetition(struct testing *t, const struct request *r) {
-  if (!r->has_txn_number || !r->has_lsid || r->autocommit_given) return false;
-  uint32_t hash;
-  memcpy(&hash, r->lsid, sizeof hash);
-  __typeof__(t->last_writes[0]) *slot = &t->last_writes[hash % RETRY_SLOTS];
-  if (slot->number == r->txn_number && memcmp(slot->session, r->lsid, sizeof slot->session) == 0) return true;
-  memcpy(slot->session, r->lsid, sizeof slot->session);
-  slot->number = r->txn_number;
-  return false;
-}
-
 static void note_new_indexes(const struct request *r) {
-  struct records *all = testing_of(r)->records;
+  struct records *all = process_tracker->records;
   struct collection_record *c = records_collection(all, r->ns);
   const bson_t *indexes = part_at(r->op->arena, r->body, "indexes");
   bson_iter_t it;
@@ -318,14 +219,14 @@ static void note_new_indexes(const struct request *r) {
 
 // A test that counts indexes fails at the index of the shard key. Drivers list the indexes of GridFS themselves.
 static void note_listed_indexes(const struct request *r, const bson_t *reply) {
-  const struct collection_record *c = map_gets(testing_of(r)->records->collections, r->ns);
+  const struct collection_record *c = map_gets(process_tracker->records->collections, r->ns);
   bool is_from_driver = (is_gridfs(r->ns, ".files") || is_gridfs(r->ns, ".chunks")) && !origin_of(r).is_test;
   if (c != NULL && c->sharded && doc_has(reply, "cursor") && !is_from_driver) suspect_note(r, "index");
 }
 
 // A command that went to several shards reports its failure in the reply.
 static void record_other_command(struct request *r, const bson_t *reply, unsigned rejections) {
-  struct records *all = testing_of(r)->records;
+  struct records *all = process_tracker->records;
   struct finding f;
   all->operations++;
   int32_t code = (int32_t)doc_i64(reply, "code", 0);
@@ -344,27 +245,11 @@ static void record_other_command(struct request *r, const bson_t *reply, unsigne
 void recorder_record(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections) {
   struct observation o;
   struct finding ignored;
-  bson_t cursor;
   // Any other failure is either retried, and recorded then, or has nothing to do with sharding.
   if (err != NULL && !describe_rejection(r, err->code, rejections, &ignored)) return;
-  if (is_repetition(testing_of(r), r)) return;
-  o.t = testing_of(r);
-  o.r = r;
-  o.reply = reply;
+  if (!observation_begin(&o, r, reply)) return;
   o.err = err;
   o.rejections = rejections;
-  o.origin = origin_of(r);
-  o.gap = o.origin.line == 0 ? gap_of(r) : GAPS;
-  o.statements = 0;
-  o.last_ns = NULL;
-  o.errors.has_entry = o.upserts.has_entry = false;
-  if (r->command->flags & CMD_WRITE) {
-    if (is_command(r, "bulkWrite") && doc_doc(reply, "cursor", &cursor))
-      list_open(&o.errors, &cursor, "firstBatch", "idx");
-    else
-      list_open(&o.errors, reply, "writeErrors", "index");
-    if (is_command(r, "update")) list_open(&o.upserts, reply, "upserted", "index");
-  }
   (void)statements_each(r, record_statement, &o);
   if (o.statements == 0 && (r->ns != NULL || (err != NULL && is_command(r, "profile"))))
     record_other_command(r, reply, rejections);
@@ -398,7 +283,7 @@ static bool enforce_statement(void *ctx, const struct statement *s) {
   bson_t shape;
   struct finding found[3];
   size_t n = 0;
-  build_shape(t, s, p.routing, &shape);
+  tracker_build_shape(t->tracker, s, default_collation(p.routing), &shape);
   const char *changed = sharded ? changed_key_field(s, key, true) : NULL;
   if (unstable) found[n++] = describe_paging(a, s, &shape);
   if (changed != NULL) found[n++] = describe_key_update(a, s, &shape, changed);
@@ -446,22 +331,22 @@ static void search_duplicates(struct operation *op, size_t i, void *ctx) {
   const struct searches *x = ctx;
   struct testing *t = testing_of(x->r);
   int64_t n = count_duplicate_ids(op, t->rt, x->list[i].ns);
-  struct finding *f = n > 0 ? records_finding(t->records, &x->list[i]) : NULL;
+  struct finding *f = n > 0 ? records_finding(t->tracker->records, &x->list[i]) : NULL;
   if (f == NULL) return;
   f->application.count += n;
-  records_add_name(t->records, &f->labels, t->settings.label);
+  records_add_name(t->tracker->records, &f->labels, t->tracker->settings.label);
 }
 
 void recorder_before_emptying(struct request *r, const char *scope) {
   struct testing *t = testing_of(r);
   struct emptying x = {.arena = r->op->arena};
-  if (!t->settings.record) return;
+  if (!t->tracker->settings.record) return;
   if (scope != NULL && strchr(scope, '.') != NULL) {
-    struct collection_record *c = map_gets(t->records->collections, scope);
+    struct collection_record *c = map_gets(t->tracker->records->collections, scope);
     if (c != NULL) end_generation(&x, NULL, 0, c);
   } else {
     x.database = scope;
-    map_each(t->records->collections, end_generation, &x);
+    map_each(t->tracker->records->collections, end_generation, &x);
   }
   if (x.n > 0) op_parallel(r->op, x.n, search_duplicates, &(struct searches){r, x.searches});
 }

@@ -1,27 +1,20 @@
 // shardletReport: merging the records of all routers, judging the collections, and writing the reply.
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/workload/names.h"
+#include "common/workload/testing/report_parts.h"
+#include "common/workload/testing/saved_records.h"
 #include "mongos/chaos/chaos.h"
 #include "mongos/testing/advice.h"
 
-enum {
-  COLLECTIONS_BYTES = 4 * 1024 * 1024,
-  FINDINGS_BYTES = 9 * 1024 * 1024,
-  NAMED_IN_NOTE = 5,
-  MAX_SUSPECTS = 200,
-  SUSPECTS_BYTES = 512 * 1024
-};
+enum { COLLECTIONS_BYTES = 4 * 1024 * 1024, NAMED_IN_NOTE = 5 };
 
 struct report {
+  struct report_draft draft;
   struct request *r;
-  struct arena *arena;
-  struct records *all; // a private copy, which stays valid across yields
-  struct bson_array notes;
   struct bson_array collections;
   struct buf unjudged; // the first collections that have too few documents
   size_t n_unjudged;
@@ -32,61 +25,61 @@ struct report {
   struct map *used_patterns; // the patterns of those rules that apply to a recorded collection
 };
 
-struct pointers {
-  void **list;
-  size_t n;
-};
-
-static bool collect(void *ctx, const void *key, size_t len, void *value) {
-  struct pointers *p = ctx;
-  p->list[p->n++] = value;
-  return true;
-}
-
-static struct pointers sorted_values(struct arena *a, struct map *m, int (*compare)(const void *, const void *)) {
-  struct pointers p = {.list = arena_alloc(a, map_count(m) * sizeof(void *))};
-  map_each(m, collect, &p);
-  qsort(p.list, p.n, sizeof(void *), compare);
-  return p;
-}
-
 // --- merging ---
 
-static void export_own(struct testing *t, bool clear, bson_t *out) {
-  records_export(t->records, out);
-  if (!clear) return;
-  records_free(t->records);
-  t->records = records_new();
-}
-
 bool run_export_records(struct request *r, bson_t *reply, struct error *err) {
-  sites_read(testing_of(r)->sites);
+  sites_read(process_tracker->sites);
   chaos_settle(r->op, router_of(r));
-  export_own(testing_of(r), doc_bool(r->body, "clear", false), reply);
+  tracker_export(process_tracker, doc_bool(r->body, "clear", false), reply);
   return true;
 }
 
-static void merge(struct report *x, const char *router, const bson_t *exported) {
-  if (exported != NULL) records_import(x->all, exported, false);
-  if (exported == NULL)
-    bson_array_add_str(&x->notes,
-                       arena_printf(x->arena, "The router %s did not answer, so its records are missing.", router));
-  else if (doc_bool(exported, "truncated", false))
-    bson_array_add_str(&x->notes,
-                       arena_printf(x->arena, "The records of the router %s are too large and were cut.", router));
+enum { MAX_EVENTS = 1000 };
+
+static void append_events(struct bson_array *to, const bson_t *events) {
+  bson_iter_t it;
+  bson_t event;
+  for (bson_iter_init(&it, events); to->n < MAX_EVENTS && bson_iter_next(&it);) {
+    iter_doc(&event, &it);
+    bson_array_add(to, &event);
+  }
+}
+
+// The notes name the faults that one cluster has not met, so they do not hold for the sum.
+static const bson_t *add_chaos(struct arena *a, const bson_t *own, const bson_t *saved) {
+  const bson_t *left = part_at(a, own, "chaos"), *right = part_at(a, saved, "chaos");
+  if (bson_empty(right)) return own;
+  bson_t *sum = arena_bson(a), *counts = arena_bson(a);
+  struct bson_array events = {.bson = arena_bson(a)};
+  bson_iter_t it;
+  for (bson_iter_init(&it, part_at(a, right, "counts")); bson_iter_next(&it);)
+    doc_append_num(counts, bson_iter_key(&it),
+                   iter_i64(&it) + doc_i64(part_at(a, left, "counts"), bson_iter_key(&it), 0));
+  append_events(&events, part_at(a, left, "events"));
+  append_events(&events, part_at(a, right, "events"));
+  BCON_APPEND(sum, "chaos", "{", "seed", BCON_INT64(doc_i64(right, "seed", 0)), "events", BCON_ARRAY(events.bson),
+              "counts", BCON_DOCUMENT(counts), "errors",
+              BCON_INT64(doc_i64(left, "errors", 0) + doc_i64(right, "errors", 0)), "notes", "[", "]", "}");
+  return sum;
+}
+
+static bool take_saved_chaos(void *ctx, struct arena *a, const bson_t *saved) {
+  const bson_t **chaos = ctx;
+  *chaos = add_chaos(a, *chaos, saved);
+  return true;
 }
 
 static bool gather(struct report *x, struct error *err) {
   struct router *rt = router_of(x->r);
   bool clear = doc_bool(x->r->body, "clear", false);
-  bson_t *body = arena_bson(x->arena), *own = arena_bson(x->arena);
-  struct router_reply *replies;
+  bson_t *body = arena_bson(x->draft.arena), *own = arena_bson(x->draft.arena);
+  struct peer_reply *replies;
   size_t n;
   BCON_APPEND(body, "_shardletRecords", BCON_INT32(1), "clear", BCON_BOOL(clear));
   if (!other_routers_call(x->r->op, rt, body, &replies, &n, err)) return false;
-  export_own(rt->testing, clear, own);
-  merge(x, rt->host_port, own);
-  for (size_t i = 0; i < n; i++) merge(x, replies[i].name, replies[i].reply);
+  tracker_export(process_tracker, clear, own);
+  draft_merge(&x->draft, "router", rt->host_port, own);
+  for (size_t i = 0; i < n; i++) draft_merge(&x->draft, "router", replies[i].name, replies[i].reply);
   return true;
 }
 
@@ -95,14 +88,14 @@ static bool gather(struct report *x, struct error *err) {
 // The application is responsible for the values in a collection only if it has inserted documents itself.
 static void add_finding(struct report *x, const struct collection_record *c, const struct finding *description,
                         int64_t count) {
-  struct finding *f = records_finding(x->all, description);
+  struct finding *f = records_finding(x->draft.all, description);
   if (f == NULL) return;
   struct tally *t = c->inserters.count > 0 || c->inserts == 0 ? &f->application : &f->tests;
   if (description->kind != FINDING_DUPLICATE_ID)
-    tally_merge(x->all->arena, t, &(struct tally){.sites = c->inserters.sites, .n_sites = c->inserters.n_sites});
+    tally_merge(x->draft.all->arena, t, &(struct tally){.sites = c->inserters.sites, .n_sites = c->inserters.n_sites});
   t->count += count;
   if (c->inserters.count > 0 && c->inserters.newly_counted == c->inserters.count) t->newly_counted += count;
-  for (size_t i = 0; i < c->app_names.n; i++) records_add_name(x->all, &f->app_names, c->app_names.list[i]);
+  for (size_t i = 0; i < c->app_names.n; i++) records_add_name(x->draft.all, &f->app_names, c->app_names.list[i]);
 }
 
 // A misspelled key is null in all documents. Samples cover only the first levels of a document and a limited number of
@@ -124,7 +117,7 @@ static void judge_distribution(struct report *x, const struct collection_record 
     if (x->n_unjudged++ < NAMED_IN_NOTE) buf_printf(&x->unjudged, "%s%s", x->unjudged.len > 0 ? ", " : "", c->ns);
   } else if (key_has_few_values(c, c->key) && key_may_have_more_values(a, c, c->key)) {
     bson_array_add_str(
-        &x->notes,
+        &x->draft.notes,
         arena_printf(a, "The test data of %s has at most %d values of the key %s. Production needs many more.", c->ns,
                      FEW_VALUES, key));
   } else if (key_has_few_values(c, c->key) || key_is_absent(c)) {
@@ -159,7 +152,7 @@ static void inspect_options(struct report *x, struct collection_record *c) {
   if (entry == NULL) return;
   const bson_t *options = part_at(op->arena, entry, "options");
   if (doc_bool(options, "capped", false)) c->obstacle = "it is capped";
-  records_note_options(x->all, c, options);
+  records_note_options(x->draft.all, c, options);
 }
 
 static bool note_obstacle(void *ctx, const void *key, size_t len, void *value) {
@@ -180,8 +173,8 @@ static void inspect(struct report *x, struct collection_record *c) {
   if (bson_empty(indexes)) inspect_options(x, c);            // a time series may have no index
   if (bson_empty(indexes) || !placement_get(op, rt, c->ns, false, &p, &ignored)) return;
   c->exists = true;
-  note_unique_indexes(x->all, c->ns, indexes);
-  records_set_key(x->all, c, placement_sharded(&p) ? p.routing->collection.key : NULL);
+  note_unique_indexes(x->draft.all, c->ns, indexes);
+  records_set_key(x->draft.all, c, placement_sharded(&p) ? p.routing->collection.key : NULL);
   if (!c->sharded || p.routing->collection.time_series != NULL) inspect_options(x, c);
   int64_t duplicates = c->sharded && ids_may_repeat(c->key, p.routing) ? count_duplicate_ids(op, rt, c->ns) : 0;
   if (duplicates > 0) {
@@ -218,8 +211,8 @@ static void join_family(struct report *x, struct collection_record *c) {
   struct family *f = map_gets(x->families, name);
   if (sum == NULL) return;
   if (f == NULL) {
-    f = arena_alloc(x->arena, sizeof *f);
-    *f = (struct family){.pattern = arena_strdup(x->arena, pattern), .c = sum, .first = c->ns, .source = source};
+    f = arena_alloc(x->draft.arena, sizeof *f);
+    *f = (struct family){.pattern = arena_strdup(x->draft.arena, pattern), .c = sum, .first = c->ns, .source = source};
     map_puts(x->families, name, f);
   }
   if (c->exists) f->existing = c->ns;
@@ -240,7 +233,7 @@ static void append_collection(struct report *x, struct collection_record *c) {
   bson_t *doc = arena_bson(x->r->op->arena), counts;
   struct family *f = map_gets(x->family_of, c->ns);
   if (f == NULL || x->collections.bytes >= COLLECTIONS_BYTES) return;
-  if (f->advice == NULL) f->advice = advise(&x->advisor, f, x->arena);
+  if (f->advice == NULL) f->advice = advise(&x->advisor, f, x->draft.arena);
   for (enum reach reach = 0; gave_up_its_key(c) && reach < REACHES; reach++) {
     c->unsharded_operations += c->by_reach[reach];
     c->by_reach[reach] = 0;
@@ -265,44 +258,34 @@ static void append_collection(struct report *x, struct collection_record *c) {
   bson_array_add(&x->collections, doc);
 }
 
-static int compare_collections(const void *a, const void *b) {
-  return strcmp((*(struct collection_record *const *)a)->ns, (*(struct collection_record *const *)b)->ns);
-}
-
 // Gives each call its own arena.
 static bool each_collection(struct report *x, void (*fn)(struct report *x, struct collection_record *c),
                             struct error *err) {
   struct operation *op = x->r->op;
-  struct pointers all = sorted_values(x->arena, x->all->collections, compare_collections);
+  struct pointers all = draft_collections(&x->draft);
   for (size_t i = 0; i < all.n; i++) {
     op->arena = arena_new();
     fn(x, all.list[i]);
     arena_free(op->arena);
-    op->arena = x->arena;
+    op->arena = x->draft.arena;
     if (!op_yield_if_due(op, err) || !op_check(op, err)) return false;
   }
   return true;
 }
 
 static bool append_collections(struct report *x, bson_t *reply, struct error *err) {
-  map_each(x->all->findings, note_obstacle, x->all);
+  map_each(x->draft.all->findings, note_obstacle, x->draft.all);
   if (!each_collection(x, join_family, err)) return false;
   map_each(x->families, count_fields, &x->advisor);
   if (!each_collection(x, append_collection, err)) return false;
   size_t omitted = map_count(x->family_of) - x->collections.n;
   if (omitted > 0)
-    bson_array_add_str(&x->notes, arena_printf(x->arena, "%zu collections did not fit into the report.", omitted));
+    bson_array_add_str(&x->draft.notes,
+                       arena_printf(x->draft.arena, "%zu collections did not fit into the report.", omitted));
   return BSON_APPEND_ARRAY(reply, "collections", x->collections.bson);
 }
 
 // --- findings and notes ---
-
-static int compare_findings(const void *first, const void *second) {
-  const struct finding *a = *(struct finding *const *)first, *b = *(struct finding *const *)second;
-  if (a->kind != b->kind) return a->kind < b->kind ? -1 : 1;
-  if (a->application.count != b->application.count) return a->application.count > b->application.count ? -1 : 1;
-  return a->id < b->id ? -1 : a->id > b->id;
-}
 
 // An application may create a unique index first, and then shard the collection by a key that suits the index.
 static bool conflict_is_resolved(const struct collection_record *c, const struct finding *f) {
@@ -310,55 +293,13 @@ static bool conflict_is_resolved(const struct collection_record *c, const struct
          c->obstacle == NULL && shard_key_allows_unique(c->key, f->shape);
 }
 
-static bool is_obsolete(const struct report *x, const struct finding *f) {
+static bool is_obsolete(const void *report, const struct finding *f) {
+  const struct report *x = report;
   if (f->kind == FINDING_SUSPECT || kind_concerns_chaos(f->kind)) return false;
   bool is_broadcast = f->kind == FINDING_BROADCAST_READ || f->kind == FINDING_BROADCAST_WRITE;
-  const struct collection_record *c = map_gets(x->all->collections, f->ns);
+  const struct collection_record *c = map_gets(x->draft.all->collections, f->ns);
   return (is_broadcast && gave_up_its_key(c)) || conflict_is_resolved(c, f) ||
          ((c == NULL || !c->sharded) && rule_leaves_unsharded(testing_of(x->r), f->ns));
-}
-
-// An error that a test's own operation has met is no finding, but it may explain why the test has failed.
-static void add_suspect(struct report *x, const struct finding *f, struct bson_array *list) {
-  bool is_error = f->kind == FINDING_REJECTED || kind_concerns_chaos(f->kind);
-  struct tally t = {0};
-  if (list->n >= MAX_SUSPECTS && f->spares.n == 0) return;
-  if (f->kind != FINDING_SUSPECT && (!is_error || f->tests.count == 0)) return;
-  if (!is_error) tally_merge(x->all->arena, &t, &f->application);
-  tally_merge(x->all->arena, &t, &f->tests);
-  bson_t *doc = arena_bson(x->arena);
-  BCON_APPEND(doc, "cause", BCON_UTF8(is_error || f->cause == NULL ? finding_kind_name(f->kind) : f->cause), "ns",
-              BCON_UTF8(f->ns), "method", BCON_UTF8(f->method), "shape", BCON_DOCUMENT((bson_t *)f->shape));
-  tally_append(&t, doc);
-  names_append(&f->labels, "labels", doc);
-  if (f->spares.n > 0) names_append(&f->spares, "spares", doc);
-  if (list->bytes < SUSPECTS_BYTES) bson_array_add(list, doc);
-}
-
-static void append_findings(struct report *x, bson_t *reply) {
-  struct pointers all = sorted_values(x->arena, x->all->findings, compare_findings);
-  struct bson_array list = {.bson = arena_bson(x->arena)}, suspects = {.bson = arena_bson(x->arena)};
-  struct bson_array spared = {.bson = arena_bson(x->arena)};
-  size_t omitted = 0;
-  for (size_t i = 0; i < all.n; i++) {
-    const struct finding *f = all.list[i];
-    if (is_obsolete(x, f)) continue;
-    bool is_spared = f->kind == FINDING_SUSPECT && f->cause != NULL && strcmp(f->cause, "spared") == 0;
-    add_suspect(x, f, is_spared ? &spared : &suspects);
-    if (f->kind == FINDING_SUSPECT || f->application.count == 0) continue;
-    bson_t doc = BSON_INITIALIZER;
-    finding_append(f, &doc);
-    if (list.bytes < FINDINGS_BYTES)
-      bson_array_add(&list, &doc);
-    else
-      omitted++;
-    bson_destroy(&doc);
-  }
-  if (omitted > 0)
-    bson_array_add_str(&x->notes, arena_printf(x->arena, "%zu findings did not fit into the report.", omitted));
-  BSON_APPEND_ARRAY(reply, "findings", list.bson);
-  BSON_APPEND_ARRAY(reply, "suspects", suspects.bson);
-  BSON_APPEND_ARRAY(reply, "spared", spared.bson);
 }
 
 // Returns true if the rule was used, or if a wider or narrower rule with the same key was. A plan saves such pairs for
@@ -390,43 +331,32 @@ static void note_unused_rules(struct report *x, bson_t *reply) {
     const char *pattern = doc_str(&rule, "pattern", "");
     with_key += doc_bool(&rule, "key", false);
     if (doc_bool(&rule, "key", false) && !rule_took_effect(x, &rule) && n++ < NAMED_IN_NOTE)
-      named = arena_printf(x->arena, "%s%s%s", named, *named ? ", " : "", pattern);
+      named = arena_printf(x->draft.arena, "%s%s%s", named, *named ? ", " : "", pattern);
   }
-  if (n > NAMED_IN_NOTE) named = arena_printf(x->arena, "%s and %zu more", named, n - NAMED_IN_NOTE);
+  if (n > NAMED_IN_NOTE) named = arena_printf(x->draft.arena, "%s and %zu more", named, n - NAMED_IN_NOTE);
   if (n > 0 && n == with_key) BSON_APPEND_UTF8(reply, "unmatchedRules", named);
   if (n > 0)
     bson_array_add_str(
-        &x->notes,
+        &x->draft.notes,
         arena_printf(
-            x->arena,
+            x->draft.arena,
             "No recorded collection got its key from the %s for %s. Check the spelling and the order of the rules.",
             n == 1 ? "rule" : "rules", named));
 }
 
 static void append_notes(struct report *x, bson_t *reply) {
-  struct arena *a = x->arena;
-  if (!testing_of(x->r)->settings.record && x->all->operations == 0)
-    bson_array_add_str(&x->notes, "Recording is off. Turn it on with {shardletConfigure: 1, record: true}.");
-  if (x->all->operations > 0) note_unused_rules(x, reply);
+  struct arena *a = x->draft.arena;
+  if (x->draft.all->operations > 0) note_unused_rules(x, reply);
   if (x->n_unjudged > 0) {
     const char *more =
         x->n_unjudged > NAMED_IN_NOTE ? arena_printf(a, " and %zu more", x->n_unjudged - NAMED_IN_NOTE) : "";
-    bson_array_add_str(&x->notes,
+    bson_array_add_str(&x->draft.notes,
                        arena_printf(a,
                                     "There is too little data to judge how the keys of %s%s distribute inserts. A "
                                     "collection needs at least %d documents.",
                                     buf_str(&x->unjudged), more, ENOUGH_SAMPLES));
   }
-  if (x->all->overflow > 0) {
-    bson_array_add_str(&x->notes,
-                       arena_printf(a,
-                                    "The limit of 10,000 shapes, or of the size of a shape, was reached. %" PRId64
-                                    " operations were counted without their shapes.",
-                                    x->all->overflow));
-  }
-  BSON_APPEND_BOOL(reply, "recording", testing_of(x->r)->settings.record);
-  doc_append_num(reply, "overflow", x->all->overflow);
-  BSON_APPEND_ARRAY(reply, "notes", x->notes.bson);
+  draft_append_notes(&x->draft, reply);
 }
 
 static void note_used_rule(struct report *x, struct collection_record *c) {
@@ -434,36 +364,21 @@ static void note_used_rule(struct report *x, struct collection_record *c) {
   if (pattern != NULL) map_puts(x->used_patterns, pattern, x);
 }
 
-// A few operations without a site do not show that an application exists outside the test files.
-static void append_totals(struct report *x, bson_t *reply) {
-  enum { FEW_PERCENT = 10 };
-  struct records *all = x->all;
-  bool adopt =
-      all->from_application == 0 && all->from_tests > 0 && 100 * all->without_site <= FEW_PERCENT * all->from_tests;
-  if (adopt) records_adopt_tests(all);
-  doc_append_num(reply, "operations", all->operations);
-  doc_append_num(reply, "transactions", all->transactions);
-  doc_append_num(reply, "testOperations", all->from_tests + all->clean_ups);
-  BSON_APPEND_BOOL(reply, "testsAreApplication", adopt);
-  if (adopt)
-    bson_array_add_str(&x->notes, "All operations came from test files, so the tests are treated as the application.");
-}
-
 static bool build(struct report *x, bson_t *reply, struct error *err) {
   struct operation *op = x->r->op;
   struct router *rt = router_of(x->r);
   bool clear = doc_bool(x->r->body, "clear", false);
-  bson_t *own_chaos = arena_bson(x->arena);
+  bson_t *own_chaos = arena_bson(x->draft.arena);
   const bson_t *chaos = own_chaos;
   if (!gather(x, err) || !each_collection(x, inspect, err)) return false;
   chaos_append_report(op, rt, clear, own_chaos);
-  if (!saved_records_write(rt, x->arena, x->all, chaos, err)) return false;
-  size_t servers = saved_records_read(op, x->all, clear, &chaos);
-  append_totals(x, reply);
+  if (getenv(STAND_IN_VARIABLE) != NULL && !saved_records_write(x->draft.arena, x->draft.all, chaos, err)) return false;
+  size_t servers = saved_records_read(op, x->draft.all, clear, take_saved_chaos, &chaos);
+  draft_append_totals(&x->draft, reply);
   if (servers > 0) doc_append_num(reply, "servers", (int64_t)servers);
   if (!each_collection(x, note_used_rule, err) || !append_collections(x, reply, err)) return false;
-  append_findings(x, reply);
-  omissions_append(x->arena, x->all, reply);
+  draft_append_findings(&x->draft, is_obsolete, x, reply);
+  omissions_append(x->draft.arena, x->draft.all, reply);
   append_notes(x, reply);
   return bson_concat(reply, chaos);
 }
@@ -471,17 +386,15 @@ static bool build(struct report *x, bson_t *reply, struct error *err) {
 bool run_report(struct request *r, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
   struct report x = {.r = r,
-                     .arena = a,
-                     .all = records_new(),
-                     .notes = {.bson = arena_bson(a)},
+                     .draft = {.arena = a, .all = records_new(), .notes.bson = arena_bson(a)},
                      .collections.bson = arena_bson(a),
                      .families = map_new(),
                      .family_of = map_new(),
                      .used_patterns = map_new()};
-  x.advisor = (struct advisor){.r = r, .all = x.all, .families = records_new(), .field_users = map_new()};
-  sites_read(testing_of(r)->sites);
+  x.advisor = (struct advisor){.r = r, .all = x.draft.all, .families = records_new(), .field_users = map_new()};
+  sites_read(process_tracker->sites);
   chaos_settle(r->op, router_of(r));
-  x.rules = doc_copy(a, testing_of(r)->settings.shard_keys);
+  x.rules = doc_copy(a, process_tracker->settings.shard_keys);
   bool ok = build(&x, reply, err);
   map_free(x.used_patterns, NULL);
   map_free(x.families, NULL);
@@ -489,6 +402,6 @@ bool run_report(struct request *r, bson_t *reply, struct error *err) {
   map_free(x.advisor.field_users, NULL);
   buf_free(&x.unjudged);
   records_free(x.advisor.families);
-  records_free(x.all);
+  records_free(x.draft.all);
   return ok;
 }

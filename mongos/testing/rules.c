@@ -71,11 +71,11 @@ static void release(struct testing *t, const char *ns) {
 
 // `key` is NULL if the collection stays unsharded for the given reason.
 static void note_outcome(struct testing *t, const char *ns, const bson_t *key, const char *reason) {
-  struct collection_record *c = t->settings.record ? records_collection(t->records, ns) : NULL;
+  struct collection_record *c = t->tracker->settings.record ? records_collection(t->tracker->records, ns) : NULL;
   if (c == NULL) return;
-  records_set_key(t->records, c, key);
+  records_set_key(t->tracker->records, c, key);
   if (reason != NULL && (c->reason == NULL || strcmp(c->reason, reason) != 0))
-    c->reason = arena_strdup(t->records->arena, reason);
+    c->reason = arena_strdup(t->tracker->records->arena, reason);
 }
 
 static bool shard(struct operation *op, struct testing *t, const char *ns, const bson_t *key, struct error *err) {
@@ -311,7 +311,7 @@ static bool admit_indexes(struct request *r, const bson_t *indexes, const bson_t
   if (conflict == NULL || !gives_way) release(t, r->ns);
   if (conflict == NULL) return true;
   struct finding f = describe_unique_conflict(a, r->ns, conflict, key, !gives_way);
-  if (t->settings.record) note_unique_indexes(t->records, r->ns, indexes);
+  if (t->tracker->settings.record) note_unique_indexes(t->tracker->records, r->ns, indexes);
   if (!finding_enforce(r, &f, err)) return false;
   if (!gives_way) {
     finding_note(r, &f);
@@ -505,7 +505,7 @@ void rules_finish(struct request *r, bool succeeded) {
   if (is_command(r, "renameCollection") && r->coll != NULL) shard_renamed(r);
   if (is_command(r, "createIndexes") && r->conn != NULL && !r->autocommit_given)
     key_index_note_own(r, r->ns, requested_indexes(r));
-  if (is_command(r, "shardCollection") && map_gets(t->records->collections, r->coll) != NULL)
+  if (is_command(r, "shardCollection") && map_gets(t->tracker->records->collections, r->coll) != NULL)
     note_outcome(t, r->coll, part_at(r->op->arena, r->body, "key"), NULL);
   if (is_command(r, "shardCollection") && r->conn != NULL && requests_default_key(r))
     requested_note(r, r->coll, REQUESTED_KEY);

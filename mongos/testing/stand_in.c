@@ -23,9 +23,9 @@ static void find_role(const struct router *rt, struct role *role) {
   const struct testing *t = rt->testing;
   role->set = t->set_name;
   role->host = t->member_host;
-  if (t->settings.repl_set[0] == '\0' || getenv(STAND_IN_VARIABLE) != NULL) return;
+  if (t->tracker->settings.repl_set[0] == '\0' || getenv(STAND_IN_VARIABLE) != NULL) return;
   (void)snprintf(role->address, sizeof role->address, "127.0.0.1%s", strrchr(rt->host_port, ':'));
-  role->set = t->settings.repl_set;
+  role->set = t->tracker->settings.repl_set;
   role->host = role->address;
 }
 

@@ -2,10 +2,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/query/pipeline/view_query.h"
 #include "common/service/requests/rejection.h"
 #include "common/workload/test_run.h"
+#include "common/workload/testing/attempts.h"
+#include "common/workload/testing/saved_records.h"
 #include "mongos/testing/internal.h"
 
 enum { MAX_VIEWS = 10000 };
@@ -13,20 +16,15 @@ enum { MAX_VIEWS = 10000 };
 struct testing *testing_new(struct router *rt) {
   struct testing *t = object_new(sizeof *t);
   t->rt = rt;
-  t->records = records_new();
+  t->tracker = router_tracker_new(rt);
   t->views = map_new();
   t->transactions = map_new();
   t->creating = map_new();
   t->spreads = map_new();
-  t->retry_until = map_new();
-  t->attempts = map_new();
-  t->last_changes = map_new();
-  t->sites = site_reader_new(rt, attempts_note_empty_retry);
   const char *set_name = getenv(STAND_IN_VARIABLE);
   if (set_name != NULL && set_name[0] != '\0') t->set_name = arena_strdup(rt->arena, set_name);
   t->needless_keys = map_new();
   t->postponed = map_new();
-  settings_init(t);
   return t;
 }
 
@@ -34,22 +32,27 @@ static void free_document(void *doc) {
   bson_destroy(doc);
 }
 
+// A router of a run may be restarted. A router that stands in for a server saves its records at each report instead.
+static void save_records(const struct tracker *tracker) {
+  if (tracker->records->operations == 0 || getenv(STAND_IN_VARIABLE) != NULL) return;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct error err;
+  bson_t *fields = arena_bson(a);
+  BSON_APPEND_BOOL(fields, "ownCluster", true);
+  if (!saved_records_write(a, tracker->records, fields, &err))
+    log_warn("SHARDING", "Failed to save the records", "error:e", &err);
+}
+
 void testing_free(struct testing *t) {
   if (t == NULL) return;
-  saved_records_leave(t);
-  records_free(t->records);
+  save_records(t->tracker);
+  tracker_free(t->tracker);
   map_free(t->views, free_document);
   map_free(t->transactions, observed_transaction_free);
   map_free(t->creating, free);
   map_free(t->spreads, free);
-  map_free(t->retry_until, free);
-  map_free(t->attempts, attempt_free);
-  map_free(t->last_changes, free);
-  site_reader_free(t->sites);
   map_free(t->needless_keys, free);
   map_free(t->postponed, NULL);
-  buf_free(&t->shape);
-  arena_free(t->settings_memory);
   free(t);
 }
 
@@ -77,7 +80,7 @@ bool testing_note_view(struct request *r, const struct resolved_view *view, stru
     map_puts(t->views, r->ns, BCON_NEW("ns", BCON_UTF8(view->ns), "pipeline", BCON_ARRAY((bson_t *)view->pipeline)));
   bool was_checked = old != NULL;
   bson_destroy(old);
-  return was_checked || t->settings.reject == 0 || !testing_is_application(r) || recorder_enforce(r, err);
+  return was_checked || t->tracker->settings.reject == 0 || !testing_is_application(r) || recorder_enforce(r, err);
 }
 
 // --- around a command ---
@@ -97,24 +100,16 @@ static void before_removal(struct request *r) {
   }
 }
 
-void testing_arrive(const struct request *r) {
-  struct testing *t = testing_of(r);
-  if ((!t->settings.record && bson_empty(t->settings.chaos)) || r->conn == NULL) return;
-  sites_read(t->sites);
-  (void)origin_of(r); // binds the line of a hook to this connection
-  if (r->autocommit_given && testing_is_application(r)) attempts_arrive(r);
-}
-
 bool testing_admit(struct request *r, struct error *err) {
   struct testing *t = testing_of(r);
   if (!t->active) return true;
   bool queries = command_is(r->command, TRAIT_QUERIES);
   if (r->autocommit_given && r->conn != NULL) transaction_note_statement(r);
-  if (t->settings.strict && is_from_application(r) && !extensions_reject(r, err)) return false;
-  if (t->settings.reject != 0 && testing_is_application(r) && !recorder_enforce(r, err)) return false;
+  if (t->tracker->settings.strict && is_from_application(r) && !extensions_reject(r, err)) return false;
+  if (t->tracker->settings.reject != 0 && testing_is_application(r) && !recorder_enforce(r, err)) return false;
   if (r->command->flags & CMD_WRITE) before_removal(r);
   if (t->has_rules && !rules_admit(r, err)) return false;
-  if (t->settings.strict && queries && testing_is_application(r)) order_admit(r);
+  if (t->tracker->settings.strict && queries && testing_is_application(r)) order_admit(r);
   return true;
 }
 
@@ -127,16 +122,17 @@ static void resume_deferred(struct request *r, const char *ns, bool created) {
 
 void testing_finish(struct request *r, bson_t *reply, const struct error *err) {
   struct testing *t = testing_of(r);
-  if (t->settings.version == 0) return; // a request may hold a claim although the settings were turned off since
+  if (t->tracker->settings.version == 0)
+    return; // a request may hold a claim although the settings were turned off since
   unsigned rejections = r->conn != NULL ? rejections_take(r->op) : 0;
   if (r->command == NULL || (err != NULL && err->code == ERR_Unauthorized)) return;
-  bool application = (t->settings.record || t->settings.strict) && testing_is_application(r);
-  if (t->settings.record && (application || (is_command(r, "renameCollection") && is_from_application(r))))
+  bool application = (t->tracker->settings.record || t->tracker->settings.strict) && testing_is_application(r);
+  if (t->tracker->settings.record && (application || (is_command(r, "renameCollection") && is_from_application(r))))
     recorder_record(r, reply, err, rejections);
   if (r->conn != NULL) attempts_finish(r, err);
   if (r->command->flags & CMD_WRITE) rules_finish(r, err == NULL);
   if (r->command->flags & CMD_ENDS_TRANSACTION && r->has_lsid) transaction_note_end(r, err, resume_deferred);
-  if (t->settings.strict && application && err == NULL) order_finish(r, reply);
+  if (t->tracker->settings.strict && application && err == NULL) order_finish(r, reply);
 }
 
 enum { ADMIN = CMD_ADMIN_ONLY };

@@ -3,49 +3,12 @@
 #ifndef SHARDLET_MONGOS_TESTING_H
 #define SHARDLET_MONGOS_TESTING_H
 
-#include "common/workload/test_run.h"
+#include "common/workload/testing/requests.h"
+#include "common/workload/testing/settings.h"
 #include "mongos/router.h"
 
 struct placement;
 struct resolved_view;
-
-// The report lists findings in this order.
-enum finding_kind {
-  FINDING_REJECTED,
-  FINDING_RETRY_DIFFERS,
-  FINDING_OUTSIDE_TRANSACTION,
-  FINDING_PARALLEL_IN_TRANSACTION,
-  FINDING_NOT_RETRIED,
-  FINDING_DUPLICATE_ID,
-  FINDING_UNIQUE_INDEX_CONFLICT,
-  FINDING_NOT_SHARDABLE,
-  FINDING_SHARD_KEY_UPDATE,
-  FINDING_UNSTABLE_PAGING,
-  FINDING_BROADCAST_WRITE,
-  FINDING_CROSS_SHARD_TRANSACTION,
-  FINDING_BROADCAST_READ,
-  FINDING_MONOTONIC_KEY,
-  FINDING_LOW_CARDINALITY_KEY,
-  FINDING_KINDS,
-  FINDING_SUSPECT = FINDING_KINDS, // no finding, but an operation that may explain why a test has failed
-};
-
-// The cluster's settings, as shardletConfigure and shardletLabel stored them. Any yield may replace them, so a caller
-// must not keep the pointers across a yield.
-struct testing_settings {
-  int64_t version; // increases with every change; 0 if nothing was ever configured
-  bool shard_all, record, strict;
-  int64_t seed;
-  unsigned reject;          // one bit for each enum finding_kind
-  const bson_t *shard_keys; // an array of {pattern, key}; the key `false` leaves a collection unsharded
-  const bson_t *test_files; // an array of patterns; empty for the default patterns
-  const bson_t *chaos;      // an array of the names of the fault kinds; empty if chaos is off
-  const char *label;        // "" if there is none
-  const char *repl_set;     // the replica set as whose primary the router presents itself, or ""
-  struct map *spares;       // the set of the tokens that sparing.h describes
-  enum survey survey;
-  bool thorough; // enables the faults that could fail a run without a current baseline
-};
 
 struct testing *testing_new(struct router *rt);
 void testing_free(struct testing *t); // accepts NULL
@@ -56,24 +19,9 @@ bool testing_load(struct operation *op, struct router *rt, struct error *err);
 void testing_announce_strict(struct operation *op, struct router *rt);
 
 const struct testing_settings *testing_settings(const struct router *rt);
-// Returns whether the setting `chaos` contains this name, for example "lost-replies".
-bool testing_chaos_includes(const struct router *rt, const char *kind);
-
-// Returns whether a request is an application's operation. These requests are not: commands that the router gives
-// itself, commands of daemons and of the launcher, handshakes, and commands on admin, config or local. The exceptions
-// on admin are bulkWrite, commitTransaction and abortTransaction.
-bool testing_is_application(const struct request *r);
-// Returns a hash of the namespaces, methods, shapes and sites of the writes of the request's transaction. Returns 0 if
-// it has no writes, if it retries a failed commit, or if the chaos kind `retries` or recording is off. Never yields.
-uint64_t testing_transaction_shape(const struct request *r);
-// Notes that chaos has aborted the request's transaction at its commit. The transaction must have a shape. Call it
-// before testing_finish(). Returns whether the retry may go to another router. Yields.
-bool testing_note_failed_commit(struct request *r);
 
 // --- Hooks in the router. Each returns at once if the feature that it serves is off. ---
 
-// Notes a request before transactions_enter(), which makes it wait for the other statements of its transaction.
-void testing_arrive(const struct request *r);
 // Prepares a command after transactions_enter(). May yield and may replace r->body. Fails if the setting `reject`
 // applies to the command.
 bool testing_admit(struct request *r, struct error *err);

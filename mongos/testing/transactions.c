@@ -172,14 +172,15 @@ static void note_crossing(const struct request *r, const struct observed_transac
   struct testing *t = testing_of(r);
   bool crosses = x->crosses || (x->unknown_key && r->transaction != NULL && transaction_writers(r->transaction) > 1);
   // A baseline must also hold for the runs in which the documents are on other shards.
-  if (t->settings.survey != SURVEY_OFF) crosses |= x->unknown_key && (x->write_commands > 1 || x->sharded_writes > 1);
-  if (!crosses || !t->settings.record || request_is_exempt(r)) return;
+  if (t->tracker->settings.survey != SURVEY_OFF)
+    crosses |= x->unknown_key && (x->write_commands > 1 || x->sharded_writes > 1);
+  if (!crosses || !t->tracker->settings.record || request_is_exempt(r)) return;
   struct finding description = describe_crossing(r->op->arena, x, x->written.list[0]);
-  struct finding *f = records_finding(t->records, &description);
-  finding_count_from(t, &x->origin, f);
+  struct finding *f = records_finding(t->tracker->records, &description);
+  finding_count_from(t->tracker, &x->origin, f);
   if (f == NULL) return;
-  records_add_name(t->records, &f->app_names, app_name_of(r));
-  records_add_name(t->records, &f->labels, x->comment);
+  records_add_name(t->tracker->records, &f->app_names, app_name_of(r));
+  records_add_name(t->tracker->records, &f->labels, x->comment);
 }
 
 void transaction_note_end(struct request *r, const struct error *err,

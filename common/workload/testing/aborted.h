@@ -1,0 +1,30 @@
+// Follows the transactions that a fault has aborted, to learn whether the application retries them.
+//
+// withTransaction starts the retry in the same session at once. If the session does anything else next, or nothing, the
+// error has reached the application, and the transaction gets a `not-retried` finding.
+#ifndef SHARDLET_WORKLOAD_TESTING_ABORTED_H
+#define SHARDLET_WORKLOAD_TESTING_ABORTED_H
+
+#include "common/service/requests/command.h"
+
+struct aborted_transactions { // all zero: none
+  struct aborted *first;
+};
+
+void aborted_forget(struct aborted_transactions *all, const uint8_t lsid[16]); // The transaction was retried.
+void aborted_free(struct aborted_transactions *all);
+// Follows the request's transaction if its reply has the label TransientTransactionError. `fault` names the cause.
+// If `newly_counted` is set, the finding fails only a run whose baseline has a version.
+void aborted_add(struct aborted_transactions *all, const struct request *r, const bson_t *reply, const char *fault,
+                 bool newly_counted);
+// Asks the other routers to announce the next transaction of the request's session, if it is being followed. Yields.
+void aborted_share(struct aborted_transactions *all, const struct request *r);
+// Handles such a request or announcement from another router. Returns the number of findings that it has recorded.
+int aborted_answer(struct aborted_transactions *all, const struct request *r);
+// Looks at the next request of a session. Returns the number of findings that it has recorded. May yield.
+int aborted_see_request(struct aborted_transactions *all, const struct request *r);
+// Records findings for the transactions that were not retried in time, or for all of them if `final` is set. Returns
+// their number.
+int aborted_settle(struct aborted_transactions *all, struct operation *op, bool final);
+
+#endif

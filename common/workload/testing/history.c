@@ -1,0 +1,140 @@
+#include "common/workload/testing/history.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+
+enum { MAX_EVENTS = 10000 };
+
+const struct fault_names fault_names[FAULT_KINDS] = {
+    [FAULT_MIGRATION] = {"migrations", "migration", "migrations", "an operation on a sharded collection"},
+    [FAULT_FAILOVER] = {"failovers", "failover", "failovers", "a replica set with three members"},
+    [FAULT_LOST_REPLY] = {"lost-replies", "lost-reply", "lostReplies", "a write"},
+    [FAULT_STALE_ROUTER] = {"stale-routers", "stale-router", "staleRouters", "an operation on a sharded collection"},
+    [FAULT_PAUSE] = {"pauses", "pause", "pauses", "a replica set with three members"},
+    [FAULT_RETRY] = {"retries", "retry", "retries", NULL},
+};
+
+static const char *const moment_names[MOMENTS] = {"before-operation", "between-batches", "in-transaction",
+                                                  "before-reply"};
+
+void fault_history_add(struct fault_history *h, const struct fault_event *e) {
+  const char *action = fault_names[e->kind].action;
+  log_info("SHARDING", "Chaos injected a fault", "action:s target:s moment:s operation:l", action, e->target,
+           moment_names[e->moment], e->operation);
+  h->counts[e->kind]++;
+  if (h->events.n == MAX_EVENTS) return;
+  if (!h->events.bson) h->events.bson = bson_new();
+  bson_t one;
+  bson_array_begin_doc(&h->events, &one);
+  BSON_APPEND_DATE_TIME(&one, "at", e->at_ms);
+  BSON_APPEND_UTF8(&one, "action", action);
+  BSON_APPEND_UTF8(&one, "target", e->target);
+  if (e->detail) BSON_APPEND_UTF8(&one, "detail", e->detail);
+  BSON_APPEND_UTF8(&one, "moment", moment_names[e->moment]);
+  doc_append_num(&one, "operation", e->operation);
+  bson_array_end_doc(&h->events, &one);
+}
+
+void fault_history_clear(struct fault_history *h) {
+  bson_destroy(h->events.bson);
+  *h = (struct fault_history){0};
+}
+
+void fault_history_export(const struct fault_history *h, bson_t *reply) {
+  if (h->events.bson) BSON_APPEND_ARRAY(reply, "events", h->events.bson);
+  BSON_APPEND_INT64(reply, "errors", h->errors);
+  BSON_APPEND_INT64(reply, "enabled", h->enabled);
+  for (size_t k = 0; k < FAULT_KINDS; k++) BSON_APPEND_INT64(reply, fault_names[k].counter, h->counts[k]);
+}
+
+// --- merging ---
+
+struct timed_event {
+  int64_t at_ms;
+  size_t position; // keeps events of the same millisecond in order
+  const bson_t *event;
+};
+
+struct merged {
+  struct timed_event *events;
+  size_t n, cap;
+  int64_t counts[FAULT_KINDS], errors, enabled;
+};
+
+static void merge(struct arena *a, struct merged *m, const bson_t *exported) {
+  bson_t events, one;
+  bson_iter_t it, at;
+  m->errors += doc_i64(exported, "errors", 0);
+  m->enabled |= doc_i64(exported, "enabled", 0);
+  for (size_t k = 0; k < FAULT_KINDS; k++) m->counts[k] += doc_i64(exported, fault_names[k].counter, 0);
+  for (bool any = doc_doc(exported, "events", &events) && bson_iter_init(&it, &events); any && bson_iter_next(&it);) {
+    iter_doc(&one, &it);
+    m->events = array_grow(m->events, &m->cap, m->n + 1, sizeof *m->events);
+    m->events[m->n] =
+        (struct timed_event){doc_get(&one, "at", &at) ? bson_iter_date_time(&at) : 0, m->n, doc_copy(a, &one)};
+    m->n++;
+  }
+}
+
+static int by_time(const void *left, const void *right) {
+  const struct timed_event *a = left, *b = right;
+  if (a->at_ms != b->at_ms) return a->at_ms < b->at_ms ? -1 : 1;
+  return (a->position > b->position) - (a->position < b->position);
+}
+
+// A report without errors proves nothing about a kind of fault that never occurred, so it says which did not.
+static void append_notes(struct arena *a, const struct fault_history *h, const struct merged *m, bson_t *chaos) {
+  const char *unmet = "";
+  struct bson_array notes = BSON_ARRAY_BEGIN(chaos, "notes");
+  for (size_t k = 0; k < FAULT_KINDS; k++) {
+    const struct fault_names *kind = &fault_names[k];
+    if (!(m->enabled & 1 << k) || m->counts[k] || !kind->needs) continue;
+    if (*h->failures[k])
+      bson_array_add_str(&notes, arena_printf(a, "No fault of the kind '%s' was injected. The last attempt failed: %s.",
+                                              kind->setting, h->failures[k]));
+    else
+      unmet = arena_printf(a, "%s%s%s (%s)", unmet, *unmet ? ", " : "", kind->setting, kind->needs);
+  }
+  if (*unmet)
+    bson_array_add_str(
+        &notes,
+        arena_printf(a, "The run was too short for these kinds of fault, or lacked what they need: %s.", unmet));
+  bson_array_end(chaos, &notes);
+}
+
+static void append_merged(struct arena *a, const struct fault_history *h, struct merged *m, int64_t seed,
+                          bson_t *reply) {
+  bson_t chaos, part;
+  if (m->n) qsort(m->events, m->n, sizeof *m->events, by_time);
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "chaos", &chaos);
+  doc_append_num(&chaos, "seed", seed);
+  struct bson_array events = BSON_ARRAY_BEGIN(&chaos, "events");
+  for (size_t i = 0; i < m->n && i < MAX_EVENTS; i++) bson_array_add(&events, m->events[i].event);
+  bson_array_end(&chaos, &events);
+  BSON_APPEND_DOCUMENT_BEGIN(&chaos, "counts", &part);
+  for (size_t k = 0; k < FAULT_KINDS; k++) doc_append_num(&part, fault_names[k].counter, m->counts[k]);
+  bson_append_document_end(&chaos, &part);
+  doc_append_num(&chaos, "errors", m->errors);
+  append_notes(a, h, m, &chaos);
+  bson_append_document_end(reply, &chaos);
+}
+
+void fault_history_append_merged(struct arena *a, const struct fault_history *h, const bson_t *const *others, size_t n,
+                                 int64_t seed, bson_t *reply) {
+  bson_t *own = arena_bson(a);
+  struct merged m = {0};
+  fault_history_export(h, own);
+  merge(a, &m, own);
+  for (size_t i = 0; i < n; i++) merge(a, &m, others[i]);
+  if (m.enabled) append_merged(a, h, &m, seed, reply);
+  free(m.events);
+}
+
+const char *time_of_day(struct arena *a, int64_t at_ms) {
+  int ms = (int)(at_ms % 86400000);
+  return arena_printf(a, "%02d:%02d:%02d.%03d UTC", ms / 3600000, ms / 60000 % 60, ms / 1000 % 60, ms % 1000);
+}

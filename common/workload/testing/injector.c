@@ -1,0 +1,70 @@
+#include "common/workload/testing/injector.h"
+
+#include <stdlib.h>
+
+#include "common/base/clock.h"
+
+static void start(struct injector *in) {
+  in->operations = 0;
+  in->risky_writes = map_new();
+  for (size_t k = 0; k < FAULT_KINDS; k++) in->shapes[k] = map_new();
+}
+
+static void stop(struct injector *in) {
+  map_free(in->risky_writes, free);
+  for (size_t k = 0; k < FAULT_KINDS; k++) map_free(in->shapes[k], NULL);
+}
+
+struct injector *injector_new(void) {
+  struct injector *in = object_new(sizeof *in);
+  start(in);
+  return in;
+}
+
+void injector_free(struct injector *in) {
+  stop(in);
+  aborted_free(&in->aborted);
+  fault_history_clear(&in->history);
+  free(in);
+}
+
+bool injector_follow_settings(struct injector *in) {
+  const struct testing_settings *s = &process_tracker->settings;
+  if (s->version == in->version) return false;
+  unsigned kinds = 0;
+  for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++)
+    if (testing_chaos_includes(s, fault_names[kind].setting)) kinds |= 1u << kind;
+  bool restarts = kinds && (kinds != in->kinds || s->seed != in->seed);
+  if (restarts) {
+    stop(in);
+    start(in);
+  }
+  in->history.enabled |= kinds;
+  in->version = s->version;
+  in->kinds = kinds;
+  in->seed = s->seed;
+  return restarts;
+}
+
+bool injector_is_first(struct injector *in, enum fault_kind kind, uint64_t shape) {
+  return map_count(in->shapes[kind]) < MAX_SHAPES && !map_put(in->shapes[kind], &shape, sizeof shape, in);
+}
+
+void injector_note_fault(struct injector *in, const struct request *r, struct fault_event *e) {
+  const struct tracker_host *host = &process_tracker->host;
+  e->at_ms = clock_wall_ms();
+  e->operation = in->operations;
+  fault_history_add(&in->history, e);
+  if (host->show_fault) host->show_fault(r, fault_names[e->kind].action, e->target, e->detail);
+}
+
+void injector_note_error(struct injector *in, const struct request *r, const char *detail) {
+  struct victim victim = victim_of_request(r);
+  in->history.errors++;
+  victim_note_error(process_tracker, &victim, r, detail);
+}
+
+void injector_clear_history(struct injector *in) {
+  fault_history_clear(&in->history);
+  in->history.enabled = in->kinds;
+}

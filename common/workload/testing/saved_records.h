@@ -1,0 +1,18 @@
+// Passes the records of the servers that a suite has started to the router of `shardlet test`. Each such server writes
+// one file into the run's directory before it stops. So does a router of the run, which may be restarted.
+#ifndef SHARDLET_WORKLOAD_TESTING_SAVED_RECORDS_H
+#define SHARDLET_WORKLOAD_TESTING_SAVED_RECORDS_H
+
+#include "common/workload/testing/records.h"
+
+// Replaces this process's file with the records and with `fields`. Does nothing outside a run. Fails with
+// OperationFailed. Does not yield.
+bool saved_records_write(struct arena *a, struct records *all, const bson_t *fields, struct error *err);
+
+// Reads the other fields of a file, and returns whether its records count. `saved` is valid only during the call.
+typedef bool saved_records_fn(void *ctx, struct arena *a, const bson_t *saved);
+// Adds the saved records to `all`, and returns the number of the suite's own servers among them. Such a server reads
+// nothing. If `clear` is set, deletes the files. May yield.
+size_t saved_records_read(struct operation *op, struct records *all, bool clear, saved_records_fn *take, void *ctx);
+
+#endif

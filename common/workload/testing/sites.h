@@ -1,0 +1,69 @@
+// Finds the source line that has sent a request. No function here yields.
+//
+// Before a hook lets its process send a message, it appends a line to the file PORT.sites in the run's directory:
+//
+//   CONNECTION REQUEST_ID FLAGS DETAIL\tLINE:FUNCTION FILE\tLINE:FUNCTION FILE...
+//   retry SESSION_ID                      The retry of the session's transaction has ended without any statement.
+//
+// CONNECTION is the client's port, or the negated connectionId of the reply to hello. The positions are the frames in
+// the project's files, the innermost first. LINE is 0 if it is unknown. If a library may have built the operation,
+// DETAIL is a file of that library. Otherwise it is empty. An asterisk follows LINE if the frame is waiting at an
+// `await`. The flags are:
+//
+//   1  The caller is inside the callback of a transaction.
+//   2  The call was made before the previous statement of its transaction had been sent.
+//   4  The hooks that wrote baselines without a version found no line for such a call.
+//   8  Those hooks may have taken such a call for one of the tests.
+//  16  This additional line describes the call that has started the message's transaction. DETAIL names its function.
+//  32  With 16: another test has begun since the session started its previous transaction.
+#ifndef SHARDLET_WORKLOAD_TESTING_SITES_H
+#define SHARDLET_WORKLOAD_TESTING_SITES_H
+
+#include "common/service/requests/command.h"
+
+enum { MAX_CALLERS = 3 };
+
+struct position {
+  const char *file; // NULL if there is none
+  int32_t line;     // 0 if it is unknown
+};
+
+// The strings are valid as long as the daemon, and equal strings have equal addresses.
+struct origin {
+  const char *file;                     // NULL if it is unknown
+  int32_t line;                         // 0 if it is unknown
+  struct position callers[MAX_CALLERS]; // in the application, the innermost first
+  struct position test;                 // the innermost frame in a test file
+  const char *library;  // the file of a library that a test has called, and that counts as the application; or NULL
+  const char *function; // only for the start of a transaction; may be NULL
+  bool is_test, in_callback, concurrent;
+  bool in_next_test;                 // the flag 32
+  bool test_awaits;                  // `test` is the position of an `await`, which may differ from that of the call
+  bool newly_located, newly_counted; // the flags 4 and 8
+};
+
+// The reasons why a request has no source line.
+enum gap { GAP_NO_HOOKS, GAP_NODE_HOOK, GAP_PYTHON_HOOK, GAP_LANGUAGE, GAP_NO_CALLER, GAP_SOURCE_MAP, GAPS };
+
+struct site_reader;
+
+// Creates the daemon's file if the daemon belongs to a run of `shardlet test`.
+// The reader calls on_retry when a hook reports that a session has retried its transaction.
+struct tracker;
+struct site_reader *site_reader_new(struct tracker *tracker,
+                                    void (*on_retry)(struct tracker *t, const uint8_t lsid[16]));
+void site_reader_free(struct site_reader *s);
+void sites_read(struct site_reader *s); // reads the new lines of the file
+
+// Returns the origin for a position that another router has found. The path may be empty.
+struct origin origin_at(const struct tracker *t, const char *path, int32_t line);
+// Returns the position in the request's comment, or else the one that a hook has reported.
+struct origin origin_of(const struct request *r);
+// Returns the call that has started the transaction of a first statement, or else the origin of the statement.
+struct origin origin_of_transaction(const struct request *r);
+// Returns a hash of the application's functions that have started the transaction of a first statement and that have
+// sent the statement, each up to its first caller in another file. Line numbers do not count.
+uint64_t transaction_callers_hash(const struct request *r);
+enum gap gap_of(const struct request *r); // The request's origin must have no line.
+
+#endif

@@ -1,0 +1,40 @@
+// Decides which operations chaos spares, and records the errors that it causes. No function here yields.
+//
+// A token is a hash of the group of a `not-retried` finding. The report lists the tokens of each finding, and the
+// setting `spares` brings those of a baseline back. The operations of the tests have tokens of their own, so that an
+// accepted fixture cannot hide the same write in the application. A baseline without a version brings groups instead.
+#ifndef SHARDLET_WORKLOAD_TESTING_SPARING_H
+#define SHARDLET_WORKLOAD_TESTING_SPARING_H
+
+#include "common/workload/testing/records.h"
+
+enum { TOKEN_BYTES = 17 };
+
+// A write or a transaction that a fault can fail. A transaction is identified by the function that starts it and by its
+// first statement, because those are known before any fault can hit it. If the application commits it by hand, its
+// token also depends on the callers, so that an accepted helper does not hide a new transaction.
+struct victim {
+  struct finding finding; // of the kind `not-retried`, without an explanation
+  struct origin origin;
+  char token[TOKEN_BYTES];
+  uint64_t group; // the part of the token that does not depend on the callers
+  bool spared;
+};
+
+// Both results are allocated from the arena of the request's operation.
+struct victim victim_of_request(const struct request *r);
+struct victim victim_of_transaction(const struct request *first_statement);
+struct victim victim_copy(struct arena *a, const struct victim *v);
+
+// Records the victim's finding. `r` supplies the labels, and is NULL if the request has ended. The explanation must
+// contain no document values.
+void victim_note_error(struct tracker *t, const struct victim *v, const struct request *r, const char *explanation);
+// Records the victim as a suspect with the cause "spared" or "retry".
+void victim_note_suspect(struct tracker *t, const struct victim *v, const char *cause);
+// Makes chaos spare the retry of a spared transaction after a transient error. The retry may have another token,
+// because an asynchronous stack lacks some callers.
+void victim_expect_retry(struct tracker *t, const struct victim *v);
+// Makes chaos spare the victim if a baseline has the finding. `f` may be NULL.
+void victim_attach(struct tracker *t, const struct victim *v, struct finding *f);
+
+#endif
