@@ -31,6 +31,9 @@ static const struct option cluster_options[] = {
     STRING("bind", "LIST",
            "Addresses on which the routers or the members of a plain set listen, separated by commas (default: "
            "127.0.0.1)."),
+    STRING("advertise", "HOST",
+           "Host that the members of a plain set report to all drivers (default: the address at which a client on the "
+           "same network has reached them, and otherwise 127.0.0.1)."),
     STRING("data", "DIR", "Directory for data and logs (default: shardlet-data for up, a temporary one for test)."),
     LIST("setParameter", "NAME=VALUE", "Set a server parameter on the daemons that have it. May be repeated."),
     FLAG("liveViewForwarded", "Serve the routers' live view through a forwarded port too, as a container needs."),
@@ -132,6 +135,7 @@ const struct option_group up_group = {NULL, up_options, true}, selection_group =
 // --port and --data have no variable, because Kubernetes sets SHARDLET_PORT for a service that is named shardlet.
 const struct option_variable option_variables[] = {
     {"config", "SHARDLET_CONFIG"},
+    {"advertise", "SHARDLET_ADVERTISE"},
     {"routers", "SHARDLET_ROUTERS"},
     {"setParameter", "SHARDLET_SET_PARAMETER"},
     {"shardAll", "SHARDLET_SHARD_ALL"},

@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/server/advertised.h"
 #include "common/service/faults/daemon_names.h"
 #include "deploy/cli/direct.h"
 #include "deploy/cli/option_tables.h"
@@ -32,7 +33,8 @@ static struct uri reordered(struct arena *a, const struct uri *uri, const bson_t
   struct uri next = *uri;
   next.hosts = arena_alloc(a, (uri->n_hosts + 1) * sizeof *next.hosts);
   next.n_hosts = 0;
-  if (primary && shares_addresses(a, uri, doc_str(hello, "me", primary))) next.hosts[next.n_hosts++] = primary;
+  if (primary && shares_addresses(a, uri, advertised_address(a, hello, doc_str(hello, "me", primary))))
+    next.hosts[next.n_hosts++] = advertised_address(a, hello, primary);
   for (size_t i = 0; i < uri->n_hosts; i++) next.hosts[next.n_hosts++] = uri->hosts[(first + i) % uri->n_hosts];
   return next;
 }

@@ -7,6 +7,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/server/advertised.h"
 #include "mongos/load_balancer.h"
 #include "mongos/quiesce.h"
 #include "mongos/testing/stand_in.h"
@@ -41,7 +42,10 @@ static bool answer(struct request *r, const char *primary_field, bson_t *reply, 
   struct topology *topology = &router_of(r)->topology;
   if (!quiesce_check(err) || !topology_await(r, topology, err) || !quiesce_check(err)) return false;
   if (!load_balancer_hello(r, reply, err)) return false;
-  if (!stand_in_describe(router_of(r), primary_field, reply)) {
+  bson_t *as_member = arena_bson(r->op->arena);
+  if (stand_in_describe(router_of(r), primary_field, as_member)) {
+    advertised_append(r->op->arena, r->conn, as_member, reply);
+  } else {
     bson_append_bool(reply, primary_field, -1, true);
     bson_append_utf8(reply, "msg", -1, "isdbgrid", -1);
   }

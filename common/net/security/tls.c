@@ -321,3 +321,9 @@ const char *tls_peer_subject(const struct tls_session *s, struct arena *a) {
   BIO_free(text);
   return subject;
 }
+
+const char *tls_server_name(const struct tls_session *s, const char *address) {
+  const char *requested = SSL_get_servername(s->ssl, TLSEXT_NAMETYPE_host_name);
+  if (requested) return requested;
+  return X509_check_ip_asc(SSL_get_certificate(s->ssl), address, 0) == 1 ? address : NULL;
+}

@@ -36,5 +36,8 @@ bool tls_established(const struct tls_session *s);
 bool tls_send(struct tls_session *s, const struct buf *plain, struct buf *wire);
 // The subject of the other side's certificate as RFC 2253 writes it; NULL: it has shown none that is valid.
 const char *tls_peer_subject(const struct tls_session *s, struct arena *a);
+// Returns the name under which the client of an accepted session can verify this server. That is the name in its
+// handshake (SNI), or else the IP address `address` if the certificate has it, or else NULL. The session owns the name.
+const char *tls_server_name(const struct tls_session *s, const char *address);
 
 #endif

@@ -160,6 +160,7 @@ static void connection_free(struct connection *c) {
   log_connection(c, "Connection ended");
   bson_destroy(c->client);
   bson_free(c->application);
+  bson_free(c->advertised_host);
   buffers_release_request(&s->buffers, &c->large);
   buf_free(&c->frame.bytes);
   free(c->rejection);

@@ -67,6 +67,7 @@ struct connection {
   bool closed;
 
   enum compressor compressor;
+  char *advertised_host; // advertised.h; NULL until it is needed
 
   char *application;    // the appName, or "" if there is none; NULL if client cuts do not apply (client_cuts.h)
   bool silenced;        // a silent cut is in effect

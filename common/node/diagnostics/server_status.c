@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/server/advertised.h"
 #include "common/net/server/connection_status.h"
 #include "common/service/daemon.h"
 #include "common/service/process_commands.h"
@@ -64,10 +65,11 @@ static void append_transactions(struct node *n, bson_t *reply) {
   bson_append_document_end(reply, &doc);
 }
 
-static void append_repl(struct node *n, bson_t *reply) {
-  bson_t doc;
+static void append_repl(struct request *r, bson_t *reply) {
+  bson_t doc, *description = arena_bson(r->op->arena);
+  repl_hello(request_node(r)->repl, description);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "repl", &doc);
-  repl_hello(n->repl, &doc);
+  advertised_append(r->op->arena, r->conn, description, &doc);
   BSON_APPEND_INT32(&doc, "rbid", 1); // as in replSetGetRBID
   bson_append_document_end(reply, &doc);
 }
@@ -157,7 +159,7 @@ bool server_status_run(struct request *r, bson_t *reply, struct error *err) {
   profile_append_status(dispatcher_profile(n->dispatcher), reply);
   append_opcounters(n, reply);
   append_transactions(n, reply);
-  if (repl_config(n->repl)) append_repl(n, reply);
+  if (repl_config(n->repl)) append_repl(r, reply);
   repl_append_elections(n->repl, reply);
   if (n->hooks.server_status) n->hooks.server_status(n->hooks.ctx, reply);
   append_storage_engine(n, reply);

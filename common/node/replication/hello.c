@@ -9,6 +9,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/cluster_id.h"
+#include "common/net/server/advertised.h"
 #include "common/node/internal.h"
 
 enum { MAX_WIRE_VERSION = 25, SESSION_TIMEOUT_MINUTES = 30, CONFIG_SERVER_MODE = 2 };
@@ -57,6 +58,12 @@ void node_topology_check(struct node *n) {
   topology_bump(&n->own->topology);
 }
 
+static void append_set(struct request *r, bson_t *reply) {
+  bson_t *description = arena_bson(r->op->arena);
+  repl_hello(request_node(r)->repl, description);
+  advertised_append(r->op->arena, r->conn, description, reply);
+}
+
 bool hello_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   node_topology_check(n);
@@ -65,7 +72,7 @@ bool hello_run(struct request *r, bson_t *reply, struct error *err) {
   if (n->own->standalone)
     BSON_APPEND_BOOL(reply, "isWritablePrimary", true);
   else
-    repl_hello(n->repl, reply);
+    append_set(r, reply);
   topology_append(&n->own->topology, reply);
   struct cluster_id caller = cluster_id_read(r->body);
   cluster_id_note_caller(caller);

@@ -12,6 +12,7 @@
 #include "common/net/remote/links.h"
 #include "common/net/server/cut.h"
 #include "common/service/faults/fault_timers.h"
+#include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/daemon_command.h"
 #include "deploy/cli/cluster/diagnostics.h"
 #include "deploy/cli/cluster/fleet.h"
@@ -51,6 +52,7 @@ bool member_start(struct fleet *f, struct member *m, struct error *err) {
   if (out < 0) return error_set(err, ERR_OperationFailed, "Cannot write to %s.", f->settings.shown);
   (void)setenv("SHARDLET_CONTROL", "control.sock", 1); // see control.h
   if (f->links) (void)setenv(LINKS_VARIABLE, arena_printf(f->arena, "%d:%td", f->links_fd, m - f->members), 1);
+  advertising_export(a, m);
   // The child inherits the launcher's signal handlers, which would swallow a SIGTERM that arrives before execve().
   sigset_t all, before;
   (void)sigfillset(&all);

@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/control.h"
+#include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/balancing.h"
 #include "deploy/cli/cluster/change_check.h"
 #include "deploy/cli/cluster/checks.h"
@@ -204,6 +205,7 @@ static void describe(const struct fleet *f) {
     if (is_router(&f->members[i])) describe_member(f, &f->members[i]);
   for (size_t i = 0; i < f->n; i++)
     if (!is_router(&f->members[i])) describe_member(f, &f->members[i]);
+  advertising_describe(f);
   bool guarded = s->access.security->access_control, viewed = f->routers && !guarded && !*s->access.uri_options;
   char connect[256], look[64], down[512];
   (void)snprintf(connect, sizeof connect, "mongosh %s%s", shell_address(f), guarded ? " -u NAME" : "");

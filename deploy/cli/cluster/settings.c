@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/service/control/duration.h"
+#include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/port_change.h"
 #include "deploy/cli/cluster/ports.h"
@@ -192,7 +193,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                          .lock = -1};
   if (s->temporary && options_has(o, "data"))
     return error_set(err, ERR_BadValue, "--temporary cannot be combined with --data.");
-  if (!settings_failover_time(o, &s->failover_ms, err)) return false;
+  if (!settings_failover_time(o, &s->failover_ms, err) || !advertising_read(a, o, s, err)) return false;
   if (strcmp(options_string(o, "storageEngine", "wiredTiger"), "wiredTiger") != 0)
     return error_set(err, ERR_BadValue, "--storageEngine accepts only wiredTiger. Data is always stored in SQLite.");
   s->programs = programs_find(a, options_string(o, "programs", NULL));

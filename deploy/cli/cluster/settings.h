@@ -13,6 +13,7 @@ struct settings {
   const char *shown;     // the same as the user wrote it
   const char *programs;  // the result of programs_find()
   const char *bind;      // addresses of the daemons that serve clients, with commas
+  const char *advertise; // the host that the members report to drivers, or NULL if it depends on the client
   const char *down_hint; // how this cluster is ended and its members are revived, as its user would type it
   const char *revive_hint;
   struct access_settings access;

@@ -1,0 +1,65 @@
+#include "deploy/cli/cluster/advertising.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/net/server/advertised.h"
+#include "common/service/faults/daemon_names.h"
+
+bool advertising_read(struct arena *a, const struct options *o, struct settings *s, struct error *err) {
+  const char *given = options_string(o, "advertise", NULL);
+  if (!given) return true;
+  if (!s->plain_set && !options_has(o, "replSet"))
+    return error_set(err, ERR_BadValue,
+                     "--advertise (SHARDLET_ADVERTISE) needs a replica set (--shards 0). A router reports no address, "
+                     "so clients can use any name that reaches it.");
+  char *host = arena_printf(a, strchr(given, ':') && *given != '[' ? "[%s]" : "%s", given);
+  if (!advertised_host_is_valid(host) || !strcmp(host, "0.0.0.0") || !strcmp(host, "[::]"))
+    return error_set(err, ERR_BadValue,
+                     "--advertise (SHARDLET_ADVERTISE) takes the host name or IP address to which clients connect, "
+                     "without a port, and not '%s'.",
+                     given);
+  for (char *c = host; *c; c++) *c = (char)tolower((unsigned char)*c); // Drivers compare addresses in lower case.
+  if (!options_has(o, "bind") && strcmp(host, "127.0.0.1") != 0 && strcmp(host, "localhost") != 0)
+    (void)fprintf(
+        stderr, "Warning: Drivers will connect to %s, but the cluster listens only on 127.0.0.1. Add --bind.\n", host);
+  s->advertise = host;
+  return true;
+}
+
+static int first_client_port(const struct settings *s) {
+  return s->port - settings_ports_below(s);
+}
+
+static int last_client_port(const struct settings *s) {
+  return s->plain_set ? s->port + s->members - 1 : s->port;
+}
+
+void advertising_export(struct arena *a, const struct member *m) {
+  const struct settings *s = &m->set->fleet->settings;
+  const char *value =
+      arena_printf(a, "%d-%d %s", first_client_port(s), last_client_port(s), s->advertise ? s->advertise : "");
+  if (m->set == m->set->fleet->entry)
+    (void)setenv(ADVERTISED_VARIABLE, value, 1);
+  else
+    (void)unsetenv(ADVERTISED_VARIABLE);
+}
+
+void advertising_describe(const struct fleet *f) {
+  const struct settings *s = &f->settings;
+  int first = first_client_port(s), last = last_client_port(s);
+  const char *ports =
+      first == last ? arena_printf(f->arena, "%d", first) : arena_printf(f->arena, "%d-%d", first, last);
+  if (s->advertise)
+    (void)printf("\nThe members report the host %s, so every driver must be able to reach %s:%s.\n", s->advertise,
+                 s->advertise, ports);
+  if (!runs_in_container() || !strcmp(s->bind, "127.0.0.1")) return;
+  (void)printf("\nOther containers connect to this container's name, on port %d.\n"
+               "For clients on the host, publish %s:  -p 127.0.0.1:%s:%s\n",
+               s->port, first == last ? "this port" : "these ports", ports, ports);
+  if (s->plain_set)
+    (void)printf("Keep the numbers the same, because drivers connect to the ports that the members report.\n"
+                 "To use other numbers, start the container with the command 'cluster --port N'.\n");
+}

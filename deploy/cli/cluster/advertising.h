@@ -1,0 +1,14 @@
+// The launcher's side of common/net/server/advertised.h. No function yields.
+#ifndef SHARDLET_LAUNCHER_ADVERTISING_H
+#define SHARDLET_LAUNCHER_ADVERTISING_H
+
+#include "deploy/cli/cluster/fleet.h"
+
+// Sets s->advertise from --advertise. Fails with BadValue if the host is invalid or the cluster reports no addresses.
+bool advertising_read(struct arena *a, const struct options *o, struct settings *s, struct error *err);
+// Prepares this process's environment for the start of a daemon.
+void advertising_export(struct arena *a, const struct member *m);
+// Prints how clients outside this machine or container reach the cluster.
+void advertising_describe(const struct fleet *f);
+
+#endif
