@@ -40,6 +40,27 @@ as_shardlet() {
   HOME=/home/shardlet exec busybox nsenter --no-fork "${ids[@]}" -- "$program" "${@:2}"
 }
 
+# read_faults OPTIONS: sets `faults_parameter` to the server parameter for FAULTS. It is empty if FAULTS is not set, or if the
+# text OPTIONS sets that parameter itself.
+read_faults() {
+  local given=${FAULTS:-} opposite
+  case ${given,,} in
+    '') faults_parameter= && return ;;
+    0 | false | no | off) faults_parameter=enableTestCommands=0 opposite='1|true' ;;
+    1 | true | yes | on) faults_parameter=enableTestCommands=1 opposite='0|false' ;;
+    *) fail "FAULTS must be 0 or 1, and not '$given'." ;;
+  esac
+  [[ ! $1 =~ enableTestCommands=($opposite) ]] || say "FAULTS=$given is ignored, because ${BASH_REMATCH[0]} is set."
+  [[ $1 != *enableTestCommands=* ]] || faults_parameter=
+}
+
+# pass_faults_to_launcher ARGUMENT...: replaces FAULTS with the variable that `shardlet up` and `shardlet test` read.
+pass_faults_to_launcher() {
+  read_faults "$* ${SHARDLET_SET_PARAMETER:-}"
+  [[ -z $faults_parameter ]] || export SHARDLET_SET_PARAMETER="$faults_parameter;${SHARDLET_SET_PARAMETER:-}"
+  unset FAULTS
+}
+
 # Prints the default cluster's data folder. A volume that version 0.1 wrote has the cluster directly in /data.
 cluster_folder() {
   if has_cluster_data /data && ! has_cluster_data /data/db; then echo /data; else echo /data/db; fi

@@ -6,7 +6,8 @@
 #   mongod ARG..., -ARG...  one server, with the data in /data/db and listening on all addresses
 #   anything else           that command
 #
-# REALISTIC=1 sets the parameter realisticFailures of every server. shardlet.sh passes it to `shardlet up` and `shardlet test`.
+# REALISTIC and FAULTS set the parameters realisticFailures and enableTestCommands of every server. shardlet.sh passes them
+# to `shardlet up` and `shardlet test`.
 # If it starts as root, it gives the data folder to the user shardlet and continues as that user.
 set -euo pipefail
 # shellcheck source=deploy/image/common.sh
@@ -107,10 +108,15 @@ read_secret() {
   local name=$1 file=$1_FILE
   [[ -n ${!file:-} ]] || return 0
   [[ -z ${!name:-} ]] || fail "Both $name and $file are set. Set only one of them."
-  [[ -r ${!file} ]] || fail "$file: cannot read ${!file}."
-  local value
-  value=$(<"${!file}")
-  export "$name=${value%$'\r'}"
+  [[ -r ${!file} && ! -d ${!file} ]] || fail "$file: cannot read the file ${!file}."
+  local value LC_ALL=C
+  value=$(tr -d '\0' <"${!file}")
+  [[ $value != $'\xff\xfe'* && $value != $'\xfe\xff'* ]] || fail "$file: ${!file} is encoded as UTF-16. Save it as UTF-8."
+  value=${value#$'\xef\xbb\xbf'}
+  while [[ $value == *[$'\r\n'] ]]; do value=${value%?}; done
+  [[ -n $value || $name == MONGO_INITDB_DATABASE ]] ||
+    fail "$file: ${!file} is empty. To run without access control, remove the variables of the root user."
+  export "$name=$value"
   unset "$file"
 }
 
@@ -147,9 +153,32 @@ reject_bitnami_variables() {
 warn_of_ignored_passwords() {
   local name
   [[ -z $root_name ]] || return 0
+  for name in MONGO_INITDB_ROOT_PASSWORD{,_FILE}; do
+    [[ ! -v $name ]] || say "$name is empty, so it does not turn on access control."
+  done
   for name in MONGODB_{,ROOT_,INITDB_ROOT_}PASSWORD{,_FILE}; do
     [[ -z ${!name:-} ]] || say "$name is ignored. To require a password, set MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD."
   done
+}
+
+# --- variables that do not apply to the command ---
+
+# warn_of_ignored REASON NAME...: warns of each variable that is set.
+warn_of_ignored() {
+  local name
+  for name in "${@:2}"; do
+    [[ -z ${!name:-} ]] || say "$name is ignored, because $1"
+  done
+}
+
+warn_of_compose_variables() {
+  warn_of_ignored "only shardlet's compose.yaml reads it. Give the options in the container's command." FAILOVER_MILLIS MEMBER_OPTIONS
+}
+
+warn_of_cluster_variables() {
+  warn_of_ignored "the container's command starts a single server. Remove the command to start a whole replica set or cluster." \
+    SHARDS MEMBERS SHARDLET_ADVERTISE
+  warn_of_compose_variables
 }
 
 # --- the commands ---
@@ -161,6 +190,10 @@ run_cluster() {
   check_data "$data" cluster
   become_shardlet "$data" "$@"
   warn_of_ignored_passwords
+  warn_of_compose_variables
+  ! has_option --shards || warn_of_ignored "the command has --shards." SHARDS
+  ! has_option --members || warn_of_ignored "the command has --members." MEMBERS
+  pass_faults_to_launcher "$@"
   arguments=(shardlet up --data "$data" ${SHARDS:+--shards "$SHARDS"} ${MEMBERS:+--members "$MEMBERS"} "${@:2}")
   [[ -z $root_name ]] || has_option --auth || arguments+=(--auth)
   if needs_initialization "$data" has_cluster_data "$data"; then initialize_cluster "$data"; fi
@@ -170,8 +203,10 @@ run_cluster() {
   exec "${arguments[@]}"
 }
 
-# The option comes first, so that the user's own value takes precedence.
-add_realistic_parameter() {
+# The options come first, so that the user's own values take precedence.
+add_parameters() {
+  read_faults "${arguments[*]}"
+  [[ -z $faults_parameter ]] || arguments=("${arguments[0]}" --setParameter "$faults_parameter" "${arguments[@]:1}")
   [[ -z ${REALISTIC:-} ]] || arguments=("${arguments[0]}" --setParameter "realisticFailures=$REALISTIC" "${arguments[@]:1}")
 }
 
@@ -186,6 +221,7 @@ run_server() {
   select_server_user
   become_shardlet "$data" "$@"
   warn_of_ignored_passwords
+  warn_of_cluster_variables
   has_option --bind_ip_all || [[ -n $(setting bind_ip bindIp)$(setting bind_ip_all bindIpAll) ]] || arguments+=(--bind_ip_all)
   if [[ -n $root_name ]]; then
     export SHARDLET_ROOT_USERNAME=$root_name SHARDLET_ROOT_PASSWORD=$root_password
@@ -194,7 +230,7 @@ run_server() {
   if needs_initialization "$data" has_server_data "$data"; then initialize_server "$data"; fi
   [[ ! -e $data/$PROVISIONAL ]] || export SHARDLET_PROVISIONAL_SET=$data/$PROVISIONAL
   unset MONGO_INITDB_ROOT_USERNAME MONGO_INITDB_ROOT_PASSWORD
-  add_realistic_parameter
+  add_parameters
   exec "${arguments[@]}"
 }
 
@@ -202,10 +238,19 @@ run_server() {
 run_daemon() {
   select_server_user
   become_shardlet "$(option_value --dbpath)" "$@"
+  warn_of_cluster_variables
   [[ -z $root_name ]] || say "MONGO_INITDB_ROOT_USERNAME is ignored: only mongod and the default cluster create that user."
   [[ -z $(init_scripts) ]] || say "The files in $INIT_FOLDER are ignored: only mongod and the default cluster run them."
-  add_realistic_parameter
+  add_parameters
   exec "${arguments[@]}"
+}
+
+# A client or a shell that runs with the service's variables gets no warning.
+run_other() {
+  local starts_server='(^|[^[:alnum:]_-])(mongo[ds]|shardd|configsvr|shardlet (up|test))([[:space:];&]|$)'
+  [[ ! $* =~ $starts_server || $* == *entrypoint.sh* ]] ||
+    warn_of_ignored "the container has a command of its own. Only the default command and 'cluster' read it." SHARDS MEMBERS
+  exec "$@"
 }
 
 hide_arguments "$@"
@@ -218,5 +263,5 @@ case ${1##*/} in
   cluster) read_root_user; run_cluster "$@" ;;
   mongod) read_root_user; run_server "$@" ;;
   mongos | shardd | configsvr) read_root_user; run_daemon "$@" ;;
-  *) exec "$@" ;;
+  *) run_other "$@" ;;
 esac

@@ -156,7 +156,9 @@ initialize_cluster() {
   local data=$1 port temporary description primary='"host" : "127.0.0.1:([0-9]+)"[^{}]*"state" : "primary"'
   port=$(option_value --port)
   begin_initialization "$data"
-  without_options --bind=
+  without_options --bind= --advertise=
+  if has_option --advertise || [[ -n ${SHARDLET_ADVERTISE:-} ]]; then temporary+=(--advertise 127.0.0.1); fi
+  [[ $(option_value --shards) != 0 ]] || temporary+=(--chaos=false) # A fault must not interrupt the scripts.
   description=$("${temporary[@]}" --bind 127.0.0.1 --detach --json)
   if has_plain_set_data "$data" && [[ $description =~ $primary ]]; then port=${BASH_REMATCH[1]}; fi
   run_scripts "${port:-27017}" "$data"

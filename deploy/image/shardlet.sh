@@ -6,6 +6,7 @@
 # The temporary server of the initialization listens on the address that the probe checks.
 if [[ ${1:-} == ready && -z ${SHARDLET_INITIALIZING:-} ]] && is_initializing; then fail "The initialization scripts are running."; fi
 [[ -z ${REALISTIC:-} ]] || export SHARDLET_REALISTIC=${SHARDLET_REALISTIC:-$REALISTIC}
+[[ ! ${1:-} =~ ^(up|test)$ ]] || pass_faults_to_launcher "$@"
 if [[ $EUID -eq 0 ]]; then
   pid=$(launcher_pid)
   # The group must match too, and `--user 1000` alone keeps the group 0.

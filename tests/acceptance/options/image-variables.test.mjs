@@ -1,0 +1,41 @@
+// The image's entry point obeys, rejects or warns of each variable. Substitutes for the programs print their settings.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { test } from 'node:test';
+import { copyImageScripts } from '../../support/image.mjs';
+import { start, work, write } from '../../support/program.mjs';
+
+const imageEnv = copyImageScripts();
+for (const name of ['shardlet', 'mongod', 'mongos', 'mongosh']) {
+  const script = '#!/bin/sh\necho "$* $SHARDLET_SET_PARAMETER <$MONGO_INITDB_ROOT_USERNAME:$MONGO_INITDB_ROOT_PASSWORD>"\n';
+  fs.writeFileSync(`${work}/image/${name}`, script, { mode: 0o755 });
+}
+const credentials = path => ({ MONGO_INITDB_ROOT_USERNAME_FILE: path, MONGO_INITDB_ROOT_PASSWORD_FILE: path });
+
+for (const [command, env, expected] of [
+  ['cluster', { FAULTS: '0', SHARDLET_SET_PARAMETER: 'a=1' }, { stdout: /enableTestCommands=0;a=1/ }],
+  ['mongod', { FAULTS: 'false' }, { stdout: /enableTestCommands=0/ }],
+  ['mongos', { FAULTS: '1' }, { stdout: /enableTestCommands=1/ }],
+  ['mongod --setParameter enableTestCommands=1', { FAULTS: '0' }, { stderr: /FAULTS=0 is ignored/ }],
+  ['cluster', { FAULTS: 'none' }, { code: 1, stderr: /FAULTS must be 0 or 1/ }],
+  ['cluster', { SHARDS: '0' }, { stdout: /--shards 0/ }],
+  ['--replSet rs0', { SHARDS: '0' }, { stderr: /SHARDS is ignored.*Remove the command/ }],
+  ['mongos', { MEMBERS: '3' }, { stderr: /MEMBERS is ignored/ }],
+  ['cluster --shards=2', { SHARDS: '0' }, { stderr: /SHARDS is ignored/ }],
+  ['bash -c mongod', { SHARDS: '0' }, { stderr: /SHARDS is ignored/ }],
+  ['mongosh mongodb://mongo/', { SHARDS: '0' }, {}],
+  ['cluster', { FAILOVER_MILLIS: '5000' }, { stderr: /FAILOVER_MILLIS is ignored/ }],
+  ['cluster', credentials(write('marked', '\ufeffrené\r\n')), { stdout: /--auth.*<rené:rené>/ }],
+  ['cluster', credentials(write('empty', '')), { code: 1, stderr: /is empty/ }],
+  ['mongod', credentials(write('blank', '\ufeff\r\n\r\n')), { code: 1, stderr: /is empty/ }],
+  ['mongod', credentials(write('wide', Buffer.from('\ufeffroot', 'utf16le'))), { code: 1, stderr: /UTF-16/ }],
+  ['cluster', credentials('init'), { code: 1, stderr: /cannot read the file/ }], // Docker mounts a folder for a missing file.
+  ['cluster', { MONGO_INITDB_ROOT_USERNAME: '', MONGO_INITDB_ROOT_PASSWORD: '' }, { stderr: /does not turn on access control/ }],
+]) {
+  test(`${Object.entries(env)[0].join('=')} with the command ${command}`, async () => {
+    const { code, stdout, stderr } = await start(`${work}/image/entrypoint.sh`, command.split(' '), { env: { ...imageEnv, ...env } }).done;
+    assert.match(stderr, expected.stderr ?? /^$/);
+    assert.match(stdout, expected.stdout ?? /^/);
+    assert.equal(code, expected.code ?? 0);
+  });
+}
