@@ -1,33 +1,11 @@
 #include "deploy/cli/cluster/advertising.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/net/server/advertised.h"
 #include "common/service/faults/daemon_names.h"
-
-bool advertising_read(struct arena *a, const struct options *o, struct settings *s, struct error *err) {
-  const char *given = options_string(o, "advertise", NULL);
-  if (!given) return true;
-  if (!s->plain_set && !options_has(o, "replSet"))
-    return error_set(err, ERR_BadValue,
-                     "--advertise (SHARDLET_ADVERTISE) needs a replica set (--shards 0). A router reports no address, "
-                     "so clients can use any name that reaches it.");
-  char *host = arena_printf(a, strchr(given, ':') && *given != '[' ? "[%s]" : "%s", given);
-  if (!advertised_host_is_valid(host) || !strcmp(host, "0.0.0.0") || !strcmp(host, "[::]"))
-    return error_set(err, ERR_BadValue,
-                     "--advertise (SHARDLET_ADVERTISE) takes the host name or IP address to which clients connect, "
-                     "without a port, and not '%s'.",
-                     given);
-  for (char *c = host; *c; c++) *c = (char)tolower((unsigned char)*c); // Drivers compare addresses in lower case.
-  if (!options_has(o, "bind") && strcmp(host, "127.0.0.1") != 0 && strcmp(host, "localhost") != 0)
-    (void)fprintf(
-        stderr, "Warning: Drivers will connect to %s, but the cluster listens only on 127.0.0.1. Add --bind.\n", host);
-  s->advertise = host;
-  return true;
-}
 
 static int first_client_port(const struct settings *s) {
   return s->port - settings_ports_below(s);

@@ -4,8 +4,6 @@
 
 #include "deploy/cli/cluster/fleet.h"
 
-// Sets s->advertise from --advertise. Fails with BadValue if the host is invalid or the cluster reports no addresses.
-bool advertising_read(struct arena *a, const struct options *o, struct settings *s, struct error *err);
 // Prepares this process's environment for the start of a daemon.
 void advertising_export(struct arena *a, const struct member *m);
 // Prints how clients outside this machine or container reach the cluster.

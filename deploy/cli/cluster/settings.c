@@ -1,6 +1,7 @@
 // The command line of `up`, the data folder, and what both have to say about the cluster's shape.
 #include "deploy/cli/cluster/settings.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -8,8 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/net/server/advertised.h"
 #include "common/service/control/duration.h"
-#include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/port_change.h"
 #include "deploy/cli/cluster/ports.h"
@@ -167,6 +168,27 @@ bool settings_failover_time(const struct options *o, int64_t *ms, struct error *
          error_set(err, ERR_BadValue, "--failoverTime must be a time from 1s to 10m, such as 10s, and not '%s'.", text);
 }
 
+static bool read_advertised_host(struct arena *a, const struct options *o, struct settings *s, struct error *err) {
+  const char *given = options_string(o, "advertise", NULL);
+  if (!given) return true;
+  if (!s->plain_set && !options_has(o, "replSet"))
+    return error_set(err, ERR_BadValue,
+                     "--advertise (SHARDLET_ADVERTISE) needs a replica set (--shards 0). A router reports no address, "
+                     "so clients can use any name that reaches it.");
+  char *host = arena_printf(a, strchr(given, ':') && *given != '[' ? "[%s]" : "%s", given);
+  if (!advertised_host_is_valid(host) || !strcmp(host, "0.0.0.0") || !strcmp(host, "[::]"))
+    return error_set(err, ERR_BadValue,
+                     "--advertise (SHARDLET_ADVERTISE) takes the host name or IP address to which clients connect, "
+                     "without a port, and not '%s'.",
+                     given);
+  for (char *c = host; *c; c++) *c = (char)tolower((unsigned char)*c); // Drivers compare addresses in lower case.
+  if (!options_has(o, "bind") && strcmp(host, "127.0.0.1") != 0 && strcmp(host, "localhost") != 0)
+    (void)fprintf(
+        stderr, "Warning: Drivers will connect to %s, but the cluster listens only on 127.0.0.1. Add --bind.\n", host);
+  s->advertise = host;
+  return true;
+}
+
 bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err) {
   bool plain = topology_is_plain(o);
   *s = (struct settings){.shown = options_string(o, "data", DEFAULT_FOLDER),
@@ -193,7 +215,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                          .lock = -1};
   if (s->temporary && options_has(o, "data"))
     return error_set(err, ERR_BadValue, "--temporary cannot be combined with --data.");
-  if (!settings_failover_time(o, &s->failover_ms, err) || !advertising_read(a, o, s, err)) return false;
+  if (!settings_failover_time(o, &s->failover_ms, err) || !read_advertised_host(a, o, s, err)) return false;
   if (strcmp(options_string(o, "storageEngine", "wiredTiger"), "wiredTiger") != 0)
     return error_set(err, ERR_BadValue, "--storageEngine accepts only wiredTiger. Data is always stored in SQLite.");
   s->programs = programs_find(a, options_string(o, "programs", NULL));
