@@ -16,6 +16,7 @@
 
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/node/testing/member_testing.h"
 #include "common/node/transactions/transaction.h"
 #include "common/service/faults/fail_command.h"
 #include "common/service/logical_sessions.h"
@@ -23,6 +24,7 @@
 #include "common/service/requests/system_variables.h"
 #include "common/service/requests/transaction_protocol.h"
 #include "common/workload/strict_checks.h"
+#include "common/workload/testing/tracker.h"
 
 // A member that is neither primary nor secondary (starting, recovering, removed) serves no data. A primary that stood
 // still and may have been replaced finds out first.
@@ -90,7 +92,9 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
   if (n->own->standalone && needs_replica_set(r->command->name))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
-  return fail_command_before(r, err) && transaction_enter(r, member_admits, err) && strict_mode_allows(n, r, err);
+  if (n->own->testing) tracker_arrive(r);
+  return fail_command_before(r, err) && transaction_enter(r, member_admits, err) && strict_mode_allows(n, r, err) &&
+         (!n->own->testing || member_testing_admit(r, err));
 }
 
 // The code that decides about a label: the command's, else its write concern error's.
@@ -146,11 +150,13 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   struct node *n = daemon;
   if (err && err->code == ERR_StaleConfig && n->hooks.stale_config_seen) n->hooks.stale_config_seen(n->hooks.ctx);
   transaction_leave(r, reply, err);
-  if (err ? test_commands_enabled() && err->code == ERR_ClientDisconnect : !fail_command_after(r, reply)) {
+  bool gone = err ? test_commands_enabled() && err->code == ERR_ClientDisconnect : !fail_command_after(r, reply);
+  if (!gone) concern_limit_finish(r, reply, err);
+  if (n->own->testing && !member_testing_finish(r, reply, &err)) gone = true;
+  if (gone) {
     bson_reinit(reply); // there is nobody to answer
     return;
   }
-  concern_limit_finish(r, reply, err);
   append_labels(n, r, reply, err);
   if (r->changed_shard_key && !err) BSON_APPEND_BOOL(reply, SHARD_KEY_CHANGED_FIELD, true);
   unsigned rejections = rejections_take(r->op);

@@ -45,6 +45,7 @@
 #include "common/node/sessions/attempts.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/streams/late_index.h"
+#include "common/node/testing/member_testing.h"
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/transaction.h"
 #include "common/node/users/users.h"
@@ -64,7 +65,7 @@ static const struct command *const node_tables[] = {
     node_stats_commands,       node_diagnostic_commands,    node_repl_commands,  node_sync_commands,
     node_stream_commands,      node_transaction_commands,   process_commands,    monitor_commands,
     node_maintenance_commands, node_between_tests_commands, fail_point_commands, fault_commands,
-    observed_member_commands};
+    observed_member_commands,  node_testing_commands};
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
@@ -139,6 +140,7 @@ static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
   local_role_changed(n);
   node_topology_check(n); // wakes the waiting hellos before the next line interrupts the transactions
   transactions_tick(n);
+  if (n->own->testing) member_testing_role_changed(n);
   const struct repl_hooks *h = &n->own->repl_hooks;
   if (h->role_changed) h->role_changed(h->ctx, state, term);
   if (state != MEMBER_PRIMARY) return;
@@ -297,6 +299,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   if (!open_data(op, n, o, err) || !take_role(op, n, o->options, err)) return false;
   n->dispatcher = make_dispatcher(n, o);
   where_use_stored_functions(n);
+  if (!member_testing_start(op, n, err)) return false;
   struct server_options listen = {.port = node_port(n->program, o->options), .what = n->program};
   listen.bind_ips = node_bind_ips(n->own->arena, o->options, &listen.n_bind_ips);
   listen.max_connections = (size_t)options_int(o->options, "maxConns", 20000);
@@ -322,6 +325,7 @@ void node_stop(struct operation *op, struct node *n) {
   if (n->server) server_close(op, n->server, ERR_InterruptedAtShutdown, SHUTDOWN_GRACE_MS);
   maintenance_stop(n); // of an fsync that was just taking it
   node_end_background(op, n);
+  if (n->own->testing) member_testing_stop(n);
   cursors_free(n);
   fail_points_free();
   transactions_free(n->own->transactions);

@@ -7,8 +7,9 @@
 #include "common/net/remote/failover_time.h"
 #include "common/workload/statements.h"
 #include "common/workload/testing/aborted.h"
+#include "common/workload/testing/aimed.h"
 #include "common/workload/testing/attempts.h"
-#include "common/workload/testing/first_commits.h"
+#include "common/workload/testing/forced_retries.h"
 #include "common/workload/testing/lost_replies.h"
 #include "mongos/chaos/fault.h"
 #include "mongos/chaos/shelter.h"
@@ -24,6 +25,20 @@ enum {
   AFTERMATH_MS = 2000,          // errors this long after a fault are still attributed to it
 };
 
+struct session_number {
+  uint8_t lsid[16];
+  int64_t txn_number;
+};
+
+static bool has_number(const struct session_number *a, const struct request *r) {
+  return r->has_lsid && a->txn_number == r->txn_number && !memcmp(a->lsid, r->lsid, sizeof a->lsid);
+}
+
+static void take_number(struct session_number *a, const struct request *r) {
+  memcpy(a->lsid, r->lsid, sizeof a->lsid);
+  a->txn_number = r->txn_number;
+}
+
 struct chaos {
   struct fault_runner faults;
   struct session_number aimed_at; // the transaction that triggered the last fault
@@ -33,6 +48,7 @@ struct chaos {
 struct chaos *chaos_new(struct router *rt) {
   struct chaos *c = object_new(sizeof *c);
   c->faults.rt = rt;
+  c->faults.event_memory = arena_new();
   c->injector = process_tracker->injector;
   c->faults.history = &c->injector->history;
   return c;
@@ -43,11 +59,13 @@ void chaos_free(struct chaos *c) {
   migrated_clear(&c->faults.migrated);
   free(c->faults.gate.users);
   free(c->faults.gate.holds);
+  arena_free(c->faults.event_memory);
   free(c);
 }
 
+// The aimed kinds alone need no schedule, so their faults do not depend on the seed.
 static unsigned scheduled(unsigned kinds) {
-  return kinds & ~(1u << FAULT_RETRY);
+  return kinds == AIMED_FAULTS ? 0 : kinds & ((1u << FAULT_RETRY) - 1);
 }
 
 // Restarts the schedule if the kinds or the seed have changed.
@@ -80,8 +98,8 @@ static bool is_recovered_commit(const struct request *r) {
 
 // Returns whether the request reads or writes documents, or commits. Only these requests advance the schedule.
 static bool is_operation(const struct chaos *c, const struct request *r, enum retry_class class) {
-  bool is_retried_write = !r->autocommit_given && has_lost_reply(c->injector, r);
-  if (class == RETRY_NEVER_DEFINITION || is_retried_write || !testing_is_application(r)) return false;
+  bool is_retry = !r->autocommit_given && has_lost_reply(c->injector, r);
+  if (class == RETRY_NEVER_DEFINITION || is_retry || !testing_is_application(r)) return false;
   return class != RETRY_NOT_NEEDED || is_get_more(r) || command_is(r->command, TRAIT_QUERIES);
 }
 
@@ -97,11 +115,11 @@ static bool count_operation(struct chaos *c, struct request *r, struct error *er
   enum moment moment = is_get_more(r) ? BETWEEN_BATCHES : continues ? IN_TRANSACTION : BEFORE_OPERATION;
   // Without this wait, a short suite with many connections would finish during its first fault.
   if (!continues && schedule_is_due(&f->schedule) && !fault_await(f, r->op, MIGRATION_WAIT_MS, err)) return false;
+  c->injector->operations++;
   if (!scheduled(c->injector->kinds)) return true;
   const char *ns = namespace_of(r);
   f->keep_orphans |= r->read_mode != READ_PRIMARY && r->read_mode != READ_PRIMARY_PREFERRED;
   schedule_count(&f->schedule, moment);
-  c->injector->operations = f->schedule.operations;
   enum fault_kind kind = schedule_take(&f->schedule, moment, faults_possible(f, ns, moment));
   if (kind == FAULT_KINDS) return true;
   if (r->autocommit_given) take_number(&c->aimed_at, r);
@@ -114,11 +132,9 @@ bool chaos_admit(struct request *r, struct error *err) {
   follow_settings(c);
   if (!c->injector->kinds || !r->conn) return true;
   enum retry_class class = retry_class_of(r);
-  int abandoned = aborted_see_request(&c->injector->aborted, r);
-  c->injector->history.errors += abandoned;
   if (is_recovered_commit(r)) remember_loss(c->injector, r);
-  if (shelter_covers(r)) return shelter_admit(&c->faults.gate, r, err);
-  if (force_retry(c->injector, r, err)) return false;
+  if (!aimed_admit(c->injector, r, err)) return false;
+  if (attempt_is_spared(r)) return shelter_admit(&c->faults.gate, r, err);
   if (process_tracker->settings.survey == SURVEY_OFF && is_operation(c, r, class) && !count_operation(c, r, err))
     return false;
   return gate_enter(&c->faults.gate, r, class, err);
@@ -130,7 +146,7 @@ bool chaos_migrates(const struct router *rt) {
 
 bool chaos_displaced(const struct request *r) {
   const struct chaos *c = router_of(r)->chaos;
-  const struct attempt *x = c->injector->kinds && shelter_covers(r) ? current_attempt(r) : NULL;
+  const struct attempt *x = c->injector->kinds && attempt_is_spared(r) ? current_attempt(r) : NULL;
   for (size_t i = 0; x && i < x->n; i++)
     if (x->steps[i].method >= METHOD_INSERT && fault_migration_of(&c->faults, x->steps[i].ns)) return true;
   return false;
@@ -138,7 +154,7 @@ bool chaos_displaced(const struct request *r) {
 
 // --- after a request ---
 
-// Does the same by way of a failover, for a run without lost replies.
+// Fails a write that the driver does not retry by way of a failover, for a run without lost replies.
 static void fail_over_before_reply(struct chaos *c, struct request *r, bson_t *reply) {
   struct fault_runner *f = &c->faults;
   if (!fault_await(f, r->op, MIGRATION_WAIT_MS, NULL) ||
@@ -159,6 +175,7 @@ static bool reply_loss_is_due(struct chaos *c) {
 
 static bool after_unretried_write(struct chaos *c, struct request *r, bson_t *reply) {
   if (!(c->injector->kinds & (1u << FAULT_LOST_REPLY | 1u << FAULT_FAILOVER))) return true;
+  if (!scheduled(c->injector->kinds)) return !lose_risky_reply(c->injector, r, reply);
   enum write_risk risk = write_risk_of(r);
   if (risk == WRITE_HARMLESS || spare_write(c->injector, r, reply, risk)) return true;
   bool risky = risk == WRITE_NOT_IDEMPOTENT && hits_risky_write(c->injector, r, reply);
@@ -202,7 +219,9 @@ static void attribute_abort(struct chaos *c, const struct request *r, const bson
   if (!cause) return;
   suspect_retry(r);
   // A router that has injected no fault has learned of the migration from another router.
-  follow_aborted(c->injector, r, reply, cause, was_target, f->other_routers > 0 || !*f->text);
+  bool other_routers = f->other_routers > 0 || !*f->text;
+  aborted_add(&c->injector->aborted, r, reply, cause, 0, other_routers || !was_target);
+  if (other_routers) aborted_share(&c->injector->aborted, r);
 }
 
 // Records an error that a fault has caused, unless the driver retries the request.
@@ -225,17 +244,14 @@ bool chaos_finish(struct request *r, bson_t *reply, const struct error *err) {
   struct chaos *c = router_of(r)->chaos;
   gate_leave(&c->faults.gate, r);
   if (r->has_lsid && r->command && r->command->flags & CMD_ENDS_TRANSACTION) gate_release(&c->faults.gate, r);
-  if (!c->injector->kinds || !r->command || !testing_is_application(r)) return true;
-  enum retry_class class = retry_class_of(r);
+  if (!c->injector->kinds || !r->command || !r->conn) return true;
   int32_t code = first_error_code(reply, err);
-  if (code) {
-    attribute_error(c, r, reply, code);
-    return true;
-  }
+  if (code && testing_is_application(r)) attribute_error(c, r, reply, code);
+  if (aimed_finish(c->injector, r, reply, err) || code || !testing_is_application(r)) return true;
+  enum retry_class class = retry_class_of(r);
   if (class == RETRY_NEVER_WRITE) return after_unretried_write(c, r, reply);
-  // A retry that comes from another router is recognized by its reply.
-  bool is_retry = has_lost_reply(c->injector, r) || doc_has(reply, "retriedStmtIds") || doc_has(reply, "retriedStmtId");
-  if (class == RETRY_BY_DRIVER && !is_retry && reply_loss_is_due(c)) lose_retried_reply(c->injector, r, reply);
+  if (class == RETRY_BY_DRIVER && !is_retried_write(c->injector, r, reply) && reply_loss_is_due(c))
+    lose_retried_reply(c->injector, r, NULL, reply);
   return true;
 }
 
@@ -245,7 +261,7 @@ void chaos_settle(struct operation *op, struct router *rt) {
   struct chaos *c = rt->chaos;
   follow_settings(c);
   (void)fault_await(&c->faults, op, MIGRATION_WAIT_MS, NULL);
-  c->injector->history.errors += aborted_settle(&c->injector->aborted, op, !c->injector->kinds);
+  c->injector->history.errors += aborted_settle(&c->injector->aborted, op->loop, !c->injector->kinds);
 }
 
 void chaos_append_report(struct operation *op, struct router *rt, bool clear, bson_t *reply) {
@@ -287,5 +303,7 @@ const struct command router_chaos_commands[] = {
      "Holds back the commands that nobody retries, while another router injects a fault."},
     {"_shardletChaosHistory", NULL, CMD_ADMIN_ONLY | CMD_INTERNAL, run_history,
      "Returns the faults that this router has injected."},
+    {"_shardletChaosLoss", NULL, CMD_ADMIN_ONLY | CMD_INTERNAL, run_chaos_loss,
+     "Spares the retry of a write that has lost its reply on another router."},
     {0},
 };

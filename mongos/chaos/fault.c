@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/workload/testing/sparing.h"
 #include "mongos/chaos/inject.h"
 #include "mongos/live_view/live_view.h"
 #include "mongos/routing/placement.h"
@@ -159,6 +160,9 @@ void fault_start(struct fault_runner *f, const struct request *r, const char *ns
   f->started_ms = loop_now_ms(f->rt->loop);
   f->event = (struct fault_event){
       .kind = kind, .moment = moment, .at_ms = clock_wall_ms(), .operation = f->schedule.operations};
+  struct victim victim = victim_of_request(r);
+  arena_reset(f->event_memory);
+  f->event.subject = victim_describe(f->event_memory, &victim);
   f->text[0] = 0;
   bson_strncpy(f->ns, ns && strlen(ns) < sizeof f->ns ? ns : "", sizeof f->ns);
   bson_strncpy(f->shard, participant_of(f, r->transaction), sizeof f->shard);

@@ -27,6 +27,7 @@ struct fault_runner {
   bool running, succeeded;
   struct event ended;
   struct fault_event event;
+  struct arena *event_memory;   // holds its subject
   int64_t owner;                // of the gates
   int64_t started_ms, ended_ms; // loop time
   char ns[FAULT_TEXT_BYTES];    // "" if the triggering request has none

@@ -4,11 +4,6 @@
 #include "mongos/routing/routing_cache.h"
 #include "mongos/transactions/transaction.h"
 
-bool shelter_covers(const struct request *r) {
-  const struct attempt *x = current_attempt(r);
-  return x && x->victim.finding.ns && (x->victim.spared || request_is_exempt(r));
-}
-
 static bool invalidate_routing(void *router, const struct statement *s) {
   routing_cache_invalidate(((struct router *)router)->cache, s->ns, NULL, NULL);
   return true;
@@ -16,9 +11,6 @@ static bool invalidate_routing(void *router, const struct statement *s) {
 
 bool shelter_admit(struct gate *g, struct request *r, struct error *err) {
   struct router *rt = router_of(r);
-  struct victim *victim = &current_attempt(r)->victim;
-  if (r->starts_transaction || !victim->spared) victim_note_suspect(process_tracker, victim, "spared");
-  victim->spared = true;
   if (!gate_hold(g, r, err)) return false;
   // The transaction has read nothing yet, so a migration for which it has waited does not conflict with it.
   struct transaction *t = r->transaction;

@@ -1,5 +1,7 @@
 // The router's callbacks for common/workload/testing.
 #include "common/bson/doc.h"
+#include "common/workload/testing/injector.h"
+#include "mongos/cursors/router_cursor.h"
 #include "mongos/live_view/live_view.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/testing/internal.h"
@@ -37,9 +39,18 @@ static void show_fault(const struct request *r, const char *action, const char *
   view_chaos_injected(router_of(r), action, target, detail);
 }
 
+static void kill_cursor(const struct request *r, int64_t id) {
+  (void)cursor_kill(router_of(r), id);
+}
+
 struct tracker *router_tracker_new(struct router *rt) {
+  static const struct error lost_reply = {.code = ERR_HostUnreachable,
+                                          .message = "The shard's reply was lost. " INJECTED_BY_CHAOS};
   return tracker_new(&(struct tracker_host){.loop = rt->loop,
                                             .host_port = rt->host_port,
+                                            .fault_kinds = ROUTER_FAULTS,
+                                            .lost_reply = &lost_reply,
+                                            .kill_cursor = kill_cursor,
                                             .transaction_is_open = is_open,
                                             .abort_transaction = abort_transaction,
                                             .run_command = run_command,

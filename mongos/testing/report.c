@@ -57,9 +57,13 @@ static const bson_t *add_chaos(struct arena *a, const bson_t *own, const bson_t 
                    iter_i64(&it) + doc_i64(part_at(a, left, "counts"), bson_iter_key(&it), 0));
   append_events(&events, part_at(a, left, "events"));
   append_events(&events, part_at(a, right, "events"));
-  BCON_APPEND(sum, "chaos", "{", "seed", BCON_INT64(doc_i64(right, "seed", 0)), "events", BCON_ARRAY(events.bson),
-              "counts", BCON_DOCUMENT(counts), "errors",
-              BCON_INT64(doc_i64(left, "errors", 0) + doc_i64(right, "errors", 0)), "notes", "[", "]", "}");
+  bson_t *chaos = arena_bson(a);
+  int64_t streams = doc_i64(left, "streamsWithoutFaults", 0) + doc_i64(right, "streamsWithoutFaults", 0);
+  BCON_APPEND(chaos, "seed", BCON_INT64(doc_i64(right, "seed", 0)), "events", BCON_ARRAY(events.bson), "counts",
+              BCON_DOCUMENT(counts), "errors", BCON_INT64(doc_i64(left, "errors", 0) + doc_i64(right, "errors", 0)),
+              "notes", "[", "]");
+  if (streams > 0) doc_append_num(chaos, "streamsWithoutFaults", streams);
+  BSON_APPEND_DOCUMENT(sum, "chaos", chaos);
   return sum;
 }
 

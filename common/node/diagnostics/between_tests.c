@@ -19,7 +19,7 @@ struct reset {
   int64_t collections, deleted;
 };
 
-static bool check_unsharded(struct request *r, struct error *err) {
+bool node_check_unsharded(struct request *r, struct error *err) {
   return !node_cluster_role(request_node(r), r->op->arena) ||
          error_set(err, ERR_IllegalOperation, "This member belongs to a sharded cluster. Send %s to a router.",
                    r->name);
@@ -56,7 +56,7 @@ static bool reset_run(struct request *r, bson_t *reply, struct error *err) {
   struct reset x = {.dispatcher = request_node(r)->dispatcher};
   bson_t *body = arena_bson(r->op->arena), *listed = arena_bson(r->op->arena), entry;
   BCON_APPEND(body, "listDatabases", BCON_INT32(1), "nameOnly", BCON_BOOL(true));
-  if (!check_unsharded(r, err) || !server_end_survivors(r->op, request_node(r)->server, err) ||
+  if (!node_check_unsharded(r, err) || !server_end_survivors(r->op, request_node(r)->server, err) ||
       !dispatch_local(x.dispatcher, r->op, "admin", body, listed, err))
     return false;
   for (struct array_reader databases = array_at(listed, "databases"); array_next_doc(&databases, &entry);) {
@@ -70,7 +70,7 @@ static bool reset_run(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool expire_run(struct request *r, bson_t *reply, struct error *err) {
-  return check_unsharded(r, err) && ttl_run_expire(r, reply, err);
+  return node_check_unsharded(r, err) && ttl_run_expire(r, reply, err);
 }
 
 bool between_tests_admit(struct request *r, struct error *err) {

@@ -125,6 +125,11 @@ struct transaction *transaction_find(const struct node *n, const uint8_t lsid[16
   return map_get(n->own->transactions->by_lsid, lsid, 16);
 }
 
+bool transaction_is_open_for(const struct request *r) {
+  const struct transaction *t = transaction_find(request_node(r), r->lsid);
+  return t && t->txn_number == r->txn_number && t->state == TRANSACTION_OPEN && !t->ending;
+}
+
 static const char *session_text(const struct request *r) {
   return doc_text(r->op->arena, &r->lsid_doc);
 }

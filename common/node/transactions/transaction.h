@@ -31,6 +31,8 @@ bool transaction_enter(struct request *r, bool (*admit)(struct request *r, struc
 // Finishes any command. `err` is NULL if it has succeeded. Appends readOnly to the reply for a router.
 void transaction_leave(struct request *r, bson_t *reply, const struct error *err);
 
+// Returns true if the transaction that a statement or a commit names is open, and no other command is ending it.
+bool transaction_is_open_for(const struct request *r);
 // Returns the view through which the statements read. The first call opens it. Fails with SnapshotTooOld.
 struct view *transaction_view(struct transaction *t, struct request *r, struct error *err);
 const bson_t *transaction_read_concern(const struct transaction *t); // Returns NULL if it has none.

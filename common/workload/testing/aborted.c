@@ -14,10 +14,11 @@ struct aborted {
   int64_t at_ms; // loop time
   struct victim victim;
   const char *explanation;
+  int64_t event;
   bool at_commit;
   bool is_remote;     // another router follows the transaction, and has its victim and its statements
   int64_t txn_number; // only if it is remote
-  int survey_faults;
+  int statement_faults;
   struct map *statements; // the set of the hashes of its steps, and of their namespaces
 };
 
@@ -37,7 +38,17 @@ void aborted_free(struct aborted_transactions *all) {
   while (all->first) unlink_and_free(&all->first);
 }
 
-void aborted_forget(struct aborted_transactions *all, const uint8_t lsid[16]) {
+static void note_retry(struct aborted_transactions *all, struct aborted **link) {
+  fault_history_resolve(all->history, (*link)->event, OUTCOME_RETRIED);
+  unlink_and_free(link);
+}
+
+void aborted_note_retry(struct aborted_transactions *all, const uint8_t lsid[16]) {
+  struct aborted **link = find(all, lsid);
+  if (*link) note_retry(all, link);
+}
+
+static void aborted_forget(struct aborted_transactions *all, const uint8_t lsid[16]) {
   struct aborted **link = find(all, lsid);
   if (*link) unlink_and_free(link);
 }
@@ -48,7 +59,7 @@ static bool is_transient(const bson_t *reply) {
 }
 
 void aborted_add(struct aborted_transactions *all, const struct request *r, const bson_t *reply, const char *fault,
-                 bool newly_counted) {
+                 int64_t event, bool newly_counted) {
   struct aborted **link = find(all, r->lsid);
   const struct attempt *attempt = current_attempt(r);
   if (*link || !attempt || !attempt->victim.finding.ns || !is_transient(reply) || is_command(r, "abortTransaction"))
@@ -58,8 +69,9 @@ void aborted_add(struct aborted_transactions *all, const struct request *r, cons
   *x = (struct aborted){.arena = a,
                         .at_ms = loop_now_ms(r->op->loop),
                         .victim = victim_copy(a, &attempt->victim),
+                        .event = event,
                         .at_commit = is_command(r, "commitTransaction"),
-                        .survey_faults = attempt->survey_faults,
+                        .statement_faults = attempt->statement_faults,
                         .statements = map_owned_by(a)};
   x->victim.origin.newly_counted = newly_counted;
   x->explanation =
@@ -79,7 +91,8 @@ void aborted_add(struct aborted_transactions *all, const struct request *r, cons
 }
 
 // Returns the number of findings that it has recorded.
-static int record(struct aborted **link) {
+static int record(struct aborted_transactions *all, struct aborted **link) {
+  fault_history_resolve(all->history, (*link)->event, OUTCOME_NOT_RETRIED);
   bool is_own = !(*link)->is_remote;
   if (is_own) victim_note_error(process_tracker, &(*link)->victim, NULL, (*link)->explanation);
   unlink_and_free(link);
@@ -108,7 +121,7 @@ void aborted_share(struct aborted_transactions *all, const struct request *r) {
   const struct aborted *x = *find(all, r->lsid);
   if (!x || x->is_remote) return;
   bson_t *body = message_about(r);
-  BCON_APPEND(body, "number", BCON_INT64(r->txn_number), "surveyFaults", BCON_INT32(x->survey_faults));
+  BCON_APPEND(body, "number", BCON_INT64(r->txn_number), "statementFaults", BCON_INT32(x->statement_faults));
   if (!tell_others(r, body)) aborted_forget(all, r->lsid); // the retry could go unnoticed
 }
 
@@ -116,26 +129,26 @@ static void announce_next(struct aborted **link, const struct request *r, struct
   bson_t *body = message_about(r);
   BSON_APPEND_UTF8(body, "nextScope", next->victim.finding.scope ? next->victim.finding.scope : "");
   BSON_APPEND_BOOL(body, "inNextTest", next->victim.origin.in_next_test);
-  if (r->txn_number - 1 == (*link)->txn_number) next->survey_faults = (*link)->survey_faults;
+  if (r->txn_number - 1 == (*link)->txn_number) next->statement_faults = (*link)->statement_faults;
   unlink_and_free(link);
   (void)tell_others(r, body);
 }
 
 // A transaction on another router counts as the retry, unless another function or another test has started it.
-static int see_announcement(struct aborted **link, const bson_t *body) {
+static int see_announcement(struct aborted_transactions *all, struct aborted **link, const bson_t *body) {
   const struct aborted *x = *link;
   const char *scope = x->victim.finding.scope, *next_scope = doc_str(body, "nextScope", "");
   bool other_function = scope && *next_scope && strcmp(scope, next_scope) != 0;
   bool driver_retries = x->victim.origin.in_callback && x->at_commit;
-  if (!driver_retries && (other_function || doc_bool(body, "inNextTest", false))) return record(link);
-  unlink_and_free(link);
+  if (!driver_retries && (other_function || doc_bool(body, "inNextTest", false))) return record(all, link);
+  note_retry(all, link);
   return 0;
 }
 
 int aborted_answer(struct aborted_transactions *all, const struct request *r) {
   uint8_t lsid[16];
   if (!doc_uuid(r->body, r->command->name, lsid)) return 0;
-  if (doc_has(r->body, "nextScope")) return *find(all, lsid) ? see_announcement(find(all, lsid), r->body) : 0;
+  if (doc_has(r->body, "nextScope")) return *find(all, lsid) ? see_announcement(all, find(all, lsid), r->body) : 0;
   aborted_forget(all, lsid);
   struct arena *a = arena_new();
   struct aborted *x = arena_alloc(a, sizeof *x);
@@ -143,7 +156,7 @@ int aborted_answer(struct aborted_transactions *all, const struct request *r) {
                         .at_ms = loop_now_ms(r->op->loop),
                         .is_remote = true,
                         .txn_number = doc_i64(r->body, "number", 0),
-                        .survey_faults = (int)doc_i64(r->body, "surveyFaults", 0)};
+                        .statement_faults = (int)doc_i64(r->body, "statementFaults", 0)};
   memcpy(x->lsid, lsid, sizeof lsid);
   *find(all, lsid) = x;
   return 0;
@@ -181,7 +194,7 @@ static int end_sessions(struct aborted_transactions *all, const struct request *
   for (bson_iter_init(&it, part_at(r->op->arena, r->body, "endSessions")); bson_iter_next(&it);) {
     iter_doc(&session, &it);
     if (!doc_uuid(&session, "id", lsid) || !*find(all, lsid)) continue;
-    n += record(find(all, lsid));
+    n += record(all, find(all, lsid));
   }
   return n;
 }
@@ -196,8 +209,8 @@ int aborted_see_request(struct aborted_transactions *all, const struct request *
     return 0;
   }
   if (next && is_retried_by(*link, r, &next->victim)) {
-    next->survey_faults = (*link)->survey_faults;
-    unlink_and_free(link);
+    next->statement_faults = (*link)->statement_faults;
+    note_retry(all, link);
     return 0;
   }
   if (next) {
@@ -206,11 +219,11 @@ int aborted_see_request(struct aborted_transactions *all, const struct request *
     next->before = NULL;
     next->interrupted = false;
   }
-  return record(link);
+  return record(all, link);
 }
 
-int aborted_settle(struct aborted_transactions *all, struct operation *op, bool final) {
+int aborted_settle(struct aborted_transactions *all, struct loop *loop, bool final) {
   int n = 0;
-  while (all->first && (final || loop_now_ms(op->loop) > all->first->at_ms + RETRY_MS)) n += record(&all->first);
+  while (all->first && (final || loop_now_ms(loop) > all->first->at_ms + RETRY_MS)) n += record(all, &all->first);
   return n;
 }

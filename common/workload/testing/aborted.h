@@ -6,17 +6,20 @@
 #define SHARDLET_WORKLOAD_TESTING_ABORTED_H
 
 #include "common/service/requests/command.h"
+#include "common/workload/testing/history.h"
 
-struct aborted_transactions { // all zero: none
+struct aborted_transactions {
+  struct fault_history *history; // receives the outcomes
   struct aborted *first;
 };
 
-void aborted_forget(struct aborted_transactions *all, const uint8_t lsid[16]); // The transaction was retried.
+void aborted_note_retry(struct aborted_transactions *all, const uint8_t lsid[16]);
 void aborted_free(struct aborted_transactions *all);
-// Follows the request's transaction if its reply has the label TransientTransactionError. `fault` names the cause.
+// Follows the request's transaction if its reply has the label TransientTransactionError. `fault` names the cause,
+// and `event` is its id in the history or 0.
 // If `newly_counted` is set, the finding fails only a run whose baseline has a version.
 void aborted_add(struct aborted_transactions *all, const struct request *r, const bson_t *reply, const char *fault,
-                 bool newly_counted);
+                 int64_t event, bool newly_counted);
 // Asks the other routers to announce the next transaction of the request's session, if it is being followed. Yields.
 void aborted_share(struct aborted_transactions *all, const struct request *r);
 // Handles such a request or announcement from another router. Returns the number of findings that it has recorded.
@@ -25,6 +28,6 @@ int aborted_answer(struct aborted_transactions *all, const struct request *r);
 int aborted_see_request(struct aborted_transactions *all, const struct request *r);
 // Records findings for the transactions that were not retried in time, or for all of them if `final` is set. Returns
 // their number.
-int aborted_settle(struct aborted_transactions *all, struct operation *op, bool final);
+int aborted_settle(struct aborted_transactions *all, struct loop *loop, bool final);
 
 #endif

@@ -12,10 +12,16 @@ static bool writes(const struct step *s) {
 
 // --- comparing two attempts ---
 
+// The shape of a write that has failed may lack the collection's collation, so it does not count.
+static bool is_same_statement(const struct attempt *first, const struct step *s, const struct step *other) {
+  if (first->conflicted && writes(s)) return s->method == other->method && strcmp(s->ns, other->ns) == 0;
+  return s->hash == other->hash;
+}
+
 static void match_steps(struct attempt *first, struct attempt *second, bool same_line) {
   for (struct step *s = first->steps; s < first->steps + first->n; s++) {
     for (struct step *other = second->steps; !s->matched && other < second->steps + second->n; other++) {
-      if (other->matched || other->hash != s->hash) continue;
+      if (other->matched || !is_same_statement(first, s, other)) continue;
       s->matched = other->matched =
           !same_line || (s->origin.file == other->origin.file && s->origin.line == other->origin.line);
     }
@@ -79,10 +85,21 @@ static void compare_attempts(struct request *r, struct attempt *first, struct at
   match_steps(first, second, true);
   match_steps(first, second, false);
   // If the application gives up, the driver's pool may lend the session to an unrelated transaction.
-  bool needs_hook = !has_nothing_new(first, second);
+  // After a conflict, every retry has new statements, so only aborted_see_request() can detect that.
+  bool needs_hook = !first->conflicted && !has_nothing_new(first, second);
+  for (size_t i = 0; i < second->n; i++) second->steps[i].matched = false; // it may get a retry of its own
   if (!lacks_write(first) || (needs_hook && !is_retried_by_driver(first))) return;
   attempt_query_changes(r, first);
   note_missing_writes(process_tracker, r->lsid, first, needs_hook);
+}
+
+void attempt_judge_retry(struct request *r, struct attempt *x) {
+  struct attempt *first = x->before;
+  if (first == NULL) return;
+  x->before = NULL;
+  x->interrupted = false;
+  compare_attempts(r, first, x);
+  attempt_free(first);
 }
 
 void attempts_note_empty_retry(struct tracker *t, const uint8_t lsid[16]) {
@@ -159,10 +176,21 @@ void attempts_note_statement(const struct request *r, const struct statement *s,
                                      .had_effect = is_write && had_effect && !request_is_exempt(r)});
 }
 
+bool attempt_is_spared(const struct request *r) {
+  const struct attempt *x = current_attempt(r);
+  return x && x->victim.finding.ns && (x->victim.spared || request_is_exempt(r));
+}
+
+void attempt_note_spared(const struct request *r) {
+  struct victim *victim = &current_attempt(r)->victim;
+  if (r->starts_transaction || !victim->spared) victim_note_suspect(process_tracker, victim, "spared");
+  victim->spared = true;
+}
+
 uint64_t testing_transaction_shape(const struct request *r) {
   const struct attempt *x = current_attempt(r);
   uint64_t hash = 0;
-  if (x == NULL || x->before != NULL) return 0;
+  if (x == NULL || (x->before != NULL && !x->before->conflicted)) return 0;
   // Only the distinct writes count, so that the length of a loop makes no new shape.
   for (size_t i = 0; i < x->n; i++) {
     const struct step *s = &x->steps[i], *earlier = x->steps;
@@ -185,7 +213,7 @@ static bool causes_retry(const struct request *r, const struct error *err) {
 
 void attempts_finish(struct request *r, const struct error *err) {
   // A command that has failed may have changed documents too.
-  const char *changed = testing_chaos_includes(&process_tracker->settings, "retries") ? changed_name(r) : NULL;
+  const char *changed = !bson_empty(process_tracker->settings.chaos) ? changed_name(r) : NULL;
   if (changed != NULL) note_change(r, changed);
   struct attempt *x = current_attempt(r);
   if (x == NULL) return;

@@ -26,21 +26,29 @@ struct attempt {
   int64_t number, last_used_ms;
   int64_t began_us;
   struct victim victim;          // has only its token if the attempt has run on another router
-  int survey_faults;             // the preceding attempts of this transaction that a survey has aborted
+  int statement_faults;          // the preceding attempts that a survey or a conflict has aborted
   const struct request *running; // the statement that is running, or NULL
   struct step *steps;            // only while chaos is on
   size_t n, capacity;
-  bool failed;            // chaos has failed its commit
+  uint64_t first_write;   // the shape for the kind `conflicts`; 0 before the first write
+  bool failed;            // chaos has failed its commit or its first write
+  bool conflicted;        // chaos has failed its first write
   bool interrupted;       // it is a retry and has met a transient error, so the next attempt inherits `before`
   bool may_be_abandoned;  // one of its retries was interrupted, and the application may have given up
   struct attempt *before; // the failed attempt that it retries, or NULL
 };
 
-// attempts.c: only attempts_finish() yields.
+// attempts.c: only the first two functions may yield.
+// Compares an attempt that is about to fail at its commit with its predecessor, if it has one. The attempt may be freed
+// during the call.
+void attempt_judge_retry(struct request *r, struct attempt *x);
+void attempts_finish(struct request *r, const struct error *err);
 void attempts_arrive(const struct request *r);
 void attempts_note_statement(const struct request *r, const struct statement *s, const bson_t *shape, bool had_effect);
-void attempts_finish(struct request *r, const struct error *err);
 void attempts_note_empty_retry(struct tracker *t, const uint8_t lsid[16]);
+// Returns whether a baseline or a comment has accepted the request's transaction.
+bool attempt_is_spared(const struct request *r);
+void attempt_note_spared(const struct request *r); // Counts such a transaction once for the report.
 // Returns a hash of the namespaces, methods, shapes and sites of the writes of the request's transaction. Returns 0 if
 // it has no writes, if it retries a failed commit, or if the chaos kind `retries` or recording is off. Never yields.
 uint64_t testing_transaction_shape(const struct request *r);

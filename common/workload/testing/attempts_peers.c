@@ -21,7 +21,7 @@ static bson_t *describe_attempt(const struct request *r, const char *command, co
   bson_t *body = arena_bson(r->op->arena);
   doc_append_uuid(body, command, r->lsid);
   BCON_APPEND(body, "number", BCON_INT64(x->number), "began", BCON_INT64(x->began_us), "token",
-              BCON_UTF8(x->victim.token));
+              BCON_UTF8(x->victim.token), "conflicted", BCON_BOOL(x->conflicted));
   append_steps(r->op->arena, x, body);
   return body;
 }
@@ -48,6 +48,7 @@ bool run_failed_attempt(struct request *r, bson_t *reply, struct error *err) {
   if (!read_session(r, lsid, err)) return false;
   struct attempt *x = attempts_begin(t, lsid, doc_i64(r->body, "number", 0), doc_i64(r->body, "began", 0));
   x->failed = true;
+  x->conflicted = doc_bool(r->body, "conflicted", false);
   bson_strncpy(x->victim.token, doc_str(r->body, "token", ""), sizeof x->victim.token);
   for (bson_iter_init(&it, part_at(r->op->arena, r->body, "steps")); bson_iter_next(&it);) {
     iter_doc(&doc, &it);

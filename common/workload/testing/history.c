@@ -3,31 +3,36 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/workload/testing/tracker.h"
 
-enum { MAX_EVENTS = 10000 };
+enum { EVENTS_BYTES = 2 * 1024 * 1024 };
 
 const struct fault_names fault_names[FAULT_KINDS] = {
     [FAULT_MIGRATION] = {"migrations", "migration", "migrations", "an operation on a sharded collection"},
     [FAULT_FAILOVER] = {"failovers", "failover", "failovers", "a replica set with three members"},
-    [FAULT_LOST_REPLY] = {"lost-replies", "lost-reply", "lostReplies", "a write"},
+    [FAULT_LOST_REPLY] = {"lost-replies", "lost-reply", "lostReplies", "a retryable write"},
     [FAULT_STALE_ROUTER] = {"stale-routers", "stale-router", "staleRouters", "an operation on a sharded collection"},
     [FAULT_PAUSE] = {"pauses", "pause", "pauses", "a replica set with three members"},
     [FAULT_RETRY] = {"retries", "retry", "retries", NULL},
+    [FAULT_CONFLICT] = {"conflicts", "conflict", "conflicts", NULL},
+    [FAULT_STREAM] = {"streams", "stream", "streams", NULL},
+    [FAULT_CRASH] = {"crashes", "crash", "crashes", NULL},
 };
 
 static const char *const moment_names[MOMENTS] = {"before-operation", "between-batches", "in-transaction",
                                                   "before-reply"};
 
-void fault_history_add(struct fault_history *h, const struct fault_event *e) {
+int64_t fault_history_add(struct fault_history *h, const struct fault_event *e) {
   const char *action = fault_names[e->kind].action;
   log_info("SHARDING", "Chaos injected a fault", "action:s target:s moment:s operation:l", action, e->target,
            moment_names[e->moment], e->operation);
   h->counts[e->kind]++;
-  if (h->events.n == MAX_EVENTS) return;
   if (!h->events.bson) h->events.bson = bson_new();
+  if (h->events.n == MAX_FAULT_EVENTS || h->events.bson->len > EVENTS_BYTES) return 0;
   bson_t one;
   bson_array_begin_doc(&h->events, &one);
   BSON_APPEND_DATE_TIME(&one, "at", e->at_ms);
@@ -36,16 +41,41 @@ void fault_history_add(struct fault_history *h, const struct fault_event *e) {
   if (e->detail) BSON_APPEND_UTF8(&one, "detail", e->detail);
   BSON_APPEND_UTF8(&one, "moment", moment_names[e->moment]);
   doc_append_num(&one, "operation", e->operation);
+  bson_concat(&one, e->subject);
   bson_array_end_doc(&h->events, &one);
+  return h->forgotten + h->events.n;
+}
+
+void fault_history_resolve(struct fault_history *h, int64_t id, enum fault_outcome outcome) {
+  INVARIANT(id <= h->forgotten + h->events.n);
+  if (id > h->forgotten) h->outcomes[id - h->forgotten - 1] = (uint8_t)outcome;
 }
 
 void fault_history_clear(struct fault_history *h) {
   bson_destroy(h->events.bson);
-  *h = (struct fault_history){0};
+  *h = (struct fault_history){.forgotten = h->forgotten + h->events.n};
+}
+
+static void export_events(const struct fault_history *h, bson_t *reply) {
+  struct bson_array events = BSON_ARRAY_BEGIN(reply, "events");
+  bson_t stored, one;
+  bson_iter_t it;
+  for (bson_iter_init(&it, h->events.bson); bson_iter_next(&it);) {
+    enum fault_outcome outcome = h->outcomes[events.n];
+    iter_doc(&stored, &it);
+    bson_array_begin_doc(&events, &one);
+    bson_concat(&one, &stored);
+    if (outcome != OUTCOME_UNKNOWN)
+      BSON_APPEND_UTF8(&one, "outcome", outcome == OUTCOME_RETRIED ? "retried" : "not-retried");
+    bson_array_end_doc(&events, &one);
+  }
+  bson_array_end(reply, &events);
 }
 
 void fault_history_export(const struct fault_history *h, bson_t *reply) {
-  if (h->events.bson) BSON_APPEND_ARRAY(reply, "events", h->events.bson);
+  if (h->events.bson) export_events(h, reply);
+  BSON_APPEND_INT64(reply, "untouchedStreams", h->untouched_streams);
+  BSON_APPEND_INT64(reply, "crashCandidates", h->crash_candidates);
   BSON_APPEND_INT64(reply, "errors", h->errors);
   BSON_APPEND_INT64(reply, "enabled", h->enabled);
   for (size_t k = 0; k < FAULT_KINDS; k++) BSON_APPEND_INT64(reply, fault_names[k].counter, h->counts[k]);
@@ -62,13 +92,15 @@ struct timed_event {
 struct merged {
   struct timed_event *events;
   size_t n, cap;
-  int64_t counts[FAULT_KINDS], errors, enabled;
+  int64_t counts[FAULT_KINDS], errors, enabled, untouched_streams, crash_candidates;
 };
 
 static void merge(struct arena *a, struct merged *m, const bson_t *exported) {
   bson_t events, one;
   bson_iter_t it, at;
   m->errors += doc_i64(exported, "errors", 0);
+  m->untouched_streams += doc_i64(exported, "untouchedStreams", 0);
+  m->crash_candidates = BSON_MAX(m->crash_candidates, doc_i64(exported, "crashCandidates", 0));
   m->enabled |= doc_i64(exported, "enabled", 0);
   for (size_t k = 0; k < FAULT_KINDS; k++) m->counts[k] += doc_i64(exported, fault_names[k].counter, 0);
   for (bool any = doc_doc(exported, "events", &events) && bson_iter_init(&it, &events); any && bson_iter_next(&it);) {
@@ -84,6 +116,16 @@ static int by_time(const void *left, const void *right) {
   const struct timed_event *a = left, *b = right;
   if (a->at_ms != b->at_ms) return a->at_ms < b->at_ms ? -1 : 1;
   return (a->position > b->position) - (a->position < b->position);
+}
+
+static const char *explain_missing_crash(struct arena *a, int64_t candidates) {
+  if (!candidates)
+    return "No primary was killed, because no operation of the application reached a set of at least three members. "
+           "Operations from test files do not count, and --testFiles names those files.";
+  return arena_printf(a,
+                      "No primary was killed, because the seed selects a later operation. The number of distinct "
+                      "operations outside the test files was %lld. The seeds 1 to 6 select the first six.",
+                      (long long)candidates);
 }
 
 // A report without errors proves nothing about a kind of fault that never occurred, so it says which did not.
@@ -103,6 +145,8 @@ static void append_notes(struct arena *a, const struct fault_history *h, const s
     bson_array_add_str(
         &notes,
         arena_printf(a, "The run was too short for these kinds of fault, or lacked what they need: %s.", unmet));
+  if (m->enabled & 1 << FAULT_CRASH && !m->counts[FAULT_CRASH])
+    bson_array_add_str(&notes, explain_missing_crash(a, m->crash_candidates));
   bson_array_end(chaos, &notes);
 }
 
@@ -113,12 +157,17 @@ static void append_merged(struct arena *a, const struct fault_history *h, struct
   BSON_APPEND_DOCUMENT_BEGIN(reply, "chaos", &chaos);
   doc_append_num(&chaos, "seed", seed);
   struct bson_array events = BSON_ARRAY_BEGIN(&chaos, "events");
-  for (size_t i = 0; i < m->n && i < MAX_EVENTS; i++) bson_array_add(&events, m->events[i].event);
+  for (size_t i = 0; i < m->n && i < MAX_FAULT_EVENTS && events.bytes < EVENTS_BYTES; i++)
+    bson_array_add(&events, m->events[i].event);
   bson_array_end(&chaos, &events);
   BSON_APPEND_DOCUMENT_BEGIN(&chaos, "counts", &part);
-  for (size_t k = 0; k < FAULT_KINDS; k++) doc_append_num(&part, fault_names[k].counter, m->counts[k]);
+  // A program may expect every counter of a run with --chaos=all to be positive, so later kinds appear only if enabled.
+  int64_t listed = m->enabled | (process_tracker->host.fault_kinds & ((1u << FAULT_CONFLICT) - 1));
+  for (size_t k = 0; k < FAULT_KINDS; k++)
+    if (listed & 1 << k) doc_append_num(&part, fault_names[k].counter, m->counts[k]);
   bson_append_document_end(&chaos, &part);
   doc_append_num(&chaos, "errors", m->errors);
+  if (m->untouched_streams) doc_append_num(&chaos, "streamsWithoutFaults", m->untouched_streams);
   append_notes(a, h, m, &chaos);
   bson_append_document_end(reply, &chaos);
 }

@@ -11,9 +11,21 @@ enum fault_kind {
   FAULT_LOST_REPLY,
   FAULT_STALE_ROUTER,
   FAULT_PAUSE,
-  FAULT_RETRY, // takes no turns (first_commits.h)
+  FAULT_RETRY, // this kind and the following ones take no turns in a router's schedule
+  FAULT_CONFLICT,
+  FAULT_STREAM,
+  FAULT_CRASH,
   FAULT_KINDS,
 };
+// Sets of kinds, with one bit for each.
+enum {
+  AIMED_FAULTS = 1 << FAULT_RETRY | 1 << FAULT_CONFLICT | 1 << FAULT_STREAM | 1 << FAULT_LOST_REPLY,
+  MEMBER_FAULTS = AIMED_FAULTS | 1 << FAULT_CRASH,
+  ROUTER_FAULTS = (1 << FAULT_CRASH) - 1,
+};
+// The application's reaction to a fault, as far as the daemon has seen it.
+enum fault_outcome { OUTCOME_UNKNOWN, OUTCOME_RETRIED, OUTCOME_NOT_RETRIED };
+enum { MAX_FAULT_EVENTS = 10000 };
 enum moment { BEFORE_OPERATION, BETWEEN_BATCHES, IN_TRANSACTION, BEFORE_REPLY, MOMENTS };
 
 struct fault_names {
@@ -27,22 +39,29 @@ extern const struct fault_names fault_names[FAULT_KINDS];
 struct fault_event {
   enum fault_kind kind;
   enum moment moment;
-  int64_t at_ms;      // wall clock
-  int64_t operation;  // the number of the operation that triggered it
-  const char *target; // a replica set or a namespace
-  const char *detail; // NULL if there is none
+  int64_t at_ms;         // wall clock
+  int64_t operation;     // the number of the operation that triggered it
+  const char *target;    // a replica set or a namespace
+  const char *detail;    // NULL if there is none
+  const bson_t *subject; // the fields that describe the triggering request (victim_describe())
 };
 
 struct fault_history { // all zero: empty
   struct bson_array events;
+  uint8_t outcomes[MAX_FAULT_EVENTS]; // an enum fault_outcome for each event
+  int64_t forgotten;                  // the number of stored events before the last clearing
+  int64_t untouched_streams;          // the change streams that were opened without the kind `streams`
+  int64_t crash_candidates;           // the distinct operations that the kind `crashes` has counted
   int64_t counts[FAULT_KINDS];
   int64_t errors;                  // that reached the application
   unsigned enabled;                // the kinds that were ever enabled
   char failures[FAULT_KINDS][200]; // why the last attempt failed; "" if none has
 };
 
-// Stores and logs an event. Beyond 10,000 events it is only counted.
-void fault_history_add(struct fault_history *h, const struct fault_event *e);
+// Stores and logs an event, and returns its id. If the history is full, it only counts the event and returns 0.
+int64_t fault_history_add(struct fault_history *h, const struct fault_event *e);
+// Sets the outcome of an event. Ignores the id 0 and the ids of forgotten events.
+void fault_history_resolve(struct fault_history *h, int64_t id, enum fault_outcome outcome);
 // Forgets and frees everything.
 void fault_history_clear(struct fault_history *h);
 // Appends this daemon's history, in the form that fault_history_append_merged() reads from the other daemons.

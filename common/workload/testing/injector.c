@@ -4,25 +4,42 @@
 
 #include "common/base/clock.h"
 
+void injector_free_entry(void *entry) {
+  if (entry) arena_free(*(struct arena **)entry);
+}
+
 static void start(struct injector *in) {
   in->operations = 0;
+  in->committers = map_new();
+  in->commits = map_new();
+  in->open_streams = map_new();
+  in->interrupted_streams = map_new();
+  in->stream_counts = map_new();
   in->risky_writes = map_new();
   for (size_t k = 0; k < FAULT_KINDS; k++) in->shapes[k] = map_new();
 }
 
 static void stop(struct injector *in) {
+  map_free(in->commits, injector_free_entry);
+  map_free(in->open_streams, injector_free_entry);
+  map_free(in->interrupted_streams, injector_free_entry);
+  map_free(in->stream_counts, free);
+  map_free(in->committers, NULL);
   map_free(in->risky_writes, free);
   for (size_t k = 0; k < FAULT_KINDS; k++) map_free(in->shapes[k], NULL);
 }
 
 struct injector *injector_new(void) {
   struct injector *in = object_new(sizeof *in);
+  in->losses = map_new();
+  in->aborted.history = &in->history;
   start(in);
   return in;
 }
 
 void injector_free(struct injector *in) {
   stop(in);
+  map_free(in->losses, free);
   aborted_free(&in->aborted);
   fault_history_clear(&in->history);
   free(in);
@@ -50,12 +67,16 @@ bool injector_is_first(struct injector *in, enum fault_kind kind, uint64_t shape
   return map_count(in->shapes[kind]) < MAX_SHAPES && !map_put(in->shapes[kind], &shape, sizeof shape, in);
 }
 
-void injector_note_fault(struct injector *in, const struct request *r, struct fault_event *e) {
+int64_t injector_note_fault(struct injector *in, const struct request *r, struct fault_event *e) {
   const struct tracker_host *host = &process_tracker->host;
   e->at_ms = clock_wall_ms();
   e->operation = in->operations;
-  fault_history_add(&in->history, e);
+  if (!e->subject) {
+    struct victim victim = victim_of_request(r);
+    e->subject = victim_describe(r->op->arena, &victim);
+  }
   if (host->show_fault) host->show_fault(r, fault_names[e->kind].action, e->target, e->detail);
+  return fault_history_add(&in->history, e);
 }
 
 void injector_note_error(struct injector *in, const struct request *r, const char *detail) {

@@ -2,47 +2,80 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/workload/testing/attempts.h"
 #include "proto/reply.h"
 
-enum { MAX_WRITE_SHAPES = 10000 };
+enum { MAX_WRITE_SHAPES = 10000, MAX_LOSSES = 10000 };
 
-static void add_lost_reply(struct injector *in, const struct request *r) {
-  struct fault_event e = {
-      .kind = FAULT_LOST_REPLY, .moment = BEFORE_REPLY, .target = r->ns ? r->ns : r->db, .detail = r->command->name};
-  injector_note_fault(in, r, &e);
+// The last write or commit of a session that has failed once.
+struct loss {
+  int64_t txn_number;
+  int64_t event; // in the history, or 0
+};
+
+// A running commit that will lose its reply. Its attempt ends before the reply is sent.
+struct chosen_commit {
+  struct arena *arena;
+  const bson_t *subject;
+};
+
+static const struct loss *loss_of(const struct injector *in, const struct request *r) {
+  const struct loss *loss = r->has_txn_number && r->has_lsid ? map_get(in->losses, r->lsid, sizeof r->lsid) : NULL;
+  return loss && loss->txn_number == r->txn_number ? loss : NULL;
 }
 
 // A driver retries only once, so no second fault may be aimed at a retry.
 bool has_lost_reply(const struct injector *in, const struct request *r) {
-  for (size_t i = 0; (r->has_txn_number || r->autocommit_given) && i < REMEMBERED_LOSSES; i++)
-    if (has_number(&in->losses[i], r)) return true;
+  return loss_of(in, r) != NULL;
+}
+
+bool is_retried_write(const struct injector *in, const struct request *r, const bson_t *reply) {
+  return has_lost_reply(in, r) || doc_has(reply, "retriedStmtIds") || doc_has(reply, "retriedStmtId");
+}
+
+static bool drop_oldest(void *losses, const void *key, size_t len, void *value) {
+  free(map_remove(losses, key, len));
   return false;
 }
 
+static void store_loss(struct injector *in, const uint8_t lsid[16], int64_t txn_number, int64_t event) {
+  struct loss *loss = object_new(sizeof *loss);
+  *loss = (struct loss){txn_number, event};
+  free(map_remove(in->losses, lsid, 16));
+  if (map_count(in->losses) == MAX_LOSSES) map_each(in->losses, drop_oldest, in->losses);
+  (void)map_put(in->losses, lsid, 16, loss);
+}
+
 void remember_loss(struct injector *in, const struct request *r) {
-  take_number(&in->losses[in->n_losses++ % REMEMBERED_LOSSES], r);
+  if (!has_lost_reply(in, r)) store_loss(in, r->lsid, r->txn_number, 0);
+}
+
+static int64_t add_lost_reply(struct injector *in, const struct request *r, const bson_t *subject) {
+  struct fault_event e = {.kind = FAULT_LOST_REPLY,
+                          .moment = BEFORE_REPLY,
+                          .target = r->ns ? r->ns : r->db,
+                          .detail = r->command->name,
+                          .subject = subject};
+  return injector_note_fault(in, r, &e);
 }
 
 void replace_lost_reply(bson_t *reply, bool retryable) {
-  struct error lost;
-  error_set(&lost, ERR_HostUnreachable, "The shard's reply was lost. This fault was injected by shardlet --chaos");
   bson_reinit(reply);
-  reply_error(reply, &lost);
+  reply_error(reply, process_tracker->host.lost_reply);
   if (retryable) BCON_APPEND(reply, "errorLabels", "[", "RetryableWriteError", "]");
 }
 
 // Closing the connection would make the driver clear its pool, and that fails the application's other operations,
-// including some that drivers never retry. The error therefore says that a shard's reply was lost.
-void lose_retried_reply(struct injector *in, const struct request *r, bson_t *reply) {
-  remember_loss(in, r);
-  add_lost_reply(in, r);
+// including some that drivers never retry. The request therefore gets an error on an open connection.
+void lose_retried_reply(struct injector *in, const struct request *r, const bson_t *subject, bson_t *reply) {
+  store_loss(in, r->lsid, r->txn_number, add_lost_reply(in, r, subject));
   replace_lost_reply(reply, true);
 }
 
 // The application gets an error in any case, so it gets the network error that its own retry code expects.
 void lose_connection(struct injector *in, const struct request *r) {
   struct arena *a = r->op->arena;
-  add_lost_reply(in, r);
+  fault_history_resolve(&in->history, add_lost_reply(in, r, NULL), OUTCOME_NOT_RETRIED);
   injector_note_error(in, r,
                       arena_printf(a,
                                    "The write was applied, but its reply was lost at %s. The driver did not retry it.",
@@ -83,4 +116,72 @@ int32_t first_error_code(const bson_t *reply, const struct error *err) {
   if (bson_iter_init(&it, reply) && bson_iter_find_descendant(&it, "writeConcernError.code", &code))
     return (int32_t)iter_i64(&code);
   return doc_i64(reply, "nErrors", 0) > 0 ? ERR_OperationFailed : 0;
+}
+
+// --- aimed losses ---
+
+bool losses_are_aimed(const struct injector *in) {
+  bool has_schedule = process_tracker->host.fault_kinds == ROUTER_FAULTS;
+  return has_schedule ? (in->kinds & AIMED_FAULTS) == AIMED_FAULTS : injector_has(in, FAULT_LOST_REPLY);
+}
+
+static bool is_chosen(struct injector *in, const struct victim *v) {
+  return process_tracker->settings.survey == SURVEY_OFF && !v->spared &&
+         injector_is_first(in, FAULT_LOST_REPLY, victim_hash(0, v));
+}
+
+void losses_admit(struct injector *in, const struct request *r) {
+  const struct loss *loss = loss_of(in, r);
+  if (loss) fault_history_resolve(&in->history, loss->event, OUTCOME_RETRIED);
+  const struct attempt *x =
+      !loss && losses_are_aimed(in) && is_command(r, "commitTransaction") ? current_attempt(r) : NULL;
+  if (!x || x->failed || !is_chosen(in, &x->victim)) return;
+  struct arena *a = arena_new();
+  struct chosen_commit *commit = arena_alloc(a, sizeof *commit);
+  *commit = (struct chosen_commit){a, victim_describe(a, &x->victim)};
+  injector_free_entry(map_put(in->commits, r->lsid, sizeof r->lsid, commit));
+}
+
+// Returns the subject of the fault if the request is the first of its shape, and NULL otherwise.
+static const bson_t *choose_reply(struct injector *in, const struct request *r, bool may_lose) {
+  if (r->autocommit_given) {
+    struct chosen_commit *commit = map_remove(in->commits, r->lsid, sizeof r->lsid);
+    const bson_t *subject = commit && may_lose ? doc_copy(r->op->arena, commit->subject) : NULL;
+    injector_free_entry(commit);
+    return subject;
+  }
+  struct victim victim = victim_of_request(r);
+  return may_lose && is_chosen(in, &victim) ? victim_describe(r->op->arena, &victim) : NULL;
+}
+
+bool lose_first_reply(struct injector *in, const struct request *r, bson_t *reply, const struct error *err) {
+  if (!losses_are_aimed(in) || retry_class_of(r) != RETRY_BY_DRIVER) return false;
+  int32_t code = first_error_code(reply, err);
+  const bson_t *subject = choose_reply(in, r, !code && !is_retried_write(in, r, reply));
+  if (code) remember_loss(in, r); // a fail point or an election may have used up the driver's retry
+  if (!subject) return false;
+  lose_retried_reply(in, r, subject, reply);
+  // The retry may be the first of its shape on another router, and its reply shows no retry if it has changed nothing.
+  bson_t *news = arena_bson(r->op->arena);
+  struct peer_reply *replies;
+  size_t n;
+  doc_append_uuid(news, "_shardletChaosLoss", r->lsid);
+  BSON_APPEND_INT64(news, "number", r->txn_number);
+  (void)tracker_call_routers(r, news, &replies, &n);
+  return true;
+}
+
+bool run_chaos_loss(struct request *r, bson_t *reply, struct error *err) {
+  uint8_t lsid[16];
+  if (!doc_uuid(r->body, r->command->name, lsid))
+    return error_set(err, ERR_BadValue, "%s needs the UUID of a session", r->command->name);
+  store_loss(process_tracker->injector, lsid, doc_i64(r->body, "number", 0), 0);
+  return true;
+}
+
+bool lose_risky_reply(struct injector *in, const struct request *r, const bson_t *reply) {
+  enum write_risk risk = write_risk_of(r);
+  if (risk != WRITE_NOT_IDEMPOTENT || spare_write(in, r, reply, risk) || !hits_risky_write(in, r, reply)) return false;
+  lose_connection(in, r);
+  return true;
 }

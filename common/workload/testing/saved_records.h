@@ -1,5 +1,5 @@
-// Passes the records of the servers that a suite has started to the router of `shardlet test`. Each such server writes
-// one file into the run's directory before it stops. So does a router of the run, which may be restarted.
+// Passes records to the daemon that writes the report, through one file for each process in the run's directory. The
+// servers that a suite has started need this, and so do the daemons of the run, which may be killed or restarted.
 #ifndef SHARDLET_WORKLOAD_TESTING_SAVED_RECORDS_H
 #define SHARDLET_WORKLOAD_TESTING_SAVED_RECORDS_H
 

@@ -5,6 +5,7 @@
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/workload/testing/history.h"
 #include "common/workload/testing/tracker.h"
 
 enum { MAX_RULES = 10000 };
@@ -108,15 +109,18 @@ static bool check_spare(struct arena *a, const bson_iter_t *element, struct erro
 }
 
 static bool check_fault_kind(struct arena *a, const bson_iter_t *element, struct error *err) {
-  static const char *const kinds[] = {"migrations", "failovers", "lost-replies", "stale-routers", "pauses", "retries"};
   if (!BSON_ITER_HOLDS_UTF8(element)) return wrong_type("chaos", "an array of strings", err);
-  const char *name = bson_iter_utf8(element, NULL);
-  for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-    if (strcmp(name, kinds[i]) == 0) return true;
+  const char *name = bson_iter_utf8(element, NULL), *known = "";
+  for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++) {
+    bool is_possible = process_tracker->host.fault_kinds & 1U << kind;
+    if (strcmp(name, fault_names[kind].setting) == 0)
+      return is_possible ||
+             error_set(err, ERR_BadValue, "chaos: '%s' needs %s", name,
+                       kind == FAULT_CRASH ? "a plain replica set, because a router hides the crash of a primary"
+                                           : "a sharded cluster, because a router injects this kind");
+    if (is_possible) known = arena_printf(a, "%s%s%s", known, *known ? ", " : "", fault_names[kind].setting);
   }
-  return error_set(err, ERR_BadValue,
-                   "chaos: '%s' is not one of migrations, failovers, lost-replies, stale-routers, pauses and retries",
-                   name);
+  return error_set(err, ERR_BadValue, "chaos: '%s' is not one of %s", name, known);
 }
 
 static const struct setting {

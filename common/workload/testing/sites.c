@@ -314,6 +314,7 @@ struct origin origin_of_transaction(const struct request *r) {
   struct origin o = origin_of_message(t, m);
   if (o.file == NULL || o.is_test) o = origin_of(r);
   o.in_callback = m->flags & IN_CALLBACK;
+  o.by_hand = !o.in_callback;
   o.in_next_test = m->flags & NEXT_TEST;
   return o;
 }
@@ -341,7 +342,7 @@ enum gap gap_of(const struct request *r) {
   if (m != NULL) return m->files[0] != NULL ? GAP_SOURCE_MAP : GAP_NO_CALLER;
   const bson_t *client = connection_client(r->conn);
   bson_t driver;
-  if (s->fd < 0) return GAP_NO_HOOKS;
+  if (s->fd < 0 || getenv(SOURCES_VARIABLE) == NULL) return GAP_NO_HOOKS;
   const char *name = client != NULL && doc_doc(client, "driver", &driver) ? doc_str(&driver, "name", "") : "";
   if (strstr(name, "nodejs") != NULL) return GAP_NODE_HOOK;
   return strstr(name, "PyMongo") != NULL ? GAP_PYTHON_HOOK : GAP_LANGUAGE;

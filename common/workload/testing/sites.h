@@ -37,6 +37,7 @@ struct origin {
   const char *library;  // the file of a library that a test has called, and that counts as the application; or NULL
   const char *function; // only for the start of a transaction; may be NULL
   bool is_test, in_callback, concurrent;
+  bool by_hand;                      // a hook has seen that the transaction was started without a callback
   bool in_next_test;                 // the flag 32
   bool test_awaits;                  // `test` is the position of an `await`, which may differ from that of the call
   bool newly_located, newly_counted; // the flags 4 and 8

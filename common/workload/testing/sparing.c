@@ -62,6 +62,28 @@ struct victim victim_copy(struct arena *a, const struct victim *v) {
   return copy;
 }
 
+uint64_t victim_hash(uint64_t hash, const struct victim *v) {
+  hash = hash_bytes(hash_bytes(hash, v->token, TOKEN_BYTES), &v->origin.line, sizeof v->origin.line);
+  return v->origin.file != NULL ? hash_bytes(hash, v->origin.file, strlen(v->origin.file)) : hash;
+}
+
+const bson_t *victim_describe(struct arena *a, const struct victim *v) {
+  const struct finding *f = &v->finding;
+  const struct position *test = &v->origin.test;
+  const char *label = process_tracker->settings.label;
+  bson_t *doc = arena_bson(a);
+  struct tally once = {0};
+  BCON_APPEND(doc, "ns", BCON_UTF8(f->ns), "method", BCON_UTF8(f->method), "shape", BCON_DOCUMENT((bson_t *)f->shape));
+  if (f->cause != NULL) BSON_APPEND_UTF8(doc, "cause", f->cause);
+  tally_add(a, &once, &v->origin);
+  once.newly_counted = 0; // it concerns only findings
+  tally_append(&once, doc);
+  if (test->file != NULL)
+    BCON_APPEND(doc, "test", "{", "file", BCON_UTF8(test->file), "line", BCON_INT32(test->line), "}");
+  if (label[0] != '\0') BSON_APPEND_UTF8(doc, "label", label);
+  return doc;
+}
+
 void victim_expect_retry(struct tracker *t, const struct victim *v) {
   if (map_gets(t->settings.spares, v->token) == NULL) return;
   int64_t *until = object_new(sizeof *until);

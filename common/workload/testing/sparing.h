@@ -25,11 +25,15 @@ struct victim {
 struct victim victim_of_request(const struct request *r);
 struct victim victim_of_transaction(const struct request *first_statement);
 struct victim victim_copy(struct arena *a, const struct victim *v);
+// Continues a hash with the victim's token and source line.
+uint64_t victim_hash(uint64_t hash, const struct victim *v);
+// Returns the fields with which an event of the history names the operation, its source lines and the current label.
+const bson_t *victim_describe(struct arena *a, const struct victim *v);
 
 // Records the victim's finding. `r` supplies the labels, and is NULL if the request has ended. The explanation must
 // contain no document values.
 void victim_note_error(struct tracker *t, const struct victim *v, const struct request *r, const char *explanation);
-// Records the victim as a suspect with the cause "spared" or "retry".
+// Records the victim as a suspect with the cause "spared", "retry" or "stream".
 void victim_note_suspect(struct tracker *t, const struct victim *v, const char *cause);
 // Makes chaos spare the retry of a spared transaction after a transient error. The retry may have another token,
 // because an asynchronous stack lacks some callers.

@@ -10,7 +10,7 @@
 struct tracker *process_tracker;
 
 static void note_empty_retry(struct tracker *t, const uint8_t lsid[16]) {
-  aborted_forget(&t->injector->aborted, lsid);
+  aborted_note_retry(&t->injector->aborted, lsid);
   attempts_note_empty_retry(t, lsid);
 }
 

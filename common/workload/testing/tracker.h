@@ -25,6 +25,9 @@ struct peer_reply {
 struct tracker_host {
   struct loop *loop;
   const char *host_port;
+  unsigned fault_kinds;                                     // ROUTER_FAULTS or MEMBER_FAULTS
+  const struct error *lost_reply;                           // the error of a write that was applied
+  void (*kill_cursor)(const struct request *r, int64_t id); // Does not yield.
   // Returns whether the request's transaction is open. Does not yield.
   bool (*transaction_is_open)(const struct request *r);
   // Aborts the open transaction that the request would commit, and releases its locks. May yield.

@@ -1,0 +1,71 @@
+// The fault kind `crashes`. The primary kills itself once in a run, and the launcher revives it.
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/base/log.h"
+#include "common/node/testing/internal.h"
+#include "common/workload/testing/attempts.h"
+
+enum { MIN_MEMBERS = 3 };
+
+// Returns the position of the selected operation among the distinct ones, from 1 on. The length of the suite is unknown,
+// so any ten consecutive seeds select the first six operations, and one from each of four growing ranges.
+static uint64_t selected_position(uint64_t seed) {
+  enum { SEEDS = 10, STRIDE = 37, DOUBLINGS = 6 }; // the stride has no factor in common with the width of a range
+  static const struct {
+    uint64_t first, width;
+  } ranges[SEEDS] = {{76, 100}, {1, 1}, {2, 1}, {3, 1}, {4, 1}, {5, 1}, {6, 1}, {7, 4}, {11, 15}, {26, 50}};
+  uint64_t digit = seed % SEEDS, round = seed / SEEDS;
+  uint64_t width = ranges[digit].width << (digit == 0 ? round % DOUBLINGS : 0);
+  return ranges[digit].first + round * STRIDE % width;
+}
+
+static bool is_operation(const struct request *r) {
+  if (!testing_is_application(r) || is_command(r, "abortTransaction") || is_command(r, "killCursors")) return false;
+  return r->command->flags & (CMD_READ | CMD_WRITE | CMD_ENDS_TRANSACTION) ||
+         command_counter(r->command) == COUNTER_GETMORE;
+}
+
+static bool is_replaceable_primary(const struct request *r) {
+  const struct repl *repl = request_node(r)->repl;
+  return repl_in_office(repl) && repl_config(repl) &&
+         bson_count_keys(part_at(r->op->arena, repl_config(repl), "members")) >= MIN_MEMBERS;
+}
+
+// Returns false if a member has already crashed in this run, or if the launcher cannot be told.
+static bool claim_crash(struct arena *a) {
+  const char *run = getenv(RUN_VARIABLE);
+  if (!run) return false;
+  int fd = open(arena_printf(a, "%s/" CRASH_FILE, run), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  bool claimed = fd >= 0 && dprintf(fd, "%ld", (long)getpid()) > 0;
+  if (!claimed && errno != EEXIST) log_warn("CONTROL", "Failed to announce a crash", "error:s", strerror(errno));
+  if (fd >= 0) (void)close(fd);
+  return claimed;
+}
+
+void crash_if_selected(struct member_testing *m, const struct request *r) {
+  struct injector *in = m->tracker->injector;
+  struct arena *a = r->op->arena;
+  if (m->tracker->settings.survey != SURVEY_OFF || !is_operation(r) || !is_replaceable_primary(r) ||
+      attempt_is_spared(r))
+    return;
+  // All commits look alike, so the transaction identifies a commit.
+  const struct attempt *committed = is_command(r, "commitTransaction") ? current_attempt(r) : NULL;
+  struct victim victim = committed ? committed->victim : victim_of_request(r);
+  if (victim.spared || victim.origin.is_test || !injector_is_first(in, FAULT_CRASH, victim_hash(0, &victim))) return;
+  size_t position = map_count(in->shapes[FAULT_CRASH]);
+  in->history.crash_candidates = (int64_t)position;
+  if (position != selected_position((uint64_t)in->seed) || !claim_crash(a)) return;
+  struct fault_event e = {.kind = FAULT_CRASH,
+                          .moment = r->autocommit_given ? IN_TRANSACTION : BEFORE_OPERATION,
+                          .target = m->tracker->host.host_port,
+                          .detail = arena_printf(a, "distinct operation %zu", position),
+                          .subject = victim_describe(a, &victim)};
+  (void)injector_note_fault(in, r, &e);
+  member_save_records(m);
+  (void)raise(SIGKILL);
+}

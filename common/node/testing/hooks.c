@@ -1,0 +1,81 @@
+// The hooks around a member's requests.
+#include "common/bson/doc.h"
+#include "common/node/testing/internal.h"
+#include "common/workload/testing/aimed.h"
+#include "common/workload/testing/attempts.h"
+#include "common/workload/testing/lost_replies.h"
+#include "common/workload/testing/observation.h"
+
+enum {
+  FIRST_TERM = 2, // of the first primary of a new set
+  MAX_SESSIONS = 100000,
+};
+
+// After an election, the first write of a session may be the driver's only retry of a write that the old primary has
+// failed. It must keep its reply.
+static void spare_possible_retry(struct member_testing *m, const struct request *r) {
+  if (!r->has_txn_number || repl_term(request_node(r)->repl) <= FIRST_TERM || map_count(m->sessions) == MAX_SESSIONS)
+    return;
+  if (!map_put(m->sessions, r->lsid, sizeof r->lsid, m) && retry_class_of(r) == RETRY_BY_DRIVER)
+    remember_loss(m->tracker->injector, r);
+}
+
+bool member_testing_admit(struct request *r, struct error *err) {
+  struct member_testing *m = request_node(r)->own->testing;
+  struct injector *in = m->tracker->injector;
+  if (!in->kinds || !is_from_application(r)) return true;
+  in->operations += testing_is_application(r);
+  if (injector_has(in, FAULT_CRASH)) crash_if_selected(m, r);
+  spare_possible_retry(m, r);
+  return aimed_admit(in, r, err);
+}
+
+static bool record_statement(void *observation, const struct statement *s) {
+  struct observation *o = observation;
+  (void)op_yield_if_due(o->r->op, NULL); // a report may replace the records here
+  struct collection_record *c = records_collection(o->t->records, s->ns);
+  struct shape_record unkept = {0};
+  bson_t filter = BSON_INITIALIZER;
+  const bson_t *shape = &filter, *result = indexed_list_entry(&o->errors, s->index);
+  observation_count(o, s);
+  if (!c) {
+    o->t->records->overflow++;
+    return true;
+  }
+  if (s->method == METHOD_INSERT) {
+    c->inserts++;
+  } else {
+    tracker_build_shape(o->t, s, NULL, &filter);
+    shape = observation_count_shape(o, s, c, &unkept)->shape;
+  }
+  if (!result || !doc_has(result, "code")) attempts_note_statement(o->r, s, shape, observed_writes(o, s) > 0);
+  return true;
+}
+
+static void record(struct request *r, const bson_t *reply) {
+  struct observation o;
+  if (!observation_begin(&o, r, reply)) return;
+  (void)statements_each(r, record_statement, &o);
+  o.t->records->operations += !o.statements && r->ns;
+}
+
+// A standalone server has no retryable writes and no transactions, so an application could not protect any write.
+static bool may_lose_connection(const struct injector *in, const struct request *r, const bson_t *reply) {
+  return injector_has(in, FAULT_LOST_REPLY) && !request_node(r)->own->standalone && testing_is_application(r) &&
+         retry_class_of(r) == RETRY_NEVER_WRITE && !first_error_code(reply, NULL);
+}
+
+bool member_testing_finish(struct request *r, bson_t *reply, const struct error **err) {
+  struct member_testing *m = request_node(r)->own->testing;
+  struct injector *in = m->tracker->injector;
+  if (!r->conn || !r->command) return true;
+  if (!*err && m->tracker->settings.record && testing_is_application(r)) record(r, reply);
+  if (*err && (*err)->code == ERR_Unauthorized) return true;
+  attempts_finish(r, *err);
+  if (!is_from_application(r)) return true;
+  if (in->kinds && aimed_finish(in, r, reply, *err)) *err = m->tracker->host.lost_reply;
+  bool is_closed = !*err && may_lose_connection(in, r, reply) && lose_risky_reply(in, r, reply);
+  m->has_served |= testing_is_application(r);
+  m->has_unsaved_records = m->has_served;
+  return !is_closed;
+}
