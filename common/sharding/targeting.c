@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/query/match/bounds.h"
+#include "common/query/match/implied.h"
 
 enum { TARGET_RANGES_MAX = 4000000 }; // MongoDB's limit of combinations (error 17439)
 
@@ -26,13 +27,17 @@ static int by_name(const void *a, const void *b) {
 
 static const bson_value_t min_key = {.value_type = BSON_TYPE_MINKEY}, max_key = {.value_type = BSON_TYPE_MAXKEY};
 
+static void remove_bounds(struct arena *a, struct field_bounds *f) {
+  f->intervals = arena_alloc(a, sizeof *f->intervals);
+  f->intervals[0] = (struct interval){min_key, max_key, true, true};
+  f->n = 1;
+}
+
 // Strings compare otherwise under a collation than in the routing table: such a field says nothing.
 static void widen(struct arena *a, struct field_bounds *f) {
   for (size_t i = 0; i < f->n; i++) {
     if (!value_may_collate(&f->intervals[i].low) && !value_may_collate(&f->intervals[i].high)) continue;
-    f->intervals = arena_alloc(a, sizeof *f->intervals);
-    f->intervals[0] = (struct interval){min_key, max_key, true, true};
-    f->n = 1;
+    remove_bounds(a, f);
     return;
   }
 }
@@ -96,6 +101,9 @@ bool target_filter(struct arena *a, const struct chunk_map *m, const struct matc
   struct collector t = {.arena = a, .owners = chunk_map_no_owners(m, a)};
   struct index_bounds bounds;
   bounds_build(a, filter, key->pattern, false, &bounds);
+  // MongoDB's router derives no bounds from a filter such as {k: {$in: []}}.
+  for (size_t i = 0, n = match_always_false(filter) ? bounds.n_fields : 0; i < n; i++)
+    remove_bounds(a, &bounds.fields[i]);
   if (!target_bounds(&t, m, &bounds, simple_collation, match_budget(filter), err)) return false;
   // A contradiction: some shard must answer "nothing".
   if (t.owners.n == 0) return target_one(a, m, shard_key_global_min(key, a), false, out);

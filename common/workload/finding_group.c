@@ -56,7 +56,7 @@ static void add_identifying_fields(struct arena *a, const struct finding_subject
   const bson_t *shape = subject->shape;
   struct fields f = {.arena = a};
   if (!strcmp(subject->method, "transaction")) add_written_collections(&f, shape);
-  if (!f.n) shape_each_equality(shape, add_field, &f);
+  if (!f.n) shape_each_identifying_path(shape, add_field, &f);
   buf_printf(out, f.n ? " =" : " ~");
   if (!f.n) add_all_fields(&f, shape);
   if (f.n) qsort(f.paths, f.n, sizeof *f.paths, by_text);

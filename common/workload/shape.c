@@ -7,6 +7,7 @@
 #include "common/bson/array_key.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
+#include "common/query/match/implied.h"
 
 struct writer {
   struct buf *to;
@@ -42,6 +43,11 @@ static void put_string(struct buf *to, const char *name, const char *text) {
   to->len += size;
 }
 
+static void put_false(struct buf *to, const char *name) {
+  put_name(to, BSON_TYPE_BOOL, name);
+  buf_add_byte(to, 0);
+}
+
 static size_t begin_document(struct buf *to) {
   buf_add_u32le(to, 0);
   return to->len - sizeof(uint32_t);
@@ -65,6 +71,11 @@ static const char *index_name(uint32_t i, char text[ARRAY_KEY_BYTES]) {
 }
 
 // --- values ---
+
+static bool is_false(const struct elements *e) {
+  bson_value_t value;
+  return elements_value(e, &value) && !value_truthy(&value);
+}
 
 static const char *regex_placeholder(const char *pattern, const char *options) {
   if (pattern[0] != '^' || strpbrk(options, "imx") != NULL || strchr(pattern, '|') != NULL) return "/?/";
@@ -101,31 +112,33 @@ static void put_list(const struct writer *w, const struct elements *list) {
 
 // --- $expr ---
 
-static bool is_field_path(const struct elements *e) {
-  return type_of(e) == BSON_TYPE_UTF8 && string_of(e)[0] == '$' && string_of(e)[1] != '$';
+// Returns whether a comparison with this operand implies no bounds, although the operand does not read the document.
+static bool is_unbounded(const struct writer *w, const struct elements *e) {
+  if (type_of(e) == BSON_TYPE_UTF8) return strcmp(string_of(e), "$$REMOVE") == 0;
+  if (type_of(e) != BSON_TYPE_DOCUMENT) return type_of(e) == BSON_TYPE_ARRAY;
+  struct elements first = inside(e);
+  if (!elements_next(&first) || elements_name(&first)[0] != '$') return w->collated;
+  if (strcmp(elements_name(&first), "$literal") != 0 && strcmp(elements_name(&first), "$const") != 0)
+    return memmem(first.data, first.end, "\3$rand", sizeof "\3$rand") != NULL;
+  return type_of(&first) == BSON_TYPE_ARRAY || strcmp(placeholder(w, &first), "?collated") == 0;
 }
 
-// Returns whether the expression reads the document. Variables other than ROOT and CURRENT are constants to a filter.
-static bool reads_document(const struct elements *e) {
-  if (type_of(e) == BSON_TYPE_UTF8)
-    return is_field_path(e) || path_starts_with(string_of(e), "$$ROOT") || path_starts_with(string_of(e), "$$CURRENT");
-  if (type_of(e) != BSON_TYPE_DOCUMENT && type_of(e) != BSON_TYPE_ARRAY) return false;
-  for (struct elements part = inside(e); elements_next(&part);) {
-    bool literal = strcmp(elements_name(&part), "$literal") == 0 || strcmp(elements_name(&part), "$const") == 0;
-    if (!literal && reads_document(&part)) return true;
-  }
-  return false;
-}
-
-static void put_expression(const struct writer *w, const struct elements *e) {
-  if (!reads_document(e)) {
+// `parent` is the name of the element that contains `e`. For an operand in an array, that is the operator.
+static void put_expression(const struct writer *w, const struct elements *e, const char *parent) {
+  const char *name = elements_name(e);
+  bson_value_t value;
+  if (!elements_value(e, &value) || !implied_reads_document(&value)) {
     bool collated = w->collated && type_of(e) == BSON_TYPE_UTF8 && string_of(e)[0] != '$';
-    put_string(w->to, elements_name(e), collated ? "?collated" : "?");
+    bool unbounded = implied_uses_operator(parent) && is_unbounded(w, e);
+    if ((!strcmp(parent, "$or") || !strcmp(parent, "$and")) && is_false(e))
+      put_false(w->to, name);
+    else
+      put_string(w->to, name, collated ? "?collated" : unbounded ? "?unbounded" : "?");
   } else if (type_of(e) == BSON_TYPE_UTF8) {
-    put_string(w->to, elements_name(e), string_of(e));
+    put_string(w->to, name, string_of(e));
   } else {
-    size_t start = begin_field(w->to, type_of(e), elements_name(e));
-    for (struct elements part = inside(e); elements_next(&part);) put_expression(w, &part);
+    size_t start = begin_field(w->to, type_of(e), name);
+    for (struct elements part = inside(e); elements_next(&part);) put_expression(w, &part, name);
     end_document(w->to, start);
   }
 }
@@ -198,7 +211,9 @@ static void put_operator(const struct writer *w, const struct elements *e) {
   else if (document && (strcmp(name, "$not") == 0 || strcmp(name, "$elemMatch") == 0))
     put_nested(w, e);
   else if (strcmp(name, "$expr") == 0)
-    put_expression(w, e);
+    put_expression(w, e, "");
+  else if (strcmp(name, "$exists") == 0 && is_false(e))
+    put_false(w->to, name);
   else if (strcmp(name, "$regex") == 0)
     put_regex_operator(w, e);
   else if (strcmp(name, "$options") != 0 && strcmp(name, "$comment") != 0)

@@ -4,6 +4,8 @@
 //   "?"         any value                    "?collated"   a value that is compared under a collation
 //   "/^?/"      a regex with a fixed prefix  "/?/"         any other regex
 //   "[?]"       an array                     ["?", "..."]  a list of two or more values
+//   false       a false operand of $exists,  "?unbounded"  an operand in $expr that implies no bounds, such as an array
+//               $and or $or
 #ifndef SHARDLET_WORKLOAD_SHAPE_H
 #define SHARDLET_WORKLOAD_SHAPE_H
 
@@ -16,10 +18,15 @@ enum reach { REACH_NO_KEY, REACH_SEVERAL_KEYS, REACH_ONE_KEY, REACHES };
 // Appends the shape as a BSON document. `collated` says that the operation has a collation other than the simple one.
 void shape_append(struct buf *to, const bson_t *filter, bool collated);
 enum reach shape_reach(const bson_t *shape, const struct shard_key *key);
-// Returns the number of leading fields of the key that the shape fixes to one value each.
+// Returns the number of leading fields of the key that the shape compares for equality with one value each.
 size_t shape_fixed_fields(const bson_t *shape, const struct shard_key *key);
 // Calls fn for every path that the shape compares for equality with one value or with a list of values.
 void shape_each_equality(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx);
+// Works like shape_each_equality(), but follows only $and inside $expr. Baselines store the groups of findings, which
+// consist of these paths, so the result must remain the same in all releases.
+void shape_each_identifying_path(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx);
+// Returns whether an $expr of the shape compares a field with a constant in a way that a router cannot use.
+bool shape_has_unusable_comparison(const bson_t *shape);
 // Calls fn for every path that the shape restricts to a range, except inside an $or. A path can occur twice.
 void shape_each_range(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx);
 // Returns whether an operation compares strings under a collation other than the simple one. `options` is the document

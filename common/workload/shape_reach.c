@@ -1,27 +1,23 @@
-// Classifying a shape by a shard key, with the rules by which MongoDB targets a filter.
+// Classifying a shape by a shard key, and listing the paths that it restricts.
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/bson/path.h"
+#include "common/query/match/bounds.h"
+#include "common/query/match/implied.h"
+#include "common/query/values.h"
 #include "common/workload/shape.h"
-
-enum { MAX_KEY_FIELDS = 32 };
 
 // How tightly a condition binds one path.
 enum bound { BOUND_NONE, BOUND_RANGE, BOUND_VALUES, BOUND_VALUE };
-
-struct visitor {
-  void (*bound)(void *ctx, const char *path, enum bound bound); // may be NULL
-  void (*alternatives)(void *ctx, const bson_t *branches);      // for an $or of two or more branches; may be NULL
-  void *ctx;
-};
 
 bool path_starts_with(const char *path, const char *prefix) {
   for (; *prefix && *path == *prefix; path++) prefix++; // either string can be megabytes long
   return !*prefix && (*path == '\0' || *path == '.');
 }
 
-// --- the conditions that a shape requires ---
+// --- placeholders ---
 
 static enum bound placeholder_bound(const char *text) {
   return strcmp(text, "?") == 0 ? BOUND_VALUE : strcmp(text, "/^?/") == 0 ? BOUND_RANGE : BOUND_NONE;
@@ -47,148 +43,230 @@ static enum bound operator_bound(const bson_iter_t *it) {
   return in && first == BOUND_VALUE && doc_has(&list, "1") ? BOUND_VALUES : first;
 }
 
-static void visit_path(const struct visitor *v, const bson_iter_t *it) {
-  bson_t operators;
+// --- $expr ---
+
+// Treats `false`, "?" and the placeholder `other` as constants.
+static bool placeholder_constant(void *other, const bson_value_t *operand, bson_value_t *out) {
+  bool known = operand->value_type == BSON_TYPE_BOOL || value_equals_text(operand, "?") ||
+               (other != NULL && value_equals_text(operand, other));
+  *out = known ? *operand : value_missing();
+  return true;
+}
+
+// Returns the shape of the filter that a router derives from the $expr at `it`.
+static const bson_t *implied_shape(struct arena *a, bson_iter_t *it) {
+  return implied_filter(a, bson_iter_value(it), &(struct implied_options){placeholder_constant, .for_targeting = true},
+                        NULL);
+}
+
+bool shape_has_unusable_comparison(const bson_t *shape) {
+  bson_iter_t it;
+  bson_t inner;
+  for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
+    iter_doc(&inner, &it);
+    if (strcmp(bson_iter_key(&it), "$expr") == 0) {
+      __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+      struct implied_options all = {placeholder_constant, "?unbounded"};
+      if (!bson_equal(implied_shape(a, &it), implied_filter(a, bson_iter_value(&it), &all, NULL))) return true;
+    } else if (shape_has_unusable_comparison(&inner)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// --- reach ---
+//
+// A shape is classified by the bounds that a router derives from an example of it. The example has the shape's logical
+// structure and its conditions on the key. Its values do not contradict each other: an equality is with 1, a list is
+// [1, 2], and a range contains both.
+
+enum { MOST_CONDITIONS = 8000 }; // classification cannot yield, so the beginning of a huge shape represents it
+
+struct example {
+  struct arena *arena;
+  const struct shard_key *key;
+  size_t conditions;
+};
+
+// The position of a condition in the shape.
+enum { IN_ALTERNATIVE = 1, IN_EXPRESSION = 2 };
+
+static void add_condition(struct example *x, const char *path, enum bound bound, unsigned position, bson_t *out) {
+  // Equality with a whole document also fixes the fields inside it.
+  bool fixes_inside = bound == BOUND_VALUE && position != (IN_ALTERNATIVE | IN_EXPRESSION);
+  for (size_t i = 0; bound != BOUND_NONE && i < x->key->n && x->conditions < MOST_CONDITIONS; i++) {
+    const char *field = x->key->paths[i];
+    if (fixes_inside ? !path_starts_with(field, path) : strcmp(field, path) != 0) continue;
+    x->conditions++;
+    if (bound == BOUND_RANGE)
+      BCON_APPEND(out, field, "{", "$gt", BCON_INT32(0), "}");
+    else if (bound == BOUND_VALUES || (position & IN_ALTERNATIVE)) // the branches of an $or can have different values
+      BCON_APPEND(out, field, "{", "$in", "[", BCON_INT32(1), BCON_INT32(2), "]", "}");
+    else
+      BSON_APPEND_INT32(out, field, 1);
+  }
+}
+
+// Returns whether the element is a chain of single elements that ends in $exists, as in $not: {$exists: "?"}. Such a
+// condition is its own example, because the placeholder counts as true.
+static bool only_tests_existence(const bson_iter_t *it) {
+  const char *name = bson_iter_key(it);
+  bson_t inner;
+  bson_iter_t only;
+  if (name[0] == '$' && strcmp(name, "$not") != 0 && strcmp(name, "$nor") != 0) return !strcmp(name, "$exists");
+  iter_doc(&inner, it);
+  return bson_count_keys(&inner) == 1 && bson_iter_init(&only, &inner) && bson_iter_next(&only) &&
+         only_tests_existence(&only);
+}
+
+static void add_field(struct example *x, const bson_iter_t *it, unsigned position, bson_t *out) {
+  const char *path = bson_iter_key(it);
+  bson_t operators, copy;
   bson_iter_t each;
   iter_doc(&operators, it);
-  v->bound(v->ctx, bson_iter_key(it), placeholder_bound(text_of(it)));
-  for (bson_iter_init(&each, &operators); bson_iter_next(&each);)
-    v->bound(v->ctx, bson_iter_key(it), operator_bound(&each));
-}
-
-// MongoDB derives bounds from $expr only for a comparison of a field with a constant.
-static void visit_expression(const struct visitor *v, const bson_iter_t *expression) {
-  bson_t doc, arguments;
-  bson_iter_t it;
-  iter_doc(&doc, expression);
-  if (!bson_iter_init(&it, &doc) || !bson_iter_next(&it)) return;
-  const char *name = bson_iter_key(&it);
-  iter_doc(&arguments, &it);
-  if (strcmp(name, "$and") == 0) {
-    for (bson_iter_init(&it, &arguments); bson_iter_next(&it);) visit_expression(v, &it);
-    return;
+  add_condition(x, path, placeholder_bound(text_of(it)), position, out);
+  for (bson_iter_init(&each, &operators); bson_iter_next(&each);) {
+    add_condition(x, path, operator_bound(&each), position, out);
+    if (!doc_has(x->key->pattern, path) || !only_tests_existence(&each) || x->conditions++ >= MOST_CONDITIONS) continue;
+    bson_append_document_begin(out, path, -1, &copy);
+    doc_append_iter(&copy, NULL, &each);
+    bson_append_document_end(out, &copy);
   }
-  const char *left = doc_str(&arguments, "0", ""), *right = doc_str(&arguments, "1", "");
-  const char *path = strcmp(right, "?") == 0 ? left : strcmp(left, "?") == 0 ? right : "";
-  if (path[0] != '$') return;
-  v->bound(v->ctx, path + 1, strcmp(name, "$eq") == 0 ? BOUND_VALUE : is_comparison(name) ? BOUND_RANGE : BOUND_NONE);
 }
 
-static void visit(const struct visitor *v, const bson_t *shape) {
+static void add_example(struct example *x, const bson_t *shape, unsigned position, bson_t *out);
+
+static void add_alternatives(struct example *x, const bson_t *branches, unsigned position, bson_t *out) {
+  __attribute__((cleanup(bson_destroy))) bson_t all = BSON_INITIALIZER;
+  struct bson_array list = {.bson = &all};
+  bson_iter_t it;
+  bson_t branch, example;
+  for (bson_iter_init(&it, branches); bson_iter_next(&it) && x->conditions < MOST_CONDITIONS / 2;) {
+    iter_doc(&branch, &it);
+    bson_array_begin_doc(&list, &example);
+    add_example(x, &branch, position | IN_ALTERNATIVE, &example);
+    bool is_empty = bson_empty(&example);
+    bson_array_end_doc(&list, &example);
+    if (is_empty) return;
+  }
+  if (list.n > 0) BSON_APPEND_ARRAY(out, "$or", &all);
+}
+
+// Appends the conditions to `out`, in which a name may occur several times.
+static void add_example(struct example *x, const bson_t *shape, unsigned position, bson_t *out) {
   bson_iter_t it, each;
   bson_t branches, branch;
   for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
-    bool is_or = strcmp(name, "$or") == 0;
     iter_doc(&branches, &it);
-    if (is_or && doc_has(&branches, "1")) {
-      if (v->alternatives != NULL) v->alternatives(v->ctx, &branches);
-    } else if (is_or || strcmp(name, "$and") == 0) {
+    if (name[0] != '$') {
+      add_field(x, &it, position, out);
+    } else if (!strcmp(name, "$or") && doc_has(&branches, "1")) {
+      add_alternatives(x, &branches, position, out);
+    } else if (!strcmp(name, "$or") || !strcmp(name, "$and")) {
       for (bson_iter_init(&each, &branches); bson_iter_next(&each);) {
         iter_doc(&branch, &each);
-        visit(v, &branch);
+        add_example(x, &branch, position, out);
       }
-    } else if (v->bound != NULL && strcmp(name, "$expr") == 0) {
-      visit_expression(v, &it);
-    } else if (v->bound != NULL && name[0] != '$') {
-      visit_path(v, &it);
+    } else if (!strcmp(name, "$expr")) {
+      add_example(x, implied_shape(x->arena, &it), position | IN_EXPRESSION, out);
+    } else if (only_tests_existence(&it) && x->conditions++ < MOST_CONDITIONS) {
+      doc_append_iter(out, NULL, &it);
     }
   }
 }
 
-// --- reach ---
-
-struct key_bounds {
-  const struct shard_key *key;
-  uint8_t fields[MAX_KEY_FIELDS]; // enum bound
-  enum reach reach;
-};
-
-static void tighten(void *ctx, const char *path, enum bound bound) {
-  struct key_bounds *b = ctx;
-  for (size_t i = 0; i < b->key->n; i++) {
-    // Equality with a whole document also fixes the fields inside it.
-    bool applies = bound == BOUND_VALUE ? path_starts_with(b->key->paths[i], path) : !strcmp(b->key->paths[i], path);
-    if (applies && bound > b->fields[i]) b->fields[i] = (uint8_t)bound;
-  }
-}
-
-static size_t fixed_fields(const struct key_bounds *b) {
-  size_t fixed = 0;
-  while (fixed < b->key->n && b->fields[fixed] == BOUND_VALUE) fixed++;
-  return fixed;
-}
-
-static enum reach reach_of_bounds(const struct key_bounds *b) {
-  if (fixed_fields(b) == b->key->n) return REACH_ONE_KEY;
-  return b->fields[0] >= (b->key->hashed == 0 ? BOUND_VALUES : BOUND_RANGE) ? REACH_SEVERAL_KEYS : REACH_NO_KEY;
-}
-
-static enum reach reach_within(struct key_bounds outer, const bson_t *shape);
-
-// An $or restricts the key only if every branch does.
-static void consider_alternatives(void *ctx, const bson_t *branches) {
-  struct key_bounds *b = ctx;
-  bson_iter_t it;
-  bson_t branch;
-  if (b->reach != REACH_NO_KEY) return;
-  for (bson_iter_init(&it, branches); bson_iter_next(&it);) {
-    iter_doc(&branch, &it);
-    if (reach_within(*b, &branch) == REACH_NO_KEY) return;
-  }
-  b->reach = REACH_SEVERAL_KEYS;
-}
-
-static enum reach reach_within(struct key_bounds outer, const bson_t *shape) {
-  visit(&(struct visitor){.bound = tighten, .ctx = &outer}, shape);
-  outer.reach = reach_of_bounds(&outer);
-  visit(&(struct visitor){.alternatives = consider_alternatives, .ctx = &outer}, shape);
-  return outer.reach;
-}
-
 enum reach shape_reach(const bson_t *shape, const struct shard_key *key) {
-  return reach_within((struct key_bounds){.key = key}, shape);
-}
-
-size_t shape_fixed_fields(const bson_t *shape, const struct shard_key *key) {
-  struct key_bounds b = {.key = key};
-  visit(&(struct visitor){.bound = tighten, .ctx = &b}, shape);
-  return fixed_fields(&b);
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  struct index_bounds bounds;
+  bson_t *example = arena_bson(a);
+  add_example(&(struct example){.arena = a, .key = key}, shape, 0, example);
+  const struct match *m = bson_empty(example) ? NULL : match_parse_for_targeting(a, example, NULL, NULL);
+  if (m == NULL || !bounds_build(a, m, key->pattern, false, &bounds)) return REACH_NO_KEY;
+  return bounds.all_points ? REACH_ONE_KEY : REACH_SEVERAL_KEYS;
 }
 
 // --- equalities and ranges ---
 
-struct path_callback {
+struct visitor {
   void (*fn)(void *ctx, const char *path);
   void *ctx;
+  enum bound least, most; // of the conditions whose paths are reported
+  bool enters_alternatives;
+  bool identifies; // see shape_each_identifying_path()
 };
 
-static void report_equality(void *ctx, const char *path, enum bound bound) {
-  const struct path_callback *e = ctx;
-  if (bound >= BOUND_VALUES) e->fn(e->ctx, path);
+static void report(const struct visitor *v, const char *path, enum bound bound) {
+  if (bound >= v->least && bound <= v->most) v->fn(v->ctx, path);
 }
 
-static void report_branches(void *ctx, const bson_t *branches) {
-  const struct path_callback *e = ctx;
+static bool is_identifying_value(const char *text) {
+  return !strcmp(text, "?") || !strcmp(text, "?unbounded");
+}
+
+static void identify_expression(const struct visitor *v, const bson_iter_t *expression) {
+  bson_t doc, operands;
   bson_iter_t it;
-  bson_t branch;
-  for (bson_iter_init(&it, branches); bson_iter_next(&it);) {
-    iter_doc(&branch, &it);
-    shape_each_equality(&branch, e->fn, e->ctx);
+  iter_doc(&doc, expression);
+  if (doc_doc(&doc, "$and", &operands)) {
+    for (bson_iter_init(&it, &operands); bson_iter_next(&it);) identify_expression(v, &it);
+  } else if (doc_doc(&doc, "$eq", &operands)) {
+    const char *left = doc_str(&operands, "0", ""), *right = doc_str(&operands, "1", "");
+    const char *path = is_identifying_value(right) ? left : is_identifying_value(left) ? right : "";
+    if (path[0] == '$') v->fn(v->ctx, path + 1);
+  }
+}
+
+static void visit(const struct visitor *v, const bson_t *shape) {
+  bson_iter_t it, each;
+  bson_t inner, branch;
+  for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
+    const char *name = bson_iter_key(&it);
+    iter_doc(&inner, &it);
+    if (name[0] != '$') {
+      report(v, name, placeholder_bound(text_of(&it)));
+      for (bson_iter_init(&each, &inner); bson_iter_next(&each);) report(v, name, operator_bound(&each));
+    } else if (!strcmp(name, "$and") || (!strcmp(name, "$or") && (v->enters_alternatives || !doc_has(&inner, "1")))) {
+      for (bson_iter_init(&each, &inner); bson_iter_next(&each);) {
+        iter_doc(&branch, &each);
+        visit(v, &branch);
+      }
+    } else if (!strcmp(name, "$expr") && v->identifies) {
+      identify_expression(v, &it);
+    } else if (!strcmp(name, "$expr")) {
+      __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+      visit(v, implied_shape(a, &it));
+    }
   }
 }
 
 void shape_each_equality(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx) {
-  visit(&(struct visitor){report_equality, report_branches, &(struct path_callback){fn, ctx}}, shape);
+  visit(&(struct visitor){fn, ctx, BOUND_VALUES, BOUND_VALUE, .enters_alternatives = true}, shape);
 }
 
-static void report_range(void *ctx, const char *path, enum bound bound) {
-  const struct path_callback *e = ctx;
-  if (bound == BOUND_RANGE) e->fn(e->ctx, path);
+void shape_each_identifying_path(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx) {
+  visit(&(struct visitor){fn, ctx, BOUND_VALUES, BOUND_VALUE, .enters_alternatives = true, .identifies = true}, shape);
 }
 
 void shape_each_range(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx) {
-  visit(&(struct visitor){.bound = report_range, .ctx = &(struct path_callback){fn, ctx}}, shape);
+  visit(&(struct visitor){fn, ctx, BOUND_RANGE, BOUND_RANGE}, shape);
+}
+
+struct fixed_fields {
+  const struct shard_key *key;
+  uint64_t fields; // bit i stands for field i of the key
+};
+
+static void fix_fields(void *ctx, const char *path) {
+  struct fixed_fields *f = ctx;
+  for (size_t i = 0; i < f->key->n; i++) f->fields |= (uint64_t)path_starts_with(f->key->paths[i], path) << i;
+}
+
+size_t shape_fixed_fields(const bson_t *shape, const struct shard_key *key) {
+  struct fixed_fields f = {.key = key};
+  visit(&(struct visitor){fix_fields, &f, BOUND_VALUE, BOUND_VALUE}, shape);
+  return (size_t)__builtin_ctzll(~f.fields);
 }
 
 // Finds the value of `x`, {$eq: x} or {$in: [x]}.

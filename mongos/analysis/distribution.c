@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/work.h"
+#include "common/query/match/implied.h"
 #include "common/sharding/catalog_scan.h"
 #include "common/sharding/targeting.h"
 #include "common/workload/shape.h"
@@ -66,7 +67,7 @@ static bool count_statement(void *ctx, const struct statement *s) {
   struct targets to;
   work_yields(d->op, &budget, NULL, NULL);
   if (!body_let(x->arena, x->command, &options.let, &ignored)) return false;
-  const struct match *filter = match_parse(x->arena, s->filter, &options, &ignored);
+  const struct match *filter = match_parse_for_targeting(x->arena, s->filter, &options, &ignored);
   bool collated = is_collated(s->options, part_at(x->arena, d->collection->options, "collation"));
   if (!filter || !target_filter(x->arena, d->ranges, filter, !collated, &to, &ignored)) return false;
   d->by_kind[x->kind]++;

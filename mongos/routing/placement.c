@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/net/loop/work.h"
+#include "common/query/match/implied.h"
 #include "common/sharding/targeting.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/routing_cache.h"
@@ -144,6 +145,14 @@ static struct target *one_target(struct arena *a, struct target t, size_t *n) {
   return one;
 }
 
+// MongoDB's router uses the value of $$NOW only to target pipelines and writes.
+static const bson_t *variables_for_targeting(struct arena *a, const bson_t *command, const bson_t *let) {
+  if (!doc_has(command, "find") && !doc_has(command, "count") && !doc_has(command, "distinct")) return let;
+  bson_t *others = arena_bson(a);
+  bson_copy_to_excluding_noinit(let, others, "NOW", NULL);
+  return others;
+}
+
 bool placement_targets(struct arena *a, const struct placement *p, const struct filter_spec *f, struct target **out,
                        size_t *n, bool *exact, struct error *err) {
   *exact = false;
@@ -162,9 +171,10 @@ bool placement_targets(struct arena *a, const struct placement *p, const struct 
   struct budget budget = {0}; // the filter does not outlive this function
   struct match_options o = {.budget = &budget};
   if (!body_let(a, f->command, &o.let, err)) return false;
+  if (o.let != NULL) o.let = variables_for_targeting(a, f->command, o.let);
   if (!simple && !collation_parse(a, collation, &o.collation, err)) return false;
   work_yields(f->op, &budget, NULL, NULL); // the routing table is held, the filter is the command's
-  const struct match *match = match_parse(a, f->filter, &o, err);
+  const struct match *match = match_parse_for_targeting(a, f->filter, &o, err);
   if (match == NULL) return false;
   struct targets found;
   if (!target_filter(a, owners_of(p), match, simple, &found, err)) return false;

@@ -51,7 +51,7 @@ static bool count_reach(void *ctx, const void *key, size_t len, void *value) {
   struct counting *x = ctx;
   const struct shape_record *s = value;
   enum reach reach = shape_reach(s->shape, x->key);
-  x->coverage.upsert_fails |= s->multi_upsert && reach != REACH_ONE_KEY;
+  x->coverage.upsert_fails |= s->multi_upsert && shape_fixed_fields(s->shape, x->key) < x->key->n;
   if (s->application.count == 0) return true;
   if (reach == REACH_SEVERAL_KEYS && shape_reach(s->shape, &x->prefix) == REACH_ONE_KEY) reach = REACH_ONE_KEY;
   x->coverage.operations[reach] += s->application.count;

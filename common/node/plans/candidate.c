@@ -261,6 +261,7 @@ bool candidate_consider(const struct planning *g, const struct index *index, boo
   consider_order(g, out);
   // An index that leaves documents out is narrow by itself.
   bool selects = (p->sparse || p->partial) && p->plain && match_demands_field(q->match, p->bounds.fields[0].path);
+  selects |= g->whole_indexes && match_admits_whole_index(q->match, p->bounds.fields[0].path);
   bool useful = bounded || hinted || p->gives_sort || selects;
   if (useful || q->distinct) plan_use_keys(g->arena, q, g->access, p);
   // The store finds a document by its _id directly; a row of the ids file is true only if the document is there.

@@ -10,6 +10,7 @@ struct planning {
   const struct query *query;
   const struct access *access; // NULL: everything is seen, as it is now
   const char *required;        // special_path() of the filter
+  bool whole_indexes;          // an index may be scanned without bounds, because a collection scan is forbidden
 };
 
 struct candidate {

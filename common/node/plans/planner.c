@@ -268,9 +268,10 @@ static bool plan_branch(const struct planning *whole, struct match *alternative,
     rank_indexes(&g, false, &r);
   else if (hinted_index(g.arena, g.collection, &q, &hinted, NULL))
     rank_index(&g, hinted, true, false, &r);
-  for (struct candidate *c = r.list; c < r.list + r.n && c->constrained; c++) {
+  for (struct candidate *c = r.list; c < r.list + r.n && (c->constrained || g.whole_indexes); c++) {
     if (sorted && (!c->plan.gives_sort || c->split || !c->plan.plain)) continue;
-    if (!narrows(g.arena, bare, c)) continue;
+    if (c->constrained ? !narrows(g.arena, bare, c) : !match_admits_whole_index(bare, c->plan.bounds.fields[0].path))
+      continue;
     if (!sorted) c->plan.gives_sort = c->plan.backward = false;
     c->split = 0;
     plan_use(g.arena, c, out);
@@ -285,10 +286,10 @@ static bool plan_alternatives(const struct planning *g, bool sorted, struct plan
   const struct query *q = g->query;
   bool in_or, alone = true;
   size_t n;
-  struct match **either = match_alternatives(g->arena, q->match, PLAN_MAX_BRANCHES, &n);
-  if (!either || match_near(q->match) || match_text(q->match, &in_or)) return false;
   // What stands beside the $or is looked at for each of them, while others wait.
-  if (!match_is_or(q->match) && n * q->filter->len > MOST_BYTES) return false;
+  size_t most = match_is_or(q->match) ? PLAN_MAX_BRANCHES : BSON_MIN(PLAN_MAX_BRANCHES, MOST_BYTES / q->filter->len);
+  struct match **either = match_alternatives(g->arena, q->match, most, &n);
+  if (!either || match_near(q->match) || match_text(q->match, &in_or)) return false;
   struct plan *branches = arena_alloc(g->arena, n * sizeof *branches);
   for (size_t i = 0; i < n; i++) {
     if (!plan_branch(g, either[i], either[n + i], sorted, &branches[i])) return false;
@@ -362,7 +363,7 @@ static bool is_lookup_by_id(const struct query *q, const struct plan *p) {
 bool plan_choose(struct arena *a, const struct collection *c, const struct query *q, const struct access *x,
                  struct plan *out, struct error *err) {
   enum { MOST_BYTES = 256 << 10 }; // of a filter for which several plans are made, while others wait
-  const struct planning g = {a, c, q, x, special_path(q->match)};
+  struct planning g = {a, c, q, x, special_path(q->match)};
   const struct near *near = match_near(q->match);
   bool ends = q->min || q->max, hinted = q->hint_name || q->hint_key;
   bool tries = x && !ends && !near && q->filter->len <= MOST_BYTES;
@@ -380,6 +381,12 @@ bool plan_choose(struct arena *a, const struct collection *c, const struct query
                             "predicates given for all prefix fields?)");
   struct plan plans[1 + PLAN_MAX_RIVALS];
   size_t n = make_plans(&g, &r, tries, plans);
+  // A collection scan is faster than fetching every document through an index, so the index is the last resort.
+  g.whole_indexes = x && !hinted && !q->natural && !table_scan_check(c, q, plans, NULL);
+  if (g.whole_indexes) {
+    rank_indexes(&g, tries, &r);
+    n = make_plans(&g, &r, tries, plans);
+  }
   if (ends && r.n && !plan_ends(a, q, r.list->index->form, plans, err)) return false;
   for (struct plan *p = plans; p < plans + n; p++) {
     p->by_order |= q->natural != 0;

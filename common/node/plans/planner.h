@@ -8,8 +8,8 @@
 //   6. an index that provides the sort
 //   7. the index with fewer fields
 //
-// An index without a constraint is used only for its order. An $or can use an index for each branch. If no index
-// applies, the plan is a collection scan.
+// An index without a constraint is used only for its order, or under notablescan. An $or can use an index for each
+// branch. If no index applies, the plan is a collection scan.
 //
 // The rules use no statistics. Unless the best plan reads only documents that it returns, the next plans become its
 // rivals in a trial (trial.h). Every plan gives correct results, because the filter tests the conditions that the

@@ -241,7 +241,8 @@ static bool read_bound(const struct expr_parser *p, const char *name, struct exp
 static struct expression *parse_field_path(struct expr_parser *p, const char *path) {
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   e->eval = eval_path;
-  if (!read_bound(p, "CURRENT", e) && !document_there(p)) return NULL;
+  e->reads_field = !read_bound(p, "CURRENT", e);
+  if (e->reads_field && !document_there(p)) return NULL;
   if (!*path) {
     error_set(p->err, 16872, "'$' by itself is not a valid FieldPath");
     return NULL;
@@ -281,6 +282,7 @@ void expr_unbind(struct expr_parser *p, size_t n) {
 static struct expression *parse_system_variable(struct expr_parser *p, const char *name, struct expression *e) {
   if (strcmp(name, "ROOT") == 0 || strcmp(name, "CURRENT") == 0) {
     e->eval = name[0] == 'R' ? eval_root : e->n ? eval_path : eval_current;
+    e->reads_field = true;
     if (!document_there(p)) return NULL;
   } else if (strcmp(name, "NOW") == 0) {
     e->eval = eval_now;
@@ -299,6 +301,16 @@ static struct expression *parse_system_variable(struct expr_parser *p, const cha
     return NULL;
   }
   return e;
+}
+
+// Turns a field of a known variable into a constant, from which a filter can derive bounds.
+static struct expression *fold_path(struct expr_parser *p, struct expression *e) {
+  struct evaluation v = {.scratch = p->arena, .budget = &p->vars->folding};
+  bson_value_t value;
+  if (!e->eval(e, &v, &value) || v.stopped) return e;
+  struct expression *folded = expr_constant(p->arena, value);
+  folded->late = true; // an unsuitable value is an error only if a document needs it
+  return folded;
 }
 
 // "$$name.a.b", without the "$$".
@@ -323,7 +335,7 @@ static struct expression *parse_variable(struct expr_parser *p, const char *text
     }
     if (e->constant.value_type == BSON_TYPE_UNDEFINED) e->constant = value_missing();
     e->eval = eval_constant_path;
-    return e->n ? e : expr_constant(p->arena, e->constant);
+    return e->n ? fold_path(p, e) : expr_constant(p->arena, e->constant);
   }
   return parse_system_variable(p, name, e);
 }

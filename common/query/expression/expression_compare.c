@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/compare.h"
+#include "common/query/expression/expression_lookup.h"
 
 // --- comparison: over the whole order of BSON, missing below null ---
 
@@ -86,6 +87,10 @@ static bool drop_undeciding(struct expr_parser *p, struct expression *e) {
   return true;
 }
 
+static bool check_or(struct expr_parser *p, struct expression *e) {
+  return drop_undeciding(p, e) && expr_prepare_lookup(p, e);
+}
+
 static bool call_not(const struct expr_call *c, bson_value_t *out) {
   *out = value_bool(!expr_truthy(&c->args[0]));
   return true;
@@ -100,7 +105,7 @@ const struct expr_operator EXPR_COMPARE[] = {
     {"$lte", NULL, 2, 2, .call = call_lte},
     {"$cmp", NULL, 2, 2, .call = call_cmp},
     {"$and", NULL, 0, EXPR_VARIADIC, .eval = eval_and, .commutative = true, .check = drop_undeciding},
-    {"$or", NULL, 0, EXPR_VARIADIC, .eval = eval_or, .commutative = true, .check = drop_undeciding},
+    {"$or", NULL, 0, EXPR_VARIADIC, .eval = eval_or, .commutative = true, .check = check_or},
     {"$not", NULL, 1, 1, .call = call_not},
     {NULL},
 };

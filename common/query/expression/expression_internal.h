@@ -42,6 +42,7 @@ struct expression {
   const char **names;    // objects: field names; paths: components
   size_t slot;           // variables; the first of those an operator binds
   bool reads_slot;       // it is a variable bound in the expression
+  bool reads_field;      // it is a path in the document, or the document itself
   bool late;             // a constant that MongoDB does not know for one: faults about it wait for a document
   const void *extra;     // what an operator's parse function prepared
   size_t n_slots;        // of the whole, at the root

@@ -9,6 +9,7 @@
 
 #include "common/bson/collation.h"
 #include "common/bson/compare.h"
+#include "common/bson/hash.h"
 #include "common/bson/key_fields.h"
 #include "common/query/match/bounds_geo.h"
 #include "common/query/match/bounds_leaf.h"
@@ -56,6 +57,11 @@ static unsigned open_arrays(const struct builder *b, size_t field, const char *r
   return arrays & ~(key_array_bit(entered) - 1u);
 }
 
+// Returns whether all arrays on the fields' paths are known. A shard key has none.
+static bool knows_arrays(const struct builder *b) {
+  return b->arrays || b->match->runtime->for_targeting;
+}
+
 // The components with which both paths begin.
 static unsigned common_components(const char *x, const char *y) {
   unsigned common = 0;
@@ -74,6 +80,12 @@ static unsigned common_components(const char *x, const char *y) {
 static struct node_bounds silent(const struct builder *b, bool covers) {
   struct node_bounds out = {arena_alloc(b->arena, b->n_fields * sizeof *out.fields), covers};
   for (size_t i = 0; i < b->n_fields; i++) out.fields[i] = (struct field_set){intervals_all(b->arena), false, true};
+  return out;
+}
+
+static struct node_bounds contradiction(const struct builder *b) {
+  struct node_bounds out = silent(b, true);
+  for (size_t i = 0; i < b->n_fields; i++) out.fields[i] = (struct field_set){{NULL, 0}, true, true};
   return out;
 }
 
@@ -126,7 +138,9 @@ static struct node_bounds leaf_bounds(const struct builder *b, const struct matc
     f->exact = false;
     if (!b->same_collation && speaks_of_text(n)) continue; // the index has strings in another order
     const struct match_node *leaf = collated(b, n);
-    if (b->in_expression && n->kind != MATCH_EQ && !b->arrays) continue;
+    if (b->in_expression && n->kind != MATCH_EQ && n->kind != MATCH_IN && !knows_arrays(b)) continue;
+    // MongoDB's router does not hash the values inside $elemMatch.
+    if (b->match->runtime->for_targeting && !b->directions[i] && paths != b->paths) continue;
     struct leaf_field field = {.arena = b->arena,
                                .collated = b->collation != NULL,
                                .arrays = b->arrays ? b->arrays[i] : b->multikey,
@@ -226,6 +240,7 @@ static struct node_bounds or_bounds(const struct builder *b, const struct match_
     }
     branches++;
   }
+  if (!branches) return contradiction(b);
   for (size_t k = 0; k < b->n_fields; k++) {
     size_t intervals = 0;
     for (size_t i = 0; i < branches; i++) intervals += sets[k][i].n;
@@ -242,6 +257,12 @@ static struct node_bounds or_bounds(const struct builder *b, const struct match_
   return out;
 }
 
+static struct interval_set key_of_missing(const struct builder *b, size_t field) {
+  bson_value_t null = value_null();
+  struct interval key = interval_point(b->directions[field] ? null : value_int64(bson_hash64(&null, 0)));
+  return intervals_from(b->arena, &key, 1);
+}
+
 // The complement of a condition that its set expresses exactly. What does not exist has the key null.
 static struct node_bounds not_bounds(const struct builder *b, const struct match_node *n, const char *const *paths) {
   const struct match_node *child = n->children[0];
@@ -249,13 +270,12 @@ static struct node_bounds not_bounds(const struct builder *b, const struct match
   bool simple =
       child->kind == MATCH_EQ || child->kind == MATCH_IN || (child->kind >= MATCH_LTE && child->kind <= MATCH_GTE);
   if (!simple) {
-    for (size_t i = 0; n->path && i < b->n_fields; i++) {
-      if (!paths[i] || strcmp(paths[i], n->path) != 0) continue;
-      struct interval null = interval_point(value_null());
+    const char *path = n->path ? n->path : child->path;
+    for (size_t i = 0; path && i < b->n_fields; i++) {
+      if (!paths[i] || strcmp(paths[i], path) != 0) continue;
       out.fields[i].touched = true;
       out.fields[i].exact = false;
-      if (child->kind == MATCH_EXISTS && b->arrays && b->directions[i])
-        out.fields[i].set = intervals_from(b->arena, &null, 1);
+      if (child->kind == MATCH_EXISTS && knows_arrays(b)) out.fields[i].set = key_of_missing(b, i);
     }
     return out;
   }
@@ -308,13 +328,11 @@ static struct node_bounds node_bounds(const struct builder *b, const struct matc
   case MATCH_OR: return or_bounds(b, n, paths);
   case MATCH_NOT: return not_bounds(b, n, paths);
   case MATCH_TRUE: return silent(b, true);
-  case MATCH_NOR:
+  case MATCH_NOR: return n->n == 1 ? not_bounds(b, n, paths) : silent(b, false); // as in MongoDB
   case MATCH_SCHEMA: return silent(b, false);
   case MATCH_EXPR: out = expr_bounds(b, n, paths); break;
-  case MATCH_FALSE:
-    out = silent(b, true);
-    for (size_t i = 0; i < b->n_fields; i++) out.fields[i] = (struct field_set){{NULL, 0}, true, true};
-    return out;
+  case MATCH_FALSE: return contradiction(b);
+  case MATCH_IN: return match_node_always_false(n) ? contradiction(b) : leaf_bounds(b, n, paths);
   case MATCH_ELEM_OBJECT: out = elem_object_bounds(b, n, paths); break;
   case MATCH_ELEM_VALUE: out = elem_value_bounds(b, n, paths); break;
   default: return leaf_bounds(b, n, paths);

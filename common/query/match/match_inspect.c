@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/bson/path.h"
+#include "common/query/match/implied.h"
 #include "common/query/type_names.h"
 #include "common/query/values.h"
 
@@ -57,6 +58,21 @@ static bool has_expr(const struct match_node *n) {
 
 bool match_has_expr(const struct match *m) {
   return has_expr(m->root);
+}
+
+bool match_node_always_false(const struct match_node *n) {
+  if (n->kind == MATCH_IN) return !n->n_in && !n->n_regexes;
+  bool is_or = n->kind == MATCH_OR;
+  if (!is_or && n->kind != MATCH_AND && n->kind != MATCH_ELEM_OBJECT && n->kind != MATCH_ELEM_VALUE)
+    return n->kind == MATCH_FALSE;
+  for (size_t i = 0; i < n->n; i++) {
+    if (match_node_always_false(n->children[i]) != is_or) return !is_or;
+  }
+  return is_or;
+}
+
+bool match_always_false(const struct match *m) {
+  return match_node_always_false(m->root);
 }
 
 static bool node_fits_index(const struct match_node *n, struct error *err) {
@@ -236,28 +252,35 @@ bool match_is_or(const struct match *m) {
   return m->root->kind == MATCH_OR;
 }
 
-static const struct match_node *find_or(const struct match_node *root) {
-  if (root->kind == MATCH_OR) return root;
-  for (size_t i = 0; root->kind == MATCH_AND && i < root->n; i++) {
-    if (root->children[i]->kind == MATCH_OR) return root->children[i];
-  }
-  return NULL;
+// Finds an $or that every matching document satisfies. An explicit one sorts before any that an $expr implies.
+static const struct match_node *find_or(const struct match_node *n) {
+  if (n->kind == MATCH_OR) return n;
+  const struct match_node *found = NULL;
+  for (size_t i = 0; (n->kind == MATCH_AND || n->kind == MATCH_EXPR) && !found && i < n->n; i++)
+    found = find_or(n->children[i]);
+  return found;
+}
+
+// Copies the nodes above the $or of find_or(), and replaces that $or by one branch. `alone` omits all other conditions.
+static struct match_node *with_branch(struct arena *a, const struct match_node *n, size_t branch, bool alone) {
+  if (n->kind == MATCH_OR) return n->children[branch];
+  size_t i = 0;
+  while (!find_or(n->children[i])) i++;
+  struct match_node *copy = arena_memdup(a, n, sizeof *n);
+  if (alone) copy->n = 1;
+  copy->children = arena_memdup(a, n->children, copy->n * sizeof(struct match_node *));
+  copy->children[alone ? 0 : i] = with_branch(a, n->children[i], branch, alone);
+  return copy;
 }
 
 struct match **match_alternatives(struct arena *a, const struct match *m, size_t most, size_t *n) {
-  const struct match_node *root = m->root, *either = find_or(root);
+  const struct match_node *either = find_or(m->root);
   if (!either || either->n > most) return NULL;
-  struct match **out = arena_alloc(a, 2 * either->n * sizeof *out);
-  for (*n = 0; *n < either->n; ++*n) {
-    struct match *one = out[*n] = arena_memdup(a, m, sizeof *m);
-    one->root = either->children[*n];
-    out[either->n + *n] = arena_memdup(a, one, sizeof *one);
-    if (either == root) continue;
-    one->root = arena_memdup(a, root, sizeof *root);
-    one->root->children = arena_memdup(a, root->children, root->n * sizeof(struct match_node *));
-    for (size_t i = 0; i < root->n; i++) {
-      if (root->children[i] == either) one->root->children[i] = either->children[*n];
-    }
+  *n = either->n;
+  struct match **out = arena_alloc(a, 2 * *n * sizeof *out);
+  for (size_t i = 0; i < 2 * *n; i++) {
+    out[i] = arena_memdup(a, m, sizeof *m);
+    out[i]->root = with_branch(a, m->root, i % *n, i >= *n);
   }
   return out;
 }

@@ -81,7 +81,7 @@ struct match_node {
   int64_t divisor, remainder;    // MOD
   int64_t size;                  // SIZE
   struct bits_test bits;         // BITS
-  struct expression *expr;       // EXPR; its children are comparisons that it implies, for bounds alone
+  struct expression *expr;       // EXPR; its only child, if any, is the filter that it implies (implied.h)
   const struct schema *schema;   // SCHEMA
   struct schema_use *schema_use; // SCHEMA
   const struct geometry *geo;    // GEO
@@ -95,6 +95,7 @@ struct match_node {
 struct match_runtime {
   const struct collation *collation; // does not change
   bool scripts;                      // nor this
+  bool for_targeting;                // the bounds are those of a shard key, which contains no arrays
   struct budget *budget;
   bool interrupted;      // ... by the budget: a failure only until the filter is used again
   struct arena *scratch; // created at the first use
@@ -120,6 +121,7 @@ struct match_parser {
   struct match_node *(*parse_object)(struct match_parser *p, const bson_value_t *obj);
   bool (*is_pathless)(const char *name);
   bool no_where;
+  bool implied;      // inside the filter that an $expr implies
   bool sub_document; // inside $elemMatch: $expr is not allowed
   struct error *err;
 };
@@ -187,6 +189,7 @@ match_test match_test_eq, match_test_order, match_test_regex, match_test_mod, ma
 bool match_node_doc(const struct match_node *n, const uint8_t *data, size_t len, int *position);
 
 // --- description ---
+bool match_node_always_false(const struct match_node *n); // See match_always_false().
 // Puts every conjunction into the order of the normal form: its last condition on an array says which element matched.
 // Fails if the budget ends it.
 bool match_sort(struct match_node *n, struct error *err);

@@ -8,6 +8,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/compare.h"
+#include "common/query/match/implied.h"
 #include "common/query/metadata.h"
 #include "common/query/script/script.h"
 #include "common/query/values.h"
@@ -34,8 +35,8 @@ static int by_path_then_value(const void *a, const void *b) {
 // Many equalities of one field in an $or are one $in: a document is then tested by a search, not by a walk over all of
 // them, and 10,000 of them against the 10,000 documents that they find are not 100,000,000 tests.
 static bool join_equalities(struct match_parser *p, struct match_node *list) {
-  enum { WORTH_IT = 16 };
-  if (list->n < WORTH_IT) return true;
+  size_t least = p->implied ? 2 : 16; // an implied $in saves the planner a trial of the branches
+  if (list->n < least) return true;
   if (!budget_sort(p->runtime->budget, list->children, list->n, sizeof(*list->children), by_path_then_value, p->err))
     return false;
   size_t kept = 0;
@@ -45,7 +46,7 @@ static bool join_equalities(struct match_parser *p, struct match_node *list) {
     while (first->kind == MATCH_EQ && next < list->n && list->children[next]->kind == MATCH_EQ &&
            strcmp(list->children[next]->path, first->path) == 0)
       next++;
-    if (next - i < WORTH_IT) {
+    if (next - i < least) {
       for (size_t k = i; k < next; k++) list->children[kept++] = list->children[k];
       continue;
     }
@@ -99,50 +100,23 @@ static struct match_node *parse_list(struct match_parser *p, const struct pathle
   return list->n == 1 && op->kind != MATCH_NOR ? list->children[0] : list;
 }
 
-// {$eq: ['$a', 5]}: equality as expressions have it implies the filter {a: 5}, which an index can answer. (Not for an
-// array: the path may lead through one, and gives an array of what is inside then.) $lt and its like compare across
-// types, which bounds know of.
-static bool add_implied_comparison(struct match_parser *p, struct match_node *to, enum match_kind kind,
-                                   const bson_value_t *path, const bson_value_t *other) {
-  if (!value_is_string(path) || path->value.v_utf8.str[0] != '$' || path->value.v_utf8.str[1] == '$') return true;
-  struct expression *e = expression_parse(p->arena, other, p->variables, p->err);
-  bson_value_t v;
-  if (!e) return false;
-  if (!expression_is_constant(e, &v) || value_is_array(&v) || v.value_type == BSON_TYPE_REGEX) return true;
-  if (value_is_missing(&v) || v.value_type == BSON_TYPE_UNDEFINED) return true;
-  // To them a missing field is less than null, whose key it has.
-  if (kind != MATCH_EQ && v.value_type == BSON_TYPE_NULL) return true;
-  struct match_node *implied = match_parse_equality(p, arena_strdup(p->arena, path->value.v_utf8.str + 1), &v);
-  if (!implied) return false;
-  implied->kind = kind;
-  match_node_add(p, to, implied);
-  return true;
+static bool constant_operand(void *parser, const bson_value_t *operand, bson_value_t *out) {
+  struct match_parser *p = parser;
+  const struct expression *e = expression_parse(p->arena, operand, p->variables, p->err);
+  if (e && !expression_is_constant(e, out)) *out = value_missing();
+  return e != NULL;
 }
 
 static bool add_implied(struct match_parser *p, struct match_node *to, const bson_value_t *expr) {
-  bson_iter_t it, args;
-  if (!value_is_doc(expr) || !value_iter(expr, &it) || !bson_iter_next(&it) || !BSON_ITER_HOLDS_ARRAY(&it)) return true;
-  const char *name = bson_iter_key(&it);
-  if (!value_iter(bson_iter_value(&it), &args)) return true;
-  if (strcmp(name, "$and") == 0) {
-    while (bson_iter_next(&args)) {
-      if (!add_implied(p, to, bson_iter_value(&args))) return false;
-    }
-    return true;
-  }
-  static const struct comparison {
-    const char *name;
-    enum match_kind kind, mirrored;
-  } comparisons[] = {{"$eq", MATCH_EQ, MATCH_EQ}, {"$lt", MATCH_LT, MATCH_GT},    {"$lte", MATCH_LTE, MATCH_GTE},
-                     {"$gt", MATCH_GT, MATCH_LT}, {"$gte", MATCH_GTE, MATCH_LTE}, {NULL}};
-  const struct comparison *c = comparisons;
-  while (c->name && strcmp(c->name, name) != 0) c++;
-  if (!c->name || !bson_iter_next(&args)) return true;
-  bson_iter_t second = args;
-  if (!bson_iter_next(&second)) return true;
-  const bson_value_t left = *bson_iter_value(&args), right = *bson_iter_value(&second);
-  return add_implied_comparison(p, to, c->kind, &left, &right) &&
-         add_implied_comparison(p, to, c->mirrored, &right, &left);
+  struct implied_options o = {constant_operand, p, p->runtime->for_targeting, p->runtime->budget};
+  const bson_t *filter = implied_filter(p->arena, expr, &o, p->err);
+  if (!filter || bson_empty(filter)) return filter != NULL;
+  bson_value_t conditions = value_doc(filter);
+  p->implied = true;
+  struct match_node *implied = match_parse_object(p, &conditions);
+  p->implied = false;
+  if (implied) match_node_add(p, to, implied);
+  return implied != NULL;
 }
 
 static struct match_node *parse_expr(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
@@ -325,6 +299,7 @@ struct match_node *match_parse_object(struct match_parser *p, const bson_value_t
 }
 
 static size_t tree_depth(const struct match_node *n, size_t depth) {
+  if (n->kind == MATCH_EXPR) return depth; // the nesting limit of BSON bounds the implied filter
   size_t most = depth;
   for (size_t i = 0; i < n->n && most <= MATCH_MAX_DEPTH; i++) {
     size_t below = tree_depth(n->children[i], depth + 1);
@@ -338,20 +313,23 @@ static void free_scratch(void *arg) {
   arena_free(r->scratch);
 }
 
-static struct match *parse(struct arena *a, const bson_t *filter, const struct match_options *o, bool no_where,
+enum purpose { FOR_QUERY, WITHOUT_WHERE, FOR_TARGETING };
+
+static struct match *parse(struct arena *a, const bson_t *filter, const struct match_options *o, enum purpose purpose,
                            struct error *err) {
   struct match *m = arena_zalloc(a, sizeof *m);
   m->arena = a;
   m->runtime = arena_zalloc(a, sizeof *m->runtime);
   m->runtime->budget = o ? o->budget : NULL;
   m->runtime->collation = o ? o->collation : NULL;
+  m->runtime->for_targeting = purpose == FOR_TARGETING;
   arena_on_free(a, free_scratch, m->runtime);
   struct match_parser p = {.arena = a,
                            .options = o,
                            .runtime = m->runtime,
                            .parse_object = match_parse_object,
                            .is_pathless = match_is_pathless,
-                           .no_where = no_where,
+                           .no_where = purpose == WITHOUT_WHERE,
                            .err = err};
   const bson_t *copy = doc_copy(a, filter);
   bson_value_t obj = value_raw(BSON_TYPE_DOCUMENT, bson_get_data(copy), copy->len);
@@ -375,12 +353,17 @@ static struct match *parse(struct arena *a, const bson_t *filter, const struct m
 }
 
 struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err) {
-  return parse(a, filter, o, false, err);
+  return parse(a, filter, o, FOR_QUERY, err);
 }
 
 struct match *match_parse_without_where(struct arena *a, const bson_t *filter, const struct match_options *o,
                                         struct error *err) {
-  return parse(a, filter, o, true, err);
+  return parse(a, filter, o, WITHOUT_WHERE, err);
+}
+
+struct match *match_parse_for_targeting(struct arena *a, const bson_t *filter, const struct match_options *o,
+                                        struct error *err) {
+  return parse(a, filter, o, FOR_TARGETING, err);
 }
 
 bool match_runs_scripts(const struct match *m) {

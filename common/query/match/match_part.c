@@ -51,7 +51,7 @@ bool match_demands_field(const struct match *m, const char *path) {
 }
 
 static bool may_bound(const struct match_node *n, const char *path) {
-  if (n->path) return strncmp(n->path, path, strlen(n->path)) == 0;
+  if (n->path) return strncmp(n->path, path, strlen(n->path)) == 0 || match_node_always_false(n);
   for (size_t i = 0; i < n->n; i++) {
     if (may_bound(n->children[i], path)) return true;
   }
@@ -60,6 +60,25 @@ static bool may_bound(const struct match_node *n, const char *path) {
 
 bool match_may_bound(const struct match *m, const char *path) {
   return may_bound(m->root, path);
+}
+
+static bool admits_whole_index(const struct match_node *n, const char *path) {
+  size_t len = n->path ? strlen(n->path) : 0;
+  if (len && (strncmp(n->path, path, len) != 0 || (path[len] && path[len] != '.'))) return false;
+  const char *rest = path + len + (path[len] == '.');
+  if (n->kind == MATCH_AND || n->kind == MATCH_ELEM_OBJECT || n->kind == MATCH_ELEM_VALUE) {
+    for (size_t i = 0; i < n->n; i++) {
+      if (admits_whole_index(n->children[i], rest)) return true;
+    }
+  }
+  bson_type_t type = n->value.value_type;
+  bool is_range = n->kind >= MATCH_LTE && n->kind <= MATCH_GTE;
+  bool spans_types = type == BSON_TYPE_ARRAY || type == BSON_TYPE_MINKEY || type == BSON_TYPE_MAXKEY;
+  return !*rest && (n->kind == MATCH_EXISTS || n->kind == MATCH_TYPE || (is_range && spans_types));
+}
+
+bool match_admits_whole_index(const struct match *m, const char *path) {
+  return admits_whole_index(m->root, path);
 }
 
 void match_begin_planning(const struct match *m) {

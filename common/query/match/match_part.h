@@ -16,6 +16,9 @@ struct match_part match_part_of(struct arena *a, const struct match *m, const st
 bool match_may_bound(const struct match *m, const char *path);
 // Whether the filter has {path: {$exists: true}} among what it demands.
 bool match_demands_field(const struct match *m, const char *path);
+// Returns whether the filter requires a condition for which MongoDB scans an index on the path even without bounds, such
+// as $exists: true.
+bool match_admits_whole_index(const struct match *m, const char *path);
 
 // Planning cannot yield, so its processor time is limited. Once the time is up, the planner skips all work that is not
 // needed for a correct result. The time is never up for a filter whose planning has not begun.

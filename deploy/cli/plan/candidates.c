@@ -92,7 +92,7 @@ static void count_use(void *ctx, const char *path) {
   struct field_use *use = map_gets(u->by_path, path);
   if (!use) {
     use = arena_zalloc(u->arena, sizeof *use);
-    use->path = path;
+    use->path = arena_strdup(u->arena, path);
     u->all = arena_grow(u->arena, u->all, u->n, &u->cap, sizeof(struct field_use *));
     (void)map_puts(u->by_path, path, u->all[u->n++] = use);
   }

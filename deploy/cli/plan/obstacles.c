@@ -109,7 +109,7 @@ const struct restriction *restriction_on(const struct query_shape *q, const stru
   if (q->is_distinct_in_transaction) return &distinct;
   if (q->method < METHOD_INSERT || q->method == METHOD_DELETE_MANY) return NULL;
   if (q->method == METHOD_UPDATE_MANY) {
-    if (q->is_upsert && shape_reach(q->shape, key) != REACH_ONE_KEY) return &multi_upsert;
+    if (q->is_upsert && shape_fixed_fields(q->shape, key) < key->n) return &multi_upsert;
     return writes_key(q->written, key) ? &multi_update : NULL;
   }
   if (q->method != METHOD_FIND_AND_MODIFY && filter_equality(q->shape, "_id", &id)) return NULL;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/bson/doc.h"
+#include "common/query/match/implied.h"
 #include "common/sharding/targeting.h"
 #include "common/workload/shape.h"
 #include "deploy/cli/plan/obstacles.h"
@@ -57,7 +58,7 @@ static bool find_targets(const struct routing *r, const uint8_t *example, bool i
   bson_t filter;
   arena_reset(r->scratch);
   doc_view(&filter, example, row_length(example));
-  const struct match *m = match_parse(r->scratch, &filter, &(struct match_options){0}, &ignored);
+  const struct match *m = match_parse_for_targeting(r->scratch, &filter, &(struct match_options){0}, &ignored);
   for (size_t i = 0; i < r->n_layouts; i++) {
     struct targets to;
     if (!m || !target_filter(r->scratch, r->placed[i].chunks, m, !is_collated, &to, &ignored)) return false;

@@ -177,3 +177,53 @@ export class CompoundCase extends IndexCase {
 
   array() { return [this.value(), ...times(2, () => this.r.below(100) - 50)]; }
 }
+
+/** A case whose filters consist of $expr and $exists. Each has an equivalent `scanned`, from which the server derives nothing. */
+export class ExpressionCase extends IndexCase {
+  constant() {
+    const { r } = this;
+    return r.chance(0.85) ? { $literal: this.operand() } : r.pick(['$$REMOVE', null, /a/, [], { $ifNull: [null, this.value()] }, `$${r.pick(this.paths)}`]);
+  }
+
+  comparison(path, operator) {
+    const { r } = this;
+    return { [operator]: r.shuffle([`${r.pick(['$', '$', '$', '$$ROOT.'])}${path}`, this.constant()]) };
+  }
+
+  /** Returns a list as Prisma writes it. A long one is evaluated by a search. */
+  list(path) {
+    const { r } = this, exists = { $ne: [`$${path}`, '$$REMOVE'] }, values = times(2, () => this.operand());
+    const equality = field => ({ $eq: r.shuffle([`$${field}`, { $literal: r.chance(0.3) ? r.pick(values) : r.pick([10 + r.below(9), 'Ab', 'c']) }]) });
+    const branches = [() => equality(path), () => ({ $and: [equality(path), exists, this.comparison(this.paths[1], '$eq')] }), () => equality(this.paths[1]),
+      () => this.expression(path, 0)].slice(0, r.pick([1, 1, 2, 3, 4]));
+    return { $and: [{ $or: times(r.pick([0, 1, 3, 12, 20]), () => r.pick(branches)()) }, exists] };
+  }
+
+  expression(path, depth) {
+    const { r } = this, operand = () => this.expression(r.chance(0.75) ? path : r.pick(this.paths), depth - 1);
+    if (depth && r.chance(0.25)) return this.list(path);
+    if (depth && r.chance(0.7)) return { [r.pick(['$and', '$or'])]: times(r.pick([1, 2, 2, 3]), operand) };
+    const comparison = this.comparison(path, r.pick(['$eq', '$eq', '$ne', ...COMPARISONS]));
+    return r.chance(0.9) ? comparison : r.pick([true, false, null, 0, `$${path}`, { $not: comparison }]);
+  }
+
+  clause(path) {
+    const { r } = this, exists = { $exists: r.chance(0.5) }, nothing = () => ({ [r.pick(this.paths)]: { $in: [] } });
+    if (r.chance(0.65)) return { $expr: this.expression(path, 2) };
+    return r.pick([{ [path]: { $exists: false } }, { [path]: exists }, { [path]: { $not: exists } }, { $nor: [{ [path]: exists }] }, { [path]: this.condition() },
+      { $nor: [{ [path]: this.condition() }] }, { $or: [nothing(), r.pick([nothing(), { [path]: this.condition() }])] }]);
+  }
+
+  query() {
+    const query = super.query();
+    return { ...query, scanned: withHiddenComparisons(query.filter) };
+  }
+}
+
+/** Wraps each comparison of an expression in $toBool, so that neither bounds nor the search in a list apply. */
+function withHiddenComparisons(part, inExpression = false) {
+  if (Array.isArray(part)) return part.map(each => withHiddenComparisons(each, inExpression));
+  if (part?.constructor !== Object) return part;
+  if (inExpression && COMPARISONS.some(operator => operator in part)) return { $toBool: part };
+  return Object.fromEntries(Object.entries(part).map(([name, value]) => [name, withHiddenComparisons(value, inExpression || name === '$expr')]));
+}

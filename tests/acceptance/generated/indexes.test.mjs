@@ -4,7 +4,7 @@ import { launchCluster } from '../../support/cluster.mjs';
 import { seed } from '../../support/environment.mjs';
 import { newMember } from '../../support/member.mjs';
 import { connect, inTransaction } from './connection.mjs';
-import { COLLATIONS, CompoundCase, IndexCase, KINDS } from './index-cases.mjs';
+import { COLLATIONS, CompoundCase, ExpressionCase, IndexCase, KINDS } from './index-cases.mjs';
 import { checkNearest, checkRanking, distinctCheck, drawBounded, drawCheck, drawFind, drawSummary, findCheck, groupCheck, runChecks } from './index-checks.mjs';
 import { GeoCase, TextCase } from './index-special.mjs';
 import { generatedTest, times } from './rounds.mjs';
@@ -73,6 +73,9 @@ generatedTest('indexes agree with a collection scan', { seed: SEED, rounds: 112,
   return play(r, c, [...unfilteredChecks(r, c), findCheck(c, c.mergedQuery()), ...bounded]);
 });
 
+generatedTest('the bounds of expressions and of missing fields agree with a collection scan', { seed: SEED, rounds: 42, mustReach: ['plain multikey', 'plain collated', 'hashed', 'sparse'] },
+  r => play(r, new ExpressionCase(r), []));
+
 // These plans rely on the keys of the index, which a transaction computes itself for the changed documents.
 generatedTest('a compound index supplies merged sorts and distinct values', { seed: SEED, rounds: 10 }, r => {
   const c = new CompoundCase(r);
@@ -120,8 +123,8 @@ async function distribute(r, c, key) {
 
 const SHARD_KEYS = [[1], [1, 1], ['hashed'], [1], [1, 'hashed']];
 
-generatedTest('a sharded collection with orphans agrees with an unsharded copy', { seed: SEED, rounds: 12 }, async r => {
-  const c = new IndexCase(r, { hasArrays: false, copy: 'copy' }), run = command => router('test', command), paths = c.paths.slice(r.pick([0, 0, 1]));
+async function playSharded(r, Case) {
+  const c = new Case(r, { hasArrays: false, copy: 'copy' }), run = command => router('test', command), paths = c.paths.slice(r.pick([0, 0, 1]));
   const documents = times(DOCUMENTS, i => c.document(i));
   const insert = some => Promise.all(['c', c.copy].map(name => run({ insert: name, documents: some })));
   [c.indexes, documents].forEach(r.note);
@@ -134,4 +137,7 @@ generatedTest('a sharded collection with orphans agrees with an unsharded copy',
   const equalities = c.values.map((value, i) => drawFind(r, c, { filter: { [paths[0]]: value }, collation: c.collation, hint: i % 2 ? 'wider' : undefined }));
   await runChecks(run, [...times(QUERIES, () => drawCheck(r, c)).filter(isExact), ...unfilteredChecks(r, c), ...equalities]);
   for (const drop of ['c', c.copy]) await run({ drop });
-});
+}
+
+generatedTest('a sharded collection with orphans agrees with an unsharded copy', { seed: SEED, rounds: 12 }, r => playSharded(r, IndexCase));
+generatedTest('targeting by expressions and by missing fields agrees with an unsharded copy', { seed: SEED, rounds: 10 }, r => playSharded(r, ExpressionCase));

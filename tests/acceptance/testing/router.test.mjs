@@ -196,14 +196,20 @@ test('filters are classified by the shard key, not by the chunks', async () => {
   const db = router.db('reach');
   await rules({ 'reach.ranged': { k: 1 }, 'reach.hashed': { k: 'hashed' }, 'reach.compound': { k: 1, j: 1 }, 'reach.dotted': { 'k.id': 1 } });
   const one = 'oneKey', several = 'severalKeys', none = 'noKey', french = { collation: { locale: 'fr' } };
+  const prisma = (...values) => ({ $expr: { $and: [{ $or: values.map($literal => ({ $eq: ['$k', { $literal }] })) }, { $ne: ['$k', '$$REMOVE'] }] } });
   const cases = {
     ranged: [
+      [prisma(1), one], [prisma(1, 2), several], [prisma(...Array(500).keys()), several], [prisma(), none], [prisma(1, 2, [3]), none], [prisma('a', 'b'), none, french],
+      [{ k: { $exists: false } }, one], [{ $nor: [{ k: { $exists: true } }] }, one], [{ $or: [{ k: 1 }, { k: { $exists: 0 } }] }, several], [{ k: { $not: { $exists: false } } }, none],
+      [{ $expr: { $or: [{ $lt: ['$k', 1] }, { $eq: [5, '$$ROOT.k'] }] } }, several], [{ $expr: { $or: [{ $eq: ['$k', 1] }, { $eq: ['$x', 1] }] } }, none],
+      [{ $expr: { $in: ['$k', [1]] } }, none], [{ $expr: { $eq: ['$k', '$$REMOVE'] } }, none], [{ $expr: { $and: [{ $eq: ['$k', 1] }, true] } }, none],
       [{ k: 1 }, one], [{ k: null }, one], [{ k: { $eq: 'a' }, x: 1 }, one], [{ k: { $in: [1] } }, one], [{ $and: [{ x: 1 }, { k: 1 }] }, one],
       [{ $expr: { $eq: ['$k', 5] } }, one], [{ k: 1, $or: [{ x: 1 }, { y: 1 }] }, one], [{ k: 1 }, one, french],
       [{ k: { $in: [1, 2] } }, several], [{ k: { $gt: 1 } }, several], [{ k: /^ab/ }, several], [{ $or: [{ k: 1 }, { k: 2, x: 1 }] }, several],
       [{}, none], [{ x: 1 }, none], [{ k: { $ne: 1 } }, none], [{ k: { $exists: true } }, none], [{ k: /ab/ }, none], [{ k: /^ab/i }, none],
       [{ $or: [{ k: 1 }, { x: 1 }] }, none], [{ $nor: [{ k: 1 }] }, none], [{ k: 'a' }, none, french], [{ $expr: { $eq: ['$k', '$x'] } }, none]],
-    hashed: [[{ k: 1 }, one], [{ k: { $in: [1, 2] } }, several], [{ k: { $gt: 1 } }, none], [{ k: /^ab/ }, none]],
+    hashed: [[{ k: 1 }, one], [{ k: { $in: [1, 2] } }, several], [{ k: { $gt: 1 } }, none], [{ k: /^ab/ }, none],
+      [prisma(1, 2), several], [{ k: { $exists: false } }, one], [{ $expr: { $lt: ['$k', 1] } }, none]],
     compound: [[{ j: 1, k: 1 }, one], [{ k: 1 }, several], [{ k: 1, j: { $lt: 1 } }, several], [{ j: 1 }, none]],
     dotted: [[{ 'k.id': 1 }, one], [{ k: { id: 1 } }, one], [{ 'k.other': 1 }, none]],
   };
@@ -421,6 +427,9 @@ test('notablescan rejects a filter without an index', async () => {
     assert.equal((await c.find().toArray()).length, 1);
     await c.createIndex({ a: 1 });
     assert.ok(await c.findOne({ a: 1 }));
+    for (const filter of [{ a: { $exists: true } }, { $nor: [{ a: 2 }] }, { $or: [{ _id: 2 }, { a: { $exists: true } }] }]) assert.ok(await c.findOne(filter));
+    for (const filter of [{ b: { $in: [] } }, { a: { $type: 'array' } }]) assert.equal(await c.findOne(filter), null);
+    for (const filter of [{ b: { $exists: true } }, { a: { $size: 1 } }, { $nor: [{ a: 2 }, { a: 3 }] }, { $or: [{ b: 2 }, { a: { $exists: true } }] }]) await fails(c.findOne(filter), 291);
   } finally {
     await set(false);
   }

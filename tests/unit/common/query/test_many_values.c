@@ -32,6 +32,13 @@ static const bson_t *or_filter(struct arena *a, int n) {
   return filter;
 }
 
+static const bson_t *expr_filter(struct arena *a, int n) {
+  bson_t *filter = arena_bson(a), *list = arena_bson(a);
+  for (int i = 0; i < n; i++) BCON_APPEND(list, arena_printf(a, "%d", i), "{", "$eq", "[", "$k", BCON_INT32(i * 7919 % n), "]", "}");
+  BCON_APPEND(filter, "$expr", "{", "$or", BCON_ARRAY(list), "}");
+  return filter;
+}
+
 // Milliseconds of this process to parse the filter, to make bounds of it and to test n documents.
 static double cost(const bson_t *(*make)(struct arena *a, int n), int n, bool hashed) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -64,6 +71,7 @@ static void grows_gently(void **state) {
   check_growth("$in of a hashed key", in_filter, true);
   check_growth("$or", or_filter, false);
   check_growth("$or of a hashed key", or_filter, true);
+  check_growth("$or in $expr", expr_filter, false);
 }
 
 // A clause of every kind beside forty equalities of two fields.
