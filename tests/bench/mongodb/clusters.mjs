@@ -49,14 +49,19 @@ export async function eventually(action) {
   }
 }
 
-// Both functions return {port, folder, daemons: [{set, port, pid}], stop}.
+const primaryPort = members => eventually(async () => {
+  for (const { port } of members) if ((await command(port, { hello: 1 })).isWritablePrimary) return port;
+  throw new Error('The replica set has no primary.');
+});
+
+// Both functions return {port, folder, daemons: [{set, port, pid}], stop}. Without shards, the port is that of the primary of rs0.
 
 export async function startShardlet({ shards, members }) {
   const folder = newFolder();
   const cluster = await Cluster.start({ shards, members, data: folder });
   const daemons = (await cluster.status()).map(({ set, host, pid }) => ({ set, port: Number(host.split(':')[1]), pid }));
   const stop = () => cluster.stop().then(() => fs.rmSync(folder, { recursive: true }));
-  return { port: daemons.find(daemon => daemon.set === 'mongos').port, folder, daemons, stop };
+  return { port: shards ? daemons.find(daemon => daemon.set === 'mongos').port : await primaryPort(daemons), folder, daemons, stop };
 }
 
 /** `programs` is the directory with mongod and mongos. `fastFailover` gives MongoDB the election timeout of shardlet. */
@@ -76,8 +81,8 @@ export async function startMongoDB(programs, { shards, members, fastFailover }) 
     return port;
   }
 
-  async function startSet(set, role) {
-    const ports = await Promise.all(Array.from({ length: members }, () => start('mongod', set, role, '--wiredTigerCacheSizeGB', '1')));
+  async function startSet(set, ...role) {
+    const ports = await Promise.all(Array.from({ length: members }, () => start('mongod', set, ...role, '--wiredTigerCacheSizeGB', '1')));
     const hosts = ports.map(port => `127.0.0.1:${port}`);
     const settings = { electionTimeoutMillis: ELECTION_TIMEOUT_MS, heartbeatIntervalMillis: ELECTION_TIMEOUT_MS / 4 };
     await command(ports[0], { replSetInitiate: { _id: set, configsvr: set === 'cfg', members: hosts.map((host, _id) => ({ _id, host })), ...fastFailover && { settings } } });
@@ -86,9 +91,12 @@ export async function startMongoDB(programs, { shards, members, fastFailover }) 
     return `${set}/${hosts}`;
   }
 
-  const [config, ...sets] = await Promise.all([startSet('cfg', '--configsvr'), ...Array.from({ length: shards }, (_, i) => startSet(`sh${i + 1}`, '--shardsvr'))]);
-  const port = await start('mongos', 'mongos', '--configdb', config);
-  for (const addShard of sets) await eventually(() => command(port, { addShard }));
+  async function startSharded() {
+    const [config, ...sets] = await Promise.all([startSet('cfg', '--configsvr'), ...Array.from({ length: shards }, (_, i) => startSet(`sh${i + 1}`, '--shardsvr'))]);
+    const port = await start('mongos', 'mongos', '--configdb', config);
+    for (const addShard of sets) await eventually(() => command(port, { addShard }));
+    return port;
+  }
 
   async function stop() {
     const ended = children.filter(child => child.exitCode === null && !child.signalCode).map(child => once(child, 'exit'));
@@ -97,7 +105,7 @@ export async function startMongoDB(programs, { shards, members, fastFailover }) 
     await Promise.all(ended);
     fs.rmSync(folder, { recursive: true });
   }
-  return { port, folder, daemons, stop };
+  return { port: await (shards ? startSharded() : startSet('rs0').then(() => primaryPort(daemons))), folder, daemons, stop };
 }
 
 /** Returns the daemons' processor time and bytes written so far, and their resident memory. */

@@ -19,9 +19,11 @@ export async function concurrently(count, clients, operation) {
   return sum;
 }
 
-/** Shards the collection by a hash of `field`, and creates indexes with the given key patterns. */
+/** Shards the collection by a hash of `field`, and creates indexes with the given key patterns. A plain set gets an index on `field` instead. */
 export async function createSharded(collection, field, keys = []) {
-  await collection.db.admin().command({ shardCollection: collection.namespace, key: { [field]: 'hashed' } });
+  const admin = collection.db.admin();
+  if ((await admin.command({ hello: 1 })).setName) await collection.createIndex({ [field]: 1 });
+  else await admin.command({ shardCollection: collection.namespace, key: { [field]: 'hashed' } });
   if (keys.length) await collection.createIndexes(keys.map(key => ({ key })));
 }
 

@@ -6,9 +6,11 @@ import { createRequire } from 'node:module';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MongoClient } from 'mongodb';
 import { ELECTION_TIMEOUT_MS, command, connect, diskBytes, eventually, flush, resources, startMongoDB, startShardlet } from './clusters.mjs';
 import { SIZE, figure } from './data.mjs';
 import { measureWithPauses, operations } from './pauses.mjs';
+import { measureQuery, prepareQueries, queries } from './queries.mjs';
 import { SYSTEMS, median, printTables, record } from './table.mjs';
 import { groups as applications } from './workloads.mjs';
 import { ycsb } from './ycsb.mjs';
@@ -20,6 +22,7 @@ const shapes = {
   one: { title: 'One member, under load', rows: loadedRows, run: order => runUnderLoad(order, 1) },
   three: { title: 'Three members, under load', rows: [...loadedRows, 'failover'], run: order => runUnderLoad(order, 3) },
   pauses: { title: 'Three members, with pauses', rows: ['pauses', ...operations.map(({ id }) => id)], run: runWithPauses },
+  set: { title: 'A plain replica set of three members', rows: [...loadedRows, 'queries', ...queries.map(({ id }) => id)], run: runPlainSet },
 };
 const chosenShapes = process.env.SHAPES?.match(/\S+/g) ?? Object.keys(shapes);
 if (!chosenShapes.every(name => Object.hasOwn(shapes, name))) giveUp(`SHAPES can contain: ${Object.keys(shapes).join(' ')}.`);
@@ -76,15 +79,28 @@ async function measure(clusters, order, group, { name, before, run, turns = 1, w
   return written().map((total, system) => ({ ...samples[system], written: total - writtenBefore[system] }));
 }
 
-async function runWorkloads(order, members) {
+/** Returns a client for each member of each replica set that stores documents. */
+function connectMembers({ daemons }) {
+  const sets = ['sh1', 'sh2', 'rs0'].map(set => daemons.filter(daemon => daemon.set === set)).filter(members => members.length);
+  return Promise.all(sets.map(members => Promise.all(members.map(({ port }) => connect(port)))));
+}
+
+async function stopAll(clusters) {
+  for (const cluster of clusters.filter(Boolean)) {
+    for (const client of [cluster.client, cluster.shards].flat(2)) await client?.close();
+    await cluster.stop();
+  }
+}
+
+async function runWorkloads(order, members, shards = 2) {
   const clusters = [], footprint = (name, system, value) => chosen.includes('footprint') && record(name, system, { figure: value });
   try {
     for (const system of order) {
-      const begin = performance.now(), cluster = clusters[system] = await starters[system]({ shards: 2, members });
+      const begin = performance.now(), cluster = clusters[system] = await starters[system]({ shards, members });
       footprint('Start of the cluster (ms)', system, performance.now() - begin);
       cluster.client = await connect(cluster.port);
-      cluster.shards = await Promise.all(['sh1', 'sh2'].map(set => Promise.all(cluster.daemons.filter(daemon => daemon.set === set).map(({ port }) => connect(port)))));
-      await command(cluster.port, { balancerStop: 1 });
+      cluster.shards = await connectMembers(cluster);
+      if (shards) await command(cluster.port, { balancerStop: 1 });
       await sleep(SETTLING_MS);
       footprint('Resident memory of the new cluster (MB)', system, resources(cluster).residentBytes / MB);
     }
@@ -100,10 +116,7 @@ async function runWorkloads(order, members) {
       footprint('Disk space after the workloads (MB)', system, diskBytes(clusters[system]) / MB);
     }
   } finally {
-    for (const cluster of clusters.filter(Boolean)) {
-      for (const client of [cluster.client, cluster.shards].flat(2)) await client?.close();
-      await cluster.stop();
-    }
+    await stopAll(clusters);
   }
 }
 
@@ -146,6 +159,28 @@ async function runWithPauses(order) {
       order.forEach((system, i) => record(name, system, { latency: median(times[i]), slowest: Math.max(...times[i]) }));
   } finally {
     for (const cluster of clusters) await cluster.stop();
+  }
+}
+
+/** @param {number[]} order */
+async function runPlainSet(order) {
+  const clusters = [], chosenQueries = queries.filter(({ id }) => chosen.includes('queries') || chosen.includes(id));
+  if (chosen.some(name => loadedRows.includes(name))) await runWorkloads(order, 3, 0);
+  if (!chosenQueries.length) return;
+  try {
+    for (const system of order) {
+      const cluster = clusters[system] = await starters[system]({ shards: 0, members: 3 });
+      cluster.client = await new MongoClient(`mongodb://127.0.0.1:${cluster.port}/?replicaSet=rs0`).connect();
+      cluster.shards = await connectMembers(cluster);
+      await prepareQueries(cluster.client.db('queries'));
+      await flush(cluster);
+    }
+    for (const query of chosenQueries) {
+      const times = await measureQuery(clusters.map(({ client }) => client.db('queries')), query);
+      times.forEach((own, system) => record(query.name, system, { latency: median(own), slowest: Math.max(...own) }));
+    }
+  } finally {
+    await stopAll(clusters);
   }
 }
 
