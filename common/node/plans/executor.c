@@ -357,6 +357,12 @@ static bool resume(struct executor *e, struct error *err) {
 enum exec_status executor_next(struct executor *e, const struct operation *op, struct exec_row *row,
                                struct error *err) {
   if (!executor_alive(e, err) || (e->saved && !resume(e, err))) return EXEC_ERROR;
+  if (e->run->passed) {
+    e->run->passed--;
+    e->steps = 0;                                       // these steps are long, so each of them reads the clock
+    *row = (struct exec_row){.doc = e->x.query->needs}; // an empty document
+    return EXEC_ROW;
+  }
   int64_t from = e->x.query->explained ? clock_mono_us() : 0;
   uint64_t unread = store_unread(e->node->store);
   enum exec_status status = e->plan->needs_sort && !e->x.writes ? next_sorted(e, op, row, err)

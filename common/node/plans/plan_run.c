@@ -9,6 +9,9 @@
 #include "common/query/pipeline/pipeline.h"
 #include "common/sharding/chunk_map.h"
 #include "common/store/mvcc/view.h"
+#include "common/store/reads/scan_count.h"
+
+enum { PASSED_ROWS = 2048, ROWS_BEFORE_PASS = 1024 }; // see pass_rows()
 
 // A query for one _id needs no scan: the store finds it directly.
 static bool is_id_lookup(const struct plan *p) {
@@ -18,6 +21,7 @@ static bool is_id_lookup(const struct plan *p) {
 
 bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan *p, struct error *err) {
   *r = (struct plan_run){.x = x, .plan = p, .indexed = p->index_name || p->n_branches, .done = p->empty};
+  r->next_pass = ROWS_BEFORE_PASS;
   if (p->empty || is_id_lookup(p)) return true;
   if (p->drawn) r->draws = draws_new(x->arena, x->collection);
   r->rows = plan_rows_open(x->arena, x->collection, x->view, p, x->query->sort_spec, err);
@@ -153,12 +157,19 @@ enum verdict { VERDICT_NO, VERDICT_OPEN, VERDICT_YES };
 static enum verdict judge_key(const struct plan_run *r, const struct operation *op, const struct plan_row *at) {
   const struct match_part *part = &at->plan->keys.filter;
   if (at->plan->covers_filter) return VERDICT_YES;
-  const bson_t *values = part->match ? plan_key_document(r->x->scratch, at->plan, &at->at, part->fields) : NULL;
-  if (!values) return VERDICT_OPEN;
+  if (!part->match) return VERDICT_OPEN;
+  // Conditions on the first field alone can test its value, which saves building a document.
+  const struct field_bounds *first = at->plan->bounds.fields;
+  bson_value_t value;
+  bool by_value = part->fields == 1 && !strchr(first->path, '.') &&
+                  key_field_value(r->x->scratch, at->at.key, first->direction < 0, at->at.traits->types[0], &value);
+  const bson_t *values = by_value ? NULL : plan_key_document(r->x->scratch, at->plan, &at->at, part->fields);
+  if (!by_value && !values) return VERDICT_OPEN;
   // A timer tick can pause even a short evaluation. The second attempt keeps that from adding to the documents read.
   for (int attempt = 0; attempt < 2; attempt++) {
     if (op) work_pauses(op, r->x->query->options.budget);
-    if (match_doc(part->match, values)) return part->whole ? VERDICT_YES : VERDICT_OPEN;
+    if (by_value ? match_value(part->match, &value) : match_doc(part->match, values))
+      return part->whole ? VERDICT_YES : VERDICT_OPEN;
     if (match_ok(part->match, NULL)) return VERDICT_NO;
     if (!op || !r->x->query->options.budget->paused) break;
   }
@@ -241,6 +252,22 @@ static enum exec_status scan_further(struct plan_run *r, const struct operation 
   return EXEC_END;
 }
 
+// Lets SQLite count the next rows if only their number matters and all of them match. The shard must own all documents.
+static void pass_rows(struct plan_run *r, const struct plan_row *at) {
+  const struct query *q = r->x->query;
+  const struct plan *p = r->plan;
+  bool only_counts = q->needs && bson_empty(q->needs) && !q->sort && !q->limit && !r->x->writes && !r->x->view;
+  if (!only_counts || !p->covers_filter || p->n_branches || p->keys.value_fields || !plan_trusts(p, &at->at) ||
+      !scan_pass_rows(plan_rows_scan(r->rows), PASSED_ROWS)) {
+    r->next_pass = r->counters.matched + ROWS_BEFORE_PASS;
+    return;
+  }
+  r->passed += PASSED_ROWS;
+  at->counters->rows += PASSED_ROWS;
+  r->counters.scanned_rows += PASSED_ROWS;
+  r->counters.matched += PASSED_ROWS;
+}
+
 enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, struct exec_row *row,
                                struct error *err) {
   struct plan_row at;
@@ -256,6 +283,7 @@ enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, s
   enum rows_step got = plan_rows_next(r->rows, &at, err);
   if (got == ROWS_ROW) {
     enum exec_status status = accept_row(r, op, &at, owned, row, err);
+    if (status == EXEC_ROW && owned && r->counters.matched >= r->next_pass) pass_rows(r, &at);
     return status == EXEC_END && owned && is_long_scan(r) ? scan_further(r, op, at.counters, row, err) : status;
   }
   r->done = got == ROWS_END;

@@ -53,6 +53,8 @@ struct plan_run {
   struct id_set given; // by the branches, or by the draws
   struct buf value;    // the leading fields of the last key whose value was given; empty = none
   bool leaps;          // ... the next step goes behind them
+  int64_t passed;      // matching rows that a count has passed in the index, and that the executor has yet to return
+  int64_t next_pass;   // the number of matches from which a count tries to pass rows again
   struct exec_counters counters;
 };
 

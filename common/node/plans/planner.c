@@ -326,6 +326,13 @@ static bool is_clear(const struct query *q, const struct candidate *c) {
   return finds_one(c) || !bounds_range_count(&p->bounds) || (p->bounds.covers_filter && (!q->sort || p->gives_sort));
 }
 
+// Returns whether a rival would read at least the keys of the best plan, and would also fetch each document. That is so
+// if the filter names only their common first field, and the rival's keys hide the values behind a collation.
+static bool is_hopeless(const struct query *q, const struct plan *rival, const struct plan *best) {
+  return rival->collated && !q->options.collation && !rival->sparse && !rival->partial && best->keys.filter.whole &&
+         best->keys.filter.fields == 1 && !strcmp(rival->bounds.fields[0].path, best->bounds.fields[0].path);
+}
+
 // The plans that come into question, the likeliest first; at least one. There is room for 1 + PLAN_MAX_RIVALS.
 static size_t make_plans(const struct planning *g, const struct ranking *r, bool tries, struct plan *out) {
   const struct query *q = g->query;
@@ -336,7 +343,9 @@ static size_t make_plans(const struct planning *g, const struct ranking *r, bool
     if (q->sort && plan_alternatives(g, true, &out[n])) n++;
     if ((tries || !n) && plan_alternatives(g, false, &out[n])) n++;
   }
-  for (size_t i = 1; i < r->n && n <= PLAN_MAX_RIVALS; i++) plan_use(g->arena, &r->list[i], &out[n++]);
+  for (size_t i = 1; i < r->n && n <= PLAN_MAX_RIVALS; i++) {
+    if (!is_hopeless(q, &r->list[i].plan, &r->list->plan)) plan_use(g->arena, &r->list[i], &out[n++]);
+  }
   if (!n) plan_everything(g, &out[n++]);
   return n;
 }

@@ -3,6 +3,7 @@
 
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 // The format (BID): sign, 14 bits of exponent with a bias, 113 bits of coefficient. When the two bits behind the sign
@@ -186,7 +187,55 @@ static void align(struct decimal *a, struct decimal *b) {
   decimal_lower_exponent(b, exponent);
 }
 
+// Amounts of money have short coefficients, so their sums and products need neither rounding nor GMP's allocations.
+struct short_decimal {
+  unsigned __int128 coefficient;
+  int64_t exponent;
+  bool negative;
+};
+
+// Returns false unless the number is finite and its coefficient fits in 64 bits.
+static bool unpack_short(bson_decimal128_t d, struct short_decimal *out) {
+  *out = (struct short_decimal){d.low, (int64_t)(d.high >> COEFFICIENT_HIGH_BITS & 0x3fff) - BIAS, d.high & SIGN};
+  return (d.high >> 61 & 3) != 3 && !(d.high & ((1ULL << COEFFICIENT_HIGH_BITS) - 1));
+}
+
+// Returns false if the number may need rounding. A coefficient of 112 bits has at most 34 digits.
+static bool pack_short(struct short_decimal d, bson_decimal128_t *out) {
+  out->low = (uint64_t)d.coefficient;
+  out->high = (uint64_t)(d.coefficient >> 64) | (uint64_t)(d.exponent + BIAS) << COEFFICIENT_HIGH_BITS |
+              (d.negative ? SIGN : 0);
+  return !(d.coefficient >> 112) && d.exponent >= DECIMAL_MIN_EXPONENT && d.exponent <= DECIMAL_MAX_EXPONENT;
+}
+
+static bool add_short(bson_decimal128_t x, bson_decimal128_t y, bson_decimal128_t *out) {
+  enum { MOST_SHIFT = 18 }; // decimal places, so that the sum fits in 128 bits
+  struct short_decimal a, b;
+  if (!unpack_short(x, &a) || !unpack_short(y, &b) || llabs(a.exponent - b.exponent) > MOST_SHIFT) return false;
+  for (; a.exponent > b.exponent; a.exponent--) a.coefficient *= 10;
+  for (; b.exponent > a.exponent; b.exponent--) b.coefficient *= 10;
+  __int128 sum = (__int128)a.coefficient * (a.negative ? -1 : 1) + (__int128)b.coefficient * (b.negative ? -1 : 1);
+  a.coefficient = (unsigned __int128)(sum < 0 ? -sum : sum);
+  a.negative = sum < 0 || (a.negative && b.negative);
+  return pack_short(a, out);
+}
+
+static bool multiply_short(bson_decimal128_t x, bson_decimal128_t y, bson_decimal128_t *out) {
+  struct short_decimal a, b;
+  if (!unpack_short(x, &a) || !unpack_short(y, &b)) return false;
+  struct short_decimal product = {a.coefficient * b.coefficient, a.exponent + b.exponent, a.negative != b.negative};
+  return pack_short(product, out);
+}
+
+bson_decimal128_t decimal_from_i64(int64_t n) {
+  bson_decimal128_t out;
+  (void)pack_short((struct short_decimal){n < 0 ? 0 - (uint64_t)n : (uint64_t)n, 0, n < 0}, &out);
+  return out;
+}
+
 bson_decimal128_t decimal_add(bson_decimal128_t x, bson_decimal128_t y) {
+  bson_decimal128_t exact;
+  if (add_short(x, y, &exact)) return exact;
   struct decimal a __attribute__((cleanup(decimal_clear))), b __attribute__((cleanup(decimal_clear)));
   decimal_unpack(&a, x);
   decimal_unpack(&b, y);
@@ -211,6 +260,8 @@ bson_decimal128_t decimal_subtract(bson_decimal128_t x, bson_decimal128_t y) {
 }
 
 bson_decimal128_t decimal_multiply(bson_decimal128_t x, bson_decimal128_t y) {
+  bson_decimal128_t exact;
+  if (multiply_short(x, y, &exact)) return exact;
   struct decimal a __attribute__((cleanup(decimal_clear))), b __attribute__((cleanup(decimal_clear)));
   decimal_unpack(&a, x);
   decimal_unpack(&b, y);

@@ -6,15 +6,6 @@
 
 #include "common/query/numbers/decimal_internal.h"
 
-bson_decimal128_t decimal_from_i64(int64_t n) {
-  struct decimal d __attribute__((cleanup(decimal_clear)));
-  decimal_init(&d);
-  uint64_t magnitude = n < 0 ? 0 - (uint64_t)n : (uint64_t)n;
-  mpz_set_ui(d.coefficient, magnitude);
-  d.negative = n < 0;
-  return decimal_pack(&d, false);
-}
-
 bool decimal_from_text(const char *text, bson_decimal128_t *out) {
   if (bson_decimal128_from_string(text, out)) return true;
   // libbson refuses what does not fit exactly.

@@ -7,6 +7,7 @@
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/store/reads/relocation.h"
+#include "common/store/reads/scan_count.h"
 #include "common/store/reads/source.h"
 
 // --- making one ---
@@ -198,6 +199,27 @@ void scan_skip(struct scan *s, struct key to) {
     source_skip(&s->sources[s->at], to);
   else if (s->by_order && s->heap_ready && s->n_heap)
     source_skip(s->heap[0], to);
+}
+
+bool scan_pass_rows(struct scan *s, int64_t n) {
+  enum { MOST_KEY_BYTES = 512 }; // longer keys would make the step too long
+  if (!s->indexed || s->by_order || s->backward || s->sieve || scan_met_relocation(s) || s->at == s->n_sources)
+    return false;
+  struct source *x = &s->sources[s->at];
+  if (!x->stmt || !x->file || x->file->heir || x->key.len > MOST_KEY_BYTES) return false;
+  const struct table_index *i = table_index(&x->file->table, s->index_id);
+  if (!i || i->multikey || i->pending.set) return false;
+  struct index_row start = {x->key, x->rid};
+  sqlite3_stmt *nth = index_nth_row(&x->file->table, i->id, start, x->reader.end, n);
+  bool found = db_step(x->pinned, nth);
+  if (found) {
+    x->key = column_key(nth, 0);
+    x->rid = sqlite3_column_int64(nth, 1);
+    source_save(x, false);
+    s->keys += n;
+  }
+  sqlite3_finalize(nth);
+  return found;
 }
 
 void scan_every_key(struct scan *s) {

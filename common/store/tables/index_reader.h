@@ -24,4 +24,8 @@ sqlite3_stmt *index_reader_open(struct index_reader *r, struct table *t, struct 
 // Returns the next row, or false at the end. The key is valid until the next call.
 bool index_reader_next(struct index_reader *r, struct db *d, sqlite3_stmt *s, struct index_row *row);
 
+// Prepares a query for the key and the record id of the n-th stored row after `start`, among the keys below `end`. It
+// ignores pending rows. The caller finalizes the statement.
+sqlite3_stmt *index_nth_row(struct table *t, uint32_t index_id, struct index_row start, struct key end, int64_t n);
+
 #endif

@@ -8,6 +8,7 @@
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/store/tables/build_buffer.h"
+#include "common/store/tables/index_reader.h"
 
 // --- names of its SQL tables and meta rows ---
 
@@ -381,6 +382,22 @@ sqlite3_stmt *index_cursor(struct table *t, struct table_index *i, enum cursor_k
   index_name(t, i->id, name);
   (void)snprintf(text, sizeof text, sql[kind], name);
   return db_prepare(t->db, text);
+}
+
+// SQLite would test (key, rid) > (?1, ?2) on every row, and ORDER BY would merge the two parts row by row. Each part
+// reads the primary key in ascending order anyway.
+sqlite3_stmt *index_nth_row(struct table *t, uint32_t index_id, struct index_row start, struct key end, int64_t n) {
+  char name[40];
+  index_name(t, index_id, name);
+  sqlite3_stmt *s = db_preparef(t->db,
+                                "SELECT key, rid FROM %s WHERE key = ?1 AND rid > ?2 UNION ALL "
+                                "SELECT key, rid FROM %s WHERE key > ?1 AND key < ?3 LIMIT 1 OFFSET ?4",
+                                name, name);
+  bind_key(s, 1, start.key);
+  sqlite3_bind_int64(s, 2, start.rid);
+  bind_key(s, 3, end);
+  sqlite3_bind_int64(s, 4, n - 1);
+  return s;
 }
 
 void index_cursor_back(struct table_index *i, enum cursor_kind kind, sqlite3_stmt *s) {

@@ -95,6 +95,7 @@ export function drawBounded(r, c) {
 
 const pipeline = (...stages) => (aggregate, $match) => ({ aggregate, pipeline: [{ $match }, ...stages], cursor: {} });
 export const distinctCheck = (c, query, key) => pair(checkSummary, c, query, (distinct, filter) => ({ distinct, key, query: filter }));
+export const countCheck = (c, query) => pair(checkSummary, c, query, pipeline({ $count: 'n' }));
 export const groupCheck = (c, query, key) => pair(checkSummary, c, query, pipeline({ $group: { _id: `$${key}` } }));
 
 export function drawSummary(r, c, query, usesTransaction) {

@@ -5,7 +5,7 @@ import { seed } from '../../support/environment.mjs';
 import { newMember } from '../../support/member.mjs';
 import { connect, inTransaction } from './connection.mjs';
 import { COLLATIONS, CompoundCase, ExpressionCase, IndexCase, KINDS } from './index-cases.mjs';
-import { checkNearest, checkRanking, distinctCheck, drawBounded, drawCheck, drawFind, drawSummary, findCheck, groupCheck, runChecks } from './index-checks.mjs';
+import { checkNearest, checkRanking, countCheck, distinctCheck, drawBounded, drawCheck, drawFind, drawSummary, findCheck, groupCheck, runChecks } from './index-checks.mjs';
 import { GeoCase, TextCase } from './index-special.mjs';
 import { generatedTest, times } from './rounds.mjs';
 
@@ -141,3 +141,17 @@ async function playSharded(r, Case) {
 
 generatedTest('a sharded collection with orphans agrees with an unsharded copy', { seed: SEED, rounds: 12 }, r => playSharded(r, IndexCase));
 generatedTest('targeting by expressions and by missing fields agrees with an unsharded copy', { seed: SEED, rounds: 10 }, r => playSharded(r, ExpressionCase));
+
+// A long count passes rows inside SQLite, which must not skip the checks for orphans, arrays and later fields.
+generatedTest('a long count by an index agrees with a collection scan', { seed: SEED, rounds: 1 }, async r => {
+  const run = command => router('test', command), documents = times(9000, _id => ({ _id, a: r.pick([undefined, r.below(50)]), b: r.below(20), c: [1, 2] }));
+  const filters = [{ a: null }, { a: { $lt: 45 } }, { a: { $ne: 7 } }, { a: { $ne: 7 }, b: { $gt: 0 } }, { a: { $exists: false } }, { c: { $gt: 0 } }, { _id: { $gt: r.below(99) } }];
+  const compare = () => runChecks(run, filters.map(filter => countCheck({}, { filter })));
+  await run({ insert: 'c', documents });
+  await run({ createIndexes: 'c', indexes: [{ key: { a: r.pick([1, -1]), b: 1 }, name: 'main' }, { key: { c: 1 }, name: 'other' }] });
+  await router('admin', { shardCollection: 'test.c', key: { _id: 1 } });
+  await compare();
+  await router('admin', { moveRange: 'test.c', min: { _id: 3000 }, max: { _id: 3100 }, toShard: 'sh2' });
+  await compare();
+  await run({ drop: 'c' });
+});

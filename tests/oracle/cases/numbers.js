@@ -163,3 +163,10 @@ expression({$sum: [NumberDecimal('0.10'), 1.25]})
 //= [{_id: 1, v: NumberDecimal('1.35')}]
 expression({$sum: [NumberLong('9007199254740993'), 9.852787805757942e-15, NumberDecimal('0.10')]})
 //= [{_id: 1, v: NumberDecimal('9007199254740993.100000000000009881')}]
+
+// Decimals at the limits of the arithmetic on 64-bit coefficients
+documents(...[['-0', '-0.0'], ['-1.50', '1.5'], ['0.01', '-3E+2'], ['18446744073709551615', '18446744073709551615'], ['18446744073709551616', '-1'],
+  ['18446744073709551615E+18', '7'], ['9E+19', '-7'], ['2E+6111', '3E+6100'], ['15E-6176', '0.1'], ['72057594037927935', '-72057594037927935']]
+  .map(([a, b], _id) => ({_id, a: NumberDecimal(a), b: NumberDecimal(b)})))
+expression([{$subtract: ['$a', {$multiply: ['$b', -1]}]}, {$subtract: ['$a', '$b']}, {$multiply: ['$a', '$b']}])
+//= [{_id: 0, v: [NumberDecimal('-0.0'), NumberDecimal('0.0'), NumberDecimal('0.0')]}, {_id: 1, v: [NumberDecimal('0.00'), NumberDecimal('-3.00'), NumberDecimal('-2.250')]}, {_id: 2, v: [NumberDecimal('-299.99'), NumberDecimal('300.01'), NumberDecimal('-3')]}, {_id: 3, v: [NumberDecimal('36893488147419103230'), NumberDecimal('0'), NumberDecimal('3.402823669209384634264811192843491E+38')]}, {_id: 4, v: [NumberDecimal('18446744073709551615'), NumberDecimal('18446744073709551617'), NumberDecimal('-18446744073709551616')]}, {_id: 5, v: [NumberDecimal('1.844674407370955161500000000000000E+37'), NumberDecimal('1.844674407370955161500000000000000E+37'), NumberDecimal('1.29127208515966861305E+38')]}, {_id: 6, v: [NumberDecimal('89999999999999999993'), NumberDecimal('90000000000000000007'), NumberDecimal('-6.3E+20')]}, {_id: 7, v: [NumberDecimal('2.00000000003E+6111'), NumberDecimal('1.99999999997E+6111'), NumberDecimal('Infinity')]}, {_id: 8, v: [NumberDecimal('0.1000000000000000000000000000000000'), NumberDecimal('-0.1000000000000000000000000000000000'), NumberDecimal('2E-6176')]}, {_id: 9, v: [NumberDecimal('0'), NumberDecimal('144115188075855870'), NumberDecimal('-5192296858534827484415308253364225')]}]

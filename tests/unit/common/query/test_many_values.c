@@ -34,7 +34,8 @@ static const bson_t *or_filter(struct arena *a, int n) {
 
 static const bson_t *expr_filter(struct arena *a, int n) {
   bson_t *filter = arena_bson(a), *list = arena_bson(a);
-  for (int i = 0; i < n; i++) BCON_APPEND(list, arena_printf(a, "%d", i), "{", "$eq", "[", "$k", BCON_INT32(i * 7919 % n), "]", "}");
+  for (int i = 0; i < n; i++)
+    BCON_APPEND(list, arena_printf(a, "%d", i), "{", "$eq", "[", "$k", BCON_INT32(i * 7919 % n), "]", "}");
   BCON_APPEND(filter, "$expr", "{", "$or", BCON_ARRAY(list), "}");
   return filter;
 }
