@@ -20,7 +20,8 @@ struct chosen_commit {
 };
 
 static const struct loss *loss_of(const struct injector *in, const struct request *r) {
-  const struct loss *loss = r->has_txn_number && r->has_lsid ? map_get(in->losses, r->lsid, sizeof r->lsid) : NULL;
+  bool has_number = r->has_txn_number || r->autocommit_given; // a router clears the former in a transaction
+  const struct loss *loss = has_number && r->has_lsid ? map_get(in->losses, r->lsid, sizeof r->lsid) : NULL;
   return loss && loss->txn_number == r->txn_number ? loss : NULL;
 }
 

@@ -107,7 +107,6 @@ static int64_t count_stream(struct injector *in, uint64_t shape) {
 // Returns the stream that an aggregate resumes or begins, or NULL if the stream gets no faults. The caller owns it.
 static struct followed_stream *stream_for(struct injector *in, const struct request *r, const bson_t *options) {
   struct victim victim = victim_of_request(r);
-  victim.finding.method = "watch";
   if (victim.spared) {
     victim_note_suspect(process_tracker, &victim, "spared");
     return NULL;
