@@ -16,6 +16,7 @@ const { checkPlatform } = require('./platform.cjs');
 /** @typedef {import('./index.d.ts').Outcome} Outcome */
 /** @typedef {import('./index.d.ts').LinkOptions} LinkOptions */
 /** @typedef {import('./index.d.ts').FaultOptions} FaultOptions */
+/** @typedef {import('./index.d.ts').KillOptions} KillOptions */
 /** @typedef {import('./index.d.ts').CutOptions} CutOptions */
 /** @typedef {import('./index.d.ts').DelayOptions} DelayOptions */
 /** @typedef {import('./index.d.ts').Hold} Hold */
@@ -193,8 +194,8 @@ class Cluster extends EventEmitter {
     return (await this.#ask({ do: 'status' })).members;
   }
 
-  /** @param {string} target @param {FaultOptions} [options] @returns {Promise<Outcome>} */
-  async kill(target, options) { return this.#ask({ do: 'kill', what: target, ...faultFields(options, ['for']), wait: true }); }
+  /** @param {string} target @param {KillOptions} [options] @returns {Promise<Outcome>} */
+  async kill(target, options) { return this.#ask({ do: 'kill', what: target, ...faultFields(options, ['for', 'clean']), wait: true }); }
 
   /** @param {string} [target] @returns {Promise<Outcome>} */
   revive(target) { return this.#ask({ do: 'revive', what: target, wait: true }); }

@@ -97,9 +97,12 @@ export interface Member {
   set: string;
   /** The address, as "host:port". */
   host: string;
+  /** The address in the configuration of its replica set. It may be missing. */
+  configuredHost?: string;
   /** The process id, or 0 if the daemon is not running. */
   pid: number;
-  state: 'primary' | 'secondary' | 'arbiter' | 'router' | 'starting' | 'paused' | 'cut off' | 'killed' | 'ended' | 'not started' | 'stopping' | 'removed';
+  state: 'primary' | 'secondary' | 'arbiter' | 'router' | 'starting' | 'paused' | 'cut off' | 'killed' | 'ended' | 'not started' | 'stopping' | 'removed'
+    | 'recovering' | 'unresponsive' | 'unreachable';
   /** The daemons to which its links are cut. It is missing if there are none. */
   cutFrom?: string[];
   /** The injected delay of its replies. It is missing if there is none. */
@@ -123,15 +126,20 @@ export interface Member {
 }
 
 /** Limits `cut()` or `join()` to the links between its target and a second target, which can also be "clients" or "app:NAME". */
-export type LinkOptions = { from?: string } | string;
+export type LinkOptions = { from?: string | string[] } | string;
 
 export interface FaultOptions {
   /** Ends the fault after this time, in milliseconds or as a text such as "10s". The method does not wait for that. */
   for?: number | string;
 }
 
+export interface KillOptions extends FaultOptions {
+  /** Stops the daemon cleanly with SIGTERM instead. Its state becomes "ended". */
+  clean?: boolean;
+}
+
 /** `close` closes the connections of "clients" or "app:NAME". By default they fall silent. */
-export type CutOptions = (FaultOptions & { from?: string; close?: boolean }) | string;
+export type CutOptions = (FaultOptions & { from?: string | string[]; close?: boolean }) | string;
 
 export interface DelayOptions extends FaultOptions {
   /** Varies the delay of each reply at random, by up to this time in either direction. */
@@ -305,7 +313,7 @@ export class Cluster extends EventEmitter {
   status(): Promise<Member[]>;
 
   /** Kills a daemon with SIGKILL, as in a crash. */
-  kill(target: string, options?: FaultOptions): Promise<Outcome>;
+  kill(target: string, options?: KillOptions): Promise<Outcome>;
   /** Restarts the target, or all daemons that have exited. */
   revive(target?: string): Promise<Outcome>;
   /** Freezes a daemon. Its connections stay open, but it does not respond. */

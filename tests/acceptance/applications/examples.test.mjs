@@ -1,4 +1,4 @@
-// Runs the examples in Go and PHP with the drivers from Debian's packages.
+// Runs the examples in Go and PHP with the drivers from Debian's packages, and a correct program in four languages under aimed chaos.
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -16,6 +16,19 @@ for (const [language, command] of Object.entries(COMMANDS)) {
       const { code, stdout, stderr } = await start(program, ['test', ...options.split(' '), '--', ...command], { cwd, env }).done;
       assert.equal(code, 0, stdout + stderr);
       assert.match(stdout, /^PASS/m);
+    });
+  }
+}
+
+for (const command of [[process.execPath, 'ledger.mjs'], ['/usr/bin/python3', 'ledger.py'], ['go', 'run', 'ledger.go'], ['php', 'ledger.php']]) {
+  for (const options of ['--shards 0', '--shards 0 --members 1', '--members 1']) {
+    test(`${command.at(-1)} survives aimed chaos with ${options}`, async () => {
+      const cwd = path.join(root, 'tests/acceptance/applications/ledger');
+      const words = ['test', ...options.split(' '), '--chaos=aimed', '--json', '--failOn=not-retried,retry-differs', '--', ...command];
+      const { code, stdout, stderr } = await start(program, words, { cwd, env }).done;
+      assert.equal(code, 0, stdout + stderr);
+      const { counts } = JSON.parse(stdout).chaos;
+      for (const kind of ['retries', 'conflicts', 'streams', 'lostReplies']) assert.ok(counts[kind], `${kind}: ${stdout}`);
     });
   }
 }

@@ -1,4 +1,5 @@
 // Follows deploy/docs/tutorial-testing.md: runs the commands of its console blocks on a copy of the example, and applies its diffs.
+// It does the same for the example in deploy/docs/chaos.md.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -6,15 +7,15 @@ import { test } from 'node:test';
 import { root } from '../../support/environment.mjs';
 import { program, read, start, work, write } from '../../support/program.mjs';
 
-const page = fs.readFileSync(path.join(root, 'deploy/docs/tutorial-testing.md'), 'utf8');
+const sectionsOf = page => fs.readFileSync(path.join(root, 'deploy/docs', page), 'utf8').split(/^## /m);
 const env = { PATH: [path.dirname(program), path.dirname(process.execPath), process.env.PATH].join(':'), npm_config_update_notifier: 'false' };
 fs.cpSync(path.join(root, 'deploy/examples/shop'), work, { recursive: true, filter: file => path.basename(file) !== 'node_modules' });
 
-function applyDiff(block) {
+function applyDiff(block, file) {
   const side = mark => block.split('\n').filter(line => line.startsWith(mark)).map(line => `${line.slice(1)}\n`).join('');
-  const parts = read('shop.js').split(side('-'));
-  assert.equal(parts.length, 2, `shop.js must contain these lines once:\n${side('-')}`);
-  write('shop.js', parts.join(side('+')));
+  const parts = read(file).split(side('-'));
+  assert.equal(parts.length, 2, `${file} must contain these lines once:\n${side('-')}`);
+  write(file, parts.join(side('+')));
 }
 
 let exitCode = 0;
@@ -24,18 +25,25 @@ async function runCommand(step) {
   const printed = stdout.split('\n');
   let position = 0;
   for (const line of shown.filter(text => text !== '...')) {
-    position = printed.indexOf(line, position) + 1;
+    const matches = text => (line.endsWith(' ...') ? text.startsWith(line.slice(0, -4)) : text === line);
+    position = printed.findIndex((text, i) => i >= position && matches(text)) + 1;
     assert.ok(position, `'${command}' did not print:\n${line}\n\n${stdout}${stderr}${command.startsWith('echo') ? read('last.out') : ''}`);
   }
   exitCode = code;
   write('last.out', stdout + stderr);
 }
 
-for (const section of page.split(/^## /m).filter(text => text.includes('```'))) {
-  test(section.split('\n')[0], async () => {
-    for (const [, kind, block] of section.matchAll(/^```(console|diff)\n(.*?)^```/gms)) {
-      if (kind === 'diff') applyDiff(block);
-      else for (const step of block.split(/^\$ /m).slice(1)) await runCommand(step);
-    }
-  });
+async function follow(section, file) {
+  for (const [, kind, block] of section.matchAll(/^```(console|diff)\n(.*?)^```/gms)) {
+    if (kind === 'diff') applyDiff(block, file);
+    else for (const step of block.split(/^\$ /m).slice(1)) await runCommand(step);
+  }
 }
+
+for (const section of sectionsOf('tutorial-testing.md').filter(text => text.includes('```')))
+  test(section.split('\n')[0], () => follow(section, 'shop.js'));
+
+test('the program in the guide to chaos passes, fails under chaos, and is fixed', () => {
+  const [section] = sectionsOf('chaos.md');
+  return follow(section, write('checkout.mjs', /^```js\n(.*?)^```/ms.exec(section)[1]));
+});
