@@ -28,7 +28,7 @@ const { checkPlatform } = require('./platform.cjs');
 const reportOptionNames = ['config', 'report', 'failOn', 'baseline', 'saveKeys'];
 const startOptionNames = ['shards', 'members', 'routers', 'port', 'bind', 'data', 'setParameter', 'shardAll', 'shardKeys', 'shardKey',
   'unsharded', 'strict', 'chaos', 'seed', 'reject', 'record', 'chunkSize', 'failoverTime', 'realistic', 'oplogSize', 'maxConns', 'replSet',
-  'storageEngine', ...reportOptionNames];
+  'storageEngine', 'advertise', ...reportOptionNames];
 
 /** Returns the program that SHARDLET names, or else the program in this package. */
 function program() {

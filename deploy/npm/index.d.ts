@@ -61,6 +61,8 @@ export interface Options extends ReportFileOptions {
   port?: number;
   /** The addresses on which the routers listen, separated by commas. The default is 127.0.0.1. */
   bind?: string;
+  /** The host that the members of a plain set report to all drivers. */
+  advertise?: string;
   /** A directory that keeps the data. By default, the data is deleted when the cluster stops. */
   data?: string;
   /** Server parameters. Each parameter is passed to the daemons that have it. */
