@@ -71,6 +71,13 @@ static const char *spared_text(const struct report *r) {
   return count ? arena_printf(r->arena, " Chaos spared %s.", text_count(r->arena, count, "accepted operation")) : "";
 }
 
+// A killed member cannot count the errors of its clients.
+static const char *errors_text(struct arena *a, const bson_t *chaos) {
+  int64_t errors = doc_i64(chaos, "errors", 0);
+  if (doc_i64(part_at(a, chaos, "counts"), "crashes", 0)) return "";
+  return arena_printf(a, " %s reached the application.", errors ? text_count(a, errors, "error") : "No error");
+}
+
 static const char *chaos_advice(const struct report *r, const bson_t *chaos) {
   struct arena *a = r->arena;
   for (const bson_t **event = array_docs(a, chaos, "events", NULL); *event; event++) {
@@ -87,10 +94,8 @@ void read_chaos(struct report *r, struct sentences *notes) {
   bson_t chaos;
   size_t n;
   if (doc_doc(r->source, "chaos", &chaos)) {
-    int64_t errors = doc_i64(&chaos, "errors", 0);
-    r->chaos =
-        arena_printf(a, "Chaos (seed %lld): %s. %s reached the application.%s", (long long)doc_i64(&chaos, "seed", 0),
-                     fault_counts(a, &chaos), errors ? text_count(a, errors, "error") : "No error", spared_text(r));
+    r->chaos = arena_printf(a, "Chaos (seed %lld): %s.%s%s", (long long)doc_i64(&chaos, "seed", 0),
+                            fault_counts(a, &chaos), errors_text(a, &chaos), spared_text(r));
     r->chaos_advice = chaos_advice(r, &chaos);
     const bson_t **events = array_docs(a, &chaos, "events", &n);
     for (size_t i = 0; i < n; i++) sentences_add(a, &lines, event_text(r, events[i]));
@@ -164,6 +169,9 @@ static void add_faults(const struct report *r, bool known, struct map *seen, str
 // A failover or a migration also aborts other transactions than the one that has triggered it.
 static void add_other_transactions(const struct report *r, struct map *seen, struct sentences *out) {
   struct arena *a = r->arena;
+  const bson_t *counts = part_at(a, r->source, "chaos.counts");
+  if (!doc_i64(counts, "failovers", 0) && !doc_i64(counts, "migrations", 0) && !doc_i64(counts, "staleRouters", 0))
+    return;
   for (const bson_t **x = array_docs(a, r->source, "suspects", NULL); *x; x++) {
     if (!strcmp(doc_str(*x, "cause", ""), "retry") && !map_puts(seen, request_place(r, *x), seen))
       sentences_add(a, out, arena_printf(a, "A transaction was aborted: %s", request_text(r, *x)));

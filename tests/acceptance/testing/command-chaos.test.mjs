@@ -60,6 +60,7 @@ test('with shards, only the group aimed interrupts streams', async () => {
 test('the primary crashes at the selected operation, and is revived', async () => {
   const output = await expectExit(0, ['test', '--shards', 0, '--chaos=crashes', '--seed', 1, ...node('survivor.mjs')]);
   assert.match(output.replace(/\s+/g, ' '), /killed the primary at survivor\.mjs:4, app\.c createIndexes.* A correct program may see an error/);
+  assert.doesNotMatch(output, /No error reached/);
 });
 
 test('a baseline of a plain set spares its findings', async () => {

@@ -22,7 +22,7 @@ const { callersOf, functionOf, libraryOf, positionsOf } = require('./stacks.cjs'
  */
 
 const OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16;
-// The flags of a line; see mongos/testing/sites.h.
+// The flags of a line; see common/workload/testing/sites.h.
 const IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, STARTS_TRANSACTION = 16, IN_NEXT_TEST = 32;
 const NEAR_FRAMES = 3, CALLER_FRAMES = 16, ALL_FRAMES = 80;
 const PROCESS_FLAGS = process.env.SHARDLET_RESTORED ? NEWLY_LOCATED : 0;
@@ -314,6 +314,8 @@ onLoad({
     track(Document.prototype, 'update updateOne replaceOne', { lazy: true });
   },
   'mongoose/lib/connection.js': Connection => track(Connection.prototype, 'watch'),
+  // Until it has connected, an older Mongoose keeps watch() as a function in this queue.
+  'mongoose/lib/collection.js': Collection => keepContext(Collection.prototype, 'addQueue'),
   'mongoose/lib/query.js': Query => track(Query.prototype, 'exec cursor'),
   'mongoose/lib/aggregate.js': Aggregate => track(Aggregate.prototype, 'exec cursor'),
 });
