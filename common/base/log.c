@@ -26,6 +26,7 @@ static struct {
   pthread_mutex_t lock;
   char *recent[RECENT_LINES]; // line n of all is at n modulo this
   int64_t written;
+  struct buf startup_warnings; // complete lines
   int fd;
   int64_t lost;    // lines that could not be written since the last one that could
   int lost_why;    // errno
@@ -269,6 +270,26 @@ static void write_line(enum log_severity s, const char *component, const char *m
   put_line(&line);
   remember(&line);
   (void)pthread_mutex_unlock(&the_log.lock);
+}
+
+void log_startup_warning(const char *component, const char *msg) {
+  __attribute__((cleanup(buf_cleanup))) struct buf line = {0};
+  add_head(&line, LOG_WARN, component, msg);
+  buf_printf(&line, ",\"tags\":[\"startupWarnings\"]}\n");
+  (void)pthread_mutex_lock(&the_log.lock);
+  put_line(&line);
+  remember(&line);
+  buf_add(&the_log.startup_warnings, line.data, line.len);
+  (void)pthread_mutex_unlock(&the_log.lock);
+}
+
+int64_t log_startup_warnings(void (*fn)(void *ctx, const char *line, size_t len), void *ctx) {
+  int64_t n = 0;
+  (void)pthread_mutex_lock(&the_log.lock);
+  for (const char *line = buf_str(&the_log.startup_warnings), *end; (end = strchr(line, '\n')); line = end + 1, n++)
+    fn(ctx, line, (size_t)(end - line));
+  (void)pthread_mutex_unlock(&the_log.lock);
+  return n;
 }
 
 void log_event(enum log_severity s, const char *component, const char *msg, const char *attrs, ...) {

@@ -1,4 +1,4 @@
-// The lines that were logged last, for getLog.
+// The lines that were logged last, and the warnings of the start, for getLog.
 #ifndef SHARDLET_BASE_LOG_RECENT_H
 #define SHARDLET_BASE_LOG_RECENT_H
 
@@ -8,5 +8,10 @@
 // Calls fn for each, oldest first, while nothing is logged (fn must not log). Returns how many lines were written since
 // the start.
 int64_t log_recent(void (*fn)(void *ctx, const char *line, size_t len), void *ctx);
+
+// Logs a warning with the tag startupWarnings, and keeps its line until the process exits.
+void log_startup_warning(const char *component, const char *msg);
+// Works like log_recent() for these warnings.
+int64_t log_startup_warnings(void (*fn)(void *ctx, const char *line, size_t len), void *ctx);
 
 #endif

@@ -54,7 +54,7 @@ static bool get_log_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_OperationFailed, "no RamLog named: %s", name);
   bson_t array = BSON_INITIALIZER;
   struct lines l = {.array = &array};
-  int64_t written = global ? log_recent(append_line, &l) : 0;
+  int64_t written = global ? log_recent(append_line, &l) : log_startup_warnings(append_line, &l);
   BSON_APPEND_INT32(reply, "totalLinesWritten", (int32_t)(written < INT32_MAX ? written : INT32_MAX));
   BSON_APPEND_ARRAY(reply, "log", &array);
   bson_destroy(&array);

@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 
 #include "common/base/log.h"
+#include "common/base/log_recent.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/server/balanced.h"
@@ -163,6 +164,21 @@ static void apply_client_cuts(void *server) {
   for (struct connection *c = s->connections; c; c = c->next) connection_apply_client_cuts(c);
 }
 
+static bool listens_beyond_loopback(const struct server *s) {
+  for (size_t i = 0; i < s->n_listeners; i++) {
+    struct sockaddr_storage bound;
+    int len = sizeof bound;
+    // A listener has no port if this machine lacks its address.
+    if (!bound_port(&s->listeners[i].tcp) ||
+        uv_tcp_getsockname(&s->listeners[i].tcp, (struct sockaddr *)&bound, &len) != 0)
+      continue;
+    if (bound.ss_family == AF_INET6 ? !IN6_IS_ADDR_LOOPBACK(&((struct sockaddr_in6 *)&bound)->sin6_addr)
+                                    : ntohl(((struct sockaddr_in *)&bound)->sin_addr.s_addr) >> 24 != IN_LOOPBACKNET)
+      return true;
+  }
+  return false;
+}
+
 struct server *server_listen(struct loop *l, const struct server_options *o, server_handler handler, void *ctx,
                              struct error *err) {
   struct server *s = object_new(sizeof *s);
@@ -182,6 +198,9 @@ struct server *server_listen(struct loop *l, const struct server_options *o, ser
     log_error("NETWORK", "Failed to set up listener", "error:e", err);
     return NULL;
   }
+  if (!loop_security(l)->access_control && listens_beyond_loopback(s))
+    log_startup_warning("CONTROL", "Access control is not enabled, and this server listens beyond loopback. Every "
+                                   "client that reaches it can read and change all data");
   log_info("NETWORK", "Listening", "what:s port:d", o->what, s->port);
   const char *ssl = loop_security(l)->tls ? "on" : "off";
   log_info("NETWORK", "Waiting for connections", "port:d ssl:s", s->port, ssl); // which tools wait for

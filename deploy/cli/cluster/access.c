@@ -13,6 +13,7 @@
 #include "common/bson/doc.h"
 #include "common/net/remote/replica_set.h"
 #include "deploy/cli/cluster/folder.h"
+#include "deploy/cli/test/yaml_text.h"
 
 static bool write_private(const char *path, const struct buf *text, struct error *err) {
   return file_replace(path, text->data, text->len, true) ||
@@ -61,8 +62,11 @@ static bool read_variable(struct arena *a, const char *name, const char **value,
   *value = given && *given ? arena_strdup(a, given) : NULL;
   if (!path || !*path) return true;
   if (*value) return error_set(err, ERR_BadValue, "Both %s and %s_FILE are set. Use only one of them.", name, name);
-  const char *text = file_text(a, path);
+  size_t len;
+  const char *text = file_contents(a, path, &len);
   if (!text) return error_set(err, ERR_BadValue, "%s_FILE: cannot read %s: %s.", name, path, strerror(errno));
+  if (!bson_utf8_validate(text, len, false))
+    return error_set(err, ERR_BadValue, "%s_FILE: %s must be encoded as UTF-8.", name, path);
   *value = without_file_marks(a, text);
   return **value || error_set(err, ERR_BadValue, "%s_FILE: %s is empty.", name, path);
 }

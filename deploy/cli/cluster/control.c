@@ -1,10 +1,12 @@
 // Each client of the control socket has its own fiber, which handles its requests one at a time.
 #include "deploy/cli/cluster/control.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/bson/doc.h"
 #include "deploy/cli/cluster/actions.h"
@@ -97,6 +99,14 @@ static bool run_router_request(struct operation *op, struct client *c, const bso
   return d.ok;
 }
 
+// Ignoring the target of these requests would stop or delete more than the client intends.
+static bool check_no_target(const bson_t *request, struct error *err) {
+  const char *name = doc_str(request, "do", "");
+  bool affects_all = !strcmp(name, "down") || !strcmp(name, "reset") || !strcmp(name, "expire");
+  return !affects_all || !*doc_str(request, "what", "") ||
+         error_set(err, ERR_BadValue, "'%s' applies to the whole cluster, so it has no option 'what'.", name);
+}
+
 static void answer(struct operation *op, struct client *c, const char *line) {
   struct error err = {0};
   bson_error_t bad;
@@ -104,6 +114,7 @@ static void answer(struct operation *op, struct client *c, const char *line) {
          *request = bson_new_from_json((const uint8_t *)line, -1, &bad);
   bool ok = request || error_set(&err, ERR_FailedToParse, "The request is not a JSON object: %s", bad.message),
        ends = false;
+  ok = ok && check_no_target(request, &err);
   if (ok && !strcmp(doc_str(request, "do", ""), "watch"))
     c->watches = true;
   else if (ok && !strcmp(doc_str(request, "do", ""), "down"))
@@ -218,6 +229,8 @@ void control_listen(struct fleet *f) {
   (void)uv_pipe_init(loop_uv(f->loop), f->control, 0);
   f->control->data = f;
   int rc = uv_pipe_bind(f->control, "control.sock");
+  // The socket bypasses access control. No client can connect before uv_listen(), so there is no race.
+  if (!rc && chmod("control.sock", S_IRUSR | S_IWUSR) != 0) rc = uv_translate_sys_error(errno);
   if (!rc) rc = uv_listen((uv_stream_t *)f->control, 16, on_connection);
   if (rc)
     (void)fprintf(stderr, "Cannot create a socket in %s: %s. Commands such as 'shardlet status' will not work.\n",

@@ -6,7 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/remote/control.h"
 #include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/balancing.h"
@@ -331,6 +331,24 @@ static void warn_of_damaged_sets(struct operation *op, struct fleet *f) {
     (void)fprintf(stderr, "Warning: The routers will start when %s.\n", routers_wait_text(op->arena, f));
 }
 
+// Users rarely read the daemons' logs, and a container shows only the launcher's output.
+static void repeat_startup_warnings(struct operation *op, struct fleet *f) {
+  enum { CALL_MS = 2000 };
+  bson_t *command = arena_bson(op->arena);
+  const bson_t *reply;
+  const char *line;
+  struct error ignored;
+  BSON_APPEND_UTF8(command, "getLog", "startupWarnings");
+  if (!member_reachable(fleet_entry(f)) ||
+      !member_call(op, fleet_entry(f), "admin", command, CALL_MS, &reply, &ignored))
+    return;
+  for (struct array_reader lines = array_at(reply, "log"); array_next_str(&lines, &line);) {
+    bson_t *entry = bson_new_from_json((const uint8_t *)line, -1, NULL);
+    if (entry) (void)fprintf(stderr, "Warning: %s.\n", doc_str(entry, "msg", ""));
+    bson_destroy(entry);
+  }
+}
+
 // Starts the shards that were skipped as removed, if the config servers list them again or cannot be asked.
 static bool start_returned_shards(struct operation *op, struct fleet *f, struct error *err) {
   if (f->settings.first || !f->config) return true;
@@ -358,6 +376,7 @@ static void start(struct operation *op, void *arg) {
     if (f->stopping) return;
     f->up = true;
     warn_of_damaged_sets(op, f);
+    repeat_startup_warnings(op, f);
     if (f->settings.json)
       describe_as_json(op, f);
     else
