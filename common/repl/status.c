@@ -322,6 +322,7 @@ void repl_status(const struct repl *r, bson_t *reply) {
   BSON_APPEND_DATE_TIME(reply, "date", clock_wall_ms());
   BSON_APPEND_INT32(reply, "myState", shown_state(r->role.state, r->members.arbiter));
   BSON_APPEND_INT64(reply, "term", repl_term(r));
+  if (r->role.state == MEMBER_PRIMARY && !repl_is_primary(r)) BSON_APPEND_BOOL(reply, "unconfirmedPrimary", true);
   const char *leader = r->role.state == MEMBER_PRIMARY || r->members.arbiter ? NULL : host_of(r, r->role.known_leader);
   BSON_APPEND_UTF8(reply, "syncSourceHost", leader ? leader : "");
   BSON_APPEND_INT32(reply, "syncSourceId", leader ? config_id(r, leader) : -1);

@@ -55,18 +55,23 @@ static void explain(const struct call *c) {
                     c->control ? "daemon" : "router");
 }
 
+// Skips the hosts of other replica sets, as a driver does.
 static void try_hosts(struct operation *op, struct call *c) {
   struct error first = {0};
   for (size_t i = 0; i < c->uri->n_hosts; i++) {
     c->host = c->uri->hosts[i];
-    if (responds(op, c, i + 1 < c->uri->n_hosts ? PING_MS : LAST_PING_MS, c->err)) {
+    int64_t timeout_ms = i + 1 < c->uri->n_hosts ? PING_MS : LAST_PING_MS;
+    if (responds(op, c, timeout_ms, c->err) && uri_check_set(op, c->remotes, c->uri, c->host, timeout_ms, c->err)) {
       op_parallel(op, 2, send_or_supervise, c);
       if (!c->reply) explain(c);
       if (c->reply || c->control || !error_is_network(c->err->code)) return;
     }
-    if (i == 0) first = *c->err;
+    if (i == 0 || c->err->code == ERR_InvalidReplicaSetConfig) first = *c->err;
   }
-  (void)error_set(c->err, first.code, "No router or member responds. %s", first.message);
+  if (first.code == ERR_InvalidReplicaSetConfig)
+    *c->err = first;
+  else
+    (void)error_set(c->err, first.code, "No router or member responds. %s", first.message);
 }
 
 static void run(struct operation *op, void *arg) {

@@ -33,6 +33,8 @@ static const struct option_group *const link_groups[] = {&link_group, &selection
                                                          NULL};
 static const struct option_group *const timed_groups[] = {&timer_group, &selection_group, &router_group, &help_group,
                                                           NULL};
+static const struct option_group *const kill_groups[] = {&clean_group,  &timer_group, &selection_group,
+                                                         &router_group, &help_group,  NULL};
 static const struct option_group *const cut_groups[] = {&link_group,   &close_group, &timer_group, &selection_group,
                                                         &router_group, &help_group,  NULL};
 static const struct option_group *const delay_groups[] = {&jitter_group, &timer_group, &selection_group,
@@ -112,9 +114,8 @@ static const struct launcher_command commands[] = {
     {"expire", "", "Delete expired documents now, as the TTL monitor would.", router_groups, 0, command_between_tests,
      .example = "--port 27017", .page = "testing-applications.md#between-tests"},
 
-    {"kill", "TARGET", "Kill a daemon with SIGKILL, as in a crash.", timed_groups, 1, command_on_target,
-     "Inject faults", .example = "sh1-primary --for 10s", .page = "faults.md#kill-pause-and-cut",
-     .details = process_details},
+    {"kill", "TARGET", "Kill a daemon with SIGKILL, as in a crash.", kill_groups, 1, command_on_target, "Inject faults",
+     .example = "sh1-primary --for 10s", .page = "faults.md#kill-pause-and-cut", .details = process_details},
     {"revive", "[TARGET]", "Restart daemons that have exited.", router_groups, 1, command_on_target, .example = "sh1",
      .page = "faults.md", .details = process_details},
     {"pause", "TARGET", "Freeze a daemon. Its connections stay open, but it does not respond.", timed_groups, 1,

@@ -81,14 +81,19 @@ static const struct option logs_options[] = {
 };
 
 static const struct option link_options[] = {
-    STRING("from", "TARGET",
-           "Change only the links to these daemons, to all applications (clients), or to the application with this "
-           "appName (app:NAME)."),
+    LIST("from", "TARGET",
+         "Change only the links to these daemons, to all applications (clients), or to the application with this "
+         "appName (app:NAME). May be repeated."),
     {0},
 };
 
 static const struct option close_options[] = {
     FLAG("close", "Close the connections of --from clients or --from app:NAME. By default they fall silent."),
+    {0},
+};
+
+static const struct option clean_options[] = {
+    FLAG("clean", "Stop the daemon with SIGTERM instead, as in a planned shutdown. It stays down until it is revived."),
     {0},
 };
 
@@ -129,6 +134,7 @@ const struct option_group up_group = {NULL, up_options, true}, selection_group =
                           timer_group = {NULL, timer_options, false}, jitter_group = {NULL, jitter_options, false},
                           hold_group = {NULL, hold_options, false}, release_group = {NULL, release_options, false},
                           config_group = {NULL, config_options, true}, help_group = {NULL, help_options, false},
+                          clean_group = {NULL, clean_options, false},
                           cluster_group = {"Cluster", cluster_options, true},
                           security_group = {"Security", security_options, true};
 

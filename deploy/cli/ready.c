@@ -3,10 +3,9 @@
 #include "deploy/cli/ready.h"
 
 #include <signal.h>
-#include <string.h>
 
 #include "common/base/log.h"
-#include "common/service/control/member_facts.h"
+#include "common/bson/doc.h"
 #include "deploy/cli/option_rows.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/uri.h"
@@ -30,26 +29,26 @@ struct probe {
 
 // Returns NULL if the daemon is ready. A router or a standalone server replies like a primary, and a router replies
 // only while it serves clients.
-static const char *obstacle(const char *host, const bson_t *hello) {
-  struct member_facts member = {0};
-  member_facts_read(&member, host, (struct member_replies){.own = hello});
-  if (!strcmp(member.role, "primary")) return NULL;
+static const char *obstacle(const bson_t *hello) {
+  if (doc_bool(hello, "isWritablePrimary", false)) return NULL;
   if (!doc_has(hello, "setName")) return "its replica set has not been initiated, or has not added it yet";
-  if (strcmp(member.role, "secondary") != 0 && strcmp(member.role, "arbiter") != 0)
+  if (!doc_bool(hello, "secondary", false) && !doc_bool(hello, "arbiterOnly", false))
     return "it is copying or recovering its data, is in maintenance mode, or was removed from its replica set";
   if (!doc_has(hello, "primary")) return "it knows no primary";
   // The set would lose its majority if a rolling restart continued with the next member now.
   return doc_bool(hello, "votePending", false) ? "its vote does not count yet, because it has not caught up" : NULL;
 }
 
-static bool check_daemon(struct operation *op, struct remotes *remotes, const char *host, struct error *err) {
+static bool check_daemon(struct operation *op, struct remotes *remotes, const struct uri *uri, const char *host,
+                         struct error *err) {
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT32(body, "hello", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
   const bson_t *hello;
   struct error cause;
-  const char *reason = remote_call(op, remotes, host, &command, &hello, &cause) ? obstacle(host, hello) : cause.message;
-  return !reason || error_set(err, ERR_OperationFailed, "%s is not ready: %s.", host, reason);
+  const char *reason = remote_call(op, remotes, host, &command, &hello, &cause) ? obstacle(hello) : cause.message;
+  if (!reason) return uri_check_hello(uri, host, hello, err);
+  return error_set(err, ERR_OperationFailed, "%s is not ready: %s.", host, reason);
 }
 
 static void run(struct operation *op, void *probe) {
@@ -57,7 +56,7 @@ static void run(struct operation *op, void *probe) {
   struct remotes *remotes = remotes_new(op->loop, "shardlet");
   p->ready = true;
   for (size_t i = 0; p->ready && i < p->uri.n_hosts; i++)
-    p->ready = check_daemon(op, remotes, p->uri.hosts[i], &p->err);
+    p->ready = check_daemon(op, remotes, &p->uri, p->uri.hosts[i], &p->err);
   remotes_close(remotes);
   loop_stop(op->loop);
 }

@@ -29,14 +29,29 @@ static const char *percent_decoded(struct arena *a, const char *s, size_t len) {
   return decoded;
 }
 
+static bool read_replica_set(struct parser *p, const char *value) {
+  if (!*value || (p->uri->replica_set && strcmp(p->uri->replica_set, value) != 0))
+    return error_set(p->err, ERR_BadValue, "--uri: replicaSet must name exactly one replica set.");
+  p->uri->replica_set = value;
+  return true;
+}
+
+static bool read_tls_switch(struct parser *p, const char *name, const char *value) {
+  if (!strcasecmp(value, "false") || !strcmp(value, "0")) return true;
+  if (strcasecmp(value, "true") != 0 && strcmp(value, "1") != 0)
+    return error_set(p->err, ERR_BadValue, "--uri: %s must be true or false.", name);
+  options_set(p->tls, "tlsMode", "requireTLS");
+  return true;
+}
+
 static bool read_uri_option(struct parser *p, const char *name, const char *value) {
+  if (!strcasecmp(name, "replicaSet")) return read_replica_set(p, value);
+  if (!strcasecmp(name, "tls") || !strcasecmp(name, "ssl")) return read_tls_switch(p, name, value);
   if (!strcasecmp(name, "authSource")) p->uri->auth_source = value;
   if (!strcasecmp(name, "authMechanism") && strcmp(value, "SCRAM-SHA-256") != 0)
     return error_set(p->err, ERR_BadValue, "--uri: only the authMechanism SCRAM-SHA-256 is supported.");
-  if ((!strcasecmp(name, "tls") || !strcasecmp(name, "ssl")) && !strcmp(value, "true"))
-    options_set(p->tls, "tlsMode", "requireTLS");
   for (const struct option *x = security_options; x->name; x++) {
-    if (!strncmp(x->name, "tls", 3) && !strcasecmp(x->name, name) && strcmp(value, "false") != 0)
+    if (!strncmp(x->name, "tls", 3) && !strcasecmp(x->name, name) && strcasecmp(value, "false") != 0)
       options_set(p->tls, x->name, value);
   }
   return true;
@@ -95,6 +110,27 @@ bool uri_parse(struct arena *a, const char *text, struct uri *uri, struct error 
   if (!strcmp(options_string(p.tls, "tlsMode", ""), "requireTLS")) return uri_use_tls(a, p.tls, uri, err);
   uri->security = security_from_options(a, p.tls, err);
   return uri->security != NULL;
+}
+
+// --- the replica set ---
+
+bool uri_check_hello(const struct uri *uri, const char *host, const bson_t *hello, struct error *err) {
+  const char *name = doc_str(hello, "setName", "");
+  if (!uri->replica_set || !strcmp(name, uri->replica_set)) return true;
+  const char *found = *name ? "belongs to the replica set " : "is not a member of a replica set";
+  if (!strcmp(doc_str(hello, "msg", ""), "isdbgrid")) found = "is a router";
+  return error_set(err, ERR_InvalidReplicaSetConfig, "The connection string has replicaSet=%s, but %s %s%s.",
+                   uri->replica_set, host, found, name);
+}
+
+bool uri_check_set(struct operation *op, struct remotes *remotes, const struct uri *uri, const char *host,
+                   int64_t timeout_ms, struct error *err) {
+  if (!uri->replica_set) return true;
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *hello;
+  BSON_APPEND_INT32(body, "hello", 1);
+  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = timeout_ms};
+  return remote_call(op, remotes, host, &command, &hello, err) && uri_check_hello(uri, host, hello, err);
 }
 
 // --- authentication ---

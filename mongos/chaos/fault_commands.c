@@ -6,6 +6,7 @@
 #include "common/service/control/broadcast.h"
 #include "common/service/control/daemon_controller.h"
 #include "common/service/control/fault_command.h"
+#include "common/service/control/fault_options.h"
 #include "common/service/control/requests.h"
 #include "common/service/control/target.h"
 #include "common/service/faults/faults.h"
@@ -87,9 +88,11 @@ static bool run_on_members(struct request *r, fault_request *run, const bson_t *
 }
 
 static bool run_hold(struct request *r, bson_t *reply, struct error *err) {
-  bson_t *request = fault_command_arguments(r);
-  if (r->coll) BSON_APPEND_UTF8(request, "what", r->coll);
-  return run_on_members(r, request_hold, request, reply, err);
+  bson_t *fields = arena_bson(r->op->arena);
+  bson_copy_to_excluding_noinit(r->body, fields, r->name, NULL);
+  if (r->coll) BSON_APPEND_UTF8(fields, "what", r->coll);
+  const bson_t *request = fault_options_read(r->op->arena, "hold", fields, err);
+  return request && run_on_members(r, request_hold, request, reply, err);
 }
 
 static bool run_release(struct request *r, bson_t *reply, struct error *err) {

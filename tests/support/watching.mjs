@@ -37,6 +37,27 @@ export async function status(t, args, env, wrapper) {
   return { ...json, code, errors, byName: Object.fromEntries(json.members.map(member => [member.name, member])) };
 }
 
+/** Returns the parts of a status that the launcher and `--uri` have in common. */
+function sharedParts({ members, sets = [] }) {
+  const without = (doc, fields) => Object.fromEntries(Object.entries(doc).filter(([name]) => !fields.includes(name)));
+  const row = m => ({
+    ...without(m, ['set', 'pid', 'failed', 'configuredHost', 'term', 'lagSeconds']),
+    host: m.configuredHost ?? m.host,
+    timers: m.timers?.map(timer => without(timer, ['remainingMs'])),
+  });
+  return { members: members.filter(m => m.state !== 'removed').map(row), sets: sets.map(set => without(set, ['set', 'text'])) };
+}
+
+/** Waits until the launcher's status satisfies `isExpected` and agrees with that of `--uri`. Returns both. */
+export function agreeingStatus(t, data, uri, isExpected = () => true) {
+  let parts;
+  return until(async () => {
+    const [local, remote] = await Promise.all([status(t, ['--data', data]), status(t, ['--uri', uri])]);
+    parts = [local, remote].map(sharedParts);
+    return isExpected(local) && isDeepStrictEqual(...parts) && { local, remote };
+  }, { toString: () => `the expected status on both routes:\n${parts?.map(one => JSON.stringify(one)).join('\n')}` });
+}
+
 /** Starts `shardlet watch --json`. */
 export function startWatch(t, args, env, wrapper) {
   const program = shardlet(t, ['watch', '--json', ...args], env, wrapper);

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/control/broadcast.h"
 #include "common/service/control/fault_options.h"
 #include "common/service/control/late_repair.h"
@@ -48,28 +48,35 @@ static const char *subject(struct arena *a, const struct daemon_list *list) {
   return arena_printf(a, "%s %s", daemon_list_text(a, list), list->n == 1 ? "is" : "are");
 }
 
+static void add_missing(struct arena *a, struct daemon_list *list, const struct daemon_list *more) {
+  for (size_t i = 0; i < more->n; i++)
+    if (!daemon_list_has(list, more->items[i])) daemon_list_add(a, list, more->items[i]);
+}
+
 // --- clients ---
 
-static const char *clients_text(struct arena *a, const struct daemon_list *daemons, const bson_t *request, bool cut) {
-  const char *application = client_cut_application(doc_str(request, "from", ALL_CLIENTS));
+static const char *clients_text(struct arena *a, const struct daemon_list *daemons, const char *from,
+                                const bson_t *request, bool cut) {
+  const char *application = client_cut_application(from);
   const char *clients = *application ? arena_printf(a, "the application '%s'", application) : "all clients";
   if (!cut) return arena_printf(a, "%s no longer cut from %s", subject(a, daemons), *application ? clients : "clients");
   return arena_printf(a, "%s cut from %s%s. %s", subject(a, daemons), clients,
-                      fault_time_phrase(a, fault_option_ms(a, request, "for")),
+                      fault_time_phrase(a, doc_i64(request, "for", 0)),
                       doc_bool(request, "close", false) ? "The connections are closed" : "Requests get no reply");
 }
 
 // Sends a client cut or its repair to the daemons. Sets *result even if it fails.
 static bool send_client_cut(struct operation *op, const struct change *x, const struct daemon_list *to,
-                            const bson_t *request, bool cut, struct broadcast_result *result, struct error *err) {
+                            const char *from, const bson_t *request, bool cut, struct broadcast_result *result,
+                            struct error *err) {
   bson_t *command = arena_bson(op->arena);
-  BCON_APPEND(command, "_shardletCutClients", BCON_UTF8(doc_str(request, "from", ALL_CLIENTS)), "cut", BCON_BOOL(cut),
-              "close", BCON_BOOL(doc_bool(request, "close", false)), "forMs", BCON_INT64(x->for_ms));
+  BCON_APPEND(command, "_shardletCutClients", BCON_UTF8(from), "cut", BCON_BOOL(cut), "close",
+              BCON_BOOL(doc_bool(request, "close", false)), "forMs", BCON_INT64(x->for_ms));
   bool ok = broadcast_fault(op, to, command, !cut, result, err);
   for (size_t i = 0; i < result->done.n; i++) {
     struct daemon_list one = {&result->done.items[i], 1};
     controller_announce(x->controller, cut ? "partitioned" : "reconnected", one.items[0],
-                        clients_text(op->arena, &one, request, cut));
+                        clients_text(op->arena, &one, from, request, cut));
   }
   return ok;
 }
@@ -86,20 +93,24 @@ static const char *router_remark(const struct roster *r, const struct daemon_lis
   return "This affects only direct connections. To cut off the clients of the routers, use the target mongos.";
 }
 
-static bool change_clients(struct operation *op, struct change *x, const bson_t *request, bool cut, bson_t *reply,
-                           struct error *err) {
+// Changes the cuts from all clients that `from` lists, and adds their descriptions to *text.
+static bool change_clients(struct operation *op, struct change *x, const struct daemon_list *near,
+                           const bson_t *request, bool cut, const char **text, struct error *err) {
   struct arena *a = op->arena;
-  const struct roster *r = x->controller->roster;
-  const char *what = doc_str(request, "what", NULL);
-  struct daemon_list asked;
+  const char *from, *remark = NULL;
   struct broadcast_result result;
-  if (!what && cut) return error_set(err, ERR_BadValue, "The target to cut is missing. Examples are mongos and rs0.");
-  if (!target_select(r, what, &asked, err) || !send_client_cut(op, x, &asked, request, cut, &result, err)) return false;
-  x->changed = result.done;
-  const char *text = join_lines(a, x->changed.n ? clients_text(a, &x->changed, request, cut) : NULL,
-                                cut ? router_remark(r, &asked) : result.later);
-  if (!text && what) return error_set(err, ERR_BadValue, "%s has no cut from %s.", what, doc_str(request, "from", ""));
-  return finish(op, x, request, text ? text : "There was nothing to do.", reply);
+  for (struct array_reader peers = array_at(request, "from"); array_next_str(&peers, &from);) {
+    if (!client_cut_application(from)) continue;
+    if (!send_client_cut(op, x, near, from, request, cut, &result, err)) return fault_fail_partly(a, &x->changed, err);
+    add_missing(a, &x->changed, &result.done);
+    if (result.done.n)
+      *text = join_lines(a, *text, clients_text(a, &result.done, from, request, cut));
+    else
+      (void)error_set(err, ERR_BadValue, "%s has no cut from %s.", doc_str(request, "what", ""), from);
+    remark = cut ? router_remark(x->controller->roster, near) : result.later;
+  }
+  *text = join_lines(a, *text, remark);
+  return true;
 }
 
 // --- single links ---
@@ -137,33 +148,56 @@ static const char *with_remaining_cuts(const struct roster *r, const char *text)
   return arena_printf(r->arena, "%s, but %zu other %s still cut", text, ends / 2, ends == 2 ? "link is" : "links are");
 }
 
+// Adds the daemons that one element of `from` names.
+static bool select_peers(const struct roster *r, const char *from, struct daemon_list *far, struct error *err) {
+  struct daemon_list found;
+  if (!target_select(r, from, &found, err)) {
+    if (target_set_of_role(r->arena, from)) return false;
+    return error_set(err, err->code, "%s For an application, specify app:%s, or clients for all applications.",
+                     arena_strdup(r->arena, err->message), from);
+  }
+  add_missing(r->arena, far, &found);
+  return true;
+}
+
+// Changes the links to all daemons that `from` lists. Sets *text to a description if a link has changed.
+static bool change_peers(struct operation *op, struct change *x, const struct daemon_list *near, const bson_t *request,
+                         bool cut, const char **text, struct error *err) {
+  __attribute__((cleanup(buf_cleanup))) struct buf lines = {0};
+  const struct roster *r = x->controller->roster;
+  const char *what = doc_str(request, "what", NULL), *from, *line;
+  struct daemon_list far = {0};
+  for (struct array_reader peers = array_at(request, "from"); array_next_str(&peers, &from);) {
+    if (client_cut_application(from)) continue;
+    if (!what)
+      return error_set(err, ERR_BadValue, "Two targets are required, as in 'shardlet %s %s'.", cut ? "cut" : "join",
+                       roster_set(r, ROUTER_SET).n ? "mongos --from cfg" : "TARGET --from TARGET");
+    if (!select_peers(r, from, &far, err)) return false;
+    // This is the result if nothing changes, unless a link is skipped with another error.
+    (void)error_set(err, ERR_BadValue, "%s is %s cut from %s.", what, cut ? "already" : "not", from);
+  }
+  if (near->n == 1 && far.n == 1 && near->items[0] == far.items[0])
+    return error_set(err, ERR_BadValue, "Both targets are %s. Specify two different daemons.", near->items[0]->name);
+  for (size_t i = 0; i < near->n; i++) {
+    if (!change_links(op, x, near->items[i], &far, cut, &line, err)) return false;
+    if (!line) continue;
+    buf_printf(&lines, "%s%s", lines.len ? "\n" : "", line);
+    daemon_list_add(op->arena, &x->changed, near->items[i]);
+  }
+  if (lines.len) *text = arena_strdup(op->arena, cut ? buf_str(&lines) : with_remaining_cuts(r, buf_str(&lines)));
+  return true;
+}
+
+// Runs a request that has `from`. If nothing changes, its two steps leave the reason in `err`.
 static bool change_partition(struct operation *op, struct change *x, const bson_t *request, bool cut, bson_t *reply,
                              struct error *err) {
-  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
-  const struct roster *r = x->controller->roster;
-  const char *what = doc_str(request, "what", NULL), *from = doc_str(request, "from", NULL), *line;
-  struct daemon_list near, far;
-  if (client_cut_application(from)) return change_clients(op, x, request, cut, reply, err);
-  if (!what || !from)
-    return error_set(err, ERR_BadValue, "Two targets are required, as in 'shardlet %s %s'.", cut ? "cut" : "join",
-                     roster_set(r, ROUTER_SET).n ? "mongos --from cfg" : "TARGET --from TARGET");
-  if (!target_select(r, what, &near, err)) return false;
-  if (!target_select(r, from, &far, err)) {
-    if (target_set_of_role(op->arena, from)) return false;
-    return error_set(err, err->code, "%s For an application, specify app:%s, or clients for all applications.",
-                     arena_strdup(op->arena, err->message), from);
-  }
-  if (near.n == 1 && far.n == 1 && near.items[0] == far.items[0])
-    return error_set(err, ERR_BadValue, "Both targets are %s. Specify two different daemons.", near.items[0]->name);
-  // This is the result if nothing changes, unless a link is skipped with another error.
-  (void)error_set(err, ERR_BadValue, "%s is %s cut from %s.", what, cut ? "already" : "not", from);
-  for (size_t i = 0; i < near.n; i++) {
-    if (!change_links(op, x, near.items[i], &far, cut, &line, err)) return false;
-    if (!line) continue;
-    buf_printf(&text, "%s%s", text.len ? "\n" : "", line);
-    daemon_list_add(op->arena, &x->changed, near.items[i]);
-  }
-  return x->changed.n && finish(op, x, request, cut ? buf_str(&text) : with_remaining_cuts(r, buf_str(&text)), reply);
+  const char *what = doc_str(request, "what", NULL), *text = NULL;
+  struct daemon_list near;
+  if (!target_select(x->controller->roster, what, &near, err) || !change_peers(op, x, &near, request, cut, &text, err))
+    return false;
+  if (!what && cut) return error_set(err, ERR_BadValue, "The target to cut is missing. Examples are mongos and rs0.");
+  if (!change_clients(op, x, &near, request, cut, &text, err) || (!text && what)) return false;
+  return finish(op, x, request, text ? text : "There was nothing to do.", reply);
 }
 
 // --- whole daemons ---
@@ -180,7 +214,7 @@ static bool isolate(struct operation *op, struct change *x, struct roster_daemon
 bool request_cut(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
                  struct error *err) {
   struct arena *a = op->arena;
-  struct change x = {.controller = c, .begun_us = clock_mono_us(), .for_ms = fault_option_ms(a, request, "for")};
+  struct change x = {.controller = c, .begun_us = clock_mono_us(), .for_ms = doc_i64(request, "for", 0)};
   const char *what = doc_str(request, "what", NULL);
   struct daemon_list asked;
   if (doc_has(request, "from")) return change_partition(op, &x, request, true, reply, err);
@@ -269,10 +303,9 @@ bool request_join(struct operation *op, const struct controller *c, const bson_t
   if (!target_select(c->roster, what, &asked, err)) return false;
   sort_by_cuts(c->roster, &asked);
   if (!join_daemons(op, &x, &asked, &text, err)) return false;
-  (void)send_client_cut(op, &x, &asked, request, false, &clients, &ignored);
-  if (clients.done.n) text = join_lines(a, clients_text(a, &clients.done, request, false), text);
-  for (size_t i = 0; i < clients.done.n; i++)
-    if (!daemon_list_has(&x.changed, clients.done.items[i])) daemon_list_add(a, &x.changed, clients.done.items[i]);
+  (void)send_client_cut(op, &x, &asked, ALL_CLIENTS, request, false, &clients, &ignored);
+  if (clients.done.n) text = join_lines(a, clients_text(a, &clients.done, ALL_CLIENTS, request, false), text);
+  add_missing(a, &x.changed, &clients.done);
   bson_t *join = arena_bson(a);
   BSON_APPEND_UTF8(join, "_shardletNetwork", "join");
   if (!c->keeps_cuts) text = join_lines(a, repair_later(op, &asked, join), text);

@@ -42,7 +42,7 @@ static bool set_link_end(struct operation *op, struct roster_daemon *d, const st
 }
 
 static int64_t next_link_version(const struct roster_daemon *d) {
-  return doc_i64(((const struct discovered *)d->source)->faults, "linkVersion", 0) + 1;
+  return doc_i64(d->faults, "linkVersion", 0) + 1;
 }
 
 static bool set_link(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut, int64_t for_ms,
@@ -60,9 +60,8 @@ static bool set_link(struct operation *op, struct roster_daemon *a, struct roste
 }
 
 static bool has_cut_timer(const struct roster_daemon *d, const char *from) {
-  const struct discovered *found = d->source;
   bson_t timer;
-  for (struct array_reader r = array_at(found->faults, "timers"); array_next_doc(&r, &timer);)
+  for (struct array_reader r = array_at(d->faults, "timers"); array_next_doc(&r, &timer);)
     if (!strcmp(doc_str(&timer, "fault", ""), "cut") && !strcmp(doc_str(&timer, "from", ""), from)) return true;
   return false;
 }
@@ -134,10 +133,10 @@ static bool request_continue(struct operation *op, const struct controller *c, c
   struct daemon_list asked;
   if (!target_select(c->roster, what, &asked, err)) return false;
   struct daemon_list ended = stalls_end(op, c, &asked);
-  if (!ended.n) return process_advise(c->roster, "continue", what, err);
+  if (!ended.n) return process_advise(c->roster, "continue", request, err);
   const char *text = stalls_ended_text(op->arena, &ended);
   if (daemon_list_silent(op->arena, &asked).n) {
-    (void)process_advise(c->roster, "continue", what, err);
+    (void)process_advise(c->roster, "continue", request, err);
     text = arena_printf(op->arena, "%s\n%s", text, err->message);
   }
   daemon_list_append(op->arena, &ended, "names", reply);
@@ -153,18 +152,18 @@ static bool fail_faults_off(struct arena *a, struct error *err) {
                    namespace_option);
 }
 
-bool daemon_controller_command(struct request *r, const struct discovery_seeds *seeds, bson_t *reply,
-                               struct error *err) {
+bool daemon_controller_command(struct request *r, const struct discovery_seeds *seeds, const bson_t *request,
+                               bson_t *reply, struct error *err) {
   const char *name = r->coll;
   if (!strcmp(name, "continue") && faults_are_allowed())
-    return daemon_controller_run(r->op, seeds, request_continue, r->body, reply, err);
+    return daemon_controller_run(r->op, seeds, request_continue, request, reply, err);
   if (is_process_command(name)) {
     const struct roster *roster = discover_cluster(r->op, seeds, err);
-    return roster && process_advise(roster, name, doc_str(r->body, "what", NULL), err);
+    return roster && process_advise(roster, name, request, err);
   }
   fault_request *run = fault_request_find(name);
   if (!faults_are_allowed()) return fail_faults_off(r->op->arena, err);
-  if (daemon_controller_run(r->op, seeds, run, r->body, reply, err)) return true;
+  if (daemon_controller_run(r->op, seeds, run, request, reply, err)) return true;
   // With a member's own code, the client would conclude that this daemon lacks shardletFault.
   if (err->code == ERR_CommandNotFound) err->code = ERR_IllegalOperation;
   return false;

@@ -10,7 +10,7 @@
 bool daemon_controller_run(struct operation *op, const struct discovery_seeds *seeds, fault_request *run,
                            const bson_t *request, bson_t *reply, struct error *err);
 // Runs a valid shardletFault (fault_command.h) in a cluster that has no launcher.
-bool daemon_controller_command(struct request *r, const struct discovery_seeds *seeds, bson_t *reply,
-                               struct error *err);
+bool daemon_controller_command(struct request *r, const struct discovery_seeds *seeds, const bson_t *request,
+                               bson_t *reply, struct error *err);
 
 #endif

@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/net/remote/replica_set.h"
+#include "common/service/control/probe.h"
 #include "common/service/control/target.h"
 #include "common/service/faults/daemon_names.h"
 
@@ -28,9 +29,10 @@ static void free_map(void *map) {
 static struct roster_daemon *daemon_new(struct arena *a, const char *set, const char *id) {
   struct roster_daemon *d = arena_alloc(a, sizeof *d);
   struct discovered *found = arena_alloc(a, sizeof *found);
-  *found = (struct discovered){.faults = arena_bson(a), .cut_from = map_new()};
+  *found = (struct discovered){.cut_from = map_new()};
   arena_on_free(a, free_map, found->cut_from);
-  *d = (struct roster_daemon){.id = arena_strdup(a, id), .set = set, .state = "unreachable", .source = found};
+  *d = (struct roster_daemon){
+      .id = arena_strdup(a, id), .set = set, .state = "unreachable", .faults = arena_bson(a), .source = found};
   d->name = short_host(a, d->id);
   return d;
 }
@@ -48,25 +50,9 @@ static bool is_cut(const struct roster_daemon *a, const struct roster_daemon *b)
 
 // --- one daemon ---
 
-// Runs {<command>: 1}, and returns the reply even if it is an error. Returns NULL if the daemon does not respond.
-static const bson_t *probe(struct operation *op, struct roster_daemon *d, const char *command) {
-  bson_t *body = arena_bson(op->arena);
-  const bson_t *reply;
-  struct error err;
-  BSON_APPEND_INT32(body, command, 1);
-  // A pooled connection may lead to an earlier process of the daemon.
-  if (!daemon_call(op, d, body, REPLY_MS, &reply, &err) && err.code == ERR_HostUnreachable)
-    (void)daemon_call(op, d, body, REPLY_MS, &reply, &err);
-  d->responds = reply != NULL;
-  d->silent = !reply && err.code == ERR_NetworkTimeout && !err.unresolved;
-  if (!reply) d->state = d->silent ? "unresponsive" : "unreachable";
-  return reply;
-}
-
-// Like probe(), but a failure leaves the daemon's state unchanged. Version 0.4 applies an injected delay to such commands.
-static const bson_t *ask_detail(struct operation *op, const struct roster_daemon *d, const char *command) {
-  struct roster_daemon copy = *d;
-  return probe(op, &copy, command);
+static bool call_daemon(struct operation *op, void *daemon, const char *id, bool is_router,
+                        const struct remote_command *command, const bson_t **reply, struct error *err) {
+  return daemon_call(op, daemon, command->body, command->timeout_ms, reply, err);
 }
 
 static bool forget_peer(void *peers, const void *key, size_t len, void *value) {
@@ -82,16 +68,23 @@ static void read_cuts(struct discovered *found, const bson_t *faults) {
     (void)map_puts(found->cut_from, peer, found);
 }
 
-// Returns the reply of _shardletFaults, or NULL.
-static const bson_t *read_state(struct operation *op, struct roster_daemon *d) {
-  const bson_t *faults = probe(op, d, "_shardletFaults");
-  const bson_t *hello = faults && !d->is_router ? probe(op, d, "hello") : NULL;
-  if (!d->responds) return NULL;
-  read_cuts(d->source, faults);
-  d->isolated = doc_bool(faults, "isolated", false);
-  if (hello) member_facts_read(&d->member, d->id, (struct member_replies){.own = hello, .faults = faults});
-  d->state = d->isolated ? "cut off" : d->is_router ? "router" : d->member.role;
-  return faults;
+static struct member_replies read_state(struct operation *op, struct roster_daemon *d) {
+  struct discovered *found = d->source;
+  struct probe_target target = {
+      .id = d->id, .is_router = d->is_router, .timeout_ms = REPLY_MS, .call = call_daemon, .ctx = d};
+  if (found->config) target.config_version = doc_i64(found->config, "version", 0);
+  struct probe_result p = probe_daemon(op, &target);
+  d->state = p.state;
+  d->responds = p.responds;
+  d->silent = daemon_is(d, "unresponsive");
+  if (!p.responds) return p.replies;
+  read_cuts(found, p.replies.faults);
+  d->isolated = p.isolated;
+  if (d->is_router) return p.replies;
+  member_facts_read(&d->member, d->id, (struct member_replies){.own = p.replies.own, .faults = p.replies.faults});
+  bool is_standalone = doc_i64(p.replies.own, "code", 0) == ERR_NoReplicationEnabled;
+  if (is_standalone && !d->isolated) d->state = "primary";
+  return p.replies;
 }
 
 struct visit {
@@ -103,12 +96,10 @@ static void visit_daemon(struct operation *op, size_t i, void *ctx) {
   const struct visit *v = ctx;
   struct roster_daemon *d = v->daemons->items[i];
   struct discovered *found = d->source;
-  const bson_t *faults = read_state(op, d);
-  bson_t config;
-  if (!faults) return;
-  found->faults = doc_copy(v->arena, faults);
-  const bson_t *reply = d->is_router ? NULL : ask_detail(op, d, "replSetGetConfig");
-  if (reply && doc_doc(reply, "config", &config)) found->config = doc_copy(v->arena, &config);
+  struct member_replies replies = read_state(op, d);
+  if (replies.faults) d->faults = doc_copy(v->arena, replies.faults);
+  if (replies.status) found->status = doc_copy(v->arena, replies.status);
+  if (replies.config) found->config = doc_copy(v->arena, replies.config);
 }
 
 static void visit_all(struct operation *op, struct arena *a, struct daemon_list *daemons) {
@@ -165,12 +156,12 @@ static struct daemon_list configured_members(struct operation *op, struct arena 
 }
 
 // A configured vote counts only after its member has caught up. The primary is the first to know that.
-static void discount_pending_votes(struct operation *op, const struct daemon_list *members) {
+static void discount_pending_votes(const struct daemon_list *members) {
   const struct roster_daemon *source = NULL;
   for (size_t i = 0; i < members->n; i++)
     if (daemon_is(members->items[i], "primary") || (!source && daemon_is(members->items[i], "secondary")))
       source = members->items[i];
-  const bson_t *status = source ? ask_detail(op, source, "replSetGetStatus") : NULL;
+  const bson_t *status = source ? ((const struct discovered *)source->source)->status : NULL;
   for (size_t i = 0; status && i < members->n; i++)
     member_facts_read(&members->items[i]->member, members->items[i]->id, (struct member_replies){.status = status});
 }
@@ -191,7 +182,7 @@ static struct daemon_list discover_set(struct operation *op, struct arena *a, co
   visit_all(op, a, &members);
   const bson_t *config = newest_config(&members, replica_set);
   if (config) members = configured_members(op, a, &members, config);
-  discount_pending_votes(op, &members);
+  discount_pending_votes(&members);
   for (size_t i = 0; i < members.n; i++) members.items[i]->is_config = !shard;
   return members;
 }
@@ -276,6 +267,15 @@ static int compare_names(const void *left, const void *right) {
   return strverscmp((*(struct roster_daemon *const *)left)->name, (*(struct roster_daemon *const *)right)->name);
 }
 
+static bool is_foreign_router(struct operation *op, const struct groups *g, const struct roster_daemon *d) {
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *state;
+  struct error ignored;
+  BSON_APPEND_INT32(body, "_shardletRouterState", 1);
+  return d->responds && !d->local && daemon_call(op, d, body, REPLY_MS, &state, &ignored) &&
+         router_serves_other_cluster(op->arena, g->seeds->config, state);
+}
+
 // A router that is cut off cannot update its row, so the old rows count too.
 static struct daemon_list discover_routers(struct operation *op, const struct groups *g) {
   struct daemon_list listed = {0}, routers = {0};
@@ -295,9 +295,7 @@ static struct daemon_list discover_routers(struct operation *op, const struct gr
   for (size_t i = 0; i < listed.n; i++) {
     struct roster_daemon *d = listed.items[i];
     if (d->responds) d->retired = false;
-    const bson_t *state = d->responds && !d->local ? ask_detail(op, d, "_shardletRouterState") : NULL;
-    if (!state || !router_serves_other_cluster(op->arena, g->seeds->config, state))
-      daemon_list_add(g->arena, &routers, d);
+    if (!is_foreign_router(op, g, d)) daemon_list_add(g->arena, &routers, d);
   }
   if (routers.n) qsort(routers.items, routers.n, sizeof *routers.items, compare_names);
   return routers;
@@ -350,8 +348,7 @@ static void add_removed_members(struct operation *op, struct roster *r) {
 static void add_former_peers(struct roster *r) {
   const char *id;
   for (size_t i = 0; i < r->all.n; i++) {
-    const struct discovered *found = r->all.items[i]->source;
-    for (struct array_reader peers = array_at(found->faults, "cutFrom"); array_next_str(&peers, &id);)
+    for (struct array_reader peers = array_at(r->all.items[i]->faults, "cutFrom"); array_next_str(&peers, &id);)
       if (!find_id(&r->all, id)) (void)add_retired(r, id);
   }
 }

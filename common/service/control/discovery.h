@@ -18,7 +18,7 @@ struct discovery_seeds {
 
 // The `source` of each daemon.
 struct discovered {
-  const bson_t *faults; // the reply of _shardletFaults, or an empty document
+  const bson_t *status; // its result of replSetGetStatus, or NULL
   const bson_t *config; // the configuration of its replica set, or NULL
   struct map *cut_from; // a set of ids
 };

@@ -9,7 +9,8 @@ struct roster_daemon *election_primary(const struct roster *r, const char *set) 
   for (size_t i = 0; i < members.n; i++)
     if (daemon_is(members.items[i], "router")) return members.items[i];
   struct set_verdict v = health_judge(r, set);
-  return v.condition == SET_NO_MAJORITY ? v.minority_primary : v.primary;
+  struct roster_daemon *primary = v.condition == SET_NO_MAJORITY ? v.minority_primary : v.primary;
+  return primary && !primary->member.unconfirmed ? primary : NULL;
 }
 
 bool election_is_possible(const struct roster *r, const char *set) {

@@ -11,22 +11,12 @@
 #include "common/service/control/requests.h"
 #include "common/service/faults/faults.h"
 
-bson_t *fault_command_arguments(const struct request *r) {
-  static const char *const fields[] = {"what", "from", "duration", "step", "wait", "next", "for", "jitter", "close"};
-  bson_t *request = arena_bson(r->op->arena);
-  bson_iter_t it;
-  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
-    if (doc_get(r->body, fields[i], &it)) doc_append_iter(request, NULL, &it);
-  return request;
-}
-
 // The launcher keeps the cuts of its cluster, so it must be the controller.
-static bool forward_to_launcher(struct request *r, bson_t *reply, struct error *err) {
+static bool forward_to_launcher(struct request *r, bson_t *request, bson_t *reply, struct error *err) {
   if (!faults_are_allowed())
     return error_set(err, ERR_IllegalOperation,
                      "Faults are turned off for clients, because the cluster was started with enableTestCommands=0. "
                      "The shardlet command still injects them if you omit --uri.");
-  bson_t *request = fault_command_arguments(r);
   BSON_APPEND_UTF8(request, "do", r->coll);
   if (r->conn) BSON_APPEND_INT64(request, FORWARDER_FIELD, getpid());
   char *json = bson_as_relaxed_extended_json(request, NULL);
@@ -46,11 +36,12 @@ bool fault_command_run(struct request *r, seed_finder *find_seeds, bson_t *reply
                      "%s takes 'kill', 'revive', 'pause', 'continue', 'cut', 'join', 'delay', 'lag', 'stall', 'hold', "
                      "'release', 'step-down' or 'restart'.",
                      r->name);
-  if (!fault_options_check(r->op->arena, r->coll, r->body, err) ||
-      (is_process_command(r->coll) && !fault_options_check_target_only(r->coll, r->body, err)))
-    return false;
+  bson_t *fields = arena_bson(r->op->arena);
+  bson_copy_to_excluding_noinit(r->body, fields, r->name, NULL);
+  bson_t *request = fault_options_read(r->op->arena, r->coll, fields, err);
+  if (!request) return false;
   r->waited = true;
   if (r->conn) connection_postpone_cuts(r->conn);
-  if (launcher_there()) return forward_to_launcher(r, reply, err);
-  return find_seeds(r, &seeds, err) && daemon_controller_command(r, &seeds, reply, err);
+  if (launcher_there()) return forward_to_launcher(r, request, reply, err);
+  return find_seeds(r, &seeds, err) && daemon_controller_command(r, &seeds, request, reply, err);
 }

@@ -10,7 +10,5 @@ typedef bool seed_finder(struct request *r, struct discovery_seeds *seeds, struc
 
 // Forwards the command to the launcher. If there is none, this daemon becomes the controller. May yield.
 bool fault_command_run(struct request *r, seed_finder *find_seeds, bson_t *reply, struct error *err);
-// Returns the command's arguments in the request's arena, without the fields that a driver adds.
-bson_t *fault_command_arguments(const struct request *r);
 
 #endif

@@ -16,27 +16,12 @@ const char *member_role_name(int64_t state) {
   }
 }
 
-static const char *role_of(const bson_t *own) {
-  if (doc_bool(own, "isWritablePrimary", false)) return "primary";
-  if (doc_bool(own, "secondary", false)) return "secondary";
-  if (doc_bool(own, "arbiterOnly", false)) return "arbiter";
-  return member_role_name(doc_i64(own, "myState", 0));
-}
-
-// In a primary's hello, the term forms the last eight bytes of electionId, in big-endian order.
-static int64_t term_of(const bson_t *own) {
-  bson_oid_t id;
-  uint64_t term = 0;
-  if (!doc_oid(own, "electionId", &id)) return doc_i64(own, "term", 0);
-  memcpy(&term, id.bytes + sizeof id.bytes - sizeof term, sizeof term);
-  return (int64_t)BSON_UINT64_FROM_BE(term);
-}
-
 void member_facts_read(struct member_facts *s, const char *host, struct member_replies replies) {
   bson_t row;
   if (replies.own) {
-    s->role = role_of(replies.own);
-    s->term = strcmp(s->role, "primary") ? 0 : term_of(replies.own);
+    s->role = member_role_name(doc_i64(replies.own, "myState", 0));
+    s->term = strcmp(s->role, "primary") ? 0 : doc_i64(replies.own, "term", 0);
+    s->unconfirmed = doc_bool(replies.own, "unconfirmedPrimary", false);
   }
   if (replies.faults) {
     s->stalled = doc_bool(replies.faults, "stalled", false);

@@ -8,6 +8,7 @@
 struct member_facts {
   const char *role; // a static string: "primary", "secondary", "arbiter", "starting", "recovering" or "other"
   int64_t term;     // 0 unless the member is a primary
+  bool unconfirmed; // a primary has been paused or is stepping down, so it may have a successor
   bool nonvoting;
   bool vote_pending; // its configured vote does not count yet, because it has not caught up
   bool arbiter;
@@ -22,7 +23,7 @@ struct member_facts {
 
 // Each reply may be NULL.
 struct member_replies {
-  const bson_t *own;    // the member's reply to hello or replSetGetStatus
+  const bson_t *own;    // the member's reply to replSetGetStatus
   const bson_t *faults; // its reply to _shardletFaults
   const bson_t *config; // the newest configuration of its set
   const bson_t *status; // the reply of the best informed member to replSetGetStatus

@@ -11,6 +11,7 @@ static const struct process_command {
   const char *name, *docker, *signal, *otherwise;
   const char *repair; // the command that ends this fault, or NULL
   bool needs_target, repairs;
+  bool timed; // the request has `for`
 } commands[] = {
     {"kill", "kill", "KILL", "Send SIGKILL to", .repair = "revive", .needs_target = true},
     {"pause", "pause", "STOP", "Send SIGSTOP to", .repair = "continue", .needs_target = true},
@@ -19,7 +20,13 @@ static const struct process_command {
     {"restart", "restart", NULL, "Stop and start, one at a time,"},
 };
 
-#define NO_TIMER "\nWithout a launcher, --for has no effect on this fault. "
+static const struct process_command clean_kill = {
+    "kill", "stop", "TERM", "Send SIGTERM to", .repair = "revive", .needs_target = true};
+
+// Returns the beginning of the line about the end of the fault.
+static const char *timer_remark(const struct process_command *c) {
+  return c->timed ? "\nWithout a launcher, --for has no effect on this fault. " : "\n";
+}
 
 static const struct process_command *find_command(const char *name) {
   for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
@@ -29,10 +36,6 @@ static const struct process_command *find_command(const char *name) {
 
 bool is_process_command(const char *name) {
   return find_command(name) != NULL;
-}
-
-static const bson_t *faults_of(const struct roster_daemon *d) {
-  return ((const struct discovered *)d->source)->faults;
 }
 
 static bool applies(const struct process_command *c, const struct roster_daemon *d) {
@@ -58,7 +61,7 @@ static struct daemon_list select_fitting(struct arena *a, const struct process_c
 static const char *container_name(struct arena *a, const struct roster_daemon *d) {
   static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-";
   const char *host = short_host(a, d->id);
-  const char *name = doc_str(faults_of(d), "hostname", arena_strndup(a, host, strcspn(host, ":")));
+  const char *name = doc_str(d->faults, "hostname", arena_strndup(a, host, strcspn(host, ":")));
   return *name != '-' && !name[strspn(name, allowed)] ? name : NULL;
 }
 
@@ -102,12 +105,14 @@ static bool advise_kubectl(struct arena *a, const struct process_command *c, con
     advice = pod_signal_command(a, c->signal, pods, daemons->n > 1);
   else if (daemons->n > 1)
     advice = arena_printf(a, "%s rollout restart statefulset%s", kubectl, stateful_set_names(a, daemons));
+  if (c->signal == clean_kill.signal)
+    advice = deletion;
+  else if (!strcmp(c->name, "kill"))
+    advice = arena_printf(a, "%s\nFor a clean shutdown instead of a crash:\n  %s", advice, deletion);
   if (!strcmp(c->name, "kill"))
-    advice = arena_printf(
-        a, "%s\nFor a clean shutdown instead of a crash:\n  %s" NO_TIMER "Kubernetes restarts the daemon by itself.",
-        advice, deletion);
+    advice = arena_printf(a, "%s%sKubernetes restarts the daemon by itself.", advice, timer_remark(c));
   else if (c->repair)
-    advice = arena_printf(a, "%s" NO_TIMER "To end it, run:\n  %s", advice,
+    advice = arena_printf(a, "%s%sTo end it, run:\n  %s", advice, timer_remark(c),
                           pod_signal_command(a, find_command(c->repair)->signal, pods, daemons->n > 1));
   return error_set(err, ERR_IllegalOperation, "shardlet has no access to Kubernetes. Run this:\n  %s", advice);
 }
@@ -120,9 +125,9 @@ static bool advise_docker(struct arena *a, const struct process_command *c, cons
   // From inside the network, a disconnected container looks like a stopped or a paused one.
   if (c->repairs)
     alternative = arena_printf(a, "%s\nAfter 'docker network disconnect', use 'docker network connect'.", alternative);
-  const char *repair =
-      c->repair ? arena_printf(a, NO_TIMER "To end it, run:\n  docker %s%s", find_command(c->repair)->docker, names)
-                : "";
+  const char *repair = c->repair ? arena_printf(a, "%sTo end it, run:\n  docker %s%s", timer_remark(c),
+                                                find_command(c->repair)->docker, names)
+                                 : "";
   return error_set(err, ERR_IllegalOperation,
                    "shardlet has no access to Docker. Run this on the host:\n  docker %s%s%s%s", c->docker, names,
                    alternative, repair);
@@ -132,17 +137,21 @@ static bool advise_signals(const struct process_command *c, const struct daemon_
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   for (size_t i = 0; i < daemons->n; i++) {
     const struct roster_daemon *d = daemons->items[i];
-    long long pid = doc_i64(faults_of(d), "pid", 0);
+    long long pid = doc_i64(d->faults, "pid", 0);
     buf_printf(&text, "\n  %s (%s)", d->name, d->id);
     if (pid && c->signal) buf_printf(&text, ": kill -%s %lld", c->signal, pid);
   }
-  if (c->repair) buf_printf(&text, NO_TIMER "%s these daemons afterwards.", find_command(c->repair)->otherwise);
+  if (c->repair)
+    buf_printf(&text, "%s%s these daemons afterwards.", timer_remark(c), find_command(c->repair)->otherwise);
   return error_set(err, ERR_IllegalOperation, "This cluster has no launcher. %s these daemons on their machines:%s",
                    c->otherwise, buf_str(&text));
 }
 
-bool process_advise(const struct roster *r, const char *name, const char *what, struct error *err) {
-  const struct process_command *c = find_command(name);
+bool process_advise(const struct roster *r, const char *name, const bson_t *request, struct error *err) {
+  struct process_command command = doc_bool(request, "clean", false) ? clean_kill : *find_command(name);
+  command.timed = doc_has(request, "for");
+  const struct process_command *c = &command;
+  const char *what = doc_str(request, "what", NULL);
   struct daemon_list asked;
   if (!what && c->needs_target) return target_fail_missing(r, name, err);
   if (!target_select(r, what, &asked, err)) return false;

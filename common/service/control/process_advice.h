@@ -6,7 +6,7 @@
 #include "common/service/control/roster.h"
 
 bool is_process_command(const char *name);
-// Sets the error for such a command, and returns false. The roster must come from discover_cluster(). `what` may be NULL.
-bool process_advise(const struct roster *r, const char *name, const char *what, struct error *err);
+// Sets the error for such a command, and returns false. The roster must come from discover_cluster().
+bool process_advise(const struct roster *r, const char *name, const bson_t *request, struct error *err);
 
 #endif

@@ -1,5 +1,5 @@
 // The handlers of the fault commands (controller.h). Every function that takes an operation may yield.
-// A request must have passed fault_options_check().
+// A request must come from fault_options_read().
 #ifndef SHARDLET_CONTROL_REQUESTS_H
 #define SHARDLET_CONTROL_REQUESTS_H
 

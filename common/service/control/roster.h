@@ -17,6 +17,7 @@ struct roster_daemon {
   const char *set;   // the name of the shard or of the config servers' replica set, or ROUTER_SET
   const char *state; // "primary", "secondary", "router" or "cut off"; any other word means that it does not serve
   struct member_facts member; // zeroed for a router
+  const bson_t *faults;       // its reply to _shardletFaults, or an empty document
   const char *mismatch;       // the reason if the daemon does not belong to the cluster, and otherwise NULL
   bool is_router, is_config;
   bool responds;            // to commands on a control connection

@@ -23,8 +23,8 @@ static bool slow_down(struct operation *op, const struct controller *c, bool lag
   const char *what = doc_str(request, "what", NULL);
   struct daemon_list asked;
   struct broadcast_result result;
-  int64_t ms = fault_option_ms(a, request, "duration"), jitter_ms = fault_option_ms(a, request, "jitter"),
-          for_ms = fault_option_ms(a, request, "for");
+  int64_t ms = doc_i64(request, "duration", 0), jitter_ms = doc_i64(request, "jitter", 0),
+          for_ms = doc_i64(request, "for", 0);
   if (!what)
     return error_set(err, ERR_BadValue, "The target is missing. An example is %s-secondary.",
                      target_example_set(c->roster));

@@ -24,7 +24,7 @@ bool request_stall(struct operation *op, const struct controller *c, const bson_
   __attribute__((cleanup(buf_cleanup))) struct buf lines = {0};
   struct arena *a = op->arena;
   const char *what = doc_str(request, "what", NULL);
-  int64_t for_ms = fault_option_ms(a, request, "for");
+  int64_t for_ms = doc_i64(request, "for", 0);
   struct daemon_list asked;
   struct broadcast_result result;
   if (!what) return target_fail_missing(c->roster, "stall", err);

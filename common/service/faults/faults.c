@@ -46,11 +46,10 @@ bool faults_check_allowed(const struct request *r, struct error *err) {
 }
 
 bool faults_read_millis(const struct request *r, const char *field, int64_t *ms, struct error *err) {
-  bson_iter_t it;
-  double value = doc_get(r->body, field, &it) && iter_is_number(&it) ? bson_iter_as_double(&it) : -1;
+  double value = doc_double(r->body, field, -1);
   if (!(value >= 0 && value <= FAULT_MAX_MS))
     return error_set(err, ERR_BadValue, "'%s' must be a number of milliseconds from 0 to %d", field, FAULT_MAX_MS);
-  *ms = iter_i64(&it);
+  *ms = (int64_t)value;
   return true;
 }
 

@@ -43,7 +43,7 @@ static const bson_t *launcher_row(struct arena *a, const bson_t *member) {
     bson_copy_to_excluding_noinit(&timer, constant, "remainingMs", NULL);
     bson_array_add(&timers, constant);
   }
-  bson_array_add_str(&row, doc_str(member, "host", ""));
+  bson_array_add_str(&row, doc_str(member, "configuredHost", doc_str(member, "host", "")));
   bson_array_add_str(&row, doc_str(member, "name", ""));
   bson_array_add_str(&row, doc_str(member, "state", ""));
   bson_array_add_value(&row, value_array(doc_doc(member, "cutFrom", &peers) ? &peers : arena_bson(a)));

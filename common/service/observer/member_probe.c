@@ -17,7 +17,7 @@ enum {
 // The member's own row of its status. A missing value is 0.
 struct own_row {
   uint64_t applied_ts;
-  int64_t applied_ms, elected_ms, config_version;
+  int64_t applied_ms, elected_ms;
 };
 
 static struct own_row own_row(const bson_t *status) {
@@ -28,7 +28,6 @@ static struct own_row own_row(const bson_t *status) {
     if (doc_doc(&row, "optime", &optime)) (void)doc_timestamp(&optime, "ts", &own.applied_ts);
     own.applied_ms = reply_date(&row, "lastAppliedWallTime");
     own.elected_ms = reply_date(&row, "electionDate");
-    own.config_version = doc_i64(&row, "configVersion", 0);
   }
   return own;
 }
@@ -80,19 +79,15 @@ static int64_t measure_lag(struct operation *op, const struct member_watch *m) {
   return missing_ms ? BSON_MAX(now_ms - missing_ms, 0) / 1000 : m->lag_seconds;
 }
 
-static const bson_t *ask(struct operation *op, const struct member_watch *m, const char *command,
-                         const char **failure) {
-  return observer_probe(op, m->list->observer, m->host, false, probe_command(op->arena, command), failure);
-}
-
-static void follow_config(struct operation *op, struct member_watch *m, const bson_t *status) {
-  const char *ignored;
-  bson_t config;
-  if (m->config && doc_i64(m->config, "version", 0) == own_row(status).config_version) return;
-  const bson_t *reply = ask(op, m, "replSetGetConfig", &ignored);
-  if (!reply || !doc_doc(reply, "config", &config)) return;
-  bson_destroy(m->config);
-  m->config = bson_copy(&config);
+static struct probe_result ask(struct operation *op, const struct member_watch *m) {
+  const struct observer *o = m->list->observer;
+  struct probe_target target = {.id = m->host, .timeout_ms = PROBE_SILENT_MS, .call = o->call, .ctx = o->ctx};
+  target.config_version = m->config ? doc_i64(m->config, "version", 0) : 0;
+  target.was_connected = m->replies && m->match == CLUSTER_ACCEPTED;
+  struct probe_result p = probe_daemon(op, &target);
+  // Connections can time out while a member returns, for example to its container's former address. It is not frozen.
+  if (!p.responds && m->role && !strcmp(m->role, "unreachable")) p.state = m->role;
+  return p;
 }
 
 // Returns true if all members of the set reply, and none has a configuration or a cluster id.
@@ -123,30 +118,26 @@ static void note_followed_primary(struct member_watch *m, const bson_t *status) 
 }
 
 void member_probe(struct operation *op, struct member_watch *m) {
-  const char *failure = "unreachable";
   int64_t began_ms = loop_now_ms(op->loop), began_wall_ms = clock_wall_ms();
-  const bson_t *faults = ask(op, m, "_shardletFaults", &failure);
-  const bson_t *status = faults ? ask(op, m, "replSetGetStatus", &failure) : NULL;
+  struct probe_result p = ask(op, m);
   int64_t ended_ms = loop_now_ms(op->loop);
-  bool has_state = status && doc_has(status, "members");
-  if (has_state) follow_config(op, m, status);
   m->probed_ms = began_ms;
-  m->replies = status && !error_is_retriable((int32_t)doc_i64(status, "code", 0)); // such as a shutdown
-  faults_keep(&m->faults, m->replies ? faults : NULL, failure);
+  m->replies = p.responds;
+  m->role = p.state;
+  faults_keep(&m->faults, p.replies.faults, p.state);
   if (!m->replies) {
-    m->role = failure;
     if (!m->failed_ms) m->failed_ms = (began_ms + ended_ms) / 2;
     return;
   }
-  bool isolated = doc_bool(faults, "isolated", false);
   m->failed_ms = 0;
-  struct member_facts facts = {0};
-  member_facts_read(&facts, m->host, (struct member_replies){.own = status});
-  m->role = isolated ? "cut off" : facts.role;
-  if (!facts.term) note_followed_primary(m, status);
-  if (!isolated) m->answered_ms = began_wall_ms;
+  if (!own_row(p.replies.own).elected_ms) note_followed_primary(m, p.replies.own);
+  if (!p.isolated) m->answered_ms = began_wall_ms;
+  if (p.replies.config) {
+    bson_destroy(m->config);
+    m->config = bson_copy(p.replies.config);
+  }
   bson_destroy(m->status);
-  m->status = has_state ? bson_copy(status) : NULL;
+  m->status = p.replies.status ? bson_copy(p.replies.status) : NULL;
   m->status_ms = ended_ms;
   check_cluster(m);
   m->lag_seconds = m->status && !is_primary(m) ? measure_lag(op, m) : 0;

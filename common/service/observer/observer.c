@@ -5,22 +5,11 @@
 #include "common/base/fast_hash.h"
 #include "common/service/control/health.h"
 
-enum { LATE_MS = 250 };
-
 const bson_t *observer_probe(struct operation *op, const struct observer *o, const char *id, bool is_router,
                              const bson_t *body, const char **failure) {
-  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = PROBE_SILENT_MS, .probe = true};
-  const bson_t *reply;
-  struct error err;
-  int64_t began_ms = loop_now_ms(op->loop);
-  if (o->call(op, o->ctx, id, is_router, &command, &reply, &err)) return reply;
-  // A pooled connection may lead to an earlier process, and a step-down interrupts commands. A late timeout means that
-  // this process was paused itself.
-  bool is_late = loop_now_ms(op->loop) - began_ms > PROBE_SILENT_MS + LATE_MS;
-  if (err.code == ERR_HostUnreachable || err.code == ERR_InterruptedDueToReplStateChange || is_late)
-    (void)o->call(op, o->ctx, id, is_router, &command, &reply, &err);
-  if (!reply) *failure = err.code == ERR_NetworkTimeout && !err.unresolved ? "unresponsive" : "unreachable";
-  return reply;
+  struct probe_target target = {
+      .id = id, .is_router = is_router, .timeout_ms = PROBE_SILENT_MS, .call = o->call, .ctx = o->ctx};
+  return probe_send(op, &target, body, failure);
 }
 
 const bson_t *probe_command(struct arena *a, const char *name) {

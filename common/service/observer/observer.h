@@ -3,6 +3,7 @@
 #ifndef SHARDLET_OBSERVER_OBSERVER_H
 #define SHARDLET_OBSERVER_OBSERVER_H
 
+#include "common/service/control/probe.h"
 #include "common/service/observer/picture.h"
 
 enum {
@@ -21,16 +22,13 @@ struct observer {
   const uint64_t *keyframe; // is positive, and grows if all states must be published again
   const char *own_id;       // the "host:port" of the observing router, or ""
   void *ctx;
-  // Works like control_call().
-  bool (*call)(struct operation *op, void *ctx, const char *id, bool is_router, const struct remote_command *command,
-               const bson_t **reply, struct error *err);
+  probe_transport *call;
   // Receives every event, and may be NULL. `type` is a string literal.
   void (*publish)(void *ctx, const char *type, const bson_t *fields);
   struct map *verdicts; // internal: a struct told_event for each set
 };
 
-// Sends an admin command to a daemon, and returns the reply in op's arena, even if it is an error. If no reply arrives,
-// returns NULL and sets *failure to "unreachable" or "unresponsive".
+// Works like probe_send(), with the observer's connections and time limit.
 const bson_t *observer_probe(struct operation *op, const struct observer *o, const char *id, bool is_router,
                              const bson_t *body, const char **failure);
 // Publishes an event if it differs from *last or if a keyframe is due. The verdicts that it changes follow as events

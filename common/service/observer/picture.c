@@ -101,11 +101,14 @@ static void consult_launcher(struct picture *p, struct daemon_state *d) {
   const bson_t *row = map_gets(p->launcher_rows, d->host); // see launcher_rows_append()
   bson_t names;
   d->state = d->peers_see ? d->peers_see : d->probed;
+  d->launching = false;
   if (!row) return;
   d->name = keep(p, row, "1");
   d->pid = doc_i64(row, "4", 0);
   const char *state = keep(p, row, "2");
-  if (failure_text(state) || (failure_text(d->probed) && strcmp(state, "starting") != 0)) d->state = state;
+  bool is_starting = !strcmp(state, "starting"), has_cause = failure_text(state) || !strcmp(state, "stopping");
+  if (!is_starting && !is_probe_failure(state) && (has_cause || failure_text(d->probed))) d->state = state;
+  d->launching = is_starting && is_probe_failure(d->state);
   if (!d->cut_from && doc_doc(row, "3", &names) && !bson_empty(&names))
     d->cut_from = doc_copy(p->launcher_arena, &names);
 }
@@ -147,6 +150,9 @@ static void apply_member(struct picture *p, const bson_t *event) {
   d->term = doc_i64(event, "term", d->term);
   d->elected_ms = doc_i64(event, "elected", 0);
   if (!failure_text(d->probed)) d->replied_as_primary = !strcmp(d->probed, "primary");
+  if (strcmp(d->probed, "unresponsive") != 0)
+    d->restarting =
+        !strcmp(d->probed, "unreachable") || !strcmp(d->probed, "starting") || !strcmp(d->probed, "recovering");
   d->answered_ms = d->replied_as_primary && !d->peers_see ? doc_i64(event, "answered", 0) : 0;
 }
 
@@ -254,6 +260,7 @@ struct roster *picture_roster(struct arena *a, const struct picture *p, const ch
         .set = d->set,
         .state = d->state,
         .member = {.term = known_term(d), .nonvoting = !d->votes, .arbiter = d->arbiter, .passive = d->passive},
+        .faults = d->faults,
         .mismatch = d->mismatch,
         .responds = !failure_text(d->state),
         .source = d,

@@ -20,6 +20,8 @@ struct daemon_state {
   const char *peers_see;  // its role if only the other members reach it, and otherwise NULL
   const char *mismatch;   // the reason if it does not belong to the cluster, and otherwise NULL
   bool is_router, votes, arbiter, passive;
+  bool launching;                 // the probes fail, and the launcher has started a process that has not replied yet
+  bool restarting;                // it has exited or is starting, and it has not served since
   bool removed;                   // it no longer belongs to the cluster
   const bson_t *cut_from;         // the launcher's array of names, or NULL; valid until the next event
   bson_t *cut_ids;                // the daemon's own array of ids, or NULL

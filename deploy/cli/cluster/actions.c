@@ -4,6 +4,7 @@
 
 #include "common/bson/doc.h"
 #include "common/service/control/fault_options.h"
+#include "common/service/control/launcher_client.h"
 #include "common/service/control/process_advice.h"
 #include "common/service/control/requests.h"
 #include "deploy/cli/cluster/fleet_controller.h"
@@ -31,6 +32,18 @@ static const struct {
     {"find-target", find_target},
 };
 
+// Returns the request with its options in their standard forms, or NULL after an error.
+static const bson_t *read_options(struct arena *a, const char *name, const bson_t *given, struct error *err) {
+  bson_t *fields = arena_bson(a);
+  bson_iter_t forwarder;
+  bson_copy_to_excluding_noinit(given, fields, "do", FORWARDER_FIELD, NULL);
+  bson_t *request = fault_options_read(a, name, fields, err);
+  if (!request) return NULL;
+  BSON_APPEND_UTF8(request, "do", name);
+  if (doc_get(given, FORWARDER_FIELD, &forwarder)) doc_append_iter(request, NULL, &forwarder);
+  return request;
+}
+
 bool action_run(struct operation *op, struct fleet *f, const bson_t *request, bson_t *answer, struct error *err) {
   const char *name = doc_str(request, "do", "");
   process_faults_await(op);
@@ -39,7 +52,8 @@ bool action_run(struct operation *op, struct fleet *f, const bson_t *request, bs
     status_append(op, f, answer);
     return true;
   }
-  if (!fault_options_check(op->arena, name, request, err)) return false;
+  request = read_options(op->arena, name, request, err);
+  if (!request) return false;
   fault_request *fault = fault_request_find(name);
   if (fault == request_step_down && !f->up)
     return error_set(err, ERR_NotYetInitialized, "The cluster is still starting.");

@@ -193,6 +193,8 @@ static void print_status(struct arena *a, const bson_t *answer) {
     (void)printf("  %-8s %-11s %-17s", doc_str(&one, "name", ""), doc_str(&one, "state", ""),
                  doc_str(&one, "host", ""));
     if (doc_i64(&one, "pid", 0)) (void)printf(" pid %lld", (long long)doc_i64(&one, "pid", 0));
+    if (doc_has(&one, "configuredHost"))
+      (void)printf("  configured as %s", text_plain(a, doc_str(&one, "configuredHost", "")));
     print_cuts(a, &one);
     print_faults(a, &one);
     (void)puts(doc_bool(&one, "failed", false) ? " died unexpectedly" : "");

@@ -17,8 +17,16 @@
 
 enum { DRAIN_POLL_US = 200000 };
 
+// Sends a single peer as a string, because the daemons of earlier releases accept no array.
+static void append_peers(const struct command_line *line, bson_t *request) {
+  struct bson_array peers = {.bson = arena_bson(line->arena)};
+  for (const struct setting *s = NULL; (s = command_line_next(line, "from", s));) bson_array_add_str(&peers, s->text);
+  if (peers.n == 1) BSON_APPEND_UTF8(request, "from", command_line_next(line, "from", NULL)->text);
+  if (peers.n > 1) BSON_APPEND_ARRAY(request, "from", peers.bson);
+}
+
 static bson_t *request_for(const char *name, const struct command_line *line) {
-  static const char *const texts[] = {"from", "for", "jitter"};
+  static const char *const texts[] = {"for", "jitter"};
   bson_t *request = arena_bson(line->arena);
   BSON_APPEND_UTF8(request, "do", name);
   if (line->n_words) BSON_APPEND_UTF8(request, "what", line->words[0]);
@@ -26,6 +34,8 @@ static bson_t *request_for(const char *name, const struct command_line *line) {
     if (options_has(line->options, texts[i]))
       BSON_APPEND_UTF8(request, texts[i], options_string(line->options, texts[i], ""));
   if (options_has(line->options, "close")) BSON_APPEND_BOOL(request, "close", true);
+  if (options_has(line->options, "clean")) BSON_APPEND_BOOL(request, "clean", true);
+  append_peers(line, request);
   return request;
 }
 
@@ -34,12 +44,14 @@ static int send_and_print(const struct command_line *line, const bson_t *request
   struct arena *a = line->arena;
   struct error err;
   struct uri uri;
-  if (!fault_options_check(a, doc_str(request, "do", ""), request, &err)) return print_error(&err);
+  bson_t *fields = arena_bson(a);
+  bson_copy_to_excluding_noinit(request, fields, "do", NULL);
+  if (!fault_options_read(a, doc_str(request, "do", ""), fields, &err)) return print_error(&err);
   if (!locate_bypasses_launcher(line)) return launcher_request_print(line, request);
   bson_t *command = arena_bson(a), *result = arena_bson(a);
   if (!locate_controllers(line, &uri, &err)) return print_error(&err);
   BSON_APPEND_UTF8(command, "shardletFault", doc_str(request, "do", ""));
-  bson_copy_to_excluding_noinit(request, command, "do", NULL);
+  (void)bson_concat(command, fields);
   const bson_t *reply = direct_command(a, &uri, true, command, &err);
   if (!reply) {
     (void)print_error(&err);

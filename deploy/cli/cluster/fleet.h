@@ -24,12 +24,14 @@ struct member {
   bool created;                           // this launcher has created the member's directory
   bool removed;                           // the configuration of its replica set no longer lists it
   struct member_facts facts;
-  const char *listed_as; // while its set is moving: its host in the configuration, or "" if it has none
-  bool empty;            // it had no data at the last survey (survey.h)
-  bool external;         // a user has started it and added it to the set, so it has no pid
-  bool silent;           // of an external member: it did not reply to the last hello
+  const char *listed_as;     // while its set is moving: its host in the configuration, or "" if it has none
+  const char *configured_as; // at other times: its host in the configuration, or NULL if none is known
+  bool empty;                // it had no data at the last survey (survey.h)
+  bool external;             // a user has started it and added it to the set, so it has no pid
+  bool silent;               // of an external member: it did not reply to the last probe
+  pid_t probed_pid;          // of the last process that replied to a probe
 
-  struct cluster_id cluster; // in its reply to the last hello
+  struct cluster_id cluster; // in its reply to the last probe
 };
 
 struct client; // control.c
@@ -50,6 +52,7 @@ struct set {
   bool removed;            // the shard was removed from the cluster
   bool registered;         // config.shards listed the set when the launcher last read it
   int64_t config_version;  // of the newest configuration that the launcher has read
+  uint64_t adoptions;      // counts the calls of membership_adopt()
   struct member *external; // the members of that configuration that the launcher did not start
   size_t n_external;
   const bson_t *config; // that configuration; NULL if the set still has the members of its first start
@@ -96,7 +99,8 @@ struct set *fleet_add_shard(struct fleet *f, struct error *err);
 bool member_start(struct fleet *f, struct member *m, struct error *err);
 // Collects the children that have exited, and calls on_end() for each.
 void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *m));
-// Stops a daemon with SIGTERM and waits for its exit. Kills it after 30 seconds.
+enum { MEMBER_STOP_MS = 30000 };
+// Stops a daemon with SIGTERM and waits for its exit. Kills it after MEMBER_STOP_MS.
 void member_stop(struct operation *op, struct fleet *f, struct member *m);
 // Stops the routers first, and then all other daemons at once. Kills a daemon that has not exited after 30 seconds.
 void fleet_end(struct operation *op, struct fleet *f);

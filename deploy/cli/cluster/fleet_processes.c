@@ -18,7 +18,7 @@
 #include "deploy/cli/cluster/fleet.h"
 #include "deploy/cli/cluster/folder.h"
 
-enum { END_MS = 30000, POLL_MS = 20 };
+enum { POLL_MS = 20 };
 
 // --- starting ---
 
@@ -116,7 +116,7 @@ static void end_members(struct operation *op, struct fleet *f, struct member *fr
     if (m->pid && process_state(m->pid) != 'Z') m->stop_signal = signal;
     ask_to_end(m, signal);
   }
-  int64_t until = loop_now_ms(op->loop) + END_MS;
+  int64_t until = loop_now_ms(op->loop) + MEMBER_STOP_MS;
   while (any_runs(from, to) && loop_now_ms(op->loop) < until)
     (void)event_wait_for(op, &f->ended, POLL_MS, &timed_out, &ignored);
   for (struct member *m = from; m < to; m++) ask_to_end(m, SIGKILL);

@@ -1,5 +1,6 @@
 #include "deploy/cli/cluster/fleet_status.h"
 
+#include <string.h>
 #include <unistd.h>
 
 #include "common/bson/doc_array.h"
@@ -13,46 +14,28 @@
 #include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/health.h"
 
-enum { CALL_MS = 1000 };
-
-struct survey {
-  const struct roster *roster;
-  const bson_t **faults; // for each daemon, the reply of _shardletFaults or an empty document
-};
-
-static void read_faults(struct operation *op, size_t i, void *ctx) {
-  const struct survey *s = ctx;
-  struct roster_daemon *d = s->roster->all.items[i];
-  const struct member *m = d->source;
-  bson_t *command = arena_bson(op->arena);
-  const bson_t *reply;
-  struct error ignored;
-  BSON_APPEND_INT32(command, "_shardletFaults", 1);
-  bool known = d->responds && !m->silent && daemon_call(op, d, command, CALL_MS, &reply, &ignored);
-  s->faults[i] = known ? doc_copy(s->roster->arena, reply) : arena_bson(s->roster->arena);
-  member_facts_read(&d->member, d->id, (struct member_replies){.faults = s->faults[i]});
-}
-
-static const bson_t *member_row(const struct roster *r, const struct roster_daemon *d, const bson_t *faults) {
+static const bson_t *member_row(const struct roster *r, const struct roster_daemon *d) {
   const struct member *m = d->source;
   struct daemon_list peers = roster_cut_from(r, d);
   bson_t *row = arena_bson(r->arena);
   BCON_APPEND(row, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host", BCON_UTF8(d->id), "pid",
               BCON_INT64(m->pid), "state", BCON_UTF8(m->removed || m->set->removed ? "removed" : d->state));
+  if (!m->removed && m->configured_as && strcmp(m->configured_as, m->host) != 0)
+    BSON_APPEND_UTF8(row, "configuredHost", m->configured_as);
   if (m->failed) BSON_APPEND_BOOL(row, "failed", true);
   if (peers.n) daemon_list_append(r->arena, &peers, "cutFrom", row);
-  faults_copy_own(faults, row);
+  faults_copy_own(d->faults, row);
   bson_t *timed = arena_bson(r->arena), timers;
-  fault_timers_append(r->arena, m, faults, timed);
+  fault_timers_append(r->arena, m, d->faults, timed);
   if (doc_doc(timed, "timers", &timers)) timers_append_remaining(r->arena, &timers, row);
   return row;
 }
 
-static void append_hold(const struct survey *s, bson_t *reply) {
-  bson_t *best = arena_bson(s->roster->arena), hold;
-  for (size_t i = 0; i < s->roster->all.n; i++)
-    if (doc_doc(s->faults[i], "hold", &hold))
-      cluster_hold_merge(best, &hold, s->roster->all.items[i]->set, s->roster->all.items[i]->id);
+static void append_hold(const struct roster *r, bson_t *reply) {
+  bson_t *best = arena_bson(r->arena), hold;
+  for (size_t i = 0; i < r->all.n; i++)
+    if (doc_doc(r->all.items[i]->faults, "hold", &hold))
+      cluster_hold_merge(best, &hold, r->all.items[i]->set, r->all.items[i]->id);
   if (!bson_empty(best)) BSON_APPEND_DOCUMENT(reply, "hold", best);
 }
 
@@ -95,21 +78,22 @@ static void append_verdicts(const struct roster *r, struct fleet *f, bson_t *rep
 
 void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
   const struct roster *r = fleet_look(op, f, NULL);
-  struct survey s = {r, arena_alloc(op->arena, r->all.n * sizeof *s.faults)};
   struct bson_array own = {.bson = arena_bson(op->arena)}, external = {.bson = arena_bson(op->arena)};
-  op_parallel(op, r->all.n, read_faults, &s);
   if (f->up) (void)membership_follow_shards(op, f);
   bool healthy = f->up && !f->routers_wait;
   for (size_t i = 0; i < r->all.n; i++) {
-    const struct member *m = r->all.items[i]->source;
+    struct roster_daemon *d = r->all.items[i];
+    const struct member *m = d->source;
+    // The launcher's commands keep waiting for a slow process. The verdicts describe the present, as an observer's do.
+    d->responds = (m->pid || m->external) && !failure_text(d->state);
     healthy &= !m->failed;
-    bson_array_add(m->external ? &external : &own, member_row(r, r->all.items[i], s.faults[i]));
+    bson_array_add(m->external ? &external : &own, member_row(r, d));
   }
   BCON_APPEND(reply, "uri", BCON_UTF8(f->uri), "port", BCON_INT32(f->settings.port), "data",
               BCON_UTF8(f->settings.data), "pid", BCON_INT64(getpid()), "up", BCON_BOOL(f->up), "members",
               BCON_ARRAY(own.bson));
   if (external.n) BSON_APPEND_ARRAY(reply, "externalMembers", external.bson);
-  append_hold(&s, reply);
+  append_hold(r, reply);
   healthy &= append_mismatches(op, f, reply);
   append_verdicts(r, f, reply);
   BSON_APPEND_BOOL(reply, "healthy", healthy);

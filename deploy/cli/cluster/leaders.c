@@ -6,29 +6,23 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/control.h"
 #include "common/service/control/health.h"
+#include "common/service/observer/picture.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/membership.h"
 
-enum { HELLO_MS = 1000, LOOK_AGAIN_MS = 20, FIRST_ELECTION_MS = 10000, START_MS = 60000, START_POLL_MS = 5 };
-
-// Returns NULL if the daemon does not reply in time.
-static const bson_t *hello(struct operation *op, struct fleet *f, const struct member *m) {
-  bson_t body = BSON_INITIALIZER;
-  struct error err;
-  const bson_t *reply = NULL;
-  bson_append_int32(&body, "hello", -1, 1);
-  cluster_id_append(&body);
-  struct remote_command cmd = {.db = "admin", .body = &body, .timeout_ms = HELLO_MS, .probe = true};
-  bool ok = remote_call(op, f->remotes, m->host, &cmd, &reply, &err);
-  bson_destroy(&body);
-  return ok ? reply : NULL;
-}
+enum { REPLY_MS = 1000, LOOK_AGAIN_MS = 20, FIRST_ELECTION_MS = 10000, START_MS = 60000, START_POLL_MS = 5 };
 
 bool member_answers(struct operation *op, struct fleet *f, const struct member *m) {
-  return member_reachable(m) && hello(op, f, m);
+  struct error ignored;
+  const bson_t *reply;
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT32(body, "hello", 1);
+  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS, .probe = true};
+  return member_reachable(m) && remote_call(op, f->remotes, m->host, &command, &reply, &ignored);
 }
 
 bool member_await(struct operation *op, const struct member *m, struct error *err) {
@@ -57,21 +51,61 @@ static const char *state_of_ended(const struct member *m) {
 static const char *process_condition(const struct member *m) {
   if (!m->pid && !m->external) return state_of_ended(m);
   if (member_paused(m)) return "paused";
+  if (m->stop_signal) return "stopping";
   return m->cut ? "cut off" : NULL;
 }
 
+static bool call_daemon(struct operation *op, void *ctx, const char *host, bool is_router,
+                        const struct remote_command *command, const bson_t **reply, struct error *err) {
+  return remote_call(op, control_remotes(op->loop), host, command, reply, err);
+}
+
+// The port of an external member can belong to another set by now.
+static bool is_of_other_set(const struct member *m, const struct member_replies *replies) {
+  if (!m->external) return false;
+  if (replies->status) return strcmp(doc_str(replies->status, "set", ""), m->set->name) != 0;
+  return replies->config && strcmp(doc_str(replies->config, "_id", ""), m->set->name) != 0;
+}
+
+// Probes the daemon, and corrects its state with the launcher's knowledge of the process. Always sets `replies.faults`.
+static struct probe_result examine(struct operation *op, struct member *m) {
+  static const struct probe_result absent = {.state = "unreachable"};
+  const pid_t pid = m->pid;
+  const char *before = process_condition(m);
+  struct probe_target target = {.id = m->host,
+                                .is_router = is_router(m),
+                                .timeout_ms = REPLY_MS,
+                                .config_version = m->set->config_version,
+                                .call = call_daemon};
+  bool may_reply = !before || (pid && strcmp(before, "paused") != 0);
+  struct probe_result p = may_reply ? probe_daemon(op, &target) : absent;
+  if (is_of_other_set(m, &p.replies)) p = absent;
+  if (p.responds)
+    m->probed_pid = pid;
+  else
+    p.replies.faults = arena_bson(op->arena);
+  const char *condition = before || p.responds ? before : process_condition(m);
+  if (condition)
+    p.state = condition;
+  else if (!p.responds && m->probed_pid != m->pid)
+    p.state = "starting";
+  m->silent = !p.responds || p.isolated;
+  m->cluster = (struct cluster_id){0};
+  if (is_router(m)) return p;
+  member_facts_read(&m->facts, m->host, (struct member_replies){.faults = p.replies.faults});
+  if (condition || m->silent) return p;
+  m->cluster = cluster_id_read(p.replies.faults);
+  member_facts_read(&m->facts, m->host, (struct member_replies){.own = p.replies.own});
+  membership_follow_set(m, &p);
+  return p;
+}
+
 const char *member_state(struct operation *op, struct member *m) {
-  const char *condition = process_condition(m);
-  const bson_t *reply = condition ? NULL : hello(op, m->set->fleet, m);
-  m->cluster = reply ? cluster_id_read(reply) : (struct cluster_id){0};
-  if (condition) return condition;
-  if (reply && m->external && strcmp(doc_str(reply, "setName", m->set->name), m->set->name) != 0) reply = NULL;
-  m->silent = !reply;
-  if (!reply) return m->external ? "unreachable" : m->stop_signal ? "stopping" : "starting";
-  membership_follow_set(op, m, reply);
-  if (is_router(m)) return "router";
-  member_facts_read(&m->facts, m->host, (struct member_replies){.own = reply});
-  return m->facts.role;
+  return examine(op, m).state;
+}
+
+bool member_is_unready(const struct member *m, const char *state) {
+  return !strcmp(state, "starting") || !strcmp(state, "recovering") || (!m->external && is_probe_failure(state));
 }
 
 // --- rosters ---
@@ -97,13 +131,15 @@ static void add_daemon(struct roster *r, struct member *m) {
       .is_router = is_router(m),
       .is_config = m->set->kind == SET_OF_CONFIG_SERVERS,
       .member = facts_of(m),
+      .faults = arena_bson(r->arena),
       .isolated = m->pid && m->cut,
       .retired = m->removed || m->set->removed,
       .external = m->external,
       .source = m,
   };
   d->silent = daemon_is(d, "paused");
-  d->responds = m->external ? !m->silent : m->pid && !d->silent;
+  bool is_leaving = m->stop_signal && m->kill_requested; // The outcome of `kill --clean` must not count on its vote.
+  d->responds = m->external ? !m->silent : m->pid && !d->silent && !is_leaving;
   daemon_list_add(r->arena, &r->all, d);
 }
 
@@ -118,15 +154,18 @@ struct roster *fleet_roster(struct arena *a, struct fleet *f, const struct set *
 }
 
 static void look_at(struct operation *op, size_t i, void *ctx) {
-  struct roster_daemon *d = ((struct roster *)ctx)->all.items[i];
+  const struct roster *r = ctx;
+  struct roster_daemon *d = r->all.items[i];
   struct member *m = d->source;
-  d->state = member_state(op, m);
+  struct probe_result p = examine(op, m);
+  d->state = p.state;
+  d->faults = doc_copy(r->arena, p.replies.faults);
   if (m->external) d->responds = !m->silent;
 }
 
-static int64_t sum_of_config_versions(const struct fleet *f) {
-  int64_t sum = 0;
-  for (size_t i = 0; i < f->n_sets; i++) sum += f->sets[i].config_version;
+static uint64_t count_adoptions(const struct fleet *f) {
+  uint64_t sum = 0;
+  for (size_t i = 0; i < f->n_sets; i++) sum += f->sets[i].adoptions;
   return sum;
 }
 
@@ -137,12 +176,12 @@ static struct member *primary_in(const struct roster *r, const struct set *set) 
 
 struct roster *fleet_look(struct operation *op, struct fleet *f, const struct set *only) {
   struct roster *r;
-  int64_t versions;
+  uint64_t adoptions;
   do { // a reply can reveal a configuration with other members
-    versions = sum_of_config_versions(f);
+    adoptions = count_adoptions(f);
     r = fleet_roster(op->arena, f, only);
     op_parallel(op, r->all.n, look_at, r);
-  } while (versions != sum_of_config_versions(f));
+  } while (adoptions != count_adoptions(f));
   for (size_t i = 0; i < r->all.n; i++) r->all.items[i]->member = facts_of(r->all.items[i]->source);
   for (struct set *set = f->sets; !only && set < f->sets + f->n_sets; set++) {
     const struct member *primary = primary_in(r, set);
@@ -180,8 +219,10 @@ void set_call_election(struct operation *op, struct set *set) {
 }
 
 static bool has_starting_member(const struct roster *r) {
-  for (size_t i = 0; i < r->all.n; i++)
-    if (daemon_is(r->all.items[i], "starting") && !r->all.items[i]->retired && !r->all.items[i]->external) return true;
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct roster_daemon *d = r->all.items[i];
+    if (member_is_unready(d->source, d->state) && !d->retired && !d->external) return true;
+  }
   return false;
 }
 
@@ -201,7 +242,7 @@ static void say_outcome(const struct roster *r, struct set *set, const struct me
   const struct member *first = fleet_next(f, NULL, set);
   struct election e = election_describe(r, set->name, former_term, (clock_mono_us() - lost_us) / 1000);
   bool elects = health_judge(r, set->name).voters > 1;
-  if (!e.primary && !elects && !first->pid)
+  if (!e.primary && !elects && (!first->pid || first->kill_requested))
     e.text = arena_printf(r->arena, "%s. Restart it with '%s'", e.text, f->settings.revive_hint);
   e.text = arena_strdup(f->arena, e.text);
   set->outcome = e;

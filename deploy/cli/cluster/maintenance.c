@@ -47,7 +47,7 @@ static bool relieve(struct operation *op, struct fleet *f, struct member *m, str
 // Waits until the member serves again, so that its replica set can spare the next one.
 static bool await_ready(struct operation *op, struct fleet *f, struct member *m, int64_t begun_us, struct error *err) {
   int64_t until = loop_now_ms(op->loop) + READY_MS;
-  while (is_in_state(op, m, "starting") && !m->removed && loop_now_ms(op->loop) < until) {
+  while (member_is_unready(m, member_state(op, m)) && !m->removed && loop_now_ms(op->loop) < until) {
     struct error ignored;
     if (!check_set_now(op, m->set, &ignored)) break; // the member may need a primary to become a secondary
     if (!op_sleep(op, POLL_MS, err)) return false;

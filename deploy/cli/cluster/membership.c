@@ -19,10 +19,25 @@ static bool member_has_host(const struct member *m, const char *host) {
          (*own && !strncmp(host, local, strlen(local)) && !strcmp(host + strlen(local), strchr(own, ':')));
 }
 
+// Returns true if rs.reconfig() has given the member this host. The members of a set listen on the same addresses, so the
+// name that one of them reports for the machine also identifies a member that is down.
+static bool member_has_alias(const struct member *m, const char *host) {
+  if (m->configured_as && !strcmp(m->configured_as, host)) return true;
+  const char *port = strrchr(host, ':');
+  if (!port || port_of_host(host) != m->port) return false;
+  for (struct member *peer = NULL; (peer = fleet_next(m->set->fleet, peer, m->set));)
+    if (peer->configured_as && port_of_host(peer->configured_as) == peer->port &&
+        !strncmp(peer->configured_as, host, (size_t)(port - host) + 1))
+      return true;
+  return false;
+}
+
 struct member *membership_find(const struct set *set, const char *host) {
-  struct member *m = fleet_next(set->fleet, NULL, set);
-  while (m && !member_has_host(m, host)) m = fleet_next(set->fleet, m, set);
-  return m;
+  for (struct member *m = NULL; (m = fleet_next(set->fleet, m, set));)
+    if (member_has_host(m, host)) return m;
+  for (struct member *m = NULL; !set->moving && (m = fleet_next(set->fleet, m, set));)
+    if (member_has_alias(m, host)) return m;
+  return NULL;
 }
 
 // Allocates the external members again, because other fibers may still point to the former ones.
@@ -34,6 +49,7 @@ void membership_adopt(struct set *set, const bson_t *config) {
   set->config_version = doc_i64(config, "version", 0);
   set->external = arena_zalloc(f->arena, bson_count_keys(&list) * sizeof *set->external);
   set->n_external = 0;
+  set->adoptions++;
   set->votes_unsettled = true;
   for (struct member *m = NULL; (m = fleet_next(f, m, set));) m->removed = true;
   for (struct array_reader rows = array_at(set->config, "members"); array_next_doc(&rows, &row);) {
@@ -44,6 +60,7 @@ void membership_adopt(struct set *set, const bson_t *config) {
       *m = (struct member){.name = host, .host = host, .set = set, .external = true};
     }
     m->removed = false;
+    m->configured_as = set->moving ? NULL : host;
     member_facts_read(&m->facts, host, (struct member_replies){.config = config});
   }
 }
@@ -69,16 +86,10 @@ static struct member *find_any(const struct set *set, const char *host) {
   return membership_find(set, host);
 }
 
-void membership_read_votes(struct operation *op, const struct member *m) {
-  struct set *set = m->set;
-  const bson_t *status;
+void membership_read_votes(struct set *set, const bson_t *status) {
   bson_t row;
-  struct error ignored;
-  int64_t version = set->config_version;
-  if (!set->votes_unsettled || !member_ask(op, m, "replSetGetStatus", CALL_MS, &status, &ignored)) return;
-  // Another member may have given a newer reply meanwhile. A member in its initial sync does not know the voters.
-  if (version != set->config_version || !set->votes_unsettled || doc_i64(status, "myState", 0) == STATE_STARTUP2)
-    return;
+  // A member in its initial sync does not know the voters.
+  if (!set->votes_unsettled || doc_i64(status, "myState", 0) == STATE_STARTUP2) return;
   set->votes_unsettled = false;
   for (struct array_reader rows = array_at(status, "members"); array_next_doc(&rows, &row);) {
     const char *host = doc_str(&row, "name", "");
@@ -89,20 +100,25 @@ void membership_read_votes(struct operation *op, const struct member *m) {
   }
 }
 
-void membership_follow_set(struct operation *op, const struct member *m, const bson_t *hello) {
+// Only a member itself can tell that a host of the configuration leads to it.
+static void follow_own_host(struct member *m, const char *host) {
   struct set *set = m->set;
-  const bson_t *reply;
-  bson_t config;
-  struct error ignored;
-  if (set->moving || is_router(m)) return;
-  // A member that a forced configuration has excluded reports no version, but it knows the other members.
-  int64_t version = doc_i64(hello, "setVersion", INT64_MAX);
-  if (version == set->config_version) membership_read_votes(op, m);
-  if (version <= set->config_version) return;
-  if (!member_ask(op, m, "replSetGetConfig", CALL_MS, &reply, &ignored) || !doc_doc(reply, "config", &config)) return;
-  if (set->moving || doc_i64(&config, "version", 0) <= set->config_version) return;
-  membership_adopt(set, &config);
-  membership_read_votes(op, m);
+  bson_t row;
+  if (m->external || !array_find_doc(set->config, "members", "host", host, &row)) return;
+  const struct member *known = membership_find(set, host);
+  if (known ? known != m : !m->removed && m->configured_as) return;
+  m->configured_as = doc_str(&row, "host", "");
+  if (!known) membership_adopt(set, set->config);
+}
+
+void membership_follow_set(struct member *m, const struct probe_result *p) {
+  struct set *set = m->set;
+  const bson_t *config = p->replies.config;
+  if (set->moving) return;
+  if (config && doc_i64(config, "version", 0) > set->config_version) membership_adopt(set, config);
+  if (!p->own_host || p->config_version != set->config_version) return;
+  if (set->config) follow_own_host(m, p->own_host);
+  membership_read_votes(set, p->replies.status);
 }
 
 const char *membership_address(struct arena *a, const struct set *set) {

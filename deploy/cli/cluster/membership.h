@@ -5,14 +5,15 @@
 #ifndef SHARDLET_LAUNCHER_MEMBERSHIP_H
 #define SHARDLET_LAUNCHER_MEMBERSHIP_H
 
+#include "common/service/control/probe.h"
 #include "deploy/cli/cluster/fleet.h"
 
-// Reads the set's configuration from the member if its hello names a newer version. Ignores errors. May yield.
-void membership_follow_set(struct operation *op, const struct member *m, const bson_t *hello);
+// Updates the set's configuration, its pending votes and the member's configured host from a probe. Does not yield.
+void membership_follow_set(struct member *m, const struct probe_result *p);
 // Updates the roles of the launcher's members and the list of external members from a configuration. Does not yield.
 void membership_adopt(struct set *set, const bson_t *config);
-// Asks the member which votes of its set are pending, unless all are known to count. May yield.
-void membership_read_votes(struct operation *op, const struct member *m);
+// Notes the pending votes in a result of replSetGetStatus, unless all votes are known to count. Does not yield.
+void membership_read_votes(struct set *set, const bson_t *status);
 // Returns the number of configured voters.
 int membership_voters(const struct set *set);
 // Returns the larger of --failoverTime and the set's configured election timeout.

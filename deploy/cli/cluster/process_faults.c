@@ -18,7 +18,7 @@
 #include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/cluster/targets.h"
 
-enum { SIGNAL_MS = 10000, FORWARDER_MS = 5000 };
+enum { SIGNAL_MS = 10000, FORWARDER_MS = 5000, SHUTDOWN_POLL_MS = 10 };
 
 // --- signals ---
 
@@ -33,7 +33,7 @@ static bool await_effect(struct operation *op, const struct member *m, int signa
   const pid_t pid = m->pid;
   int64_t until_ms = loop_now_ms(op->loop) + ms;
   while (pid && m->pid == pid && !(signal == SIGSTOP && member_paused(m)))
-    if (loop_now_ms(op->loop) > until_ms || !op_sleep(op, 1, NULL)) return false;
+    if (loop_now_ms(op->loop) > until_ms || !op_sleep(op, signal == SIGTERM ? SHUTDOWN_POLL_MS : 1, NULL)) return false;
   return true;
 }
 
@@ -68,6 +68,39 @@ static void halt_forwarder(struct operation *op, void *member) {
   pending_signals--;
 }
 
+// --- clean stops ---
+//
+// A shutdown can take many seconds, so it is no pending signal, and other requests run meanwhile.
+
+static bool is_leaving(const struct member *m) {
+  return m->pid && m->kill_requested && m->stop_signal;
+}
+
+// Waits until a daemon has finished the shutdown of `kill --clean`. Kills the daemon if that takes too long.
+static void await_exit(struct operation *op, void *member) {
+  const struct member *m = member;
+  struct error ignored;
+  if (is_leaving(m) && !await_effect(op, m, SIGTERM, MEMBER_STOP_MS) && !op->killed &&
+      send_signal(m, SIGKILL, &ignored))
+    (void)await_effect(op, m, SIGKILL, SIGNAL_MS);
+}
+
+// Begins a shutdown. If `reply` is not NULL, it tells the daemon to send the signal itself.
+static void begin_stop(struct member *m, bson_t *reply) {
+  struct fleet *f = m->set->fleet;
+  INVARIANT(m->pid && m->kill_requested);
+  (void)kill(m->pid, SIGCONT);
+  if (m->stop_signal) return; // a second signal would abort the shutdown
+  m->stop_signal = SIGTERM;
+  if (reply)
+    BSON_APPEND_INT32(reply, OWN_SIGNAL_FIELD, SIGTERM);
+  else
+    (void)kill(m->pid, SIGTERM);
+  (void)operation_start(f->loop, "stop", await_exit, m);
+  event_say(f, "stopping", m, "%s is shutting down", m->name);
+  set_unsettle(f, m->set, clock_mono_us());
+}
+
 // --- repairs ---
 
 static bool resume(struct member *m, struct error *err) {
@@ -89,6 +122,7 @@ static void end_halt(struct operation *op, struct fault_key key) {
   struct member *m = key.owner;
   struct error ignored; // a failed start is reported as an event
   process_faults_await(op);
+  if (!strcmp(key.fault, "kill")) await_exit(op, m);
   if (m->set->fleet->stopping) return;
   if (!strcmp(key.fault, "pause") && member_paused(m)) (void)resume(m, &ignored);
   if (!strcmp(key.fault, "kill") && !m->pid) (void)revive(op, m, &ignored);
@@ -136,18 +170,49 @@ static bool check_repairable(const struct action *x, struct error *err) {
   struct fleet *f = x->fleet;
   if (!doc_has(x->request, FORWARDER_FIELD) || x->asked.members[0]->set != f->entry) return true;
   for (struct member *m = NULL; (m = fleet_next(f, m, f->entry));)
-    if (member_reachable(m) && !contains(&x->asked, m)) return true;
+    if (member_reachable(m) && !is_leaving(m) && !contains(&x->asked, m)) return true;
   return error_set(err, ERR_BadValue,
                    "No %s would be left to receive the repair. Give the fault a time with the option 'for'.",
                    f->routers ? "router" : "member");
 }
 
+static bool apply_signal(struct operation *op, struct action *x, struct member *m, int signal, struct error *err) {
+  if (signal == SIGTERM) {
+    begin_stop(m, m == x->forwarder ? x->reply : NULL);
+    return true;
+  }
+  if (m != x->forwarder) return halt(op, m, signal, 0, err);
+  BSON_APPEND_INT32(x->reply, OWN_SIGNAL_FIELD, signal);
+  pending_signals++;
+  (void)operation_start(op->loop, "halt", halt_forwarder, m);
+  return true;
+}
+
+// Waits for the shutdowns that a signal has begun, and describes its effect. The forwarder must reply before it stops.
+static const char *complete_halt(struct operation *op, const struct action *x, int signal) {
+  struct arena *a = op->arena;
+  if (signal == SIGKILL) return describe_done(a, x, "was killed", "were killed");
+  if (signal == SIGSTOP) return describe_done(a, x, "is paused", "are paused");
+  for (size_t i = 0; !x->forwarder && i < x->done.n; i++) await_exit(op, x->done.members[i]);
+  return x->forwarder ? describe_done(a, x, "is shutting down", "are shutting down")
+                      : describe_done(a, x, "was shut down", "were shut down");
+}
+
+// A restart would start the daemon again after its shutdown.
+static bool check_not_restarting(const struct targets *t, struct error *err) {
+  for (size_t i = 0; i < t->n; i++)
+    if (t->members[i]->pid && t->members[i]->stop_signal && !is_leaving(t->members[i]))
+      return error_set(err, ERR_ConflictingOperationInProgress, "%s is being restarted.", t->members[i]->name);
+  return true;
+}
+
 static bool run_halt(struct operation *op, struct action *x, const char *fault, int signal, struct error *err) {
   struct arena *a = op->arena;
-  int64_t for_ms = fault_option_ms(a, x->request, "for");
-  bool kills = signal == SIGKILL;
+  int64_t for_ms = doc_i64(x->request, "for", 0);
+  bool kills = signal != SIGSTOP;
   if (!x->what) return target_fail_missing(fleet_roster(a, x->fleet, NULL), fault, err);
   if (!for_ms && !check_repairable(x, err)) return false;
+  if (signal == SIGTERM && !check_not_restarting(&x->asked, err)) return false;
   x->fault = (struct disturbance){clock_mono_us(), for_ms, kills};
   for (size_t i = 0; i < x->asked.n; i++) {
     struct member *m = x->asked.members[i];
@@ -156,15 +221,10 @@ static bool run_halt(struct operation *op, struct action *x, const char *fault, 
     if (!m->pid && !changes_timer) continue;
     m->kill_requested |= kills;
     fault_timer_set(op->loop, key, for_ms, end_halt);
-    if (m->pid && m != x->forwarder && !halt(op, m, signal, 0, err)) return false;
+    if (m->pid && !apply_signal(op, x, m, signal, err)) return false;
     x->done.members[x->done.n++] = m;
-    if (m != x->forwarder) continue;
-    BSON_APPEND_INT32(x->reply, OWN_SIGNAL_FIELD, signal);
-    pending_signals++;
-    (void)operation_start(op->loop, "halt", halt_forwarder, m);
   }
-  const char *text =
-      kills ? describe_done(a, x, "was killed", "were killed") : describe_done(a, x, "is paused", "are paused");
+  const char *text = complete_halt(op, x, signal);
   return check_any_done(a, x, "is not running", err) &&
          finish(op, x, arena_printf(a, "%s%s", text, fault_time_phrase(a, for_ms)));
 }
@@ -204,6 +264,7 @@ static bool run_revive(struct operation *op, struct action *x, struct error *err
   const char *text = "";
   for (size_t i = 0; i < x->asked.n; i++) {
     struct member *m = x->asked.members[i];
+    await_exit(op, m);
     if (m->pid || (!x->what && m->set->removed)) continue;
     // Waiting routers start by themselves, so they must not fail a command that has revived their config servers.
     if (!x->what && x->done.n && x->fleet->routers_wait && is_router(m)) continue;
@@ -257,7 +318,8 @@ bool process_fault_run(struct operation *op, struct fleet *f, const bson_t *requ
     // A paused forwarder reads the reply only after the repair, so it must not signal itself then.
     if (m->pid == doc_i64(request, FORWARDER_FIELD, -1) && !member_paused(m)) x.forwarder = m;
   }
-  if (!strcmp(name, "kill")) return run_halt(op, &x, "kill", SIGKILL, err);
+  if (!strcmp(name, "kill"))
+    return run_halt(op, &x, "kill", doc_bool(request, "clean", false) ? SIGTERM : SIGKILL, err);
   if (!strcmp(name, "pause")) return run_halt(op, &x, "pause", SIGSTOP, err);
   if (!strcmp(name, "continue")) return run_continue(op, &x, err);
   if (!strcmp(name, "revive")) return run_revive(op, &x, err);

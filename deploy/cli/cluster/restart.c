@@ -17,9 +17,17 @@ enum {
   STABLE_MS = 60000
 };
 
-static bool has_visible(const struct roster *r, const char *state) {
+static bool serves_reads(const struct roster_daemon *d) {
+  return daemon_is(d, "primary") || daemon_is(d, "secondary");
+}
+
+static bool is_unready(const struct roster_daemon *d) {
+  return member_is_unready(d->source, d->state);
+}
+
+static bool has_visible(const struct roster *r, bool (*matches)(const struct roster_daemon *d)) {
   for (size_t i = 0; i < r->all.n; i++)
-    if (daemon_is(r->all.items[i], state) && !r->all.items[i]->member.hidden && !r->all.items[i]->retired) return true;
+    if (matches(r->all.items[i]) && !r->all.items[i]->member.hidden && !r->all.items[i]->retired) return true;
   return false;
 }
 
@@ -59,9 +67,9 @@ bool routers_can_start(struct operation *op, struct fleet *f) {
   do {
     r = fleet_look(op, f, f->sets);
     f->config_is_read_only = !election_is_possible(r, f->sets->name);
-    if (has_visible(r, "secondary") || has_visible(r, "primary")) return config_fits_shards(op, f);
+    if (has_visible(r, serves_reads)) return config_fits_shards(op, f);
     limit_ms = f->config_is_read_only ? SECONDARY_MS : election_limit_ms(membership_failover_ms(f->sets));
-  } while (has_visible(r, "starting") && loop_now_ms(op->loop) - begun_ms < limit_ms &&
+  } while (has_visible(r, is_unready) && loop_now_ms(op->loop) - begun_ms < limit_ms &&
            op_sleep(op, LOOK_AGAIN_MS, &ignored));
   return false;
 }

@@ -55,7 +55,7 @@ static bool read_applied(struct operation *op, const struct member *m, uint64_t 
 
 // A member without data will copy the current identity. A member that has copied the data since the survey has the former one.
 static bool has_identity(struct operation *op, struct member *m) {
-  return !m->empty || strcmp(member_state(op, m), "starting") != 0;
+  return !m->empty || !member_is_unready(m, member_state(op, m));
 }
 
 // A member contacts the stored config servers as soon as it starts.

@@ -69,7 +69,10 @@ static void adopt(struct operation *op, struct set *set, const struct replies *o
   for (struct member *m = NULL; (m = fleet_next(f, m, set));)
     if (m->empty) m->listed_as = host_of_empty(m, newest);
   membership_adopt(set, newest->config);
-  membership_read_votes(op, newest->member);
+  const bson_t *status;
+  struct error ignored;
+  if (member_ask(op, newest->member, "replSetGetStatus", OTHER_CALL_MS, &status, &ignored))
+    membership_read_votes(set, status);
 }
 
 // Returns true if an external member has a newer configuration, and stores its replies in *newest.

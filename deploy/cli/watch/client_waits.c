@@ -16,9 +16,10 @@ static bool stores_data(const struct daemon_state *d, const char *set) {
   return !d->removed && !d->is_router && !strcmp(d->set, set) && !d->arbiter;
 }
 
-// A member that was killed or cut off has closed its connections, so no request waits for it.
+// A member that was killed or cut off has closed its connections, so no request waits for it. No request
+// has reached a member that is still starting, even if that member is too busy to answer a probe.
 static bool is_frozen(const struct daemon_state *d) {
-  return !strcmp(d->state, "paused") || !strcmp(d->state, "unresponsive");
+  return !strcmp(d->state, "paused") || (!strcmp(d->state, "unresponsive") && !d->restarting && !d->launching);
 }
 
 // Without a router, nothing but the client's own time limit ends the wait for a frozen member.

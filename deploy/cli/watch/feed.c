@@ -120,6 +120,7 @@ static bool try_router(struct operation *op, struct feed *f, const char *host, c
   const bson_t *reply;
   // An idle connection can lead to a daemon that has taken the router's former address.
   remotes_forget(f->remotes, host);
+  if (!expected && !uri_check_set(op, f->remotes, &f->uri, host, command.timeout_ms, err)) return explain(f, host, err);
   if (f->uri.user && !log_in_promptly(op, f->remotes, &f->uri, host, err)) return explain(f, host, err);
   if (!remote_call(op, f->remotes, host, &command, &reply, err)) return explain(f, host, err);
   const char *router = doc_str(reply, "router", "");

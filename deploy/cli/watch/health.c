@@ -116,16 +116,20 @@ size_t router_handicap(const struct picture *p, const struct daemon_state *route
   return n;
 }
 
-const char *observer_fault_text(struct arena *a, const struct picture *p) {
-  if (!p->observer) return NULL;
-  const char *name = p->observer->name;
-  if (picture_is_blind(p)) return arena_printf(a, "%s reaches no other daemon", name);
-  if (!strcmp(p->observer->state, "cut off")) return arena_printf(a, "%s is cut off the network", name);
+const char *router_fault_text(struct arena *a, const struct picture *p, const struct daemon_state *router) {
+  if (!router) return NULL;
+  const char *name = router->name;
+  if (router == p->observer && picture_is_blind(p)) return arena_printf(a, "%s reaches no other daemon", name);
+  if (!strcmp(router->state, "cut off")) return arena_printf(a, "%s is cut off the network", name);
   struct bson_array sets = {.bson = arena_bson(a)};
   for (size_t i = 0; i < p->n; i++)
-    if (picture_starts_set(p, i) && router_misses(p, p->observer, p->daemons[i]->set))
+    if (picture_starts_set(p, i) && router_misses(p, router, p->daemons[i]->set))
       bson_array_add_str(&sets, set_text(p->daemons[i]->set));
-  if (!sets.n) return writer_cut_text(a, p->observer);
+  if (!sets.n) return writer_cut_text(a, router);
   return arena_printf(a, "%s cannot reach the %s of %s", name, sets.n > 1 ? "primaries" : "primary",
                       list_text(a, sets.bson));
+}
+
+const char *observer_fault_text(struct arena *a, const struct picture *p) {
+  return router_fault_text(a, p, p->observer);
 }

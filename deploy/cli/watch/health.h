@@ -30,7 +30,9 @@ bool router_misses(const struct picture *p, const struct daemon_state *router, c
 bool set_is_usable(const struct picture *p, const char *set);
 // Returns the number of replica sets that the router may be unable to reach, or SIZE_MAX if it serves no client.
 size_t router_handicap(const struct picture *p, const struct daemon_state *router);
-// Describes the observing router's own fault, such as "mongos-1 is cut off the network". Returns NULL if it has none.
+// Describes a router's fault, such as "mongos-1 is cut off the network". Returns NULL if it has none.
+const char *router_fault_text(struct arena *a, const struct picture *p, const struct daemon_state *router);
+// Does the same for the observing router.
 const char *observer_fault_text(struct arena *a, const struct picture *p);
 
 #endif

@@ -18,6 +18,7 @@ enum {
 
 struct plain_set {
   struct connections connections;
+  struct connections probes; // separate, because a probe must notice if a member has closed its connection
   struct observer observer;
   struct member_list members;
   const char *name;
@@ -54,7 +55,8 @@ static const bson_t *ask(struct operation *op, struct plain_set *s, const char *
 static bool call_member(struct operation *op, void *set, const char *id, bool is_router,
                         const struct remote_command *command, const bson_t **reply, struct error *err) {
   struct plain_set *s = set;
-  return connections_call(op, &s->connections, plain_set_address(s, id), command, reply, err);
+  return connections_call(op, command->probe ? &s->probes : &s->connections, plain_set_address(s, id), command, reply,
+                          err);
 }
 
 static void update_members(struct arena *a, struct plain_set *s, const char *hosts) {
@@ -130,6 +132,7 @@ static void run(struct operation *op, void *set) {
   op_parallel(op, 2, follow, s);
   member_list_close(op, &s->members);
   connections_close(&s->connections);
+  connections_close(&s->probes);
   s->op = NULL;
 }
 
@@ -174,15 +177,20 @@ static void examine_host(struct operation *op, size_t i, void *search) {
   struct seed_search *x = search;
   const char *host = x->set->connections.uri->hosts[i];
   struct error err;
+  const bson_t *hello = ask(op, x->set, host, "hello", SEED_MS, &err);
+  if (!hello && error_is_network(err.code)) return;
+  if (hello && !doc_bool(hello, "isreplicaset", false) &&
+      !uri_check_hello(x->set->connections.uri, host, hello, &x->failure))
+    return;
   if (ask(op, x->set, host, "isdbgrid", SEED_MS, &err)) {
     x->found_router = true;
     op_end_siblings(op);
     return;
   }
-  const bson_t *hello = err.code == ERR_CommandNotFound ? ask(op, x->set, host, "hello", SEED_MS, &err) : NULL;
-  if (hello && doc_has(hello, "setName"))
+  if (!hello || err.code != ERR_CommandNotFound) return;
+  if (doc_has(hello, "setName"))
     examine_member(op, x, host, hello);
-  else if (hello && doc_bool(hello, "isreplicaset", false) && !x->failure.code)
+  else if (doc_bool(hello, "isreplicaset", false) && !x->failure.code)
     (void)error_set(&x->failure, ERR_NotYetInitialized,
                     "%s has no replica set configuration. It needs rs.initiate(), or rs.add() on its primary.", host);
 }
@@ -206,7 +214,7 @@ bool plain_set_open(struct operation *op, const struct uri *uri, bool accepts_sh
                     struct plain_set **set, struct error *err) {
   struct plain_set *s = arena_zalloc(p->arena, sizeof *s);
   struct seed_search x = {.set = s, .accepts_shard = accepts_shard};
-  s->connections = (struct connections){.arena = p->arena, .uri = uri};
+  s->connections = s->probes = (struct connections){.arena = p->arena, .uri = uri};
   op_parallel(op, uri->n_hosts, examine_host, &x);
   *set = x.config && !x.found_router ? s : NULL;
   if (*set) {

@@ -62,16 +62,28 @@ static void check_sets(struct arena *a, struct status *s) {
   }
 }
 
+static bool is_cut_from_all_clients(const struct daemon_state *d) {
+  bson_t cut;
+  for (struct array_reader r = array_at(d->faults, "clientCuts"); array_next_doc(&r, &cut);)
+    if (!doc_has(&cut, "app")) return true;
+  return false;
+}
+
 static void check_routers(struct arena *a, struct status *s) {
   const struct picture *p = s->feed.picture;
-  const char *fault = observer_fault_text(a, p);
-  bool any_serves = false, any_unreachable = false;
+  bool any_runs = false, any_serves = false, any_unreachable = false;
   for (size_t i = 0; i < p->n; i++) {
-    any_serves |= !strcmp(p->daemons[i]->state, "router");
-    any_unreachable |= p->daemons[i]->is_router && !strcmp(p->daemons[i]->state, "unreachable");
+    const struct daemon_state *d = p->daemons[i];
+    if (!d->is_router) continue;
+    const char *fault = router_fault_text(a, p, d);
+    if (fault) bson_array_add_str(&s->notes, arena_printf(a, "%s.", fault));
+    bool runs = !strcmp(d->state, "router");
+    any_runs |= runs;
+    any_serves |= runs && !is_cut_from_all_clients(d);
+    any_unreachable |= !strcmp(d->state, "unreachable");
   }
-  if (fault) bson_array_add_str(&s->notes, arena_printf(a, "%s.", fault));
-  if (!any_serves) add_problem(s, "No router serves clients.");
+  if (!any_serves) bson_array_add_str(&s->notes, "No router serves clients.");
+  s->healthy &= any_runs; // A client cut does not change the exit code.
   if (any_unreachable && !picture_primary(p, CONFIG_SET)) bson_array_add_str(&s->notes, ROUTER_START_TEXT);
 }
 
@@ -98,8 +110,9 @@ static const bson_t *member_row(struct arena *a, const struct feed *f, const str
   bson_t *row = arena_bson(a);
   struct bson_array peers = {.bson = arena_bson(a)};
   bool is_known = d == p->observer || !picture_is_blind(p);
+  const char *state = d->launching ? "starting" : d->state;
   BCON_APPEND(row, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host", BCON_UTF8(host), "state",
-              BCON_UTF8(is_known ? d->state : "unknown"));
+              BCON_UTF8(is_known ? state : "unknown"));
   if (!is_known) return row;
   for (size_t i = 0; i < p->n; i++)
     if (daemons_are_cut(d, p->daemons[i])) bson_array_add_str(&peers, p->daemons[i]->name);

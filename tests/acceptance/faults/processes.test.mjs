@@ -74,6 +74,19 @@ test('a plain replica set with a launcher', async t => {
     await assert.rejects(cluster.stall(name, { duration: 5 }), /Unknown option/);
   });
 
+  await t.test('a clean kill stops a daemon until its repair or its timer', async () => {
+    assert.match((await fault('kill', name, { clean: true })).text, /is shutting down/);
+    await until(async () => (await row(name)).state === 'ended');
+    await cluster.revive(name);
+    for (const time of [1, '10m']) {
+      const { pid } = await row(name);
+      await fault('kill', name, { clean: true, for: time });
+      if (time !== 1) await cluster.revive(name);
+      await until(async () => ![0, pid].includes((await row(name)).pid));
+      await recovers();
+    }
+  });
+
   await t.test('a fault of the last member needs a time', async () => {
     assert.match((await fault('pause', 'rs0')).errmsg, /option 'for'/);
     assert.equal((await fault('pause', 'rs0', { for: 1 })).names.length, 3);

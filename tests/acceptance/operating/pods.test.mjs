@@ -92,6 +92,7 @@ test('in a pod, the process commands name the kubectl command', async t => {
   await rejects('restart set-primary', new RegExp(`^  kubectl -n shop delete pod ${os.hostname()}$`, 'm'));
   await rejects('revive set', /kubectl -n shop describe pod/);
   await rejects('pause set --for 5s', /kill -STOP .*--for has no effect.*kubectl -n shop exec .*kill -CONT /s);
+  await rejects('kill set --clean', /Run this:\n {2}kubectl -n shop delete pod .*\nKubernetes restarts/);
   await rejects('kill set --for 5s', /--for has no effect.*Kubernetes restarts/);
   await rejects('delay set 1s', /^ {2}helm -n shop upgrade .*faults=true$/m);
 });
@@ -102,5 +103,6 @@ test('in a container, the advice for a fault names its repair', async t => {
   const primary = await primaryOf(await startSet(newStableCluster(t), [{}]));
   const { rejects } = commandsOn(`mongodb://${primary.hostPort}/`);
   await rejects('pause set --for 5s', /docker pause (\S+)\n.*--for has no effect.*\n {2}docker unpause \1/);
+  await rejects('kill set --clean', /docker stop (\S+)\nTo end it, run:\n {2}docker start \1/);
   await rejects('kill set --for 5s', /docker kill (\S+)\n.*--for has no effect.*\n {2}docker start \1/);
 });

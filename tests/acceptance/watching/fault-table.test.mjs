@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { status, watch, writerCollection } from '../../support/watching.mjs';
+import { agreeingStatus, status, watch, writerCollection } from '../../support/watching.mjs';
 import { commandsOn, startWithoutLauncher } from '../../support/fault-commands.mjs';
 
 const size = { shards: 2, members: 3, routers: 2, waitsForElections: true }, SHARDS = ['sh1', 'sh2'], SETS = ['config', ...SHARDS];
@@ -18,7 +18,7 @@ const clusters = {
   async 'with a launcher'(t) {
     const cluster = await launchCluster(size);
     t.after(() => cluster.stop());
-    return { uri: cluster.uri, faults: {
+    return { uri: cluster.uri, data: cluster.data, faults: {
       kill: ['killed', d => cluster.kill(d.name), d => cluster.revive(d.name)],
       pause: ['paused', d => cluster.pause(d.name), d => cluster.continue(d.name)],
       cut: cut(cluster.uri),
@@ -56,7 +56,7 @@ const healthyDaemons = (t, uri) => until(async () => {
 /** Writes to one replica set. The database named after a shard is on that shard. */
 const write = (client, set) => client.db(set).collection('probe').insertOne({}, { writeConcern: { w: 'majority' }, maxTimeMS: 1500 });
 
-async function checkRow(t, uri, [set, positions], [state, inject, repair]) {
+async function checkRow(t, uri, data, [set, positions], [state, inject, repair]) {
   const daemons = await healthyDaemons(t, uri), inSet = name => daemons.filter(d => d.set === name).sort((a, b) => isPrimary(b) - isPrimary(a));
   const victims = positions.map(i => inSet(set)[i]), routers = inSet('mongos'), survivor = routers.find(d => !victims.includes(d));
   const connect = (d, options) => {
@@ -91,6 +91,7 @@ async function checkRow(t, uri, [set, positions], [state, inject, repair]) {
   }
   const seen = await status(t, ['--uri', `mongodb://${survivor.host}/`]);
   assert.deepEqual([seen.code, seen.members.length, ...victims.map(d => seen.byName[d.name].state)], [down.length, daemons.length, ...victims.map(() => state)]);
+  if (data) await agreeingStatus(t, data, `mongodb://${survivor.host}/`);
 
   for (const d of victims) await repair(d);
   for (const d of victims) await w.line(line => line.includes(`${d.name} is back`));
@@ -106,12 +107,12 @@ async function checkRow(t, uri, [set, positions], [state, inject, repair]) {
 for (const [kind, start] of Object.entries(clusters)) {
   for (const fault of ['kill', 'pause', 'cut']) {
     test(`${fault} ${kind}`, async t => {
-      const { uri, faults } = await start(t), client = new MongoClient(uri);
+      const { uri, data, faults } = await start(t), client = new MongoClient(uri);
       for (const shard of SHARDS) await client.db('admin').command({ enableSharding: shard, primaryShard: shard });
       await client.close();
       for (const [name, target] of Object.entries(targets)) {
         let passed = false;
-        await t.test(`${fault} ${kind}: ${name}`, row => checkRow(row, uri, target, faults[fault]).then(() => { passed = true; }));
+        await t.test(`${fault} ${kind}: ${name}`, row => checkRow(row, uri, data, target, faults[fault]).then(() => { passed = true; }));
         if (!passed) return; // the cluster may still be broken
       }
     });

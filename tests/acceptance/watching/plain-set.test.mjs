@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
+import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
@@ -118,4 +119,26 @@ test('a hand-started set with access control and TLS', async t => {
   await reconfigure(as('root'), list => list.map(m => (m._id === 1 ? { ...m, priority: 2 } : m)));
   await w.event('election', { name: 'set-2' });
   assert.equal((await w.stop()).code, 0);
+});
+
+test('a member is not frozen if connections time out during its restart', async t => {
+  const cluster = newStableCluster(t), [primary, member] = await startSet(cluster, [{}, { priority: 0, votes: 0 }]);
+  await until(async () => (await run(member, { hello: 1 })).secondary);
+  const w = await watch(t, '--uri', `mongodb://${primary.hostPort}/`), sockets = [];
+  // The address of a stopped container does not refuse connections either.
+  process.kill(w.pid, 'SIGSTOP');
+  await member.stop();
+  const silent = net.createServer(socket => sockets.push(socket.on('error', () => {}))).listen(member.port, '127.0.0.1').unref();
+  process.kill(w.pid, 'SIGCONT');
+  await w.event('member', { state: state => state.startsWith('un') });
+  const attempts = sockets.length;
+  await until(() => sockets.length > attempts + 4);
+  silent.close();
+  for (const socket of sockets) socket.destroy();
+  await member.start();
+  await w.event('member', { state: 'secondary' });
+  assert.deepEqual(w.events('waiting'), []);
+
+  member.signal('SIGSTOP');
+  await w.event('waiting', { kind: 'frozen' }).finally(() => member.signal('SIGCONT'));
 });
