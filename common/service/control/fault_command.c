@@ -2,7 +2,8 @@
 
 #include <unistd.h>
 
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/net/server/advertised.h"
 #include "common/net/server/last_reply.h"
 #include "common/service/control/daemon_controller.h"
 #include "common/service/control/fault_options.h"
@@ -10,6 +11,20 @@
 #include "common/service/control/process_advice.h"
 #include "common/service/control/requests.h"
 #include "common/service/faults/faults.h"
+
+// A client can name a member by the address in its reply to hello, which the launcher does not know.
+static bson_t *with_configured_targets(const struct request *r, const bson_t *fields) {
+  struct arena *a = r->op->arena;
+  struct bson_array peers = {.bson = arena_bson(a)};
+  bson_t *request = arena_bson(a);
+  const char *what = doc_str(fields, "what", NULL), *peer;
+  bson_copy_to_excluding_noinit(fields, request, "what", "from", NULL);
+  if (what) BCON_APPEND(request, "what", BCON_UTF8(advertised_to_configured(a, r->conn, what)));
+  for (struct array_reader from = array_at(fields, "from"); array_next_str(&from, &peer);)
+    bson_array_add_str(&peers, advertised_to_configured(a, r->conn, peer));
+  if (peers.n) BSON_APPEND_ARRAY(request, "from", peers.bson);
+  return request;
+}
 
 // The launcher keeps the cuts of its cluster, so it must be the controller.
 static bool forward_to_launcher(struct request *r, bson_t *request, bson_t *reply, struct error *err) {
@@ -42,6 +57,6 @@ bool fault_command_run(struct request *r, seed_finder *find_seeds, bson_t *reply
   if (!request) return false;
   r->waited = true;
   if (r->conn) connection_postpone_cuts(r->conn);
-  if (launcher_there()) return forward_to_launcher(r, request, reply, err);
+  if (launcher_there()) return forward_to_launcher(r, with_configured_targets(r, request), reply, err);
   return find_seeds(r, &seeds, err) && daemon_controller_command(r, &seeds, request, reply, err);
 }

@@ -14,6 +14,7 @@ struct dispatcher;
 struct roster_daemon {
   const char *name;
   const char *id;    // "host:port"
+  const char *alias; // another address that identifies it as a target, or NULL
   const char *set;   // the name of the shard or of the config servers' replica set, or ROUTER_SET
   const char *state; // "primary", "secondary", "router" or "cut off"; any other word means that it does not serve
   struct member_facts member; // zeroed for a router

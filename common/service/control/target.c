@@ -11,7 +11,7 @@ static bool is_in_set(const struct roster_daemon *d, const char *what) {
 }
 
 static bool has_name(const struct roster_daemon *d, const char *what) {
-  return !strcmp(what, d->name) || !strcmp(what, d->id);
+  return !strcmp(what, d->name) || !strcmp(what, d->id) || (d->alias && !strcmp(what, d->alias));
 }
 
 static bool host_ends_with(const char *id, const char *what) {

@@ -126,6 +126,7 @@ static void add_daemon(struct roster *r, struct member *m) {
   *d = (struct roster_daemon){
       .name = m->name,
       .id = m->host,
+      .alias = m->removed ? NULL : m->configured_as,
       .set = m->set->name,
       .state = condition ? condition : "starting",
       .is_router = is_router(m),

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/net/server/advertised.h"
 #include "common/service/observer/fault_fields.h"
 #include "common/service/observer/member_list.h"
 #include "deploy/cli/watch/connections.h"
@@ -24,22 +25,34 @@ struct plain_set {
   const char *name;
   // A host of the URI, and its name in the configuration. They differ if a container's port is mapped, for example.
   const char *seed, *seed_id;
-  struct operation *op; // NULL after the end
+  const bson_t *hello;   // of the seed
+  struct map *addresses; // by configured host
+  struct operation *op;  // NULL after the end
 };
 
 const char *plain_set_name(const struct plain_set *s) {
   return s->name;
 }
 
-const char *plain_set_hosts(struct arena *a, const struct plain_set *s) {
+static const char *list_hosts(struct arena *a, const struct plain_set *s, bool advertised) {
   const char *hosts = NULL;
-  for (const struct member_watch *m = s->members.first; m; m = m->next)
-    if (m->wanted) hosts = arena_printf(a, "%s%s%s", m->host, hosts ? "," : "", hosts ? hosts : "");
+  for (const struct member_watch *m = s->members.first; m; m = m->next) {
+    const char *host = advertised ? advertised_address(a, s->hello, m->host) : m->host;
+    if (m->wanted) hosts = arena_printf(a, "%s%s%s", host, hosts ? "," : "", hosts ? hosts : "");
+  }
   return hosts ? hosts : s->seed_id;
 }
 
+const char *plain_set_hosts(struct arena *a, const struct plain_set *s) {
+  return list_hosts(a, s, true);
+}
+
 const char *plain_set_address(const struct plain_set *s, const char *host) {
-  return !strcmp(host, s->seed_id) ? s->seed : host;
+  struct arena *a = s->connections.arena;
+  if (!strcmp(host, s->seed_id)) return s->seed;
+  if (!map_gets(s->addresses, host))
+    map_puts(s->addresses, host, arena_strdup(a, advertised_address(a, s->hello, host)));
+  return map_gets(s->addresses, host);
 }
 
 // Returns the reply, or NULL after an error.
@@ -85,7 +98,7 @@ static void forget_launcher(struct arena *a, struct picture *p) {
 static bool members_round(struct operation *op, void *set, bool *more, struct error *err) {
   struct plain_set *s = set;
   const char *host;
-  update_members(op->arena, s, plain_set_hosts(op->arena, s));
+  update_members(op->arena, s, list_hosts(op->arena, s, false));
   // If no member can pass on the launcher's status, its last version must not hide the failures of the probes.
   struct array_reader hosts = array_at(replying_hosts(op->arena, s), "hosts");
   if (!array_next_str(&hosts, &host)) forget_launcher(op->arena, s->observer.picture);
@@ -168,7 +181,8 @@ static void examine_member(struct operation *op, struct seed_search *x, const ch
   x->config = doc_copy(a, &config);
   s->name = doc_str(x->config, "_id", "");
   s->seed = host;
-  s->seed_id = arena_strdup(a, doc_str(hello, "me", host));
+  s->hello = doc_copy(a, hello);
+  s->seed_id = doc_str(s->hello, "me", host);
   if (!is_sharded) op_end_siblings(op); // Otherwise another host may be a router.
 }
 
@@ -204,6 +218,7 @@ static void start(struct operation *op, struct plain_set *s, struct picture *p, 
   s->observer = (struct observer){
       .loop = op->loop, .picture = p, .keyframe = &only_keyframe, .own_id = "", .ctx = s, .call = call_member};
   s->members = (struct member_list){.observer = &s->observer, .pause_ms = PROBE_PAUSE_MS};
+  s->addresses = picture_new_map(p);
   picture_await(p, true);
   p->lacks_routers = false;
   update_members(op->arena, s, hosts);

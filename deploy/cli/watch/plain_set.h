@@ -16,7 +16,7 @@ bool plain_set_open(struct operation *op, const struct uri *uri, bool accepts_sh
 void plain_set_close(struct operation *op, struct plain_set *s);
 
 const char *plain_set_name(const struct plain_set *s);
-// Returns the hosts of the members, separated by commas.
+// Returns the hosts that the members advertise to this client, separated by commas.
 const char *plain_set_hosts(struct arena *a, const struct plain_set *s);
 // Returns the address at which this process reaches a member.
 const char *plain_set_address(const struct plain_set *s, const char *host);

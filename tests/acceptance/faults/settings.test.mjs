@@ -6,9 +6,11 @@ import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { Decimal128 } from 'mongodb';
+import { startDaemon } from '../../support/daemon.mjs';
 import { commandsOn } from '../../support/fault-commands.mjs';
+import { newFolder } from '../../support/outcome.mjs';
+import { isListening, reservePorts } from '../../support/ports.mjs';
 import { shardlet as runProgram, write } from '../../support/program.mjs';
-import { Server } from '../../support/server.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { send } from '../../support/wire.mjs';
 
@@ -89,10 +91,12 @@ test('an unusable credential file stops the start', async () => {
 
 test('a daemon warns if it listens beyond loopback without access control', async t => {
   for (const [argv, expected] of [[[], 0], [['--bind_ip', '0.0.0.0', '--auth'], 0], [['--bind_ip', '0.0.0.0'], 1]]) {
-    const server = await new Server('mongod', { argv }).start();
-    t.after(() => server.stop());
-    const { log = [] } = await send(server.port, { getLog: 'startupWarnings', $db: 'admin' });
+    const port = await reservePorts(), folder = newFolder('open'), file = path.join(folder, 'log');
+    const daemon = startDaemon('mongod', ['--port', port, '--dbpath', folder, '--logpath', file, ...argv]);
+    t.after(() => daemon.stop());
+    await daemon.ready(() => isListening(port));
+    const { log = [] } = await send(port, { getLog: 'startupWarnings', $db: 'admin' });
     assert.equal(log.length, expected);
-    assert.deepEqual(fs.readFileSync(server.log, 'utf8').split('\n').filter(line => line.includes('Access control is not enabled')), log);
+    assert.deepEqual(fs.readFileSync(file, 'utf8').split('\n').filter(line => line.includes('Access control is not enabled')), log);
   }
 });

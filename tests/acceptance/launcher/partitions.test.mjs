@@ -19,7 +19,7 @@ test('a cut silences only the chosen links, and it outlasts a restart', async t 
   await timesOut(shards(first));
   await c.insertOne({ _id: 2 });
   assert.ok(await shards(second).findOne());
-  for (const [from, message] of [['cfg', /already cut/], ['mongos-1', /two different/], ['sh7', /no 'sh7'/], ['', /no ''/], [['sh1'], /Two targets/]])
+  for (const [from, message] of [['cfg', /already cut/], ['mongos-1', /two different/], ['sh7', /no 'sh7'/], ['', /no ''/], [[], /1 to 64 targets/]])
     await assert.rejects(cluster.cut('mongos-1', { from }), message);
   await assert.rejects(cluster.cut('mongos-2', { form: 'cfg' }), /Unknown option 'form'/);
   await assert.rejects(cluster.join('mongos-2', { from: 'cfg' }), /is not cut/);

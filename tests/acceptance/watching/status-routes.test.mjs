@@ -22,6 +22,8 @@ const SLOW = {
   'a partition': [['cut A --from B', 'kill P'], ['join', 'revive'], { state: 'secondary' }, 'partitioned'],
 };
 
+const renamed = address => address.replaceAll('127.0.0.1', '127.0.0.2');
+
 async function launch(t, options) {
   const started = await startForFaults({ members: 3, waitsForElections: true, ...options });
   t.after(started.stop);
@@ -54,15 +56,23 @@ test('both routes agree on a plain set', async t => {
   const started = await launch(t, { shards: 0, bind: '127.0.0.1,127.0.0.2' }), { cluster } = started;
   await checkRows(t, started, 'rs0', QUICK);
 
+  await t.test('a client that gets advertised addresses', async () => {
+    const [, a, b] = await servingMembers(cluster, 'rs0');
+    await ask(renamed(a.host), { shardletFault: 'cut', what: renamed(a.host), from: renamed(b.host) });
+    const { remote } = await agreeingStatus(t, cluster.data, `mongodb://${renamed(a.host)}/`);
+    assert.deepEqual([remote.uri, remote.byName[a.name].cutFrom], [renamed(cluster.uri), [b.name]]);
+    await cluster.join();
+  });
+
   await t.test('members that were renamed while one was down', async () => {
-    const [primary, down] = await servingMembers(cluster, 'rs0'), renamed = host => host.replace('127.0.0.1', '127.0.0.2');
+    const [primary, down] = await servingMembers(cluster, 'rs0');
     await cluster.kill(down.name);
     const { config } = await ask(primary.host, { replSetGetConfig: 1 });
     await ask(primary.host, { replSetReconfig: { ...config, members: config.members.map(m => ({ ...m, host: renamed(m.host) })) }, force: true });
     has((await cluster.status()).find(m => m.name === down.name), { state: 'killed', configuredHost: renamed(down.host) });
     const { local } = await agreeingStatus(t, cluster.data, cluster.uri, now => now.sets[0].primary);
     assert.equal(local.externalMembers, undefined);
-    await cluster.revive();
+    await cluster.revive(renamed(down.host));
     await servingMembers(cluster, 'rs0');
   });
 });
