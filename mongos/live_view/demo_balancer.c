@@ -4,21 +4,25 @@
 
 #include "common/bson/doc_array.h"
 #include "mongos/live_view/narration.h"
+#include "mongos/routing/routing_cache.h"
 
 enum {
   ORDER_BYTES = 10000,
   BATCH = 50,
-  BALANCED_ORDERS = 650,
+  ORDERS_PER_SHARD = 1100, // makes the balancer's threshold small compared with a shard's data
+  MOST_ORDERS = 4400,      // limits the duration, because the balancer migrates one chunk per second
+  CLASSIC_ORDERS = 1200,
   JUMBO_ORDERS = 400, // exceeds the largest migration (two chunk sizes) and the balancer's threshold (three)
   POLL_MS = 500,
-  READING_MS = 6000,
-  PATIENCE_MS = 60000,
+  READING_MS = 7000,
+  PATIENCE_MS = 60000,        // starts again after each migration
   WINDOW_PATIENCE_MS = 20000, // applies if the balancer has a window, and may therefore not run at all
 };
 
 struct lesson {
   struct view *view;
   const char *collection, *ns;
+  int shards;      // excludes the draining ones
   bool classic;    // balancerClassicPolicy is set
   bool has_window; // only the config servers know whether it is open, because it is in their time zone
 };
@@ -28,12 +32,12 @@ typedef bool lesson_goal(struct operation *op, const struct lesson *l, bool *rea
 
 // --- preconditions ---
 
-static bool check_shards(struct operation *op, const struct lesson *l, struct error *err) {
+static bool check_shards(struct operation *op, struct lesson *l, struct error *err) {
   struct shard_type *shards;
-  size_t n, usable = 0;
+  size_t n;
   if (!shard_registry_all(op, l->view->rt->shards, true, &shards, &n, err)) return false;
-  for (size_t i = 0; i < n; i++) usable += !shards[i].draining;
-  return usable >= 2 ||
+  for (size_t i = 0; i < n; i++) l->shards += !shards[i].draining;
+  return l->shards >= 2 ||
          error_set(err, ERR_IllegalOperation, "This demonstration requires two shards that are not draining.");
 }
 
@@ -126,9 +130,16 @@ static bool has_jumbo(struct operation *op, const struct lesson *l, bool *reache
   return true;
 }
 
+// Returns the collection's major version, which each migration raises, or 0 if it is unknown.
+static uint32_t major_version(const struct lesson *l) {
+  const struct routing *r = map_watch_truth(l->view, l->ns);
+  return r && r->tracked ? chunk_map_version(r->chunks).major : 0;
+}
+
 static bool balance_until(struct operation *op, const struct lesson *l, lesson_goal *goal, struct error *err) {
   int patience_ms = l->has_window ? WINDOW_PATIENCE_MS : PATIENCE_MS;
   int64_t until_ms = loop_now_ms(op->loop) + patience_ms;
+  uint32_t major = major_version(l);
   if (!set_balancing(op, l, true, err)) return false;
   while (loop_now_ms(op->loop) < until_ms) {
     bool reached = false;
@@ -136,16 +147,22 @@ static bool balance_until(struct operation *op, const struct lesson *l, lesson_g
     if (reached) return true;
     if (!view_watched(l->view)) return error_set(err, ERR_Interrupted, "The last page was closed.");
     if (!check_balancer(op, l, err)) return false;
+    if (major_version(l) > major) {
+      major = major_version(l);
+      until_ms = loop_now_ms(op->loop) + patience_ms;
+    }
   }
-  return error_set(err, ERR_ExceededTimeLimit, "The balancer has not finished with %s after %d seconds. %s", l->ns,
+  return error_set(err, ERR_ExceededTimeLimit, "The balancer has made no progress with %s for %d seconds. %s", l->ns,
                    patience_ms / 1000,
                    l->has_window ? "It runs only during the activeWindow in config.settings."
                                  : "A fault, a hold or the migrations of another collection can delay it.");
 }
 
-// Narrates after the watchers have had the time to report the new map and sizes.
+// Narrates after the watchers have had the time to report the new map and sizes. The router discards its routing
+// table, because a stale one would distract from the balancer.
 static bool explain(struct operation *op, const struct lesson *l, const char *headline, const char *text,
                     struct error *err) {
+  routing_cache_forget(l->view->rt->cache, l->ns);
   if (!op_sleep(op, 3L * POLL_MS, err)) return false;
   narration_say(l->view, l->ns, headline, text);
   return true;
@@ -157,15 +174,16 @@ static bool play_balancer(struct operation *op, const struct lesson *l, struct e
   const char *rule = l->classic
                          ? "With balancerClassicPolicy, the balancer compares numbers of chunks. It migrates one if a "
                            "shard has at least two more than another."
-                         : "The chunk size is 1 MB, but inserts split no chunk. If two shards differ by three chunk "
+                         : "The chunk size is 1 MiB, but inserts split no chunk. If two shards differ by three chunk "
                            "sizes, the balancer splits off a range and migrates it.";
   const char *result = l->classic ? "The shards own similar numbers of chunks, so the balancer moves no more."
                                   : "The shards differ by less than three chunk sizes, so the balancer moves no more "
                                     "data. It compares sizes without orphans, and not the numbers of chunks.";
-  for (int i = 0; i < BALANCED_ORDERS; i += BATCH)
+  int orders = l->classic ? CLASSIC_ORDERS : BSON_MIN(l->shards * ORDERS_PER_SHARD, MOST_ORDERS);
+  for (int i = 0; i < orders; i += BATCH)
     if (!insert_batch(op, l, i, 1, err)) return false;
   // The classic policy moves only whole chunks.
-  for (int i = 2 * BATCH; l->classic && i < BALANCED_ORDERS; i += 2 * BATCH)
+  for (int i = 2 * BATCH; l->classic && i < orders; i += 2 * BATCH)
     if (!split(op, l, i, err)) return false;
   return explain(op, l, "One shard has all the data", rule, err) && op_sleep(op, READING_MS, err) &&
          balance_until(op, l, is_balanced, err) && explain(op, l, "The collection is balanced", result, err);
@@ -196,7 +214,7 @@ static bool play_jumbo(struct operation *op, const struct lesson *l, struct erro
   return insert_batch(op, l, 2, 1, err) &&
          explain(
              op, l, "One customer fills a chunk",
-             "Customer 1 has 4 MB of orders, and the chunk size is 1 MB. The balancer will try to migrate that chunk.",
+             "The orders of customer 1 take almost four times the chunk size. The balancer will try to migrate them.",
              err) &&
          op_sleep(op, READING_MS, err) && balance_until(op, l, has_jumbo, err) &&
          explain(op, l, "The balancer has marked the chunk as jumbo",

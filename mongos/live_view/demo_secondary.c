@@ -5,7 +5,7 @@
 #include "common/service/faults/faults.h"
 #include "mongos/live_view/narration.h"
 
-enum { READ_MS = 4000, READING_TIME_MS = 4000 };
+enum { READ_MS = 4000, READING_TIME_MS = 5000 };
 
 struct trio {
   const char *primary, *secondaries[2];

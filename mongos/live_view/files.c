@@ -35,6 +35,10 @@ FILE_OF(holds, "holds.js")
 FILE_OF(menu, "menu.js")
 FILE_OF(outages, "outages.js")
 FILE_OF(injected, "injected.js")
+FILE_OF(sizes, "sizes.js")
+FILE_OF(bars, "bars.js")
+FILE_OF(conclusions, "conclusions.js")
+FILE_OF(demos, "demos.js")
 
 #define SCRIPT(name)                                                                                                   \
   { "/" #name ".js", "text/javascript; charset=utf-8", name##_data, name##_end }
@@ -66,6 +70,10 @@ static const struct view_file files[] = {
     SCRIPT(menu),
     SCRIPT(outages),
     SCRIPT(injected),
+    SCRIPT(sizes),
+    SCRIPT(bars),
+    SCRIPT(conclusions),
+    SCRIPT(demos),
 };
 
 const struct view_file *view_file_at(const char *path) {

@@ -349,12 +349,15 @@ static bool look_at_collections(struct operation *op, struct view *v, bool again
 }
 
 static bool look_at_balancer(struct operation *op, struct view *v, struct error *err) {
-  const bson_t *reply;
-  bson_t *ask = arena_bson(op->arena);
+  const bson_t *reply, *policy;
+  bson_t *ask = arena_bson(op->arena), *get = arena_bson(op->arena);
   struct buf text = {0};
   BSON_APPEND_INT32(ask, "_configsvrBalancerStatus", 1);
   if (!replica_set_call_primary(op, v->rt->config, "admin", ask, ROUND_MS, true, &reply, err)) return false;
+  BCON_APPEND(get, "getParameter", BCON_INT32(1), "balancerClassicPolicy", BCON_INT32(1));
+  if (!replica_set_call_primary(op, v->rt->config, "admin", get, ROUND_MS, true, &policy, err)) return false;
   buf_printf(&text, ",\"on\":%s", strcmp(doc_str(reply, "mode", ""), "off") != 0 ? "true" : "false");
+  buf_printf(&text, ",\"classic\":%s", doc_bool(policy, "balancerClassicPolicy", false) ? "true" : "false");
   tell_if_new(v, "balancer", &v->maps->balancer, &text, false);
   return true;
 }

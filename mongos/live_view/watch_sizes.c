@@ -115,6 +115,8 @@ static size_t tell_totals(struct operation *op, struct view *v, const struct rou
   json_text(to, r->ns);
   buf_printf(to, ",\"shards\":[%s],\"orphans\":[%s]", buf_str(&totals), buf_str(&orphans));
   buf_printf(to, ",\"uncached\":[%s]", buf_str(&uncached));
+  bool balancing = !r->collection.no_balance && r->collection.permit_migrations;
+  buf_printf(to, ",\"major\":%u,\"balancing\":%s", chunk_map_version(r->chunks).major, balancing ? "true" : "false");
   journal_end(v->journal);
   web_news(v->web);
   return n;
@@ -158,6 +160,8 @@ static int64_t tell_size(struct operation *op, struct view *v, const struct rout
     json_text(to, r->ns);
     buf_printf(to, ",\"min\":");
     json_key(to, op->arena, x->min);
+    buf_printf(to, ",\"max\":");
+    json_key(to, op->arena, x->max);
     buf_printf(to, ",\"documents\":%lld,\"bytes\":%lld", (long long)doc_i64(reply, "numObjects", 0),
                (long long)doc_i64(reply, "size", 0));
     journal_end(v->journal);

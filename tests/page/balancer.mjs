@@ -1,11 +1,10 @@
-// The balancer's migrations of a user's collection, and the two demonstrations of the balancer.
+// The balancer's migrations of a user's collection.
 import assert from 'node:assert/strict';
 import { startCluster } from '../support/cluster.mjs';
 import { happened, open, page, press, says, sees, snap } from './browser.mjs';
 
-let cluster, settings;
+let cluster;
 const admin = command => cluster.client.db('admin').command(command);
-const config = (name, filter) => cluster.client.db('config').collection(name).find(filter).toArray();
 
 export const stop = () => cluster.stop();
 
@@ -26,24 +25,5 @@ export const steps = {
     await press('Show test.c');
     await says('#detour', 'Follow test.big');
     await snap('follow');
-  },
-  'the balancer distributes a collection': async () => {
-    settings = await config('settings');
-    await press('Balance a collection');
-    await sees('One shard has all the data');
-    await sees('A chunk migrates');
-    await sees('The collection is balanced');
-    await snap('balanced');
-  },
-  'the balancer marks a jumbo chunk, which a refined shard key resolves': async () => {
-    await press('Jumbo chunk');
-    await sees('has marked the chunk as jumbo');
-    assert.equal((await config('chunks', { jumbo: true })).length, 1);
-    await snap('jumbo');
-    await sees('No jumbo chunk remains');
-    await snap('jumbo-resolved');
-    assert.deepEqual(await config('chunks', { jumbo: true }), []);
-    assert.deepEqual(await config('collections', { noBalance: true }), []);
-    assert.deepEqual(await config('settings'), settings);
   },
 };

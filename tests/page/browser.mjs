@@ -22,7 +22,13 @@ page.on('requestfailed', r => unanswered.push(`${r.url()}: ${r.failure().errorTe
 page.on('pageerror', e => wrong.push(e.stack));
 page.on('console', m => { if (m.type() === 'error' && !m.text().includes('net::ERR_')) wrong.push(m.text()); });
 
-export const press = name => page.getByRole('button', { name, exact: true }).click({ timeout: patience });
+/** Presses a button. If it belongs to a list of demonstrations, opens that list first. */
+export async function press(name) {
+  const button = page.getByRole('button', { name, exact: true }), list = page.locator('details:not([open])', { has: page.getByText(name, { exact: true }) });
+  await button.or(list).waitFor({ timeout: patience });
+  if (await list.count()) await list.locator('summary').click({ timeout: patience });
+  await button.click({ timeout: patience });
+}
 export const says = (selector, text) => page.waitForFunction(([where, what]) => document.querySelector(where)?.textContent.includes(what), [selector, text], { timeout: patience });
 export const happened = text => says('#news', text);
 /** Seconds after its sentence at which a moment is worth its picture. */
@@ -89,7 +95,7 @@ export const isHealthy = () => says('#why', 'All members are healthy');
 
 /** Takes screenshots at two laptop sizes and in a narrow window, and checks that no daemon's label overflows. */
 export async function snapSizes(name) {
-  for (const [width, height, colorScheme] of [[390, 900, 'dark'], [1366, 680, 'dark'], [1440, 900, 'light']]) {
+  for (const [width, height, colorScheme] of [[390, 900, 'dark'], [1366, 650, 'dark'], [1440, 900, 'light']]) {
     await page.setViewportSize({ width, height });
     await page.emulateMedia({ colorScheme });
     await page.waitForTimeout(300); // the page skips frames on a slow machine

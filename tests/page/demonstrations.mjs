@@ -41,7 +41,6 @@ async function stepTo(step, steps) {
 }
 
 async function restartKilled() {
-  await press('Close');
   await order('.member.killed', 'Restart');
   await counts('.member.secondary', 8);
 }
@@ -70,7 +69,7 @@ export const steps = {
   'a range fills up and is cut': async () => {
     await press('Split a chunk');
     await happened('was split at 580. No document moved.');
-    await sees('7 chunks');
+    await counts('#as-text tr', 7);
   },
   'a range moves': async () => {
     await tries('Migrate a chunk', 'copies the documents', 'move', '#why');
@@ -133,7 +132,7 @@ export const steps = {
   'every button is visible in narrow windows': async () => {
     for (const width of [390, 800, 960, 1440]) {
       await page.setViewportSize({ width, height: 900 });
-      const outside = await page.locator('#bar button, #try button').evaluateAll(all => all.filter(b => b.getBoundingClientRect().right > innerWidth).map(b => b.textContent));
+      const outside = await page.locator('#bar button, #try button, #try summary').evaluateAll(all => all.filter(b => b.getBoundingClientRect().right > innerWidth).map(b => b.textContent));
       assert.deepEqual(outside, []);
       await snap(`width-${width}`);
     }
@@ -281,7 +280,7 @@ export const steps = {
     await snap('twenty-shards');
     await page.locator('#space').evaluate(space => {
       const { left, width } = space.getBoundingClientRect();
-      for (let i = 0; i < 28; i++) space.dispatchEvent(new WheelEvent('wheel', { deltaY: -1, clientX: left + Math.round((width - 126) * 0.7777) }));
+      for (let i = 0; i < 28; i++) space.dispatchEvent(new WheelEvent('wheel', { deltaY: -1, clientX: left + Math.round((width - 164) * 0.7777) }));
     });
     await snap('zoomed');
     await find(other);

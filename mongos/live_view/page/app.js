@@ -1,6 +1,8 @@
 // The page: time goes on, and each picture shows the cluster as it was then.
 import { demoAdvice, processCommand, usesBalancer } from './advice.js';
+import { conclusionOf } from './conclusions.js';
 import { targetOf } from './daemons.js';
+import { closeDemoLists, demoButtons } from './demos.js';
 import { $, button, element, renew, say, withCommands } from './dom.js';
 import { headline, lostSentence } from './headline.js';
 import { timerTexts } from './injected.js';
@@ -16,6 +18,7 @@ import { explained, showTip, showTipOfTarget } from './terms.js';
 import { TimeLine } from './timeline.js';
 import { moveStep, stepAt } from './traffic.js';
 import { count, daemonsOf, duration, primaryOf, rangeText, shell, shardsOf, size } from './words.js';
+/** @import { Run } from './conclusions.js' */
 /** @import { Scene } from './headline.js' */
 /** @import { Picture } from './map.js' */
 /** @import { Procedure } from './procedures.js' */
@@ -23,12 +26,6 @@ import { count, daemonsOf, duration, primaryOf, rangeText, shell, shardsOf, size
 
 /** The picture is a little behind, so that no event comes late. */
 const behindMs = 300;
-const demos = {
-  key: 'Find by key', range: 'Find a range', all: 'Find without key', fill: 'Split a chunk', move: 'Migrate a chunk', old: 'Use a stale router',
-  balancer: 'Balance a collection', jumbo: 'Jumbo chunk',
-  increasing: 'Increasing key', hashed: 'Hashed key', bulk: 'Bulk inserts', 'walk-migration': 'Step through a migration',
-  'walk-commit': 'Step through a commit', secondary: 'Restart a secondary',
-};
 
 const history = new History(), space = new Space($('space')), line = new TimeLine($('line'));
 const still = matchMedia('(prefers-reduced-motion: reduce)'), dark = matchMedia('(prefers-color-scheme: dark)');
@@ -39,9 +36,7 @@ let ns = '', chosen = false;
 let ownNs = '';
 /** The operation whose route the user has selected. @type {Request | null} */
 let selected = null;
-/** The time of the last step-through whose outcome the user has dismissed. */
-let dismissedWalk = 0;
-const outcomeMs = 20000, lingerMs = 3000, panelMs = 250, mapLoadMs = 700, mostFaults = 6;
+const panelMs = 250, mapLoadMs = 700, mostFaults = 6;
 let panelDrawnAt = 0;
 
 let noticeTimer = 0;
@@ -55,6 +50,12 @@ function notice(text) {
 }
 /** @param {Record<string, unknown>} what */
 const act = async what => notice(await order(what));
+
+/** Ends the conclusion of the previous action. @param {Partial<Run>} [run] the new action, if the page words its conclusion itself */
+function beginAction(run) {
+  selected = null;
+  history.add({ type: 'page_action', at: Date.now() + time.offset, run: run && { ns, ...run } });
+}
 
 // --- what is shown ---
 
@@ -113,7 +114,8 @@ function showBar(moment, c) {
   const select = /** @type {HTMLSelectElement} */ ($('collection'));
   if (select.value !== ns && document.activeElement !== select) select.value = ns;
   const totals = Object.values(c?.totals ?? {});
-  const facts = c ? [`shard key ${shell(c.key)}`, ...(totals.length ? [size(totals.reduce((a, b) => a + b))] : []), `version ${c.version.join('|')}`] : [];
+  const facts = c ? [`shard key ${shell(c.key)}`, ...(totals.length ? [size(totals.reduce((a, b) => a + b))] : []), `chunk size ${size(c.chunkSize)}`,
+    `version ${c.version.join('|')}`] : [];
   renew($('facts'), facts, () => facts.map(text => {
     const fact = element('span');
     fact.append(...explained(text));
@@ -147,16 +149,13 @@ function showSteps(names, step, durations = []) {
   }));
 }
 
-/** Returns the step-through that is running or has just ended. @param {Moment} moment @param {number} at */
-const shownWalk = ({ walk }, at) => (walk && (!walk.outcome || (at - walk.at < outcomeMs && walk.at > dismissedWalk)) ? walk : null);
-
-/** @param {Moment} moment */
-function showWalkButtons(moment) {
-  const walk = shownWalk(moment, time.at), roles = walk?.kind === 'migration' ? ['donor', 'recipient'] : ['coordinator', 'participant'];
-  $('walk').hidden = !walk;
+/** Offers the controls of a running step-through in place of the demonstrations. @param {Moment} moment */
+function showWalkButtons({ walk }) {
+  const roles = walk?.kind === 'migration' ? ['donor', 'recipient'] : ['coordinator', 'participant'], running = !!walk && !walk.outcome;
+  $('walk').hidden = !running;
+  $('demos').hidden = running;
   if (!walk) return;
-  renew($('walk'), [walk.kind, !walk.outcome], () => {
-    if (walk.outcome) return [button('Close', () => { dismissedWalk = walk.at; })];
+  renew($('walk'), [walk.kind, walk.from, walk.to], () => {
     const next = () => { if (history.moment(Infinity).walk?.held) void act({ do: 'next' }); };
     return [
       button('Next step', next, 'first'), button('Run to the end', () => act({ do: 'finish' })),
@@ -170,15 +169,21 @@ function select(r) {
   goLive();
   if (r.key) choose(r.ns, true);
   const begins = Date.now() + time.offset + (history.collection(time.at, ns) ? -behindMs : mapLoadMs);
-  selected = { ...r, begins, ends: begins + storyMs(r) + lingerMs };
+  const replay = { ...r, begins, ends: begins + storyMs(r) };
+  beginAction({ name: 'replay', ask: r.participants ? undefined : replay, sentence: replayProcedure(replay, Infinity)?.sentence });
+  selected = replay;
+}
+
+/** @param {Request} r @param {number} ms since the start of the replay @returns {Procedure | null} */
+function replayProcedure(r, ms) {
+  if (r.participants) return commitProcedure(r, ms);
+  return wasRetried(r) ? null : { sentence: [`${shapeText(r)} reached ${shardsReached(r).join(', ')}`, reason(r)], names: [], step: 0, labels: [] };
 }
 
 /** Returns the multi-step operation to show. A selection has priority. @param {Moment} moment @param {Collection | null} c @param {Request | null} r @returns {Procedure | null} */
 function procedureOf(moment, c, r) {
-  if (r?.participants) return commitProcedure(r, time.at - r.begins);
-  if (r && wasRetried(r)) return null;
-  if (r) return { sentence: [`${shapeText(r)} reached ${shardsReached(r).join(', ')}`, reason(r)], names: [], step: 0, labels: [] };
-  const walk = shownWalk(moment, time.at);
+  if (r) return replayProcedure(r, time.at - r.begins);
+  const walk = !moment.walk?.outcome || (moment.run?.name.startsWith('walk-') && moment.run.ns === ns) ? moment.walk : null;
   if (walk && !walk.outcome) return walkProcedure(walk);
   return holdProcedure(moment, c) ?? (walk && walkProcedure(walk)) ?? reshardingProcedure(moment, c) ?? migrationProcedure(moment, c);
 }
@@ -193,13 +198,15 @@ function showPanel(moment, now) {
 }
 
 /** @param {Moment} moment */
-function showNews({ news, collections }) {
+function showNews({ collections }) {
+  const news = history.news(time.at, ns);
   const otherNs = (/** @type {News} */ n) => (n.ns && n.ns !== ns && collections?.includes(n.ns) ? n.ns : '');
   const list = /** @type {HTMLElement} */ ($('news').firstElementChild);
   renew(list, news.slice(0, 60).map(n => [n.id, n.text, otherNs(n)]), () => (news.length ? news.slice(0, 60).map(n => {
-    const li = element('li', '', n.bad ? 'bad' : ''), replay = button('', () => leaveLive(1, n.at - 500));
+    const li = element('li', '', n.bad ? 'bad' : ''), replay = button('', () => leaveLive(1, (n.move?.begins ?? Math.max(n.at, n.map?.at ?? 0)) - 500));
     replay.dataset.focus = n.id;
-    replay.append(element('time', new Date(n.at).toLocaleTimeString('en-GB')), element('span', n.text));
+    replay.title = n.text; // the list cuts a long text off
+    replay.appendChild(element('span')).append(element('time', new Date(n.at).toLocaleTimeString('en-GB')), n.text);
     li.append(replay);
     const other = otherNs(n);
     if (other) li.appendChild(button(`Show ${other}`, () => { goLive(); choose(other, true); }, 'link')).dataset.focus = `show ${n.id}`;
@@ -220,15 +227,8 @@ function showFigures(moment) {
 
 function showButtons() {
   const live = history.moment(Infinity), has = !!live.collections?.length || !!ns;
-  renew($('demos'), [has, live.demo], () => {
-    /** @param {string} text @param {() => void} run @param {string} [kind] */
-    const demo = (text, run, kind = '') => button(text, () => { goLive(); selected = null; dismissedWalk = time.at + behindMs; run(); }, kind, !!live.demo);
-    if (!has) return [demo('Load sample data', () => act({ do: 'demo', name: 'sample' }), 'first')];
-    return [
-      ...Object.entries(demos).map(([name, text]) => demo(text, () => startDemo(name))),
-      demo('Kill a primary', () => failPrimary('kill')), demo('Pause a primary', () => failPrimary('pause')),
-    ];
-  });
+  renew($('demos'), has, () => (has ? demoButtons(startDemo) : [button('Load sample data', () => startDemo('sample'), 'first')]));
+  for (const b of $('demos').querySelectorAll('button')) b.toggleAttribute('disabled', !!live.demo);
   $('writer').hidden = !has;
   // The writer needs the sample data, which cannot be loaded during these demonstrations.
   $('writer').toggleAttribute('disabled', usesBalancer(live.demo ?? '') && !live.collections?.includes('live_view.orders'));
@@ -238,9 +238,9 @@ function showButtons() {
 /** The ranges for those who do not see the picture. @param {Collection | null} c */
 function showTable(c) {
   const body = /** @type {HTMLElement} */ ($('as-text').querySelector('tbody')), rows = (c?.ranges ?? []).slice(0, 500);
-  renew(body, [c?.ns, c?.version, rows.length, Object.keys(c?.sizes ?? {}).length], () => rows.map((r, i) => {
+  renew(body, [c?.ns, c?.version, rows.length, Object.values(c?.sizes ?? {}).filter(s => s.measured).length], () => rows.map((r, i) => {
     const tr = element('tr');
-    tr.append(element('th', rangeText(r.min, c?.ranges[i + 1]?.min ?? null)), element('td', r.shard), element('td', c?.sizes[r.min[0]] ? size(c.sizes[r.min[0]]) : ''));
+    tr.append(element('th', rangeText(r.min, c?.ranges[i + 1]?.min ?? null)), element('td', r.shard), element('td', c?.sizes[r.min[0]]?.measured ? size(c.sizes[r.min[0]].bytes) : ''));
     return tr;
   }));
 }
@@ -269,21 +269,23 @@ function frame(now) {
 /** @param {number} now */
 function draw(now) {
   const wall = turnClock(now), { at } = time, moment = history.moment(at), collection = history.collection(at, ns);
-  const move = history.moves.findLast(m => m.ns === ns && m.begins <= at && m.ends > at) ?? null;
+  const move = history.moves.find(m => m.ns === ns && m.begins <= at && m.ends > at) ?? null;
+  const moved = history.moves.findLast(m => m.ns === ns && m.commits !== null && m.commits <= at), conclusion = conclusionOf(history, at, ns);
   const replayed = selected && selected.begins <= at && selected.ends > at ? selected : null, procedure = procedureOf(moment, collection, replayed);
   const ask = replayed?.participants ? null : (replayed ?? history.asks.findLast(r => r.ns === ns && r.begins <= at && r.ends > at) ?? null);
   const step = move ? moveStep(move, at)[0] : 0, askStep = ask ? stepAt(ask.legs.some(l => l[3] === 'stale') ? staleTimes : askTimes, at - ask.begins)[0] : 0;
+  const route = !move && conclusion?.ask && conclusion.ask.begins <= at ? conclusion.ask : null;
   /** @type {Picture} */
-  const picture = { history, at, clock: at, moment, collection, ns, move, ask, still: still.matches, procedure };
+  const picture = { history, at, clock: at, moment, collection, ns, move, ask: ask ?? route, still: still.matches, procedure };
   space.layOut(moment, collection, drawNames($('names'), moment, collection));
   space.draw(picture);
-  line.draw(history, Math.max(at, time.live ? at : wall), at, moment.news.concat(history.moment(wall).news.filter(n => n.at > at)), space.colours);
-  showHeadline({ moment, collection, move: replayed ? null : move, step, ask, askStep, at, showing: ns, procedure });
+  line.draw(history, Math.max(at, time.live ? at : wall), at, history.news(time.live ? at : wall, ns), space.colours);
+  showHeadline({ moment, collection, move: replayed ? null : move, step, ask, askStep, at, showing: ns, procedure, moved, conclusion });
   showBar(moment, collection);
   showDetour(moment);
   if (connection.lostSince) showSteps([], 0);
   else if (procedure) showSteps(procedure.names, procedure.step);
-  else showSteps(move ? migrationSteps : [], step, move?.steps);
+  else showSteps(move?.pace === 1 ? migrationSteps : [], step, move?.steps);
   showWalkButtons(moment);
   showPanel(moment, now);
   showFigures(moment);
@@ -300,15 +302,19 @@ function closeMenu() {
 }
 /** @param {string} name */
 function startDemo(name) {
+  goLive();
+  beginAction();
+  if (name === 'kill' || name === 'pause') return failPrimary(name);
   const advice = demoAdvice(history.moment(Infinity), name);
   if (advice && name === 'secondary') void order({ do: 'demo', name: 'sample' }); // the advice reads this collection
   if (advice) return notice(advice);
   if (name === 'bulk') openTab('operations');
   return act({ do: 'demo', name });
 }
-/** @param {string} action @param {Daemon} d */
-async function actOn(action, d) {
+/** @param {string} action @param {Daemon} d @param {boolean} [concludes] true if the action is a demonstration */
+async function actOn(action, d, concludes = false) {
   closeMenu();
+  beginAction(concludes ? { name: 'failover', member: d.name } : undefined);
   const moment = history.moment(Infinity), refusal = await order({ do: action, member: targetOf(moment, d) });
   if (refusal || moment.hello.launcher) return notice(refusal);
   const restart = moment.hello.container ? `If its container has a restart policy, ${moment.hello.kubectl ? 'Kubernetes' : 'Docker'} restarts it.` : 'To restart it, use its original command line.';
@@ -327,7 +333,7 @@ async function failPrimary(action) {
 function failPrimaryOf(shard, action) {
   const moment = history.moment(Infinity), primary = primaryOf(moment, shard);
   if (!primary) return notice(`${shard} has no primary.`);
-  if (canAct(moment, action, primary)) return actOn(action, primary);
+  if (canAct(moment, action, primary)) return actOn(action, primary, true);
   return notice(`The primary of ${shard} is ${primary.name}. To ${action} it, run \`${processCommand(moment, action, primary)}\``);
 }
 $('names').onclick = e => {
@@ -338,9 +344,10 @@ $('names').onclick = e => {
   openMenu($('menu'), mark, moment, member, actOn);
   e.stopPropagation();
 };
-$('space').onpointermove = e => showTip(space.places && e.offsetY < space.fallY ? 'version' : undefined, e.clientX, e.clientY + 12);
+$('space').onpointermove = e => showTip(space.places ? (e.offsetX > space.width ? 'threshold' : e.offsetY < space.fallY ? 'version' : undefined) : undefined, e.clientX, e.clientY + 12);
 for (const type of ['pointerover', 'focusin']) document.addEventListener(type, showTipOfTarget);
 document.addEventListener('click', e => { if (!$('menu').contains(/** @type {Node} */ (e.target))) closeMenu(); });
+document.addEventListener('click', e => closeDemoLists(e.target), { capture: true });
 
 /** @param {string | null} to */
 function setTheme(to) {
@@ -364,6 +371,7 @@ $('theme').onclick = turnTheme;
 $('writer').onclick = () => act({ do: 'writer', on: !history.moment(Infinity).writer?.on });
 $('balancer').onclick = () => act({ do: 'balancer', on: !history.moment(Infinity).balancer });
 $('collection').onchange = () => choose(/** @type {HTMLSelectElement} */ ($('collection')).value, true);
+for (const [id, type] of [['writer', 'click'], ['balancer', 'click'], ['collection', 'change']]) $(id).addEventListener(type, () => beginAction());
 $('line').onpointerdown = $('line').onpointermove = e => { if (e.buttons) leaveLive(e.type === 'pointerdown' ? 1 : time.speed, line.at(e.offsetX)); };
 $('space').addEventListener('wheel', e => {
   if (!e.ctrlKey && (Math.abs(e.deltaY) < Math.abs(e.deltaX) || $('map').scrollHeight > $('map').clientHeight)) return;
@@ -377,19 +385,19 @@ function arrow(by) {
   const c = history.collection(time.at, ns);
   if (document.activeElement?.id !== 'space' || !c) return leaveLive(0, time.at + by * 250);
   readRange = Math.max(0, Math.min(c.ranges.length - 1, readRange + by));
-  const r = c.ranges[readRange], bytes = c.sizes[r.min[0]];
-  const about = `Its version is ${r.major}|${r.minor}${bytes === undefined ? '' : `, and it contains ${size(bytes)}`}.`;
+  const r = c.ranges[readRange], known = c.sizes[r.min[0]];
+  const about = `Its version is ${r.major}|${r.minor}${known?.measured ? `, and it contains ${size(known.bytes)}` : ''}.`;
   return notice(`The chunk ${rangeText(r.min, c.ranges[readRange + 1]?.min ?? null)} is on ${r.shard}. ${about}`);
 }
 
 /** @type {Record<string, () => void>} */
 const keys = {
-  ' ': pause, s: slow, l: goLive, d: turnTheme, '+': () => space.zoomBy(0.7), '-': () => space.zoomBy(1.4), Escape: () => { closeMenu(); notice(null); showTip(undefined); },
+  ' ': pause, s: slow, l: goLive, d: turnTheme, '+': () => space.zoomBy(0.7), '-': () => space.zoomBy(1.4), Escape: () => { closeMenu(); closeDemoLists(); notice(null); showTip(undefined); },
   ArrowLeft: () => arrow(-1), ArrowRight: () => arrow(1),
 };
 document.addEventListener('keydown', e => {
   const on = /** @type {HTMLElement} */ (e.target);
-  if (e.ctrlKey || e.metaKey || e.altKey || !keys[e.key] || on.tagName === 'SELECT' || (on.tagName === 'BUTTON' && e.key === ' ')) return;
+  if (e.ctrlKey || e.metaKey || e.altKey || !keys[e.key] || on.tagName === 'SELECT' || (on.matches('button, summary') && e.key === ' ')) return;
   if (e.key.startsWith('Arrow') && on.id !== 'line' && on.id !== 'space') return;
   e.preventDefault();
   keys[e.key]();

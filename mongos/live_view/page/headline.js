@@ -2,13 +2,15 @@
 import { repairAdvice, usesBalancer } from './advice.js';
 import { faultSentences, outageSentences } from './conditions.js';
 import { activeHold, holdText } from './holds.js';
+import { seriesGapMs } from './state.js';
 import { duration, many, ownRouter, rangeText, rejectionText, routerText, shardsOf } from './words.js';
+/** @import { Conclusion } from './conclusions.js' */
 /** @import { Sentence } from './conditions.js' */
 /** @import { Procedure } from './procedures.js' */
 /** @import { Collection, Moment, Move, Request } from './state.js' */
 /**
  * @typedef {{moment: Moment, collection: Collection | null, move: Move | null, step: number, ask: Request | null, askStep: number, at: number,
- *   showing: string, procedure: Procedure | null}} Scene
+ *   showing: string, procedure: Procedure | null, moved?: Move, conclusion: Conclusion | null}} Scene `moved` is the last migration that has committed.
  */
 
 /** @param {Collection} c */
@@ -16,7 +18,6 @@ const keyNames = c => Object.entries(c.key).map(([name, kind]) => (kind === 'has
 
 /** The headline of a rejection must outlast the animation of the migration that caused it. */
 const rejectionMs = 15000;
-const narrationMs = 15000;
 
 /**
  * Returns the headline of a recent rejection, unless a member has failed since.
@@ -28,17 +29,21 @@ function rejectionSentence(moment, at) {
   return [`${e.details.shard} replied ${e.details.error} to ${routerText(moment, e)}`, rejectionText(moment, e)];
 }
 
-/** @param {Move} move @param {number} step @returns {[string, string]} */
+/** @type {Sentence} */
+const seriesSentence = ['More chunks migrate', 'Each migration takes the same steps. The donor keeps its copies as orphans, which are hatched and do not count towards its size.'];
+
+/** Describes the six steps in two captions, so that each lasts long enough to be read. @param {Move} move @param {number} step @returns {Sentence} */
 function moveSentence(move, step) {
-  const range = rangeText(move.min, move.max), blocked = move.steps.length ? ` for ${duration((move.steps[4] ?? 0) + (move.steps[5] ?? 0))}` : '';
-  return [`A chunk migrates from ${move.from} to ${move.to}`, [
-    `The donor ${move.from} accepts the migration of the chunk ${range}.`, `The donor checks that it owns the chunk ${range}.`,
-    `The recipient ${move.to} creates the indexes and starts to copy.`,
-    `The recipient copies the documents. Reads and writes still go to the donor ${move.from}.`,
-    `In the critical section, writes are blocked${blocked} while the recipient applies the last changes.`,
-    `The config servers record ${move.to} as the owner, but they notify no router. The donor’s copies are now orphans.`,
-  ][step]];
+  if (move.pace < 1) return seriesSentence;
+  const blocked = move.steps.length ? ` for ${duration((move.steps[4] ?? 0) + (move.steps[5] ?? 0))}` : '';
+  return [`A chunk migrates from ${move.from} to ${move.to}`, step < 4
+    ? `The recipient copies the documents. Reads and writes still go to the donor ${move.from}.`
+    : `The critical section blocks writes${blocked}, until the new owner is recorded.`];
 }
+
+/** @param {Move} move @returns {Sentence} */
+export const movedSentence = move => [`The chunk ${rangeText(move.min, move.max)} has migrated to ${move.to}`,
+  `The config servers have recorded the owner, but they notify no router. The copies on ${move.from} became orphans.`];
 
 /** @type {Record<string, [string, string]>} */
 const demoSentences = {
@@ -46,23 +51,32 @@ const demoSentences = {
   increasing: ['An increasing shard key overloads one shard',
     'Each new customer has the highest ID so far, so every insert goes to the last chunk. No other shard receives any.'],
   hashed: ['A hashed shard key spreads the writes', 'The IDs still increase, but their hashes are spread over all chunks, and so are the inserts.'],
-  bulk: ['Comparing bulk inserts', 'The same 30 documents are inserted in three ways. An ordered insert takes MongoDB’s round trips with --realistic '
-    + 'or orderedWritesTogether=false, and by default shardlet sends it to all shards at once. The second run delays every reply of one shard by 50 ms.'],
-  balancer: ['The balancer distributes a collection', 'The collection live_view.balanced starts with 6.5 MB on one shard.'],
-  jumbo: ['A frequent shard key value creates a jumbo chunk', 'Most orders in the collection live_view.jumbo belong to one customer.'],
-  fill: ['A chunk grows', 'A split divides the chunk in two. It changes only the routing table, and no document moves.'],
+  bulk: ['Comparing bulk inserts', 'The same 30 documents are inserted in three ways.'],
+  balancer: ['The balancer distributes a collection', 'The orders are being inserted.'],
+  jumbo: ['A frequent shard key value creates a jumbo chunk', 'The orders are being inserted.'],
+  fill: ['A chunk grows', 'New orders fill the last chunk, which is then split.'],
 };
 
+/** Returns the latest narration or migration of one of the balancer's demonstrations. @param {Scene} scene @returns {Sentence | null} */
+function lessonSentence({ moment: { run }, collection, moved }) {
+  const narration = collection?.narration;
+  if (!run || !narration || !usesBalancer(run.name) || run.ns !== collection.ns || narration.at < run.began) return null;
+  return moved && moved.begins >= narration.at ? moveSentence(moved, 5) : narration.sentence;
+}
+
 /** Describes the operation that the map shows, if there is one. @param {Scene} scene @returns {Sentence | null} */
-function activitySentence({ moment, collection, move, step, ask, askStep, at, procedure }) {
-  const { demo } = moment;
+function activitySentence(scene) {
+  const { moment, collection, move, moved, step, ask, askStep, at, procedure, conclusion } = scene, { demo } = moment;
   if (procedure) return procedure.sentence;
   if (move) return moveSentence(move, step);
   if (ask) return askSentence(ask, askStep, collection, shardsOf(moment).length);
-  if (collection?.narration && at - collection.narration.at < narrationMs && (demo || !faultSentences(moment).length)) return collection.narration.sentence;
+  const lasting = lessonSentence(scene) ?? conclusion?.sentence;
+  if (lasting) return lasting;
   if (demo && !usesBalancer(demo) && !moment.collections?.includes('live_view.orders')) return demoSentences.sample;
   if (demo && demo !== 'sample' && demo in demoSentences) return demoSentences[demo];
-  return rejectionSentence(moment, at);
+  const recent = moved?.pace && at - moved.ends < seriesGapMs && !faultSentences(moment).length ? moved : null;
+  if (recent && recent.pace < 1) return seriesSentence;
+  return rejectionSentence(moment, at) ?? (recent && movedSentence(recent));
 }
 
 /** Describes a cluster without faults. @param {Scene} scene @returns {Sentence} */
@@ -102,7 +116,7 @@ export function lostSentence(moment, ms, silent) {
 }
 
 /** @param {Request} ask @param {number} step @param {Collection | null} c @param {number} shards @returns {[string, string]} */
-function askSentence(ask, step, c, shards) {
+export function askSentence(ask, step, c, shards) {
   const text = `${ask.op}(${ask.text.replace(/^\{ /, '{').replace(/ \}$/, '}')})`, stale = ask.legs.find(leg => leg[3] === 'stale');
   const asked = [...new Set(ask.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]))],
     headline = `The operation is targeted to ${asked.length} of ${many(shards, 'shard')}`;
@@ -110,9 +124,9 @@ function askSentence(ask, step, c, shards) {
   if (stale) {
     return step < 3
       ? ['The router’s routing table is stale',
-        `The router sends ${text} to ${stale[0]}${step ? ', which rejects the outdated version with StaleConfig.' : '.'}`]
+        `The router sends ${text} to ${stale[0]}, which rejects the outdated version with StaleConfig.`]
       : ['The router refreshes its routing table and retries',
-        `The router sends ${text} to ${asked.join(', ')}. The client sees no error and waits ${duration(ask.us / 1000)}.`];
+        `${stale[0]} replied StaleConfig, so the router sent ${text} to ${asked.join(', ')}. The client saw no error and waited ${duration(ask.us / 1000)}.`];
   }
   if (ask.from && ask.from[0] === ask.to?.[0])
     return [headline, `${text} contains the shard key, and the routing table assigns that value to ${asked.join(', ')}.`];

@@ -1,41 +1,55 @@
 // The map: left to right the shard key, top to bottom who has it.
+import { drawBars } from './bars.js';
 import { outageOf } from './outages.js';
 import { drawProcedure } from './procedures.js';
+import { blocksOf } from './sizes.js';
 import { rangeAt, staleTimes } from './state.js';
 import { drawConfig, drawRouter, stripOf } from './strips.js';
 import { drawAsk, drawMoves, drawTraffic } from './traffic.js';
-import { count, duration, keyText, primaryLostAt, primaryOf, rangeText, size } from './words.js';
+import { duration, keyText, primaryLostAt, rangeText, size } from './words.js';
 /** @import { Band } from './members.js' */
+/** @import { Block } from './sizes.js' */
 /** @import { Strip } from './strips.js' */
 /** @import { Procedure } from './procedures.js' */
 /** @import { Collection, History, Key, Moment, Move, Range, Request } from './state.js' */
 /**
- * @typedef {{ground: string, row: string, text: string, quiet: string, line: string, card: string, empty: string, full: string, edge: string, blue: string, orange: string}} Colours
+ * @typedef {{ground: string, row: string, text: string, quiet: string, line: string, card: string, empty: string, full: string, over: string, edge: string, blue: string, orange: string}} Colours
  * @typedef {{history: History, at: number, moment: Moment, collection: Collection | null, ns: string, move: Move | null, ask: Request | null, still: boolean, clock: number,
  *   procedure: Procedure | null}} Picture
  * @typedef {{shard: string, y: number, h: number}} Row
+ * @typedef {{x: number, y: number, w: number, h: number}} Rectangle
  */
-export const slideMs = 600;
+const slideMs = 500;
 /** Until then a request with an old map has not reached the right shard. */
 const refusedMs = staleTimes.slice(0, 4).reduce((a, b) => a + b);
-const totalsWidth = 126, leastWidthForTotals = 480, leastLevel = 0.03, leastBlock = 6, sparkMs = 15000;
+const wideBars = 164, narrowBars = 66, leastWidthForWideBars = 420, leastLevel = 0.02, leastBlock = 6, mostSliding = 300;
+/** A chunk is drawn as oversized from this multiple of the chunk size on, because the balancer's own chunks can be slightly larger. */
+const oversizedFrom = 1.05;
 
-/** Where keys are: each range as wide as the others; a new cut opens within a moment. */
-export class Places {
-  /** @param {Collection} c @param {number} at */
-  constructor(c, at) {
+/** The horizontal positions of the chunks and of keys, from 0 to 1. */
+class Places {
+  /** @param {Collection} c @param {Block[]} blocks */
+  constructor(c, blocks) {
     this.ranges = c.ranges;
     /** Where the key space ends for numbers: hashes fill it. */
     this.end = Object.values(c.key).includes('hashed') ? 2 ** 63 : 0;
-    const n = c.ranges.length, t = at < c.changedAt ? 1 : Math.min(1, (at - c.changedAt) / slideMs);
-    /** @type {number[]} */
-    this.edges = c.ranges.map((_, i) => i / n);
-    this.slides = t < 1 && c.previous.length > 0 && c.previous.length !== n;
-    if (this.slides) {
-      const before = new Places({ ...c, ranges: c.previous, previous: [] }, at);
-      this.edges = c.ranges.map((r, i) => before.of(r.min) * (1 - t) + (i / n) * t);
-    }
-    this.edges.push(1);
+    this.totalWidth = blocks.reduce((sum, b) => sum + b.width, 0);
+    let edge = 0;
+    this.targets = [0, ...blocks.map(b => (edge += b.width) / this.totalWidth)];
+    this.edges = this.starts = this.targets;
+    this.since = performance.now();
+  }
+  /** Lets the edges start at their earlier positions. A new edge starts inside the chunk that was split. @param {Places} before */
+  slideFrom(before) {
+    this.edges = this.starts = [...this.ranges.map((r, i) => {
+      const old = before.indexOf(r.min), left = before.edges[old];
+      return before.ranges[old].min[0] === r.min[0] ? left : Math.max(left, Math.min(before.edges[old + 1], this.targets[i]));
+    }), 1];
+  }
+  slide() {
+    if (this.edges === this.targets) return;
+    const t = (performance.now() - this.since) / slideMs;
+    this.edges = t >= 1 ? this.targets : this.targets.map((target, i) => this.starts[i] + (target - this.starts[i]) * t);
   }
   /** The range that has a key. @param {Key} key */
   indexOf(key) { return rangeAt(this.ranges, key); }
@@ -77,10 +91,10 @@ export class Space {
     this.rows = [];
     /** @type {Strip[]} */
     this.routers = [];
-    this.configHeight = this.width = this.height = this.rangeWidth = 0;
+    this.configHeight = this.width = this.height = this.rangeWidth = this.barsWidth = 0;
     /** Where requests begin to fall. */
     this.fallY = 0;
-    /** @type {{key: string, places: Places | null, image: OffscreenCanvas} | null} */
+    /** @type {{key: string, edges: number[] | undefined, image: OffscreenCanvas} | null} */
     this.covered = null;
     /** @type {Colours} */
     this.colours = /** @type {any} */ ({});
@@ -88,14 +102,16 @@ export class Space {
     this.hatches = {};
     /** @type {Places | null} */
     this.places = null;
-    /** How many ranges each shard has. @type {Map<string, number>} */
-    this.shares = new Map();
+    /** The state from which `places` and `blocks` were computed. @type {Collection | null} */
+    this.placed = null;
+    /** @type {Block[]} */
+    this.blocks = [];
     this.readColours();
   }
 
   readColours() {
     const style = getComputedStyle(document.documentElement);
-    for (const name of ['ground', 'row', 'text', 'quiet', 'line', 'card', 'empty', 'full', 'edge', 'blue', 'orange'])
+    for (const name of ['ground', 'row', 'text', 'quiet', 'line', 'card', 'empty', 'full', 'over', 'edge', 'blue', 'orange'])
       this.colours[/** @type {keyof Colours} */ (name)] = style.getPropertyValue(`--${name}`).trim();
     this.hatches = {};
   }
@@ -125,7 +141,8 @@ export class Space {
     }
     this.g.setTransform(ratio, 0, 0, ratio, 0, 0);
     this.g.imageSmoothingEnabled = false;
-    this.width = w - (w < leastWidthForTotals ? 2 : totalsWidth);
+    this.barsWidth = w < leastWidthForWideBars ? narrowBars : wideBars;
+    this.width = w - this.barsWidth;
     this.height = h;
   }
 
@@ -138,7 +155,7 @@ export class Space {
 
   /** @param {number} by @param {number} [at] a place in view, from 0 to 1 */
   zoomBy(by, at = 0.5) {
-    const width = this.zoom.to - this.zoom.from, least = 4 / Math.max(4, this.places?.ranges.length ?? 4);
+    const width = this.zoom.to - this.zoom.from, least = 4 / Math.max(4, this.places?.totalWidth ?? 4);
     const now = Math.min(1, Math.max(least, width * by)), centre = this.zoom.from + width * at;
     const from = Math.min(1 - now, Math.max(0, centre - now * at));
     this.zoom = { from, to: from + now };
@@ -147,8 +164,8 @@ export class Space {
   /** @param {Picture} p */
   draw(p) {
     const { g, colours: k } = this;
-    g.clearRect(0, 0, this.width + totalsWidth, this.height);
-    this.place(p.collection, p.at);
+    g.clearRect(0, 0, this.width + this.barsWidth, this.height);
+    this.place(p.collection, p.still);
     for (const row of this.rows) this.box(0, row.y, this.width, row.h, { fill: k.row });
     if (p.collection && this.places) {
       g.save();
@@ -169,10 +186,8 @@ export class Space {
     }
     if (p.ask) drawAsk(this, p, p.ask);
     if (p.procedure) drawProcedure(this, p.procedure);
-    for (const row of this.rows) {
-      this.drawOutage(p, row);
-      this.drawTotals(p, row);
-    }
+    for (const row of this.rows) this.drawOutage(p, row);
+    drawBars(this, p);
   }
 
   /** @param {number} x @param {number} y @param {number} w @param {number} h @param {{fill?: string | CanvasPattern, stroke?: string, width?: number, dash?: number[], round?: number}} how */
@@ -226,7 +241,7 @@ export class Space {
   coverage(c) {
     const width = Math.max(1, Math.round(this.width)), rows = new Map(this.rows.map((r, i) => [r.shard, i]));
     const key = JSON.stringify([width, this.zoom, [...rows.keys()], this.colours.edge]);
-    if (this.covered?.key === key && this.covered.places === this.places) return this.covered.image;
+    if (this.covered?.key === key && this.covered.edges === this.places?.edges) return this.covered.image;
     const image = new OffscreenCanvas(width, Math.max(1, rows.size)), parts = new Float32Array(width * image.height);
     for (const i of this.inView()) {
       const [x, w] = this.span(i), row = rows.get(c.ranges[i].shard);
@@ -239,17 +254,21 @@ export class Space {
     g.globalCompositeOperation = 'source-in';
     g.fillStyle = this.colours.edge;
     g.fillRect(0, 0, width, image.height);
-    this.covered = { key, places: this.places, image };
+    this.covered = { key, edges: this.places?.edges, image };
     return image;
   }
 
-  /** Made anew only when the ranges change or slide: there may be 20,000. @param {Collection | null} c @param {number} at */
-  place(c, at) {
-    this.rangeWidth = this.width / (this.zoom.to - this.zoom.from) / (c?.ranges.length ?? 1);
-    if (c && this.places?.ranges === c.ranges && !this.places.slides && at - c.changedAt >= slideMs) return;
-    this.places = c && new Places(c, at);
-    this.shares.clear();
-    for (const r of c?.ranges ?? []) this.shares.set(r.shard, (this.shares.get(r.shard) ?? 0) + 1);
+  /** Computes the blocks only if the chunks or their sizes have changed, because there may be 20,000. @param {Collection | null} c @param {boolean} still */
+  place(c, still) {
+    const { placed, places: before } = this;
+    if (c?.ranges !== placed?.ranges || c?.sizes !== placed?.sizes || c?.totals !== placed?.totals) {
+      this.blocks = c ? blocksOf(c) : [];
+      this.places = c && new Places(c, this.blocks);
+      this.placed = c;
+      if (before && !still && c?.key === placed?.key && this.blocks.length <= mostSliding) this.places?.slideFrom(before);
+    }
+    this.places?.slide();
+    this.rangeWidth = this.width / (this.zoom.to - this.zoom.from) / (this.places?.totalWidth ?? 1);
   }
 
   /** Draws a bracket for each zone range above the first shard. @param {Picture} p */
@@ -266,23 +285,17 @@ export class Space {
   /** @param {Picture} p @param {Collection} c */
   drawOldCopies(p, c) {
     const k = this.colours;
-    for (const o of c.orphans) {
+    for (const o of joinedOrphans(c.orphans)) {
       const row = this.row(o.shard);
       if (!row) continue;
       const x = this.xOf(o.min), w = (o.max[1] === 'Max' ? this.x(1) : this.xOf(o.max)) - x;
-      this.box(x + 1.5, row.y + 1, w - 3, row.h - 2, { fill: this.hatch(k.edge), stroke: k.edge, dash: [4, 3] });
-      if (row.h < 56 || w < 92) continue;
-      const left = o.until - p.at, goes = left > 0 ? `for ${Math.floor(left / 60000)}:${String(Math.floor(left / 1000) % 60).padStart(2, '0')}` : 'deleted soon';
-      this.box(x + 6, row.y + row.h - 42, 84, 36, { fill: k.row });
+      this.box(x + 1.5, row.y + 1, w - 3, row.h - 2, { fill: this.hatch(k.line), stroke: k.full, dash: [4, 3] });
+      if (row.h < 56 || w < 74) continue;
+      const left = o.until - p.at, goes = left > 0 ? `for ${Math.floor(left / 60000)}:${String(Math.floor(left / 1000) % 60).padStart(2, '0')}` : 'expiring';
+      this.box(x + 6, row.y + row.h - 42, 64, 36, { fill: k.row });
       this.write('Orphans', x + 10, row.y + row.h - 27, { bold: true, colour: k.quiet });
       this.write(goes, x + 10, row.y + row.h - 12, { colour: k.quiet });
     }
-  }
-
-  /** How full a range is; more than 1: past the chunk size. One that was not measured yet has its part of the shard's. @param {Collection} c @param {Range} r */
-  level(c, r) {
-    const bytes = c.sizes[r.min[0]] ?? (c.totals[r.shard] ?? 0) / Math.max(1, this.shares.get(r.shard) ?? 1);
-    return bytes ? Math.max(leastLevel, bytes / c.chunkSize) : 0;
   }
 
   /** @param {Picture} p @param {Collection} c */
@@ -290,12 +303,11 @@ export class Space {
     if (this.rangeWidth < leastBlock) {
       const image = this.coverage(c);
       this.rows.forEach((row, i) => this.g.drawImage(image, 0, i, image.width, 1, 0, row.y, image.width, row.h));
-      return;
     }
     const refused = p.ask?.legs.some(l => l[3] === 'stale') && p.at - p.ask.begins < refusedMs;
     const asked = p.ask?.key && !refused ? new Set(p.ask.legs.filter(l => l[3] === 'ok').map(l => l[0])) : null;
     this.inView().forEach(i => {
-      const r = c.ranges[i], row = this.row(r.shard), [x, w] = this.span(i);
+      const r = c.ranges[i], [x, w] = this.span(i), row = (w >= leastBlock || this.rangeWidth >= leastBlock || r.jumbo) && this.row(r.shard);
       if (!row) return;
       let { y } = row;
       const slide = p.history.moves.findLast(m => m.ns === c.ns && m.min[0] === r.min[0] && m.commits !== null && m.commits <= p.at);
@@ -305,31 +317,44 @@ export class Space {
         y = old.y + (row.y - old.y) * eased;
       }
       const lit = !!asked?.has(r.shard) && !!p.ask && overlaps(p.ask, r, c.ranges[i + 1]);
-      this.drawBlock(c, r, { x, w, y, h: row.h, next: c.ranges[i + 1], lit });
+      const place = { x, w: Math.max(w, leastBlock), y, h: row.h };
+      this.drawBlock(c, i, place, lit);
+      this.labelBlock(c, i, place);
     });
   }
 
-  /** @param {Collection} c @param {Range} r @param {{x: number, w: number, y: number, h: number, next: Range | undefined, lit: boolean}} at */
-  drawBlock(c, r, { x, w, y, h, next, lit }) {
-    const { g, colours: k } = this, level = this.level(c, r), known = c.sizes[r.min[0]] !== undefined;
+  /** @param {Collection} c @param {number} i @param {Rectangle} place @param {boolean} lit */
+  drawBlock(c, i, { x, w, y, h }, lit) {
+    const { g, colours: k } = this, { bytes, level, measured } = this.blocks[i], { jumbo } = c.ranges[i], times = bytes / c.chunkSize;
+    const fill = jumbo ? h : bytes && h * Math.max(leastLevel, level), oversized = times >= oversizedFrom;
     g.save();
     g.beginPath();
     g.roundRect(x + 1.5, y, w - 3, h, 4);
     g.clip();
     g.fillStyle = k.empty;
     g.fillRect(x, y, w, h);
-    const fill = h * Math.min(1, level);
-    g.fillStyle = k.full;
+    g.fillStyle = jumbo ? k.orange : oversized ? k.over : k.full;
     g.fillRect(x, y + h - fill, w, fill);
-    g.fillStyle = k.edge;
-    if (known) g.fillRect(x, y + h - fill - 0.5, w, 1);
+    g.fillStyle = jumbo ? k.ground : k.edge;
+    if (measured) g.fillRect(x, y + h - fill - 0.5, w, 1);
+    // The notches mark the multiples of the chunk size.
+    if (oversized && w / times >= leastBlock) for (let n = 1; n < times; n++) g.fillRect(x + (n * w) / times - 0.75, y, 1.5, h / 8);
     g.restore();
-    this.box(x + 1.5, y + 0.5, w - 3, h - 1, { stroke: lit ? k.blue : k.edge, width: lit ? 3 : 1, round: 4 });
+    this.box(x + 1.5, y + 0.5, w - 3, h - 1, { stroke: lit ? k.blue : jumbo ? k.orange : k.edge, width: lit ? 3 : oversized ? 2 : 1, round: 4 });
+  }
+
+  /** @param {Collection} c @param {number} i @param {Rectangle} place */
+  labelBlock(c, i, { x, w, y, h }) {
     if (h < 22 || w < 40) return;
-    const most = w - 14, bytes = known ? c.sizes[r.min[0]] : (c.totals[r.shard] ?? 0) / (this.shares.get(r.shard) ?? 1), baseline = y + h - (h < 44 ? 7 : 27);
-    if (this.write(rangeText(r.min, next?.min ?? null), x + 8, baseline, { bold: true, most }) > most) this.write(`${keyText(r.min)} …`, x + 8, baseline, { bold: true, most });
-    const text = `${known ? '' : '≈ '}${size(bytes)}`, note = r.jumbo ? ', jumbo' : level > 1 ? ', full' : '', colour = r.jumbo ? k.orange : k.text;
-    if (h >= 44 && (known || r.shard in c.totals) && this.write(text + note, x + 8, y + h - 11, { most, colour }) > most) this.write(r.jumbo ? 'jumbo' : text, x + 8, y + h - 11, { most, colour });
+    const r = c.ranges[i], { bytes, measured } = this.blocks[i], times = bytes / c.chunkSize, left = Math.max(0, x) + 8, most = x + w - left - 5;
+    const colour = r.jumbo ? this.colours.ground : this.colours.text, range = rangeText(r.min, c.ranges[i + 1]?.min ?? null);
+    /** Writes the first text that fits. @param {string[]} texts @param {number} above the bottom @param {boolean} bold */
+    const write = (texts, above, bold, px = 12) => texts.some(text => this.write(text, left, y + h - above, { bold, most, colour, px }) <= most);
+    const titles = r.jumbo ? [`Jumbo chunk ${range}`, 'Jumbo'] : [range, `${keyText(r.min)} …`];
+    if (!r.jumbo || h < 56 || !write(titles, 29, true, 18)) write(titles, h < 44 ? 7 : 27, true);
+    if (h < 44 || !(measured || r.shard in c.totals)) return;
+    const text = `${measured ? '' : '≈ '}${size(bytes)}`, factor = times.toFixed(times < 10 ? 1 : 0);
+    write(times < oversizedFrom ? [text] : [`${text}, ${factor} times the chunk size`, `${text}, oversized`, text], 11, false);
   }
 
   /** @param {Collection} c */
@@ -363,30 +388,18 @@ export class Space {
     const writes = waiting && this.width > 300 ? `, ${waiting} ${waiting === 1 ? 'write waits' : 'writes wait'}` : '';
     this.label(text + writes, this.width / 2, row.y + row.h / 2, k.orange, true);
   }
+}
 
-  /** Draws the size and the write rate of the selected collection. @param {Picture} p @param {Row} row */
-  drawTotals(p, row) {
-    const { g, colours: k } = this, x = this.width + 16, w = 96, total = p.collection?.totals[row.shard], { rates } = p.history;
-    /** @type {number[]} */
-    const spark = [];
-    let waited = 0, last = rates.length - 1;
-    while (last >= 0 && rates[last].at > p.clock) last--;
-    for (let i = last; i >= 0 && rates[i].at > p.clock - sparkMs; i--) {
-      const figures = rates[i].shards[row.shard];
-      spark.push((p.ns ? figures?.writesTo?.[p.ns] : figures?.writes) ?? 0);
-      if (spark.length <= 8 && figures?.waiting) waited++;
-    }
-    const second = spark.slice(0, 4).reduce((a, b) => a + b, 0), high = row.h >= 56, y = row.y + row.h / 2;
-    if (high) {
-      if (total !== undefined) this.write(size(total), x, y - 13, { bold: true, px: 14 });
-      this.write(`${count(second)} writes/s`, x, y + 4, { colour: k.quiet });
-    } else if (total !== undefined && row.h > 12) this.write(size(total), x, y + 4);
-    const most = Math.max(20, ...spark), base = high ? y + 30 : row.y + row.h - 1, tall = high ? 18 : Math.min(14, row.h - 2), left = high ? x : x + 58, step = (high ? w : 44) / 60;
-    g.fillStyle = k.blue;
-    spark.forEach((n, i) => g.fillRect(left + (59 - i) * step, base - (n / most) * tall, Math.max(0.6, step - 0.3), (n / most) * tall));
-    g.fillStyle = waited || !primaryOf(p.moment, row.shard) ? k.orange : k.line;
-    g.fillRect(left, base, 60 * step, 1);
+/** Joins the adjacent ranges of orphans on each shard, so that they share a label. @param {Collection['orphans']} orphans */
+function joinedOrphans(orphans) {
+  /** @type {Collection['orphans']} */
+  const joined = [];
+  for (const o of [...orphans].sort((a, b) => a.shard.localeCompare(b.shard) || (a.min[0] < b.min[0] ? -1 : 1))) {
+    const last = joined.at(-1);
+    if (last?.shard === o.shard && last.max[0] === o.min[0]) Object.assign(last, { max: o.max, until: Math.max(last.until, o.until) });
+    else joined.push({ ...o });
   }
+  return joined;
 }
 
 /** Whether a request concerns a range. @param {Request} ask @param {Range} r @param {Range | undefined} next */

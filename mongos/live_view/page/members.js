@@ -102,10 +102,10 @@ function entryElement({ kind, id, title, notes, labels }) {
  * @param {Entry[]} entries @param {Daemon[]} daemons
  */
 function chooseLayout(entries, daemons) {
-  const restOfPage = 375, leastWideWindow = 1181, { style, classList } = $('map');
+  const restOfPage = 250, leastWideWindow = 1181, { style, classList } = $('map');
   /** @param {(members: number) => number} heightOf a row */
   const fits = heightOf => entries.reduce((sum, e) => sum + heightOf(e.labels.length), restOfPage) <= innerHeight;
-  const compact = innerWidth >= leastWideWindow && !fits(n => 18 * n + 26);
+  const compact = innerWidth >= leastWideWindow && !fits(n => 16 * n + 22);
   const columns = fits(n => 14 * Math.max(2, n) + 6) ? 1 : Math.min(3, Math.max(1, ...entries.map(e => e.labels.length)));
   classList.toggle('compact', compact);
   classList.toggle('single', columns === 1);

@@ -38,6 +38,7 @@ function changeText(e) {
     case 'merge': case 'autoMerge': return [`Adjacent chunks of ${e.ns} were merged.`, 'merge'];
     case 'moveChunk.from': {
       if (d.steppedDown) return [`A former primary of ${d.from} has left its attempt to migrate ${range} of ${e.ns} to ${d.to}. Its successor decides the outcome.`, 'migration interrupted', true];
+      if (/ChunkTooBig|Cannot move chunk: the maximum/.test(d.errmsg)) return [`The chunk ${range} of ${e.ns} is too large to migrate (ChunkTooBig).`, 'chunk too big', true];
       if (d.note !== 'success') return [`The migration of ${range} of ${e.ns} from ${d.from} to ${d.to} was aborted: ${d.errmsg ?? d.note}`, 'migration aborted', true];
       const steps = [1, 2, 3, 4, 5, 6].map(i => d[`step ${i} of 6`] ?? 0), all = steps.reduce((a, b) => a + b, 0);
       return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to} in ${duration(all)}. Writes were blocked for ${duration(steps[4] + steps[5])}.`, 'migration'];

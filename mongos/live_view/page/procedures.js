@@ -10,7 +10,7 @@ import { count, shell } from './words.js';
  * @typedef {{sentence: [string, string], names: string[], step: number, labels: [shard: string, text: string][], isHold?: boolean}} Procedure
  */
 
-export const commitStepMs = 1800;
+export const commitStepMs = 4000;
 const commitSteps = ['Prepare', 'Prepared', 'Decided', 'Committed'];
 const commitStates = [['receives the commit', 'has uncommitted writes'], ['prepared', 'prepared'], ['stored the decision', 'commits when it learns the decision'], ['committed', 'committed']];
 const commitSentences = [

@@ -10,7 +10,7 @@ import { rangeAt } from './state.js';
  * @typedef {{map: RouterMap | null, old: [number, Range | null][], y: number, h: number}} Strip
  */
 
-const namedWidth = 30;
+const namedWidth = 14;
 
 /** @type {WeakMap<RouterMap, {truth: Range[], old: Strip['old']}>} */
 const compared = new WeakMap();
@@ -45,7 +45,12 @@ function fingerprint(s, c, y, h) {
 
 /** @param {Space} s @param {Range} r @param {number} x @param {number} w @param {number} middle */
 function rangeLabel(s, r, x, w, middle) {
-  const margin = w < 50 ? 3 : 10, used = s.write(r.shard, x + margin, middle + 4, { bold: true, most: w - margin - 1 });
+  if (w < 44) {
+    const how = /** @type {const} */ ({ px: 11, align: 'center', most: w - 3 });
+    if (s.write(r.shard, x + w / 2, middle + 4, how) > how.most) s.write(r.shard.replace(/^\D+(?=\d)/, ''), x + w / 2, middle + 4, how);
+    return;
+  }
+  const margin = 10, used = s.write(r.shard, x + margin, middle + 4, { bold: true, most: w - margin - 1 });
   s.write(`v ${r.major}|${r.minor}`, x + w - 9, middle + 4, { colour: s.colours.quiet, align: 'right', most: w - used - 30 });
 }
 
@@ -97,12 +102,10 @@ export function drawRouter(s, c, strip) {
     if (x > s.width || x + w < 0) continue;
     s.box(x, y, Math.max(3, w), h, { fill: narrow ? k.orange : k.ground, round: 0 });
     if (narrow) continue;
-    s.box(x + 1.5, y + 1, w - 3, h - 2, { fill: s.hatch(k.orange), stroke: k.orange, width: 2 });
-    const now = c.ranges[i], widthOf = (/** @type {string} */ t) => s.write(t, 0, 0, { bold: true, most: -1 });
+    s.box(x + 1.5, y + 1, w - 3, h - 2, { fill: k.row, stroke: k.orange, dash: [3, 2] });
+    const now = c.ranges[i], widthOf = (/** @type {string} */ t) => s.write(t, 0, 0, { most: -1 });
     const texts = believed ? [`${entryText(believed)}, now ${entryText(now)}`, `${believed.shard}, now ${now.shard}`, believed.shard] : [`now ${entryText(now)}`, 'changed'];
-    const text = texts.find(t => widthOf(t) <= w - 20);
-    if (!text) continue;
-    s.box(x + 5, y + h / 2 - 9, widthOf(text) + 10, 18, { fill: k.card });
-    s.write(text, x + 10, y + h / 2 + 4, { colour: k.orange, bold: true, most: w - 14 });
+    const text = texts.find(t => widthOf(t) <= w - 6);
+    if (text) s.write(text, x + w / 2, y + h / 2 + 4, { colour: k.orange, align: 'center' });
   }
 }

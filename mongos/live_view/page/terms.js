@@ -9,6 +9,8 @@ const terms = {
   'routing table': 'The list of a collection’s chunks and their shards. Each router caches a copy.',
   'critical section': 'The short phase at the end of a migration or resharding in which writes are blocked. Reads are blocked during the commit.',
   'two-phase commit': 'The protocol that commits a transaction on several shards. All participants prepare, and then the coordinator decides.',
+  'chunk size': 'The amount of data that the balancer moves in one migration. A chunk can grow beyond it, and is then drawn wider.',
+  threshold: 'The balancer migrates data from a shard that exceeds the smallest shard by three chunk sizes. Orphans do not count.',
   chunk: 'A range of shard key values. One shard owns each chunk.',
   jumbo: 'A jumbo chunk exceeds the chunk size and cannot be split, because its documents have the same shard key value.',
   migration: 'The move of a chunk from one shard, the donor, to another shard, the recipient.',

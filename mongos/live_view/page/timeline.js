@@ -4,7 +4,7 @@ import { lastAt } from './state.js';
 /** @import { History, News } from './state.js' */
 
 export const spanMs = 72000;
-const bottom = 30, top = 34, least = 20;
+const bottom = 18, top = 16, least = 20;
 
 export class TimeLine {
   /** @param {HTMLCanvasElement} canvas */
@@ -31,7 +31,7 @@ export class TimeLine {
     const first = Math.max(0, lastAt(rates, end - spanMs)), seen = rates.slice(first, lastAt(rates, end) + 1), usual = seen.map(r => r.writes).sort((a, b) => a - b)[Math.floor(seen.length * 0.9)] ?? 0, most = Math.max(least, usual * 1.25);
     const bar = Math.max(1, (width / spanMs) * 250 - 1);
     for (const r of seen) {
-      const tall = Math.min(1, r.writes / most) * (floor - top - 4);
+      const tall = Math.min(1, r.writes / most) * (floor - top);
       g.globalAlpha = r.at > at ? 0.4 : 1;
       g.fillStyle = k.full;
       g.fillRect(x(r.at) - bar, floor - tall, bar, tall);
@@ -42,11 +42,11 @@ export class TimeLine {
     g.fillStyle = k.line;
     g.fillRect(0, floor, w, 1);
     this.drawNews(news, x, floor, width, k);
-    g.font = '12px system-ui, "Liberation Sans", sans-serif';
+    g.font = '11px system-ui, "Liberation Sans", sans-serif';
     g.textAlign = 'center';
     g.fillStyle = k.quiet;
     for (let t = Math.ceil((end - spanMs) / 10000) * 10000; t <= end; t += 10000)
-      if (x(t) > 26 && (width > 500 || t % 30000 === 0)) g.fillText(new Date(t).toLocaleTimeString('en-GB'), x(t), h - 10);
+      if (x(t) > 26 && (width > 500 || t % 30000 === 0)) g.fillText(new Date(t).toLocaleTimeString('en-GB'), x(t), h - 3);
     const here = Math.max(2, x(at));
     g.fillStyle = k.text;
     g.fillRect(here - 1, 4, 2, floor - 4);
@@ -55,22 +55,23 @@ export class TimeLine {
     g.fill();
   }
 
-  /** Two lines of names; what has no room keeps its mark. @param {News[]} news @param {(t: number) => number} x @param {number} floor @param {number} width @param {Colours} k */
+  /** Marks each event, and names it if there is room. @param {News[]} news @param {(t: number) => number} x @param {number} floor @param {number} width @param {Colours} k */
   drawNews(news, x, floor, width, k) {
-    const { g } = this, free = [-1, -1];
-    g.font = '12px system-ui, "Liberation Sans", sans-serif';
+    const { g } = this;
+    let free = -1;
+    g.font = '11px system-ui, "Liberation Sans", sans-serif';
     for (const n of [...news].reverse()) {
       const at = x(n.at), text = g.measureText(n.mark).width;
       if (at < 0 || at > width + 1) continue;
-      const left = at + 4 + text > width + 30 ? at - 4 - text : at + 4, line = free.findIndex(end => Math.min(at, left) > end);
+      const left = at + 4 + text > width + 30 ? at - 4 - text : at + 4, named = Math.min(at, left) > free;
       g.fillStyle = n.bad ? k.orange : k.edge;
-      const from = line < 0 ? top : line === 0 ? 6 : 20;
+      const from = named ? 4 : top;
       g.fillRect(at, from, 1.5, floor - from);
-      if (line < 0) continue;
+      if (!named) continue;
       g.fillStyle = n.bad ? k.orange : k.quiet;
       g.textAlign = 'left';
-      g.fillText(n.mark, left, line === 0 ? 15 : 29);
-      free[line] = Math.max(at, left + text) + 6;
+      g.fillText(n.mark, left, 13);
+      free = Math.max(at, left + text) + 6;
     }
   }
 }

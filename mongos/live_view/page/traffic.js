@@ -6,6 +6,8 @@ import { rangeText, size } from './words.js';
 /** @import { Collection, Key, Move, Request } from './state.js' */
 
 const fallMs = 450, landMs = 300, mostDots = 80;
+/** Separates the line of a rejected request from that of its retry, in pixels. */
+const rejectionOffset = 14;
 
 /** The step of something that is told, and how far it is in it. @param {number[]} times @param {number} ms @returns {[number, number]} */
 export function stepAt(times, ms) {
@@ -16,11 +18,11 @@ export function stepAt(times, ms) {
 
 /** A move's step; one that is under way copies until it is over. @param {Move} m @param {number} at @returns {[number, number]} */
 export function moveStep(m, at) {
-  const first = stepTimes.slice(0, 3).reduce((a, b) => a + b), since = at - m.begins;
-  if (since < first) return stepAt(stepTimes.slice(0, 3), since);
-  if (m.commits !== null && at >= m.commits) return [5, Math.min(1, (at - m.commits) / stepTimes[5])];
-  const waits = m.commits === null ? Infinity : m.commits - stepTimes[4];
-  if (at >= waits) return [4, (at - waits) / stepTimes[4]];
+  const times = stepTimes.map(ms => ms * m.pace), first = times[0] + times[1] + times[2], since = at - m.begins;
+  if (since < first) return stepAt(times.slice(0, 3), since);
+  if (m.commits !== null && at >= m.commits) return [5, Math.min(1, (at - m.commits) / times[5])];
+  const waits = m.commits === null ? Infinity : m.commits - times[4];
+  if (at >= waits) return [4, (at - waits) / times[4]];
   return [3, m.commits === null ? 0 : (since - first) / Math.max(1, waits - m.begins - first)];
 }
 
@@ -28,7 +30,7 @@ const eased = (/** @type {number} */ t) => (t < 0.5 ? 4 * t ** 3 : 1 - (2 - 2 * 
 
 /**
  * Returns the migrations to draw. `step` counts from 0, and `share` is the copied fraction if it is known.
- * @param {Picture} p @returns {{from: string, to: string, min?: Key, max?: Key | null, step: number, share?: number, bytes?: number}[]}
+ * @param {Picture} p @returns {{from: string, to: string, min?: Key, max?: Key | null, step: number, share?: number, bytes?: number, pace?: number}[]}
  */
 function movesOf({ history, moment, ns, at }) {
   const animated = history.moves.filter(m => m.ns === ns && m.begins <= at && m.ends > at).flatMap(m => {
@@ -54,15 +56,19 @@ export function drawMoves(s, p, c) {
     }
     // A missing bound is drawn at the end of the chunk.
     const chunk = m.min ? rangeAt(c.ranges, bound) : Math.max(0, c.ranges.findLastIndex(r => r.min[0] < bound[0])), max = m.max ?? c.ranges[chunk + 1]?.min;
-    const x = s.xOf(m.min ?? c.ranges[chunk].min), w = Math.max(4, s.xOf(max?.[1] === 'Max' ? null : max, 1) - x), bytes = c.sizes[c.ranges[chunk].min[0]] ?? 0;
+    const block = s.blocks[chunk], x = s.xOf(m.min ?? c.ranges[chunk].min), keysWidth = s.xOf(max?.[1] === 'Max' ? null : max, 1) - x;
+    // The keys do not reveal the size of a part of a chunk. The balancer migrates one chunk size.
+    const chunkWidth = s.span(chunk)[1], bytes = keysWidth < chunkWidth - 1 ? Math.min(block.bytes, c.chunkSize) : block.bytes;
+    const w = Math.max(4, bytes < block.bytes ? Math.min(keysWidth, (chunkWidth * bytes) / block.bytes) : keysWidth);
     const share = step < 3 ? 0 : step > 3 ? 1 : (m.share ?? Math.min(0.98, (m.bytes ?? 0) / Math.max(1, bytes)));
-    const level = to.h * Math.min(1, bytes / c.chunkSize || 0.5) * share;
+    const level = to.h * (block.level || 0.5) * share;
     s.box(x + 1.5, to.y + 1, w - 3, to.h - 2, { fill: k.row });
     g.globalAlpha = 0.45;
     s.box(x + 3, to.y + to.h - level, w - 6, Math.max(0, level - 2), { fill: k.blue, round: 1 });
     g.globalAlpha = 1;
     s.box(x + 2, to.y + 1.5, w - 4, to.h - 3, { stroke: k.blue, width: 2, dash: [5, 3] });
     if (step >= 2) drawBeads(s, x + w / 2, from, to, p.still ? 0 : p.at);
+    if ((m.pace ?? 1) < 1) continue; // the labels of a series would only flicker
     const progress = m.share === undefined ? `copying ${m.bytes ? size(m.bytes) : ''}` : `copied ${Math.round(share * 100)} %`;
     if (step === 4) for (const row of [from, to]) drawBlocked(s, row, 'writes blocked');
     else s.label(['recipient', 'recipient', 'starts to copy', progress][step], x + w / 2, to.y + Math.min(20, to.h / 2), k.blue, true);
@@ -106,7 +112,7 @@ export function drawTraffic(s, p, c) {
     }
     const row = rowOf(s, c, r.from), x = s.xOf(r.from), age = p.clock - r.at;
     if (!row || x < 0 || x > s.width) continue;
-    const range = c.ranges[/** @type {any} */ (s.places).indexOf(r.from)], level = Math.min(1, s.level(c, range)), y1 = row.y + row.h * (1 - level);
+    const y1 = row.y + row.h * (1 - s.blocks[rangeAt(c.ranges, r.from)].level);
     const wide = r.to && r.to[0] !== r.from[0] ? Math.max(0, s.xOf(r.to) - x) : 0;
     if (age < fallMs && !p.still) {
       const t = age / fallMs, y = y0 + (y1 - y0) * t * t;
@@ -162,12 +168,9 @@ export function drawAsk(s, p, r) {
   const y0 = s.fallY;
   const k = s.colours, stale = r.legs.find(l => l[3] === 'stale'), times = stale ? staleTimes : askTimes;
   const [step, t] = stepAt(times, p.at - r.begins), rows = [...new Set(r.legs.filter(l => l[3] === 'ok').map(l => l[0]))].map(name => s.row(name)).filter(row => !!row);
-  if (stale && step < 3) {
-    const row = s.row(stale[0]);
-    if (row) drawLine(s, s.xOf(r.from, 0.5), y0, row.y + 22, step === 0 ? eased(t) : 1, k.orange, step === 0 ? '' : 'StaleConfig', true);
-    return;
-  }
-  if (stale && step === 3) return; // the new rows drop from the map to the copy
+  const rejecting = stale && s.row(stale[0]);
+  if (rejecting) drawLine(s, s.xOf(r.from, 0.5) + rejectionOffset, y0, rejecting.y + (rows.includes(rejecting) ? 48 : 22), step === 0 ? eased(t) : 1, k.orange, 'StaleConfig', true);
+  if (stale && step <= 3) return; // the retry follows the refresh
   const goes = p.still ? 1 : step === 0 || (stale && t < 0.3) ? eased(stale ? t / 0.3 : t) : 1;
   const one = r.from && r.to && r.from[0] === r.to[0], text = r.text.replace(/^\{ | \}$/g, '');
   if (one) {
@@ -180,7 +183,7 @@ export function drawAsk(s, p, r) {
   }
   const x = s.xOf(r.from, 0), w = s.xOf(r.to, 1) - x;
   for (const row of rows) s.box(x, y0 + (row.y - 2 - y0) * goes - 2, w, 5, { fill: k.blue, round: 1 });
-  s.label(r.from ? rangeText(/** @type {Key} */ (r.from), r.to) : `broadcast of {${text}}`, x + w / 2, y0 + 18, k.blue, true);
+  s.label(r.from ? rangeText(/** @type {Key} */ (r.from), r.to) : `broadcast of {${text}}`, x + w / 2, y0 + 12, k.blue, true);
 }
 
 /** @param {Space} s @param {number} x @param {number} y0 @param {number} y1 @param {number} t @param {string} colour @param {string} text @param {boolean} refused */

@@ -6,12 +6,12 @@ const list = new Intl.ListFormat('en-GB'), { compare } = new Intl.Collator('en',
 export const listText = items => list.format(items);
 /** @param {number} ms */
 export const duration = ms => (ms < 1000 ? `${Math.round(ms)} ms` : ms < 10000 ? `${(ms / 1000).toFixed(1)} s` : `${Math.round(ms / 1000)} s`);
-/** @param {number} bytes */
+/** Uses binary units, as the setting for the chunk size does. @param {number} bytes */
 export function size(bytes) {
+  const kib = bytes / 1024, mib = kib / 1024;
   if (bytes < 999.5) return `${Math.round(bytes)} B`;
-  if (bytes < 999500) return `${Math.round(bytes / 1000)} kB`;
-  if (bytes < 999.5e6) return `${(bytes / 1e6).toFixed(1)} MB`;
-  return `${(bytes / 1e9).toFixed(1)} GB`;
+  if (kib < 999.5) return `${Math.round(kib)} KiB`;
+  return mib < 999.5 ? `${mib.toFixed(mib < 100 ? 1 : 0)} MiB` : `${(mib / 1024).toFixed(1)} GiB`;
 }
 /** @param {number} n */
 export const count = n => n.toLocaleString('en');

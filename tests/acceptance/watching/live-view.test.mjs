@@ -73,6 +73,13 @@ test('the rate of a collection counts all its completed writes, and no others', 
   assert.equal(total(row => row[5]['shop.orders'] ?? 0), 60);
 });
 
+test('the page learns the sizes of the chunks, and the settings that affect the threshold', async () => {
+  await admin.command({ configureCollectionBalancing: 'shop.orders', enableBalancing: false });
+  await awaitEvent('totals', event => event.balancing === false && event.major === 2);
+  await awaitEvent('size', event => event.max?.[1] === '100' && event.documents === 30);
+  await awaitEvent('balancer', event => event.classic === false);
+});
+
 test('the page words the stall that it has requested, and ends it', async () => {
   await act({ do: 'stall', member: 'sh1' });
   await pageSays(/The primary of sh1 is stalled/);

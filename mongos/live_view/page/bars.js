@@ -1,0 +1,54 @@
+// The column to the right of the map: each shard's size as a bar, the balancer's threshold, and the write rates.
+import { thresholdOf } from './sizes.js';
+import { lastAt } from './state.js';
+import { count, primaryOf, size } from './words.js';
+/** @import { Picture, Row, Space } from './map.js' */
+
+const margin = 14, lineHeight = 15, sparkMs = 15000, sparkBars = 60, leastWidthForText = 130;
+/** If the threshold exceeds the largest shard by more than this factor, it is off the scale, so that the bars stay readable. */
+const farthestThreshold = 4;
+
+/** Draws the write rate of the selected collection above the line `base`. @param {Space} s @param {Picture} p @param {Row} row @param {number} x @param {number} w @param {number} base */
+function drawRate(s, p, row, x, w, base) {
+  const { g, colours: k } = s, { rates } = p.history, step = w / sparkBars, tall = Math.min(14, row.h / 4);
+  const recent = rates.slice(lastAt(rates, p.clock - sparkMs) + 1, lastAt(rates, p.clock) + 1).slice(-sparkBars).map(r => r.shards[row.shard]).reverse();
+  const writes = recent.map(figures => (p.ns ? figures?.writesTo?.[p.ns] : figures?.writes) ?? 0), most = Math.max(20, ...writes);
+  g.fillStyle = k.blue;
+  writes.forEach((n, i) => g.fillRect(x + w - (i + 1) * step, base - (n / most) * tall, Math.max(0.6, step - 0.3), (n / most) * tall));
+  g.fillStyle = recent.slice(0, 8).some(figures => figures?.waiting) || !primaryOf(p.moment, row.shard) ? k.orange : k.line;
+  g.fillRect(x, base, w, 1);
+  if (row.h >= 56) s.write(`${count(writes.slice(0, 4).reduce((a, b) => a + b, 0))} writes/s`, s.width + margin, base, { colour: k.quiet });
+}
+
+/** @param {Space} s @param {number} x @param {number} top @param {number} h */
+function drawThresholdMark(s, x, top, h) {
+  s.box(x - 2, top, 4, h, { fill: s.colours.ground, round: 0 });
+  s.box(x - 1, top, 2, h, { fill: s.colours.text, round: 0 });
+}
+
+/** @param {Space} s @param {string[]} lines @param {boolean} marked true if the bars have the threshold's mark */
+function drawLegend(s, lines, marked) {
+  const x = s.width + margin, top = Math.max(12, s.rows[0].y - 10 - lines.length * lineHeight);
+  s.write('Size of each shard', x, top, { bold: true });
+  if (marked) drawThresholdMark(s, x + 1, top + 6, 2 * lineHeight - 4);
+  lines.forEach((line, i) => s.write(line, x + (marked ? 8 : 0), top + (i + 1) * lineHeight, { colour: s.colours.quiet }));
+}
+
+/** @param {Space} s @param {Picture} p */
+export function drawBars(s, p) {
+  const k = s.colours, c = p.collection, x = s.width + margin, w = s.barsWidth - margin, wide = w >= leastWidthForText;
+  const threshold = c ? thresholdOf(p.moment, c) : { bytes: 0, lines: [] }, largest = Math.max(1, ...Object.values(c?.totals ?? {}));
+  const offScale = threshold.bytes > farthestThreshold * largest, marked = threshold.bytes > 0 && !offScale;
+  const pixelsPerByte = (w - 6) / Math.max(largest, marked ? threshold.bytes : 0);
+  if (c && wide && s.rows.length) drawLegend(s, offScale ? [...threshold.lines.slice(0, 2), '(beyond this scale)'] : threshold.lines, marked);
+  for (const row of s.rows) {
+    const total = c?.totals[row.shard], high = row.h >= 56, h = high ? Math.min(22, row.h - 44) : Math.max(3, Math.min(10, row.h - 18));
+    const y = row.y + (row.h - h) / 2 + (high ? 0 : 6);
+    if (wide) drawRate(s, p, row, x + w - 56, 56, high ? y + h + 19 : y - 4);
+    if (total === undefined) continue;
+    s.write(size(total), x, y - (high ? 7 : 3), { bold: high, px: high && wide ? 14 : 11 });
+    s.box(x, y, w, h, { fill: k.empty });
+    s.box(x, y, total * pixelsPerByte, h, { fill: k.edge });
+    if (marked) drawThresholdMark(s, x + threshold.bytes * pixelsPerByte, y - (high ? 4 : 1), h + (high ? 8 : 2));
+  }
+}

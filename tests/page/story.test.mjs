@@ -1,0 +1,93 @@
+// The sizes, the pace and the conclusions of the map for scripted events, without a browser or a cluster.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { conclusionOf } from '../../mongos/live_view/page/conclusions.js';
+import { blocksOf, thresholdOf } from '../../mongos/live_view/page/sizes.js';
+import { History } from '../../mongos/live_view/page/state.js';
+import { composeEvents, probe } from './events.mjs';
+
+const ns = 'shop.orders', mib = 2 ** 20, maxKey = ['f0', 'Max'], key = n => (n ? [`2${n}`, String(n), n] : ['0a', 'Min']);
+const totals = (sh1, sh2, major = 1) => ({ type: 'totals', shards: [['sh1', sh1 * mib], ['sh2', sh2 * mib]], orphans: [], uncached: [], major, balancing: true });
+const wholeSize = { type: 'size', min: key(0), max: maxKey, bytes: 10 * mib };
+const demo = (name, state) => ({ type: 'demo', name, state });
+const add = (history, at, ...events) => events.forEach(e => history.add({ ns, time: at, ...e, at }));
+const areas = c => blocksOf(c).map(b => b.width * b.level);
+
+/** Returns the history of a collection that has one chunk of ten chunk sizes on sh1. */
+function oneChunk() {
+  const history = new History(), map = { type: 'map', key: { _id: 1 }, chunks: 1, chunk_size: mib, version: [1, 0], ranges: [[key(0), 'sh1', 1, 0, 0]] };
+  add(history, 1000, ...composeEvents(2), map, wholeSize, totals(10, 0));
+  return history;
+}
+
+/** Returns the events of the balancer's migration number `n`, counted from 0. */
+function migration(n) {
+  const row = { type: 'change', min: key(n), max: key(n + 1), details: { from: 'sh1', to: 'sh2', note: 'success', 'step 1 of 6': 1 } };
+  return {
+    start: { ...row, what: 'moveChunk.start' }, end: { ...row, what: 'moveChunk.from' }, totals: totals(9 - n, n + 1, n + 1),
+    map: { type: 'map_change', version: [n + 2, 1], drop: [], put: [[key(n), 'sh2', n + 2, 0, 0], [key(n + 1), 'sh1', n + 2, 1, 0]] },
+  };
+}
+
+test('the blocks, the totals and the event list agree at all times, in whatever order the watchers report', () => {
+  for (const order of ['start end map totals', 'totals start map end', 'start totals end map', 'map start end totals']) {
+    const history = oneChunk();
+    for (let n = 0; n < 4; n++) add(history, 2000 + 1000 * n, ...order.split(' ').map(name => migration(n)[name]), wholeSize);
+    const seen = new Set();
+    for (let at = 1000; at < 20000; at += 50) {
+      const c = history.collection(at, ns), moved = c.ranges.length - 1;
+      assert.deepEqual(areas(c), [...Array(moved).fill(1), 10 - moved], order);
+      assert.deepEqual(c.totals, { sh1: (10 - moved) * mib, sh2: moved * mib }, order);
+      assert.equal(history.news(at, ns).filter(n => n.text.includes('migrated')).length, moved, order);
+      seen.add(moved);
+    }
+    assert.equal(seen.size, 5);
+    assert.deepEqual(history.moves.map(m => m.pace === 1), [true, false, false, false]);
+  }
+});
+
+test('a huge chunk keeps the scale, and leaves room for a small one', () => {
+  const history = oneChunk();
+  add(history, 2000, migration(0).map, totals(4095, 1, 2));
+  const c = history.collection(Infinity, ns), [small, huge] = areas(c);
+  assert.equal(Math.round(huge / small), 4095);
+  assert.ok(blocksOf(c)[1].width < 50);
+});
+
+test('a merge adds the sizes of its chunks', () => {
+  const history = oneChunk();
+  add(history, 2000, ...[0, 1, 2].map(n => migration(n).map), { type: 'map_change', version: [4, 2], drop: [key(1)], put: [] });
+  assert.deepEqual(areas(history.collection(Infinity, ns)), [2, 1, 7]);
+});
+
+test('the threshold is drawn only if the balancer compares the sizes of all shards', () => {
+  for (const [event, expected] of [
+    [totals(10, 2), 5], [{ type: 'balancer', on: true, classic: true }, 0], [{ type: 'cluster', shards: [], zones: [['EU', key(0), key(1)]] }, 0],
+    [{ type: 'cluster', shards: [{ name: 'sh2', draining: true }], zones: [] }, 0],
+  ]) {
+    const history = oneChunk();
+    add(history, 2000, event);
+    assert.equal(thresholdOf(history.moment(2000), history.collection(2000, ns)).bytes, expected * mib);
+  }
+});
+
+test('a conclusion stays until the next action', () => {
+  const hour = 3600000;
+  for (const action of [{ type: 'page_action' }, demo('key', 'begins'), probe('sh1', 'b', 'unreachable'), migration(1).end, { type: 'hold', state: 'waiting' }]) {
+    const history = oneChunk();
+    add(history, 2000, demo('move', 'begins'), { type: 'show' }, demo('move', 'ended'));
+    add(history, 2200, migration(0).map, migration(0).end);
+    add(history, 9000, probe('sh1', 'b', 'secondary'), { ...migration(0).end, ns: 'shop.other' });
+    add(history, hour, action);
+    assert.match(conclusionOf(history, hour - 1, ns).sentence[0], /Min – 1 has migrated to sh2/);
+    assert.equal(conclusionOf(history, hour - 1, 'shop.other'), null);
+    assert.equal(conclusionOf(history, hour, ns), null);
+  }
+});
+
+test('a new demonstration does not wait for the animations of the previous one', () => {
+  const history = oneChunk();
+  add(history, 2000, migration(0).map);
+  add(history, 3000, demo('key', 'begins'));
+  assert.deepEqual([2999, 3000].map(at => history.collection(at, ns).chunks), [1, 2]);
+});
