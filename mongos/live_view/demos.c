@@ -330,7 +330,8 @@ static bool have_hashed(struct operation *op, struct view *v, struct error *err)
   bool sharded;
   if (!is_sharded(op, v, VIEW_HASHED, &sharded, err)) return false;
   if (!sharded && (!drop_leftovers(op, v, "hashed", err) ||
-                   !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'}}")))
+                   !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'}}") ||
+                   !RUN("admin", "{'configureCollectionBalancing':'" VIEW_HASHED "','chunkSize':1}")))
     return false;
   narration_show(v, VIEW_HASHED);
   return true;

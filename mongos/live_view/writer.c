@@ -143,10 +143,12 @@ static const bson_t *order_of(struct operation *op, const struct write_loop *l, 
                               const uint8_t session[16], int64_t txn) {
   static const char *const states[] = {"open", "paid", "sent"};
   bson_t *body = arena_bson(op->arena), documents, order, lsid;
-  BSON_APPEND_UTF8(body, "insert", climbs(l->writer) && l->writer->hashed ? "hashed" : "orders");
+  bool hashed = climbs(l->writer) && l->writer->hashed;
+  BSON_APPEND_UTF8(body, "insert", hashed ? "hashed" : "orders");
   BSON_APPEND_ARRAY_BEGIN(body, "documents", &documents);
   BSON_APPEND_DOCUMENT_BEGIN(&documents, "0", &order);
-  BSON_APPEND_INT64(&order, "_id", id_of(l, l->acknowledged));
+  // The orders of the hashed collection do not advance the loop's count, so they need other IDs.
+  BSON_APPEND_INT64(&order, "_id", hashed ? (int64_t)(random_u64() >> 1) : id_of(l, l->acknowledged));
   BSON_APPEND_INT32(&order, "customerId", (int32_t)customer);
   BSON_APPEND_UTF8(&order, "status", states[random_u64() % 3]);
   BSON_APPEND_DATE_TIME(&order, "orderDate", clock_wall_ms());

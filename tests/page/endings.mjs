@@ -14,7 +14,7 @@ const config = (name, filter) => client.db('config').collection(name).find(filte
 async function snapThemes(name) {
   await page.mouse.move(0, 0);
   for (const theme of ['dark', 'light']) {
-    if (await page.locator('html').getAttribute('data-theme') !== theme) await page.keyboard.press('d');
+    if (await page.locator('html').getAttribute('data-theme') !== theme) await page.locator('#theme').dispatchEvent('click');
     await page.waitForTimeout(300); // the page skips frames on a slow machine
     await snap(`${name}-${theme}`);
   }
@@ -100,10 +100,10 @@ export const steps = {
   ...demo('Find by key', 'contains the shard key'),
   ...demo('Find a range', 'restricts the shard key to a range'),
   ...demo('Find without key', 'is broadcast'),
-  ...demo('Migrate a chunk', 'has migrated to', { after: () => checkScale('live_view.orders') }),
+  ...demo('Migrate a chunk', 'has migrated to'),
+  ...demo('Use a stale router', 'The client saw no error'),
   ...demo('Kill a primary', 'won the election', {
     after: async () => {
-      await snap('readme');
       await order('.member.killed', 'Restart');
       await isHealthy();
     },
@@ -117,8 +117,7 @@ export const steps = {
     },
   }),
   ...demo('Restart a secondary', 'has since repaired the shard'),
-  ...demo('Use a stale router', 'The client saw no error'),
-  ...demo('Split a chunk', 'The chunk was split'),
+  ...demo('Split a chunk', 'The chunk was split', { after: () => checkScale('live_view.orders') }),
   ...demo('Increasing key', 'received 100 %'),
   ...demo('Hashed key', '%. The IDs still increase'),
   ...demo('Step through a migration', 'The routing table assigns', { during: finishWalk }),

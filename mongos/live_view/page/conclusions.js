@@ -1,6 +1,6 @@
 // Tracks the latest demonstration, and words its conclusion. A conclusion stays until the next action.
 import { askSentence, movedSentence } from './headline.js';
-import { count, isAway, listText, primaryOf, shardsOf } from './words.js';
+import { count, isAway, listText, many, primaryOf, shardsOf } from './words.js';
 /** @import { Sentence } from './conditions.js' */
 /** @import { Event, History, Moment, News, Request } from './state.js' */
 /**
@@ -44,7 +44,7 @@ function sharesText(history, ns, ended) {
 
 /** @param {Request[]} bulks @returns {Sentence | undefined} */
 function bulkSentence([unordered, serial]) {
-  return serial && [`An ordered insert took ${serial.rounds} round trip${serial.rounds === 1 ? '' : 's'}, and an unordered one took ${unordered.rounds}`,
+  return serial && [`With MongoDB’s method, an ordered insert took ${many(serial.rounds, 'round trip')}, and an unordered one took ${unordered.rounds}`,
     'MongoDB waits for each shard in turn, as shardlet does with --realistic or orderedWritesTogether=false. By default, shardlet writes to all '
     + 'shards at once. The tab “Operations” also shows the effect of a shard that replies 50 ms late.'];
 }

@@ -16,7 +16,7 @@ const reshardingPhases = {
 const chaosActions = {
   retry: 'forced the retry of',
   migration: 'migrated a chunk of', failover: 'stepped down the primary of', pause: 'paused the primary of', 'lost-reply': 'dropped the reply to a write on',
-  'stale-router': 'made the router stale for',
+  'stale-router': 'made the router stale for', conflict: 'caused a write conflict in', stream: 'interrupted a change stream on',
 };
 
 /** @param {Request} r @param {number} shards */
