@@ -16,6 +16,9 @@ enum {
   MOST_COUNTED = 300, // ranges; with more of them blocks are too small to be filled
 };
 
+// A shard reads at least this many bytes per millisecond. A longer wait is caused by a fault, and not by work.
+enum { SLOWEST_BYTES_PER_MS = 10000 };
+
 static bool ask(struct operation *op, struct view *v, const char *shard, const char *db, const bson_t *body,
                 const bson_t **reply) {
   *reply = view_ask_primary(op, v, shard, db, body, ASK_MS);
@@ -24,8 +27,8 @@ static bool ask(struct operation *op, struct view *v, const char *shard, const c
 
 // --- totals, and old copies that wait for their deletion ---
 
-static void add_total(struct operation *op, struct view *v, const struct routing *r, const char *shard,
-                      struct buf *to) {
+// Returns the bytes that a shard owns of the collection, or -1 if it does not reply.
+static int64_t shard_bytes(struct operation *op, struct view *v, const struct routing *r, const char *shard) {
   bson_t *body = arena_bson(op->arena), list, one, stats;
   const bson_t *reply;
   bson_iter_t it;
@@ -37,12 +40,19 @@ static void add_total(struct operation *op, struct view *v, const struct routing
   bson_append_document_end(&list, &one);
   bson_append_array_end(body, &list);
   BSON_APPEND_INT32(body, "scaleFactor", 1);
-  if (!ask(op, v, shard, "admin", body, &reply) || !doc_doc(reply, "stats", &stats)) return;
-  if (!bson_iter_init(&it, &stats) || !bson_iter_next(&it)) return;
+  if (!ask(op, v, shard, "admin", body, &reply) || !doc_doc(reply, "stats", &stats)) return -1;
+  if (!bson_iter_init(&it, &stats) || !bson_iter_next(&it)) return -1;
   iter_doc(&one, &it);
+  return doc_i64(&one, "collSize", 0);
+}
+
+static void add_total(struct operation *op, struct view *v, const struct routing *r, const char *shard,
+                      struct buf *to) {
+  int64_t bytes = shard_bytes(op, v, r, shard);
+  if (bytes < 0) return;
   buf_printf(to, "%s[", to->len ? "," : "");
   json_text(to, shard);
-  buf_printf(to, ",%lld]", (long long)doc_i64(&one, "collSize", 0));
+  buf_printf(to, ",%lld]", (long long)bytes);
 }
 
 static int64_t cleanup_delay_seconds(struct operation *op, struct view *v, const char *shard) {
@@ -144,7 +154,7 @@ static bool take_range(void *ctx, const struct chunk *c) {
   return true;
 }
 
-// Returns how long the shard has worked, in milliseconds. Waiting for a shard that has no primary does not count.
+// Returns how long the shard has worked, in milliseconds. Waiting for a failed or paused primary does not count.
 static int64_t tell_size(struct operation *op, struct view *v, const struct routing *r, const struct range *x) {
   bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
@@ -168,7 +178,8 @@ static int64_t tell_size(struct operation *op, struct view *v, const struct rout
     web_news(v->web);
   }
   int64_t took = clock_mono_ms() - began;
-  return reply || took >= ASK_MS ? took : 0;
+  int64_t bytes = reply ? doc_i64(reply, "size", 0) : took >= ASK_MS ? shard_bytes(op, v, r, x->shard) : 0;
+  return BSON_MIN(took, bytes / SLOWEST_BYTES_PER_MS);
 }
 
 // In short pauses: the page may be closed meanwhile, and another one opened.

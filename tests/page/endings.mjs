@@ -117,7 +117,10 @@ export const steps = {
     },
   }),
   ...demo('Restart a secondary', 'has since repaired the shard'),
-  ...demo('Split a chunk', 'The chunk was split', { after: () => checkScale('live_view.orders') }),
+  ...demo('Split a chunk', 'The chunk was split', {
+    during: () => counts('#as-text td:last-child:not(:empty)', 7), // the earlier pauses must not suspend the measurements
+    after: () => checkScale('live_view.orders'),
+  }),
   ...demo('Increasing key', 'received 100 %'),
   ...demo('Hashed key', '%. The IDs still increase'),
   ...demo('Step through a migration', 'The routing table assigns', { during: finishWalk }),

@@ -29,7 +29,7 @@ const commitLabels = (coordinator, others, step) => [
 export function walkProcedure(w) {
   const names = w.steps.map(s => s.name.replace('-', ' ')), migrates = w.kind === 'migration';
   const subject = migrates ? migrationText(w) : `The two-phase commit on ${w.from} and ${w.to}`;
-  if (w.outcome) return { sentence: [`${subject} has ended`, w.outcome], names, step: -1, labels: [] };
+  if (w.outcome) return { sentence: [`${subject} has ended`, w.outcome], names: [], step: 0, labels: [] };
   if (!w.held) return { sentence: [`${subject} continues`, `It runs until its next step. After a failover, the new primary completes it or rolls it back.${migrates ? ' The config servers may then retry it.' : ''}`], names, step: w.reached, labels: [], isHold: true };
   const labels = migrates ? [] : commitLabels(w.from, [w.to], w.reached);
   return { sentence: [`${subject} is held`, holdStep(w.kind, w.steps[w.reached].name, w.from, w.to).text], names, step: w.reached, labels, isHold: true };
