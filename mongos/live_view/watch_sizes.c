@@ -178,7 +178,8 @@ static int64_t tell_size(struct operation *op, struct view *v, const struct rout
     web_news(v->web);
   }
   int64_t took = clock_mono_ms() - began;
-  int64_t bytes = reply ? doc_i64(reply, "size", 0) : took >= ASK_MS ? shard_bytes(op, v, r, x->shard) : 0;
+  if (reply) return doc_i64(reply, "millis", took);
+  int64_t bytes = took >= ASK_MS ? shard_bytes(op, v, r, x->shard) : 0;
   return BSON_MIN(took, bytes / SLOWEST_BYTES_PER_MS);
 }
 

@@ -54,6 +54,12 @@ test('a huge chunk keeps the scale, and leaves room for a small one', () => {
   assert.ok(blocksOf(c)[1].width < 50);
 });
 
+test('an outdated measurement does not shrink a shard during a migration', () => {
+  const history = oneChunk();
+  add(history, 2000, totals(30, 0), migration(0).map);
+  assert.deepEqual([2000, Infinity].map(at => areas(history.collection(at, ns))), [[30], [1, 29]]);
+});
+
 test('a merge adds the sizes of its chunks', () => {
   const history = oneChunk();
   add(history, 2000, ...[0, 1, 2].map(n => migration(n).map), { type: 'map_change', version: [4, 2], drop: [key(1)], put: [] });

@@ -11,6 +11,11 @@ import { shardsOf, size } from './words.js';
 const thresholdChunks = 3;
 /** Limits the total width of the oversized chunks, so that the other chunks stay visible. */
 const mostWidths = 48;
+/** The chunks' sizes are outdated if their sum differs from the collection's size by more than this share. */
+const outdatedShare = 0.1;
+
+/** @param {Record<string, number>} totals */
+const sumOf = totals => Object.values(totals).reduce((a, b) => a + b, 0);
 
 /** Adds up a value of the chunks for each shard. @param {Range[]} ranges @param {(r: Range) => number} valueOf */
 function sumsByShard(ranges, valueOf) {
@@ -54,7 +59,8 @@ export function sizesAfter(c, ranges) {
   /** @type {Collection['sizes']} */
   const sizes = {};
   c.ranges.forEach((old, i) => {
-    const known = c.sizes[old.min[0]], max = c.ranges[i + 1]?.min;
+    const whole = c.ranges.length === 1 && sumOf(c.totals); // the totals are polled more often than the chunks
+    const known = whole ? { bytes: whole, measured: true } : c.sizes[old.min[0]], max = c.ranges[i + 1]?.min;
     if (!known) return;
     const first = rangeAt(ranges, old.min), parts = ranges.slice(first, max && rangeAt(ranges, max) + 1).filter(r => r.min[0] !== max?.[0]);
     const same = ranges[first].min[0] === old.min[0] && ranges[first + 1]?.min[0] === max?.[0];
@@ -68,10 +74,15 @@ export function sizesAfter(c, ranges) {
   return sizes;
 }
 
-/** Returns the shards' totals as the sums of their chunks, or the reported totals if a size is missing. @param {Pick<Collection, 'ranges' | 'sizes' | 'totals'>} c */
+/**
+ * Returns the shards' totals as the sums of their chunks. Returns the reported totals if the chunks' sizes are missing or outdated.
+ * @param {Pick<Collection, 'ranges' | 'sizes' | 'totals'>} c
+ */
 export function summedTotals({ ranges, sizes, totals }) {
   if (!ranges.every(r => sizes[r.min[0]])) return totals;
-  return { ...Object.fromEntries(Object.keys(totals).map(shard => [shard, 0])), ...sumsByShard(ranges, r => sizes[r.min[0]].bytes) };
+  const sums = sumsByShard(ranges, r => sizes[r.min[0]].bytes);
+  if (Math.abs(sumOf(sums) - sumOf(totals)) > outdatedShare * sumOf(totals)) return totals;
+  return { ...Object.fromEntries(Object.keys(totals).map(shard => [shard, 0])), ...sums };
 }
 
 /**
