@@ -10,6 +10,7 @@
 #include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
 #include "common/query/match/bounds.h"
+#include "common/query/match/implied.h"
 #include "common/workload/testing/requests.h"
 #include "mongos/live_view/describe.h"
 #include "mongos/live_view/internal.h"
@@ -207,7 +208,7 @@ static void add_bounds(struct buf *to, struct arena *a, const struct shard_key *
   struct error err;
   struct index_bounds bounds;
   struct key_range *ranges;
-  const struct match *m = filter->len <= PRINTED_BYTES ? match_parse(a, filter, &o, &err) : NULL;
+  const struct match *m = filter->len <= PRINTED_BYTES ? match_parse_for_targeting(a, filter, &o, &err) : NULL;
   if (!m || !bounds_build(a, m, k->pattern, false, &bounds) || !bounds_ranges(a, &bounds, k->pattern, 1, &ranges)) {
     buf_printf(to, ",\"from\":null,\"to\":null");
     return;
