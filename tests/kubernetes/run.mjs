@@ -104,6 +104,21 @@ async function drainNode(release, whileDrained) {
   }
 }
 
+/** Starts the watcher of the notes in the background. Returns a function that awaits more writes, and then checks the verdict. */
+async function startWatcher(release, notes) {
+  const pod = `${release.prefix}-watch`;
+  const reports = async () => (await kubectl('logs', pod)).match(/[1-9][\d,]*\/s/g)?.length ?? 0;
+  await shell(lineWith(notes, ' run ').replace(' -it --rm', ''));
+  await untilNoError(reports);
+  return async () => {
+    const before = await reports();
+    await until(async () => await reports() > before + 1);
+    await kubectl('exec', pod, '--', 'bash', '-c', 'kill -INT 1');
+    await until(async () => await kubectl('get', 'pod', pod, '-o', 'jsonpath={.status.phase}') !== 'Running');
+    assert.match(await kubectl('logs', pod), /writes were acknowledged, and none is lost/);
+  };
+}
+
 test('a sharded cluster loses no write', async t => {
   const release = new Release('b'), notes = await release.install('faults=false');
   const client = await release.connect(t), admin = client.db('admin'), collection = client.db('app').collection('c');
@@ -180,18 +195,12 @@ test('a sharded cluster loses no write', async t => {
 test('a plain set without volumes survives a rolling restart', async t => {
   const release = new Release('c'), notes = await release.install('shards=0,persistence.enabled=false');
   await helm('test', release.name);
-  const script = 'shardlet watch --write --json --uri "$0" & read -r; kill $!; wait $!';
-  const writer = startKubectl('exec', '-i', 'client', '--', 'bash', '-c', script, lineWith(notes, 'mongodb://').trim()), ended = once(writer, 'close');
-  t.after(() => writer.kill());
-  let output = '';
-  writer.stdout.on('data', text => { output += text; });
-  await until(() => /"acknowledged" ?: ?[1-9]/.test(output));
+  const verifyWatcher = await startWatcher(release, notes);
   await shell(lineWith(notes, 'delete pod'));
   await release.settle();
   await followAdvice(release, 'rs0-0', 'restart');
   await release.settle();
-  writer.stdin.end('\n');
-  assert.equal((await ended)[0], 0, output);
+  await verifyWatcher();
   await assert.rejects(release.upgrade('shards=1'), /would lose data/);
   await release.uninstall();
 });
@@ -205,6 +214,9 @@ test('a cluster with a password runs beside another release', async t => {
   await assert.rejects((await release.connect(t)).db('app').collection('c').findOne(), { code: 13 });
   assert.equal(await (await other.connect(t)).db('app').collection('c').countDocuments(), 0);
   await assert.rejects(other.upgrade('faults=true'), /would replace the members' pods/);
+  const verifyWatcher = await startWatcher(release, notes);
+  await release.upgrade('shards=2');
+  await verifyWatcher();
   await kubectl('delete', 'pods', '-l', release.selector);
   await release.settle();
   await untilNoError(() => collection.findOne());
