@@ -56,23 +56,14 @@ HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["/usr/lib/shardl
 ENTRYPOINT ["/usr/lib/shardlet/image/entrypoint.sh"]
 CMD ["cluster"]
 
-FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS node
-COPY deploy/image/follow-archive.sh /tmp/
-RUN (bash /tmp/follow-archive.sh \
-  && apt-get install -y --no-install-recommends npm ca-certificates) >/tmp/log 2>&1 || (cat /tmp/log; exit 1)
-
 # mongosh is JavaScript, so only Node.js depends on the processor. Debian 12's Node.js is too old for mongosh's driver.
-FROM node AS mongosh
-WORKDIR /opt/mongosh
+FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS mongosh
 # Behind a proxy that re-signs TLS connections, put its certificates into deploy/image/extra-ca.pem or into the argument.
-COPY deploy/image/package.json deploy/image/package-lock.json deploy/image/extra-ca.pe[m] ./
+COPY deploy/image/follow-archive.sh deploy/image/install-mongosh.sh deploy/image/prepare-lock.cjs \
+  deploy/image/package.json deploy/image/package-lock.json deploy/image/extra-ca.pe[m] /src/
 ARG TARGETARCH
 ARG EXTRA_CA_CERTIFICATES
-# --force installs Node.js for both processors, so that the lock file verifies either.
-RUN printf '\n%s\n' "$EXTRA_CA_CERTIFICATES" >>extra-ca.pem \
-  && NODE_EXTRA_CA_CERTS=$PWD/extra-ca.pem npm ci --force --omit=optional --ignore-scripts --no-bin-links --no-audit --loglevel=error \
-  && node=node_modules/node-linux-$(echo ${TARGETARCH:-$(dpkg --print-architecture)} | sed s/amd64/x64/) \
-  && mv $node/bin/node node && mv $node/LICENSE node.LICENSE && rm -r node_modules/node-linux-* extra-ca.pem
+RUN bash /src/install-mongosh.sh ${TARGETARCH:-$(dpkg --print-architecture)}
 
 # The client of compose.yaml. Each run has a new container, which would forget a user's choice about telemetry and
 # repeat mongosh's downloads.
@@ -82,6 +73,16 @@ COPY deploy/image/shell.sh /usr/local/bin/mongosh
 RUN echo 'mongosh: {forceDisableTelemetry: true, disableGreetingMessage: true, updateURL: "", snippetIndexSourceURLs: ""}' \
   >/etc/mongosh.conf && chmod +x /usr/local/bin/mongosh
 ENTRYPOINT ["/usr/local/bin/mongosh"]
+
+# A shell with shardlet and mongosh, for deploy/docs/experiments.md. The settings open the live view to a published port.
+FROM shell AS lab
+COPY --from=slim /usr/lib/shardlet/ /usr/lib/shardlet/
+RUN printf 'bind: 0.0.0.0\nliveViewForwarded: true\n' >/etc/shardlet.yaml && useradd --create-home shardlet
+ENV PATH=/usr/lib/shardlet/bin:$PATH SHARDLET_CONFIG=/etc/shardlet.yaml
+USER shardlet
+WORKDIR /home/shardlet
+ENTRYPOINT []
+CMD ["bash"]
 
 FROM build AS tarball-files
 COPY deploy/docs/install.md deploy/docs/
@@ -101,7 +102,9 @@ FROM build AS npm-contents
 COPY deploy/npm/ deploy/npm/
 RUN chmod +x deploy/npm/*.sh && ARCHITECTURES=$TARGETARCH deploy/npm/prepack.sh
 
-FROM node AS npm-files
+FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS npm-files
+COPY deploy/image/follow-archive.sh /tmp/
+RUN bash /tmp/follow-archive.sh && apt-get install -qq --no-install-recommends npm
 COPY --from=npm-contents /src/deploy/package.json /package/
 COPY --from=npm-contents /src/deploy/npm/ /package/npm/
 RUN cd /package && npm pkg delete scripts && npm pack --silent

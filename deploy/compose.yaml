@@ -4,6 +4,7 @@
 #   docker compose up -d --build --wait
 #   docker compose run --rm shardlet status     also watch and the fault commands
 #   docker compose run --rm shell               mongosh on the routers;  --host shardlet-sh1a  selects a member
+#   docker compose run --rm lab                 a shell for docs/experiments.md
 #   docker compose --profile sh3 up -d --wait   also starts a third replica set, for sh.addShard()
 #   docker compose --profile sh3 down           removes all containers;  -v  also deletes the data
 #
@@ -158,7 +159,7 @@ services:
     command: *mongos
     ports: ["127.0.0.1:${PORT2:-27018}:27017"]
 
-  # The profiles keep `up` from starting the next two services. They have no depends_on, because `run` would then
+  # The profiles keep `up` from starting the next three services. They have no depends_on, because `run` would then
   # restart the daemons that the user has killed.
   shardlet:
     profiles: [shardlet]
@@ -185,6 +186,22 @@ services:
     init: true
     environment:
       ROUTERS: *routers
+
+  # The experiments start their own clusters in this container, so it stays outside the network of the other services.
+  lab:
+    profiles: [lab]
+    image: shardlet:lab
+    pull_policy: never
+    build:
+      context: ..
+      dockerfile: deploy/Dockerfile
+      target: lab
+      args:
+        MAKE_ARGUMENTS: ${MAKE_ARGUMENTS:-}
+    init: true
+    hostname: lab
+    network_mode: bridge
+    ports: ["127.0.0.1:${LAB_PORT:-27080}:27017"]
 
 volumes:
   cfg1:

@@ -7,16 +7,16 @@ import path from 'node:path';
 import { root } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 
-export const cluster = `test${process.pid}`, port = await reservePorts(2);
+export const cluster = `test${process.pid}`, port = await reservePorts(3);
 export const clone = fs.mkdtempSync(path.join(os.tmpdir(), 'clone-')), deploy = `${clone}/deploy`;
 const label = `label=com.docker.compose.project=${cluster}`;
 
 // The environment would override the file .env, and could select the user's own cluster.
-for (const name of Object.keys(process.env)) if (/^(COMPOSE_.*|CLUSTER|PORT2?|FAULTS|FAILOVER_MILLIS|REALISTIC|MEMBER_OPTIONS)$/.test(name)) delete process.env[name];
+for (const name of Object.keys(process.env)) if (/^(COMPOSE_.*|CLUSTER|PORT2?|LAB_PORT|FAULTS|FAILOVER_MILLIS|REALISTIC|MEMBER_OPTIONS)$/.test(name)) delete process.env[name];
 
 /** Writes the file .env with a byte order mark and CRLF, as an editor on Windows may. */
 export function writeSettings(more = {}) {
-  const settings = { PORT: port, PORT2: port + 1, CLUSTER: cluster, COMPOSE_PROJECT_NAME: cluster, ...more };
+  const settings = { PORT: port, PORT2: port + 1, LAB_PORT: port + 2, CLUSTER: cluster, COMPOSE_PROJECT_NAME: cluster, ...more };
   fs.writeFileSync(`${deploy}/.env`, `\ufeff${Object.entries(settings).map(([name, value]) => `${name}=${value}\r\n`).join('')}`);
 }
 

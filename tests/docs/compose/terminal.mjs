@@ -25,6 +25,15 @@ export class Terminal {
     this.#unmatched = text().replace(expression, '');
   }
 
+  /** Types a line, and returns the output up to the next prompt, with the echo of the line. */
+  async enter(line, prompt) {
+    const text = () => stripVTControlCharacters(this.#unmatched).replaceAll('\r', '');
+    this.skip();
+    this.child.stdin.write(`${line}\r`);
+    await until(() => text().includes('\n') && prompt.test(text()), `the prompt after ${line}`);
+    return text().replace(/.*$/, '');
+  }
+
   /** Makes expect() ignore the output so far. */
   skip() { this.#unmatched = ''; }
 
