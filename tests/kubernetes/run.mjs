@@ -192,7 +192,7 @@ test('a sharded cluster loses no write', async t => {
   t.after(() => release.uninstall());
 });
 
-test('a plain set without volumes survives a rolling restart', async t => {
+test('a plain set without volumes survives a rolling restart', async () => {
   const release = new Release('c'), notes = await release.install('shards=0,persistence.enabled=false');
   await helm('test', release.name);
   const verifyWatcher = await startWatcher(release, notes);
