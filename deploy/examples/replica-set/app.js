@@ -1,7 +1,21 @@
-// Inserts orders until it is stopped, and then checks that every acknowledged order is stored. It has no code for
-// failovers, because the driver finds the new primary and retries the write.
+// Inserts orders until it is stopped, and then checks that every acknowledged order is stored.
 const { setTimeout: sleep } = require('node:timers/promises');
-const { MongoClient, ObjectId } = require('mongodb');
+const { MongoClient, MongoNetworkError, ObjectId } = require('mongodb');
+
+/**
+ * Stores an order once. After a failover, the driver finds the new primary and usually retries the write. It does not
+ * retry if its monitor has noticed the failure first, so this function uses an upsert, which is safe to repeat.
+ * @param {import('mongodb').Collection} orders @param {{ _id: ObjectId, run: ObjectId }} order
+ */
+async function store(orders, order) {
+  const upsert = () => orders.replaceOne({ _id: order._id }, order, { upsert: true });
+  try {
+    await upsert();
+  } catch (error) {
+    if (!(error instanceof MongoNetworkError)) throw error;
+    await upsert();
+  }
+}
 
 /** @param {string} uri @returns {Promise<void>} */
 async function main(uri) {
@@ -10,13 +24,13 @@ async function main(uri) {
   let running = true, acknowledged = 0, primary = '';
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => { running = false; });
   client.on('commandSucceeded', ({ commandName, address }) => {
-    if (commandName !== 'insert' || address === primary) return;
+    if (commandName !== 'update' || address === primary) return;
     primary = address;
     console.log(`Writing to ${primary}, from order ${acknowledged + 1} on.`);
   });
 
   while (running) {
-    await orders.insertOne({ run, number: acknowledged + 1 });
+    await store(orders, { _id: new ObjectId(), run });
     acknowledged++;
     await sleep(50);
   }
