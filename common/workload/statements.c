@@ -8,6 +8,8 @@
 #include "common/bson/doc_array.h"
 #include "common/bson/elements.h"
 #include "common/bson/path.h"
+#include "common/query/pipeline/rewrite/rewrite.h"
+#include "common/query/values.h"
 #include "common/workload/shape.h"
 
 enum { MAX_PIPELINE_DEPTH = 20 }; // MongoDB's limit for nested pipelines; it also ends cycles of outdated views
@@ -48,6 +50,7 @@ struct walk {
   statement_fn fn;
   void *ctx;
   int depth;
+  size_t rewrite_work; // all pipelines of the command share one limit
 };
 
 bool namespace_is_internal(const char *ns) {
@@ -83,7 +86,8 @@ static bool is_true(const bson_value_t *v) {
 
 // --- pipelines ---
 
-// The conditions that the optimizer moves to the front of a pipeline, where they decide which shards run it.
+// The conditions on stored fields that identify a pipeline in a finding. Baselines contain their shapes, so these rules
+// must not follow the optimizer. They do not decide which shards run the pipeline.
 struct leading_filter {
   struct arena *arena;
   struct bson_array parts;
@@ -120,7 +124,7 @@ static void add_match(struct leading_filter *f, const bson_t *filter) {
   if (!bson_empty(kept)) bson_array_add(&f->parts, kept);
 }
 
-// Returns whether a later $match can move before this stage.
+// Returns whether the conditions of a later $match still count.
 static bool pass_stage(struct leading_filter *f, const bson_iter_t *stage) {
   const char *name = bson_iter_key(stage), *text = BSON_ITER_HOLDS_UTF8(stage) ? bson_iter_utf8(stage, NULL) : NULL;
   bool project = strcmp(name, "$project") == 0;
@@ -215,10 +219,20 @@ static bool has_own_source(const bson_t *stages) {
   return false;
 }
 
-static bool walk_nested(struct walk *w, const bson_t *stages);
+// `pushed` is a filter that an outer pipeline appends to the stages. It may be NULL.
+static struct rewrite list_stages(const struct walk *w, const bson_t *stages, const bson_t *pushed) {
+  struct rewrite r = {.arena = w->arena, .may_collate = is_collated(w->body, NULL), .work = w->rewrite_work};
+  bson_iter_t it, stage;
+  for (bson_iter_init(&it, stages); bson_iter_next(&it) && first_field(&it, &stage);)
+    rewrite_add(&r, (struct rewrite_stage){bson_iter_key(&stage), *bson_iter_value(&stage)});
+  if (pushed != NULL) rewrite_add(&r, (struct rewrite_stage){"$match", value_doc(pushed)});
+  return r;
+}
+
+static bool walk_nested(struct walk *w, struct rewrite pipeline);
 
 // `s` has the method, the namespace and the paging of the read.
-static bool walk_pipeline(struct walk *w, struct statement s, const bson_t *stages) {
+static bool walk_pipeline(struct walk *w, struct statement s, const bson_t *stages, const bson_t *pushed) {
   const bson_t *view = s.ns != NULL ? definition_of_view(w, s.ns) : NULL;
   if (view != NULL) {
     struct bson_array all = {.bson = arena_bson(w->arena)};
@@ -231,12 +245,15 @@ static bool walk_pipeline(struct walk *w, struct statement s, const bson_t *stag
   if (s.method == METHOD_AGGREGATE) find_paging(w->arena, stages, NULL, &s);
   s.filter = leading_filter(w->arena, stages);
   s.options = w->body;
-  return (s.ns == NULL || has_own_source(stages) || w->fn(w->ctx, &s)) && walk_nested(w, stages);
+  struct rewrite pipeline = list_stages(w, stages, pushed);
+  const bson_t *target = rewrite_target_filter(&pipeline);
+  s.rewritten = bson_equal(target, s.filter) ? NULL : target;
+  return (s.ns == NULL || has_own_source(stages) || w->fn(w->ctx, &s)) && walk_nested(w, pipeline);
 }
 
 // The join condition is an equality with a value of each input document.
 static bool walk_join(struct walk *w, enum method method, const char *from, const char *field, const bson_t *filter,
-                      const bson_t *stages) {
+                      const bson_t *stages, const bson_t *pushed) {
   struct arena *a = w->arena;
   struct bson_array all = {.bson = arena_bson(a)};
   if (field != NULL) {
@@ -244,43 +261,43 @@ static bool walk_join(struct walk *w, enum method method, const char *from, cons
     BSON_APPEND_INT32(equality, field, 0);
     append_match(a, &all, equality);
   }
-  append_match(a, &all, filter);
+  if (!bson_empty(filter)) append_match(a, &all, filter);
   append_stages(&all, stages);
   const char *ns = from != NULL ? arena_printf(a, "%s.%s", w->command->db, from) : NULL;
-  return walk_pipeline(w, (struct statement){.method = method, .ns = ns}, all.bson);
+  return walk_pipeline(w, (struct statement){.method = method, .ns = ns}, all.bson, pushed);
 }
 
-static bool walk_stage(struct walk *w, const bson_iter_t *stage) {
-  const char *name = bson_iter_key(stage);
+static bool walk_stage(struct walk *w, const struct rewrite_stage *stage) {
+  const char *name = stage->name;
   bson_t spec, inner, none = BSON_INITIALIZER;
   bson_iter_t it;
-  iter_doc(&spec, stage);
+  view_of(&stage->spec, &spec);
   if (strcmp(name, "$lookup") == 0) {
     return walk_join(w, METHOD_LOOKUP, doc_str(&spec, "from", NULL), doc_str(&spec, "foreignField", NULL), &none,
-                     part_at(w->arena, &spec, "pipeline"));
+                     part_at(w->arena, &spec, "pipeline"), stage->pushed);
   }
   if (strcmp(name, "$graphLookup") == 0) {
     return walk_join(w, METHOD_GRAPH_LOOKUP, doc_str(&spec, "from", NULL), doc_str(&spec, "connectToField", NULL),
-                     part_at(w->arena, &spec, "restrictSearchWithMatch"), &none);
+                     part_at(w->arena, &spec, "restrictSearchWithMatch"), &none, NULL);
   }
   if (strcmp(name, "$unionWith") == 0) {
-    const char *from = BSON_ITER_HOLDS_UTF8(stage) ? bson_iter_utf8(stage, NULL) : doc_str(&spec, "coll", NULL);
-    return walk_join(w, METHOD_UNION_WITH, from, NULL, &none, part_at(w->arena, &spec, "pipeline"));
+    const char *from = value_is_string(&stage->spec) ? stage->spec.value.v_utf8.str : doc_str(&spec, "coll", NULL);
+    return walk_join(w, METHOD_UNION_WITH, from, NULL, &none, part_at(w->arena, &spec, "pipeline"), stage->pushed);
   }
   for (bson_iter_init(&it, strcmp(name, "$facet") == 0 ? &spec : &none); bson_iter_next(&it);) {
     iter_doc(&inner, &it);
-    if (!walk_nested(w, &inner)) return false;
+    if (!walk_nested(w, list_stages(w, &inner, NULL))) return false;
   }
   return true;
 }
 
-static bool walk_nested(struct walk *w, const bson_t *stages) {
-  bson_iter_t it, stage;
+static bool walk_nested(struct walk *w, struct rewrite pipeline) {
   bool more = true;
   if (w->depth == MAX_PIPELINE_DEPTH) return true;
+  rewrite_run(&pipeline);
+  w->rewrite_work = pipeline.work;
   w->depth++;
-  for (bson_iter_init(&it, stages); more && bson_iter_next(&it) && first_field(&it, &stage);)
-    more = walk_stage(w, &stage);
+  for (size_t i = 0; more && i < pipeline.n; i++) more = walk_stage(w, &pipeline.stages[i]);
   w->depth--;
   return more;
 }
@@ -292,7 +309,7 @@ static bool walk_read(struct walk *w, struct statement *s) {
   if (definition_of_view(w, s->ns) == NULL) return w->fn(w->ctx, s);
   struct bson_array stages = {.bson = arena_bson(w->arena)};
   append_match(w->arena, &stages, s->filter);
-  return walk_pipeline(w, *s, stages.bson);
+  return walk_pipeline(w, *s, stages.bson, NULL);
 }
 
 static bool is_gridfs_files(const struct walk *w) {
@@ -389,7 +406,7 @@ bool statements_of_command(const struct sent_command *c, statement_fn fn, void *
   if (c->ns != NULL && namespace_is_system(c->ns)) return true;
   if (strcmp(c->name, "aggregate") == 0) {
     return walk_pipeline(&w, (struct statement){.method = METHOD_AGGREGATE, .ns = c->ns},
-                         part_at(w.arena, w.body, "pipeline"));
+                         part_at(w.arena, w.body, "pipeline"), NULL);
   }
   if (c->ns == NULL) return true;
   if (strcmp(c->name, "find") == 0) return walk_find(&w);

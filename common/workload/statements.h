@@ -36,7 +36,14 @@ struct statement {
   bool pages;         // it returns documents after a skip
   const bson_t *sort; // the order in which it pages; NULL if there is none
   size_t index;       // its position in a batch of writes
+  // The first filter of a pipeline after its rewrites. It is NULL if it equals `filter`, which identifies the findings.
+  const bson_t *rewritten;
 };
+
+// Returns the filter by which a router selects the statement's shards.
+static inline const bson_t *statement_target_filter(const struct statement *s) {
+  return s->rewritten != NULL ? s->rewritten : s->filter;
+}
 
 // A command from a request, a log or a sample. The statements of a write are arrays in the body.
 struct sent_command {

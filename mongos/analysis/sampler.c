@@ -90,7 +90,7 @@ static bool add(struct sampler *s, struct sampled *c, const struct request *r, b
 
 // Only the first statement can be the command's own. Any others are joins.
 static bool append_filter(void *cmd, const struct statement *s) {
-  if (s->method < METHOD_LOOKUP) BSON_APPEND_DOCUMENT(cmd, "filter", s->filter);
+  if (s->method < METHOD_LOOKUP) BSON_APPEND_DOCUMENT(cmd, "filter", statement_target_filter(s));
   return false;
 }
 

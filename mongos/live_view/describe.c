@@ -22,8 +22,8 @@ static bool add_first_statement(void *ctx, const struct statement *s) {
   struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
   bson_t shape;
   buf_printf(d->to, ",\"method\":\"%s\"", method_name(s->method));
-  if (s->method == METHOD_INSERT || !s->filter || s->filter->len > MAX_FILTER_BYTES) return false;
-  shape_append(&bytes, s->filter,
+  if (s->method == METHOD_INSERT || !s->filter || statement_target_filter(s)->len > MAX_FILTER_BYTES) return false;
+  shape_append(&bytes, statement_target_filter(s),
                is_collated(s->options, d->routing ? d->routing->collection.default_collation : NULL));
   if (!bson_init_static(&shape, bytes.data, bytes.len)) return false;
   if (d->routing)

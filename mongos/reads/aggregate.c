@@ -96,6 +96,7 @@ static bool aggregate_attempt(struct operation *op, struct router *rt, const str
     reply_empty_cursor(j->reply, p->ns, false);
     return true;
   }
+  aggregate_plan_select(&j->plan, p);
   struct filter_spec f = {.filter = j->plan.filter, .options = j->r->body, .command = j->r->body, .op = j->r->op};
   struct target *targets;
   size_t n;

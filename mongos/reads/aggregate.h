@@ -12,16 +12,20 @@ struct pipeline *aggregate_parse(struct operation *op, struct arena *a, const bs
 
 // What a pipeline asks of a collection's shards.
 struct aggregate_plan {
-  const bson_t *filter; // its leading $match stages, for targeting
+  const bson_t *filter; // it selects the shards
   const char *initial;  // "$collStats"...: produced by every shard that has a part; NULL = documents
   bson_value_t initial_argument;
   bool on_router; // it reads or writes other collections, to which this router knows the way and a shard does not
   const struct writing_stage *writes; // the last stage when it is $merge or $out
   struct pipeline_split split;        // when several shards answer, or one of the two above is set
+  // The plans for any default collation and for none, if they differ. Otherwise NULL.
+  const struct aggregate_plan *variants;
 };
 // err: CommandNotSupported for what only replica sets have.
 bool aggregate_plan(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
                     const bson_t *command, struct aggregate_plan *out, struct error *err);
+// Replaces the plan by its variant for the collection. Call it in each attempt.
+void aggregate_plan_select(struct aggregate_plan *plan, const struct placement *p);
 
 // The command for each of several shards: the client's with the shards' part of the pipeline.
 bson_t *aggregate_for_shards(struct arena *a, const bson_t *body, const struct aggregate_plan *plan);

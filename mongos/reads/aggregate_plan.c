@@ -10,8 +10,8 @@
 #include "mongos/reads/aggregate.h"
 #include "mongos/routing/forward.h"
 
-struct pipeline *aggregate_parse(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
-                                 const bson_t *command, struct error *err) {
+static struct pipeline *parse(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
+                              const bson_t *command, struct pipeline_routing *routing, struct error *err) {
   const struct collation *collation;
   if (!let_evaluate(a, let, &let, err) || !collation_of(a, command, &collation, err)) return NULL;
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
@@ -19,9 +19,17 @@ struct pipeline *aggregate_parse(struct operation *op, struct arena *a, const bs
   variables_collate(vars, collation);
   work_yields(op, variables_budget(vars), NULL, NULL); // the stages are the command's
   struct pipeline *p = pipeline_parse(a, stages, vars, err);
-  bool ok = p != NULL && pipeline_optimize(p, err);
+  bson_t named;
+  struct optimize_options o = {.routing = routing,
+                               .knows_collation = doc_doc(command, "collation", &named) && !bson_empty(&named)};
+  bool ok = p != NULL && pipeline_optimize(p, o, err);
   work_rests(variables_budget(vars));
   return ok ? p : NULL;
+}
+
+struct pipeline *aggregate_parse(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
+                                 const bson_t *command, struct error *err) {
+  return parse(op, a, stages, let, command, NULL, err);
 }
 
 static bool produced_by_shards(const char *stage) {
@@ -47,7 +55,8 @@ static const bson_t *first_only(struct arena *a, const bson_t *stages) {
 bool aggregate_plan(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
                     const bson_t *command, struct aggregate_plan *out, struct error *err) {
   *out = (struct aggregate_plan){0};
-  struct pipeline *p = aggregate_parse(op, a, stages, let, command, err);
+  struct pipeline_routing routing;
+  struct pipeline *p = parse(op, a, stages, let, command, &routing, err);
   if (p == NULL) return false;
   out->writes = pipeline_writes(p);
   out->initial = pipeline_initial_stage(p, &out->initial_argument);
@@ -62,8 +71,20 @@ bool aggregate_plan(struct operation *op, struct arena *a, const bson_t *stages,
   }
   out->on_router = pipeline_reads_others(p) || out->writes != NULL;
   pipeline_split(a, p, &out->split);
-  out->filter = pipeline_take_match(p); // last, for it takes the stages out
+  out->filter = routing.filter;
+  if (!routing.held_by_collation) return true;
+  struct aggregate_plan *variants = arena_alloc(a, 2 * sizeof *variants);
+  bson_t *simple = arena_bson(a);
+  BCON_APPEND(simple, "collation", "{", "locale", "simple", "}");
+  if (!aggregate_plan(op, a, stages, let, simple, &variants[1], err)) return false;
+  out->variants = variants[1].variants = variants;
+  variants[0] = *out;
   return true;
+}
+
+void aggregate_plan_select(struct aggregate_plan *plan, const struct placement *p) {
+  if (plan->variants == NULL) return;
+  *plan = plan->variants[p->kind == PLACE_CHUNKS && p->routing->collection.default_collation == NULL];
 }
 
 bson_t *aggregate_for_shards(struct arena *a, const bson_t *body, const struct aggregate_plan *plan) {

@@ -105,6 +105,7 @@ static void explain_nothing(struct explain_job *j, const struct placement *p) {
 static bool explain_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
                             struct error *err) {
   struct explain_job *j = ctx;
+  aggregate_plan_select(&j->plan, p);
   if (p->kind == PLACE_NOWHERE) {
     explain_nothing(j, p);
     return true;

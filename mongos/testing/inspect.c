@@ -140,7 +140,7 @@ int64_t count_duplicate_ids(struct operation *op, struct router *rt, const char 
 enum reach statement_reach(const struct statement *s, const struct placement *p) {
   struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
   bson_t shape;
-  shape_append(&bytes, s->filter, is_collated(s->options, p->routing->collection.default_collation));
+  shape_append(&bytes, statement_target_filter(s), is_collated(s->options, p->routing->collection.default_collation));
   doc_view(&shape, bytes.data, bytes.len);
   return shape_reach(&shape, placement_key(p));
 }

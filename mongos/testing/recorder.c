@@ -114,7 +114,7 @@ static bool adds_document(struct observation *o, const struct statement *s) {
 }
 
 static void classify(const struct observation *o, const struct statement *s, struct collection_record *c,
-                     struct shape_record *record, const bson_t *shape) {
+                     struct shape_record *record, const bson_t *shape, const bson_t *shown) {
   struct arena *a = o->r->op->arena;
   if (record->classified_by != c->key) {
     record->classified_by = c->key;
@@ -123,12 +123,13 @@ static void classify(const struct observation *o, const struct statement *s, str
   }
   c->by_reach[record->reach]++;
   if (record->reach != REACH_NO_KEY || request_is_exempt(o->r) || observed_clean_up(o, s)) return;
-  if (record->broadcast == NULL) {
+  if (record->broadcast == NULL || s->rewritten != NULL) {
     struct finding f = describe_broadcast(a, s, shape, c->key);
-    f.shape = record->shape;
+    f.shape = shown;
     record->broadcast = records_finding(o->t->records, &f);
   }
   finding_count(o->r, record->broadcast);
+  if (s->rewritten != NULL) record->broadcast = NULL; // other statements of this shape have another finding
 }
 
 // Counts a statement that has a filter, and returns the shape that its findings show.
@@ -139,11 +140,12 @@ static const bson_t *count_shape(const struct observation *o, const struct state
   tracker_build_shape(o->t, s, default_collation(routing), &shape);
   struct shape_record *record = observation_count_shape(o, s, c, &unkept);
   record->multi_upsert |= s->upsert && s->method == METHOD_UPDATE_MANY;
+  const bson_t *shown = shape_in_findings(o->r->op->arena, s, default_collation(routing), record->shape);
   if (c->sharded)
-    classify(o, s, c, record, &shape);
+    classify(o, s, c, record, &shape, shown);
   else
     c->unsharded_operations++;
-  return record->shape;
+  return shown;
 }
 
 static void note_key_update(const struct observation *o, const struct statement *s, const struct shard_key *key,
@@ -284,12 +286,13 @@ static bool enforce_statement(void *ctx, const struct statement *s) {
   struct finding found[3];
   size_t n = 0;
   tracker_build_shape(t->tracker, s, default_collation(p.routing), &shape);
+  const bson_t *shown = shape_in_findings(a, s, default_collation(p.routing), &shape);
   const char *changed = sharded ? changed_key_field(s, key, true) : NULL;
-  if (unstable) found[n++] = describe_paging(a, s, &shape);
+  if (unstable) found[n++] = describe_paging(a, s, shown);
   if (changed != NULL) found[n++] = describe_key_update(a, s, &shape, changed);
-  if (sharded && shape_reach(&shape, key) == REACH_NO_KEY) found[n++] = describe_broadcast(a, s, &shape, key);
+  if (sharded && shape_reach(&shape, key) == REACH_NO_KEY) found[n++] = describe_broadcast(a, s, shown, key);
   for (size_t i = 0; i < n; i++) {
-    if (shape.len > MAX_SHAPE_BYTES) found[i].shape = overflow_shape(a);
+    if (shown->len > MAX_SHAPE_BYTES) found[i].shape = overflow_shape(a);
     if (!finding_enforce(r, &found[i], e->err)) return false;
   }
   return true;

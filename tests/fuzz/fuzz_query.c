@@ -369,7 +369,7 @@ static bool next_document(void *ctx, const bson_t **doc, struct error *err) {
 static void try_pipeline(struct arena *a, const bson_t *stages, const bson_t *doc) {
   struct error err = {0};
   struct pipeline *p = pipeline_parse(a, stages, limited_variables(a, &err), &err);
-  if (!p || !pipeline_optimize(p, &err)) return;
+  if (!p || !pipeline_optimize(p, (struct optimize_options){.knows_collation = true}, &err)) return;
   struct pipeline_split split;
   struct one_document source = {doc, 3};
   const bson_t *out;

@@ -181,6 +181,7 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   struct query *q = &g->reading.query;
   q->options =
       (struct match_options){.let = let, .collation = collation, .budget = arena_zalloc(a, sizeof(struct budget))};
+  q->options.now_ms = g->vars->now_ms;
   q->options.metadata = pipeline_metadata(g->pipeline);
   q->filter = leading_filter(a, r, ns, g->pipeline, err);
   if (!q->filter) return false;
@@ -235,8 +236,12 @@ static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *
   work_yields(r->op, variables_budget(vars), NULL, NULL); // for what the first stage evaluates
   g->row = arena_child(a);
   g->pipeline = pipeline_parse(a, stages, vars, err);
-  if (!g->pipeline || !pipeline_optimize(g->pipeline, err)) return false;
+  if (!g->pipeline) return false;
   pipeline_set_spilling(g->pipeline, spill_files_for(request_node(r)->spill_files, command));
+  struct time_series series;
+  const struct collection *c = request_collection(r, ns);
+  struct optimize_options o = {.knows_collation = true, .has_plain_ids = c && !collection_time_series(c, &series)};
+  if (!pipeline_optimize(g->pipeline, o, err)) return false;
   if (pipeline_reads_others(g->pipeline)) {
     if (r->transaction && !transaction_view(r->transaction, r, err)) return false; // only this request names its time
     pipeline_set_host(g->pipeline, own_collections(r, a, command, g));

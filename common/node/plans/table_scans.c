@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "common/query/pipeline/rewrite/rewrite.h"
+
 static bool forbidden;
 
 void table_scans_add_parameter(struct parameters *p) {
@@ -11,6 +13,7 @@ void table_scans_add_parameter(struct parameters *p) {
 
 bool table_scan_check(const struct collection *c, const struct query *q, const struct plan *p, struct error *err) {
   if (!forbidden || p->empty || p->index_name || p->n_branches || bson_empty(q->filter)) return true;
+  if (filter_is_guard(q->filter)) return true; // the client has sent no filter
   bool internal = !strcmp(c->db, "admin") || !strcmp(c->db, "config") || !strcmp(c->db, "local");
   return internal || !strncmp(c->name, "system.", strlen("system.")) ||
          error_set(err, ERR_NoQueryExecutionPlans,

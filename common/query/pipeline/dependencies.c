@@ -75,6 +75,7 @@ bool condition_is_list(const char *name) {
 
 static void depend_on_filter(struct dependencies *d, const bson_value_t *filter) {
   bson_iter_t it;
+  if (!value_is_doc(filter)) return;
   for (value_iter(filter, &it); bson_iter_next(&it);) depend_on_condition(d, bson_iter_key(&it), bson_iter_value(&it));
 }
 
@@ -82,7 +83,7 @@ void depend_on_condition(struct dependencies *d, const char *name, const bson_va
   bson_iter_t it;
   if (name[0] != '$') {
     depend_on_path(d, name);
-  } else if (condition_is_list(name)) {
+  } else if (condition_is_list(name) && value_is_array(operand)) {
     for (value_iter(operand, &it); bson_iter_next(&it);) depend_on_filter(d, bson_iter_value(&it));
   } else if (strcmp(name, "$expr") == 0) {
     d->evaluates = true;

@@ -1,22 +1,33 @@
-// Rearranges a pipeline so that it gives the same for less work.
+// Applies the rewrites to a parsed pipeline, and limits the fields that its blocking stages hold.
 #include "common/query/pipeline/dependencies.h"
+#include "common/query/pipeline/rewrite/rewrite.h"
 #include "common/query/transform.h"
 
-static bool gives_one_for_each(const struct stage *s) {
-  return transform_is_stage(s->type->name) || stage_is(s, "$lookup") || stage_is(s, "$graphLookup");
-}
-
-// $skip and $limit go before the stages that leave number and order of documents alone, where they may meet a $sort.
-static void advance_limits(struct pipeline *p) {
-  for (size_t i = 1; i < p->n; i++) {
-    struct stage *s = p->stages[i];
-    if (!stage_is(s, "$limit") && !stage_is(s, "$skip")) continue;
-    for (; s->at && gives_one_for_each(p->stages[s->at - 1]); s->at--) {
-      p->stages[s->at] = p->stages[s->at - 1];
-      p->stages[s->at]->at++;
+static bool rewrite_stages(struct pipeline *p, struct optimize_options o, struct error *err) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct rewrite r = {.arena = a,
+                      .vars = p->vars,
+                      .may_collate = !o.knows_collation || pipeline_collation(p),
+                      .may_spill = p->spilling.disk != NULL,
+                      .has_plain_ids = o.has_plain_ids};
+  for (size_t i = 0; i < p->n; i++)
+    rewrite_add(&r, (struct rewrite_stage){p->stages[i]->type->name, p->stages[i]->spec, p->stages[i]});
+  if (o.routing) o.routing->filter = doc_copy(p->arena, rewrite_target_filter(&r));
+  rewrite_run(&r);
+  if (o.routing) o.routing->held_by_collation = r.held_by_collation && !o.knows_collation;
+  p->n = 0;
+  struct stage_parser parser = {.arena = p->arena, .pipeline = p, .vars = p->vars, .err = err};
+  for (const struct rewrite_stage *s = r.stages; s < r.stages + r.n; s++) {
+    if (!s->parsed) {
+      if (!pipeline_add_stage(&parser, s->name, &s->spec)) return false;
+      continue;
     }
-    p->stages[s->at] = s;
+    pipeline_append(p, s->parsed);
+    if (s->pushed)
+      (stage_is(s->parsed, "$lookup") ? stage_lookup_restrict : stage_union_restrict)(s->parsed, s->pushed);
   }
+  pipeline_join_neighbours(p);
+  return true;
 }
 
 static bool holds_documents(const struct stage *s) {
@@ -43,14 +54,12 @@ static bool narrow_inputs(struct pipeline *p, struct error *err) {
   return true;
 }
 
-bool pipeline_optimize(struct pipeline *p, struct error *err) {
-  // A $match may come before every stage, and the halves of a split have to be pipelines again.
-  if (p->n > 1 && p->n < PIPELINE_MAX_STAGES / 3 && !pipeline_advance_matches(p, err)) return false;
-  advance_limits(p);
-  pipeline_join_neighbours(p);
+bool pipeline_optimize(struct pipeline *p, struct optimize_options o, struct error *err) {
+  if ((p->n > 1 || o.routing) && !rewrite_stages(p, o, err)) return false;
+  struct optimize_options of_facets = {.knows_collation = o.knows_collation};
   for (size_t i = 0; i < p->n; i++) {
     for (const struct facet *f = stage_facets_of(p->stages[i]); f; f = f->next) {
-      if (!pipeline_optimize(f->pipeline, err)) return false;
+      if (!pipeline_optimize(f->pipeline, of_facets, err)) return false;
     }
   }
   return narrow_inputs(p, err);

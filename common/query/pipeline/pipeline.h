@@ -36,9 +36,21 @@ struct pipeline_host {
 // $currentOp, $listSessions, $shardedDataDistribution, $documents and $changeStream.
 struct pipeline *pipeline_parse(struct arena *a, const bson_t *stages, struct variables *vars, struct error *err);
 
-// Moves $match, $skip and $limit earlier if the results stay the same. Call it before any other function on the
-// pipeline.
-bool pipeline_optimize(struct pipeline *p, struct error *err);
+struct pipeline_routing {
+  const bson_t *filter;   // selects the shards; the pipeline owns it
+  bool held_by_collation; // more rewrites apply if the collation turns out to be the simple one
+};
+
+// A zeroed struct is always correct.
+struct optimize_options {
+  bool knows_collation;             // the variables have the collation that will apply
+  bool has_plain_ids;               // no document of the source has an array as its _id
+  struct pipeline_routing *routing; // receives the results for a router; may be NULL
+};
+
+// Rewrites the pipeline (rewrite/README.md). Only pipeline_set_spilling() may be called before it. May yield through
+// the work budget.
+bool pipeline_optimize(struct pipeline *p, struct optimize_options o, struct error *err);
 
 bool pipeline_knows_stage(const char *name); // Returns true for a known stage, even if it is not supported.
 

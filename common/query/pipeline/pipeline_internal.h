@@ -106,7 +106,6 @@ struct pipeline *pipeline_parse_stages(struct stage_parser *outer, const bson_t 
 void pipeline_append(struct pipeline *p, struct stage *s); // one that is parsed
 // Tells each $sort of the $limit behind it, and each $lookup of its $unwind.
 void pipeline_join_neighbours(struct pipeline *p);
-bool pipeline_advance_matches(struct pipeline *p, struct error *err); // optimize_match.c
 
 bool stage_is(const struct stage *s, const char *name);
 bson_value_t stage_option(const struct stage *s, const char *name); // a field of its specification, or missing
@@ -153,6 +152,9 @@ void append_with(bson_t *out, const uint8_t *data, size_t len, const char *path,
 
 // Gives a $lookup the work of the $unwind of its results right behind it.
 void stage_lookup_absorb(struct stage *s, struct stage *behind);
+// Each appends a $match to the stage's sub-pipeline, and copies the filter. Only a $unionWith changes its specification.
+void stage_lookup_restrict(struct stage *s, const bson_t *filter);
+void stage_union_restrict(struct stage *s, const bson_t *filter);
 
 // The two halves of a $group, as specifications.
 const bson_t *stage_group_partial(struct arena *a, const struct stage *s);

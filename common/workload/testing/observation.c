@@ -18,10 +18,18 @@ const bson_t *indexed_list_entry(struct indexed_list *l, size_t index) {
   return NULL;
 }
 
+const bson_t *shape_in_findings(struct arena *a, const struct statement *s, const bson_t *collation,
+                                const bson_t *built) {
+  if (s->rewritten == NULL) return built;
+  struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
+  shape_append(&bytes, s->filter, is_collated(s->options, collation));
+  return bytes.len > MAX_SHAPE_BYTES ? overflow_shape(a) : arena_bson_copy(a, bytes.data, bytes.len);
+}
+
 void tracker_build_shape(struct tracker *t, const struct statement *s, const bson_t *collation, bson_t *shape) {
   buf_clear(&t->shape);
   buf_add_byte(&t->shape, (uint8_t)s->method);
-  shape_append(&t->shape, s->filter, is_collated(s->options, collation));
+  shape_append(&t->shape, statement_target_filter(s), is_collated(s->options, collation));
   doc_view(shape, t->shape.data + 1, t->shape.len - 1);
 }
 

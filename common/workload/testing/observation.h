@@ -41,6 +41,10 @@ const bson_t *indexed_list_entry(struct indexed_list *l, size_t index);
 // Builds the key of a shape record in the scratch buffer, and makes *shape a view of the shape in it. `collation` is the
 // collection's default, or NULL.
 void tracker_build_shape(struct tracker *t, const struct statement *s, const bson_t *collation, bson_t *shape);
+// Returns the shape that identifies the statement's findings. This is `built`, the shape from tracker_build_shape(),
+// unless the rewrites of a pipeline have changed its filter.
+const bson_t *shape_in_findings(struct arena *a, const struct statement *s, const bson_t *collation,
+                                const bson_t *built);
 const bson_t *overflow_shape(struct arena *a);
 
 #endif

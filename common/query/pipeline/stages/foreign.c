@@ -1,6 +1,7 @@
 // Common parts of the stages that read other collections. See foreign.h.
 #include "common/query/pipeline/stages/foreign.h"
 
+#include "common/bson/doc_array.h"
 #include "common/bson/path.h"
 #include "common/query/path_value.h"
 #include "common/query/type_names.h"
@@ -60,10 +61,17 @@ bool stages_make_documents(const bson_t *stages) {
          bson_iter_recurse(&it, &stage) && bson_iter_next(&stage) && strcmp(bson_iter_key(&stage), "$documents") == 0;
 }
 
+const bson_t *stages_with_match(struct arena *a, const bson_t *stages, const bson_t *filter) {
+  bson_t *all = arena_bson(a), stage;
+  bson_concat(all, stages);
+  struct bson_array list = bson_array_resume(all);
+  bson_array_begin_doc(&list, &stage);
+  BSON_APPEND_DOCUMENT(&stage, "$match", filter);
+  bson_array_end_doc(&list, &stage);
+  return all;
+}
+
 const bson_t *match_stages(struct arena *a, const bson_t *filter) {
-  bson_t *stages = arena_bson(a), stage;
-  bson_append_document_begin(stages, "0", -1, &stage);
-  bson_append_document(&stage, "$match", -1, filter);
-  bson_append_document_end(stages, &stage);
-  return stages;
+  bson_t none = BSON_INITIALIZER;
+  return stages_with_match(a, &none, filter);
 }

@@ -21,5 +21,7 @@ bool stages_make_documents(const bson_t *stages);
 
 // [{$match: filter}]
 const bson_t *match_stages(struct arena *a, const bson_t *filter);
+// Returns a copy of the stages with {$match: filter} at the end.
+const bson_t *stages_with_match(struct arena *a, const bson_t *stages, const bson_t *filter);
 
 #endif

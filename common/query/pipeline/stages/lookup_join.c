@@ -125,9 +125,10 @@ struct local_doc {
 struct join {
   struct stage *stage;
   const char *collection, *local, *foreign;
-  struct arena *arena; // of the batch
-  struct map *probes;  // by their values' keys
-  struct map *asking;  // by a value's key
+  const bson_t *restriction; // may be NULL
+  struct arena *arena;       // of the batch
+  struct map *probes;        // by their values' keys
+  struct map *asking;        // by a value's key
   struct bson_array values;
   struct asking nulls;
   struct local_doc *docs;
@@ -163,6 +164,10 @@ struct join *join_new(struct stage *s, const char *collection, const char *local
   j->arena = arena_new();
   arena_on_free(a, free_join, j);
   return j;
+}
+
+void join_restrict(struct join *j, const bson_t *filter) {
+  j->restriction = filter;
 }
 
 static void ask(struct join *j, struct asking *x, struct probe *p) {
@@ -295,7 +300,9 @@ static void add_partner(struct join *j, const bson_t *doc) {
 
 static bool open_read(struct join *j, const bson_t *filter, struct error *err) {
   const struct pipeline_host *host = stage_host(j->stage);
-  return host->open(host->ctx, j->collection, match_stages(j->arena, filter), NULL, &j->read, err);
+  const bson_t *stages = match_stages(j->arena, filter);
+  if (j->restriction) stages = stages_with_match(j->arena, stages, j->restriction);
+  return host->open(host->ctx, j->collection, stages, NULL, &j->read, err);
 }
 
 static bool take_partners(struct join *j, struct error *err) {

@@ -174,6 +174,14 @@ void stage_lookup_absorb(struct stage *s, struct stage *behind) {
   l->index_path = index_path;
 }
 
+void stage_lookup_restrict(struct stage *s, const bson_t *filter) {
+  struct lookup *l = s->state;
+  if (l->join)
+    join_restrict(l->join, doc_copy(s->pipeline->arena, filter));
+  else
+    l->stages = stages_with_match(s->pipeline->arena, l->stages, filter);
+}
+
 // --- running a pipeline for a document ---
 
 // The variables that the pipeline sees: its own, and those of the pipeline that it stands in.

@@ -60,6 +60,15 @@ static bool parse_union_with(struct stage_parser *p, struct stage *s, bool *adde
   return stage_check_sub_pipeline(p, "$unionWith", u->stages, NULL);
 }
 
+void stage_union_restrict(struct stage *s, const bson_t *filter) {
+  struct union_with *u = s->state;
+  bson_t *spec = arena_bson(s->pipeline->arena);
+  u->stages = stages_with_match(s->pipeline->arena, u->stages, filter);
+  if (u->collection) BSON_APPEND_UTF8(spec, "coll", u->collection);
+  BSON_APPEND_ARRAY(spec, "pipeline", u->stages);
+  s->spec = value_doc(spec);
+}
+
 static const bson_t *stages_to_run(const struct stage *s, const struct union_with *u) {
   struct arena *a = s->pipeline->arena;
   int kinds = metadata_asked(pipeline_metadata(s->pipeline));

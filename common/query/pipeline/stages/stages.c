@@ -214,5 +214,6 @@ const struct stage_type STAGES_SIMPLE[] = {
     {"$unset", parse_transform, next_transform, .on_router = true},
     {"$replaceRoot", parse_transform, next_transform, .on_router = true},
     {"$replaceWith", parse_transform, next_transform, .on_router = true},
+    {"$_internalInhibitOptimization", .on_router = true}, // no rewrite passes it, as in MongoDB
     {NULL},
 };

@@ -316,7 +316,8 @@ bool queries_add(struct queries *q, const struct statement *s, int64_t count, bo
                                  s->method == METHOD_DISTINCT && s->options && doc_has(s->options, "autocommit"),
                              .is_upsert = is_multi && s->upsert,
                              .is_collated = is_collated(s->options, map_gets(q->collations, s->ns))};
-  shape_append(&bytes, s->filter, like.is_collated);
+  const bson_t *filter = statement_target_filter(s);
+  shape_append(&bytes, filter, like.is_collated);
   doc_view(&shape, bytes.data, bytes.len);
   statement_each_change(s, add_written_path, &written);
   struct queried_collection *collection = collection_of(q, s->ns);
@@ -326,7 +327,7 @@ bool queries_add(struct queries *q, const struct statement *s, int64_t count, bo
   if (!has_values) c->without_values += count;
   if (q->provenance.channel == CHANNEL_SLOW && collection->has_fair_sample) return true; // only its count is needed
   bool is_join = s->method == METHOD_LOOKUP || s->method == METHOD_GRAPH_LOOKUP;         // its filter has a placeholder
-  if (has_values && !is_join && s->filter->len <= MAX_EXAMPLE_BYTES) offer_example(q, record, s->filter);
+  if (has_values && !is_join && filter->len <= MAX_EXAMPLE_BYTES) offer_example(q, record, filter);
   if (s->method == METHOD_AGGREGATE) count_out_stage(q, s, count);
   if (!bson_empty(&written)) count_updates(q, c->updates, s, &written, count);
   return true;
