@@ -272,6 +272,30 @@ test('bulks, joins, views and retries are recorded once, and without values', as
   for (const finding of all.findings) assert.ok(finding.explanation && finding.remedy && finding.id);
 });
 
+test('the report classifies a pipeline after its rewrites, and its findings keep their shapes', async () => {
+  const db = router.db('rewritten'), c = db.collection('c'), key = { $match: { k: 1 } }, expression = { $match: { $expr: { $eq: ['$k', 1] } } };
+  await rules({ 'rewritten.*': { k: 'hashed' } });
+  await c.insertOne({ k: 1 });
+  await db.createCollection('both', { viewOn: 'c', pipeline: [{ $unionWith: 'c' }] });
+  const broadcasts = async () => (await report({ clear: true })).findings.map(f => `${f.method} ${JSON.stringify(f.shape)}`).sort();
+  for (const [pipeline, ...expected] of [
+    [[{ $unionWith: 'c' }, expression]],
+    [[{ $redact: '$$KEEP' }, key]],
+    [[{ $sortByCount: '$k' }, { $set: { k: '$_id' } }, expression]],
+    [[{ $fill: { output: { a: { value: 1 } } } }, key]],
+    [[{ $lookup: { from: 'c', localField: 'a', foreignField: 'a', as: 'j' } }, { $unwind: '$j' }, { $match: { k: 1, 'j.k': 1 } }]],
+    [[{ $redact: '$$KEEP' }, expression], 'aggregate {}'],
+    [[{ $project: { k: '$a' } }, key], 'aggregate {}'],
+    [[{ $unionWith: 'c' }, { $match: { a: 1 } }], '$unionWith {}', 'aggregate {"a":"?"}'],
+  ]) {
+    await c.aggregate(pipeline).toArray();
+    assert.deepEqual(await broadcasts(), expected, JSON.stringify(pipeline));
+    assert.equal(Object.keys((await c.aggregate(pipeline).explain('queryPlanner')).shards).length > 1, expected.length > 0);
+  }
+  await db.collection('both').findOne({ k: 1 });
+  assert.deepEqual(await broadcasts(), []);
+});
+
 test('transactions, key updates, duplicate ids and paging have findings only if they are mistakes', async () => {
   const db = router.db('kinds'), c = db.collection('c');
   await rules({ 'kinds.*': { k: 'hashed' } });
