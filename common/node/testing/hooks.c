@@ -46,7 +46,7 @@ static bool record_statement(void *observation, const struct statement *s) {
     c->inserts++;
   } else {
     tracker_build_shape(o->t, s, NULL, &filter);
-    shape = observation_count_shape(o, s, c, &unkept)->shape;
+    shape = shape_in_findings(o->r->op->arena, s, NULL, observation_count_shape(o, s, c, &unkept)->shape);
   }
   if (!result || !doc_has(result, "code")) attempts_note_statement(o->r, s, shape, observed_writes(o, s) > 0);
   return true;

@@ -304,6 +304,7 @@ static bool next_unwound(struct stage *s, struct lookup *l, const bson_t **doc, 
     }
     if (!l->given && l->preserve) {
       bson_value_t missing = value_missing(), null = value_null();
+      if (strchr(l->as, '.')) l->doc = with_results(s, l, &null, NULL); // a separate $lookup would create the parents
       *doc = with_results(s, l, &missing, &null);
       l->doc = NULL;
       return true;
