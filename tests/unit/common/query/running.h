@@ -9,7 +9,8 @@
 static struct pipeline *parse(struct arena *a, const bson_t *stages, bool optimize) {
   struct error err = {0};
   struct pipeline *p = pipeline_parse(a, stages, variables_new(a, NULL, 1, NULL), &err);
-  if (!p || (optimize && !pipeline_optimize(p, &err))) fail_msg("%s: %s", doc_text(a, stages), err.message);
+  if (!p || (optimize && !pipeline_optimize(p, (struct optimize_options){0}, &err)))
+    fail_msg("%s: %s", doc_text(a, stages), err.message);
   return p;
 }
 
