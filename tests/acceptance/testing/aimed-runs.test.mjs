@@ -1,0 +1,45 @@
+// The choices of chaos that depend on the hooks or on the launcher of `shardlet test`.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { expectExit, write } from '../../support/program.mjs';
+
+/** Writes a program whose body begins in line 2. */
+const program = (name, body) => write(name, `import { MongoClient } from 'mongodb'; const client = new MongoClient(process.env.MONGODB_URI);${body}
+  await client.close();`);
+const run = async (file, ...options) => JSON.parse(await expectExit(0, ['test', '--shards', '0', '--json', ...options, '--', process.execPath, file]));
+
+test('a transaction without withTransaction needs only one retry', async () => {
+  const { chaos, findings } = await run(program('by-hand.mjs', `
+    async function order(session, retries) {
+      session.startTransaction();
+      try {
+        await client.db('shop').collection('orders').insertOne({}, { session });
+        await session.commitTransaction();
+      } catch (error) {
+        if (!retries) throw error;
+        if (session.inTransaction()) await session.abortTransaction();
+        await order(session, retries - 1);
+      }
+    }
+    for (let i = 0; i < 3; i++) await client.withSession(session => order(session, 1));`), '--members', '1', '--chaos=retries,conflicts');
+  assert.deepEqual([chaos.events.map(e => `${e.action} ${e.outcome}`), findings], [['retry retried', 'conflict retried'], []]);
+});
+
+const readThrice = "\nfor (let i = 0; i < 3; i++) await client.db('shop').collection('orders').findOne({ i }).catch(() => {});";
+
+test('the seed selects one crash among the distinct operations, and the killed primary keeps its records', async () => {
+  const file = program('reads.mjs', readThrice.repeat(30));
+  for (const [seed, position] of [[1, 1], [12, 2], [8, 11], [18, 18], [9, 26]]) {
+    const { chaos, operations } = await run(file, '--chaos=crashes', `--seed=${seed}`);
+    assert.deepEqual(chaos.events.map(e => [e.action, e.method, e.sites[0].line]), [['crash', 'find', position + 1]], `seed ${seed}`);
+    assert.ok(operations === 89 || operations === 90, `${operations} operations`);
+  }
+});
+
+test('the report says why no primary was killed', async () => {
+  for (const [name, seed, reason] of [['short.mjs', 2, /selects a later operation.* was 1\./], ['only.test.mjs', 1, /--testFiles/]]) {
+    const { chaos } = await run(program(name, readThrice), '--chaos=crashes', `--seed=${seed}`);
+    assert.equal(chaos.counts.crashes, 0);
+    assert.match(chaos.notes.join(), reason);
+  }
+});
