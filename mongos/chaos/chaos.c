@@ -251,7 +251,7 @@ bool chaos_finish(struct request *r, bson_t *reply, const struct error *err) {
   enum retry_class class = retry_class_of(r);
   if (class == RETRY_NEVER_WRITE) return after_unretried_write(c, r, reply);
   if (class == RETRY_BY_DRIVER && !is_retried_write(c->injector, r, reply) && reply_loss_is_due(c))
-    lose_retried_reply(c->injector, r, NULL, reply);
+    lose_retried_reply(c->injector, r, reply);
   return true;
 }
 

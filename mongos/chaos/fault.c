@@ -5,7 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/workload/testing/sparing.h"
+#include "common/workload/testing/injector.h"
 #include "mongos/chaos/inject.h"
 #include "mongos/live_view/live_view.h"
 #include "mongos/routing/placement.h"
@@ -160,7 +160,7 @@ void fault_start(struct fault_runner *f, const struct request *r, const char *ns
   f->started_ms = loop_now_ms(f->rt->loop);
   f->event = (struct fault_event){
       .kind = kind, .moment = moment, .at_ms = clock_wall_ms(), .operation = f->schedule.operations};
-  struct victim victim = victim_of_request(r);
+  struct victim victim = injector_victim_of(process_tracker->injector, r);
   arena_reset(f->event_memory);
   f->event.subject = victim_describe(f->event_memory, &victim);
   f->text[0] = 0;

@@ -3,7 +3,6 @@
 #ifndef SHARDLET_MONGOS_TESTING_H
 #define SHARDLET_MONGOS_TESTING_H
 
-#include "common/workload/testing/requests.h"
 #include "common/workload/testing/settings.h"
 #include "mongos/router.h"
 

@@ -8,6 +8,7 @@
 bool aimed_admit(struct injector *in, struct request *r, struct error *err) {
   int abandoned = aborted_see_request(&in->aborted, r);
   in->history.errors += abandoned;
+  if (is_command(r, "commitTransaction")) injector_note_commit(in, r);
   if (attempt_is_spared(r))
     attempt_note_spared(r);
   else if (force_retry(in, r, err) || stream_faults_interrupt(in, r, err))

@@ -61,7 +61,6 @@ static void abort_attempt(struct injector *in, struct request *r, struct attempt
   struct arena *a = r->op->arena;
   struct fault_event e = {.kind = kind, .moment = IN_TRANSACTION, .target = "a transaction"};
   bool commits = is_command(r, "commitTransaction"), is_compared = x->failed;
-  if (commits) e.subject = victim_describe(a, &x->victim);
   int64_t event = injector_note_fault(in, r, &e);
   suspect_retry(r);
   if (is_compared) attempt_judge_retry(r, x);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/base/clock.h"
+#include "common/workload/testing/attempts.h"
 
 void injector_free_entry(void *entry) {
   if (entry) arena_free(*(struct arena **)entry);
@@ -67,12 +68,42 @@ bool injector_is_first(struct injector *in, enum fault_kind kind, uint64_t shape
   return map_count(in->shapes[kind]) < MAX_SHAPES && !map_put(in->shapes[kind], &shape, sizeof shape, in);
 }
 
+struct recent_commit {
+  struct arena *arena;
+  int64_t txn_number;
+  struct victim victim;
+};
+
+static bool drop_oldest(void *commits, const void *key, size_t len, void *value) {
+  injector_free_entry(map_remove(commits, key, len));
+  return false;
+}
+
+void injector_note_commit(struct injector *in, const struct request *r) {
+  enum { MAX_COMMITS = 1000 };
+  const struct attempt *x = current_attempt(r);
+  if (!x || !x->victim.finding.ns) return;
+  struct arena *a = arena_new();
+  struct recent_commit *commit = arena_alloc(a, sizeof *commit);
+  *commit = (struct recent_commit){a, r->txn_number, victim_copy(a, &x->victim)};
+  injector_free_entry(map_remove(in->commits, r->lsid, sizeof r->lsid));
+  if (map_count(in->commits) == MAX_COMMITS) map_each(in->commits, drop_oldest, in->commits);
+  (void)map_put(in->commits, r->lsid, sizeof r->lsid, commit);
+}
+
+struct victim injector_victim_of(const struct injector *in, const struct request *r) {
+  const struct recent_commit *commit =
+      is_command(r, "commitTransaction") ? map_get(in->commits, r->lsid, sizeof r->lsid) : NULL;
+  return commit && commit->txn_number == r->txn_number ? victim_copy(r->op->arena, &commit->victim)
+                                                       : victim_of_request(r);
+}
+
 int64_t injector_note_fault(struct injector *in, const struct request *r, struct fault_event *e) {
   const struct tracker_host *host = &process_tracker->host;
   e->at_ms = clock_wall_ms();
   e->operation = in->operations;
   if (!e->subject) {
-    struct victim victim = victim_of_request(r);
+    struct victim victim = injector_victim_of(in, r);
     e->subject = victim_describe(r->op->arena, &victim);
   }
   if (host->show_fault) host->show_fault(r, fault_names[e->kind].action, e->target, e->detail);

@@ -15,7 +15,7 @@ struct injector {
   int64_t seed;
   struct map *losses; // session id -> struct loss (lost_replies.c)
   // The values of the next three maps begin with a pointer to the arena that holds them.
-  struct map *commits;                            // session id -> struct chosen_commit (lost_replies.c)
+  struct map *commits;                            // session id -> struct recent_commit (injector.c)
   struct map *open_streams, *interrupted_streams; // cursor id -> struct followed_stream (stream_faults.c)
   struct map *stream_counts;                      // shape -> int64_t *, the number of streams that had it
   struct map *risky_writes; // "command namespace" -> int64_t *, the number of non-idempotent writes without retries
@@ -34,6 +34,10 @@ void injector_free_entry(void *entry); // Frees a value that begins with its are
 void injector_clear_history(struct injector *in);
 // Returns true once for each shape, up to MAX_SHAPES of a kind.
 bool injector_is_first(struct injector *in, enum fault_kind kind, uint64_t shape);
+// Remembers the transaction of a commit for injector_victim_of(), because its attempt ends before the reply is sent.
+void injector_note_commit(struct injector *in, const struct request *r);
+// Works like victim_of_request(), but represents a commit by its transaction, because all commits look alike.
+struct victim injector_victim_of(const struct injector *in, const struct request *r);
 // Sets the time and the operation number of a fault in the request, and adds the fault to the history. If the event
 // has no subject, it describes the request. Returns the id of the event.
 int64_t injector_note_fault(struct injector *in, const struct request *r, struct fault_event *e);

@@ -2,7 +2,6 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/workload/testing/attempts.h"
 #include "proto/reply.h"
 
 enum { MAX_WRITE_SHAPES = 10000, MAX_LOSSES = 10000 };
@@ -11,12 +10,6 @@ enum { MAX_WRITE_SHAPES = 10000, MAX_LOSSES = 10000 };
 struct loss {
   int64_t txn_number;
   int64_t event; // in the history, or 0
-};
-
-// A running commit that will lose its reply. Its attempt ends before the reply is sent.
-struct chosen_commit {
-  struct arena *arena;
-  const bson_t *subject;
 };
 
 static const struct loss *loss_of(const struct injector *in, const struct request *r) {
@@ -51,12 +44,9 @@ void remember_loss(struct injector *in, const struct request *r) {
   if (!has_lost_reply(in, r)) store_loss(in, r->lsid, r->txn_number, 0);
 }
 
-static int64_t add_lost_reply(struct injector *in, const struct request *r, const bson_t *subject) {
-  struct fault_event e = {.kind = FAULT_LOST_REPLY,
-                          .moment = BEFORE_REPLY,
-                          .target = r->ns ? r->ns : r->db,
-                          .detail = r->command->name,
-                          .subject = subject};
+static int64_t add_lost_reply(struct injector *in, const struct request *r) {
+  struct fault_event e = {
+      .kind = FAULT_LOST_REPLY, .moment = BEFORE_REPLY, .target = r->ns ? r->ns : r->db, .detail = r->command->name};
   return injector_note_fault(in, r, &e);
 }
 
@@ -68,15 +58,15 @@ void replace_lost_reply(bson_t *reply, bool retryable) {
 
 // Closing the connection would make the driver clear its pool, and that fails the application's other operations,
 // including some that drivers never retry. The request therefore gets an error on an open connection.
-void lose_retried_reply(struct injector *in, const struct request *r, const bson_t *subject, bson_t *reply) {
-  store_loss(in, r->lsid, r->txn_number, add_lost_reply(in, r, subject));
+void lose_retried_reply(struct injector *in, const struct request *r, bson_t *reply) {
+  store_loss(in, r->lsid, r->txn_number, add_lost_reply(in, r));
   replace_lost_reply(reply, true);
 }
 
 // The application gets an error in any case, so it gets the network error that its own retry code expects.
 void lose_connection(struct injector *in, const struct request *r) {
   struct arena *a = r->op->arena;
-  fault_history_resolve(&in->history, add_lost_reply(in, r, NULL), OUTCOME_NOT_RETRIED);
+  fault_history_resolve(&in->history, add_lost_reply(in, r), OUTCOME_NOT_RETRIED);
   injector_note_error(in, r,
                       arena_printf(a,
                                    "The write was applied, but its reply was lost at %s. The driver did not retry it.",
@@ -126,42 +116,19 @@ bool losses_are_aimed(const struct injector *in) {
   return has_schedule ? (in->kinds & AIMED_FAULTS) == AIMED_FAULTS : injector_has(in, FAULT_LOST_REPLY);
 }
 
-static bool is_chosen(struct injector *in, const struct victim *v) {
-  return process_tracker->settings.survey == SURVEY_OFF && !v->spared &&
-         injector_is_first(in, FAULT_LOST_REPLY, victim_hash(0, v));
-}
-
 void losses_admit(struct injector *in, const struct request *r) {
   const struct loss *loss = loss_of(in, r);
   if (loss) fault_history_resolve(&in->history, loss->event, OUTCOME_RETRIED);
-  const struct attempt *x =
-      !loss && losses_are_aimed(in) && is_command(r, "commitTransaction") ? current_attempt(r) : NULL;
-  if (!x || x->failed || !is_chosen(in, &x->victim)) return;
-  struct arena *a = arena_new();
-  struct chosen_commit *commit = arena_alloc(a, sizeof *commit);
-  *commit = (struct chosen_commit){a, victim_describe(a, &x->victim)};
-  injector_free_entry(map_put(in->commits, r->lsid, sizeof r->lsid, commit));
-}
-
-// Returns the subject of the fault if the request is the first of its shape, and NULL otherwise.
-static const bson_t *choose_reply(struct injector *in, const struct request *r, bool may_lose) {
-  if (r->autocommit_given) {
-    struct chosen_commit *commit = map_remove(in->commits, r->lsid, sizeof r->lsid);
-    const bson_t *subject = commit && may_lose ? doc_copy(r->op->arena, commit->subject) : NULL;
-    injector_free_entry(commit);
-    return subject;
-  }
-  struct victim victim = victim_of_request(r);
-  return may_lose && is_chosen(in, &victim) ? victim_describe(r->op->arena, &victim) : NULL;
 }
 
 bool lose_first_reply(struct injector *in, const struct request *r, bson_t *reply, const struct error *err) {
   if (!losses_are_aimed(in) || retry_class_of(r) != RETRY_BY_DRIVER) return false;
-  int32_t code = first_error_code(reply, err);
-  const bson_t *subject = choose_reply(in, r, !code && !is_retried_write(in, r, reply));
-  if (code) remember_loss(in, r); // a fail point or an election may have used up the driver's retry
-  if (!subject) return false;
-  lose_retried_reply(in, r, subject, reply);
+  // A fail point or an election may have used up the driver's retry.
+  if (first_error_code(reply, err)) remember_loss(in, r);
+  if (is_retried_write(in, r, reply) || process_tracker->settings.survey != SURVEY_OFF) return false;
+  struct victim victim = injector_victim_of(in, r);
+  if (victim.spared || !injector_is_first(in, FAULT_LOST_REPLY, victim_hash(0, &victim))) return false;
+  lose_retried_reply(in, r, reply);
   // The retry may be the first of its shape on another router, and its reply shows no retry if it has changed nothing.
   bson_t *news = arena_bson(r->op->arena);
   struct peer_reply *replies;

@@ -118,6 +118,13 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
   test('a kind for another topology is rejected', () =>
     assert.rejects(admin.command({ shardletConfigure: 1, chaos: [plain ? 'pauses' : 'crashes'] }), /needs a .*, because/));
 
+  if (!plain) test('a scheduled fault at a commit names the transaction', async () => {
+    const { events } = await underChaos(['lost-replies'], async ({ c, transact }) => {
+      for (const _id of range(8)) await transact(session => c.insertOne({ _id }, { session, comment: 'app.js:6' }));
+    });
+    assert.equal(summary(events)[0], 'lost-reply insert app.js:6 retried');
+  });
+
   if (!plain) test('retries succeed on another router', async () => {
     const { kinds } = await underChaos(aimed, async ({ c, transact }) => {
       for (const line of range(12)) {
