@@ -153,6 +153,34 @@ static const struct term *unwrapped(const struct term *t) {
   return t;
 }
 
+// Inside $in, a regular expression is a pattern, and a document could be taken for an operator.
+static bool fits_in_list(const struct term *t) {
+  return t->kind == TERM_COMPARISON && !strcmp(t->comparison, "$eq") && t->value.value_type != BSON_TYPE_REGEX &&
+         !value_is_doc(&t->value);
+}
+
+static bool joins_next(const struct term *t) {
+  const struct term *x = unwrapped(t), *y = t->next ? unwrapped(t->next) : NULL;
+  return y && fits_in_list(x) && fits_in_list(y) && !strcmp(x->path, y->path);
+}
+
+// Writes consecutive equalities of an $or as one $in, whose parsed form is far smaller. Leaves *t at the last of them.
+static bool write_in(struct derivation *d, const struct term **t, bson_t *out) {
+  bson_t condition;
+  bool ok;
+  bson_append_document_begin(out, unwrapped(*t)->path, -1, &condition);
+  struct bson_array values = BSON_ARRAY_BEGIN(&condition, "$in");
+  for (;; *t = (*t)->next) {
+    bson_array_add_value(&values, unwrapped(*t)->value);
+    ok = budget_spend(d->options->budget, 1, d->err);
+    if (!ok || !joins_next(*t) || d->written + values.bson->len > DOC_MAX_BYTES) break;
+  }
+  d->written += values.bson->len;
+  bson_array_end(&condition, &values);
+  bson_append_document_end(out, &condition);
+  return ok;
+}
+
 // Merges nested lists of the same kind, because the planner splits only one level of $or.
 static bool write_operands(struct derivation *d, const struct term *list, struct bson_array *out) {
   bool ok = true;
@@ -163,7 +191,8 @@ static bool write_operands(struct derivation *d, const struct term *list, struct
       continue;
     }
     bson_array_begin_doc(out, &operand);
-    ok = write_term(d, unwrapped(t), &operand);
+    bool joins = list->kind == TERM_OR && joins_next(t) && d->written <= DOC_MAX_BYTES;
+    ok = joins ? write_in(d, &t, &operand) : write_term(d, unwrapped(t), &operand);
     bson_array_end_doc(out, &operand);
   }
   return ok;

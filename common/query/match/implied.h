@@ -13,7 +13,7 @@ struct implied_options {
   struct budget *budget; // may be NULL
 };
 
-// Returns a filter in `a` that consists of $and, $or, $alwaysFalse and comparisons of fields with constants. It is empty
+// Returns a filter in `a` that consists of $and, $or, $in, $alwaysFalse and comparisons of fields with constants. It is empty
 // if the expression implies nothing. Its ranges must be read across types, as expressions compare, and they say nothing
 // about a path that contains an array. Returns NULL if the callback or the budget fails, and yields only through them.
 const bson_t *implied_filter(struct arena *a, const bson_value_t *expression, const struct implied_options *o,

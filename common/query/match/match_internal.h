@@ -121,7 +121,6 @@ struct match_parser {
   struct match_node *(*parse_object)(struct match_parser *p, const bson_value_t *obj);
   bool (*is_pathless)(const char *name);
   bool no_where;
-  bool implied;      // inside the filter that an $expr implies
   bool sub_document; // inside $elemMatch: $expr is not allowed
   struct error *err;
 };

@@ -35,8 +35,8 @@ static int by_path_then_value(const void *a, const void *b) {
 // Many equalities of one field in an $or are one $in: a document is then tested by a search, not by a walk over all of
 // them, and 10,000 of them against the 10,000 documents that they find are not 100,000,000 tests.
 static bool join_equalities(struct match_parser *p, struct match_node *list) {
-  size_t least = p->implied ? 2 : 16; // an implied $in saves the planner a trial of the branches
-  if (list->n < least) return true;
+  enum { WORTH_IT = 16 };
+  if (list->n < WORTH_IT) return true;
   if (!budget_sort(p->runtime->budget, list->children, list->n, sizeof(*list->children), by_path_then_value, p->err))
     return false;
   size_t kept = 0;
@@ -46,7 +46,7 @@ static bool join_equalities(struct match_parser *p, struct match_node *list) {
     while (first->kind == MATCH_EQ && next < list->n && list->children[next]->kind == MATCH_EQ &&
            strcmp(list->children[next]->path, first->path) == 0)
       next++;
-    if (next - i < least) {
+    if (next - i < WORTH_IT) {
       for (size_t k = i; k < next; k++) list->children[kept++] = list->children[k];
       continue;
     }
@@ -102,6 +102,11 @@ static struct match_node *parse_list(struct match_parser *p, const struct pathle
 
 static bool constant_operand(void *parser, const bson_value_t *operand, bson_value_t *out) {
   struct match_parser *p = parser;
+  bson_iter_t it;
+  // The values of a long list are not parsed again.
+  bool literal = value_is_doc(operand) && value_iter(operand, &it) && bson_iter_find(&it, "$literal");
+  *out = literal ? *bson_iter_value(&it) : *operand;
+  if (literal || (!value_is_doc(operand) && !value_is_array(operand) && !value_is_string(operand))) return true;
   const struct expression *e = expression_parse(p->arena, operand, p->variables, p->err);
   if (e && !expression_is_constant(e, out)) *out = value_missing();
   return e != NULL;
@@ -112,9 +117,7 @@ static bool add_implied(struct match_parser *p, struct match_node *to, const bso
   const bson_t *filter = implied_filter(p->arena, expr, &o, p->err);
   if (!filter || bson_empty(filter)) return filter != NULL;
   bson_value_t conditions = value_doc(filter);
-  p->implied = true;
   struct match_node *implied = match_parse_object(p, &conditions);
-  p->implied = false;
   if (implied) match_node_add(p, to, implied);
   return implied != NULL;
 }

@@ -83,3 +83,12 @@ test('an exported integer beyond 64 bits is a double', async () => {
 test('a compressed file without any bytes is truncated', async () => {
   await expectFailure(1, ['--dump', write('c.bson.gz', '')], /^c.bson.gz is damaged at offset 0: the compressed data ends too early/);
 });
+
+test('the lists of Prisma and a missing key are routed like the equivalent plain filters', async () => {
+  dump('lists', i => ({ owner: i % 1000 }));
+  const targeted = async filter => candidate(collection(await plan('--dump=lists', '--queries', log('db.c', filter), '--shardKey=db.c={owner: 1}'), 'db.c'), { owner: 1 });
+  const plain = await targeted(i => ({ owner: i % 4 ? { $in: [i, i + 1] } : null }));
+  const implied = await targeted(i => (i % 4 ? { $expr: { $or: [i, i + 1].map($literal => ({ $eq: ['$owner', { $literal }] })) } } : { owner: { $exists: false } }));
+  assert.ok(plain.layouts.length);
+  assert.deepEqual(implied.layouts, plain.layouts);
+});
