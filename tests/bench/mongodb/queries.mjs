@@ -3,7 +3,7 @@ import { concurrently, load, range, scaled } from './data.mjs';
 
 /** @typedef {import('mongodb').Db} Db */
 
-const POSTS = scaled(100000), USERS = 2000, TURNS = 9;
+const POSTS = scaled(100000), USERS = 2000, TURNS = 5;
 const mix = i => i * 2654435761 % 2 ** 32, at = i => new Date(1.7e12 + i * 60000);
 const anyCase = { collation: { locale: 'en', strength: 2 } };
 
