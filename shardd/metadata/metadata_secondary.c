@@ -29,7 +29,8 @@ static bool ask_primary(struct operation *op, struct shard *sh, const char *comm
   struct remote_command rc = {.db = "admin", .body = cmd, .timeout_ms = FLUSH_TIMEOUT_MS};
   const bson_t *reply;
   uint64_t ts = 0;
-  if (!remote_call(op, sh->node.remotes, primary, &rc, &reply, err)) return false;
+  if (!remote_call(op, sh->node.remotes, primary, &rc, &reply, err))
+    return error_prefix(err, "Failed to load the sharding metadata of %s from the primary", name);
   return !doc_timestamp(reply, "operationTime", &ts) || repl_wait_applied(op, sh->node.repl, ts, err);
 }
 
