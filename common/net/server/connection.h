@@ -104,8 +104,6 @@ bool connections_exceed_limit(const struct server *s);
 struct connection *connection_new(struct server *s);
 void connection_note_remote(struct connection *c); // Stores the client's address in c->remote.
 void connection_begin(struct connection *c);       // after uv_accept()
-// Closes the socket at once and kills the running request. The connection is freed when both have ended.
-void connection_abort(struct connection *c, int32_t code);
 // Closes it as soon as it is idle and its output is out.
 void connection_finish(struct connection *c);
 // Silences, closes or resumes the connection, as the current client cuts require.

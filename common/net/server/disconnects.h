@@ -27,4 +27,7 @@ bool server_end_survivors(struct operation *op, struct server *s, struct error *
 // the request's fiber. May yield.
 void connection_notice_disconnects(struct connection *c);
 
+// Closes the socket at once and kills the running request. The connection is freed when both have ended.
+void connection_abort(struct connection *c, int32_t code);
+
 #endif

@@ -7,8 +7,10 @@
 #include <unistd.h>
 
 #include "common/base/log.h"
+#include "common/net/server/disconnects.h"
 #include "common/node/testing/internal.h"
 #include "common/workload/testing/attempts.h"
+#include "common/workload/testing/retries.h"
 
 enum { MIN_MEMBERS = 3 };
 
@@ -47,6 +49,16 @@ static bool claim_crash(struct arena *a) {
   return claimed;
 }
 
+// A client may notice the broken connections in any order. If the driver cannot retry the selected operation, its
+// connection breaks first, so that the error of a concurrent operation does not end the program before.
+static void break_connection_first(const struct request *r) {
+  enum { HEAD_START_US = 50000 };
+  enum retry_class class = retry_class_of(r);
+  if (class != RETRY_NEVER_WRITE && class != RETRY_NEVER_DEFINITION) return;
+  connection_abort(r->conn, ERR_ClientDisconnect);
+  (void)usleep(HEAD_START_US); // blocks on purpose, because a crashed member serves no other request
+}
+
 void crash_if_selected(struct member_testing *m, const struct request *r) {
   struct injector *in = m->tracker->injector;
   struct arena *a = r->op->arena;
@@ -67,5 +79,6 @@ void crash_if_selected(struct member_testing *m, const struct request *r) {
                           .subject = victim_describe(a, &victim)};
   (void)injector_note_fault(in, r, &e);
   member_save_records(m);
+  break_connection_first(r);
   (void)raise(SIGKILL);
 }
