@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/workload/shape.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/test/reading.h"
 
@@ -18,7 +19,7 @@ struct baseline {
   struct map *tokens;   // the set of the elements of `spares`
   struct map *parallel; // the set of the tokens of the transactions with parallel statements
   struct bson_array spares;
-  bool has_version;
+  int64_t version;      // 0 if the report has none
   bool has_transaction; // it accepts a transaction that is not retried
 };
 
@@ -117,7 +118,7 @@ const struct baseline *baseline_of(struct arena *a, const bson_t *report) {
                          .tokens = map_in_arena(a),
                          .parallel = map_in_arena(a),
                          .spares = {.bson = arena_bson(a)},
-                         .has_version = doc_has(report, "baselineVersion")};
+                         .version = doc_i64(report, "baselineVersion", 0)};
   for (const bson_t **f = array_docs(a, report, "findings", NULL); *f; f++) add_finding(b, *f);
   add_spares(a, b, report, "findings");
   add_spares(a, b, report, "suspects");
@@ -143,7 +144,7 @@ const bson_t *baseline_spares(const struct baseline *b) {
 }
 
 bool baseline_has_version(const struct baseline *b) {
-  return b->has_version;
+  return b->version != 0;
 }
 
 void baseline_append_version(bson_t *report, bool plain_set) {
@@ -166,7 +167,7 @@ static bool has_all_tokens(const struct map *set, const bson_t *finding) {
 bool baseline_has(const struct baseline *b, const bson_t *finding, const char *group) {
   // The transactions that share a helper and a first statement have one finding, with a token for each caller.
   bool is_transaction = !strcmp(doc_str(finding, "cause", ""), "transaction");
-  if (b->has_version && is_transaction && !has_all_tokens(b->tokens, finding)) return false;
+  if (b->version && is_transaction && !has_all_tokens(b->tokens, finding)) return false;
   // Timing decides which statements of a transaction overlap.
   if (is_parallel(finding) && doc_has(finding, "spares") && has_all_tokens(b->parallel, finding)) return true;
   return map_gets(b->findings, doc_str(finding, "id", "")) || map_gets(b->findings, group);
@@ -204,10 +205,18 @@ static bool needs_baseline(const bson_t *finding) {
          !strcmp(kind, "parallel-in-transaction");
 }
 
+// Before the baseline version 3, the report took some comparisons in $expr for conditions on the shard key.
+static bool is_formerly_hidden_broadcast(const bson_t *finding) {
+  bson_t shape;
+  return !strncmp(doc_str(finding, "kind", ""), "broadcast-", strlen("broadcast-")) &&
+         doc_doc(finding, "shape", &shape) && shape_has_unusable_comparison(&shape);
+}
+
 bool baseline_predates(const struct baseline *b, const bson_t *finding) {
   const char *name = doc_str(finding, "kind", "");
   if (!b) return needs_baseline(finding);
-  if (!b->has_version && needs_version(b, finding)) return true;
+  if (!b->version && needs_version(b, finding)) return true;
+  if (b->version < 3 && is_formerly_hidden_broadcast(finding)) return true;
   if (map_count(b->kinds)) return !map_gets(b->kinds, name);
   const struct kind *k = finding_kinds;
   while (k->name && strcmp(k->name, name) != 0) k++;

@@ -145,11 +145,14 @@ test('shardlet test gives a suite the set, and a real mongod for its own servers
 test("the image's entry point initializes a plain set on its primary", async () => {
   const env = { ...copyImageScripts(), ...rootUser, SHARDS: '0' }, port = await reservePorts(3), entrypoint = `${work}/image/entrypoint.sh`;
   write('init/1.sh', `echo "\${mongo[*]}" >shell; shardlet status --json --data db >status`);
-  const server = start(entrypoint, ['cluster', '--port', port, '--bind', '127.0.0.1', '--with', process.pid], { env });
+  const server = start(entrypoint, ['cluster', '--chaos', '--port', port, '--bind', '127.0.0.1', '--with', process.pid], { env });
   await until(() => server.output.stdout.includes('Restart daemons') || server.child.exitCode !== null);
   assert.match(server.output.stderr, /initialization is complete/);
   assert.ok(read('shell').includes(`--port ${JSON.parse(read('status')).members.find(member => member.state === 'primary').host.split(':')[1]} `));
-  await withDatabase(server.output.stdout.match(/mongodb:\S+/)[0], insertOne, { auth });
+  // After an election, chaos spares the first write of a session, because it may be a retry.
+  await withDatabase(server.output.stdout.match(/mongodb:\S+/)[0], db => insertOne(db).then(() => insertOne(db)), { auth });
+  const report = await shardlet(['report', '--data', 'db']);
   await down('db');
+  assert.match(report.stdout, /: 1 lost reply\./);
   assert.match((await start(entrypoint, ['mongod', '--port', port, '--bind_ip', '127.0.0.1'], { env }).done).stderr, /contains a whole replica set/);
 });
