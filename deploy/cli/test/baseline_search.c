@@ -115,6 +115,7 @@ bool baseline_search_save(const struct baseline_search *s, const struct output_f
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   struct arena *a = s->arena;
   struct error err = {0};
+  const char *guess = configure_command_injects(a, s->configure, "streams") ? "more operation" : "more transaction";
   json_add_report(a, &text, document_of(s));
   if (!publish_file(a, file, &text, &err)) {
     (void)print_error(&err);
@@ -125,7 +126,7 @@ bool baseline_search_save(const struct baseline_search *s, const struct output_f
   if (keeps_guesses(s))
     (void)fprintf(stderr,
                   "The command failed without a finding until chaos spared %s. The file lists them under \"spared\".\n",
-                  text_count(a, s->guesses.n, "more operation"));
+                  text_count(a, s->guesses.n, guess));
   if (!s->done)
     (void)fputs("It is incomplete, because the last run still found something new.\n", stderr);
   else if (s->exit_code)

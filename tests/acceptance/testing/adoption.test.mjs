@@ -55,7 +55,7 @@ test('a saved baseline holds for every kind of fault and for other seeds', async
     assert.ok(chaos.events.length > 2);
   }
   const { text } = await run(0, `assert.equal(await app('count'), 1);`, [...quickChaos, '--saveBaseline', 'b.json']);
-  assert.match(text, /until chaos spared 1 more operation/);
+  assert.match(text, /until chaos spared 1 more transaction/);
 });
 
 fs.mkdirSync(path.join(work, 'lib/node_modules/framework'), { recursive: true });
