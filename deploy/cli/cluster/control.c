@@ -1,7 +1,6 @@
 // Each client of the control socket has its own fiber, which handles its requests one at a time.
 #include "deploy/cli/cluster/control.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -228,9 +227,11 @@ void control_listen(struct fleet *f) {
   (void)unlink("control.sock"); // a launcher that was killed may have left it
   (void)uv_pipe_init(loop_uv(f->loop), f->control, 0);
   f->control->data = f;
+  // The socket bypasses access control, so it must be private. chmod() fails for a socket on virtiofs, through which
+  // container engines on macOS share the host's directories.
+  mode_t former_mask = umask(S_IXUSR | S_IRWXG | S_IRWXO);
   int rc = uv_pipe_bind(f->control, "control.sock");
-  // The socket bypasses access control. No client can connect before uv_listen(), so there is no race.
-  if (!rc && chmod("control.sock", S_IRUSR | S_IWUSR) != 0) rc = uv_translate_sys_error(errno);
+  (void)umask(former_mask);
   if (!rc) rc = uv_listen((uv_stream_t *)f->control, 16, on_connection);
   if (rc)
     (void)fprintf(stderr, "Cannot create a socket in %s: %s. Commands such as 'shardlet status' will not work.\n",
