@@ -4,7 +4,7 @@
 #   docker compose up -d --build --wait
 #   docker compose run --rm shardlet status     also watch and the fault commands
 #   docker compose run --rm shell               mongosh on the routers;  --host shardlet-sh1a  selects a member
-#   docker compose run --rm lab                 a shell for docs/experiments.md
+#   docker compose run --rm --service-ports lab   a shell for docs/experiments.md
 #   docker compose --profile sh3 up -d --wait   also starts a third replica set, for sh.addShard()
 #   docker compose --profile sh3 down           removes all containers;  -v  also deletes the data
 #

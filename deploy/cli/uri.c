@@ -36,9 +36,14 @@ static bool read_replica_set(struct parser *p, const char *value) {
   return true;
 }
 
+// Some drivers accept other spellings than true and false.
+static bool is_off(const char *value) {
+  return !strcasecmp(value, "false") || !strcasecmp(value, "no") || !strcmp(value, "0");
+}
+
 static bool read_tls_switch(struct parser *p, const char *name, const char *value) {
-  if (!strcasecmp(value, "false") || !strcmp(value, "0")) return true;
-  if (strcasecmp(value, "true") != 0 && strcmp(value, "1") != 0)
+  if (is_off(value)) return true;
+  if (strcasecmp(value, "true") != 0 && strcasecmp(value, "yes") != 0 && strcmp(value, "1") != 0)
     return error_set(p->err, ERR_BadValue, "--uri: %s must be true or false.", name);
   options_set(p->tls, "tlsMode", "requireTLS");
   return true;
@@ -51,14 +56,26 @@ static bool read_uri_option(struct parser *p, const char *name, const char *valu
   if (!strcasecmp(name, "authMechanism") && strcmp(value, "SCRAM-SHA-256") != 0)
     return error_set(p->err, ERR_BadValue, "--uri: only the authMechanism SCRAM-SHA-256 is supported.");
   for (const struct option *x = security_options; x->name; x++) {
-    if (!strncmp(x->name, "tls", 3) && !strcasecmp(x->name, name) && strcasecmp(value, "false") != 0)
+    if (!strncmp(x->name, "tls", 3) && !strcasecmp(x->name, name) && !is_off(value))
       options_set(p->tls, x->name, value);
   }
   return true;
 }
 
+// Some drivers separate options with semicolons, and others allow a semicolon in a value. A semicolon therefore separates
+// options only if the query has no "&", and if a name and "=" follow.
+static void replace_semicolons(char *query) {
+  if (strchr(query, '&')) return;
+  for (char *c = query; (c = strchr(c, ';')); c++) {
+    const char *end = c + 1;
+    while (isalpha((unsigned char)*end)) end++;
+    if (end > c + 1 && *end == '=') *c = '&';
+  }
+}
+
 static bool read_uri_options(struct parser *p, char *query) {
   char *rest;
+  replace_semicolons(query);
   for (char *pair = strtok_r(query, "&", &rest); pair; pair = strtok_r(NULL, "&", &rest)) {
     char *value = strchr(pair, '=');
     if (!value) return error_set(p->err, ERR_BadValue, "--uri: an option must have the form name=value.");

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/bson/doc.h"
+#include "common/net/server/advertised.h"
 #include "common/node/internal.h"
 #include "common/node/node_options.h"
 #include "common/node/replication/apply_ops.h"
@@ -162,6 +163,7 @@ static bool sync_from_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   if (!needs_config(r, err)) return false;
   const char *host = BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, NULL) : "";
+  if (!has_member(repl, host)) host = advertised_to_configured(r->op->arena, r->conn, host);
   if (!*host) return error_set(err, ERR_FailedToParse, "Empty host component parsing HostAndPort from \"\"");
   if (repl_state(repl) == MEMBER_PRIMARY) return error_set(err, ERR_NotSecondary, "primaries don't sync");
   bson_t *hello = arena_bson(r->op->arena);

@@ -231,11 +231,23 @@ bool request_hold(struct operation *op, const struct controller *c, const bson_t
   return true;
 }
 
+// A release may repeat the fields of its hold. It must not end another hold.
+static bool check_named_hold(struct arena *a, const struct cluster_hold *h, const bson_t *request, struct error *err) {
+  const char *operation = doc_str(request, "what", ""), *name = doc_str(request, "step", "");
+  const struct hold_step *step = *name ? hold_step_find(a, operation, name, err) : NULL;
+  if (*name && !step) return false;
+  if (!h->at) return true;
+  if ((!*operation || !strcmp(operation, doc_str(h->at->reply, "operation", ""))) &&
+      (!step || !strcmp(step->name, doc_str(h->at->reply, "step", ""))))
+    return true;
+  return error_set(err, ERR_BadValue, "The request names another hold. %s", append_state(a, h, arena_bson(a)));
+}
+
 bool request_release(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
                      struct error *err) {
   bool advances = doc_bool(request, "next", false);
   struct cluster_hold h;
-  if (!begin(op, c->roster, &h, err)) return false;
+  if (!begin(op, c->roster, &h, err) || !check_named_hold(op->arena, &h, request, err)) return false;
   if (advances && h.state != HOLD_HELD) return error_set(err, ERR_IllegalOperation, "No operation is held.");
   end_follower(op->loop);
   if (advances) return send_action(op, h.at, 1, "next", NULL, err) && report_stop(op, c, &h, reply, err);

@@ -24,7 +24,7 @@ static const struct {
     {"delay", "what duration jitter for wait"},
     {"lag", "what duration for wait"},
     {"hold", "what step wait"},
-    {"release", "next wait"},
+    {"release", "what step next wait"},
     {"step-down", "what wait"},
     {"restart", "what wait"},
     // Only the launcher has the following requests.

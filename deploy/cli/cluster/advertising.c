@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bson/doc.h"
 #include "common/net/server/advertised.h"
 #include "common/service/faults/daemon_names.h"
 
@@ -25,6 +26,13 @@ void advertising_export(struct arena *a, const struct member *m) {
     (void)unsetenv(ADVERTISED_VARIABLE);
 }
 
+const char *advertising_address(struct arena *a, const struct member *m) {
+  const struct fleet *f = m->set->fleet;
+  if (m->removed || m->external) return NULL;
+  if (m->configured_as && strcmp(m->configured_as, m->host) != 0) return m->configured_as;
+  return f->settings.advertise && m->set == f->entry ? arena_printf(a, "%s:%d", f->settings.advertise, m->port) : NULL;
+}
+
 void advertising_describe(const struct fleet *f) {
   const struct settings *s = &f->settings;
   int first = first_client_port(s), last = last_client_port(s);
@@ -37,7 +45,7 @@ void advertising_describe(const struct fleet *f) {
   (void)printf("\nOther containers connect to this container's name, on port %d.\n"
                "For clients on the host, publish %s:  -p 127.0.0.1:%s:%s\n",
                s->port, first == last ? "this port" : "these ports", ports, ports);
-  if (s->plain_set)
+  if (s->plain_set || (s->configure && *doc_str(s->configure, "replSet", "")))
     (void)printf("Keep the numbers the same, because drivers connect to the ports that the members report.\n"
                  "To use other numbers, start the container with the command 'cluster --port N'.\n");
 }

@@ -6,6 +6,8 @@
 
 // Prepares this process's environment for the start of a daemon.
 void advertising_export(struct arena *a, const struct member *m);
+// Returns the address that rs.reconfig() or --advertise has given to a daemon, or NULL. It is valid as long as `a`.
+const char *advertising_address(struct arena *a, const struct member *m);
 // Prints how clients outside this machine or container reach the cluster.
 void advertising_describe(const struct fleet *f);
 

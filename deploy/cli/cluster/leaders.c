@@ -9,6 +9,7 @@
 #include "common/net/remote/control.h"
 #include "common/service/control/health.h"
 #include "common/service/observer/picture.h"
+#include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/folder.h"
@@ -126,7 +127,7 @@ static void add_daemon(struct roster *r, struct member *m) {
   *d = (struct roster_daemon){
       .name = m->name,
       .id = m->host,
-      .alias = m->removed ? NULL : m->configured_as,
+      .alias = advertising_address(r->arena, m),
       .set = m->set->name,
       .state = condition ? condition : "starting",
       .is_router = is_router(m),

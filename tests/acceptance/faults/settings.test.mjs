@@ -1,5 +1,6 @@
 // A setting is obeyed or rejected, and it is never silently ignored.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
@@ -29,7 +30,7 @@ const REJECTED = [
   ['kill', { what: 'x'.repeat(2000) }, /at most 1024 bytes/],
   ['step-down', { next: true }, /no option 'next'/],
   ['hold', { what: null, step: 'cloning' }, /requires a kind/],
-  ['release', {}, /no option 'what'/],
+  ['release', { for: 5 }, /no option 'for'/],
 ];
 
 test('the fields of faults', async t => {
@@ -62,6 +63,15 @@ test('the fields of faults', async t => {
     has(await row('sh1'), { cutFrom: undefined, clientCuts: [{ app: 'a', close: false }] });
   });
 
+  await t.test('a release may name its hold, but no other one', async () => {
+    const hold = { what: 'migration', step: 'cloning' };
+    await admin.command({ shardletFault: 'hold', ...hold });
+    for (const other of [{ what: 'commit' }, { ...hold, step: '1' }])
+      await assert.rejects(admin.command({ shardletFault: 'release', ...other }), /another hold. The next migration/);
+    has(await admin.command({ shardletFault: 'release', ...hold }), { state: 'none' });
+    has(await request({ do: 'release', what: 'migration' }), { ok: true });
+  });
+
   await t.test('a router is no replica set', () => commandsOn(`${cluster.uri}?replicaSet=sh1`).rejects('reset', /replicaSet=sh1, but .* is a router/));
 });
 
@@ -75,10 +85,22 @@ test('--uri checks replicaSet', async t => {
   }));
   for (const line of ['reset', 'expire', 'report', 'label', 'status', 'watch', 'ready', 'join'])
     await commandsOn(`mongodb://${dev.host}/?replicaset=tests`).rejects(line, /replicaSet=tests, but .* belongs to the replica set dev/);
+  await commandsOn(`mongodb://${dev.host}/?w=1;replicaSet=tests`).rejects('reset', /belongs to the replica set dev/);
+  for (const query of ['replicaSet=dev;w=1', 'appName=a;b', 'ssl=no']) await commandsOn(`mongodb://${dev.host}/?${query}`).run('join');
   const both = commandsOn(`mongodb://${dev.host},${tests.host}/?replicaSet=tests`);
   assert.equal((await both.run('status')).sets[0].set, 'tests');
   await both.run('reset');
   assert.deepEqual([await dev.orders.countDocuments(), await tests.orders.countDocuments()], [1, 0]);
+});
+
+test('the socket works if the file system rejects chmod(), as virtiofs does', async t => {
+  const library = path.join(newFolder('chmod'), 'chmod.so'), data = newFolder('shared');
+  const input = '#include <errno.h>\nint chmod(const char *path, unsigned mode) { errno = EINVAL; return -1; }';
+  execFileSync('cc', ['-shared', '-fPIC', '-x', 'c', '-o', library, '-'], { input });
+  const env = { LD_PRELOAD: library, ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0` };
+  await runProgram(['up', '--shards', 0, '--members', 1, '--port', 0, '--data', data, '--detach', '--with', process.pid], env);
+  t.after(() => runProgram(['down', '--data', data]));
+  has(await runProgram(['status', '--data', data]), { code: 0 });
 });
 
 test('an unusable credential file stops the start', async () => {

@@ -34,19 +34,24 @@ test('each client gets an address that it can reach', async t => {
   for (const [host, expected] of [['127.0.0.2', '127.0.0.2'], ['127.0.0.1', '127.0.0.1'], ['127.0.1.1', '127.0.0.1']])
     assert.deepEqual(await reported(`${host}:${port}`), [expected]);
   assert.deepEqual(hostsIn((await command(neighbour, { serverStatus: 1 })).repl), ['127.0.0.2']);
+  await untilNoError(async () => {
+    const { primary } = await command(neighbour, { hello: 1 });
+    return command(neighbour, { replSetSyncFrom: primary }, { directConnection: true });
+  });
 });
 
 test('--advertise applies to all drivers, but not to the launcher', async t => {
   const { port } = await up(t, ['--shards', 0], { SHARDLET_ADVERTISE: 'Mongo.invalid' });
   for (const host of ['127.0.0.1', '127.0.0.2']) assert.deepEqual(await reported(`${host}:${port}`), ['mongo.invalid']);
-  for (const words of [['step-down', 'rs0'], ['reset'], ['status']]) await expectExit(0, [...words, '--port', port]);
+  for (const words of [['step-down', 'rs0'], ['reset'], ['status'], ['delay', `mongo.invalid:${port + 1}`, 0]]) await expectExit(0, [...words, '--port', port]);
   for (const host of ['mongo:27017', 'a,b', 'mongodb://a', '0.0.0.0', ''])
     assert.match((await shardlet([...UP, '--shards', 0, `--advertise=${host}`])).stderr, /--advertise/, host);
   assert.match((await shardlet([...UP, '--advertise', 'mongo'])).stderr, /needs a replica set/);
 });
 
 test('a router that appears as a member reports the same addresses', async t => {
-  const { port } = await up(t, ['--shards', 1, '--replSet', 'rs0']);
+  const { output, port } = await up(t, ['--shards', 1, '--replSet', 'rs0'], { SHARDLET_RUN_PREFIX: 'daemon-' });
+  assert.match(output, /Keep the numbers the same/);
   for (const host of ['127.0.0.1', '127.0.0.2']) assert.deepEqual(await reported(`${host}:${port}`), [host]);
 });
 

@@ -23,6 +23,8 @@ for (const [command, env, expected] of [
   ['mongos', { MEMBERS: '3' }, { stderr: /MEMBERS is ignored/ }],
   ['cluster --shards=2', { SHARDS: '0' }, { stderr: /SHARDS is ignored/ }],
   ['bash -c mongod', { SHARDS: '0' }, { stderr: /SHARDS is ignored/ }],
+  ['bash -c mongod', { FAULTS: '1' }, { stderr: /FAULTS is ignored/ }],
+  ['shardlet up', { FAULTS: '0' }, {}],
   ['mongosh mongodb://mongo/', { SHARDS: '0' }, {}],
   ['cluster', { FAILOVER_MILLIS: '5000' }, { stderr: /FAILOVER_MILLIS is ignored/ }],
   ['cluster', credentials(write('marked', '\ufeffrené\r\n')), { stdout: /--auth.*<rené:rené>/ }],
