@@ -122,10 +122,12 @@ static const char *explain_missing_crash(struct arena *a, int64_t candidates) {
   if (!candidates)
     return "No primary was killed, because no operation of the application reached a set of at least three members. "
            "Operations from test files do not count, and --testFiles names those files.";
+  enum { DIRECT_SEEDS = 6 }; // these select the operation with their own number
+  const char *seeds = candidates == 1 ? "1" : arena_printf(a, "1 to %d", (int)BSON_MIN(candidates, DIRECT_SEEDS));
   return arena_printf(a,
                       "No primary was killed, because the seed selects a later operation. The number of distinct "
-                      "operations outside the test files was %lld. The seeds 1 to 6 select the first six.",
-                      (long long)candidates);
+                      "operations outside the test files was %lld. Try --seed %s.",
+                      (long long)candidates, seeds);
 }
 
 // A report without errors proves nothing about a kind of fault that never occurred, so it says which did not.

@@ -44,9 +44,13 @@ void remember_loss(struct injector *in, const struct request *r) {
   if (!has_lost_reply(in, r)) store_loss(in, r->lsid, r->txn_number, 0);
 }
 
-static int64_t add_lost_reply(struct injector *in, const struct request *r) {
-  struct fault_event e = {
-      .kind = FAULT_LOST_REPLY, .moment = BEFORE_REPLY, .target = r->ns ? r->ns : r->db, .detail = r->command->name};
+// If `subject` is NULL, the event describes the request.
+static int64_t add_lost_reply(struct injector *in, const struct request *r, const bson_t *subject) {
+  struct fault_event e = {.kind = FAULT_LOST_REPLY,
+                          .moment = BEFORE_REPLY,
+                          .target = r->ns ? r->ns : r->db,
+                          .detail = r->command->name,
+                          .subject = subject};
   return injector_note_fault(in, r, &e);
 }
 
@@ -59,14 +63,14 @@ void replace_lost_reply(bson_t *reply, bool retryable) {
 // Closing the connection would make the driver clear its pool, and that fails the application's other operations,
 // including some that drivers never retry. The request therefore gets an error on an open connection.
 void lose_retried_reply(struct injector *in, const struct request *r, bson_t *reply) {
-  store_loss(in, r->lsid, r->txn_number, add_lost_reply(in, r));
+  store_loss(in, r->lsid, r->txn_number, add_lost_reply(in, r, NULL));
   replace_lost_reply(reply, true);
 }
 
 // The application gets an error in any case, so it gets the network error that its own retry code expects.
 void lose_connection(struct injector *in, const struct request *r) {
   struct arena *a = r->op->arena;
-  fault_history_resolve(&in->history, add_lost_reply(in, r), OUTCOME_NOT_RETRIED);
+  fault_history_resolve(&in->history, add_lost_reply(in, r, NULL), OUTCOME_NOT_RETRIED);
   injector_note_error(in, r,
                       arena_printf(a,
                                    "The write was applied, but its reply was lost at %s. The driver did not retry it.",
@@ -124,11 +128,20 @@ void losses_admit(struct injector *in, const struct request *r) {
 bool lose_first_reply(struct injector *in, const struct request *r, bson_t *reply, const struct error *err) {
   if (!losses_are_aimed(in) || retry_class_of(r) != RETRY_BY_DRIVER) return false;
   // A fail point or an election may have used up the driver's retry.
-  if (first_error_code(reply, err)) remember_loss(in, r);
+  if (first_error_code(reply, err)) {
+    remember_loss(in, r);
+    return false;
+  }
   if (is_retried_write(in, r, reply) || process_tracker->settings.survey != SURVEY_OFF) return false;
   struct victim victim = injector_victim_of(in, r);
+  if (victim.spared && !r->autocommit_given) victim_note_suspect(process_tracker, &victim, "spared");
   if (victim.spared || !injector_is_first(in, FAULT_LOST_REPLY, victim_hash(0, &victim))) return false;
-  lose_retried_reply(in, r, reply);
+  // Nearly every write would be a suspect and displace the others, so the event has the token for a baseline.
+  bson_t *subject = arena_bson(r->op->arena);
+  bson_concat(subject, victim_describe(r->op->arena, &victim));
+  BCON_APPEND(subject, "spares", "[", BCON_UTF8(victim.token), "]");
+  store_loss(in, r->lsid, r->txn_number, add_lost_reply(in, r, subject));
+  replace_lost_reply(reply, true);
   // The retry may be the first of its shape on another router, and its reply shows no retry if it has changed nothing.
   bson_t *news = arena_bson(r->op->arena);
   struct peer_reply *replies;

@@ -53,7 +53,9 @@ bool stream_faults_interrupt(struct injector *in, const struct request *r, struc
   victim_note_suspect(process_tracker, &s->victim, "stream");
   process_tracker->host.kill_cursor(r, s->cursor_id);
   keep(&in->interrupted_streams, map_remove(in->open_streams, &s->cursor_id, sizeof s->cursor_id));
-  error_set(err, ERR_HostUnreachable, "The change stream was interrupted and must be resumed. " INJECTED_BY_CHAOS);
+  // A member reads no other host, so its code differs from that of a router, as it does for a write.
+  error_set(err, process_tracker->host.lost_reply->code,
+            "The change stream was interrupted and must be resumed. " INJECTED_BY_CHAOS);
   (void)stream_label_error(err, r->op->arena);
   return true;
 }

@@ -93,6 +93,19 @@ static void add_suspects(struct baseline_search *s, const bson_t *report, bool g
   }
 }
 
+// The driver hides a lost reply, but a test can still fail, for example if it counts commands.
+static void add_lost_replies(struct baseline_search *s, const bson_t *report) {
+  struct arena *a = s->arena;
+  for (const bson_t **event = array_docs(a, part_at(a, report, "chaos"), "events", NULL); *event; event++) {
+    if (!add_tokens(a, s->tokens, *event)) continue;
+    bson_t *guess = arena_bson(a);
+    BSON_APPEND_UTF8(guess, "cause", "lost-reply");
+    bson_copy_to_excluding_noinit(*event, guess, "cause", "at", "action", "target", "detail", "moment", "operation",
+                                  "outcome", NULL);
+    bson_array_add(&s->guesses, guess);
+  }
+}
+
 void baseline_search_add(struct baseline_search *s, const bson_t *report, int exit_code) {
   size_t known = map_count(s->tokens);
   const bson_t *counts = part_at(s->arena, report, "chaos.counts");
@@ -102,6 +115,7 @@ void baseline_search_add(struct baseline_search *s, const bson_t *report, int ex
   add_findings(s, report);
   add_suspects(s, report, false);
   if (s->stage == SURVEY_OFF && exit_code && map_count(s->tokens) == known) add_suspects(s, report, true);
+  if (s->stage == SURVEY_OFF && exit_code && map_count(s->tokens) == known) add_lost_replies(s, report);
   if (had_faults && map_count(s->tokens) > known) {
     if (s->stage == SURVEY_OFF) s->stage = SURVEY_COMMITS;
     return;
@@ -115,7 +129,8 @@ bool baseline_search_save(const struct baseline_search *s, const struct output_f
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   struct arena *a = s->arena;
   struct error err = {0};
-  const char *guess = configure_command_injects(a, s->configure, "streams") ? "more operation" : "more transaction";
+  const char *guess =
+      s->plain_set || configure_command_injects(a, s->configure, "streams") ? "more operation" : "more transaction";
   json_add_report(a, &text, document_of(s));
   if (!publish_file(a, file, &text, &err)) {
     (void)print_error(&err);

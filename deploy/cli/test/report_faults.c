@@ -54,6 +54,13 @@ static const char *request_text(const struct report *r, const bson_t *doc) {
                       *origin ? arena_printf(a, " (%s)", origin) : "");
 }
 
+// An event describes a commit by its transaction's first statement, which may have a fault of its own.
+static const char *trigger_text(const struct report *r, const bson_t *event) {
+  bool needs_commit =
+      !strcmp(doc_str(event, "cause", ""), "transaction") && strcmp(doc_str(event, "action", ""), "retry") != 0;
+  return arena_printf(r->arena, "%s%s", needs_commit ? "the commit after " : "", request_text(r, event));
+}
+
 static const char *event_text(const struct report *r, const bson_t *event) {
   struct arena *a = r->arena;
   bson_value_t at;
@@ -61,7 +68,7 @@ static const char *event_text(const struct report *r, const bson_t *event) {
   const char *moment = doc_str(event, "moment", "");
   return arena_printf(a, "%s %s of %s%s%s%s", is_date ? report_time_text(a, at.value.v_datetime) : "",
                       doc_str(event, "action", ""), doc_str(event, "target", ""), *moment ? ", " : "", moment,
-                      doc_has(event, "method") ? arena_printf(a, ": %s", request_text(r, event)) : "");
+                      doc_has(event, "method") ? arena_printf(a, ": %s", trigger_text(r, event)) : "");
 }
 
 static const char *spared_text(const struct report *r) {
@@ -82,7 +89,7 @@ static const char *chaos_advice(const struct report *r, const bson_t *chaos) {
   struct arena *a = r->arena;
   for (const bson_t **event = array_docs(a, chaos, "events", NULL); *event; event++) {
     if (!strcmp(doc_str(*event, "action", ""), "crash"))
-      return arena_printf(a, "Chaos killed the primary at %s. " CRASH_ADVICE, request_text(r, *event));
+      return arena_printf(a, "Chaos killed the primary at %s. " CRASH_ADVICE, trigger_text(r, *event));
   }
   if (r->plain_set || !doc_i64(chaos, "streamsWithoutFaults", 0)) return NULL;
   return "The run used a change stream. To interrupt it too, add the kind streams, as in --chaos=all,streams.";
@@ -156,7 +163,7 @@ static void add_faults(const struct report *r, bool known, struct map *seen, str
     while (k < ACTIONS && strcmp(fault_texts[k].action, doc_str(events[i], "action", "")) != 0) k++;
     if (k == ACTIONS || known != !strcmp(doc_str(events[i], "outcome", ""), "not-retried")) continue;
     const char *text = arena_printf(a, "%s%s: %s", fault_texts[k].text, known ? ", and no retry followed" : "",
-                                    request_text(r, events[i]));
+                                    trigger_text(r, events[i]));
     (void)map_puts(seen, request_place(r, events[i]), seen);
     if (!map_puts(seen, text, seen)) sentences_add(a, &by_action[k], text);
   }

@@ -25,6 +25,24 @@ test('a transaction without withTransaction needs only one retry', async () => {
   assert.deepEqual([chaos.events.map(e => `${e.action} ${e.outcome}`), findings], [['retry retried', 'conflict retried'], []]);
 });
 
+test('a baseline spares a write whose lost reply fails a test', async () => {
+  const file = program('counting.mjs', `
+    const monitored = new MongoClient(process.env.MONGODB_URI, { monitorCommands: true });
+    monitored.on('commandFailed', () => process.exit(1));
+    await monitored.db('shop').collection('orders').insertOne({});
+    await monitored.close();`);
+  await run(file, '--members=1', '--chaos', '--saveBaseline=b.json');
+  const { spared } = await run(file, '--members=1', '--chaos', '--baseline=b.json');
+  assert.deepEqual(spared.map(x => [x.method, x.count]), [['insert', 1]]);
+});
+
+test('the output distinguishes a crash at a commit from one at the first statement', async () => {
+  const file = program('commit.mjs', `
+    await client.withSession(s => s.withTransaction(session => client.db('shop').collection('orders').insertOne({}, { session })));`);
+  const output = await expectExit(0, ['test', '--shards=0', '--chaos=crashes', '--seed=2', '--', process.execPath, file]);
+  assert.match(output, /killed the primary at the commit after commit\.mjs:2/);
+});
+
 const readThrice = "\nfor (let i = 0; i < 3; i++) await client.db('shop').collection('orders').findOne({ i }).catch(() => {});";
 
 test('the seed selects one crash among the distinct operations, and the killed primary keeps its records', async () => {
@@ -37,7 +55,7 @@ test('the seed selects one crash among the distinct operations, and the killed p
 });
 
 test('the report says why no primary was killed', async () => {
-  for (const [name, seed, reason] of [['short.mjs', 2, /selects a later operation.* was 1\./], ['only.test.mjs', 1, /--testFiles/]]) {
+  for (const [name, seed, reason] of [['short.mjs', 2, /selects a later operation.* was 1\. Try --seed 1\./], ['only.test.mjs', 1, /--testFiles/]]) {
     const { chaos } = await run(program(name, readThrice), '--chaos=crashes', `--seed=${seed}`);
     assert.equal(chaos.counts.crashes, 0);
     assert.match(chaos.notes.join(), reason);

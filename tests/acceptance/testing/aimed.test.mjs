@@ -3,13 +3,14 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { fails, has, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
+import { send } from '../../support/wire.mjs';
 
 const aimed = ['retries', 'conflicts', 'streams', 'lost-replies'];
 const [HostUnreachable, CursorNotFound, WriteConflict, NoSuchTransaction, InterruptedDueToReplStateChange] = [6, 43, 112, 251, 11602];
 const summary = events => events.map(e => `${e.action} ${e.method} ${e.sites.map(s => `${s.file}:${s.line}`)} ${e.outcome}`);
 
 for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', () => {
-  const lostReply = plain ? InterruptedDueToReplStateChange : HostUnreachable;
+  const interruption = plain ? InterruptedDueToReplStateChange : HostUnreachable;
   let suite, admin, runs = 0;
   before(async () => {
     suite = await startForFaults({ record: true, ...plain ? { shards: 0, members: 3 } : { shards: 1, routers: 2 } });
@@ -49,7 +50,7 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
       });
       assert.equal(await c.countDocuments({ n: 1 }), 3);
     });
-    assert.deepEqual(failures, [['insert', WriteConflict], ['commitTransaction', NoSuchTransaction], ['commitTransaction', lostReply]]);
+    assert.deepEqual(failures, [['insert', WriteConflict], ['commitTransaction', NoSuchTransaction], ['commitTransaction', interruption]]);
     assert.deepEqual(summary(events), ['conflict insert app.js:2 retried', 'retry find app.js:1 retried', 'lost-reply find app.js:1 retried']);
     assert.deepEqual(kinds, []);
   });
@@ -86,25 +87,30 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
       await Promise.all(range(40).map(i => c.updateOne({ _id: 0 }, { $inc: { n: 1 } }, { comment: `app.js:${1 + i % 20}` })));
       has(await c.findOne(), { n: 40 });
     });
-    assert.deepEqual([failures.map(([, code]) => code), lostServers], [Array(21).fill(lostReply), []]);
+    assert.deepEqual([failures.map(([, code]) => code), lostServers], [Array(21).fill(interruption), []]);
+  });
+
+  test('a rejected commit keeps its own error', async () => {
+    const { events } = await underChaos(aimed, () => send(suite.cluster.port, { commitTransaction: 1, $db: 'admin' }));
+    assert.deepEqual(events, []);
   });
 
   test('each change stream is interrupted at its start and after an event', async () => {
     const options = { maxAwaitTimeMS: 20, comment: 'app.js:5' };
-    const { failures, events, suspects } = await underChaos(['streams'], async ({ c, client }) => {
+    const { failures, events, suspects, lostServers } = await underChaos(['streams'], async ({ c, client }) => {
       for (const source of [c, c, client.db('shop'), client]) await readThree(c, source.watch([], options));
       await readThree(c, c.watch([], { ...options, comment: 'shardlet:allow' }));
     });
-    assert.deepEqual(failures, Array(8).fill(['getMore', HostUnreachable]));
+    assert.deepEqual(failures, Array(8).fill(['getMore', interruption]));
     assert.deepEqual(summary(events), Array(8).fill('stream watch app.js:5 retried'));
     assert.deepEqual(events.slice(0, 2).map(e => e.detail), ['before its first event', 'after an event']);
-    assert.equal(suspects[0].cause, 'stream');
+    assert.deepEqual([suspects[0].cause, lostServers], ['stream', []]);
   });
 
   test('an interruption closes the cursor', () => underChaos(['streams'], ({ c, client }) => client.withSession(async session => {
     const run = command => client.db('shop').command(command, { session });
     const { cursor } = await run({ aggregate: c.collectionName, pipeline: [{ $changeStream: {} }], cursor: {} });
-    for (const code of [HostUnreachable, CursorNotFound]) await fails(run({ getMore: cursor.id, collection: c.collectionName }), code);
+    for (const code of [interruption, CursorNotFound]) await fails(run({ getMore: cursor.id, collection: c.collectionName }), code);
   })));
 
   test('the kind retries touches no write and no stream, and the report counts the streams', async () => {
