@@ -1,7 +1,7 @@
 // Creates a member's tracker, keeps its settings equal to those of the other members, and saves its records.
 #include <stdlib.h>
+#include <time.h>
 
-#include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/sessions/cursors.h"
@@ -94,14 +94,21 @@ void member_save_records(struct member_testing *m) {
     log_warn("CONTROL", "Failed to save the records", "error:e", &err);
 }
 
+// Returns this thread's processor time. On a busy machine, the elapsed time of a save would delay the next by seconds.
+static int64_t processor_ms(void) {
+  struct timespec t = {0};
+  (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+  return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+}
+
 // A suite may kill a member at any time, so the member cannot wait for its shutdown to save the records.
 static void maintain(struct operation *op, void *node) {
   struct node *n = node;
   for (int64_t pause_ms = SAVE_PERIOD_MS; op_sleep(op, pause_ms, NULL); arena_reset(op->arena)) {
     struct member_testing *m = n->own->testing;
-    int64_t since_ms = clock_mono_ms();
+    int64_t since_ms = processor_ms();
     if (m->has_unsaved_records) member_save_records(m);
-    pause_ms = SAVE_PERIOD_MS + SAVE_PAUSE_FACTOR * (clock_mono_ms() - since_ms);
+    pause_ms = SAVE_PERIOD_MS + SAVE_PAUSE_FACTOR * (processor_ms() - since_ms);
     if (!m->may_be_outdated) continue;
     m->may_be_outdated = false;
     member_exchange_settings(op, n);
@@ -147,7 +154,8 @@ struct member_testing *member_testing_of(struct node *n) {
 void member_testing_role_changed(struct node *n) {
   struct member_testing *m = n->own->testing;
   member_settle(m, false);
-  aborted_free(&m->tracker->injector->aborted); // their retries go to the next primary
+  if (m->has_unsaved_records) member_save_records(m); // a kill often follows a step-down
+  aborted_free(&m->tracker->injector->aborted);       // their retries go to the next primary
   map_free(m->sessions, NULL);
   m->sessions = map_new();
   m->may_be_outdated = true;

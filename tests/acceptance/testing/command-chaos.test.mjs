@@ -7,7 +7,6 @@ import { launchCluster } from '../../support/cluster.mjs';
 import { root } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, read, start, work, write } from '../../support/program.mjs';
-import { until } from '../../support/wait.mjs';
 import { certificate, endAll, file } from '../auth/fixtures.mjs';
 
 const SINGLE = ['test', '--shards', 0, '--members', 1];
@@ -90,7 +89,6 @@ test('the report of a running set survives a failover and the loss of its majori
   await client.close();
   await cluster.stepDown('rs0');
   assert.match(await expectExit(1, ['report', '--uri', cluster.uri, '--failOn=all']), /only 'shardlet test' loads hooks/);
-  await until(() => fs.readdirSync(`${cluster.data}/shardlet-test-run`).some(name => name.endsWith('.records')));
   for (const name of ['rs0-1', 'rs0-2']) await cluster.kill(name);
   assert.deepEqual((await cluster.report()).findings.map(finding => [finding.kind, finding.labels]), [['not-retried', ['counting']]]);
   await expectExit(2, ['report', '--data', cluster.data, '--saveKeys=k.yaml']);
