@@ -343,7 +343,8 @@ static void repeat_startup_warnings(struct operation *op, struct fleet *f) {
       !member_call(op, fleet_entry(f), "admin", command, CALL_MS, &reply, &ignored))
     return;
   for (struct array_reader lines = array_at(reply, "log"); array_next_str(&lines, &line);) {
-    bson_t *entry = bson_new_from_json((const uint8_t *)line, -1, NULL);
+    const char *rest = strstr(line, "\"msg\":"); // libbson rejects the time zone in the line's date
+    bson_t *entry = rest ? bson_new_from_json((const uint8_t *)arena_printf(op->arena, "{%s", rest), -1, NULL) : NULL;
     if (entry) (void)fprintf(stderr, "Warning: %s.\n", doc_str(entry, "msg", ""));
     bson_destroy(entry);
   }

@@ -18,7 +18,8 @@ services:
     entrypoint: [/opt/mongosh/node, /app.js]
     volumes: ["./app.js:/app.js:ro"]
     environment:
-      MONGODB_URI: mongodb://mongo:27017/
+      # The first address suffices, unless that member is down when the application starts.
+      MONGODB_URI: mongodb://mongo:27017,mongo:27018,mongo:27019/
       NODE_PATH: /opt/mongosh/node_modules
     depends_on:
       mongo: {condition: service_healthy}

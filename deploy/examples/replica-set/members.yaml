@@ -1,5 +1,6 @@
 # An application and a replica set with one container for each member. README.md has the commands.
 # The members report the names m1, m2 and m3, which only the containers of this file can resolve.
+# The containers have the same names, because shardlet uses the host names in the Docker commands that it suggests.
 x-member: &member
   image: shardlet:slim
   pull_policy: never
@@ -12,16 +13,19 @@ services:
     <<: *member
     build: {context: ../../.., dockerfile: deploy/Dockerfile, target: slim}
     hostname: m1
+    container_name: m1
     volumes: ["m1:/data/db"]
 
   m2:
     <<: *member
     hostname: m2
+    container_name: m2
     volumes: ["m2:/data/db"]
 
   m3:
     <<: *member
     hostname: m3
+    container_name: m3
     volumes: ["m3:/data/db"]
 
   # Replace this service with your application. The shell's image serves here because it contains Node.js and its driver.

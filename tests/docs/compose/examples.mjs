@@ -42,6 +42,7 @@ async function checkOneContainer() {
     console.log(await log());
     assert.match(await log(), VERIFIED);
   }
+  assert.match(await compose('logs mongo'), /Warning: Access control is not enabled/);
   await fromNeighbour('reset');
   await untilNoError(async () => JSON.parse(await fromNeighbour('status --json')).members.every(member => /^(primary|secondary)$/.test(member.state)));
   await compose('down -v');
@@ -75,9 +76,11 @@ async function checkMembers() {
 }
 
 export async function checkExamples() {
-  // The test moves the ports as the manual describes, because the default ones may be in use.
+  // The test moves the ports as the manual describes, and renames the containers, because the defaults may be in use.
+  // It gives the application only the first address, from which the driver must find the other members.
   const text = fs.readFileSync(`${cwd}/compose.yaml`, 'utf8').replace('    ports:', '    command: cluster --port 27017\n$&');
-  fs.writeFileSync(`${cwd}/compose.yaml`, text.replace(/2701[79]/g, shown => port + (shown - 27017)));
+  fs.writeFileSync(`${cwd}/compose.yaml`, text.replace(/,mongo:\d+/g, '').replace(/2701[79]/g, shown => port + (shown - 27017)));
+  fs.writeFileSync(`${cwd}/members.yaml`, fs.readFileSync(`${cwd}/members.yaml`, 'utf8').replaceAll('container_name: ', `$&${cluster}-`));
   await checkMembers();
   await checkTls();
   await checkOneContainer();
