@@ -8,6 +8,7 @@
 #   make package       a Debian package of the static program;  make static: only the program, in build/static/
 #   make test          install the required packages, build, and run the quick tests
 #                      T=NAME: one file or directory;  CASE=PATTERN: some of its cases;  V=1: print the tests' output
+#   make test-slow     run the slower acceptance tests that make test leaves to CI
 #   make test-long     run all tests, under sanitizers;  make test-sanitized: only the selection that CI runs
 #   make soak          MINUTES=30: search for unknown faults with new seeds
 #   make unit          only the unit tests (unit-common/bson: one layer);  make integration: the tests with real daemons
@@ -76,10 +77,10 @@ ifeq ($(ARCHITECTURE) $(shell [ "$(GLIBC_MINOR)" -ge 36 ] 2>/dev/null && echo ne
 PROGRAM_LDFLAGS := -Wl,-z,pack-relative-relocs
 endif
 CXXFLAGS_ALL = $(filter-out -fsanitize% -fno-sanitize%,$(subst -std=gnu17,-std=gnu++17 -DNDEBUG -Wno-psabi,$(CFLAGS_ALL)))
-ifeq ($(SAN),1)
-CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined
 # At -O1, gcc takes two fields of one struct for overlapping arguments of snprintf.
-CFLAGS_ALL += $(if $(IS_CLANG),,-Wno-restrict)
+O1_WARNINGS := $(if $(IS_CLANG),,-Wno-restrict)
+ifeq ($(SAN),1)
+CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined $(O1_WARNINGS)
 LDFLAGS += -fsanitize=address,undefined
 endif
 ifeq ($(TSAN),1)
@@ -137,10 +138,19 @@ PRECOMPILED := $(call use_precompiled,precompiled)
 # This file turns _FORTIFY_SOURCE off before it includes a system header.
 $(BUILD)/obj/common/net/loop/fiber.o: PRECOMPILED :=
 
+# The benchmarks spend almost no time in these folders, and -O1 compiles them a quarter faster.
+COLD_FOLDERS := common/auth common/net/scripts common/query/schema common/query/script common/repl/members common/workload/testing \
+	$(addprefix common/node/,catalog diagnostics replication testing users) \
+	$(addprefix common/service/,control faults observer options parameters profiling) \
+	$(addprefix mongos/,analysis chaos chunks ddl diagnostics live_view testing) configsvr shardd/consistency shardd/ddl \
+	$(addprefix deploy/cli/,cluster plan/rehearsal test watch) tests/chaos tests/simulator/driver tests/support
+# $(call flags_of,SOURCE) gives the compiler's flags for a C file.
+flags_of = $(if $(filter $(COLD_FOLDERS:%=%/%),$(1)),$(patsubst -O2,-O1 $(O1_WARNINGS),$(CFLAGS_ALL)),$(CFLAGS_ALL))
+
 # -MMD omits the libraries' headers, so the objects depend on the file that pins the libraries' versions.
 $(BUILD)/obj/%.o: %.c deploy/libraries/sources.txt $(call precompiled,precompiled) | $(FETCHED)
 	$(call announce,CC,$<)
-	$(Q)$(CC) $(CFLAGS_ALL) $(PRECOMPILED) -MMD -MP -c $< -o $@
+	$(Q)$(CC) $(call flags_of,$<) $(PRECOMPILED) -MMD -MP -c $< -o $@
 
 # C++ is only what wraps a library of that language; $(CC) compiles it as well. Without sanitizers: with them the
 # library's containers are laid out in another way than the library has them.

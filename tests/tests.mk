@@ -4,11 +4,11 @@
 # $(call run_tier,TIER,OPTION OF node.sh) is a recipe. The runner builds the programs that the selected tests need.
 # CASE can select a long case in any tier, so it needs the packages of the long tests.
 run_tier = $(Q)node=$$(tests/node.sh $(if $(CASE),--dev,$(2))) && BUILD=$(BUILD) JOBS=$(JOBS) exec "$$node" tests/runner/main.mjs $(1) $(T)
-.PHONY: test tests check test-sanitized test-long soak unit integration
+.PHONY: test tests check test-slow test-sanitized test-long soak unit integration
 test tests check: test-deps
 	$(call run_tier,quick)
-test-sanitized: test-deps
-	$(call run_tier,sanitized)
+test-slow test-sanitized: test-%: test-deps
+	$(call run_tier,$*)
 test-long: long-deps
 	$(call run_tier,long,--dev)
 soak: test-deps fuzz-deps

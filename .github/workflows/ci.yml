@@ -50,7 +50,7 @@ jobs:
           build/shardlet status --data data
           make stop
           wait "$run"
-      - run: make test
+      - run: make test test-slow
       - if: failure()
         uses: ./.github/actions/keep-logs
         with:

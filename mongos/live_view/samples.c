@@ -249,7 +249,7 @@ static void add_text(struct buf *to, struct arena *a, const struct request *r) {
   bool is_document;
   const char *what = "";
   if (subject_of(r, &subject, &is_document)) what = subject.len > PRINTED_BYTES ? "{ … }" : doc_text(a, &subject);
-  size_t len = strnlen(what, TEXT_BYTES);
+  size_t len = BSON_MIN(strlen(what), TEXT_BYTES);
   while (len && ((unsigned char)what[len] & 0xc0) == 0x80) len--; // not inside of a character
   buf_printf(to, ",\"op\":");
   json_text(to, r->command->name);

@@ -1,6 +1,6 @@
 // Builds and runs one tier of the tests. tests/tests.mk starts it from the repository's root. See tests/README.md.
 //
-//   node tests/runner/main.mjs quick|sanitized|long [NAME...]
+//   node tests/runner/main.mjs quick|slow|sanitized|long [NAME...]
 //   node tests/runner/main.mjs soak
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -10,7 +10,7 @@ import path from 'node:path';
 import { execute } from './execute.mjs';
 import { prepareMemory } from './folders.mjs';
 import { allJobs, builds } from './jobs.mjs';
-import { HEADING, resultLine, summary } from './report.mjs';
+import { HEADING, leftOutLines, resultLine, summary } from './report.mjs';
 import { soakJobs, soakRound } from './soak.mjs';
 import { parseTiers, selectJobs } from './tiers.mjs';
 
@@ -20,6 +20,7 @@ import { parseTiers, selectJobs } from './tiers.mjs';
 /** @type {Record<string, {command: string, jobsPerCore: number, limit: number, long: boolean}>} */
 const TIERS = {
   quick: { command: 'make test', jobsPerCore: 3, limit: 900, long: false },
+  slow: { command: 'make test-slow', jobsPerCore: 3, limit: 900, long: false },
   sanitized: { command: 'make test-sanitized', jobsPerCore: 2, limit: 1800, long: false },
   long: { command: 'make test-long', jobsPerCore: 1.5, limit: 1800, long: true },
   soak: { command: 'make soak', jobsPerCore: 1, limit: 1800, long: true },
@@ -58,10 +59,11 @@ function environment(long, seed) {
 /** Returns whether the tier has passed. @param {string} name @param {string[]} names */
 async function runTier(name, names) {
   const tier = TIERS[name], soaks = name === 'soak';
-  if (!tier) throw new Error('Usage: main.mjs quick|sanitized|long|soak [NAME...]');
+  if (!tier) throw new Error('Usage: main.mjs quick|slow|sanitized|long|soak [NAME...]');
   const cores = setting('JOBS', os.availableParallelism(), 1), seed = setting('SEED', soaks ? randomInt(1e6, 1e9) : 1, 0);
-  const minutes = soaks ? setting('MINUTES', 30, 0) : 0, all = allJobs(name === 'quick' ? builds.ordinary : builds.sanitized);
-  const jobs = soaks ? soakRound(seed) : selectJobs(all, parseTiers(fs.readFileSync('tests/tiers.txt', 'utf8'), all), name, names);
+  const minutes = soaks ? setting('MINUTES', 30, 0) : 0, all = allJobs(['quick', 'slow'].includes(name) ? builds.ordinary : builds.sanitized);
+  const sections = parseTiers(fs.readFileSync('tests/tiers.txt', 'utf8'), all);
+  const jobs = soaks ? soakRound(seed) : selectJobs(all, sections, name, names);
   buildFor(jobs.filter(job => !job.absent), cores);
 
   /** @type {import('./execute.mjs').Result[]} */
@@ -84,7 +86,8 @@ async function runTier(name, names) {
   await Promise.all(Array.from({ length: workers }, () => work(queue)));
   await work(jobs.filter(job => job.alone));
   const command = tier.command + (seed === 1 ? '' : ` SEED=${seed}`) + (process.env.CASE ? ` CASE='${process.env.CASE.replaceAll("'", "'\\''")}'` : '');
-  console.log(summary(results, command, (performance.now() - begun) / 1000));
+  const leftOut = name === 'quick' && !names.length ? leftOutLines(selectJobs(all, sections, 'slow', []), all.length - jobs.length) : [];
+  console.log(summary(results, command, (performance.now() - begun) / 1000, leftOut));
   return results.some(result => result.status === 'ok') && results.every(result => result.status !== 'FAILED');
 }
 

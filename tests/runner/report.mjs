@@ -1,4 +1,5 @@
 // Formats the results of the jobs.
+import path from 'node:path';
 
 /** @typedef {import('./execute.mjs').Result} Result */
 
@@ -20,10 +21,23 @@ function excerpt(output) {
 }
 
 /**
- * Returns the failures, everything that was skipped, and the totals.
- * @param {Result[]} results @param {string} command runs the tier @param {number} seconds
+ * Returns the lines that say which files `make test` has not run.
+ * @param {import('./jobs.mjs').Job[]} slow the jobs of the slow tier @param {number} count of all files that did not run
  */
-export function summary(results, command, seconds) {
+export function leftOutLines(slow, count) {
+  const folders = slow.map(job => path.basename(path.dirname(job.file))).sort();
+  const counted = [...new Set(folders)].map(folder => `${folder} (${folders.filter(other => other === folder).length})`);
+  return [
+    `Left out: ${slow.length} slower files, which \`make test-slow\` and .ci/run run. They are in ${counted.join(', ')}.`,
+    `Left out: ${count - slow.length} long files and some long cases, which \`make test-long\` runs. tests/tiers.txt lists both groups.`,
+  ];
+}
+
+/**
+ * Returns the failures, everything that was skipped, and the totals.
+ * @param {Result[]} results @param {string} command runs the tier @param {number} seconds @param {string[]} leftOut
+ */
+export function summary(results, command, seconds, leftOut = []) {
   /** @param {Result['status']} status */
   const having = status => results.filter(result => result.status === status);
   return [
@@ -33,6 +47,7 @@ export function summary(results, command, seconds) {
     ]),
     '',
     ...results.flatMap(({ job, skipped }) => skipped.map(name => `Skipped in ${job.file}: ${name}`)),
+    ...leftOut,
     `The tests took ${seconds.toFixed(0)} s.`,
     `files: ${having('ok').length} passed, ${having('FAILED').length} failed, ${having('skipped').length} skipped`,
   ].join('\n');

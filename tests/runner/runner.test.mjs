@@ -7,7 +7,7 @@ import { after, test } from 'node:test';
 import { execute } from './execute.mjs';
 import { makeFolder, prepareMemory } from './folders.mjs';
 import { builds, scriptJob } from './jobs.mjs';
-import { summary } from './report.mjs';
+import { leftOutLines, summary } from './report.mjs';
 import { parseTiers, selectJobs } from './tiers.mjs';
 
 const work = process.env.TMPDIR = fs.mkdtempSync(path.join(os.tmpdir(), 'runner.')), env = { PATH: process.env.PATH };
@@ -75,4 +75,14 @@ test('the tiers select and order the files', () => {
   assert.throws(() => select('quick', 'c'), /make test-long T=c/);
   assert.throws(() => select('quick', 'd'), /No test file/);
   assert.throws(() => parseTiers('[long]\nt/z/', jobs), /not a test/);
+});
+
+test('the slow tier has exactly the files that the quick tier leaves to CI', () => {
+  const files = ['t/x/a.sh', 't/y/b.sh', 't/y/c.sh', 't/y/d.sh'], [a, b, c, d] = files, jobs = files.map(file => shellJob('', file));
+  const sections = parseTiers(`[slow]\nt/y/\n[long]\n${d}\n[sanitized]\n${b}`, jobs);
+  const select = (tier, ...names) => selectJobs(jobs, sections, tier, names).map(job => job.file);
+  assert.deepEqual(['quick', 'slow', 'sanitized', 'long'].map(tier => select(tier)), [[a], [b, c], [b], files]);
+  assert.deepEqual(select('quick', 'b'), [b]);
+  assert.match(summary([], 'make test', 1, leftOutLines(selectJobs(jobs, sections, 'slow', []), 3)), /2 slower files.* y \(2\)\.\n.* 1 long files/);
+  assert.throws(() => parseTiers(`[slow]\n${b}: one`, jobs), /only files/);
 });

@@ -13,7 +13,7 @@ const covers = (entry, job) => job.file === entry || (entry.endsWith('/') && job
  */
 export function parseTiers(text, jobs) {
   /** @type {Sections} */
-  const sections = { long: [], sanitized: [], first: [] };
+  const sections = { slow: [], long: [], sanitized: [], first: [] };
   let section = '';
   for (const line of text.split('\n').filter(l => l.trim() && !l.startsWith('#'))) {
     if (line.startsWith('[')) {
@@ -23,6 +23,7 @@ export function parseTiers(text, jobs) {
     const [file, testCase] = line.split(/: (.*)/);
     if (!sections[section]) throw new Error(`tests/tiers.txt has the unknown section [${section}].`);
     if (!jobs.some(job => covers(file, job))) throw new Error(`tests/tiers.txt names ${file}, which is not a test.`);
+    if (testCase && section !== 'long') throw new Error(`tests/tiers.txt names a case in [${section}], which takes only files.`);
     sections[section].push({ file, testCase });
   }
   return sections;
@@ -35,8 +36,8 @@ function hasName(job, name) {
 
 /**
  * Returns the jobs of a tier in the order in which they should start. `names` narrows the selection, and throws if a name
- * matches no job of the tier.
- * @param {Job[]} jobs @param {Sections} sections @param {string} tier quick, sanitized or long @param {string[]} names
+ * matches no job of the tier. A name can select a quick or a slow file in every tier.
+ * @param {Job[]} jobs @param {Sections} sections @param {string} tier quick, slow, sanitized or long @param {string[]} names
  * @returns {Job[]}
  */
 export function selectJobs(jobs, sections, tier, names) {
@@ -45,7 +46,7 @@ export function selectJobs(jobs, sections, tier, names) {
   /** @param {Job} job */
   const longCases = job => sections.long.filter(entry => entry.file === job.file).flatMap(entry => entry.testCase ?? []);
   let selected = tier === 'long' ? jobs : jobs.filter(job => position('long', job) < 0).map(job => ({ ...job, omitted: longCases(job) }));
-  if (tier === 'sanitized' && !names.length) selected = selected.filter(job => position('sanitized', job) >= 0);
+  if (tier !== 'long' && !names.length) selected = selected.filter(job => tier === 'quick' ? position('slow', job) < 0 : position(tier, job) >= 0);
   for (const name of names.filter(n => !selected.some(job => hasName(job, n)))) {
     throw new Error(jobs.some(job => hasName(job, name)) ? `'${name}' is a long test. Run it with: make test-long T=${name}`
       : `No test file or directory is named '${name}'. See tests/README.md.`);
