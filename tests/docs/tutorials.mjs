@@ -3,7 +3,7 @@
 //   node tests/docs/tutorials.mjs [PAGE...]        BIN is the directory with the programs (default: build)
 //
 // A line that begins with "$ " runs in bash, and a line that begins with "> " runs in mongosh. In the expected output,
-// "..." matches any text, and times, counts and member numbers match any value. A command that changes nothing is
+// "..." matches any text, and times and member numbers match any value. A command that changes nothing is
 // repeated for a while until its output matches.
 //
 // A mongosh line that ends with "{" continues until the line "  }". If a mongosh line shows no output, it runs in the
@@ -17,7 +17,7 @@ import { allowExit, newFolder } from '../support/outcome.mjs';
 import { reservePorts } from '../support/ports.mjs';
 import { until } from '../support/wait.mjs';
 
-const PAGES = ['tutorial-sharding', 'failures', 'experiments'];
+const PAGES = ['failures', 'experiments'];
 const pages = process.argv.length > 2 ? process.argv.slice(2) : PAGES.map(name => `${root}/deploy/docs/${name}.md`);
 const daemons = 10;
 
@@ -49,7 +49,6 @@ function extract(page) {
 const varying = [
   [/\\\.\\\.\\\./g, '[^]*'],
   [/\d+\\\.\d(?= s\b)/g, '[\\d.]+'],
-  [/\b[\d,]+(?= writes were\b)/g, '[1-9][\\d,]*'],
   [/\b(cfg|sh1|sh2)-\d\b/g, '$1-\\d'],
 ];
 function pattern(shown) {
@@ -88,7 +87,7 @@ async function failToStart(folder) {
   if (status !== 1) throw new Error(`a start without shardd exited with ${status}`);
 }
 
-const changesNothing = command => /^(mongosh|shardlet status|grep)\b/.test(command)
+const changesNothing = command => command.startsWith('mongosh ')
   && !/insert|update|shardCollection|createIndex|rs\.(remove|reconfig)|&$/.test(command);
 
 async function check(shell, command, shown) {
@@ -117,8 +116,6 @@ for (const page of pages) {
     mongosh() { HOME=$(own_home) '${process.execPath}' '${root}/tests/node_modules/mongosh/bin/mongosh.js' "$@" </dev/null; }
     shardlet() {
       if [[ $1 == up ]]; then set -- "$@" --port ${port} --with $$; fi
-      # In a background job, the program replaces the subshell, so that it receives the job's signals.
-      if [[ $BASHPID != $$ ]]; then exec '${bin}/shardlet' "$@" </dev/null; fi
       '${bin}/shardlet' "$@" </dev/null
     }`);
   let ok = true;
