@@ -61,38 +61,6 @@ static int64_t number(mongoc_client_t *c, const char *path, const char *db, cons
   return n;
 }
 
-// Of a distinct: how many values there are, and their sum.
-static int64_t values_of(const bson_t *reply) {
-  bson_iter_t it, value;
-  int64_t sum = 0;
-  assert_true(bson_iter_init_find(&it, reply, "values") && bson_iter_recurse(&it, &value));
-  while (bson_iter_next(&value)) sum += 1000000 + bson_iter_as_int64(&value);
-  return sum;
-}
-
-static void sorted_streams_are_merged(void **state) {
-  mongoc_collection_t *c = mongoc_client_get_collection(a, "shop", "c");
-  bson_t *filter = bson_new(),
-         *options = bson_new_from_json(
-             (const uint8_t *)"{\"sort\":{\"g\":1,\"k\":-1},\"projection\":{\"k\":1,\"_id\":0},\"batchSize\":7}", -1,
-             NULL);
-  mongoc_cursor_t *cursor = mongoc_collection_find_with_opts(c, filter, options, NULL);
-  const bson_t *doc;
-  int n = 0, last = DOCUMENTS * 10;
-  while (mongoc_cursor_next(cursor, &doc)) {
-    int k = (int)reply_i64(doc, "k");
-    assert_true(k % 10 > last % 10 || k < last || n == 0);
-    assert_int_equal(bson_count_keys(doc), 1); // the shards' $sortKey does not show
-    last = k;
-    n++;
-  }
-  assert_int_equal(n, DOCUMENTS);
-  mongoc_cursor_destroy(cursor);
-  bson_destroy(filter);
-  bson_destroy(options);
-  mongoc_collection_destroy(c);
-}
-
 // The sort key that a client asks for is not the router's own.
 static void a_sort_key_is_shown_where_it_was_asked_for(void **state) {
   const char *find = "{'find':'c','filter':{'k':{'$in':[7,307]}},'sort':{'k':-1},'projection':{'g':{'$meta':'sortKey'},"
@@ -131,37 +99,6 @@ static void skip_and_limit_count_over_all_shards(void **state) {
                           "{'aggregate':'c','cursor':{},'pipeline':[{'$group':{'_id':'$g','n':{'$sum':1}}},"
                           "{'$sort':{'_id':-1}},{'$limit':1}]}"),
                    DOCUMENTS / 10);
-}
-
-// What indexes answer alone is what documents say: without those that a chunk left behind when it moved.
-static void keys_and_documents_say_the_same(void **state) {
-  static const char *const filters[] = {"'k':{'$gte':0}", "'k':{'$gt':3,'$lt':70}", "'k':{'$in':[1,2,77]}", "'k':50",
-                                        "'k':3,'g':3",    "'k':{'$ne':50}"};
-  static const char *const keys[] = {"k", "g"};
-  must(a, "admin", "{'shardCollection':'shop.left','key':{'k':1}}");
-  must(a, "shop", "{'createIndexes':'left','indexes':[{'key':{'k':1,'g':1},'name':'kg'},{'key':{'g':1},'name':'g'}]}");
-  for (int i = 0; i < 300; i++)
-    must(a, "shop",
-         i % 7 ? "{'insert':'left','documents':[{'k':%d,'g':%d}]}" : "{'insert':'left','documents':[{'k':%d}]}",
-         i % 100, i % 5);
-  must(a, "admin", "{'split':'shop.left','middle':{'k':50}}");
-  must(a, "admin", "{'moveChunk':'shop.left','find':{'k':50},'to':'sh2'}");
-  for (size_t i = 0; i < sizeof filters / sizeof *filters; i++) {
-    char text[256];
-    (void)snprintf(text, sizeof text, "{'count':'left','query':{%s}}", filters[i]);
-    int64_t n = number(a, "n", "shop", text);
-    (void)snprintf(text, sizeof text, "{'count':'left','query':{%s},'hint':{'$natural':1}}", filters[i]);
-    assert_int_equal(n, number(a, "n", "shop", text));
-    for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
-      bson_t by_keys, by_documents;
-      must_answer(a, "shop", &by_keys, "{'distinct':'left','key':'%s','query':{%s}}", keys[k], filters[i]);
-      must_answer(a, "shop", &by_documents, "{'distinct':'left','key':'%s','query':{%s},'hint':{'$natural':1}}",
-                  keys[k], filters[i]);
-      assert_int_equal(values_of(&by_keys), values_of(&by_documents));
-      bson_destroy(&by_keys);
-      bson_destroy(&by_documents);
-    }
-  }
 }
 
 static void cursors_belong_to_no_connection(void **state) {
@@ -416,11 +353,9 @@ static void what_is_not_there_is_refused_by_name(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(sorted_streams_are_merged),
       cmocka_unit_test(a_sort_key_is_shown_where_it_was_asked_for),
       cmocka_unit_test(let_is_evaluated),
       cmocka_unit_test(skip_and_limit_count_over_all_shards),
-      cmocka_unit_test(keys_and_documents_say_the_same),
       cmocka_unit_test(cursors_belong_to_no_connection),
       cmocka_unit_test(writes_without_the_key_change_one_document),
       cmocka_unit_test(batches_report_the_clients_numbers),

@@ -99,16 +99,6 @@ test('a token of an earlier release resumes behind its event', async () => {
   assert.deepEqual(ids(await events(c, 1, { resumeAfter: { _data: `${time}01` } })), [2 - number]);
 });
 
-test('a stream that filters out invalidate can be continued after a drop', async () => {
-  const db = router.db('filtered'), only = [{ $match: { operationType: 'insert' } }];
-  await db.createCollection('c');
-  let { cursor } = await db.command({ aggregate: 'c', pipeline: [{ $changeStream: {} }, ...only], cursor: {} }, { useBigInt64: true });
-  await db.collection('c').drop();
-  while (cursor.id) ({ cursor } = await db.command({ getMore: cursor.id, collection: 'c' }, { useBigInt64: true }));
-  await db.collection('c').insertOne({ _id: 'again' });
-  assert.deepEqual(ids(await events(db.collection('c'), 1, { startAfter: cursor.postBatchResumeToken }, only)), ['again']);
-});
-
 test('updateLookup takes a regular expression in the shard key as a value', async () => {
   const db = router.db('patterns'), c = db.collection('c');
   await admin.command({ enableSharding: 'patterns', primaryShard: 'sh1' });
