@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/expected_uuid.h"
@@ -210,7 +211,10 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   if (q->needs && bson_empty(q->needs) && !metadata_asked(q->options.metadata)) g->blank = q->needs;
   q->distinct = demand.first_of;
   q->sample = pipeline_leading_sample(g->pipeline);
-  q->limit = limit ? limit : demand.limit;
+  // The query may return empty documents for the $skip stage to discard. They would have no metadata.
+  q->skip = metadata_asked(q->options.metadata) ? 0 : demand.skip;
+  INVARIANT(!limit || limit > q->skip); // the limit of a sort includes the skipped documents
+  q->limit = limit ? limit - q->skip : demand.limit;
   if (!reading_open(r, a, ns, &g->reading, err)) return false;
   if (g->reading.executor && q->sort) executor_limit(g->reading.executor, limit);
   pipeline_start(g->pipeline, (struct doc_source){.next = next_read, .ctx = g});

@@ -29,6 +29,7 @@ struct pipeline_demand pipeline_demand(struct arena *a, const struct pipeline *p
   const struct stage *s = p->stages[p->first];
   out.first_of = first_of(s);
   if (stage_is(s, "$limit")) out.limit = value_i64(&s->spec);
+  if (stage_is(s, "$skip")) out.skip = value_i64(&s->spec);
   struct dependencies d = dependencies_of(a, p->stages + p->first, p->n - p->first);
   if (d.whole || d.unsteady) return out;
   bson_t *paths = arena_bson(a);

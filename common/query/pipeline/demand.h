@@ -7,6 +7,7 @@
 struct pipeline_demand {
   const bson_t *paths;  // only those that are this one's names; NULL: whole documents
   int64_t limit;        // it takes no more documents; 0 = all
+  int64_t skip;         // it discards this many documents first, without reading their fields
   const char *first_of; // only the first document for each value of this path; NULL = all
 };
 

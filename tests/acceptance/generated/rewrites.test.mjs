@@ -92,5 +92,9 @@ test('a filter enters the sub-pipelines of $unionWith and $lookup', async t => {
     await member('indexed', command);
     assert.equal(await examined() - before, 2, show(command));
   }
+  // A pipeline for each document would parse a long list each time, so it gets only the short condition.
+  const before = await examined(), lists = { $match: { 'j._id': { $gt: 0 }, $and: [{ 'j._id': { $in: times(1000, i => i + 2) } }] } };
+  assert.equal((await member('indexed', aggregate([...join([]).slice(0, -1), lists]))).cursor.firstBatch.length, 1);
+  assert.equal(await examined() - before, 3);
   await member('indexed', aggregate([{ $unwind: '$t' }, { $sort: { a: 1 } }, { $limit: 1 }])); // the guard does not count as a filter
 });

@@ -158,3 +158,13 @@ unsharded: cost(aggregate([{$unwind: '$t'}, {$unwind: '$t.v'}, {$sort: {at: -1}}
 //= reads 32 keys and 32 documents
 unsharded: cost(aggregate([{$setWindowFields: {partitionBy: '$k', output: {n: {$count: {}}}}}, {$sort: {k: 1}}, {$limit: 4}]))
 //= reads 32 keys and 32 documents
+
+// A leading $skip does not fetch the documents that it discards.
+unsharded: cost(aggregate([{$sort: {at: 1}}, {$skip: 150}, {$limit: 2}]))
+//= reads 152 keys and 2 documents
+unsharded: cost(aggregate([{$match: {k: 7}}, {$skip: 3}]))
+//= reads 4 keys and 1 documents
+aggregate([{$match: {k: {$gt: 5}}}, {$sort: {at: 1}}, {$skip: 150}, {$skip: 1}, {$limit: 2}, {$project: {s: 1}}])
+//= [{_id: 183, s: 's183'}, {_id: 156, s: 's156'}]
+aggregate([{$match: {at: {$gt: 5}}}, {$sort: {k: 1, at: 1}}, {$skip: 150}, {$limit: 2}, {$project: {s: 1}}])
+//= [{_id: 138, s: 's138'}, {_id: 188, s: 's188'}]

@@ -242,10 +242,15 @@ static bool enter_join(struct rewrite *r, struct condition *c, const char *as) {
   return true;
 }
 
-// As in MongoDB, the join gets either all conditions after its $unwind or none. They also stay in place, so that the
-// specification of the $lookup need not change.
+static bool queries_for_each_document(const bson_value_t *lookup) {
+  return spec_has(lookup, "pipeline") && (spec_has(lookup, "let") || spec_has(lookup, "localField"));
+}
+
+// As in MongoDB, the join gets the conditions after its $unwind only if all of them fit. They also stay in place, so that
+// the specification of the $lookup need not change, and so that a long list can be left out of frequent queries.
 static void fill_join(struct rewrite *r, size_t at) {
-  enum { MAX_BYTES = 1 << 20 }; // every query of the join repeats the conditions
+  enum { MAX_BYTES = 1 << 20, MAX_FREQUENT_BYTES = 1 << 10 }; // every query of the join parses the conditions
+  size_t room = r->vars && queries_for_each_document(&r->stages[at].spec) ? MAX_FREQUENT_BYTES : MAX_BYTES;
   const char *as = spec_text(spec_field(&r->stages[at].spec, "as"));
   struct conditions all = {0};
   struct bson_array inside = {0};
@@ -255,6 +260,9 @@ static void fill_join(struct rewrite *r, size_t at) {
   }
   for (size_t i = 0; i < all.n; i++) {
     if (!enter_join(r, &all.list[i], as)) return;
+    size_t bytes = strlen(all.list[i].name) + spec_bytes(&all.list[i].operand);
+    if (bytes > room) continue;
+    room -= bytes;
     collect(r->arena, &inside, &all.list[i]);
   }
   r->stages[at].pushed = spec_join(r->arena, "$and", &inside);
