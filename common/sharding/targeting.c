@@ -101,9 +101,9 @@ bool target_filter(struct arena *a, const struct chunk_map *m, const struct matc
   struct collector t = {.arena = a, .owners = chunk_map_no_owners(m, a)};
   struct index_bounds bounds;
   bounds_build(a, filter, key->pattern, false, &bounds);
-  // MongoDB's router derives no bounds from a filter such as {k: {$in: []}}.
-  for (size_t i = 0, n = match_always_false(filter) ? bounds.n_fields : 0; i < n; i++)
-    remove_bounds(a, &bounds.fields[i]);
+  // MongoDB's router derives no bounds from a text search, or from a filter such as {k: {$in: []}}.
+  bool in_or, unbounded = match_text(filter, &in_or) || match_always_false(filter);
+  for (size_t i = 0; unbounded && i < bounds.n_fields; i++) remove_bounds(a, &bounds.fields[i]);
   if (!target_bounds(&t, m, &bounds, simple_collation, match_budget(filter), err)) return false;
   // A contradiction: some shard must answer "nothing".
   if (t.owners.n == 0) return target_one(a, m, shard_key_global_min(key, a), false, out);

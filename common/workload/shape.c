@@ -123,6 +123,15 @@ static bool is_unbounded(const struct writer *w, const struct elements *e) {
   return type_of(&first) == BSON_TYPE_ARRAY || strcmp(placeholder(w, &first), "?collated") == 0;
 }
 
+// Prisma sends an empty list of values as {$or: []}.
+static bool is_empty_or(const struct elements *e) {
+  if (type_of(e) != BSON_TYPE_DOCUMENT) return false;
+  struct elements first = inside(e);
+  if (!elements_find(&first, "$or", strlen("$or")) || type_of(&first) != BSON_TYPE_ARRAY) return false;
+  struct elements operands = inside(&first);
+  return !elements_next(&operands);
+}
+
 // `parent` is the name of the element that contains `e`. For an operand in an array, that is the operator.
 static void put_expression(const struct writer *w, const struct elements *e, const char *parent) {
   const char *name = elements_name(e);
@@ -130,7 +139,7 @@ static void put_expression(const struct writer *w, const struct elements *e, con
   if (!elements_value(e, &value) || !implied_reads_document(&value)) {
     bool collated = w->collated && type_of(e) == BSON_TYPE_UTF8 && string_of(e)[0] != '$';
     bool unbounded = implied_uses_operator(parent) && is_unbounded(w, e);
-    if ((!strcmp(parent, "$or") || !strcmp(parent, "$and")) && is_false(e))
+    if ((!strcmp(parent, "$or") || !strcmp(parent, "$and")) && (is_false(e) || is_empty_or(e)))
       put_false(w->to, name);
     else
       put_string(w->to, name, collated ? "?collated" : unbounded ? "?unbounded" : "?");

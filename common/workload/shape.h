@@ -27,6 +27,10 @@ void shape_each_equality(const bson_t *shape, void (*fn)(void *ctx, const char *
 void shape_each_identifying_path(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx);
 // Returns whether an $expr of the shape compares a field with a constant in a way that a router cannot use.
 bool shape_has_unusable_comparison(const bson_t *shape);
+bool shape_searches_text(const bson_t *shape); // Returns whether the shape contains $text.
+bool shape_always_false(const bson_t *shape);  // Works like match_always_false().
+// Returns whether the shape restricts the key's first field, even if $text or an empty list causes a broadcast.
+bool shape_restricts_key(const bson_t *shape, const struct shard_key *key);
 // Calls fn for every path that the shape restricts to a range, except inside an $or. A path can occur twice.
 void shape_each_range(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx);
 // Returns whether an operation compares strings under a collation other than the simple one. `options` is the document

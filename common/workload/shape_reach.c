@@ -39,7 +39,7 @@ static enum bound operator_bound(const bson_iter_t *it) {
   if (!in && strcmp(name, "$all") != 0) return BOUND_NONE;
   bson_t list;
   iter_doc(&list, it);
-  enum bound first = placeholder_bound(doc_str(&list, "0", "?")); // an empty list matches nothing and goes to one shard
+  enum bound first = placeholder_bound(doc_str(&list, "0", "?")); // an empty list counts as one value
   return in && first == BOUND_VALUE && doc_has(&list, "1") ? BOUND_VALUES : first;
 }
 
@@ -75,11 +75,23 @@ bool shape_has_unusable_comparison(const bson_t *shape) {
   return false;
 }
 
+// --- $text ---
+
+bool shape_searches_text(const bson_t *shape) {
+  bson_iter_t it;
+  bson_t inner;
+  for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
+    iter_doc(&inner, &it);
+    if (strcmp(bson_iter_key(&it), "$text") == 0 || shape_searches_text(&inner)) return true;
+  }
+  return false;
+}
+
 // --- reach ---
 //
 // A shape is classified by the bounds that a router derives from an example of it. The example has the shape's logical
 // structure and its conditions on the key. Its values do not contradict each other: an equality is with 1, a list is
-// [1, 2], and a range contains both.
+// [1, 2], and a range contains both. An empty list on any field adds $alwaysFalse.
 
 enum { MOST_CONDITIONS = 8000 }; // classification cannot yield, so the beginning of a huge shape represents it
 
@@ -87,6 +99,8 @@ struct example {
   struct arena *arena;
   const struct shard_key *key;
   size_t conditions;
+  bool searches_text; // a router then uses only an equality on the whole key, outside $expr
+  bool ignores_empty_lists;
 };
 
 // The position of a condition in the shape.
@@ -118,6 +132,20 @@ static bool only_tests_existence(const bson_iter_t *it) {
   iter_doc(&inner, it);
   return bson_count_keys(&inner) == 1 && bson_iter_init(&only, &inner) && bson_iter_next(&only) &&
          only_tests_existence(&only);
+}
+
+// Returns whether the condition is $alwaysFalse, or requires a value from an empty list.
+static bool matches_nothing(const bson_iter_t *it) {
+  const char *name = bson_iter_key(it);
+  bson_t inner;
+  bson_iter_t each;
+  iter_doc(&inner, it);
+  if (!strcmp(name, "$in") || !strcmp(name, "$all")) return bson_empty(&inner);
+  if (name[0] == '$' && strcmp(name, "$elemMatch") != 0) return !strcmp(name, "$alwaysFalse");
+  for (bson_iter_init(&each, &inner); bson_iter_next(&each);) {
+    if (matches_nothing(&each)) return true;
+  }
+  return false;
 }
 
 static void add_field(struct example *x, const bson_iter_t *it, unsigned position, bson_t *out) {
@@ -160,7 +188,9 @@ static void add_example(struct example *x, const bson_t *shape, unsigned positio
   for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     iter_doc(&branches, &it);
-    if (name[0] != '$') {
+    if (!x->ignores_empty_lists && matches_nothing(&it) && x->conditions++ < MOST_CONDITIONS) {
+      BSON_APPEND_INT32(out, "$alwaysFalse", 1);
+    } else if (name[0] != '$') {
       add_field(x, &it, position, out);
     } else if (!strcmp(name, "$or") && doc_has(&branches, "1")) {
       add_alternatives(x, &branches, position, out);
@@ -170,21 +200,43 @@ static void add_example(struct example *x, const bson_t *shape, unsigned positio
         add_example(x, &branch, position, out);
       }
     } else if (!strcmp(name, "$expr")) {
-      add_example(x, implied_shape(x->arena, &it), position | IN_EXPRESSION, out);
+      if (!x->searches_text) add_example(x, implied_shape(x->arena, &it), position | IN_EXPRESSION, out);
     } else if (only_tests_existence(&it) && x->conditions++ < MOST_CONDITIONS) {
       doc_append_iter(out, NULL, &it);
     }
   }
 }
 
+// Returns NULL if the example has no conditions.
+static const struct match *parse_example(struct example x, const bson_t *shape) {
+  bson_t *example = arena_bson(x.arena);
+  add_example(&x, shape, 0, example);
+  return bson_empty(example) ? NULL : match_parse_for_targeting(x.arena, example, NULL, NULL);
+}
+
 enum reach shape_reach(const bson_t *shape, const struct shard_key *key) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  struct example x = {a, key, .searches_text = shape_searches_text(shape)};
+  const struct match *m = parse_example(x, shape);
   struct index_bounds bounds;
-  bson_t *example = arena_bson(a);
-  add_example(&(struct example){.arena = a, .key = key}, shape, 0, example);
-  const struct match *m = bson_empty(example) ? NULL : match_parse_for_targeting(a, example, NULL, NULL);
-  if (m == NULL || !bounds_build(a, m, key->pattern, false, &bounds)) return REACH_NO_KEY;
+  const bson_t *fixed;
+  if (m == NULL || match_always_false(m)) return REACH_NO_KEY;
+  if (x.searches_text) return shard_key_of_filter(key, a, m, &fixed) ? REACH_ONE_KEY : REACH_NO_KEY;
+  if (!bounds_build(a, m, key->pattern, false, &bounds)) return REACH_NO_KEY;
   return bounds.all_points ? REACH_ONE_KEY : REACH_SEVERAL_KEYS;
+}
+
+bool shape_restricts_key(const bson_t *shape, const struct shard_key *key) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const struct match *m = parse_example((struct example){a, key, .ignores_empty_lists = true}, shape);
+  struct index_bounds bounds;
+  return m != NULL && bounds_build(a, m, key->pattern, false, &bounds);
+}
+
+bool shape_always_false(const bson_t *shape) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const struct match *m = parse_example((struct example){a, &(struct shard_key){.pattern = arena_bson(a)}}, shape);
+  return m != NULL && match_always_false(m);
 }
 
 // --- equalities and ranges ---

@@ -122,6 +122,15 @@ static bool plain_value(const bson_value_t *v, bool simple) {
   }
 }
 
+// Searches the bytes of the filter, which is far cheaper than parsing it. An empty array has the length 5.
+static bool may_be_always_false(const bson_t *filter) {
+  static const char in[] = "$in\0\5", all[] = "$all\0\5", never[] = "$alwaysFalse";
+  const uint8_t *data = bson_get_data(filter);
+  return memchr(data, '$', filter->len) &&
+         (memmem(data, filter->len, in, sizeof in) || memmem(data, filter->len, all, sizeof all) ||
+          memmem(data, filter->len, never, sizeof never));
+}
+
 // The common case without parsing the filter: each field of the shard key stands in it with a plain value.
 static bool plain_key(struct arena *a, const struct placement *p, const bson_t *filter, bool simple,
                       struct chunk *out) {
@@ -163,7 +172,7 @@ bool placement_targets(struct arena *a, const struct placement *p, const struct 
   const bson_t *collation = effective_collation(a, p, f->options);
   bool simple = collation == NULL;
   struct chunk chunk;
-  if (plain_key(a, p, f->filter, simple, &chunk)) {
+  if (plain_key(a, p, f->filter, simple, &chunk) && !may_be_always_false(f->filter)) {
     *exact = true;
     *out = one_target(a, target_shard(p, chunk.shard), n);
     return true;
@@ -176,6 +185,11 @@ bool placement_targets(struct arena *a, const struct placement *p, const struct 
   work_yields(f->op, &budget, NULL, NULL); // the routing table is held, the filter is the command's
   const struct match *match = match_parse_for_targeting(a, f->filter, &o, err);
   if (match == NULL) return false;
+  // MongoDB discards even an equality on the key in such a filter. An upsert needs that equality for its new document.
+  if (match_always_false(match) && (f->options == NULL || !doc_bool(f->options, "upsert", false))) {
+    *n = placement_all(a, p, out);
+    return true;
+  }
   struct targets found;
   if (!target_filter(a, owners_of(p), match, simple, &found, err)) return false;
   *exact = found.exact_key;

@@ -39,6 +39,12 @@ static void explain_broadcast(struct arena *a, const struct shard_key *key, bool
   } else if (!mentions(f->shape, field)) {
     f->explanation = arena_printf(a, "The filter has no %s, so the router must search every shard.", field);
     f->remedy = arena_printf(a, "Add %s to the filter, or choose a shard key that the filter contains.", field);
+  } else if (shape_always_false(f->shape)) {
+    f->explanation = "An empty list makes the filter match nothing, and the router sends such a filter to every shard.";
+    f->remedy = "Skip the operation if the list is empty.";
+  } else if (shape_searches_text(f->shape) && shape_restricts_key(f->shape, key)) {
+    f->explanation = "A $text search runs on every shard unless the filter has an equality on the whole shard key.";
+    f->remedy = "Compare each field of the shard key with a single value, outside $expr.";
   } else if (has_text(f->shape, "?collated")) {
     f->explanation = arena_printf(a,
                                   "The filter compares %s under a collation, but chunks are divided without one, "

@@ -205,18 +205,23 @@ static bool needs_baseline(const bson_t *finding) {
          !strcmp(kind, "parallel-in-transaction");
 }
 
-// Before the baseline version 3, the report took some comparisons in $expr for conditions on the shard key.
-static bool is_formerly_hidden_broadcast(const bson_t *finding) {
-  bson_t shape;
-  return !strncmp(doc_str(finding, "kind", ""), "broadcast-", strlen("broadcast-")) &&
-         doc_doc(finding, "shape", &shape) && shape_has_unusable_comparison(&shape);
+// Before the baseline version 3, the report took some comparisons in $expr for conditions on the shard key. It also
+// accepted conditions on the key beside $text or an empty list, and after stages that they cannot pass.
+static bool is_formerly_hidden_broadcast(const bson_t *finding, const bson_t *key) {
+  if (strncmp(doc_str(finding, "kind", ""), "broadcast-", strlen("broadcast-")) != 0) return false;
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const bson_t *shape = part_at(a, finding, "shape");
+  struct shard_key parsed;
+  struct error ignored;
+  return shape_has_unusable_comparison(shape) ||
+         (key && shard_key_parse(a, key, &parsed, &ignored) && shape_restricts_key(shape, &parsed));
 }
 
-bool baseline_predates(const struct baseline *b, const bson_t *finding) {
+bool baseline_predates(const struct baseline *b, const bson_t *finding, const bson_t *key) {
   const char *name = doc_str(finding, "kind", "");
   if (!b) return needs_baseline(finding);
   if (!b->version && needs_version(b, finding)) return true;
-  if (b->version < 3 && is_formerly_hidden_broadcast(finding)) return true;
+  if (b->version < 3 && is_formerly_hidden_broadcast(finding, key)) return true;
   if (map_count(b->kinds)) return !map_gets(b->kinds, name);
   const struct kind *k = finding_kinds;
   while (k->name && strcmp(k->name, name) != 0) k++;

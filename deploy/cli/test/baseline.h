@@ -18,7 +18,8 @@ bool suspect_is_guess(const bson_t *suspect);
 bool baseline_has_version(const struct baseline *b);
 bool baseline_has(const struct baseline *b, const bson_t *finding, const char *group);
 // Returns whether the version that wrote the baseline was unable to report such a finding. If `b` is NULL, returns
-// whether the finding comes from a check that only a baseline makes binding.
-bool baseline_predates(const struct baseline *b, const bson_t *finding);
+// whether the finding comes from a check that only a baseline makes binding. `key` is the shard key of the finding's
+// collection, or NULL.
+bool baseline_predates(const struct baseline *b, const bson_t *finding, const bson_t *key);
 
 #endif

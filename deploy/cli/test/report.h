@@ -47,6 +47,7 @@ struct issue {
 struct collection_summary {
   const char *ns;         // may be a pattern
   const char *pattern;    // for --saveKeys; NULL means `ns`
+  const bson_t *key;      // the current shard key; empty if there is none
   const bson_t *best_key; // the key for --saveKeys, or NULL
   const char *evidence;   // for a comment of --saveKeys if there is no key; may be NULL
   bool keep_unsharded;    // a rule leaves it unsharded

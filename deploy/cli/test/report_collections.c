@@ -229,6 +229,7 @@ void read_collections(struct report *r) {
     if (c && c->pattern) c->ns = c->pattern;
     if (!c) {
       read_collection(r, all[i], c = &r->collections[r->n_collections++]);
+      c->key = part_at(a, all[i], "key");
       (void)map_puts(families, family_of(a, all[i]), c);
     }
     (void)map_puts(r->collection_of, doc_str(all[i], "ns", ""), c);

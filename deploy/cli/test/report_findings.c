@@ -28,8 +28,9 @@ static void read_finding(const struct report *r, const bson_t *doc, struct findi
   f->known = baseline && baseline_has(baseline, doc, f->group);
   // Without a baseline, newer checks are lenient only in the kinds of run that existed before those checks.
   bool all_checks = !baseline && (r->plain_set || doc_has(part_at(a, r->source, "chaos.counts"), "conflicts"));
+  const struct collection_summary *c = map_gets(r->collection_of, f->ns);
   f->fails = !f->known && report_settings_fails_on(r->settings, f->kind->name) &&
-             (all_checks || !baseline_predates(baseline, doc));
+             (all_checks || !baseline_predates(baseline, doc, c ? c->key : NULL));
 }
 
 // The router orders the findings by kind and then by count. This keeps that order otherwise.

@@ -91,4 +91,6 @@ test('the lists of Prisma and a missing key are routed like the equivalent plain
   const implied = await targeted(i => (i % 4 ? { $expr: { $or: [i, i + 1].map($literal => ({ $eq: ['$owner', { $literal }] })) } } : { owner: { $exists: false } }));
   assert.ok(plain.layouts.length);
   assert.deepEqual(implied.layouts, plain.layouts);
+  const emptyBranch = await targeted(i => ({ $or: [{ owner: i % 4 ? { $in: [i, i + 1] } : null }, { group: { $in: [] } }] }));
+  assert.deepEqual(emptyBranch.layouts, plain.layouts);
 });

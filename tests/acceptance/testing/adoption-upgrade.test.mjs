@@ -80,7 +80,11 @@ test('the retry of a commit on another router never loses its reply', async () =
 test('a baseline of 0.6.0 keeps its findings for $expr and $exists, and accepts the broadcasts that it could not list', async () => {
   write('filters.cjs', `const client = new (require('mongodb').MongoClient)(process.env.MONGODB_URI), c = client.db('shop').collection('c');
     const filters = [{ a: { $exists: false } }, { $expr: { $or: [{ $eq: ['$a', 1] }, { $eq: ['$a', 2] }] } }, { $expr: { $eq: ['$_id', '$$REMOVE'] } }];
-    c.insertOne({}).then(() => Promise.all(filters.map(filter => c.findOne(filter)))).finally(() => client.close());`);
+    filters.push({ $text: { $search: 'a' }, _id: { $in: [1, 2] } }, { _id: { $in: [] } }, { _id: 1, b: { $in: [] } });
+    filters.push({ $expr: { $and: [{ $eq: ['$_id', 1] }, { $eq: ['$c', 1] }, { $or: [] }] } });
+    const stopped = [{ $set: { b: 1 } }, { $match: { $expr: { $and: [{ $eq: ['$_id', 1] }, { $getField: 'x' }] } } }];
+    c.insertOne({}).then(() => c.createIndex({ s: 'text' })).then(() => c.aggregate(stopped).toArray())
+      .then(() => Promise.all(filters.map(filter => c.findOne(filter)))).finally(() => client.close());`);
   const findings = [{ a: { $exists: '?' } }, { $expr: { $or: [{ $eq: ['$b', '?'] }] } }].map(shape => ({ id: '0', kind: 'broadcast-read', ns: 'shop.c', method: 'find', shape }));
   for (const [baselineVersion, exitCode] of [[2, 0], [3, 1]]) {
     write('filters.json', JSON.stringify({ findings, baselineVersion }));

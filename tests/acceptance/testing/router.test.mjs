@@ -203,6 +203,8 @@ test('filters are classified by the shard key, not by the chunks', async () => {
       [{ k: { $exists: false } }, one], [{ $nor: [{ k: { $exists: true } }] }, one], [{ $or: [{ k: 1 }, { k: { $exists: 0 } }] }, several], [{ k: { $not: { $exists: false } } }, none],
       [{ $expr: { $or: [{ $lt: ['$k', 1] }, { $eq: [5, '$$ROOT.k'] }] } }, several], [{ $expr: { $or: [{ $eq: ['$k', 1] }, { $eq: ['$x', 1] }] } }, none],
       [{ $expr: { $in: ['$k', [1]] } }, none], [{ $expr: { $eq: ['$k', '$$REMOVE'] } }, none], [{ $expr: { $and: [{ $eq: ['$k', 1] }, true] } }, none],
+      [{ k: { $in: [] } }, none], [{ k: 1, x: { $elemMatch: { y: { $all: [] } } } }, none], [{ $or: [{ k: 1 }, { x: { $in: [] } }] }, several],
+      [{ k: 1, $or: [{ x: { $in: [] } }, { y: 1 }] }, one], [{ k: 1, x: { $not: { $in: [] } } }, one], [{ $expr: { $and: [prisma(1).$expr, prisma().$expr] } }, none],
       [{ k: 1 }, one], [{ k: null }, one], [{ k: { $eq: 'a' }, x: 1 }, one], [{ k: { $in: [1] } }, one], [{ $and: [{ x: 1 }, { k: 1 }] }, one],
       [{ $expr: { $eq: ['$k', 5] } }, one], [{ k: 1, $or: [{ x: 1 }, { y: 1 }] }, one], [{ k: 1 }, one, french],
       [{ k: { $in: [1, 2] } }, several], [{ k: { $gt: 1 } }, several], [{ k: /^ab/ }, several], [{ $or: [{ k: 1 }, { k: 2, x: 1 }] }, several],
@@ -270,6 +272,28 @@ test('bulks, joins, views and retries are recorded once, and without values', as
     'rejected shapes.c insert {} 1']);
   assert.deepEqual(all.collections.map(entry => entry.ns), ['shapes.c', 'shapes.other']);
   for (const finding of all.findings) assert.ok(finding.explanation && finding.remedy && finding.id);
+});
+
+test('an empty list beside the key is reported, and an upsert with it keeps its key', async () => {
+  const c = router.db('emptied').collection('c'), filter = { k: 1, x: { $in: [] } };
+  await rules({ 'emptied.*': { k: 'hashed' } });
+  await c.insertOne({});
+  await c.updateMany(filter, { $set: { y: 1 } }, { upsert: true });
+  assert.equal((await c.findOne({ k: 1 })).y, 1);
+  assert.match((await report({ clear: true })).findings[0].explanation, /empty list/);
+});
+
+test('a text search is targeted only by an equality on the whole key', async () => {
+  const c = router.db('searched').collection('c');
+  await rules({ 'searched.*': { k: 1, j: 1 } });
+  await c.insertOne({});
+  await c.createIndex({ s: 'text' });
+  for (const [filter, count] of [[{ k: 1, j: { $in: [1] } }, 0], [{ k: 1 }, 1], [{ k: 1, j: { $exists: false } }, 1], [{ k: 1, $expr: { $eq: ['$j', 1] } }, 1]]) {
+    await c.findOne({ $text: { $search: 'a' }, ...filter });
+    const { findings } = await report({ clear: true });
+    assert.equal(findings.length, count, JSON.stringify(filter));
+    for (const { explanation } of findings) assert.match(explanation, /\$text search/);
+  }
 });
 
 test('the report classifies a pipeline after its rewrites, and its findings keep their shapes', async () => {

@@ -75,6 +75,18 @@ shards(find({$or: [{_id: null}, {_id: {$exists: false}}]}))
 //= reaches 1 shard
 shards(find({_id: {$in: []}}))
 //= reaches 2 shards
+shards(find({_id: 2, x: {$in: []}}))
+//= reaches 2 shards
+shards(count({_id: 2, x: {$all: []}}))
+//= reaches 2 shards
+shards(updateMany({_id: 2, x: {$elemMatch: {y: {$in: []}}}}, {$set: {x: 1}}))
+//= reaches 2 shards
+shards(find({_id: 2, $or: [{x: {$in: []}}, {y: 1}]}))
+//= reaches 1 shard
+update({_id: 2, x: {$in: []}}, {$set: {x: 1}})
+//= {nModified: 0, n: 0}
+findAndModify({query: {_id: 2, x: {$in: []}}, update: {$set: {x: 1}}})
+//= {lastErrorObject: {n: 0, updatedExisting: false}, value: null}
 shards(find({x: {$in: []}}))
 //= reaches 2 shards
 shards(find({$or: [{_id: 2}, {x: {$in: []}}]}))
@@ -178,3 +190,21 @@ find({$text: {$search: 'word'}, x: {$in: []}})
 //= []
 find({$text: {$search: 'word'}, $expr: false})
 //= []
+
+// Beside $text, only an equality selects a shard.
+documents({_id: 1, s: 'cat'}, {_id: 2, s: 'cat'})
+on('range', 'hashed')
+index({s: 'text'})
+
+shards(find({$text: {$search: 'cat'}, _id: 2}))
+//= reaches 1 shard
+shards(find({$text: {$search: 'cat'}, _id: {$in: [2]}}))
+//= reaches 1 shard
+shards(find({$text: {$search: 'cat'}, _id: {$in: [2, 3]}}))
+//= reaches 2 shards
+shards(find({$text: {$search: 'cat'}, _id: {$exists: false}}))
+//= reaches 2 shards
+shards(find({$or: [{$text: {$search: 'cat'}}, {_id: 7}], _id: {$gt: 5}}))
+//= reaches 2 shards
+shards(aggregate([{$match: {$text: {$search: 'cat'}}}, {$unwind: '$t'}, {$match: {$expr: {$eq: ['$_id', 2]}}}]))
+//= reaches 2 shards
