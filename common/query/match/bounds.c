@@ -10,6 +10,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/compare.h"
 #include "common/bson/hash.h"
+#include "common/bson/index_keys.h"
 #include "common/bson/key_fields.h"
 #include "common/query/match/bounds_geo.h"
 #include "common/query/match/bounds_leaf.h"
@@ -38,6 +39,7 @@ struct builder {
   const char *const *paths;
   const uint8_t *arrays; // of each field (struct key_traits); NULL: not known, but for
   bool multikey;         // whether there are any
+  bool has_positions;    // a path of a multikey index may name an array element
   size_t choice, *conflicts;
   size_t *combined; // the number of intervals that were intersected or united so far
   bool in_expression;
@@ -284,7 +286,8 @@ static struct node_bounds not_bounds(const struct builder *b, const struct match
     struct field_set *f = &out.fields[i];
     if (!inner.fields[i].touched) continue;
     f->touched = true;
-    f->exact = inner.fields[i].exact;
+    // The key of {a: [[1]]} for "a.0" is 1, although the document matches {"a.0": {$ne: 1}}.
+    f->exact = inner.fields[i].exact && !b->has_positions;
     if (f->exact) f->set = intervals_complement(b->arena, &inner.fields[i].set);
     if (open_arrays(b, i, paths[i])) inner.covers = f->exact = false; // another element may be what is excluded
   }
@@ -400,6 +403,7 @@ static bool build(struct arena *a, const struct match *m, const struct bounds_in
                       .paths = paths,
                       .arrays = index->arrays,
                       .multikey = multikey,
+                      .has_positions = multikey && index_has_positions(pattern),
                       .choice = index->choice,
                       .conflicts = &out->conflicts,
                       .collation = index->collation,

@@ -208,3 +208,11 @@ shards(find({$or: [{$text: {$search: 'cat'}}, {_id: 7}], _id: {$gt: 5}}))
 //= reaches 2 shards
 shards(aggregate([{$match: {$text: {$search: 'cat'}}}, {$unwind: '$t'}, {$match: {$expr: {$eq: ['$_id', 2]}}}]))
 //= reaches 2 shards
+
+// A negation finds a nested array at an indexed position.
+documents({_id: 1, a: [[1]]}, {_id: 2, a: [1]})
+index({'a.0': 1})
+find({$nor: [{'a.0': 1}]})
+//= [{_id: 1, a: [[1]]}]
+find({'a.0': {$ne: 1}})
+//= [{_id: 1, a: [[1]]}]
