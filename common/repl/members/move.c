@@ -175,11 +175,26 @@ static bool check_places(struct operation *op, const struct survey *s, const bso
   return op_check(op, err);
 }
 
+// Returns true if all listed hosts have replied and one of them has a newer log. This member may then have missed a
+// change of the voters, so it cannot count a majority. survivors_force() passes the command to the newest log's member.
+static bool is_behind(const struct survey *s) {
+  uint64_t own_index = consensus_last(s->r->consensus), own_term = consensus_term_of(s->r->consensus, own_index);
+  bool behind = false;
+  for (const struct place *p = s->places; p < s->places + s->n; p++) {
+    bson_t last;
+    if (!p->reply) return false;
+    if (!doc_doc(p->reply, "last", &last)) continue;
+    uint64_t index = (uint64_t)doc_i64(&last, "index", 0), term = (uint64_t)doc_i64(&last, "term", 0);
+    behind |= term != own_term ? term > own_term : index > own_index;
+  }
+  return behind;
+}
+
 // Returns true if the configuration repeats a move that still waits for a majority of the members. It must not be taken
 // for a recovery from their loss, because this member may lack writes that they have acknowledged.
 static bool repeats_move(const struct survey *s) {
   return addresses_have_moved(s->r->config) && config_is_unwritten(s->r, config_load(s->r, s->arena)) &&
-         !repl_is_primary(s->r) && keeps_majority(s);
+         !repl_is_primary(s->r) && keeps_majority(s) && !is_behind(s);
 }
 
 // Completes the configuration. It gets the highest known term, so that no member considers its own one newer.
