@@ -135,6 +135,20 @@ static bool is_zone_bound(const struct tag_type *tags, size_t n, const bson_t *k
   return false;
 }
 
+// Reads the zones as the balancer sees them. Before version 0.6, a bound could remain a prefix of the shard key.
+static bool read_zones(struct commit *c, const struct collection_type *coll, struct tag_type **tags, size_t *n,
+                       struct error *err) {
+  struct shard_key key;
+  if (!shard_key_parse(c->arena, coll->key, &key, err) || !catalog_read_tags(c->cs, c->arena, coll->ns, tags, n, err))
+    return false;
+  for (size_t i = 0; i < *n; i++) {
+    struct tag_type *t = &(*tags)[i];
+    t->min = shard_key_extend(&key, c->arena, t->min, false);
+    t->max = shard_key_extend(&key, c->arena, t->max, false);
+  }
+  return true;
+}
+
 // Not jumbo, and nobody may still read the past in which it was elsewhere.
 static bool is_mergeable(const struct commit *c, const struct merge *m, const struct chunk_type *chunk) {
   uint64_t age = (c->now >> 32) - (chunk->on_current_shard_since >> 32);
@@ -160,8 +174,7 @@ static bool commit_merge_all(struct commit *c, void *args, struct error *err) {
   size_t n_tags, start = 0;
   m->merged = 0;
   m->next = NULL;
-  if (!check_collection(c, m, &coll, err) || !catalog_read_tags(c->cs, c->arena, m->ns, &tags, &n_tags, err))
-    return false;
+  if (!check_collection(c, m, &coll, err) || !read_zones(c, &coll, &tags, &n_tags, err)) return false;
   m->shard_version = collection_version(c->cs, c->arena, &coll);
   size_t n = chunks_of(c->cs, c->arena, coll.uuid, m->shard, m->from, (size_t)m->limit, &list);
   for (size_t i = 1; i <= n; i++) {

@@ -170,8 +170,14 @@ static bool read_distribution(struct operation *op, const struct lead *co, bool 
   d->shards = shards;
   if (!distribution_parse(op->arena, co->r->body, d, err)) return false;
   if (doc_doc(co->r->body, "zones", &given)) return true;
-  return ddl_zones_of(op, co->sh, co->r->ns, &d->zones, &d->n_zones, err) &&
-         (same_key || !d->n_zones || error_set(err, ERR_BadValue, "Must specify value for zones field"));
+  if (!ddl_zones_of(op, co->sh, co->r->ns, &d->zones, &d->n_zones, err)) return false;
+  if (!same_key && d->n_zones) return error_set(err, ERR_BadValue, "Must specify value for zones field");
+  // Before version 0.6, a zone's bound could remain a prefix of the shard key.
+  for (struct tag_type *z = d->zones; z < d->zones + d->n_zones; z++) {
+    z->min = shard_key_extend(d->key, op->arena, z->min, false);
+    z->max = shard_key_extend(d->key, op->arena, z->max, false);
+  }
+  return true;
 }
 
 bool reshard_attempt(struct operation *op, struct lead *co, struct error *err) {
