@@ -1,10 +1,11 @@
-// libbson reads the query operators $regex, $options and $type as legacy Extended JSON, and it rejects a time zone of
-// the form +01:00. The legacy shell prints constructors such as NumberLong(1).
+// libbson reads the query operators $regex, $options and $type as legacy Extended JSON, and it rejects a date before
+// 1970 or with a time zone of the form +01:00. The legacy shell prints constructors such as NumberLong(1).
 #include "deploy/cli/plan/input/json_dialect.h"
 
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "common/base/buf.h"
 #include "common/bson/elements.h"
@@ -39,6 +40,20 @@ static bool is_ambiguous_operator(struct text name) {
   return text_is(name, "regex") || text_is(name, "options") || text_is(name, "type");
 }
 
+// Appends the canonical value of $date for a time in ISO 8601. Returns false and appends nothing for any other text.
+static bool add_date(struct buf *out, struct text t) {
+  struct tm time = {0}, zone = {0};
+  int millis = 0;
+  const char *at = strptime(t.at, "%Y-%m-%dT%H:%M:%S", &time);
+  if (!at) return false;
+  if (*at == '.') {
+    for (int unit = 100; isdigit((unsigned char)*++at); unit /= 10) millis += unit * (*at - '0');
+  }
+  if (strptime(at, "%z", &zone) != t.at + t.len) return false;
+  buf_printf(out, "{\"$numberLong\":\"%lld\"}", 1000LL * (timegm(&time) - zone.tm_gmtoff) + millis);
+  return true;
+}
+
 // --- the legacy shell ---
 
 static struct text argument(const char **at) {
@@ -50,9 +65,11 @@ static struct text argument(const char **at) {
 
 // Returns the position after the constructor, or NULL if there is none.
 static const char *add_constructor(struct buf *out, const char *at) {
-  static const char *const wrappers[][2] = {
-      {"NumberLong", "$numberLong"}, {"NumberInt", "$numberInt"}, {"NumberDecimal", "$numberDecimal"},
-      {"ISODate", "$date"},          {"ObjectId", "$oid"},        {"UUID", "$uuid"}};
+  static const char *const wrappers[][2] = {{"NumberLong", "$numberLong"},
+                                            {"NumberInt", "$numberInt"},
+                                            {"NumberDecimal", "$numberDecimal"},
+                                            {"ObjectId", "$oid"},
+                                            {"UUID", "$uuid"}};
   struct text name = {at, 0};
   while (isalpha((unsigned char)at[name.len])) name.len++;
   at += name.len;
@@ -60,6 +77,11 @@ static const char *add_constructor(struct buf *out, const char *at) {
   struct text first = argument(&at), second = argument(&at);
   at += strspn(at, "\"' ");
   size_t before = out->len;
+  if (text_is(name, "ISODate")) {
+    buf_printf(out, "{\"$date\":");
+    if (!add_date(out, first)) buf_printf(out, "\"%.*s\"", (int)first.len, first.at);
+    buf_add_byte(out, '}');
+  }
   if (text_is(name, "Timestamp"))
     buf_printf(out, "{\"$timestamp\":{\"t\":%.*s,\"i\":%.*s}}", (int)first.len, first.at, (int)second.len, second.at);
   if (text_is(name, "BinData"))
@@ -90,14 +112,12 @@ static const char *add_string(struct buf *out, const char *at, struct text *last
   const char *end = skip_delimited(at), *next = skip_space(end);
   struct text t = {at, (size_t)(end - at)};
   size_t start = out->len;
-  buf_add(out, t.at, t.len);
+  bool is_date = text_is(*last, "\"$date\"") && *skip_space(last->at + last->len) == ':' && t.len > 2;
+  if (!is_date || !add_date(out, (struct text){at + 1, t.len - 2})) buf_add(out, t.at, t.len);
   if (*next == ':' && t.len > 3 && at[1] == '$') {
     if (!*in_legacy_binary && is_ambiguous_operator((struct text){at + 2, t.len - 3}))
       out->data[start + 1] = HIDDEN_DOLLAR;
     *in_legacy_binary = text_is(t, "\"$binary\"") && *skip_space(next + 1) == '"';
-  } else if (text_is(*last, "\"$date\"") && t.len > 8 && end[-4] == ':' && (end[-7] == '+' || end[-7] == '-')) {
-    out->len -= 4;
-    buf_add(out, end - 3, 3);
   }
   *last = t;
   return end;
