@@ -450,7 +450,7 @@ bool projection_covered_by(const struct projection *p, const bson_t *pattern) {
   while (bson_iter_next(&it)) {
     if (!is_boolean_like(bson_iter_value(&it))) return false; // nested fields
     id_said |= strcmp(bson_iter_key(&it), "_id") == 0;
-    if (bson_iter_as_bool(&it) && !doc_has(pattern, bson_iter_key(&it))) return false;
+    if (value_truthy(bson_iter_value(&it)) && !doc_has(pattern, bson_iter_key(&it))) return false;
   }
   return id_said || doc_has(pattern, "_id");
 }

@@ -93,7 +93,7 @@ const char *pattern_text(struct arena *a, const bson_t *pattern) {
     if (BSON_ITER_HOLDS_UTF8(&it))
       add_string(&text, bson_iter_utf8(&it, NULL));
     else
-      buf_printf(&text, "%d", iter_is_number(&it) && bson_iter_as_double(&it) < 0 ? -1 : 1);
+      buf_printf(&text, "%d", iter_is_number(&it) && iter_i64(&it) < 0 ? -1 : 1);
   }
   return arena_printf(a, "{%s}", buf_str(&text));
 }

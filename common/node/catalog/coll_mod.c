@@ -53,7 +53,8 @@ static bool take_field(struct arena *a, const bson_iter_t *it, struct index_chan
                                                         : NULL;
   const char *wanted = NULL;
   if (flag) {
-    *flag = (struct flag){.given = true, .value = bson_iter_as_bool(it)};
+    bson_iter_t copy = *it;
+    *flag = (struct flag){.given = true, .value = value_truthy(bson_iter_value(&copy))};
     if (!BSON_ITER_HOLDS_BOOL(it) && !iter_is_number(it)) wanted = "bool";
   } else if (!strcmp(field, "name")) {
     if (BSON_ITER_HOLDS_UTF8(it))

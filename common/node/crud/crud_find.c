@@ -56,7 +56,7 @@ static const bson_t *listed_paths(struct arena *a, const struct find *f) {
   if (!doc_has(f->projection_spec, "_id")) BSON_APPEND_INT32(paths, "_id", 1);
   for (bson_iter_init(&it, f->projection_spec); bson_iter_next(&it);) {
     if (bson_count_keys(paths) > KEY_MAX_FIELDS) return NULL;
-    if (bson_iter_as_bool(&it)) BSON_APPEND_INT32(paths, bson_iter_key(&it), 1);
+    if (value_truthy(bson_iter_value(&it))) BSON_APPEND_INT32(paths, bson_iter_key(&it), 1);
   }
   return projection_covered_by(f->projection, paths) ? paths : NULL;
 }

@@ -138,7 +138,7 @@ static const bson_t *describe_key(struct arena *a, const struct index *i, struct
   bson_iter_t it;
   bson_iter_init(&it, i->key);
   for (size_t n = 0; key.len && n < KEY_MAX_FIELDS && bson_iter_next(&it); n++) {
-    bool descending = iter_is_number(&it) && bson_iter_as_double(&it) < 0;
+    bool descending = iter_is_number(&it) && iter_i64(&it) < 0;
     struct key field = {key.data, key_field_length(key, descending)};
     bson_value_t value;
     if (traits && !i->form->collation && key_field_value(a, field, descending, traits->types[n], &value) &&

@@ -89,7 +89,7 @@ static bool check_key(const bson_t *key, bool *hashed, struct error *err) {
         return error_set(err, 31303, "A maximum of one index field is allowed to be hashed but found more");
       }
       *hashed = true;
-    } else if (!iter_is_number(&it) || bson_iter_as_double(&it) == 0 || isnan(bson_iter_as_double(&it))) {
+    } else if (!iter_is_number(&it) || !islessgreater(value_double(bson_iter_value(&it)), 0)) {
       return error_set(err, ERR_CannotCreateIndex,
                        "Values in v:2 index key pattern must be a number not 0 or 'hashed'; field %s is not",
                        bson_iter_key(&it));
@@ -167,9 +167,11 @@ static bool has_type(const bson_iter_t *it, enum value_kind type) {
 static bool keep_option(struct arena *a, const bson_iter_t *it, enum value_kind type, bson_t *out, struct error *err) {
   const char *name = bson_iter_key(it);
   if (type == FLAG) {
+    bson_iter_t copy = *it;
+    bool is_set = value_truthy(bson_iter_value(&copy));
     // As MongoDB keeps them: only of `sparse` and `background` a false, too.
-    if (bson_iter_as_bool(it) || (BSON_ITER_HOLDS_BOOL(it) && (!strcmp(name, "sparse") || !strcmp(name, "background"))))
-      BSON_APPEND_BOOL(out, name, bson_iter_as_bool(it));
+    if (is_set || (BSON_ITER_HOLDS_BOOL(it) && (!strcmp(name, "sparse") || !strcmp(name, "background"))))
+      BSON_APPEND_BOOL(out, name, is_set);
     return true;
   }
   if (!strcmp(name, "collation")) {

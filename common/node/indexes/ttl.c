@@ -105,7 +105,7 @@ static struct key date_key(struct arena *a, int64_t ms, bool descending) {
 // All dates up to `until`, and no other values. Of an array each date has its key, so that the earliest one counts.
 static struct key_range dates_until(struct arena *a, const struct index *i, int64_t until) {
   bson_iter_t field;
-  bool descending = bson_iter_init(&field, i->key) && bson_iter_next(&field) && bson_iter_as_double(&field) < 0;
+  bool descending = bson_iter_init(&field, i->key) && bson_iter_next(&field) && iter_i64(&field) < 0;
   struct key first = date_key(a, INT64_MIN, descending), last = date_key(a, until, descending);
   return (struct key_range){.low = descending ? last : first, .high = key_prefix_end(a, descending ? first : last)};
 }

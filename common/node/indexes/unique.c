@@ -97,7 +97,7 @@ bool index_values_of_key(struct arena *a, const struct collation *c, const bson_
   bson_value_t null = value_null();
   bson_iter_t field;
   for (bson_iter_init(&field, pattern); bson_iter_next(&field);) {
-    s.descending = iter_is_number(&field) && bson_iter_as_double(&field) < 0;
+    s.descending = iter_is_number(&field) && iter_i64(&field) < 0;
     s.found_len = 0;
     try_value(&s, &null);
     (void)path_each(doc, bson_iter_key(&field), try_reached, &s);

@@ -51,7 +51,7 @@ static bool implies_condition(struct arena *a, const struct match *m, const stru
   bson_iter_t it, op;
   bson_iter_init_find(&it, condition, path);
   if (BSON_ITER_HOLDS_DOCUMENT(&it) && bson_iter_recurse(&it, &op) && bson_iter_next(&op) &&
-      !strcmp(bson_iter_key(&op), "$exists") && bson_iter_as_bool(&op) && !bson_iter_next(&op)) {
+      !strcmp(bson_iter_key(&op), "$exists") && value_truthy(bson_iter_value(&op)) && !bson_iter_next(&op)) {
     bson_value_t null = value_null();
     struct interval at_null = {.low = null, .high = null, .low_inclusive = true, .high_inclusive = true};
     struct field_bounds missing = {.intervals = &at_null, .n = 1};

@@ -18,7 +18,7 @@ static bool natural_direction(const bson_t *spec, const char *what, int *directi
   *direction = 0;
   if (!doc_get(spec, "$natural", &it)) return true;
   if (bson_count_keys(spec) != 1) return error_set(err, ERR_BadValue, "Cannot include '$natural' in compound %s", what);
-  double d = iter_is_number(&it) ? bson_iter_as_double(&it) : 0;
+  double d = iter_is_number(&it) ? value_double(bson_iter_value(&it)) : 0;
   *direction = d < 0 ? -1 : 1;
   return d == 1 || d == -1 ||
          error_set(err, ERR_BadValue, "$natural %s cannot be set to a value other than -1 or 1.", what);

@@ -132,7 +132,7 @@ static bool freeze_run(struct request *r, bson_t *reply, struct error *err) {
 
 static bool maintenance_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
-  bool begin = !iter_is_number(&it) && !BSON_ITER_HOLDS_BOOL(&it) ? true : bson_iter_as_bool(&it);
+  bool begin = !iter_is_number(&it) && !BSON_ITER_HOLDS_BOOL(&it) ? true : value_truthy(bson_iter_value(&it));
   return needs_config(r, err) && repl_maintenance(request_node(r)->repl, begin, err);
 }
 

@@ -110,7 +110,7 @@ static bool read_spec(struct arena *a, const bson_t *spec, struct index_form *f,
     }
     w->name = arena_strdup(a, name);
     w->below = len > 4 ? arena_strndup(a, name, len - 4) : "";
-    w->direction = bson_iter_as_double(&it) < 0 ? -1 : 1;
+    w->direction = value_double(bson_iter_value(&it)) < 0 ? -1 : 1;
   }
   w->before = before;
   w->after = after;

@@ -390,7 +390,8 @@ static bool build(struct arena *a, const struct match *m, const struct bounds_in
   if (!bson_iter_init(&it, pattern)) return false;
   for (; bson_iter_next(&it); i++) {
     paths[i] = arena_strdup(a, bson_iter_key(&it));
-    directions[i] = BSON_ITER_HOLDS_UTF8(&it) ? 0 : bson_iter_as_double(&it) < 0 ? -1 : 1;
+    // The stored keys truncate a direction in the same way, so -0.5 is ascending (common/bson/index_keys.c).
+    directions[i] = BSON_ITER_HOLDS_UTF8(&it) ? 0 : iter_i64(&it) < 0 ? -1 : 1;
     kinds[i] = BSON_ITER_HOLDS_UTF8(&it) ? arena_strdup(a, bson_iter_utf8(&it, NULL)) : NULL;
   }
   size_t combined = 0;

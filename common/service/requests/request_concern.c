@@ -137,7 +137,8 @@ static bool check_timeout(const bson_iter_t *it, struct error *err) {
 
 static bool take_flag(const bson_iter_t *it, const char *field, bool *flag, struct error *err) {
   if (!BSON_ITER_HOLDS_BOOL(it) && !iter_is_number(it)) return wrong_type(err, field, "bool");
-  *flag = bson_iter_as_bool(it);
+  bson_iter_t copy = *it;
+  *flag = value_truthy(bson_iter_value(&copy));
   return true;
 }
 
