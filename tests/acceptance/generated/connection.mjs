@@ -16,6 +16,7 @@ export function connect(host, decoding = { useBigInt64: true }) {
       waiting.shift()(BSON.deserialize(body, decoding));
   });
   socket.on('close', () => waiting.forEach(resolve => resolve({ ok: 0, errmsg: 'The daemon has closed the connection' })));
+  socket.on('error', () => {}); // The event 'close' follows.
   after(() => socket.destroy());
   return async ($db, command) => {
     if (socket.destroyed) throw new Error('The connection is closed.');

@@ -26,19 +26,20 @@ function choices(seed) {
 /**
  * Defines a test that calls `play(round)` for each round. A round has the functions of choices(), its `number`,
  * `note(value)` to add a line to the report of a failure, and `reach(name)` to record that a situation has occurred.
+ * Its `spelling` has separate choices for spellings.mjs, so that a new spelling does not change the cases.
  * The test fails if a situation in `mustReach` never occurs. A quick run is too short to promise that for every seed.
  */
-export function generatedTest(name, { seed, rounds, mustReach = [] }, play) {
+export function generatedTest(name, { seed, rounds, longRounds = LONG_FACTOR * rounds, mustReach = [] }, play) {
   const { LONG, ROUND } = process.env, file = path.relative(root, process.argv[1]);
   test(name, async t => {
     const reached = {}, reach = situation => { reached[situation] = (reached[situation] ?? 0) + 1; };
-    for (const number of ROUND ? [Number(ROUND)] : times(LONG ? LONG_FACTOR * rounds : rounds, i => i)) {
-      const notes = [];
+    for (const number of ROUND ? [Number(ROUND)] : times(LONG ? longRounds : rounds, i => i)) {
+      const notes = [], roundSeed = Math.imul(seed, 1000003) + number;
       try {
-        await play({ ...choices(Math.imul(seed, 1000003) + number), number, reach, note: value => notes.push(value) });
+        await play({ ...choices(roundSeed), spelling: choices(~roundSeed), number, reach, note: value => notes.push(value) });
       } catch (error) {
         const repeat = `make ${LONG ? 'test-long' : 'test'} T=${file} CASE='${name}' SEED=${seed} ROUND=${number}`;
-        assert.fail([`Repeat with: ${repeat}`, error.stack, 'The round consisted of:', ...notes.map(show)].join('\n'));
+        assert.fail([`Repeat with: ${repeat}`, error.stack, ...error.cause ? [error.cause] : [], 'The round consisted of:', ...notes.map(show)].join('\n'));
       }
     }
     t.diagnostic(show(reached));
