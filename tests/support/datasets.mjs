@@ -40,9 +40,9 @@ export function generate(make, count = 60000) {
 
 export const toBson = documents => Buffer.concat(documents.map(document => BSON.serialize(document)));
 
-export function metadata(name, indexes = [], options = {}) {
+export function metadata(name, indexes = [], options = {}, stringify = document => BSON.EJSON.stringify(document, { relaxed: false })) {
   const specs = [{ key: { _id: 1 } }, ...indexes].map(spec => ({ v: 2, name: Object.keys(spec.key).map(field => `${field}_`).join(''), ...spec }));
-  return BSON.EJSON.stringify({ options, indexes: specs, collectionName: name, type: 'collection' }, { relaxed: false });
+  return stringify({ options, indexes: specs, collectionName: name, type: 'collection' });
 }
 
 /** Writes a collection into a mongodump directory. */
@@ -53,10 +53,12 @@ export function writeCollection(directory, db, name, documents, indexes, options
   fs.writeFileSync(`${stem}.metadata.json`, metadata(name, indexes, options));
 }
 
+export const LOG_TIME = '2026-01-01T00:00:00.000+00:00';
+
 /** Returns a line of mongod's log for a command on a namespace. */
-export function logLine(ns, command, attributes = {}) {
-  const attr = BSON.EJSON.stringify({ type: 'command', ns, command, durationMillis: 0, ...attributes });
-  return `{"t":{"$date":"2026-01-01T00:00:00.000+00:00"},"s":"I",  "c":"COMMAND",  "id":51803,   "ctx":"conn1","msg":"Slow query","attr":${attr}}\n`;
+export function logLine(ns, command, attributes = {}, stringify = BSON.EJSON.stringify) {
+  const attr = stringify({ type: 'command', ns, command, durationMillis: 0, ...attributes });
+  return `{"t":{"$date":"${LOG_TIME}"},"s":"I",  "c":"COMMAND",  "id":51803,   "ctx":"conn1","msg":"Slow query","attr":${attr}}\n`;
 }
 
 export const findLine = (ns, filter, attributes) => logLine(ns, { find: ns.slice(ns.indexOf('.') + 1), filter }, attributes);

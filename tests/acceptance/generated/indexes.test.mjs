@@ -8,6 +8,7 @@ import { COLLATIONS, CompoundCase, ExpressionCase, IndexCase, KINDS } from './in
 import { checkNearest, checkRanking, countCheck, distinctCheck, drawBounded, drawCheck, drawFind, drawSummary, findCheck, groupCheck, runChecks } from './index-checks.mjs';
 import { GeoCase, TextCase } from './index-special.mjs';
 import { generatedTest, times } from './rounds.mjs';
+import { spellIndex, spellNumbers } from './spellings.mjs';
 
 const SEED = seed(), DOCUMENTS = 30, QUERIES = 30, EXPLAINED = 4;
 const member = connect((await newMember()).host, { promoteValues: false });
@@ -17,6 +18,10 @@ const router = connect(`127.0.0.1:${cluster.port}`, { promoteValues: false });
 after(() => cluster.stop());
 await router('admin', { balancerStop: 1 });
 await router('admin', { enableSharding: 'test', primaryShard: 'sh1' });
+
+const spellIndexes = (r, c) => c.indexes.map(index => (r.spelling.chance(0.5) ? spellIndex(r.spelling, index) : index));
+/** Changes the types of the numbers in some of the commands, but not in the scans that they are compared with. */
+const spellChecks = (r, checks) => checks.map(([check, command, scan]) => [check, scan && r.spelling.chance(0.25) ? spellNumbers(r.spelling, command) : command, scan]);
 
 async function recordPlan(r, c, command) {
   const plan = JSON.stringify((await member('test', { explain: command, verbosity: 'queryPlanner' })).queryPlanner?.winningPlan ?? {});
@@ -35,7 +40,7 @@ const TRANSACTIONS = ['writes', 'writes', 'precedes', 'follows'];
 async function play(r, c, givenChecks, transaction = r.chance(0.25) && r.pick(TRANSACTIONS)) {
   const half = DOCUMENTS / 2, startsWithArrays = r.chance(0.5);
   const session = transaction ? inTransaction(member) : member, run = command => session('test', command), runOutside = command => member('test', command);
-  const setup = r.shuffle([{ createIndexes: 'c', indexes: c.indexes }, { insert: 'c', documents: times(half, i => c.document(i, startsWithArrays)) }]);
+  const setup = r.shuffle([{ createIndexes: 'c', indexes: spellIndexes(r, c) }, { insert: 'c', documents: times(half, i => c.document(i, startsWithArrays)) }]);
   // These writes move documents into and out of the indexes, and they can make an index multikey.
   const writes = [
     { insert: 'c', documents: times(half, i => c.document(half + i, startsWithArrays)) },
@@ -48,7 +53,7 @@ async function play(r, c, givenChecks, transaction = r.chance(0.25) && r.pick(TR
     ...writes.map(transaction === 'writes' ? run : runOutside)]);
 
   const checks = [...times(QUERIES, () => drawCheck(r, c, transaction)), ...givenChecks];
-  const sizes = await runChecks(run, checks).catch(async error => {
+  const sizes = await runChecks(run, spellChecks(r, checks)).catch(async error => {
     await member('admin', { killAllSessions: [] }); // an open transaction would block the next test
     throw error;
   });
@@ -115,7 +120,7 @@ async function distribute(r, c, key) {
   r.note({ key, bounds });
   await router('test', { createIndexes: 'c', indexes: [{ key, name: 'key' }] }).catch(ignore(/already exists/));
   await router('test', { createIndexes: 'c', indexes: [{ key: { ...key, z: 1 }, name: 'wider', collation: c.collation }] });
-  await admin({ shardCollection: 'test.c', key });
+  await admin({ shardCollection: 'test.c', key: spellNumbers(r.spelling, key) });
   for (const middle of bounds) await admin({ split: 'test.c', middle }).catch(ignore(/boundary key/));
   const chunks = (await router('config', { find: 'chunks', sort: { min: 1 } })).cursor.firstBatch, parity = r.below(2);
   for (const { min, max } of chunks.filter((_, i) => i % 2 === parity)) await admin({ moveRange: 'test.c', min, max, toShard: 'sh2' });
@@ -128,14 +133,14 @@ async function playSharded(r, Case) {
   const documents = times(DOCUMENTS, i => c.document(i));
   const insert = some => Promise.all(['c', c.copy].map(name => run({ insert: name, documents: some })));
   [c.indexes, documents].forEach(r.note);
-  await run({ createIndexes: 'c', indexes: c.indexes });
+  await run({ createIndexes: 'c', indexes: spellIndexes(r, c) });
   await insert(documents.slice(10));
   await distribute(r, c, Object.fromEntries(SHARD_KEYS[r.number % SHARD_KEYS.length].map((kind, i) => [paths[i], kind])));
   await insert(documents.slice(0, 10));
   // Without a filter, the command count includes the orphans, as it does on MongoDB.
   const isExact = ([, command]) => !command.count || Object.keys(command.query).length;
   const equalities = c.values.map((value, i) => drawFind(r, c, { filter: { [paths[0]]: value }, collation: c.collation, hint: i % 2 ? 'wider' : undefined }));
-  await runChecks(run, [...times(QUERIES, () => drawCheck(r, c)).filter(isExact), ...unfilteredChecks(r, c), ...equalities]);
+  await runChecks(run, spellChecks(r, [...times(QUERIES, () => drawCheck(r, c)).filter(isExact), ...unfilteredChecks(r, c), ...equalities]));
   for (const drop of ['c', c.copy]) await run({ drop });
 }
 

@@ -8,6 +8,7 @@ import { until } from '../../support/wait.mjs';
 import { connect } from './connection.mjs';
 import { Placement, compare, contains, overlap, sameRange } from './placement-model.mjs';
 import { generatedTest, show, times } from './rounds.mjs';
+import { spellNumbers } from './spellings.mjs';
 
 const SEED = seed(), SHARDS = ['sh1', 'sh2', 'sh3'], ZONES = ['east', 'west'], MAX_BALANCER_ROUNDS = 60;
 const KEYS = [{ k: 1 }, { k: 1, j: 1 }, { k: 'hashed' }, { k: 1, j: 1 }, { k: 1, j: 'hashed' }];
@@ -25,7 +26,7 @@ const find = async (db, find, filter, sort, on = run) => (await on(db, { find, f
 const hashing = [{ $documents: times(5, i => ({ value: i - 2 })) }, { $set: { hash: { $toHashedIndexKey: '$value' } } }];
 const hashes = new Map((await run('admin', { aggregate: 1, pipeline: hashing, cursor: {} })).cursor.firstBatch.map(row => [row.value, row.hash]));
 
-const readBound = bound => Object.values(bound).map(value => ({ MinKey: -Infinity, MaxKey: Infinity })[value._bsontype] ?? BigInt(`${value}`));
+const readBound = bound => Object.values(bound).map(value => ({ MinKey: -Infinity, MaxKey: Infinity })[value._bsontype] ?? BigInt(`${value}`.replace(/\.0+$/, '')));
 const readRange = ({ min, max }) => ({ min: readBound(min), max: readBound(max) });
 
 /** Applies each step to the cluster and to the model. */
@@ -84,7 +85,8 @@ class Procedure extends Placement {
   }
 
   /** Runs a command, which must fail if `rejection` is a pattern. Returns its reply if it succeeds. */
-  async admin(command, rejection) {
+  async admin(plainCommand, rejection) {
+    const command = spellNumbers(this.r.spelling, plainCommand);
     this.r.note(command);
     this.r.reach(`${Object.keys(command)[0]}${rejection ? ' rejected' : ''}`);
     return rejection ? assert.rejects(run('admin', command), rejection) : run('admin', command);
@@ -99,7 +101,7 @@ class Procedure extends Placement {
 
   async insert() {
     this.r.note('insert');
-    await run(this.db, { createIndexes: this.name, indexes: [{ key: this.key, name: Object.entries(this.key).flat().join('_') }] });
+    await run(this.db, { createIndexes: this.name, indexes: [{ key: spellNumbers(this.r.spelling, this.key), name: Object.entries(this.key).flat().join('_') }] });
     await run(this.db, { insert: this.name, documents: this.documents = DOCUMENTS });
   }
 

@@ -6,6 +6,7 @@ import zlib from 'node:zlib';
 import { BSON, Decimal128, Long } from 'mongodb';
 import { generate, metadata, objectId, toBson } from '../../support/datasets.mjs';
 import { ENCODINGS } from './plan-logs.mjs';
+import { spellFlag, spellJson, spellNumbers } from './spellings.mjs';
 
 const SIGNATURE = Buffer.from('6de29981', 'hex'), TERMINATOR = Buffer.from('ffffffff', 'hex'), COLLATION = { locale: 'en', strength: 2 };
 const NAMES = [['app', 'orders.old'], ['apple', 'orders'], ['app', 'é 100%']];
@@ -22,7 +23,10 @@ export function drawCollections(r) {
   });
 }
 
-const describe = (r, c) => metadata(c.name, r.shuffle(c.indexes), c.options);
+function describe(r, c) {
+  const indexes = r.shuffle(c.indexes).map(index => ({ ...index, unique: spellFlag(r.spelling, index.unique ?? false) }));
+  return metadata(c.name, spellNumbers(r.spelling, indexes), c.options, document => spellJson(r.spelling, document));
+}
 
 /** mongodump reads several collections at once, so their blocks alternate. */
 function archive(r, collections) {
@@ -38,7 +42,7 @@ function archive(r, collections) {
 }
 
 function exported(r, documents) {
-  const indent = r.pick([0, 2]), texts = documents.map(document => BSON.EJSON.stringify(document, null, indent, { relaxed: false }));
+  const indent = r.pick([0, 2]), texts = documents.map(document => (indent ? BSON.EJSON.stringify(document, null, indent, { relaxed: false }) : spellJson(r.spelling, document)));
   return r.pick(Object.values(ENCODINGS))(r.pick([texts.join('\n'), `[${texts}]\n`]));
 }
 

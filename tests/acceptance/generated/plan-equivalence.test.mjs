@@ -6,11 +6,12 @@ import { BSON, ObjectId } from 'mongodb';
 import { generate, logLine, toBson, writeCollection } from '../../support/datasets.mjs';
 import { seed } from '../../support/environment.mjs';
 import { work, write } from '../../support/program.mjs';
-import { collection, kinds, plan } from '../plan/plan.mjs';
+import { candidate, collection, kinds, plan } from '../plan/plan.mjs';
 import { DUMP_FORMS, DUMP_PACKINGS, drawCollections, writeFiles } from './plan-dumps.mjs';
 import { ENCODINGS, FAIR_OPTIONS, LAYOUTS, LoggingServer, NS, PACKINGS, changeLine, drawOperations, operationLines, optionsLine, stateLine, store } from './plan-logs.mjs';
-import { RECORDERS, drawVariedOperations, spellOperation } from './plan-spellings.mjs';
+import { RECORDERS, VALUE_TYPES, drawVariedOperations, spellOperation } from './plan-spellings.mjs';
 import { generatedTest, times } from './rounds.mjs';
+import { spellJson } from './spellings.mjs';
 
 const SEED = seed();
 writeCollection(path.join(work, 'dump'), 'app', 'orders', generate(i => ({ customer: i * 77 % 200, phone: i * 53 % 200 }), 200));
@@ -112,6 +113,24 @@ generatedTest('operations count alike in every spelling and source', { seed: SEE
   const operations = drawVariedOperations(r), recorders = Object.values(RECORDERS);
   const file = recorders[r.number % recorders.length](r.shuffle(operations).map(operation => spellOperation(r, operation)));
   await assertEquivalent(r, await planOf(store(r, path.join(work, `spellings${r.number}`), [file])), operations);
+});
+
+const KEY_SPELLINGS = [['{v: 1}', '{"v":1}', "{ 'v' : 1.0 }"], ['{v: "hashed"}', '{"v":"hashed"}', "{ v: 'hashed' }"]], TYPES = Object.keys(VALUE_TYPES);
+
+// A misread value in a dump is another distinct value. In a query, it turns a point into a range, which a hashed key cannot target.
+generatedTest('values count alike in every spelling of JSON', { seed: SEED, rounds: TYPES.length }, async r => {
+  const type = TYPES[r.number % TYPES.length], values = times(40, () => VALUE_TYPES[type](r)), spell = document => spellJson(r.spelling, document, { shell: true });
+  const documents = generate(i => ({ v: values[i % values.length] }), 2 * values.length);
+  const entries = documents.map(({ v }) => ({ op: 'query', ns: NS, command: { find: 'orders', filter: { v: { $gte: v, $lte: v } } }, millis: 0 }));
+  async function judge(suffix, dump, queries) {
+    const keys = KEY_SPELLINGS.map(spellings => `--shardKey=${NS}=${r.pick(spellings)}`);
+    const c = collection(await plan('--shards=16', '--showValues', ...keys, '--dump', write(`${NS}.${suffix}`, dump), '--queries', write(`values.${suffix}`, queries)), NS);
+    assert.equal(c.queries, 2 * entries.length);
+    return [c.bytes, ...[1, 'hashed'].map(v => candidate(c, { v })).map(x => [x.distinctValues, x.largestValues, x.layouts])];
+  }
+  r.note({ type });
+  const lines = [...entries.map(({ command }) => logLine(NS, command, {}, spell)), ...entries.map(entry => `${spell(entry)}\n`)];
+  assert.deepEqual(await judge('json', documents.map(spell).join('\n'), lines.join('')), await judge('bson', toBson(documents), toBson([...entries, ...entries])));
 });
 
 generatedTest('queries count alike if each has its own shape', { seed: SEED, rounds: 1, mustReach: ['choice'] }, async r => {

@@ -3,14 +3,15 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import zlib from 'node:zlib';
-import { logLine } from '../../support/datasets.mjs';
+import { LOG_TIME, logLine } from '../../support/datasets.mjs';
 import { times } from './rounds.mjs';
+import { spellDate, spellJson, spellNumbers } from './spellings.mjs';
 
 export const NS = 'app.orders';
 const NEUTRAL = [{ ns: NS }, { $sampleRate: 0.5 }, { $and: [{ ns: { $eq: NS } }, { $expr: { $lt: [{ $rand: {} }, 0.1] } }] }];
 const SELECTIVE = [{ millis: { $gt: 2 } }, { $expr: { $gt: ['$docsExamined', 9] } }, { op: 'query' }];
 
-const line = (id, msg, attr, ctx = 'conn7') => `${JSON.stringify({ t: { $date: '2026-01-01T00:00:00.000+00:00' }, s: 'I', c: 'CONTROL', id, ctx, msg, attr })}\n`;
+const line = (id, msg, attr, ctx = 'conn7') => `${JSON.stringify({ t: { $date: LOG_TIME }, s: 'I', c: 'CONTROL', id, ctx, msg, attr })}\n`;
 export const optionsLine = (options, ctx = 'initandlisten') => line(21951, 'Options set by command line', { options }, ctx);
 export const changeLine = (db, from, to) => line(48742, 'Profiler settings changed', { from, to, db });
 export const stateLine = newState => line(21358, 'Replica set state transition', { newState });
@@ -43,7 +44,11 @@ export class LoggingServer {
     this.restart();
   }
 
-  log(...lines) { this.files.at(-1).push(...lines); }
+  log(...lines) {
+    const time = spellDate(this.r.spelling, new Date(LOG_TIME));
+    this.files.at(-1).push(...lines.map(text => text.replace(LOG_TIME, time)));
+  }
+
   filterOf(db) { return db in this.filters ? this.filters[db] : this.initial.filter; }
 
   drawSettings() {
@@ -69,8 +74,9 @@ export class LoggingServer {
   /** slowms applies to the whole server, but a filter applies to one database. */
   change() {
     const { r } = this, db = r.pick(['app', 'app', 'app', 'admin', 'apple']), to = { level: r.below(3), ...this.drawSettings() };
+    const filter = to.filter && JSON.parse(spellJson(r.spelling, spellNumbers(r.spelling, to.filter)));
     r.note({ db, to });
-    this.log(changeLine(db, { level: 0, slowms: this.slowms, filter: this.filterOf(db) }, to));
+    this.log(changeLine(db, { level: 0, slowms: this.slowms, filter: this.filterOf(db) }, { ...to, filter }));
     this.filters[db] = to.filter;
     Object.assign(this, { slowms: to.slowms, statesThreshold: true, statesFilter: this.statesFilter || db === 'app' });
   }

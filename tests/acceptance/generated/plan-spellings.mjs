@@ -1,7 +1,24 @@
 // Generates operations with several conditions, and records them in equivalent spellings and in each kind of source.
+import { BSON, Binary, Decimal128, Double, Long, ObjectId, Timestamp } from 'mongodb';
 import { logLine } from '../../support/datasets.mjs';
 import { NS, operationLines } from './plan-logs.mjs';
 import { times } from './rounds.mjs';
+
+const drawBytes = (r, n) => Buffer.from(times(n, () => r.below(256)));
+
+/** Each function draws a value of one type. */
+export const VALUE_TYPES = {
+  int: r => r.pick([r.below(2000) - 1000, 2 ** 31 - 1 - r.below(3), r.below(3) - 2 ** 31]),
+  long: r => Long.fromBigInt(r.pick([1n, -1n]) * (r.pick([9n, 2n ** 31n + 4n, 2n ** 53n + 9n, 10n ** 18n + 4n, 2n ** 63n - 1n]) - BigInt(r.below(9)))),
+  double: r => new Double(r.chance(0.1) ? r.pick([Infinity, -Infinity, NaN]) : r.pick([1, -1]) * (1 + r.below(r.pick([9, 999]))) * r.pick([1, 1000, 0.125, 1e-9, 1e19, 1e40])),
+  decimal: r => Decimal128.fromString(`${r.below(2000) - 1000}${r.pick(['', '.50', 'E+3'])}`),
+  string: r => times(3, () => r.pick(['a', 'N', '1', '/', '"', '\\', '\n', '\t', '}', 'é', '中', '😀', '+01:00'])).join(''),
+  date: r => new Date(1000 * (r.below(4e9) - 1e9) + r.pick([0, 500, 120, 7, 999])),
+  objectId: r => new ObjectId(drawBytes(r, 12)),
+  uuid: r => new Binary(drawBytes(r, 16), Binary.SUBTYPE_UUID),
+  binary: r => new Binary(drawBytes(r, r.below(6)), r.pick([0, 0x80, 0xfe])),
+  timestamp: r => new Timestamp({ t: r.below(2 ** 32), i: r.below(9) }),
+};
 
 /** Returns operations like those of drawOperations(). */
 export function drawVariedOperations(r) {
@@ -37,7 +54,7 @@ export function spellOperation(r, { type, command }) {
 const commandsOf = (operations, type) => operations.filter(operation => operation.type === type).map(({ command }) => command);
 const batches = operations => [{ update: 'orders', updates: commandsOf(operations, 'update') }, { delete: 'orders', deletes: commandsOf(operations, 'remove') }];
 const routerLines = commands => commands.map(command => logLine(command.bulkWrite ? 'admin.$cmd' : NS, command, { nShards: 1 }));
-const jsonLines = entries => entries.map(entry => JSON.stringify(entry)).join('\n');
+const jsonLines = entries => entries.map(entry => BSON.EJSON.stringify(entry)).join('\n');
 
 /** Returns one command with all writes, and with a write to an internal collection before each of them. */
 function bulkWrite(operations) {
