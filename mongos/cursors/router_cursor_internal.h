@@ -54,6 +54,7 @@ struct router_cursor {
   bool direct; // one stream, whose replies pass through
   int64_t id;  // when registered, else 0
   bool no_timeout, killed;
+  bool adopted;                  // a pipeline of this daemon reads it and ends it, so it does not expire
   bool awaits;                   // its getMores sleep until there is something new, on the shard
   bool partial_allowed, partial; // allowPartialResults; a shard was passed over
   bool time_is_up;               // the current command has skipped a late shard, so it must not fetch again

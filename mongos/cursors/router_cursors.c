@@ -208,7 +208,7 @@ struct choice {
 };
 
 static bool has_expired(const struct choice *x, const struct router_cursor *c) {
-  if (c->op != NULL) return false;
+  if (c->op != NULL || c->adopted) return false;
   if (c->has_lsid) return logical_sessions_idle_ms(x->rt->sessions, c->lsid) == INT64_MAX;
   return !c->no_timeout && c->last_used_ms <= x->idle_before_ms;
 }

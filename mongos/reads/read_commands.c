@@ -93,8 +93,11 @@ static void end_cursor(void *daemon, int64_t id) {
 
 static bool run_file_md5(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
-  const struct foreign_reads_options o = {
-      .dispatcher = rt->dispatcher, .op = &r->op, .end_cursor = end_cursor, .stopping = &rt->stopping};
+  const struct foreign_reads_options o = {.dispatcher = rt->dispatcher,
+                                          .op = &r->op,
+                                          .adopt_cursor = router_cursor_adopt,
+                                          .end_cursor = end_cursor,
+                                          .stopping = &rt->stopping};
   return file_md5_run(r, foreign_reads_new(r->op->arena, r, &o), reply, err);
 }
 

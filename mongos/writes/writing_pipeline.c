@@ -41,7 +41,10 @@ bool run_writing_pipeline(struct request *r, const struct writing_stage *w, bson
   static const struct pipeline_writer writer = {command,        shard_key,           background,
                                                 check_database, .not_unique = 51190, .out_needs_concern = true};
   struct router *rt = router_of(r);
-  const struct foreign_reads_options options = {
-      .dispatcher = rt->dispatcher, .op = &r->op, .end_cursor = end_cursor, .stopping = &rt->stopping};
+  const struct foreign_reads_options options = {.dispatcher = rt->dispatcher,
+                                                .op = &r->op,
+                                                .adopt_cursor = router_cursor_adopt,
+                                                .end_cursor = end_cursor,
+                                                .stopping = &rt->stopping};
   return pipeline_write(r, w, &writer, foreign_reads_new(r->op->arena, r, &options), reply, err);
 }

@@ -96,6 +96,7 @@ static const struct pipeline_host *own_collections(struct request *r, struct are
                                           .waits = aggregation_save,
                                           .ctx = g,
                                           .collated = command,
+                                          .adopt_cursor = cursor_adopt,
                                           .end_cursor = end_cursor,
                                           .stopping = &n->own->stopping};
   return foreign_reads_new(a, r, &o);
@@ -103,8 +104,11 @@ static const struct pipeline_host *own_collections(struct request *r, struct are
 
 bool file_md5_on_member(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
-  const struct foreign_reads_options o = {
-      .dispatcher = n->dispatcher, .op = &r->op, .end_cursor = end_cursor, .stopping = &n->own->stopping};
+  const struct foreign_reads_options o = {.dispatcher = n->dispatcher,
+                                          .op = &r->op,
+                                          .adopt_cursor = cursor_adopt,
+                                          .end_cursor = end_cursor,
+                                          .stopping = &n->own->stopping};
   return file_md5_run(r, foreign_reads_new(r->op->arena, r, &o), reply, err);
 }
 

@@ -406,6 +406,11 @@ static void kill_cursor(struct node *n, struct cursor *c, int32_t code) {
   }
 }
 
+void cursor_adopt(void *node, int64_t id) {
+  struct cursor *c = cursor_find(node, id);
+  if (c) c->adopted = true;
+}
+
 void cursor_end(struct node *n, int64_t id) {
   struct cursor *c = map_get(n->cursors->by_id, &id, sizeof id);
   if (c) kill_cursor(n, c, ERR_CursorNotFound);
@@ -449,7 +454,7 @@ struct expiry {
 };
 
 static bool has_expired(const struct expiry *x, const struct cursor *c) {
-  if (c->user) return false;
+  if (c->user || c->adopted) return false;
   int64_t lease_ms = BSON_MAX(x->node->cursor_timeout_ms, ROUTER_SILENCE_MS);
   if (c->owner) return x->now_ms - c->renewed_ms > lease_ms;
   if (c->has_lsid) {

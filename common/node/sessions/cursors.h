@@ -35,6 +35,7 @@ struct cursor {
   int64_t txn_number;       // of the transaction that it belongs to, and ends with; -1 = none
   uint64_t at_cluster_time; // of a snapshot outside of transactions; 0 = none
   bool no_timeout, killed;
+  bool adopted; // a pipeline of this daemon reads it and ends it, so it does not expire
   // A router renews the lease of its cursor (mongos/cursors/leases.h). Before version 0.6.0, it renewed only the session.
   bool of_router;
   int64_t owner; // identifies the router that has the lease; 0 = none
@@ -74,6 +75,7 @@ void cursors_renew(const struct request *r, bson_t *reply);
 // Closes the cursor of a reply that is about to be sent, if the client has disconnected.
 void cursor_end_if_abandoned(struct node *n, const struct connection *conn, const bson_t *reply);
 struct cursor *cursor_find(const struct node *n, int64_t id);
+void cursor_adopt(void *node, int64_t id);   // Implements adopt_cursor() of foreign_reads.h.
 void cursor_end(struct node *n, int64_t id); // as killCursors
 // The cursor that a reply names, if it goes on, belongs to another namespace from now on: of a view.
 void cursor_rename(struct node *n, const bson_t *reply, const char *ns);

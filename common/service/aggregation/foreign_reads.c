@@ -122,6 +122,7 @@ bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, 
   f->arena = a;
   f->all = host->ctx;
   *out = call(f, body, err) ? f : NULL;
+  if (f->id) f->all->o.adopt_cursor(f->all->daemon, f->id);
   if (!*out) end_read(f);
   return *out != NULL;
 }

@@ -11,6 +11,8 @@ struct foreign_reads_options {
   struct operation *const *op; // of the command that uses the pipeline at the time
   void (*waits)(void *ctx);    // before others get the thread; NULL = nobody has to know
   void *ctx;
+  // Exempts a cursor from expiry, because the pipeline may leave it unread for any time and always ends it. Never yields.
+  void (*adopt_cursor)(void *daemon, int64_t id);
   void (*end_cursor)(void *daemon, int64_t id); // never yields; called in a turn of the loop's own
   const bool *stopping;                         // the daemon ends, and its cursors with it
   const bson_t *collated; // the command or another document whose collation the pipeline has; NULL: the command
