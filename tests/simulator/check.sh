@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# The suite of the cluster simulation: checks that runs repeat exactly and that no request waits for a timer, and then runs ten seeds.
+# The suite of the cluster simulation: checks that runs repeat exactly, that no request waits for a timer and that idle clients
+# lose nothing. It then runs ten seeds.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 simulate() { "${BIN:-build}/simulator/simulate-cluster" --folder "${TMPDIR:-${BIN:-build}/simulator}/runs" "$@"; }
@@ -22,5 +23,7 @@ fi
 
 # An even seed sets realisticFailures.
 for workload in latency sharded-latency; do simulate --seeds 1-2 --workload $workload; done
+
+for workload in idle sharded-idle; do simulate --seeds "${SEED:-1}" --workload $workload --command "make simulate-cluster WORKLOAD=$workload"; done
 
 simulate --seeds "${SEED:-1}-$((${SEED:-1} + 9))"

@@ -2,8 +2,13 @@
 #ifndef SHARDLET_SIMULATOR_DRIVER_H
 #define SHARDLET_SIMULATOR_DRIVER_H
 
+#include "common/service/faults/fail_point_table.h"
 #include "tests/chaos/rounds.h"
 #include "tests/simulator/kernel/control.h"
+
+// fail_points.h defines this type too, but its `struct option` conflicts with that of getopt.h.
+#define FAIL_POINT_ID(name, ...) FAIL_##name,
+enum fail_point { FAIL_POINT_TABLE(FAIL_POINT_ID) };
 
 // --- scenario.c ---
 

@@ -2,12 +2,7 @@
 //
 // A protocol's steps are short, so a fault at a random moment rarely meets a particular operation within one of them. In
 // a sharded cluster, some episodes therefore hold a step or a request while the clients, a fault and its recovery continue.
-#include "common/service/faults/fail_point_table.h"
 #include "tests/simulator/driver/injector.h"
-
-// fail_points.h defines this type too, but its `struct option` conflicts with that of getopt.h.
-#define FAIL_POINT_ID(name, ...) FAIL_##name,
-enum fail_point { FAIL_POINT_TABLE(FAIL_POINT_ID) };
 
 enum { FIND_MS = 1000, FIND_BURSTS = 3, BURST_MS = 150, CHANGE_MS = 3000, RETRY_MS = 1000, MAX_HELD_REQUESTS = 8 };
 

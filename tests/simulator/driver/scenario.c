@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "tests/simulator/driver/driver.h"
+#include "tests/simulator/driver/idle.h"
 #include "tests/simulator/driver/latency.h"
 #include "tests/simulator/driver/storage.h"
 #include "tests/simulator/rules/situations.h"
@@ -30,6 +31,8 @@ static const struct workload workloads[] = {
     {"transactions", 13, chaos_main, 2, PROTOCOL_COMMIT, "transfer,append"},
     {"administrator", 7, administrator_main, 2, PROTOCOL_DDL | PROTOCOL_RESHARDING | PROTOCOL_MOVE_PRIMARY},
     {"combinations", 3, combinations_main, 2, PROTOCOL_COMMIT},
+    {"idle", 0, idle_main, 0},
+    {"sharded-idle", 0, idle_main, 2},
     {"latency", 0, latency_main, 0},
     {"sharded-latency", 0, latency_main, 2},
 };

@@ -12,7 +12,7 @@
 #include "tests/chaos/rng.h"
 #include "tests/simulator/kernel/kernel.h"
 
-#define TIME_LIMIT (1800 * SECOND)
+#define TIME_LIMIT (3600 * SECOND)
 #define WAKE_TIME (40 * MICROSECOND)
 #define PREEMPTION_TIME (2 * WAKE_TIME)
 #define SHORT_STEP (20 * MICROSECOND) // a shorter step rarely lets other threads run
