@@ -205,8 +205,9 @@ export interface ChaosEvent {
   method?: string;
   shape?: Record<string, unknown>;
   sites?: Finding['sites'];
-  /** Whether the operation was retried or resumed. It is missing if that is unknown. */
-  outcome?: 'retried' | 'not-retried';
+  /** Whether the operation was retried or resumed. It is missing if that is unknown. 'unfinished' means that a transaction
+   * sent no further attempt, although its callback may have run again. */
+  outcome?: 'retried' | 'not-retried' | 'unfinished';
 }
 
 export interface ClusterEvent {
@@ -285,8 +286,8 @@ export interface Report {
   overflow: number;
   /** Remarks, for example that there is too little data to judge a key. */
   notes: string[];
-  /** The injected faults, if chaos was on. `errors` counts the errors that reached the application. */
-  chaos?: { seed: number; errors: number; counts: Record<string, number>; notes: string[]; events: ChaosEvent[] };
+  /** The injected faults, if chaos was on. `errors` counts the errors that reached the application, and the `unfinished` transactions. */
+  chaos?: { seed: number; errors: number; unfinished?: number; counts: Record<string, number>; notes: string[]; events: ChaosEvent[] };
 }
 
 /**

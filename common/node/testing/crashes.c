@@ -59,23 +59,31 @@ static void break_connection_first(const struct request *r) {
   (void)usleep(HEAD_START_US); // blocks on purpose, because a crashed member serves no other request
 }
 
+// Returns the position of a new distinct operation, or else 0. The test files have their own numbering.
+static int64_t count_candidate(struct injector *in, const struct victim *v) {
+  struct map *seen = v->origin.is_test ? in->test_operations : in->shapes[FAULT_CRASH];
+  int64_t *count = v->origin.is_test ? &in->history.test_crash_candidates : &in->history.crash_candidates;
+  uint64_t shape = victim_hash(0, v);
+  if (v->spared || map_count(seen) == MAX_SHAPES || map_put(seen, &shape, sizeof shape, in)) return 0;
+  *count = (int64_t)map_count(seen);
+  return *count;
+}
+
 void crash_if_selected(struct member_testing *m, const struct request *r) {
   struct injector *in = m->tracker->injector;
   struct arena *a = r->op->arena;
-  if (m->tracker->settings.survey != SURVEY_OFF || !is_operation(r) || !is_replaceable_primary(r) ||
-      attempt_is_spared(r))
-    return;
+  const struct testing_settings *s = &m->tracker->settings;
+  if (s->survey != SURVEY_OFF || !is_operation(r) || !is_replaceable_primary(r) || attempt_is_spared(r)) return;
   // All commits look alike, so the transaction identifies a commit.
   const struct attempt *committed = is_command(r, "commitTransaction") ? current_attempt(r) : NULL;
-  struct victim victim = committed ? committed->victim : victim_of_request(r);
-  if (victim.spared || victim.origin.is_test || !injector_is_first(in, FAULT_CRASH, victim_hash(0, &victim))) return;
-  size_t position = map_count(in->shapes[FAULT_CRASH]);
-  in->history.crash_candidates = (int64_t)position;
-  if (position != selected_position((uint64_t)in->seed) || !claim_crash(a)) return;
+  struct victim victim = committed ? committed->victim : injector_victim_of(in, r);
+  int64_t position = count_candidate(in, &victim);
+  int64_t selected = s->crash_at ? s->crash_at : (int64_t)selected_position((uint64_t)in->seed);
+  if (position != selected || victim.origin.is_test != s->crash_in_tests || !claim_crash(a)) return;
   struct fault_event e = {.kind = FAULT_CRASH,
                           .moment = r->autocommit_given ? IN_TRANSACTION : BEFORE_OPERATION,
                           .target = m->tracker->host.host_port,
-                          .detail = arena_printf(a, "distinct operation %zu", position),
+                          .detail = arena_printf(a, "distinct operation %lld", (long long)position),
                           .subject = victim_describe(a, &victim)};
   (void)injector_note_fault(in, r, &e);
   member_save_records(m);

@@ -1,6 +1,8 @@
 #include "common/workload/testing/aborted.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/bson/doc.h"
 #include "common/workload/testing/attempts.h"
@@ -74,8 +76,12 @@ void aborted_add(struct aborted_transactions *all, const struct request *r, cons
                         .statement_faults = attempt->statement_faults,
                         .statements = map_owned_by(a)};
   x->victim.origin.newly_counted = newly_counted;
-  x->explanation =
-      arena_printf(a, "The transaction was aborted during %s, and the application did not run it again.", fault);
+  x->explanation = arena_printf(
+      a, "The transaction was aborted during %s, and its session sent no further attempt.%s", fault,
+      x->victim.origin.by_hand ? "" : " Either the application gave up, or a callback ran again and sent nothing.");
+  if (!x->victim.origin.by_hand)
+    x->victim.finding.remedy =
+        arena_printf(a, "%s Each run of the callback must start from the same state.", x->victim.finding.remedy);
   memcpy(x->lsid, r->lsid, sizeof x->lsid);
   for (size_t i = 0; i < attempt->n; i++) {
     map_put(x->statements, &attempt->steps[i].hash, sizeof(uint64_t), x);
@@ -90,10 +96,21 @@ void aborted_add(struct aborted_transactions *all, const struct request *r, cons
   memcpy(x->victim.origin.callers, statement.callers, sizeof statement.callers);
 }
 
+static bool run_had_crash(struct arena *a) {
+  const char *run = getenv(RUN_VARIABLE);
+  return run && access(arena_printf(a, "%s/" CRASH_FILE, run), F_OK) == 0;
+}
+
 // Returns the number of findings that it has recorded.
 static int record(struct aborted_transactions *all, struct aborted **link) {
-  fault_history_resolve(all->history, (*link)->event, OUTCOME_NOT_RETRIED);
-  bool is_own = !(*link)->is_remote;
+  // The error of a crash can end a correct program between an abort and its retry.
+  if (run_had_crash((*link)->arena)) {
+    unlink_and_free(link);
+    return 0;
+  }
+  bool is_own = !(*link)->is_remote, by_hand = (*link)->victim.origin.by_hand;
+  fault_history_resolve(all->history, (*link)->event, by_hand ? OUTCOME_NOT_RETRIED : OUTCOME_UNFINISHED);
+  all->history->unfinished += is_own && !by_hand;
   if (is_own) victim_note_error(process_tracker, &(*link)->victim, NULL, (*link)->explanation);
   unlink_and_free(link);
   return is_own;

@@ -1,7 +1,8 @@
 // Follows the transactions that a fault has aborted, to learn whether the application retries them.
 //
 // withTransaction starts the retry in the same session at once. If the session does anything else next, or nothing, the
-// error has reached the application, and the transaction gets a `not-retried` finding.
+// transaction gets a `not-retried` finding. A callback may also have run again without sending a statement, so the
+// outcome is OUTCOME_NOT_RETRIED only if the transaction is known to have no callback.
 #ifndef SHARDLET_WORKLOAD_TESTING_ABORTED_H
 #define SHARDLET_WORKLOAD_TESTING_ABORTED_H
 

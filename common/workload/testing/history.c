@@ -57,6 +57,8 @@ void fault_history_clear(struct fault_history *h) {
 }
 
 static void export_events(const struct fault_history *h, bson_t *reply) {
+  static const char *const names[] = {
+      [OUTCOME_RETRIED] = "retried", [OUTCOME_NOT_RETRIED] = "not-retried", [OUTCOME_UNFINISHED] = "unfinished"};
   struct bson_array events = BSON_ARRAY_BEGIN(reply, "events");
   bson_t stored, one;
   bson_iter_t it;
@@ -65,8 +67,7 @@ static void export_events(const struct fault_history *h, bson_t *reply) {
     iter_doc(&stored, &it);
     bson_array_begin_doc(&events, &one);
     bson_concat(&one, &stored);
-    if (outcome != OUTCOME_UNKNOWN)
-      BSON_APPEND_UTF8(&one, "outcome", outcome == OUTCOME_RETRIED ? "retried" : "not-retried");
+    if (outcome != OUTCOME_UNKNOWN) BSON_APPEND_UTF8(&one, "outcome", names[outcome]);
     bson_array_end_doc(&events, &one);
   }
   bson_array_end(reply, &events);
@@ -76,6 +77,8 @@ void fault_history_export(const struct fault_history *h, bson_t *reply) {
   if (h->events.bson) export_events(h, reply);
   BSON_APPEND_INT64(reply, "untouchedStreams", h->untouched_streams);
   BSON_APPEND_INT64(reply, "crashCandidates", h->crash_candidates);
+  BSON_APPEND_INT64(reply, "testCrashCandidates", h->test_crash_candidates);
+  BSON_APPEND_INT64(reply, "unfinished", h->unfinished);
   BSON_APPEND_INT64(reply, "errors", h->errors);
   BSON_APPEND_INT64(reply, "enabled", h->enabled);
   for (size_t k = 0; k < FAULT_KINDS; k++) BSON_APPEND_INT64(reply, fault_names[k].counter, h->counts[k]);
@@ -92,7 +95,7 @@ struct timed_event {
 struct merged {
   struct timed_event *events;
   size_t n, cap;
-  int64_t counts[FAULT_KINDS], errors, enabled, untouched_streams, crash_candidates;
+  int64_t counts[FAULT_KINDS], errors, unfinished, enabled, untouched_streams, crash_candidates, test_crash_candidates;
 };
 
 static void merge(struct arena *a, struct merged *m, const bson_t *exported) {
@@ -101,6 +104,8 @@ static void merge(struct arena *a, struct merged *m, const bson_t *exported) {
   m->errors += doc_i64(exported, "errors", 0);
   m->untouched_streams += doc_i64(exported, "untouchedStreams", 0);
   m->crash_candidates = BSON_MAX(m->crash_candidates, doc_i64(exported, "crashCandidates", 0));
+  m->test_crash_candidates = BSON_MAX(m->test_crash_candidates, doc_i64(exported, "testCrashCandidates", 0));
+  m->unfinished += doc_i64(exported, "unfinished", 0);
   m->enabled |= doc_i64(exported, "enabled", 0);
   for (size_t k = 0; k < FAULT_KINDS; k++) m->counts[k] += doc_i64(exported, fault_names[k].counter, 0);
   for (bool any = doc_doc(exported, "events", &events) && bson_iter_init(&it, &events); any && bson_iter_next(&it);) {
@@ -118,16 +123,17 @@ static int by_time(const void *left, const void *right) {
   return (a->position > b->position) - (a->position < b->position);
 }
 
-static const char *explain_missing_crash(struct arena *a, int64_t candidates) {
-  if (!candidates)
-    return "No primary was killed, because no operation of the application reached a set of at least three members. "
-           "Operations from test files do not count, and --testFiles names those files.";
-  enum { DIRECT_SEEDS = 6 }; // these select the operation with their own number
-  const char *seeds = candidates == 1 ? "1" : arena_printf(a, "1 to %d", (int)BSON_MIN(candidates, DIRECT_SEEDS));
+static bool lacks_crash(const struct merged *m) {
+  return m->enabled & 1 << FAULT_CRASH && !m->counts[FAULT_CRASH];
+}
+
+static const char *explain_missing_crash(struct arena *a, const struct merged *m) {
+  if (!m->crash_candidates && !m->test_crash_candidates)
+    return "No primary was killed, because no eligible operation reached a set of at least three members.";
   return arena_printf(a,
-                      "No primary was killed, because the seed selects a later operation. The number of distinct "
-                      "operations outside the test files was %lld. Try --seed %s.",
-                      (long long)candidates, seeds);
+                      "No primary was killed, because the run did not reach the selected operation. The number of "
+                      "distinct operations outside the test files was %lld.",
+                      (long long)m->crash_candidates);
 }
 
 // A report without errors proves nothing about a kind of fault that never occurred, so it says which did not.
@@ -147,8 +153,7 @@ static void append_notes(struct arena *a, const struct fault_history *h, const s
     bson_array_add_str(
         &notes,
         arena_printf(a, "The run was too short for these kinds of fault, or lacked what they need: %s.", unmet));
-  if (m->enabled & 1 << FAULT_CRASH && !m->counts[FAULT_CRASH])
-    bson_array_add_str(&notes, explain_missing_crash(a, m->crash_candidates));
+  if (lacks_crash(m)) bson_array_add_str(&notes, explain_missing_crash(a, m));
   bson_array_end(chaos, &notes);
 }
 
@@ -169,6 +174,11 @@ static void append_merged(struct arena *a, const struct fault_history *h, struct
     if (listed & 1 << k) doc_append_num(&part, fault_names[k].counter, m->counts[k]);
   bson_append_document_end(&chaos, &part);
   doc_append_num(&chaos, "errors", m->errors);
+  if (m->unfinished) doc_append_num(&chaos, "unfinished", m->unfinished);
+  if (lacks_crash(m)) {
+    doc_append_num(&chaos, "crashCandidates", m->crash_candidates);
+    doc_append_num(&chaos, "testCrashCandidates", m->test_crash_candidates);
+  }
   if (m->untouched_streams) doc_append_num(&chaos, "streamsWithoutFaults", m->untouched_streams);
   append_notes(a, h, m, &chaos);
   bson_append_document_end(reply, &chaos);

@@ -24,7 +24,12 @@ enum {
   ROUTER_FAULTS = (1 << FAULT_CRASH) - 1,
 };
 // The application's reaction to a fault, as far as the daemon has seen it.
-enum fault_outcome { OUTCOME_UNKNOWN, OUTCOME_RETRIED, OUTCOME_NOT_RETRIED };
+enum fault_outcome {
+  OUTCOME_UNKNOWN,
+  OUTCOME_RETRIED,
+  OUTCOME_NOT_RETRIED,
+  OUTCOME_UNFINISHED, // no retry of a transaction has arrived, but its callback may have run again
+};
 enum { MAX_FAULT_EVENTS = 10000 };
 enum moment { BEFORE_OPERATION, BETWEEN_BATCHES, IN_TRANSACTION, BEFORE_REPLY, MOMENTS };
 
@@ -51,9 +56,11 @@ struct fault_history { // all zero: empty
   uint8_t outcomes[MAX_FAULT_EVENTS]; // an enum fault_outcome for each event
   int64_t forgotten;                  // the number of stored events before the last clearing
   int64_t untouched_streams;          // the change streams that were opened without the kind `streams`
-  int64_t crash_candidates;           // the distinct operations that the kind `crashes` has counted
+  int64_t crash_candidates;           // the distinct operations outside the test files, if the kind `crashes` is on
+  int64_t test_crash_candidates;      // those in the test files
   int64_t counts[FAULT_KINDS];
-  int64_t errors;                  // that reached the application
+  int64_t errors;                  // that have caused a `not-retried` finding
+  int64_t unfinished;              // those of the errors that have OUTCOME_UNFINISHED
   unsigned enabled;                // the kinds that were ever enabled
   char failures[FAULT_KINDS][200]; // why the last attempt failed; "" if none has
 };

@@ -11,6 +11,7 @@ void injector_free_entry(void *entry) {
 
 static void start(struct injector *in) {
   in->operations = 0;
+  in->test_operations = map_new();
   in->committers = map_new();
   in->commits = map_new();
   in->open_streams = map_new();
@@ -26,6 +27,7 @@ static void stop(struct injector *in) {
   map_free(in->interrupted_streams, injector_free_entry);
   map_free(in->stream_counts, free);
   map_free(in->committers, NULL);
+  map_free(in->test_operations, NULL);
   map_free(in->risky_writes, free);
   for (size_t k = 0; k < FAULT_KINDS; k++) map_free(in->shapes[k], NULL);
 }

@@ -21,6 +21,7 @@ struct injector {
   struct map *risky_writes; // "command namespace" -> int64_t *, the number of non-idempotent writes without retries
   int64_t operations;       // the daemon's count, for the history
   struct map *shapes[FAULT_KINDS]; // the sets of the shapes that each kind has seen
+  struct map *test_operations;     // the set of the shapes that the kind `crashes` has seen in test files
   struct map *committers;          // the set of the first writes whose transactions have failed at the commit
   struct aborted_transactions aborted;
   struct fault_history history;

@@ -21,7 +21,9 @@ struct testing_settings {
   const char *repl_set;     // the replica set as whose primary the router presents itself, or ""
   struct map *spares;       // the set of the tokens that sparing.h describes
   enum survey survey;
-  bool thorough; // enables the faults that could fail a run without a current baseline
+  int64_t crash_at;    // the position of the crash among the distinct operations, from 1 on; 0 if the seed selects it
+  bool crash_in_tests; // the position counts the operations of the test files instead of the others
+  bool thorough;       // enables the faults that could fail a run without a current baseline
 };
 
 struct tracker;

@@ -24,6 +24,7 @@ struct source_file {
 struct sent_message {
   uint64_t key;
   uint64_t connection; // 0 until the message has arrived. A later connection may have the same port and request id.
+  uint8_t lsid[16];    // all zero until it has arrived, or if it has no session
   struct source_file *detail, *files[MAX_FRAMES];
   uint32_t functions[MAX_FRAMES]; // hashes of their names
   int32_t lines[MAX_FRAMES], flags;
@@ -153,12 +154,11 @@ static void read_frames(struct site_reader *s, char *text, struct sent_message *
   }
 }
 
-static void read_retry(struct site_reader *s, const char *hexadecimal) {
-  uint8_t lsid[16];
-  if (strspn(hexadecimal, "0123456789abcdef") != 2 * sizeof lsid) return;
-  for (size_t i = 0; i < sizeof lsid; i++)
-    lsid[i] = (uint8_t)strtol((char[]){hexadecimal[2 * i], hexadecimal[2 * i + 1], '\0'}, NULL, 16);
-  s->on_retry(s->tracker, lsid);
+static void read_retry(struct site_reader *s, char *line) {
+  long connection = strtol(line, &line, 10);
+  uint64_t key = key_of(connection, strtol(line, NULL, 10), false);
+  const struct sent_message *m = map_get(s->by_key, &key, sizeof key);
+  if (m != NULL) s->on_retry(s->tracker, m->lsid);
 }
 
 static void read_message(struct site_reader *s, char *line) {
@@ -201,7 +201,10 @@ static const struct sent_message *message_of(struct site_reader *s, const struct
                            key_of(-(long)connection_id(r->conn), r->message->request_id, of_start)};
   for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
     struct sent_message *m = map_get(s->by_key, &keys[i], sizeof *keys);
-    if (m != NULL && m->connection == 0) m->connection = connection_id(r->conn);
+    if (m != NULL && m->connection == 0) {
+      m->connection = connection_id(r->conn);
+      if (r->has_lsid) memcpy(m->lsid, r->lsid, sizeof m->lsid);
+    }
     if (m != NULL && m->connection == connection_id(r->conn)) return m;
   }
   return NULL;

@@ -3,7 +3,10 @@
 // Before a hook lets its process send a message, it appends a line to the file PORT.sites in the run's directory:
 //
 //   CONNECTION REQUEST_ID FLAGS DETAIL\tLINE:FUNCTION FILE\tLINE:FUNCTION FILE...
-//   retry SESSION_ID                      The retry of the session's transaction has ended without any statement.
+//   retry CONNECTION REQUEST_ID
+//
+// The second form reports that the retry of a message's transaction has ended without any statement. It cannot name the
+// session, because access control changes the session's id.
 //
 // CONNECTION is the client's port, or the negated connectionId of the reply to hello. The positions are the frames in
 // the project's files, the innermost first. LINE is 0 if it is unknown. If a library may have built the operation,

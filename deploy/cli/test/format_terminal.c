@@ -1,7 +1,9 @@
 // Writes the short report. It shows as much as fits into MAX_LINES.
 #include <string.h>
 
+#include "common/bson/doc.h"
 #include "deploy/cli/test/formats.h"
+#include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
 
 enum { WIDTH = 120, MAX_LINES = 40, MAX_ISSUES = 10, MAX_COLLECTIONS = 10, MAX_NOTES = 4, MAX_COLUMN = 44 };
@@ -146,6 +148,26 @@ static void add_notes(const struct report *r, const struct layout *l, struct buf
     buf_printf(out, "The report files have %s.\n", text_count(r->arena, (int64_t)(n - l->notes), "more note"));
 }
 
+// Returns the source lines of the causes in a short form, such as ", at shop.js:9, 4; cart.js:7". Any cause may be the
+// true one, and a user can recognize the lines that the failed test has used.
+static const char *lines_of_causes(const struct report *r, const char *const *items) {
+  struct arena *a = r->arena;
+  struct map *seen = map_in_arena(a);
+  const char *text = "", *last_file = "";
+  for (; *items; items++) {
+    const bson_t *site = map_gets(r->site_of_cause, *items);
+    if (!site || bson_empty(site)) continue;
+    const char *file = doc_str(site, "file", "");
+    long long line = doc_i64(site, "line", 0);
+    if (map_puts(seen, arena_printf(a, "%s:%lld", file, line), seen)) continue;
+    if (strlen(text) > (size_t)(r->plain_set ? 3 : 1) * WIDTH) return arena_printf(a, "%s and elsewhere", text);
+    text = strcmp(file, last_file) != 0 ? arena_printf(a, "%s%s %s:%lld", text, *text ? ";" : ", at", file, line)
+                                        : arena_printf(a, "%s, %lld", text, line);
+    last_file = file;
+  }
+  return text;
+}
+
 static void add_causes(const struct report *r, const struct causes *causes, size_t limit, struct buf *out) {
   size_t n = 0;
   if (*causes->items) buf_printf(out, "%s\n", causes->heading);
@@ -155,8 +177,11 @@ static void add_causes(const struct report *r, const struct causes *causes, size
     text_add_wrapped(out, text_plain(r->arena, causes->items[n]), strlen("  - "), WIDTH);
   }
   if (n > limit)
-    buf_printf(out, "    ... and %zu more. Run the failed test alone, or list all of them with --report report.html.\n",
-               n - limit);
+    add_paragraph(
+        r, out, 4,
+        arena_printf(r->arena,
+                     "... and %zu more%s. Run the failed test alone, or list all of them with --report report.html.",
+                     n - limit, lines_of_causes(r, causes->items + limit)));
 }
 
 void format_failure(const struct report *r, struct buf *out) {

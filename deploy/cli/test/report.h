@@ -72,7 +72,7 @@ struct causes {
   const char **items; // the most relevant first; ends with NULL
 };
 
-enum { CAUSES_KNOWN, CAUSES_OF_CHAOS, CAUSES_OF_SHARDING, CAUSE_LISTS };
+enum { CAUSES_KNOWN, CAUSES_IN_TRANSACTIONS, CAUSES_OF_CHAOS, CAUSES_OF_SHARDING, CAUSE_LISTS };
 
 struct report {
   struct arena *arena;
@@ -102,6 +102,7 @@ struct report {
   const char *verdict;               // counts the findings, and states whether they fail the run
   const char *failure;               // states that the command has failed; NULL if it has not
   struct causes causes[CAUSE_LISTS]; // empty if it has not
+  struct map *site_of_cause;         // the item of a fault -> const bson_t *, {file, line} or empty
 };
 
 void report_read(struct arena *a, const bson_t *reply, const struct report_settings *settings, struct report *r);

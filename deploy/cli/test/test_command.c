@@ -178,9 +178,30 @@ static int save_baseline(struct test_run *t) {
   return baseline_search_save(search, &t->report.new_baseline) ? verdict : 1;
 }
 
+// The number of operations is unknown before a run, so the seed may select none. Selects one of those that the run has
+// counted in that case, and returns true. The operations of the test files come last, because many are only setup.
+static bool select_missed_crash(struct test_run *t, const bson_t *report) {
+  const bson_t *chaos = part_at(t->arena, report, "chaos");
+  int64_t of_application = doc_i64(chaos, "crashCandidates", 0);
+  int64_t total = of_application + doc_i64(chaos, "testCrashCandidates", 0);
+  if (total <= 0) return false;
+  int64_t position = (int64_t)(((uint64_t)doc_i64(chaos, "seed", 0) - 1) % (uint64_t)total) + 1;
+  bool in_tests = position > of_application;
+  bson_t *configure = arena_bson(t->arena);
+  bson_concat(configure, t->cluster.configure);
+  BSON_APPEND_INT64(configure, "crashAt", in_tests ? position - of_application : position);
+  BSON_APPEND_BOOL(configure, "crashInTests", in_tests);
+  t->cluster.configure = configure;
+  (void)fprintf(stderr,
+                "shardlet: no primary was killed, so the command runs again with a crash at operation %lld of %lld.\n",
+                (long long)position, (long long)total);
+  return true;
+}
+
 static int run_and_report(struct test_run *t) {
   const bson_t *report = run_once(t);
   if (!t->cluster.configure) return 0;
+  if (report && !t->report.exit_code && !child_caught_signal() && select_missed_crash(t, report)) report = run_once(t);
   return report ? conclude(t, report) : 1;
 }
 

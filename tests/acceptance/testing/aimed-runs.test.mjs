@@ -40,7 +40,19 @@ test('the output distinguishes a crash at a commit from one at the first stateme
   const file = program('commit.mjs', `
     await client.withSession(s => s.withTransaction(session => client.db('shop').collection('orders').insertOne({}, { session })));`);
   const output = await expectExit(0, ['test', '--shards=0', '--chaos=crashes', '--seed=2', '--', process.execPath, file]);
-  assert.match(output, /killed the primary at the commit after commit\.mjs:2/);
+  assert.match(output, /killed the primary at commit\.mjs:2, commit of/);
+});
+
+test('a transaction is not blamed if the program ends after a crash', async () => {
+  const { chaos, findings } = await run(program('ending.mjs', `
+    const orders = client.db('shop').collection('orders');
+    await orders.createIndex({ a: 1 }).catch(() => {});
+    client.startSession().withTransaction(session => orders.insertOne({}, { session }).catch(error => {
+      if (error.codeName === 'WriteConflict') process.exit();
+      throw error;
+    }));
+    await new Promise(() => {});`), '--chaos=crashes,aimed', '--seed=1');
+  assert.deepEqual([chaos.events.map(e => e.action), findings], [['crash', 'conflict'], []]);
 });
 
 const readThrice = "\nfor (let i = 0; i < 3; i++) await client.db('shop').collection('orders').findOne({ i }).catch(() => {});";
@@ -54,10 +66,14 @@ test('the seed selects one crash among the distinct operations, and the killed p
   }
 });
 
-test('the report says why no primary was killed', async () => {
-  for (const [name, seed, reason] of [['short.mjs', 2, /selects a later operation.* was 1\. Try --seed 1\./], ['only.test.mjs', 1, /--testFiles/]]) {
-    const { chaos } = await run(program(name, readThrice), '--chaos=crashes', `--seed=${seed}`);
-    assert.equal(chaos.counts.crashes, 0);
-    assert.match(chaos.notes.join(), reason);
+test('a second run crashes a short suite, and one that has only test files', async () => {
+  for (const [name, seed, line] of [['short.mjs', 9, 2], ['only.test.mjs', 2, 3]]) {
+    const { chaos } = await run(program(name, readThrice.repeat(2)), '--chaos=crashes', `--seed=${seed}`);
+    assert.deepEqual(chaos.events.map(e => [e.action, e.sites[0].line]), [['crash', line]], name);
   }
+});
+
+test('a command that fails before its crash does not run again', async () => {
+  const file = program('failing.mjs', `${readThrice} process.exitCode = 1;`);
+  assert.match(await expectExit(1, ['test', '--shards=0', '--chaos=crashes', '--seed=2', '--', process.execPath, file]), /did not reach the selected/);
 });

@@ -77,7 +77,7 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
         return fails(c.deleteOne({}, { session, comment: 'app.js:4' }), WriteConflict);
       });
     });
-    assert.deepEqual(summary(events), ['lost-reply updateMany app.js:3 not-retried', 'conflict deleteOne app.js:4 not-retried']);
+    assert.deepEqual(summary(events), ['lost-reply updateMany app.js:3 not-retried', 'conflict deleteOne app.js:4 unfinished']);
     assert.deepEqual(kinds, ['not-retried', 'not-retried']);
   });
 

@@ -37,7 +37,7 @@ test('a failed run on a plain set explains itself, and no format mentions shards
   const files = ['json', 'xml', 'md', 'html', 'sarif'].map(extension => `r.${extension}`);
   const words = [...SINGLE, ...files.map(name => `--report=${name}`), ...node('careless.mjs', "it's $HOME", 'a\nb', '-p', '4', '--password=secret')];
   const output = await expectExit(1, words, { SHARDLET_CHAOS: 'true' });
-  assert.match(output, /are known:\n[^]*careless\.mjs:4, app\.c updateMany[^]*possible causes:\n.*careless\.mjs:3, app\.c insert/);
+  assert.match(output, /are known:\n[^]*driver cannot retry this write: careless\.mjs:4, app\.c updateMany[^]*possible causes:\n.*careless\.mjs:3, app\.c insert/);
   const [report, command] = output.split(/^To repeat the run.*\n/m);
   for (const text of [report, ...files.map(read)]) {
     assert.match(text, /careless\.mjs/);
@@ -46,6 +46,31 @@ test('a failed run on a plain set explains itself, and no format mentions shards
   const { stdout } = await start('bash', ['-c', `printf '%s|' ${command}`]).done;
   assert.match(stdout, /^SHARDLET_CHAOS=true\|.*shardlet\|test\|--shards\|0\|/);
   assert.ok(stdout.endsWith(`|--seed|${JSON.parse(read('r.json')).chaos.seed}|--|${process.execPath}|careless.mjs|it's $HOME|a\nb|-p|4|--password=xxxxxx|`), stdout);
+});
+
+test('a retry without statements is not mistaken for a missing retry', async () => {
+  write('cart.mjs', `import { MongoClient } from 'mongodb';
+    const client = new MongoClient(process.env.MONGODB_URI), cart = [{}];
+    await client.withSession(s => s.withTransaction(async session => cart.length && client.db('app').collection('c').insertOne(cart.pop(), { session })));
+    process.exit(1);`);
+  const run = (option, env) => expectExit(1, [...SINGLE, '--chaos', option, ...node('cart.mjs')], env);
+  const withHook = await run('--auth', { MONGO_INITDB_ROOT_USERNAME: 'root', MONGO_INITDB_ROOT_PASSWORD: 'secret' });
+  assert.match(withHook, /lost a write: cart\.mjs:3/);
+  assert.doesNotMatch(withHook, /not-retried|No error reached/);
+  assert.match((await run('--sites=false')).replace(/\s+/g, ' '), /or a callback ran again.* 1 write conflict\. 1 transaction remained unfinished/);
+});
+
+test('the last lines name the mistakes, an abandoned stream, and the lines of the other faults', async () => {
+  write('many.mjs', `import { MongoClient } from 'mongodb';
+    const client = new MongoClient(process.env.MONGODB_URI), db = client.db('app'), c = db.collection('c'), session = client.startSession();
+    const { cursor } = await db.command({ aggregate: 'c', pipeline: [{ $changeStream: {} }], cursor: {} }, { session });
+    await db.command({ getMore: cursor.id, collection: 'c' }, { session }).catch(() => {});
+    await session.withTransaction(async () => { await c.findOne({}, { session }); await c.insertOne({}); });
+    ${'await c.insertOne({});\n'.repeat(7)} process.exit(1);`);
+  const output = await expectExit(1, [...SINGLE, '--chaos', '--report=r.html', ...node('many.mjs')]);
+  assert.match(output, /interruption\. The outcome of 1 fault is unknown\.\n/);
+  assert.match(output, /outside its transaction: many\.mjs:5\.\n.*\n.*may not have resumed: many\.mjs:3[^]*more, at many\.mjs:7, 6, 5\./);
+  assert.match(read('r.html'), /Z A reply was lost: many\.mjs:5, commit of the transaction that begins with app\.c find/);
 });
 
 test('with shards, only the group aimed interrupts streams', async () => {

@@ -32,7 +32,7 @@ const DRIVER_PACKAGES = ['mongodb', 'mongoose', 'mquery', 'kareem'];
 const current = new AsyncLocalStorage();
 /** @type {WeakMap<object, Call>} the call that created a cursor or a Mongoose query, which is sent later */
 const creators = new WeakMap();
-/** @type {WeakMap<object, {call: Call, message: number, transaction: string, fd: number}>} the last message of a session */
+/** @type {WeakMap<object, {call: Call, message: number, transaction: string, fd: number, name: string}>} the last message of a session */
 const lastSent = new WeakMap();
 /** @type {WeakMap<object, {site: string, flags: number}>} the call that has started the transaction of a session */
 const starts = new WeakMap();
@@ -351,7 +351,8 @@ const { writeSync } = fs; // tests may replace it
  */
 function reportEmptyRetry(session) {
   try {
-    writeSync(lastSent.get(session)?.fd ?? -1, `retry ${Buffer.from(session.id.id.buffer).toString('hex')}\n`);
+    const last = lastSent.get(session);
+    if (last) writeSync(last.fd, `retry ${last.name}\n`);
   } catch { /* The finding is then missing. */ }
 }
 
@@ -359,11 +360,12 @@ function reportEmptyRetry(session) {
  * Returns whether a call was made before an earlier call of the same transaction had sent its message.
  * @param {Call} call
  * @param {number} fd
+ * @param {string} name the connection and the request id of the call's message
  */
-function isConcurrent(call, fd) {
+function isConcurrent(call, fd, name) {
   if (!call.session?.inTransaction()) return false;
   const last = lastSent.get(call.session), transaction = String(call.session.serverSession?.txnNumber);
-  lastSent.set(call.session, { call, message: messages, transaction, fd });
+  lastSent.set(call.session, { call, message: messages, transaction, fd, name });
   return last?.transaction === transaction && last.call !== call && (call.after ?? Infinity) < last.message;
 }
 
@@ -390,8 +392,8 @@ function reportMessage(socket, data, write) {
   if (fd < 0) return;
   const found = driverIsWrapped ? current.getStore() : findBundledCall(write), call = poolLosesContext ? undefined : found;
   messages++;
-  const flags = call ? (call.inCallback ? IN_CALLBACK : 0) | (isConcurrent(call, fd) ? CONCURRENT : 0) : 0;
   const message = `${socket.localPort} ${data.readInt32LE(4)}`, session = call?.session ?? call?.cursorSession;
+  const flags = call ? (call.inCallback ? IN_CALLBACK : 0) | (isConcurrent(call, fd, message) ? CONCURRENT : 0) : 0;
   const start = session?.inTransaction() ? starts.get(session) : undefined;
   if (start) writeSync(fd, `${message} ${start.flags} ${start.site}\n`);
   writeSync(fd, `${message} ${flags | PROCESS_FLAGS} ${call?.site ?? ''}\n`);
