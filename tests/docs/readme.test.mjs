@@ -10,7 +10,7 @@ import { reservePorts } from '../support/ports.mjs';
 import { read, start, work, write } from '../support/program.mjs';
 import { until } from '../support/wait.mjs';
 
-const commands = fs.readFileSync(path.join(root, 'README.md'), 'utf8').match(/(?<=^ {4}shardlet ).*/gm);
+const commands = fs.readFileSync(new URL('../../README.md', import.meta.url), 'utf8').match(/(?<=^ {4}shardlet ).*/gm);
 const commandsOf = verb => commands.map(line => line.split(' ')).filter(([first]) => first === verb);
 const installed = (...words) => start(path.join(work, 'prefix/bin/shardlet'), words, { env: { npm_config_update_notifier: 'false' } });
 
