@@ -171,6 +171,8 @@ QUICKJS_ARCHIVE := $(CACHE)/libquickjs.a
 FETCHED += $(QUICKJS_SOURCE)/packages.txt
 FETCHED_CFLAGS += -isystem $(LIBRARY_SOURCES)
 FETCHED_ARCHIVES += $(QUICKJS_ARCHIVE)
+# -O1 halves the time of the build's largest file, and no benchmark runs scripts.
+$(CACHE)/quickjs/%.o: LIBRARY_CFLAGS := $(LIBRARY_CFLAGS:-O2=-O1)
 # Without NDEBUG, an object that QuickJS leaks when memory runs out would end the process during a later command.
 $(CACHE)/quickjs/%.o: | $(FETCHED)
 	$(call compile_library,-std=gnu17 -fwrapv -D_GNU_SOURCE -DNDEBUG -DCONFIG_VERSION='""',$(QUICKJS_SOURCE)/$*.c)

@@ -23,6 +23,8 @@ export function soakRound(seed) {
     `make ${name} SAN=1 BUILD=${sanitized.folder} SECONDS=${seconds} SEED=${seed} CHAOS='${options}'`);
   return [
     program(ordinary, 'simulator/simulate-cluster', `--seeds ${seeds} --folder ${ordinary.folder}/simulator/runs`, `make simulate-cluster SEEDS=${seeds}`),
+    ...['idle', 'sharded-idle'].map(workload => program(ordinary, 'simulator/simulate-cluster',
+      `--seeds ${seed} --workload ${workload} --folder ${ordinary.folder}/simulator/runs-${workload}`, `make simulate-cluster SEED=${seed} WORKLOAD=${workload}`)),
     program(ordinary, 'simulation/simulate', `--seed ${seed} --shards 100 --chunks 10000`, `make simulate SEED=${seed} SHARDS=100 CHUNKS=10000`),
     chaos('chaos', 40),
     chaos('chaos', 20, '--work transaction --members 1'),
