@@ -109,7 +109,7 @@ const withoutEffect = `abortTransaction appendOplogNote cleanupOrphaned compact 
   getCmdLineOpts getDiagnosticData getLog getMore getParameter hello isMaster killAllSessions killCursors killOp killSessions listCommands lockInfo logRotate profile
   refreshSessions replSetAbortPrimaryCatchUp replSetFreeze replSetGetConfig replSetGetRBID replSetGetStatus replSetInitiate replSetMaintenance replSetReconfig
   replSetResizeOplog replSetStepDown replSetStepUp replSetSyncFrom rotateCertificates serverStatus setClusterParameter setDefaultRWConcern
-  setFeatureCompatibilityVersion setParameter shutdown startSession top`.split(/\s+/);
+  setFeatureCompatibilityVersion setParameter shardletConfigure shardletLabel shardletReport shutdown startSession top`.split(/\s+/);
 // These commands only run `delete`. They affect all databases, so they cannot run beside the other kinds.
 const deleting = ['shardletReset', 'shardletExpire'];
 
