@@ -309,7 +309,7 @@ static bool next_merged(void *ctx, const bson_t **doc, struct error *err) {
   return true;
 }
 
-void router_cursor_adopt(void *router, int64_t id) {
+static void adopt_cursor(void *router, int64_t id) {
   struct router_cursor *c = map_get(((struct router *)router)->cursors->by_id, &id, sizeof id);
   if (c != NULL) c->adopted = true;
 }
@@ -318,15 +318,21 @@ static void end_cursor(void *daemon, int64_t id) {
   (void)cursor_kill(daemon, id);
 }
 
-void cursor_set_pipeline(struct router_cursor *c, const struct request *r, struct pipeline *p) {
-  const struct foreign_reads_options o = {.dispatcher = c->rt->dispatcher,
-                                          .op = &c->op,
-                                          .adopt_cursor = router_cursor_adopt,
+const struct pipeline_host *router_foreign_reads(struct arena *a, const struct request *r,
+                                                 struct operation *const *op) {
+  struct router *rt = router_of(r);
+  const struct foreign_reads_options o = {.dispatcher = rt->dispatcher,
+                                          .op = op,
+                                          .adopt_cursor = adopt_cursor,
                                           .end_cursor = end_cursor,
-                                          .stopping = &c->rt->stopping};
+                                          .stopping = &rt->stopping};
+  return foreign_reads_new(a, r, &o);
+}
+
+void cursor_set_pipeline(struct router_cursor *c, const struct request *r, struct pipeline *p) {
   c->pipeline = p;
   pipeline_set_spilling(p, spill_files_for(c->rt->spill_files, r->body));
-  if (pipeline_reads_others(p)) pipeline_set_host(p, foreign_reads_new(c->arena, r, &o));
+  if (pipeline_reads_others(p)) pipeline_set_host(p, router_foreign_reads(c->arena, r, &c->op));
   pipeline_start(p, (struct doc_source){.next = next_merged, .ctx = c});
 }
 

@@ -70,7 +70,9 @@ bool router_cursors_read(const struct router *rt, const char *ns);
 // Returns whether a client is reading a cursor, or did so in the last `within_ms`. Cursors that await data do not count.
 bool router_cursors_in_use(const struct router *rt, int64_t within_ms);
 
-void router_cursor_adopt(void *router, int64_t id); // Implements adopt_cursor() of foreign_reads.h.
+// Returns the host through which the request's pipeline reads other collections (foreign_reads.h). It lives in `a`.
+// Each read runs in the operation that *op names at that time.
+const struct pipeline_host *router_foreign_reads(struct arena *a, const struct request *r, struct operation *const *op);
 
 enum cursor_kill { CURSOR_KILLED, CURSOR_NOT_FOUND };
 enum cursor_kill cursor_kill(struct router *rt, int64_t id);

@@ -5,7 +5,6 @@
 
 #include "common/bson/doc.h"
 #include "common/service/aggregation/file_md5.h"
-#include "common/service/aggregation/foreign_reads.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/aggregation/map_reduce.h"
 #include "mongos/cursors/router_cursor.h"
@@ -87,18 +86,8 @@ static bool run_map_reduce(struct request *r, bson_t *reply, struct error *err) 
   return map_reduce_run(router_of(r)->dispatcher, r, reply, err);
 }
 
-static void end_cursor(void *daemon, int64_t id) {
-  (void)cursor_kill(daemon, id);
-}
-
 static bool run_file_md5(struct request *r, bson_t *reply, struct error *err) {
-  struct router *rt = router_of(r);
-  const struct foreign_reads_options o = {.dispatcher = rt->dispatcher,
-                                          .op = &r->op,
-                                          .adopt_cursor = router_cursor_adopt,
-                                          .end_cursor = end_cursor,
-                                          .stopping = &rt->stopping};
-  return file_md5_run(r, foreign_reads_new(r->op->arena, r, &o), reply, err);
+  return file_md5_run(r, router_foreign_reads(r->op->arena, r, &r->op), reply, err);
 }
 
 static bool run_find_at(struct request *r, bson_t *reply, struct error *err) {

@@ -33,18 +33,8 @@ static void background(void *daemon, const char *what, void (*fn)(struct operati
   operation_start(((struct router *)daemon)->loop, what, fn, arg);
 }
 
-static void end_cursor(void *daemon, int64_t id) {
-  (void)cursor_kill(daemon, id);
-}
-
 bool run_writing_pipeline(struct request *r, const struct writing_stage *w, bson_t *reply, struct error *err) {
   static const struct pipeline_writer writer = {command,        shard_key,           background,
                                                 check_database, .not_unique = 51190, .out_needs_concern = true};
-  struct router *rt = router_of(r);
-  const struct foreign_reads_options options = {.dispatcher = rt->dispatcher,
-                                                .op = &r->op,
-                                                .adopt_cursor = router_cursor_adopt,
-                                                .end_cursor = end_cursor,
-                                                .stopping = &rt->stopping};
-  return pipeline_write(r, w, &writer, foreign_reads_new(r->op->arena, r, &options), reply, err);
+  return pipeline_write(r, w, &writer, router_foreign_reads(r->op->arena, r, &r->op), reply, err);
 }
