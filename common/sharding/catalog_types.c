@@ -2,6 +2,7 @@
 #include "common/sharding/catalog_types.h"
 
 #include "common/bson/doc.h"
+#include "common/sharding/shard_key.h"
 
 // --- fields, with errors that name them ---
 
@@ -243,6 +244,11 @@ bool tag_type_parse(struct arena *a, const bson_t *doc, struct tag_type *out, st
   out->id = id;
   return read_str(a, doc, "ns", &out->ns, err) && read_doc(a, doc, "min", &out->min, err) &&
          read_doc(a, doc, "max", &out->max, err) && read_str(a, doc, "tag", &out->tag, err);
+}
+
+void tag_type_complete(struct arena *a, const struct shard_key *key, struct tag_type *t) {
+  t->min = shard_key_extend(key, a, t->min, false);
+  t->max = shard_key_extend(key, a, t->max, false);
 }
 
 const bson_t *tag_type_doc(struct arena *a, const struct tag_type *t) {

@@ -4,6 +4,8 @@
 
 #include "common/sharding/version.h"
 
+struct shard_key;
+
 struct shard_type {
   const char *name, *host;
   bool draining;
@@ -65,6 +67,8 @@ bool database_type_parse(struct arena *a, const bson_t *doc, struct database_typ
 bool collection_type_parse(struct arena *a, const bson_t *doc, struct collection_type *out, struct error *err);
 bool chunk_type_parse(struct arena *a, const bson_t *doc, struct chunk_type *out, struct error *err);
 bool tag_type_parse(struct arena *a, const bson_t *doc, struct tag_type *out, struct error *err);
+// Completes the bounds of a zone with MinKey. Before version 0.6, a stored bound could remain a prefix of the shard key.
+void tag_type_complete(struct arena *a, const struct shard_key *key, struct tag_type *t);
 bool tags_name_zone(const bson_t *tags, const char *zone); // tags: a shard's, may be NULL
 const bson_t *shard_type_doc(struct arena *a, const struct shard_type *t);
 const bson_t *database_type_doc(struct arena *a, const struct database_type *t);

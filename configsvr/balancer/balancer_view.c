@@ -183,9 +183,7 @@ static bool open_zones(struct operation *op, struct balancer_term *term, struct 
   for (size_t i = 0; i < c->n_zones; i++) {
     struct tag_type *t = &c->tags[i];
     if (!tag_type_parse(op->arena, docs[i], t, err)) return error_prefix(err, "config.tags of %s", c->type.ns);
-    // Zones may be older than the shard key: their bounds are completed as updateZoneKeyRange would have done.
-    t->min = shard_key_extend(key, op->arena, t->min, false);
-    t->max = shard_key_extend(key, op->arena, t->max, false);
+    tag_type_complete(op->arena, key, t);
     c->zones[i] = (struct policy_zone){bound_key(op->arena, t->min), bound_key(op->arena, t->max), t->tag};
   }
   return true;

@@ -135,17 +135,13 @@ static bool is_zone_bound(const struct tag_type *tags, size_t n, const bson_t *k
   return false;
 }
 
-// Reads the zones as the balancer sees them. Before version 0.6, a bound could remain a prefix of the shard key.
+// Reads the zones as the balancer sees them.
 static bool read_zones(struct commit *c, const struct collection_type *coll, struct tag_type **tags, size_t *n,
                        struct error *err) {
   struct shard_key key;
   if (!shard_key_parse(c->arena, coll->key, &key, err) || !catalog_read_tags(c->cs, c->arena, coll->ns, tags, n, err))
     return false;
-  for (size_t i = 0; i < *n; i++) {
-    struct tag_type *t = &(*tags)[i];
-    t->min = shard_key_extend(&key, c->arena, t->min, false);
-    t->max = shard_key_extend(&key, c->arena, t->max, false);
-  }
+  for (size_t i = 0; i < *n; i++) tag_type_complete(c->arena, &key, &(*tags)[i]);
   return true;
 }
 

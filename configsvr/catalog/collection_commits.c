@@ -91,8 +91,7 @@ static bool complete_zones(struct commit *c, const struct create *x, struct erro
     struct tag_type *z = &zones[i];
     bool is_complete = shard_key_is_bound(&key, z->min) && shard_key_is_bound(&key, z->max);
     if (is_complete || !is_key_prefix(&key, z->min) || !is_key_prefix(&key, z->max)) continue;
-    z->min = shard_key_extend(&key, c->arena, z->min, false);
-    z->max = shard_key_extend(&key, c->arena, z->max, false);
+    tag_type_complete(c->arena, &key, z);
     bool is_empty = chunk_bound_compare(z->min, z->max) == 0; // such as {a: 1} to {a: 1, b: MinKey}
     if (is_empty ? !delete_tag(c, z, err) : !commit_put(c, "config.tags", tag_type_doc(c->arena, z), err)) return false;
   }

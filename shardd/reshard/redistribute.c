@@ -172,11 +172,7 @@ static bool read_distribution(struct operation *op, const struct lead *co, bool 
   if (doc_doc(co->r->body, "zones", &given)) return true;
   if (!ddl_zones_of(op, co->sh, co->r->ns, &d->zones, &d->n_zones, err)) return false;
   if (!same_key && d->n_zones) return error_set(err, ERR_BadValue, "Must specify value for zones field");
-  // Before version 0.6, a zone's bound could remain a prefix of the shard key.
-  for (struct tag_type *z = d->zones; z < d->zones + d->n_zones; z++) {
-    z->min = shard_key_extend(d->key, op->arena, z->min, false);
-    z->max = shard_key_extend(d->key, op->arena, z->max, false);
-  }
+  for (size_t i = 0; i < d->n_zones; i++) tag_type_complete(op->arena, d->key, &d->zones[i]);
   return true;
 }
 
