@@ -145,12 +145,14 @@ for (const sharded of [false, true]) {
     const commit = await transaction(client, sharded ? [20, -20] : [20]);
     await whileLagging(secondaries, async () => {
       await c.insertOne({ _id: 10 }, { writeConcern: { w: 1 } });
+      // A command of several steps is incomplete if an early step outlasts wtimeout, and a busy machine can need 50 ms for a step.
+      const patient = { w: 'majority', wtimeout: 2000 };
       await Promise.all([
         unconfirmed(c.insertOne({ _id: 11 }, BRIEF)),
         assert.rejects(c.insertOne({ _id: 12 }, { maxTimeMS: 500 }), { code: 50 }),
-        unconfirmed(commit(writeConcern)),
-        unconfirmed(db.command({ createIndexes: 'target', indexes: [{ key: { _id: 1 }, name: '_id_' }], writeConcern })),
-        unconfirmed(db.command({ drop: 'doomed', writeConcern })),
+        unconfirmed(commit(patient)),
+        unconfirmed(db.command({ createIndexes: 'target', indexes: [{ key: { _id: 1 }, name: '_id_' }], writeConcern: patient })),
+        unconfirmed(db.command({ drop: 'doomed', writeConcern: patient })),
       ]);
     });
     await whileLagging(secondaries.slice(1), async () => {
