@@ -28,7 +28,7 @@ struct access {
   // transaction must not wait for that change.
   bool inside;
   bool replaced; // set by the checker if resharding has replaced the collection; readers of the old one continue
-  // Set by the checker to an error code (QueryPlanKilled) that ends the command or cursor at its next step.
+  // Set by the checker to an error code that ends the command or cursor at its next step.
   int32_t ended;
   int64_t many_since_ms;      // the loop time at which a running multi-document statement began; 0 = none
   struct access *next, *prev; // the checker's list of users of that metadata

@@ -230,7 +230,7 @@ static bool reset_ns(void *ctx, const void *key, size_t len, void *value) {
   n->base = NULL;
   // Another primary may have moved its ranges away and back.
   for (struct access *u = n->users; u; u = u->next)
-    if (u->many_since_ms) u->ended = ERR_QueryPlanKilled;
+    if (u->many_since_ms) u->ended = ERR_InterruptedDueToReplStateChange;
   section_end(&n->section);
   return true;
 }

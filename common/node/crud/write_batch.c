@@ -318,6 +318,9 @@ static bool check_again(struct batch *b, struct error *err) {
   bool waited = !b->many || b->n->hooks.many_wait(b->op, b->n->hooks.ctx, b->access, err);
   if (!waited && !(b->partly && err->code == ERR_ExceededTimeLimit)) return false;
   if (waited && b->many && b->partly && !b->access->ended) return true; // it goes on with what it was let in for
+  // A driver repeats a transaction after this error, but not after QueryPlanKilled.
+  if (b->partly && b->access->ended == ERR_InterruptedDueToReplStateChange)
+    return error_set(err, b->access->ended, "interrupted because this member stepped down during the statement");
   if (b->partly)
     return error_set(err, ERR_QueryPlanKilled,
                      "the statement failed after having partially executed: the placement of %s changed, and could not "
