@@ -23,12 +23,13 @@ for (const [set, shards] of [['rs0', 0], ['sh1', 1]]) {
     const client = connect(cluster.uri), db = client.db('app'), names = Object.keys(statements);
     for (const name of names) await db.collection(name).insertMany(range(DOCUMENTS).map(_id => ({ _id, n: 0 })));
     const primary = (await member(set, 'primary')).db('admin');
+    let ended = 0;
     const outcomes = names.map(name => client.withSession(async session => {
       session.startTransaction();
       await statements[name](db.collection(name), { session });
       return `${name} was not interrupted`;
-    }).catch(error => error.hasErrorLabel('TransientTransactionError') ? name : `${name}: ${error.message}`));
-    await until(async () => (await primary.command({ currentOp: 1, ns: /^app\./, secs_running: { $gte: 1 } })).inprog.length >= names.length);
+    }).catch(error => error.hasErrorLabel('TransientTransactionError') ? name : `${name}: ${error.message}`).finally(() => ended++));
+    await until(async () => (await primary.command({ currentOp: 1, ns: /^app\./, secs_running: { $gte: 1 } })).inprog.length + ended >= names.length);
     await cluster.stepDown(set);
     assert.deepEqual(await Promise.all(outcomes), names);
     for (const name of names) assert.equal(await db.collection(name).countDocuments({ n: 0 }), DOCUMENTS, name);
