@@ -12,7 +12,8 @@ import * as wire from '../../support/wire.mjs';
 const LONG = Boolean(process.env.LONG);
 // These periods only make a violation likely. A correct cluster passes with any timing.
 const ARRIVAL_MS = 1000;
-const OUTAGE_MS = LONG ? 65000 : 17000; // a router searches for a primary for 15 seconds, and four times for an internal commit
+// A router searches for a primary for 15 seconds. An internal commit searches four times, and first meets error 133 in its second search.
+const OUTAGE_MS = LONG ? 65000 : 33000;
 const HOST_UNREACHABLE = 6, NO_SUCH_TRANSACTION = 251;
 const UNKNOWN_OUTCOME = [HOST_UNREACHABLE, 50, 64, 89, 91, 133, 189, 262, 10107, 11600, 11602];
 
