@@ -241,6 +241,7 @@ const char *op_kill_text(int32_t code) {
   case ERR_InterruptedAtShutdown: return "interrupted at shutdown";
   case ERR_InterruptedDueToReplStateChange: return "interrupted because the replica set member changed its state";
   case ERR_QueryPlanKilled: return "interrupted because the query plan was killed";
+  case ERR_LockTimeout: return "interrupted because a wait for a lock has timed out";
   case ERR_NetworkTimeout: return "operation timed out";
   case ERR_NotWritablePrimary: return "interrupted because this member is not primary any more";
   case ERR_PrimarySteppedDown: return "interrupted because the primary stepped down";

@@ -23,6 +23,7 @@
 #include "common/repl/writes/limited.h"
 #include "common/repl/writes/unawaited.h"
 #include "common/service/profiling/client.h"
+#include "common/service/requests/transaction_protocol.h"
 #include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/draft.h"
@@ -410,7 +411,8 @@ static void append_error(struct batch *b, size_t i, const struct error *err) {
 static enum outcome record_error(struct batch *b, size_t i, size_t total, struct error *err) {
   if (b->transaction) transaction_fail(b->transaction);
   // A router runs an update that moves a document to another shard alone and expects the command itself to fail.
-  if (fails_command(err) || (err->code == ERR_WouldChangeOwningShard && total == 1)) {
+  bool moves_alone = err->code == ERR_WouldChangeOwningShard && total == 1;
+  if (fails_command(err) || moves_alone || transaction_plan_was_killed(b->r, err)) {
     struct error kept;
     error_copy(&kept, err, b->op->arena); // its extra fields are the attempt's
     *err = kept;

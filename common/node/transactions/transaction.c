@@ -512,7 +512,8 @@ static bool expire_one(void *ctx, const void *key, size_t len, void *value) {
              : abandoned ? "Aborting an internal transaction because its router has abandoned it"
                          : "Aborting transaction because another operation has waited too long for its collection",
              "txnNumber:l statements:l", t->txn_number, (int64_t)t->statements);
-    if (t->active_op) operation_kill(t->active_op, EXCEEDED_LIFETIME);
+    // MongoDB would let a blocking transaction continue, so its error must be one after which drivers repeat it.
+    if (t->active_op) operation_kill(t->active_op, expired ? EXCEEDED_LIFETIME : ERR_LockTimeout);
     if (!t->active_op) transaction_end(t, TRANSACTION_ABORTED);
   } else if (!t->active_op) {
     end_if_term_changed(t);

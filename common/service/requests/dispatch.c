@@ -15,6 +15,7 @@
 #include "common/service/requests/request.h"
 #include "common/service/requests/guard.h"
 #include "common/service/requests/symbols.h"
+#include "common/service/requests/transaction_protocol.h"
 #include "common/service/requests/unacknowledged.h"
 #include "common/service/faults/faults.h"
 #include "proto/reply.h"
@@ -145,7 +146,10 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
   if (!check_memory(d, r, err)) return false;
   if (d->hooks.admit && !d->hooks.admit(d->hooks.daemon, r, err)) return false;
   if ((inside && !known_fields_check(e->command.definition, r, err)) || !request_check_statement(r, err)) return false;
-  if (!e->command.run(r, reply, err)) return false;
+  if (!e->command.run(r, reply, err)) {
+    if (transaction_plan_was_killed(r, err)) err->code = ERR_WriteConflict;
+    return false;
+  }
   if (r->guard && !r->guard->answered(r, reply, err)) return false;
   uint32_t limit = e->command.flags & CMD_INTERNAL ? INTERNAL_REPLY_MAX_BYTES : REPLY_MAX_BYTES;
   // A router takes the moved document out of the reply (transaction_protocol.h).

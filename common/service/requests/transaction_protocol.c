@@ -7,6 +7,10 @@ bool transaction_statement_is_lost(const struct request *r, const struct error *
          (err->code == r->op->killed || err->code == ERR_ExceededMemoryLimit);
 }
 
+bool transaction_plan_was_killed(const struct request *r, const struct error *err) {
+  return err->code == ERR_QueryPlanKilled && r->autocommit_given && !(r->command->flags & CMD_ENDS_TRANSACTION);
+}
+
 bool transaction_is_undone(int32_t code) {
   return code == ERR_NoSuchTransaction || code == ERR_WriteConflict;
 }

@@ -56,6 +56,11 @@
 // it was killed or lacked memory. The transaction must then be aborted (rule T8). `err` is NULL on success.
 bool transaction_statement_is_lost(const struct request *r, const struct error *err);
 
+// Returns true if a transaction's statement has failed with QueryPlanKilled, as it does after its collection or index
+// was dropped. MongoDB's locks prevent that error. The dispatcher therefore replies with WriteConflict instead, after
+// which a driver repeats the transaction.
+bool transaction_plan_was_killed(const struct request *r, const struct error *err);
+
 // Returns true if this error from a commit proves that the transaction has not committed and never will.
 bool transaction_is_undone(int32_t code);
 
