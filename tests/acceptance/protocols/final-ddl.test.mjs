@@ -124,12 +124,37 @@ const pause = (set, state) => async ({ cluster }) => {
   for (const { pid } of members) process.kill(pid, 'SIGSTOP');
   return () => { for (const { pid } of members) process.kill(pid, 'SIGCONT'); };
 };
+// The members die in the order of `states`, so that no secondary replaces a killed primary.
+const kill = (set, ...states) => async ({ cluster }) => {
+  const members = (await cluster.status()).filter(daemon => daemon.set === set && states.includes(daemon.state));
+  for (const { name } of members.toSorted((a, b) => states.indexOf(a.state) - states.indexOf(b.state))) await cluster.kill(name);
+  return () => cluster.revive();
+};
 const otherFaults = {
   'the primary of a participant is stalled': ({ cluster }) => cluster.stall('sh2-primary').then(() => () => cluster.continue()),
   'the secondaries of a participant pause': pause('sh2', 'secondary'),
   'the primary of a participant pauses': pause('sh2', 'primary'),
   'the config secondaries pause': pause('cfg', 'secondary'),
+  'the secondaries are dead': kill('sh1', 'secondary'),
+  'the primary shard is dead': kill('sh1', 'secondary', 'primary'),
+  'a participant is dead': kill('sh2', 'secondary', 'primary'),
+  'the config servers are dead': kill('cfg', 'secondary', 'primary'),
 };
+
+// An outage can outlast the router's search for a primary. The client then repeats its second request, as a user would.
+const UNAVAILABLE = [6, 133], DUPLICATE_KEY = 11000;
+const repeating = row => ({
+  ...row,
+  async second(x) {
+    let repeated = false;
+    await until(() => (row.second ?? row.first)(x).then(() => true, error => {
+      if (repeated && error.code === DUPLICATE_KEY) return true;
+      if (!UNAVAILABLE.includes(error.code)) throw error;
+      repeated = true;
+      return false;
+    }), `the second request of ${row.name}`);
+  },
+});
 
 const SAME = ['the same router'], OTHER = ['another router'];
 const trials = [
@@ -143,6 +168,10 @@ const trials = [
   { fault: 'the secondaries of a participant pause', ending: 'maxTimeMS', mustReply: true, through: SAME },
   { fault: 'the primary of a participant pauses', ending: 'killOp on the router', through: SAME },
   { fault: 'the config secondaries pause', ending: 'maxTimeMS', mustReply: true, through: OTHER },
+  { fault: 'the secondaries are dead', ending: 'maxTimeMS', mustReply: true, through: OTHER, repeats: true },
+  { fault: 'the primary shard is dead', ending: 'maxTimeMS', mustReply: true, through: OTHER, repeats: true },
+  { fault: 'a participant is dead', ending: 'maxTimeMS', mustReply: true, through: OTHER, quick: OTHER, repeats: true },
+  { fault: 'the config servers are dead', ending: 'maxTimeMS', mustReply: true, through: OTHER, repeats: true },
 ];
 
 /** Waits until no DDL operation is running, and checks that none has left anything behind. */
@@ -157,10 +186,10 @@ async function settle({ router, direct }) {
 }
 
 for (const realistic of LONG ? [true, false] : [true]) {
-  for (const { fault, quick, ...trial } of trials.filter(each => each.quick || LONG)) {
+  for (const { fault, quick, repeats, ...trial } of trials.filter(each => each.quick || LONG)) {
     test(`F2: ${trial.ending} while ${fault}, ${realistic ? 'with' : 'without'} realisticFailures`, async () => {
-      const stage = await startStage({ realistic });
-      await runTable(stage, LONG ? [...conflicts, ...repetitions] : conflicts, {
+      const stage = await startStage({ realistic }), rows = LONG ? [...conflicts, ...repetitions] : conflicts;
+      await runTable(stage, repeats ? rows.map(repeating) : rows, {
         ...trial, fault: otherFaults[fault] ?? fault, through: LONG ? trial.through : quick, settled: () => settle(stage),
       });
     });
