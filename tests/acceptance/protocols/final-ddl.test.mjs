@@ -1,6 +1,7 @@
 // Rule F2 of shardd/ddl/ddl_run.h: a DDL command that has replied does not act after a later request.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../support/wait.mjs';
 import { runTable, startStage } from './final-replies.mjs';
 
@@ -124,11 +125,13 @@ const pause = (set, state) => async ({ cluster }) => {
   for (const { pid } of members) process.kill(pid, 'SIGSTOP');
   return () => { for (const { pid } of members) process.kill(pid, 'SIGCONT'); };
 };
+// A daemon searches for a primary for 15 seconds. This period only makes a violation likely.
+const OUTAGE_MS = 17000;
 // The members die in the order of `states`, so that no secondary replaces a killed primary.
 const kill = (set, ...states) => async ({ cluster }) => {
   const members = (await cluster.status()).filter(daemon => daemon.set === set && states.includes(daemon.state));
   for (const { name } of members.toSorted((a, b) => states.indexOf(a.state) - states.indexOf(b.state))) await cluster.kill(name);
-  return () => cluster.revive();
+  return () => sleep(OUTAGE_MS).then(() => cluster.revive());
 };
 const otherFaults = {
   'the primary of a participant is stalled': ({ cluster }) => cluster.stall('sh2-primary').then(() => () => cluster.continue()),
@@ -141,17 +144,18 @@ const otherFaults = {
   'the config servers are dead': kill('cfg', 'secondary', 'primary'),
 };
 
-// An outage can outlast the router's search for a primary. The client then repeats its second request, as a user would.
-const UNAVAILABLE = [6, 133], DUPLICATE_KEY = 11000;
+// If the second request fails because a daemon is dead, the client repeats it, as a user would.
+const UNAVAILABLE = [6, 133, 189, 10107, 11602], DUPLICATE_KEY = 11000;
 const repeating = row => ({
   ...row,
   async second(x) {
     let repeated = false;
     await until(() => (row.second ?? row.first)(x).then(() => true, error => {
-      if (repeated && error.code === DUPLICATE_KEY) return true;
-      if (!UNAVAILABLE.includes(error.code)) throw error;
+      const codes = error.writeErrors?.length ? error.writeErrors.map(({ code }) => code) : [error.code];
+      const failures = codes.filter(code => !(repeated && code === DUPLICATE_KEY));
+      if (!failures.every(code => UNAVAILABLE.includes(code))) throw error;
       repeated = true;
-      return false;
+      return !failures.length;
     }), `the second request of ${row.name}`);
   },
 });
@@ -168,9 +172,9 @@ const trials = [
   { fault: 'the secondaries of a participant pause', ending: 'maxTimeMS', mustReply: true, through: SAME },
   { fault: 'the primary of a participant pauses', ending: 'killOp on the router', through: SAME },
   { fault: 'the config secondaries pause', ending: 'maxTimeMS', mustReply: true, through: OTHER },
-  { fault: 'the secondaries are dead', ending: 'maxTimeMS', mustReply: true, through: OTHER, repeats: true },
+  { fault: 'the secondaries are dead', ending: 'maxTimeMS', mustReply: true, through: OTHER, quick: OTHER, repeats: true },
   { fault: 'the primary shard is dead', ending: 'maxTimeMS', mustReply: true, through: OTHER, repeats: true },
-  { fault: 'a participant is dead', ending: 'maxTimeMS', mustReply: true, through: OTHER, quick: OTHER, repeats: true },
+  { fault: 'a participant is dead', ending: 'maxTimeMS', mustReply: true, through: OTHER, repeats: true },
   { fault: 'the config servers are dead', ending: 'maxTimeMS', mustReply: true, through: OTHER, repeats: true },
 ];
 
