@@ -12,6 +12,7 @@
 #include "common/net/remote/cursor_owner.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
+#include "common/net/remote/rollbacks.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/server/disconnects.h"
 #include "common/service/aggregation/spill_files.h"
@@ -304,6 +305,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   parameters_add_slow_step(&rt->parameters);
   parameters_add_int(&rt->parameters, "failoverTimeMillis", &failover_time_ms, 0, FAILOVER_TIME_LIMIT_MS, false);
   parameters_add_bool(&rt->parameters, "realisticFailures", &realistic_failures, false);
+  parameters_add_bool(&rt->parameters, "rollbacks", &rollbacks_enabled, false);
   parameters_add_bool(&rt->parameters, "exemptInternalConnections", &exempt_internal_connections, false);
   query_stats_add_parameter(&rt->parameters, &rt->query_stats_rate);
   fail_points_init(&rt->parameters, ON_ROUTER);
@@ -317,6 +319,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->chaos = chaos_new(rt);
   faults_read_options(o);
   if (!parameters_from_options(&rt->parameters, o, err)) return false;
+  rollbacks_imply_realistic();
   failover_time_apply_default();
   if (realistic_failures && !sets_parameter(o, "orderedWritesTogether")) rt->ordered_together = false;
   rt->remotes = remotes_new(rt->loop, "mongos");

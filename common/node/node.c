@@ -15,6 +15,7 @@
 #include "common/net/loop/period.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
+#include "common/net/remote/rollbacks.h"
 #include "common/net/remote/isolation.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/server/disconnects.h"
@@ -271,6 +272,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   parameters_add_slow_step(&n->parameters);
   parameters_add_int(&n->parameters, "failoverTimeMillis", &failover_time_ms, 0, FAILOVER_TIME_LIMIT_MS, false);
   parameters_add_bool(&n->parameters, "realisticFailures", &realistic_failures, false);
+  parameters_add_bool(&n->parameters, "rollbacks", &rollbacks_enabled, false);
   parameters_add_bool(&n->parameters, "exemptInternalConnections", &exempt_internal_connections, false);
   parameters_add_bool(&n->parameters, "strictMode", strict_mode_variable(), false);
   fail_points_init(&n->parameters, !strcmp(o->program, "configsvr") ? ON_CONFIG : ON_SHARD);
@@ -293,6 +295,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   n->host_port = node_host_port(n->own->arena, n->program, o->options);
   faults_read_options(o->options);
   if (!parameters_from_options(&n->parameters, o->options, err)) return false;
+  rollbacks_imply_realistic();
   failover_time_apply_default();
   // The data may be a copy of a shard's, and its stored addresses may name a running cluster.
   if (node_is_standalone(o->options)) replica_sets_isolated = true;

@@ -1,0 +1,17 @@
+// The parameter rollbacks, with which a primary that cannot reach a majority acknowledges writes with w: 1. A failover can
+// then lose these writes. The parameter changes only at the start. It implies realisticFailures, which is its only effect
+// on a config server.
+#ifndef SHARDLET_NET_REMOTE_ROLLBACKS_H
+#define SHARDLET_NET_REMOTE_ROLLBACKS_H
+
+#include <stdbool.h>
+
+// A daemon sets this field in a request that it sends to a member on behalf of a client.
+#define FOR_CLIENT_FIELD "$_forClient"
+
+extern bool rollbacks_enabled;
+
+// Sets realistic_failures if the parameter is set. Call it after the parameters have been read.
+void rollbacks_imply_realistic(void);
+
+#endif
