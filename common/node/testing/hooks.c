@@ -5,6 +5,7 @@
 #include "common/workload/testing/attempts.h"
 #include "common/workload/testing/lost_replies.h"
 #include "common/workload/testing/observation.h"
+#include "common/workload/testing/outage.h"
 
 enum {
   FIRST_TERM = 2, // of the first primary of a new set
@@ -23,6 +24,7 @@ static void spare_possible_retry(struct member_testing *m, const struct request 
 bool member_testing_admit(struct request *r, struct error *err) {
   struct member_testing *m = request_node(r)->own->testing;
   struct injector *in = m->tracker->injector;
+  if (m->tracker->outage && !outage_admit(m->tracker->outage, r, err)) return false;
   if (!in->kinds || !is_from_application(r)) return true;
   in->operations += testing_is_application(r);
   if (injector_has(in, FAULT_CRASH)) crash_if_selected(m, r);
@@ -72,6 +74,7 @@ bool member_testing_finish(struct request *r, bson_t *reply, const struct error 
   if (!*err && m->tracker->settings.record && testing_is_application(r)) record(r, reply);
   if (*err && (*err)->code == ERR_Unauthorized) return true;
   attempts_finish(r, *err);
+  if (m->tracker->outage && !outage_finish(m->tracker->outage, r, reply, err)) return false;
   if (!is_from_application(r)) return true;
   if (in->kinds && aimed_finish(in, r, reply, *err)) *err = m->tracker->host.lost_reply;
   bool is_closed = !*err && may_lose_connection(in, r, reply) && lose_risky_reply(in, r, reply);

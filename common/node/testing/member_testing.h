@@ -13,7 +13,7 @@ void member_testing_stop(struct node *n);
 void member_testing_role_changed(struct node *n); // Does not yield.
 
 // Looks at a request after tracker_arrive() and transaction_enter(). Fails if it injects a fault, and may kill the
-// process. Does not yield.
+// process. Yields only if it fails.
 bool member_testing_admit(struct request *r, struct error *err);
 // Records any request after transaction_leave(). May replace a successful reply, and then sets *err. Returns false if it
 // has closed the connection. May yield.

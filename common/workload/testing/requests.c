@@ -24,6 +24,10 @@ const char *app_name_of(const struct request *r) {
   return r->conn != NULL ? client_of(r)->app_name : NULL;
 }
 
+bool client_is_application(const struct request *r) {
+  return r->conn != NULL && connection_client(r->conn) != NULL && client_of(r)->is_application;
+}
+
 bool is_from_application(const struct request *r) {
   return r->conn != NULL && r->command != NULL && !(r->command->flags & CMD_OP_QUERY) && client_of(r)->is_application;
 }

@@ -15,9 +15,10 @@ static inline bool is_command(const struct request *r, const char *name) {
 // itself, commands of daemons and of the launcher, handshakes, and commands on admin, config or local. The exceptions
 // on admin are bulkWrite, commitTransaction and abortTransaction.
 bool testing_is_application(const struct request *r);
-const char *app_name_of(const struct request *r);  // NULL if the client has none
-bool is_from_application(const struct request *r); // like testing_is_application(), but on any database
-bool request_is_exempt(const struct request *r);   // its comment contains shardlet:allow
+const char *app_name_of(const struct request *r);    // NULL if the client has none
+bool is_from_application(const struct request *r);   // like testing_is_application(), but on any database
+bool client_is_application(const struct request *r); // also for a handshake, after it has named its client
+bool request_is_exempt(const struct request *r);     // its comment contains shardlet:allow
 // Works like statements_of_request(), and resolves the known views.
 bool statements_each(const struct request *r, statement_fn fn, void *ctx);
 

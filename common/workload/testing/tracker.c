@@ -6,6 +6,7 @@
 #include "common/base/invariant.h"
 #include "common/workload/testing/attempts.h"
 #include "common/workload/testing/injector.h"
+#include "common/workload/testing/outage.h"
 
 struct tracker *process_tracker;
 
@@ -22,6 +23,7 @@ struct tracker *tracker_new(const struct tracker_host *host) {
   (void)snprintf(t->id, sizeof t->id, "%ld-%lld", (long)getpid(), (long long)loop_now_ms(host->loop));
   t->records = records_new();
   t->injector = injector_new();
+  t->outage = outage_new();
   t->retry_until = map_new();
   t->attempts = map_new();
   t->last_changes = map_new();
@@ -32,6 +34,7 @@ struct tracker *tracker_new(const struct tracker_host *host) {
 
 void tracker_free(struct tracker *t) {
   injector_free(t->injector);
+  outage_free(t->outage);
   records_free(t->records);
   map_free(t->retry_until, free);
   map_free(t->attempts, attempt_free);

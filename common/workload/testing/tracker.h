@@ -49,6 +49,7 @@ struct tracker {
   struct testing_settings settings;
   struct arena *settings_memory;
   struct injector *injector; // injector.h
+  struct outage *outage;     // outage.h; NULL without --outage
 
   struct records *records; // records.h; shardletReport replaces it when it clears the records
   struct buf shape;        // scratch space, valid until the next yield
@@ -71,6 +72,10 @@ struct tracker *tracker_new(const struct tracker_host *host); // The process mus
 void tracker_free(struct tracker *t);                         // The daemon's requests must have ended.
 // Notes a request before it waits for the other statements of its transaction. Does not yield.
 void tracker_arrive(const struct request *r);
+
+static inline bool tracker_is_router(const struct tracker *t) {
+  return t->host.call_routers != NULL;
+}
 
 // Calls host.call_routers(). On a member, it succeeds without replies and does not yield.
 static inline bool tracker_call_routers(const struct request *r, const bson_t *body, struct peer_reply **replies,

@@ -5,6 +5,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,6 +24,7 @@ enum {
   KILL_WAIT_MS = 10000,
   POLL_MS = 10,
   PARENT_DIED = SIGUSR1,
+  START_GRACE = SIGUSR2, // starts the command's grace period, and is not forwarded
 };
 
 static const int forwarded[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
@@ -112,7 +114,7 @@ static int wait_for_command(pid_t command, pid_t parent, const sigset_t *watched
     } else if (number == SIGALRM) {
       (void)kill(command, SIGKILL);
     } else if (number > 0 && number != PARENT_DIED && info.si_pid == parent) {
-      (void)kill(command, number);
+      if (number != START_GRACE) (void)kill(command, number);
       if (!deadline_set) (void)alarm(COMMAND_GRACE_SECONDS);
       deadline_set = true;
     }
@@ -130,6 +132,15 @@ static _Noreturn void supervise(const char *const *argv, pid_t parent, const sig
   int code = command < 0 ? EXIT_CANNOT_EXECUTE : wait_for_command(command, parent, watched);
   terminate_descendants();
   _exit(code);
+}
+
+static void redirect(const char *output) {
+  int in = open("/dev/null", O_RDONLY | O_CLOEXEC), out = open(output, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  if (in >= 0 && out >= 0 && dup2(in, STDIN_FILENO) >= 0 && dup2(out, STDOUT_FILENO) >= 0 &&
+      dup2(out, STDERR_FILENO) >= 0)
+    return;
+  (void)fprintf(stderr, "shardlet test: cannot write %s: %s.\n", output, strerror(errno));
+  _exit(EXIT_CANNOT_EXECUTE);
 }
 
 // --- shardlet test ---
@@ -157,23 +168,52 @@ int child_caught_signal(void) {
   return caught;
 }
 
-int child_run(const char *const *argv) {
+struct child child_start(const char *const *argv, struct child_options options) {
   sigset_t watched, mask;
   (void)sigemptyset(&watched);
   for (size_t i = 0; i < N_FORWARDED; i++) (void)sigaddset(&watched, forwarded[i]);
   (void)sigaddset(&watched, SIGCHLD);
   (void)sigaddset(&watched, SIGALRM);
   (void)sigaddset(&watched, PARENT_DIED);
+  (void)sigaddset(&watched, START_GRACE);
   (void)fflush(NULL);
   (void)sigprocmask(SIG_BLOCK, &watched, &mask);
   pid_t parent = getpid(), pid = caught ? -1 : fork();
+  if (pid == 0 && options.output) redirect(options.output);
   if (pid == 0) supervise(argv, parent, &watched, &mask);
   if (pid < 0 && !caught) perror("shardlet test: fork");
-  supervisor = pid;
+  if (!options.is_secondary) supervisor = pid;
   (void)sigprocmask(SIG_SETMASK, &mask, NULL);
-  if (pid < 0) return caught ? EXIT_SIGNAL_BASE + caught : EXIT_CANNOT_EXECUTE;
+  if (pid < 0) return (struct child){.exit_code = caught ? EXIT_SIGNAL_BASE + caught : EXIT_CANNOT_EXECUTE};
+  return (struct child){.supervisor = pid};
+}
+
+static bool reap(struct child *c, int flags) {
   int status = 0;
-  while (waitpid(pid, &status, 0) < 0 && errno == EINTR) continue;
-  supervisor = 0;
-  return exit_code_of(status);
+  pid_t pid;
+  if (!c->supervisor) return true;
+  while ((pid = waitpid(c->supervisor, &status, flags)) < 0 && errno == EINTR) continue;
+  if (pid == 0) return false;
+  if (supervisor == c->supervisor) supervisor = 0;
+  *c = (struct child){.exit_code = exit_code_of(status)};
+  return true;
+}
+
+bool child_poll(struct child *c) {
+  return reap(c, WNOHANG);
+}
+
+void child_kill(const struct child *c) {
+  if (c->supervisor) (void)kill(c->supervisor, SIGALRM);
+}
+
+void child_stop(struct child *c) {
+  if (c->supervisor) (void)kill(c->supervisor, caught && supervisor == c->supervisor ? START_GRACE : SIGTERM);
+  (void)reap(c, 0);
+}
+
+int child_run(const char *const *argv) {
+  struct child c = child_start(argv, (struct child_options){0});
+  (void)reap(&c, 0);
+  return c.exit_code;
 }

@@ -5,6 +5,14 @@
 #include "deploy/cli/option_tables.h"
 
 static const struct option test_options[] = {
+    FLAG("errors", "Fail each operation of a Node.js or Python suite beyond its driver's retry, and report the errors "
+                   "that reach no handler. The command runs several times."),
+    FLAG("outage", "Run a service, begin an outage at each kind of work that it does regularly, and report the work "
+                   "that does not return."),
+    STRING("check", "COMMAND",
+           "With --outage, run this shell command every 2 seconds. It must pass before the first outage and after each "
+           "one."),
+    STRING("recoveryTime", "TIME", "With --outage, how long the service may need to recover (default: 60s)."),
     LIST("env", "NAME[=VALUE]",
          "Put the connection string into this environment variable too. In VALUE, {uri}, {host} and {port} are "
          "replaced. May be repeated."),

@@ -30,9 +30,9 @@ static const char settings_file[] = "server.bson", running_suffix[] = ".running"
 // --- shardlet test ---
 
 bool own_servers_offer(const struct command_line *line, const bson_t *configure, const char *run) {
-  static const char *const inherited[] = {"shards",    "members",   "chaos",         "setParameter",
-                                          "programs",  "chunkSize", "failoverTime",  "realistic",
-                                          "oplogSize", "maxConns",  "storageEngine", "strict"};
+  static const char *const inherited[] = {"shards",        "members",      "chaos",     "setParameter", "programs",
+                                          "chunkSize",     "failoverTime", "realistic", "oplogSize",    "maxConns",
+                                          "storageEngine", "strict",       "rollbacks"};
   struct arena *a = line->arena;
   char self[PATH_MAX] = "", absolute[PATH_MAX];
   bson_t *settings = arena_bson(a), *options = arena_bson(a);
@@ -141,12 +141,13 @@ static bool fork_revivable(const char *run, int64_t down_ms) {
 // the election.
 static int64_t election_ms(const struct options *o, int64_t failover_ms) {
   enum { MARGIN_MS = 2000, REALISTIC_MS = 10000 };
-  return MARGIN_MS + (!failover_ms && options_has(o, "realistic") ? REALISTIC_MS : failover_ms);
+  return MARGIN_MS +
+         (!failover_ms && (options_has(o, "realistic") || options_has(o, "rollbacks")) ? REALISTIC_MS : failover_ms);
 }
 
 // Replaces this process with one mongod, which the suite initiates itself. Returns false after an error.
 static bool become_mongod(const struct test_cluster *c, int argc, char **argv, struct error *err) {
-  enum { OWN_WORDS = 8 };
+  enum { OWN_WORDS = 9 };
   struct arena *a = c->arena;
   const struct options *o = c->options;
   size_t n;
@@ -160,6 +161,7 @@ static bool become_mongod(const struct test_cluster *c, int argc, char **argv, s
   *end++ = "--mongod";
   *end++ = arena_printf(a, "--setParameter=failoverTimeMillis=%lld", (long long)failover_ms);
   if (options_has(o, "realistic")) *end++ = "--setParameter=realisticFailures=true";
+  if (options_has(o, "rollbacks")) *end++ = "--setParameter=rollbacks=true";
   if (options_has(o, "strict")) *end++ = "--setParameter=strictMode=true";
   for (size_t i = 0; i < n; i++) *end++ = arena_printf(a, "--setParameter=%s", parameters[i]);
   // A suite for an older version of MongoDB selects an engine that version 8.0 lacks.

@@ -6,6 +6,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/security/security.h"
+#include "common/workload/outage_files.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/baseline_search.h"
@@ -15,6 +16,8 @@
 #include "deploy/cli/test/child.h"
 #include "deploy/cli/test/commands.h"
 #include "deploy/cli/test/hooks.h"
+#include "deploy/cli/test/methods.h"
+#include "deploy/cli/test/outage/run.h"
 #include "deploy/cli/test/own_servers.h"
 #include "deploy/cli/test/plain_members.h"
 #include "deploy/cli/test/publish.h"
@@ -32,7 +35,7 @@ struct test_run {
 // --- the options ---
 
 static bool wants_report(const struct command_line *line) {
-  static const char *const names[] = {"json", "saveBaseline", "sites", "testFiles"};
+  static const char *const names[] = {"json", "saveBaseline", "sites", "testFiles", "errors", "outage"};
   for (size_t i = 0; i < sizeof names / sizeof *names; i++)
     if (options_has(line->options, names[i])) return true;
   return !topology_is_plain(line->options) || options_imply_recording(line);
@@ -42,12 +45,13 @@ static bool read_options(struct test_run *t, struct error *err) {
   struct command_line *line = t->line;
   if (line->n_before_dashes || !line->n_words)
     return error_set(err, ERR_BadValue, "shardlet test: put the command after '--', as in: shardlet test -- npm test");
-  if (!topology_select(line, options_string(line->options, "data", NULL), err) || !environment_check(line, err))
+  if (!methods_select(line, err) || !topology_select(line, options_string(line->options, "data", NULL), err) ||
+      !environment_check(line, err))
     return false;
   command_line_default(line, "port", "0");
   command_line_default(line, "strict", "true");
   if (!wants_report(line)) return true;
-  if (!topology_is_plain(line->options) && !rules_have_key(&line->rules))
+  if (!topology_is_plain(line->options) && !rules_have_key(&line->rules) && !methods_fail_operations(line->options))
     command_line_default(line, "shardAll", "true");
   command_line_default(line, "sites", "true");
   options_set(line->options, "record", "true");
@@ -205,6 +209,21 @@ static int run_and_report(struct test_run *t) {
   return report ? conclude(t, report) : 1;
 }
 
+static int run_with_outages(struct test_run *t) {
+  clear_earlier_run(t);
+  hooks_name_sources();
+  (void)setenv(OUTAGE_VARIABLE, "1", 1);
+  int code = test_cluster_start(&t->cluster);
+  if (code) return code;
+  environment_set(t->line, &t->cluster);
+  install_helpers(t);
+  announce(t);
+  code = outage_run(t->line, &t->cluster, t->run);
+  warn_of_exited_daemons(t);
+  test_cluster_stop(&t->cluster);
+  return code;
+}
+
 int command_test(const char *name, struct command_line *line) {
   struct test_run t = {.arena = line->arena,
                        .line = line,
@@ -214,6 +233,7 @@ int command_test(const char *name, struct command_line *line) {
   int code = child_check_program(t.arena, line->words[0], &err);
   if (code) (void)print_error(&err);
   if (code) return code;
+  if (options_has(line->options, "outage")) return run_with_outages(&t);
   if (options_has(line->options, "chaos")) t.report.repetition = repetition_text(line);
   int verdict = t.report.new_baseline.path ? save_baseline(&t) : run_and_report(&t);
   return t.report.exit_code ? t.report.exit_code : verdict;

@@ -1,0 +1,128 @@
+#include "deploy/cli/test/outage/run.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "common/service/control/duration.h"
+#include "deploy/cli/test/child.h"
+#include "deploy/cli/test/environment.h"
+#include "deploy/cli/test/outage/checks.h"
+#include "deploy/cli/test/outage/daemon_files.h"
+#include "deploy/cli/test/outage/sentences.h"
+#include "deploy/cli/text.h"
+
+// shardlet's own tests set this variable to a factor by which the run is shortened.
+#define SPEED_VARIABLE "SHARDLET_OUTAGE_SPEED"
+
+enum { POLL_MS = 100, MIN_RECOVERY_MS = 1000, EXIT_NO_VERDICT = 2 };
+
+static bool read_times(const struct command_line *line, struct outage_times *t, struct error *err) {
+  const char *variable = getenv(SPEED_VARIABLE);
+  int64_t second = 1000 / MIN(100, MAX(1, variable ? strtol(variable, NULL, 10) : 1));
+  *t = (struct outage_times){.window_ms = 18 * second,
+                             .learning_ms = 60 * second,
+                             .aim_ms = 20 * second,
+                             .outage_ms = 10 * second,
+                             .spacing_ms = second,
+                             .recovery_ms = 60 * second,
+                             .check_period_ms = 2 * second,
+                             .check_limit_ms = 10 * second};
+  struct error cause;
+  for (const struct setting *s = NULL; (s = command_line_next(line, "recoveryTime", s));) {
+    if (!duration_parse(s->text, &t->recovery_ms, &cause) || t->recovery_ms < MIN_RECOVERY_MS)
+      return error_set(err, ERR_BadValue, "%s: '%s' is not a duration from 1s to 60m, such as 90s or 5m.", s->place,
+                       s->text);
+  }
+  t->start_ms = MAX(60 * second, t->recovery_ms);
+  return true;
+}
+
+bool outage_check_options(const struct command_line *line, struct error *err) {
+  struct outage_times times;
+  for (const struct setting *s = NULL; (s = command_line_next(line, "check", s));)
+    if (!s->text[strspn(s->text, " \t\n")])
+      return error_set(err, ERR_BadValue, "%s: expected a shell command.", s->place);
+  return read_times(line, &times, err);
+}
+
+// A check may use the database itself, for example to insert an order and to wait for the service's reaction. The daemons
+// take a client with this name for the launcher, so they neither fail its requests nor count them as the service's work.
+static void name_later_clients(const struct command_line *line, const struct test_cluster *cluster) {
+  struct test_cluster renamed = *cluster;
+  const char *uri = doc_str(cluster->description, "uri", "");
+  bson_t *description = arena_bson(line->arena);
+  bson_copy_to_excluding_noinit(cluster->description, description, "uri", NULL);
+  const char *named = arena_printf(line->arena, "%s%cappName=shardlet", uri, strchr(uri, '?') ? '&' : '?');
+  BSON_APPEND_UTF8(description, "uri", named);
+  renamed.description = description;
+  environment_set(line, &renamed);
+}
+
+struct run {
+  struct outage_history history;
+  struct daemon_files *files;
+  struct checks *checks; // NULL without --check
+  struct child service;
+};
+
+// The exit is noted first, so that the history contains every event that preceded it.
+static void observe(struct run *r) {
+  struct outage_history *h = &r->history;
+  h->now_ms = clock_mono_ms();
+  if (child_poll(&r->service)) {
+    h->exited_ms = h->now_ms;
+    h->exit_code = r->service.exit_code;
+  }
+  daemon_files_read(r->files, h);
+  if (r->checks) checks_advance(r->checks, h);
+}
+
+// Returns true if the run has reached a final step, and false if a signal or an error has ended it. The decision is in `a`.
+static bool follow(struct run *r, struct arena *a, struct outage_decision *d) {
+  struct error err;
+  for (int announced = -1;; (void)poll(NULL, 0, POLL_MS)) {
+    observe(r);
+    if (child_caught_signal()) return false;
+    arena_reset(a);
+    *d = outage_decide(a, &r->history);
+    if (outage_step_is_final(d->step)) return true;
+    if ((int)d->step != announced) (void)fputs(outage_progress_text(a, &r->history, d), stderr);
+    announced = (int)d->step;
+    if (d->step == STEP_ORDER && !daemon_files_order(r->files, &r->history, d->target, &err)) {
+      (void)print_error(&err);
+      return false;
+    }
+  }
+}
+
+int outage_run(const struct command_line *line, const struct test_cluster *cluster, const char *run) {
+  struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
+  const char *check = options_string(line->options, "check", NULL);
+  struct run r = {.history = {.has_check = check != NULL, .started_ms = clock_mono_ms()}};
+  struct outage_decision d;
+  struct error err;
+  if (!read_times(line, &r.history.times, &err) || !(r.files = daemon_files_open(line->arena, run, &err))) {
+    (void)print_error(&err);
+    return EXIT_NO_VERDICT;
+  }
+  r.service = child_start(line->words, (struct child_options){0});
+  if (check) {
+    name_later_clients(line, cluster);
+    r.checks = checks_new(line->arena, check, run);
+  }
+  bool is_decided = follow(&r, scratch, &d);
+  if (r.checks) checks_stop(r.checks);
+  child_stop(&r.service);
+  daemon_files_close(r.files);
+  if (is_decided) {
+    (void)printf("\n%s", outage_verdict_text(scratch, &r.history, &d, r.checks ? checks_last_failure(r.checks) : NULL));
+    return outage_exit_code(d.step);
+  }
+  (void)puts("\nThere is no verdict. The run was interrupted.");
+  return child_caught_signal() ? EXIT_SIGNAL_BASE + child_caught_signal() : EXIT_NO_VERDICT;
+}

@@ -1,0 +1,214 @@
+#include "deploy/cli/test/outage/sentences.h"
+
+#include <sys/param.h>
+
+#include "common/base/invariant.h"
+#include "deploy/cli/text.h"
+
+enum { MAX_LISTED = 10, MAX_UNTESTED_LISTED = 4 };
+
+struct writer {
+  struct arena *arena;
+  const struct outage_history *h;
+  const struct outage_decision *d;
+  struct buf out;
+};
+
+static const char *finish(struct writer *x) {
+  const char *text = arena_strdup(x->arena, buf_str(&x->out));
+  buf_free(&x->out);
+  return text;
+}
+
+static const char *seconds(const struct writer *x, int64_t ms) {
+  return arena_printf(x->arena, "%lld s", (long long)MAX(1, (ms + 500) / 1000));
+}
+
+// Returns " (worker.js:5)" or "".
+static const char *source_of(const struct writer *x, const struct work *w) {
+  return w->source ? arena_printf(x->arena, " (%s)", w->source) : "";
+}
+
+// Returns the work at which the last outage began.
+static const struct work *last_target(const struct outage_history *h) {
+  size_t n = h->n_rounds;
+  while (n > 0 && !h->rounds[n - 1].began_ms) n--;
+  INVARIANT(n > 0);
+  return &h->works[h->rounds[n - 1].work];
+}
+
+// --- progress ---
+
+static const char *period_of(const struct writer *x, size_t i) {
+  int64_t ms = x->d->results[i].period_ms;
+  if (x->h->works[i].is_cursor) return "";
+  return ms < 500 ? ", several times a second" : arena_printf(x->arena, ", every %s", seconds(x, ms));
+}
+
+static void add_regular_work(struct writer *x) {
+  size_t listed = 0, n = x->d->n_regular;
+  buf_printf(&x->out, "shardlet: the service does %s of work regularly:\n", text_count(x->arena, (int64_t)n, "kind"));
+  for (size_t i = 0; i < x->h->n_works && listed < MAX_LISTED; i++) {
+    if (!x->d->results[i].is_regular) continue;
+    buf_printf(&x->out, "  %s%s%s\n", x->h->works[i].name, period_of(x, i), source_of(x, &x->h->works[i]));
+    listed++;
+  }
+  if (listed < n) buf_printf(&x->out, "  and %zu more\n", n - listed);
+}
+
+const char *outage_progress_text(struct arena *a, const struct outage_history *h, const struct outage_decision *d) {
+  struct writer x = {a, h, d};
+  const struct outage_times *t = &h->times;
+  const struct outage_round *last = h->n_rounds ? &h->rounds[h->n_rounds - 1] : NULL;
+  if (d->step == STEP_STARTING) {
+    buf_printf(&x.out, "shardlet: waiting up to %s for %s.\n", seconds(&x, t->start_ms),
+               h->has_check ? "the check to pass three times" : "the service to connect");
+  } else if (d->step == STEP_LEARNING) {
+    buf_printf(&x.out, "shardlet: watching the service's requests for %s to %s.\n", seconds(&x, t->window_ms),
+               seconds(&x, t->learning_ms));
+  } else if (d->step == STEP_ORDER && !last) {
+    add_regular_work(&x);
+  } else if (d->step == STEP_ORDER && !last->began_ms) {
+    buf_printf(&x.out, "shardlet: the %s sent nothing for %s, so it gets no outage.\n", h->works[last->work].name,
+               seconds(&x, t->aim_ms));
+  } else if (d->step == STEP_OUTAGE) {
+    buf_printf(&x.out, "shardlet: outage %zu of %zu begins at the %s, and lasts %s.\n", h->n_rounds,
+               MIN(d->n_regular, (size_t)MAX_OUTAGES), last_target(h)->name, seconds(&x, t->outage_ms));
+  } else if (d->step == STEP_RECOVERING) {
+    buf_printf(&x.out, "shardlet: the outage has ended. Waiting up to %s for the work to return.\n",
+               seconds(&x, t->recovery_ms));
+  }
+  return finish(&x);
+}
+
+// --- the fates of the work ---
+
+static void add_stopped_work(struct writer *x) {
+  for (size_t i = 0; i < x->h->n_works; i++) {
+    const struct work *w = &x->h->works[i];
+    int32_t code = x->d->results[i].last_code;
+    char name[24];
+    if (x->d->results[i].fate != FATE_STOPPED) continue;
+    buf_printf(&x->out, "  - Its %s %s%s.\n", w->name, w->is_cursor ? "was not reopened" : "has stopped",
+               source_of(x, w));
+    if (code == ERR_ClientDisconnect)
+      buf_printf(&x->out, "    Its last request lost its connection.\n");
+    else
+      buf_printf(&x->out, "    Its last request failed with %s (%d).\n", error_code_name(code, name), code);
+  }
+}
+
+static void add_other_work(struct writer *x, const char *indent) {
+  size_t returned = 0;
+  for (size_t i = 0; i < x->h->n_works; i++) {
+    const struct work *w = &x->h->works[i];
+    const struct work_result *r = &x->d->results[i];
+    if (r->fate == FATE_RETURNED && returned++ < MAX_LISTED)
+      buf_printf(&x->out, "%sThe %s returned within %s.\n", indent, w->name, seconds(x, r->return_ms + 499));
+    if (r->fate == FATE_FINISHED)
+      buf_printf(&x->out, "%sThe %s%s did not return. Its last request succeeded, so it may have finished.\n", indent,
+                 w->name, source_of(x, w));
+    if (r->fate == FATE_REPLACED)
+      buf_printf(&x->out, "%sThe %s%s did not return, but the %s may have replaced it.\n", indent, w->name,
+                 source_of(x, w), x->h->works[r->replacement].name);
+  }
+  if (returned > MAX_LISTED) buf_printf(&x->out, "%s%zu more kinds of work returned.\n", indent, returned - MAX_LISTED);
+}
+
+// Adds a line with the names of the irregular work, or of the regular work at which no outage began.
+static void add_untested_work(struct writer *x, bool regular, const char *introduction) {
+  size_t n = 0;
+  for (size_t i = 0; i < x->h->n_works; i++) {
+    const struct work_result *r = &x->d->results[i];
+    if (r->is_regular != regular || r->began_outage || n++ >= MAX_UNTESTED_LISTED) continue;
+    buf_printf(&x->out, "%s%s", n == 1 ? introduction : "; ", x->h->works[i].name);
+  }
+  if (n > MAX_UNTESTED_LISTED) buf_printf(&x->out, "; and %zu more", n - MAX_UNTESTED_LISTED);
+  if (n) buf_printf(&x->out, ".\n");
+}
+
+// --- verdicts ---
+
+static void add_recovery(struct writer *x) {
+  buf_printf(&x->out, "The service recovered from %s.\n", text_count(x->arena, (int64_t)x->d->n_outages, "outage"));
+  add_other_work(x, "  ");
+  if (x->h->has_check) buf_printf(&x->out, "  The check passed after each outage.\n");
+  add_untested_work(x, true, "No outage began at this regular work: ");
+  add_untested_work(x, false, "This work was too rare for a verdict: ");
+  buf_printf(&x->out, "Other work was not tested.%s\n",
+             x->h->has_check ? "" : " If it needs requests, add --check COMMAND.");
+}
+
+static void add_failure(struct writer *x, const char *check_failure) {
+  int64_t recovery_ms = x->h->times.recovery_ms;
+  buf_printf(&x->out, "The service runs, but it did not recover. %s after the outage:\n", seconds(x, recovery_ms));
+  add_stopped_work(x);
+  if (x->d->check_fails) buf_printf(&x->out, "  - The check keeps failing.\n%s", check_failure);
+  add_other_work(x, "");
+  buf_printf(&x->out, "If the service pauses for longer after an error, add --recoveryTime %lldm.\n",
+             (long long)MIN(60, (5 * recovery_ms + 59999) / 60000));
+}
+
+static void add_exit(struct writer *x) {
+  const struct work *w = last_target(x->h);
+  buf_printf(&x->out, "The service exited with code %d after an outage had begun at the %s%s.\n", x->h->exit_code,
+             w->name, source_of(x, w));
+}
+
+static void add_unproven(struct writer *x, const char *check_failure) {
+  const struct outage_history *h = x->h;
+  buf_printf(&x->out, "There is no verdict. ");
+  switch (x->d->step) {
+  case UNPROVEN_NO_CONNECTION:
+    buf_printf(&x->out,
+               "The service did not connect to the database within %s.\n"
+               "It must connect to the address in MONGODB_URI, MONGO_URL or MONGO_URI.\n"
+               "If it reads another variable, add --env NAME. If it uses a fixed address, add --port N.\n"
+               "If it connects only on demand, add --check COMMAND. If it starts slowly, raise --recoveryTime.\n",
+               seconds(x, h->now_ms - h->started_ms));
+    break;
+  case UNPROVEN_NO_PASSED_CHECK:
+    buf_printf(&x->out, "The check did not pass steadily, although no outage had begun.\n%s", check_failure);
+    if (!h->connected_ms) buf_printf(&x->out, "The service has not connected to the database.\n");
+    break;
+  case UNPROVEN_NO_REGULAR_WORK:
+    buf_printf(&x->out, "The service repeats no request at least every %s.\n", seconds(x, h->times.window_ms / 3));
+    add_untested_work(x, false, "This work was too rare: ");
+    buf_printf(&x->out, h->has_check ? "The check must make the service use the database.\n"
+                                     : "Add a command that makes it use the database, as in --check 'curl -f "
+                                       "localhost:3000/orders'.\n");
+    break;
+  case UNPROVEN_EARLY_EXIT:
+    buf_printf(&x->out,
+               "The command exited with code %d before the first outage.\n"
+               "It must run the service in the foreground.%s\n",
+               h->exit_code,
+               h->connected_ms ? ""
+                               : " It has not connected to the address in MONGODB_URI, so it may need --env NAME.");
+    break;
+  case UNPROVEN_CLEAN_EXIT:
+    add_exit(x);
+    buf_printf(&x->out, "If it had not finished its work, the outage has ended it without reporting an error.\n");
+    break;
+  case UNPROVEN_NO_OUTAGE: buf_printf(&x->out, "The regular work ended before an outage could begin.\n"); break;
+  default: buf_printf(&x->out, "No regular work continued after the outage.\n"); add_other_work(x, "  ");
+  }
+}
+
+const char *outage_verdict_text(struct arena *a, const struct outage_history *h, const struct outage_decision *d,
+                                const char *check_failure) {
+  struct writer x = {a, h, d};
+  if (!check_failure) check_failure = "";
+  if (d->step == VERDICT_RECOVERED) {
+    add_recovery(&x);
+  } else if (d->step == VERDICT_NOT_RECOVERED) {
+    add_failure(&x, check_failure);
+  } else if (d->step == VERDICT_EXITED) {
+    add_exit(&x);
+    buf_printf(&x.out, "That is acceptable only if a supervisor restarts it. An error listener that only logs would\n"
+                       "turn the exit into a silent failure, so repeat this test after a fix.\n");
+  } else {
+    add_unproven(&x, check_failure);
+  }
+  return finish(&x);
+}

@@ -1,0 +1,227 @@
+#include "deploy/cli/test/outage/verdict.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/base/invariant.h"
+
+enum {
+  WINDOW_PARTS = 3,
+  ORDER_MARGIN_MS = 1000, // a daemon that has accepted an order at its last moment needs time to say so
+};
+
+// --- the events of one kind ---
+
+// Returns the index of the first event after `at_ms`, or the number of events.
+static size_t index_after(const struct work *w, int64_t at_ms) {
+  size_t low = 0, high = w->n_events;
+  while (low < high) {
+    size_t middle = low + (high - low) / 2;
+    if (w->events[middle].at_ms <= at_ms)
+      low = middle + 1;
+    else
+      high = middle;
+  }
+  return low;
+}
+
+// Returns the time of the first success in (from_ms, to_ms], or 0.
+static int64_t first_success(const struct work *w, int64_t from_ms, int64_t to_ms) {
+  for (size_t i = index_after(w, from_ms); i < w->n_events && w->events[i].at_ms <= to_ms; i++)
+    if (!w->events[i].code) return w->events[i].at_ms;
+  return 0;
+}
+
+static bool is_regular(const struct work *w, int64_t window_ms, int64_t at_ms) {
+  int64_t part_ms = window_ms / WINDOW_PARTS;
+  for (int64_t i = 0; i < WINDOW_PARTS; i++)
+    if (!first_success(w, at_ms - (i + 1) * part_ms, at_ms - i * part_ms)) return false;
+  return true;
+}
+
+static int64_t longest_pause(const struct work *w, int64_t from_ms, int64_t to_ms) {
+  int64_t longest = 0;
+  for (int64_t at = first_success(w, from_ms, to_ms), next; at && (next = first_success(w, at, to_ms)); at = next)
+    longest = MAX(longest, next - at);
+  return longest;
+}
+
+// One success is not enough, because a driver may complete a last request of a loop that has already died.
+static bool has_returned(const struct outage_history *h, const struct work *w, int64_t from_ms, int64_t to_ms) {
+  int64_t first = first_success(w, from_ms, to_ms);
+  return first && first_success(w, first + h->times.spacing_ms - 1, to_ms);
+}
+
+// --- the check ---
+
+// Counts the successive passes that end with the latest finished check. Only checks that started after `since_ms`
+// count. Returns -1 if none of those has finished.
+static int latest_passes(const struct outage_history *h, int64_t since_ms) {
+  size_t i = h->n_checks;
+  while (i > 0 && !h->checks[i - 1].ended_ms) i--;
+  if (i == 0 || h->checks[i - 1].started_ms <= since_ms) return -1;
+  int passes = 0;
+  for (; i > 0 && h->checks[i - 1].passed && h->checks[i - 1].started_ms > since_ms; i--) passes++;
+  return passes;
+}
+
+static bool check_passes(const struct outage_history *h, int64_t since_ms) {
+  return !h->has_check || latest_passes(h, since_ms) >= CHECKS_IN_A_ROW;
+}
+
+// Returns the time at which the service was first ready, or 0.
+static int64_t ready_ms(const struct outage_history *h) {
+  if (!h->has_check) return h->connected_ms;
+  int passes = 0;
+  for (size_t i = 0; i < h->n_checks; i++) {
+    passes = h->checks[i].passed ? passes + 1 : 0;
+    if (passes == CHECKS_IN_A_ROW) return h->checks[i].ended_ms;
+  }
+  return 0;
+}
+
+// --- before the first outage ---
+
+static void find_regular_work(const struct outage_history *h, int64_t at_ms, struct outage_decision *d) {
+  for (size_t i = 0; i < h->n_works; i++) {
+    if (!is_regular(&h->works[i], h->times.window_ms, at_ms)) continue;
+    d->results[i].is_regular = true;
+    d->results[i].period_ms = longest_pause(&h->works[i], at_ms - h->times.window_ms, at_ms);
+    d->n_regular++;
+  }
+}
+
+// Returns STEP_ORDER if the learning has succeeded.
+static enum outage_step learn(const struct outage_history *h, const struct outage_decision *d) {
+  const struct outage_times *t = &h->times;
+  int64_t ready = ready_ms(h), last_news = ready;
+  if (!ready && h->now_ms < h->started_ms + t->start_ms) return STEP_STARTING;
+  if (!ready) return h->has_check ? UNPROVEN_NO_PASSED_CHECK : UNPROVEN_NO_CONNECTION;
+  if (h->n_works) last_news = MAX(ready, h->works[h->n_works - 1].events[0].at_ms);
+  // A check that already fails would be blamed on the outage.
+  bool is_testable = d->n_regular && check_passes(h, 0);
+  if (h->now_ms < ready + t->learning_ms)
+    return is_testable && h->now_ms >= last_news + t->window_ms ? STEP_ORDER : STEP_LEARNING;
+  if (is_testable) return STEP_ORDER;
+  if (!h->connected_ms) return UNPROVEN_NO_CONNECTION;
+  return check_passes(h, 0) ? UNPROVEN_NO_REGULAR_WORK : UNPROVEN_NO_PASSED_CHECK;
+}
+
+// --- after an outage ---
+
+static bool find_replacement(const struct outage_history *h, const struct outage_decision *d,
+                             const struct work *missing, int64_t at_ms, size_t *replacement) {
+  int64_t window_ms = MIN(h->times.window_ms, h->times.recovery_ms);
+  for (size_t i = 0; i < h->n_works; i++) {
+    const struct work *w = &h->works[i];
+    *replacement = i;
+    if (!d->results[i].is_regular && !strcmp(w->ns, missing->ns) && is_regular(w, window_ms, at_ms)) return true;
+  }
+  return false;
+}
+
+// Sets the fate of a kind at `at_ms`, after an outage that has ended at `end_ms`.
+static void judge_work(const struct outage_history *h, struct outage_decision *d, size_t index, int64_t end_ms,
+                       int64_t at_ms) {
+  const struct work *w = &h->works[index];
+  struct work_result *r = &d->results[index];
+  if (has_returned(h, w, end_ms, at_ms)) {
+    r->fate = FATE_RETURNED;
+    r->return_ms = MAX(r->return_ms, first_success(w, end_ms, at_ms) - end_ms);
+    return;
+  }
+  size_t n = index_after(w, at_ms);
+  INVARIANT(n > 0); // regular work has succeeded before
+  r->last_code = w->events[n - 1].code;
+  if (find_replacement(h, d, w, at_ms, &r->replacement))
+    r->fate = FATE_REPLACED;
+  else
+    r->fate = r->last_code ? FATE_STOPPED : FATE_FINISHED;
+}
+
+// The work that the last outage has met.
+struct recovery {
+  int64_t end_ms;
+  bool is_missing, has_stopped;
+  bool is_returning; // missing work has just succeeded once
+};
+
+static struct recovery judge_rounds(const struct outage_history *h, struct outage_decision *d) {
+  struct recovery last = {0};
+  for (size_t n = 0; n < h->n_rounds; n++) {
+    const struct outage_round *round = &h->rounds[n];
+    d->results[round->work].was_aimed_at = true;
+    if (!round->began_ms) continue;
+    d->results[round->work].began_outage = true;
+    d->n_outages++;
+    int64_t previous_end_ms = last.end_ms, at_ms = n + 1 < h->n_rounds ? h->rounds[n + 1].ordered_ms : h->now_ms;
+    last = (struct recovery){.end_ms = round->began_ms + h->times.outage_ms};
+    for (size_t i = 0; i < h->n_works; i++) {
+      const struct work *w = &h->works[i];
+      if (!d->results[i].is_regular || (previous_end_ms && !has_returned(h, w, previous_end_ms, round->began_ms)))
+        continue;
+      judge_work(h, d, i, last.end_ms, at_ms);
+      if (d->results[i].fate == FATE_RETURNED) continue;
+      last.is_missing = true;
+      last.has_stopped |= d->results[i].fate == FATE_STOPPED;
+      last.is_returning |= first_success(w, MAX(last.end_ms, at_ms - h->times.window_ms / WINDOW_PARTS), at_ms) != 0;
+    }
+  }
+  return last;
+}
+
+// Returns STEP_ORDER if the round is over without a failure.
+static enum outage_step recover(const struct outage_history *h, const struct recovery *r, struct outage_decision *d) {
+  const struct outage_times *t = &h->times;
+  int64_t deadline_ms = r->end_ms + t->recovery_ms;
+  if (h->now_ms < r->end_ms) return STEP_OUTAGE;
+  bool check_fails = !check_passes(h, r->end_ms);
+  if (!r->is_missing && !check_fails) return STEP_ORDER;
+  if (h->now_ms < deadline_ms) return STEP_RECOVERING;
+  // A recovery that has begun in time may complete its evidence.
+  bool is_pending = r->is_returning || (check_fails && latest_passes(h, r->end_ms) != 0);
+  if (is_pending && h->now_ms < deadline_ms + t->check_limit_ms + CHECKS_IN_A_ROW * t->check_period_ms)
+    return STEP_RECOVERING;
+  d->check_fails = check_fails;
+  return r->has_stopped || check_fails ? VERDICT_NOT_RECOVERED : STEP_ORDER;
+}
+
+// --- the decision ---
+
+static enum outage_step next_round(const struct outage_history *h, struct outage_decision *d) {
+  bool has_evidence = false;
+  for (size_t i = 0; i < h->n_works; i++) {
+    const struct work_result *r = &d->results[i];
+    has_evidence |= r->fate == FATE_RETURNED || r->fate == FATE_REPLACED;
+    bool is_active = r->is_regular && (r->fate == FATE_UNTESTED || r->fate == FATE_RETURNED);
+    if (!is_active || r->was_aimed_at || h->n_rounds == MAX_OUTAGES) continue;
+    d->target = i;
+    return STEP_ORDER;
+  }
+  if (!d->n_outages) return UNPROVEN_NO_OUTAGE;
+  return has_evidence ? VERDICT_RECOVERED : UNPROVEN_NO_RETURN;
+}
+
+static enum outage_step step_of(const struct outage_history *h, struct outage_decision *d) {
+  struct recovery recovery = judge_rounds(h, d);
+  if (h->exited_ms && !d->n_outages) return UNPROVEN_EARLY_EXIT;
+  if (h->exited_ms) return h->exit_code ? VERDICT_EXITED : UNPROVEN_CLEAN_EXIT;
+  if (!h->n_rounds) return learn(h, d);
+  const struct outage_round *last = &h->rounds[h->n_rounds - 1];
+  if (last->began_ms) return recover(h, &recovery, d);
+  return h->now_ms < last->ordered_ms + h->times.aim_ms + ORDER_MARGIN_MS ? STEP_AIMING : STEP_ORDER;
+}
+
+struct outage_decision outage_decide(struct arena *a, const struct outage_history *h) {
+  struct outage_decision d = {.results = arena_zalloc(a, (h->n_works + 1) * sizeof *d.results)};
+  find_regular_work(h, h->n_rounds ? h->rounds[0].ordered_ms : h->now_ms, &d);
+  d.step = step_of(h, &d);
+  if (d.step == STEP_ORDER) d.step = next_round(h, &d);
+  return d;
+}
+
+int outage_exit_code(enum outage_step step) {
+  INVARIANT(outage_step_is_final(step));
+  if (step == VERDICT_RECOVERED) return 0;
+  return step == VERDICT_NOT_RECOVERED || step == VERDICT_EXITED ? 1 : 2;
+}

@@ -1,0 +1,65 @@
+// Decides the next step of `shardlet test --outage`, and its verdict. The decision is a pure function of the history.
+#ifndef SHARDLET_CLI_TEST_OUTAGE_VERDICT_H
+#define SHARDLET_CLI_TEST_OUTAGE_VERDICT_H
+
+#include "common/base/arena.h"
+#include "deploy/cli/test/outage/history.h"
+
+enum outage_step {
+  STEP_STARTING, // the service has not connected, or the check has not passed
+  STEP_LEARNING,
+  STEP_ORDER, // the caller must add a round for `target`, with the history's present time
+  STEP_AIMING,
+  STEP_OUTAGE,
+  STEP_RECOVERING,
+  // The remaining values end the run.
+  VERDICT_RECOVERED,
+  VERDICT_NOT_RECOVERED, // work has stopped, or the check keeps failing
+  VERDICT_EXITED,        // with an error, after an outage had begun
+  // These results prove nothing.
+  UNPROVEN_NO_CONNECTION,
+  UNPROVEN_NO_PASSED_CHECK,
+  UNPROVEN_NO_REGULAR_WORK,
+  UNPROVEN_EARLY_EXIT,
+  UNPROVEN_CLEAN_EXIT,
+  UNPROVEN_NO_OUTAGE, // no regular work sent another request
+  UNPROVEN_NO_RETURN, // all regular work has ended without an error
+};
+
+// The state of a regular kind of work after the last outage that it has met.
+enum work_fate {
+  FATE_UNTESTED, // no outage has begun
+  FATE_RETURNED,
+  FATE_STOPPED,  // it is missing, and its last request failed
+  FATE_FINISHED, // it is missing, and its last request succeeded
+  FATE_REPLACED, // it is missing, and new regular work uses its collection
+};
+
+struct work_result {
+  bool is_regular; // when the learning ended; the other fields are set only for such work
+  bool was_aimed_at, began_outage;
+  int64_t period_ms; // the longest time between two successes in the last window of the learning
+  enum work_fate fate;
+  int64_t return_ms;  // the longest time from the end of an outage to the first success
+  int32_t last_code;  // for FATE_STOPPED
+  size_t replacement; // for FATE_REPLACED; an index into the history's works
+};
+
+struct outage_decision {
+  enum outage_step step;
+  size_t target;               // for STEP_ORDER; an index into the history's works
+  struct work_result *results; // one for each of the history's works
+  size_t n_regular, n_outages; // n_outages counts those that have begun
+  bool check_fails;            // for VERDICT_NOT_RECOVERED
+};
+
+// Allocates the results from `a`.
+struct outage_decision outage_decide(struct arena *a, const struct outage_history *h);
+// Returns 0 for a recovery, 1 for a failure, and 2 for a result that proves nothing. The step must end the run.
+int outage_exit_code(enum outage_step step);
+
+static inline bool outage_step_is_final(enum outage_step step) {
+  return step >= VERDICT_RECOVERED;
+}
+
+#endif
