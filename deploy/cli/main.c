@@ -63,7 +63,7 @@ static const char process_details[] =
 static const struct launcher_command commands[] = {
     {"up", "", "Start a cluster and run it until Ctrl-C.", up_groups, 0, launcher_up, "Run a cluster",
      .example = "--shards 2 --members 3 --detach", .page = "cluster.md",
-     .listing = {.common = "shards members routers realistic port data detach temporary",
+     .listing = {.common = "shards members routers realistic rollbacks port data detach temporary",
                  .ignored = "clusterAuthMode",
                  .of_test =
                      "shardAll shardKey unsharded testFiles strict chaos seed reject report failOn baseline saveKeys"}},

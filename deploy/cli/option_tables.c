@@ -22,6 +22,8 @@ static const struct option cluster_options[] = {
     STRING("storageEngine", "wiredTiger",
            "Report this engine name in serverStatus, because some test suites skip tests without it."),
     FLAG("realistic", "Make a failure look to a client as it does on MongoDB, with its waits and its errors."),
+    FLAG("rollbacks", "Let a primary without a majority acknowledge writes with w: 1, which a failover can then roll "
+                      "back, as on MongoDB. Implies --realistic."),
     STRING("failoverTime", "TIME",
            "Time in which a replica set replaces a failed primary, from 1s to 10m. MongoDB needs about 10s (default: "
            "as fast as possible, or 10s with --realistic)."),
@@ -158,6 +160,7 @@ const struct option_variable option_variables[] = {
     {"chunkSize", "SHARDLET_CHUNK_SIZE"},
     {"failoverTime", "SHARDLET_FAILOVER_TIME"},
     {"realistic", "SHARDLET_REALISTIC"},
+    {"rollbacks", "SHARDLET_ROLLBACKS"},
     {"oplogSize", "SHARDLET_OPLOG_SIZE"},
     {"storageEngine", "SHARDLET_STORAGE_ENGINE"},
     {"maxConns", "SHARDLET_MAX_CONNS"},

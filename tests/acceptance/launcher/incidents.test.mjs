@@ -1,8 +1,10 @@
-// The options that provoke incidents: --oplogSize, --maxConns and --realistic.
+// The options that provoke incidents: --oplogSize, --maxConns, --realistic and --rollbacks.
 import assert from 'node:assert/strict';
+import path from 'node:path';
 import { test } from 'node:test';
+import { bin } from '../../support/environment.mjs';
 import { expectExit, read, write } from '../../support/program.mjs';
-import { startForFaults } from '../../support/suite-cluster.mjs';
+import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { status, watch } from '../../support/watching.mjs';
 
@@ -76,6 +78,22 @@ test('--realistic reaches every daemon', async t => {
   await cluster.addShard();
   for (const { host } of await cluster.status()) {
     const admin = connect(`mongodb://${host}/`, { directConnection: true }).db('admin');
-    assert.equal((await admin.command({ getParameter: 1, realisticFailures: 1 })).realisticFailures, true);
+    has(await admin.command({ getParameter: 1, realisticFailures: 1, rollbacks: 1 }), { realisticFailures: true, rollbacks: false });
   }
+});
+
+test('--rollbacks reaches every daemon, and it implies --realistic', async () => {
+  const suite = write('rollbacks.mjs', `
+    import assert from 'node:assert/strict';
+    import { execFileSync } from 'node:child_process';
+    import { MongoClient } from '${import.meta.resolve('mongodb')}';
+    for (const { host } of JSON.parse(execFileSync(${JSON.stringify(path.join(bin, 'shardlet'))}, ['status', '--json'])).members) {
+      const client = new MongoClient(\`mongodb://\${host}/?directConnection=true\`);
+      const reply = await client.db('admin').command({ getParameter: 1, realisticFailures: 1, rollbacks: 1 }).finally(() => client.close());
+      assert.deepEqual([reply.realisticFailures, reply.rollbacks], [true, true]);
+    }
+    const client = new MongoClient(process.env.MONGODB_URI);
+    await client.db('app').collection('c').insertOne({}).finally(() => client.close());`);
+  await expectExit(0, ['test', '--shards=1', '--rollbacks', '--', process.execPath, suite]);
+  await expectExit(0, ['test', '--shards=0', '--members=1', '--', process.execPath, suite], { SHARDLET_ROLLBACKS: '1' });
 });
