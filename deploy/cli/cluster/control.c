@@ -232,7 +232,8 @@ void control_listen(struct fleet *f) {
   mode_t former_mask = umask(S_IXUSR | S_IRWXG | S_IRWXO);
   int rc = uv_pipe_bind(f->control, "control.sock");
   (void)umask(former_mask);
-  if (!rc) rc = uv_listen((uv_stream_t *)f->control, 16, on_connection);
+  // If the backlog of a Unix socket is full, a connection without blocking fails instead of waiting.
+  if (!rc) rc = uv_listen((uv_stream_t *)f->control, SOMAXCONN, on_connection);
   if (rc)
     (void)fprintf(stderr, "Cannot create a socket in %s: %s. Commands such as 'shardlet status' will not work.\n",
                   f->settings.shown, uv_strerror(rc));

@@ -84,6 +84,15 @@ test('the control socket replies to a client that has closed its sending side', 
   await send('{"do": "kill", "what": "sh1"}\n').closed;
   await until(() => watcher.lines.some(line => line.event === 'killed'));
   watcher.socket.destroy();
+
+  await t.test('it queues simultaneous requests while the launcher has no processor', async () => {
+    const { pid } = (await send('{"do": "status"}\n').closed)[0];
+    process.kill(pid, 'SIGSTOP');
+    const requests = Array.from({ length: 64 }, () => send('{"do": "status"}\n'));
+    await Promise.allSettled(requests.map(({ socket }) => once(socket, 'connect')));
+    process.kill(pid, 'SIGCONT');
+    for (const { closed } of requests) assert.equal((await closed)[0]?.up, true);
+  });
 });
 
 // Runs a program under a seccomp filter that rejects pidfd_open(), which has the number 434 on every architecture.
