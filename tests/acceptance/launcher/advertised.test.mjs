@@ -1,9 +1,10 @@
 // The addresses that a launcher's members report. 127.0.0.2 stands for a container's address. tests/docs/docker.mjs has real ones.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { expectExit, shardlet } from '../../support/program.mjs';
-import { untilNoError } from '../../support/wait.mjs';
+import { expectExit, program, shardlet, start } from '../../support/program.mjs';
+import { until, untilNoError } from '../../support/wait.mjs';
 import { certificate, endAll, file } from '../auth/fixtures.mjs';
 
 const UP = ['up', '--temporary', '--port', 0, '--detach', '--with', process.pid, '--bind', '127.0.0.1,127.0.0.2,127.0.1.1'];
@@ -47,6 +48,23 @@ test('--advertise applies to all drivers, but not to the launcher', async t => {
   for (const host of ['mongo:27017', 'a,b', 'mongodb://a', '0.0.0.0', ''])
     assert.match((await shardlet([...UP, '--shards', 0, `--advertise=${host}`])).stderr, /--advertise/, host);
   assert.match((await shardlet([...UP, '--advertise', 'mongo'])).stderr, /needs a replica set/);
+});
+
+const isolated = ['--map-root-user', '--net', 'sh', '-ec', 'ip link set lo up; exec "$@"', 'sh'];
+const skip = spawnSync('unshare', [...isolated, 'true']).status !== 0 && 'It needs network namespaces and ip.';
+
+test('up names --advertise if a gateway would get a loopback address', { skip }, async () => {
+  const rows = [
+    [true, '--shards', 0, '--bind', '0.0.0.0'],
+    [false, '--shards', 0, '--bind', '127.0.0.2,localhost'],
+    [false, '--shards', 0, '--bind', '0.0.0.0', '--advertise', 'mongo.invalid'],
+    [false, '--shards', 1, '--bind', '0.0.0.0'],
+  ];
+  for (const [expected, ...words] of rows) {
+    const { child, output, done } = start('unshare', [...isolated, program, 'up', '--temporary', '--members', 1, ...words]);
+    await until(() => output.stdout.includes('Restart daemons')).finally(() => child.kill());
+    assert.equal(/gateway.*--advertise/.test((await done).stdout), expected, words.join(' '));
+  }
 });
 
 test('a router that appears as a member reports the same addresses', async t => {
