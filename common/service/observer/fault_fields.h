@@ -8,7 +8,7 @@
 // the faults that outlast the `failure` of the probe.
 void faults_keep(bson_t **kept, const bson_t *reply, const char *failure);
 // Copies delayMs, jitterMs, lagMs, clientCuts, stalled, fsyncLocked and failCommand, if these faults are set. A
-// launcher stores none of them.
+// launcher stores none of them. Also copies pendingWrites and rollbacks (see probe.h) if the member has any.
 void faults_copy_own(const bson_t *faults, bson_t *to);
 // Copies the same fields, and also cutFrom, timers and ineligible.
 void faults_copy_all(const bson_t *faults, bson_t *to);

@@ -212,6 +212,7 @@ void member_tell(struct arena *a, struct member_watch *m) {
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "set", BCON_UTF8(m->set), "name", BCON_UTF8(m->name), "host", BCON_UTF8(m->host), "local",
               BCON_BOOL(is_local(m->list->observer, m->host)), "role", BCON_UTF8(m->role));
+  if (strcmp(m->set, m->replica_set) != 0) BSON_APPEND_UTF8(fields, "replicaSet", m->replica_set);
   append_configuration(m, fields);
   BSON_APPEND_INT64(fields, "lag", m->replies ? m->lag_seconds : 0);
   if (m->replies && m->status)

@@ -141,6 +141,7 @@ static struct daemon_state *update(struct picture *p, const char *id, const bson
 static void apply_member(struct picture *p, const bson_t *event) {
   struct daemon_state *d = update(p, keep(p, event, "host"), event);
   d->set = keep(p, event, "set");
+  d->replica_set = doc_has(event, "replicaSet") ? keep(p, event, "replicaSet") : d->set;
   d->mismatch = doc_has(event, "mismatch") ? keep(p, event, "mismatch") : NULL;
   d->votes = doc_bool(event, "votes", true);
   d->arbiter = doc_bool(event, "arbiter", !strcmp(d->probed, "arbiter"));

@@ -14,11 +14,12 @@ struct daemon_state {
   const char *id;   // the host of a member, or the name of a router in config.mongos
   const char *host; // the address that the observing router uses
   const char *name, *set;
-  const char *event_name; // `name` is the launcher's name instead, if there is one
-  const char *probed;     // the role that the observing router found
-  const char *state;      // the same, corrected by the knowledge of the launcher or of the other members
-  const char *peers_see;  // its role if only the other members reach it, and otherwise NULL
-  const char *mismatch;   // the reason if it does not belong to the cluster, and otherwise NULL
+  const char *replica_set; // the name in its configuration; `set` is the name of its shard or "config" instead
+  const char *event_name;  // `name` is the launcher's name instead, if there is one
+  const char *probed;      // the role that the observing router found
+  const char *state;       // the same, corrected by the knowledge of the launcher or of the other members
+  const char *peers_see;   // its role if only the other members reach it, and otherwise NULL
+  const char *mismatch;    // the reason if it does not belong to the cluster, and otherwise NULL
   bool is_router, votes, arbiter, passive;
   bool launching;                 // the probes fail, and the launcher has started a process that has not replied yet
   bool restarting;                // it has exited or is starting, and it has not served since
