@@ -22,7 +22,11 @@ x-daemon: &daemon
   pull_policy: never # the first service builds it for all
   restart: unless-stopped
   stop_grace_period: 30s
-  environment: *addresses
+  environment: # the image's entry point turns these variables into server parameters
+    <<: *addresses
+    FAULTS: ${FAULTS:-1}
+    REALISTIC: ${REALISTIC:-}
+    ROLLBACKS: ${ROLLBACKS:-}
   healthcheck: # a router listens when it can work, a member when it has read its log; a disconnected container has no route
     test: ["CMD-SHELL", "bash -c ': <>/dev/tcp/127.0.0.1/27017' && grep -q ^eth /proc/net/route"]
     interval: 10s
@@ -43,8 +47,8 @@ services:
     container_name: ${CLUSTER:-shardlet}-cfg1
     hostname: ${CLUSTER:-shardlet}-cfg1
     command: &cfg >-
-      configsvr --replSet cfg --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
-      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
+      configsvr --replSet cfg --dbpath /data --port 27017 --bind_ip_all
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
       --initiate ${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
       ${MEMBER_OPTIONS:-}
     volumes: ["cfg1:/data"]
@@ -68,8 +72,8 @@ services:
     container_name: ${CLUSTER:-shardlet}-sh1a
     hostname: ${CLUSTER:-shardlet}-sh1a
     command: &sh1 >-
-      shardd --replSet sh1 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
-      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
+      shardd --replSet sh1 --dbpath /data --port 27017 --bind_ip_all
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
       --initiate ${CLUSTER:-shardlet}-sh1a:27017,${CLUSTER:-shardlet}-sh1b:27017,${CLUSTER:-shardlet}-sh1c:27017
       ${MEMBER_OPTIONS:-}
     volumes: ["sh1a:/data"]
@@ -93,8 +97,8 @@ services:
     container_name: ${CLUSTER:-shardlet}-sh2a
     hostname: ${CLUSTER:-shardlet}-sh2a
     command: &sh2 >-
-      shardd --replSet sh2 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
-      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
+      shardd --replSet sh2 --dbpath /data --port 27017 --bind_ip_all
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
       --initiate ${CLUSTER:-shardlet}-sh2a:27017,${CLUSTER:-shardlet}-sh2b:27017,${CLUSTER:-shardlet}-sh2c:27017
       ${MEMBER_OPTIONS:-}
     volumes: ["sh2a:/data"]
@@ -119,8 +123,8 @@ services:
     container_name: ${CLUSTER:-shardlet}-sh3a
     hostname: ${CLUSTER:-shardlet}-sh3a
     command: &sh3 >-
-      shardd --replSet sh3 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
-      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
+      shardd --replSet sh3 --dbpath /data --port 27017 --bind_ip_all
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
       --initiate ${CLUSTER:-shardlet}-sh3a:27017,${CLUSTER:-shardlet}-sh3b:27017,${CLUSTER:-shardlet}-sh3c:27017
       ${MEMBER_OPTIONS:-}
     volumes: ["sh3a:/data"]
@@ -146,8 +150,8 @@ services:
     container_name: ${CLUSTER:-shardlet}-mongos1
     hostname: ${CLUSTER:-shardlet}-mongos1
     command: &mongos >-
-      mongos --port 27017 --bind_ip_all --liveViewForwarded --setParameter enableTestCommands=${FAULTS:-1}
-      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0} --setParameter realisticFailures=${REALISTIC:-0}
+      mongos --port 27017 --bind_ip_all --liveViewForwarded
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
       --configdb cfg/${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
       --addShards "sh1/${CLUSTER:-shardlet}-sh1a:27017,${CLUSTER:-shardlet}-sh1b:27017,${CLUSTER:-shardlet}-sh1c:27017;sh2/${CLUSTER:-shardlet}-sh2a:27017,${CLUSTER:-shardlet}-sh2b:27017,${CLUSTER:-shardlet}-sh2c:27017"
     ports: ["127.0.0.1:${PORT:-27017}:27017"]
@@ -202,6 +206,8 @@ services:
     hostname: lab
     network_mode: bridge
     ports: ["127.0.0.1:${LAB_PORT:-27080}:27017"]
+    environment:
+      SHARDLET_PUBLISHED_ON_LOOPBACK: 1 # omits the warning that access control is off
 
 volumes:
   cfg1:

@@ -43,6 +43,7 @@
 #include "common/node/internal.h"
 #include "common/node/node_options.h"
 #include "common/node/replication/initiation.h"
+#include "common/node/replication/provisional.h"
 #include "common/node/sessions/attempts.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/streams/late_index.h"
@@ -315,6 +316,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   size_t members;
   const char *const *hosts = node_initiate_hosts(n->own->arena, o->options, &members);
   if (members) n->own->initiation = initiation_start(n, hosts, members);
+  provisional_start(n);
   log_info("CONTROL", "Ready to serve", "program:s address:s replSet:s", n->program, n->host_port,
            repl_set_name(n->repl));
   return true;

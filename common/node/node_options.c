@@ -1,6 +1,7 @@
 // What a node takes from its command line. See node_options.h.
 #include "common/node/node_options.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -16,12 +17,18 @@ static bool check_role(const char *program, const struct options *o, struct erro
                    !strcmp(other, "shardsvr") ? "shardd" : other);
 }
 
+// The container image runs its initialization scripts on a standalone server, although a configuration file may name a
+// set.
+static bool ignores_repl_set(void) {
+  return getenv("SHARDLET_IGNORE_REPL_SET") != NULL;
+}
+
 bool node_is_standalone(const struct options *o) {
-  return options_has(o, "standalone") && !options_has(o, "replSet");
+  return ignores_repl_set() || (options_has(o, "standalone") && !options_has(o, "replSet"));
 }
 
 const char *node_set_name(const struct options *o) {
-  return options_string(o, "replSet", STANDALONE_SET);
+  return ignores_repl_set() ? STANDALONE_SET : options_string(o, "replSet", STANDALONE_SET);
 }
 
 bool node_options_check(const char *program, const struct options *o, struct error *err) {

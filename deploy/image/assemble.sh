@@ -15,6 +15,7 @@ cp -R "$static/licenses" LICENSE "$common/usr/lib/shardlet/"
 chmod -R a+rX "$common"
 install -D -t "$common/usr/lib/shardlet/image" "$here"/{entrypoint,common,initialize,health,mongosh,setup}.sh
 install "$here/shardlet.sh" "$common/usr/local/bin/shardlet"
+install "$here/runner.sh" "$common/usr/local/bin/runner"
 ln -s /usr/lib/shardlet/image/entrypoint.sh "$common/usr/local/bin/docker-entrypoint.sh"
 for name in mongod mongos shardd configsvr; do ln -s "/usr/lib/shardlet/bin/$name" "$common/usr/local/bin/"; done
 

@@ -40,18 +40,39 @@ as_shardlet() {
   HOME=/home/shardlet exec busybox nsenter --no-fork "${ids[@]}" -- "$program" "${@:2}"
 }
 
+# read_switch NAME: sets `switch` to 0 or 1, as the variable NAME says. It is empty if that variable is not set.
+read_switch() {
+  local given=${!1:-}
+  case ${given,,} in
+    '') switch= ;;
+    0 | false | no | off) switch=0 ;;
+    1 | true | yes | on) switch=1 ;;
+    *) fail "$1 must be 0 or 1, and not '$given'." ;;
+  esac
+}
+
 # read_faults OPTIONS: sets `faults_parameter` to the server parameter for FAULTS. It is empty if FAULTS is not set, or if the
 # text OPTIONS sets that parameter itself.
 read_faults() {
-  local given=${FAULTS:-} opposite
-  case ${given,,} in
-    '') faults_parameter= && return ;;
-    0 | false | no | off) faults_parameter=enableTestCommands=0 opposite='1|true' ;;
-    1 | true | yes | on) faults_parameter=enableTestCommands=1 opposite='0|false' ;;
-    *) fail "FAULTS must be 0 or 1, and not '$given'." ;;
-  esac
-  [[ ! $1 =~ enableTestCommands=($opposite) ]] || say "FAULTS=$given is ignored, because ${BASH_REMATCH[0]} is set."
+  local opposites=('1|true' '0|false')
+  read_switch FAULTS
+  faults_parameter=${switch:+enableTestCommands=$switch}
+  [[ -n $switch ]] || return 0
+  [[ ! $1 =~ enableTestCommands=(${opposites[switch]}) ]] || say "FAULTS=$FAULTS is ignored, because ${BASH_REMATCH[0]} is set."
   [[ $1 != *enableTestCommands=* ]] || faults_parameter=
+}
+
+# MongoDB's own images, such as mongodb-atlas-local, begin these variables with MONGODB_. The spelling MONGO_ takes precedence.
+adopt_initdb_aliases() {
+  local name file form alias
+  for name in MONGO_INITDB_{ROOT_USERNAME,ROOT_PASSWORD,DATABASE}; do
+    file=${name}_FILE
+    [[ -z ${!name:-}${!file:-} ]] || continue
+    for form in "$name" "$file"; do
+      alias=MONGODB_${form#MONGO_}
+      [[ -z ${!alias:-} ]] || export "$form=${!alias}"
+    done
+  done
 }
 
 # pass_faults_to_launcher ARGUMENT...: replaces FAULTS with the variable that `shardlet up` and `shardlet test` read.

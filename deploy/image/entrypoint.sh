@@ -6,8 +6,8 @@
 #   mongod ARG..., -ARG...  one server, with the data in /data/db and listening on all addresses
 #   anything else           that command
 #
-# REALISTIC and FAULTS set the parameters realisticFailures and enableTestCommands of every server. shardlet.sh passes them
-# to `shardlet up` and `shardlet test`.
+# REALISTIC, ROLLBACKS and FAULTS set the parameters realisticFailures, rollbacks and enableTestCommands of every server.
+# shardlet.sh passes them to `shardlet up` and `shardlet test`.
 # If it starts as root, it gives the data folder to the user shardlet and continues as that user.
 set -euo pipefail
 # shellcheck source=deploy/image/common.sh
@@ -121,12 +121,13 @@ read_secret() {
 }
 
 read_root_user() {
+  adopt_initdb_aliases
   read_secret MONGO_INITDB_ROOT_USERNAME
   read_secret MONGO_INITDB_ROOT_PASSWORD
   read_secret MONGO_INITDB_DATABASE
   root_name=${MONGO_INITDB_ROOT_USERNAME:-} root_password=${MONGO_INITDB_ROOT_PASSWORD:-}
   [[ ${root_name:+set} == "${root_password:+set}" ]] ||
-    fail "Set both MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD, or neither."
+    fail "Set both MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD, or neither. They may also begin with MONGODB_."
 }
 
 # --- other images ---
@@ -135,11 +136,12 @@ read_root_user() {
 # its own, without a password.
 reject_bitnami_variables() {
   local name
-  for name in MONGODB_SHARDING_MODE MONGODB_REPLICA_SET_MODE; do
-    [[ -z ${!name:-} ]] ||
-      fail "$name is a variable of Bitnami's images, which shardlet does not support. Remove it to run a whole cluster in" \
-        "this container, or give a command such as 'mongod --shardsvr --replSet NAME'."
-  done
+  [[ -z ${MONGODB_SHARDING_MODE:-} ]] ||
+    fail "MONGODB_SHARDING_MODE is a variable of Bitnami's images, which shardlet does not support. Remove it to run a whole" \
+      "cluster in this container, or give a command such as 'mongod --shardsvr --replSet NAME'."
+  [[ -z ${MONGODB_REPLICA_SET_MODE:-} ]] ||
+    fail "MONGODB_REPLICA_SET_MODE is a variable of Bitnami's images, which shardlet does not support. Replace it with SHARDS=0" \
+      "to run a whole replica set in this container, and remove the containers of the other members."
   # An initialization script may read a variable of the same name.
   [[ -z $root_name$(init_scripts) ]] || return 0
   for name in MONGODB_ROOT_PASSWORD MONGODB_ROOT_PASSWORD_FILE; do
@@ -153,10 +155,10 @@ reject_bitnami_variables() {
 warn_of_ignored_passwords() {
   local name
   [[ -z $root_name ]] || return 0
-  for name in MONGO_INITDB_ROOT_PASSWORD{,_FILE}; do
+  for name in MONGO{,DB}_INITDB_ROOT_PASSWORD{,_FILE}; do
     [[ ! -v $name ]] || say "$name is empty, so it does not turn on access control."
   done
-  for name in MONGODB_{,ROOT_,INITDB_ROOT_}PASSWORD{,_FILE}; do
+  for name in MONGODB_{,ROOT_}PASSWORD{,_FILE}; do
     [[ -z ${!name:-} ]] || say "$name is ignored. To require a password, set MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD."
   done
 }
@@ -183,6 +185,12 @@ warn_of_cluster_variables() {
 
 # --- the commands ---
 
+# count_ready_messages COMMAND...: sets `ready_messages` to the number of times that MongoDB's image would say "Waiting for
+# connections". It starts a temporary server to create the root user, even without scripts. COMMAND succeeds if there is data.
+count_ready_messages() {
+  if [[ -n $root_name ]] && ! "$@"; then ready_messages=2; else ready_messages=1; fi
+}
+
 run_cluster() {
   local data
   data=$(cluster_folder)
@@ -196,18 +204,22 @@ run_cluster() {
   pass_faults_to_launcher "$@"
   arguments=(shardlet up --data "$data" ${SHARDS:+--shards "$SHARDS"} ${MEMBERS:+--members "$MEMBERS"} "${@:2}")
   [[ -z $root_name ]] || has_option --auth || arguments+=(--auth)
+  count_ready_messages has_cluster_data "$data"
   if needs_initialization "$data" has_cluster_data "$data"; then initialize_cluster "$data"; fi
   has_option --restart || arguments+=(--restart)
   has_option --bind || arguments+=(--bind 0.0.0.0)
   has_option --liveViewForwarded || arguments+=(--liveViewForwarded)
-  exec "${arguments[@]}"
+  SHARDLET_READY_MESSAGES=$ready_messages exec "${arguments[@]}"
 }
 
 # The options come first, so that the user's own values take precedence.
 add_parameters() {
   read_faults "${arguments[*]}"
   [[ -z $faults_parameter ]] || arguments=("${arguments[0]}" --setParameter "$faults_parameter" "${arguments[@]:1}")
-  [[ -z ${REALISTIC:-} ]] || arguments=("${arguments[0]}" --setParameter "realisticFailures=$REALISTIC" "${arguments[@]:1}")
+  read_switch REALISTIC
+  [[ -z $switch ]] || arguments=("${arguments[0]}" --setParameter "realisticFailures=$switch" "${arguments[@]:1}")
+  read_switch ROLLBACKS
+  [[ $switch != 1 ]] || arguments=("${arguments[0]}" --setParameter rollbacks=1 "${arguments[@]:1}")
 }
 
 run_server() {
@@ -227,11 +239,12 @@ run_server() {
     export SHARDLET_ROOT_USERNAME=$root_name SHARDLET_ROOT_PASSWORD=$root_password
     has_option --auth --noauth || arguments+=(--auth)
   fi
+  count_ready_messages has_server_data "$data"
   if needs_initialization "$data" has_server_data "$data"; then initialize_server "$data"; fi
-  [[ ! -e $data/$PROVISIONAL ]] || export SHARDLET_PROVISIONAL_SET=$data/$PROVISIONAL
-  unset MONGO_INITDB_ROOT_USERNAME MONGO_INITDB_ROOT_PASSWORD
+  allow_provisional_initiation "$data"
+  unset MONGO{,DB}_INITDB_ROOT_{USERNAME,PASSWORD}
   add_parameters
-  exec "${arguments[@]}"
+  SHARDLET_READY_MESSAGES=$ready_messages exec "${arguments[@]}"
 }
 
 # Runs mongos, shardd or configsvr with the given options.
@@ -250,7 +263,7 @@ run_other() {
   local starts_server='(^|[^[:alnum:]_-])(mongo[ds]|shardd|configsvr|shardlet (up|test))([[:space:];&]|$)'
   if [[ $* =~ $starts_server && $* != *entrypoint.sh* ]]; then
     [[ ${BASH_REMATCH[2]} == shardlet* ]] ||
-      warn_of_ignored "the container's own command starts the server. Run it through docker-entrypoint.sh." FAULTS REALISTIC
+      warn_of_ignored "the container's own command starts the server. Run it through docker-entrypoint.sh." FAULTS REALISTIC ROLLBACKS
     warn_of_ignored "the container has a command of its own. Only the default command and 'cluster' read it." SHARDS MEMBERS
   fi
   exec "$@"

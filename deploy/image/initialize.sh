@@ -7,7 +7,9 @@ INIT_FOLDER=/docker-entrypoint-initdb.d
 PENDING=initialization-pending
 # This file replaces it, and stays if a script fails or is interrupted.
 UNFINISHED=initialization-unfinished
-# This file marks a replica set that was initiated for the scripts. The server deletes it when the user configures the set.
+# This file marks a replica set that the scripts have left uninitiated. The server initiates it if the user does not.
+AUTOMATIC=initiation-automatic
+# The server then creates this file, and deletes it when the user configures the set.
 PROVISIONAL=initiation-provisional
 
 init_scripts() {
@@ -50,7 +52,19 @@ end_initialization() {
   rm -f "$1/$UNFINISHED" "$INITIALIZING"
   unset SHARDLET_INITIALIZING
   trap - TERM INT
+  # shellcheck disable=SC2034 # entrypoint.sh uses it
+  ready_messages=2 # MongoDB's image writes a message for its temporary server too.
   say "The initialization is complete."
+}
+
+# initiates_set FILE...: succeeds if one of the scripts initiates a replica set.
+initiates_set() { grep -qE 'rs\.initiate|replSetInitiate' "$@"; }
+
+report_failed_script() {
+  say "$running failed."
+  ! initiates_set "$running" ||
+    say "During the scripts, the server listens only on 127.0.0.1, so rs.initiate() cannot name a service or another container." \
+      "Move that call to a health check, and start on a new volume."
 }
 
 # run_scripts PORT FOLDER: runs the scripts in the order of their names.
@@ -73,7 +87,7 @@ run_scripts() {
     [[ $file == *.js || $file == *.sh ]] || { say "Ignoring $file" && continue; }
     say "Running $file"
     running=$file # not local, because the trap runs after the function has ended
-    trap 'say "$running failed."' EXIT
+    trap report_failed_script EXIT
     if [[ $file == *.js ]]; then
       "${mongo[@]}" "$MONGO_INITDB_DATABASE" "$file"
     else
@@ -104,7 +118,7 @@ without_options() {
 
 # start_temporary PORT COMMAND...: starts a server in the background, and returns when it accepts connections.
 start_temporary() {
-  "${@:2}" &
+  SHARDLET_READY_MESSAGES=0 "${@:2}" &
   server=$!
   until { : <>"/dev/tcp/127.0.0.1/$1"; } 2>/dev/null; do
     kill -0 "$server" 2>/dev/null || fail "The server did not start for the initialization."
@@ -117,14 +131,8 @@ stop_temporary() {
   wait "$server"
 }
 
-# await_primary PORT: waits until the server accepts writes.
-await_primary() {
-  command -v mongosh >/dev/null || { sleep 3 && return; } # a set of one member elects it within the election timeout
-  mongosh --host 127.0.0.1 --port "$1" --quiet --eval 'while (!db.hello().isWritablePrimary) sleep(100)' >/dev/null
-}
-
 initialize_server() {
-  local data=$1 port temporary
+  local data=$1 port temporary scripts
   port=$(setting port port)
   if [[ -z $port ]]; then
     if has_role configsvr; then port=27019; elif has_role shardsvr; then port=27018; else port=27017; fi
@@ -133,23 +141,25 @@ initialize_server() {
   # Scripts for MongoDB's image expect a server without access control and without required TLS.
   without_options --auth --keyFile= --bind_ip_all --bind_ip= --tlsMode= --sslMode= --fork --initiate=
   [[ -z $(setting tlsCertificateKeyFile certificateKeyFile) ]] || temporary+=(--tlsMode allowTLS)
-  local initiate=
-  if [[ -n $(setting replSet replSetName) ]] && ! init_scripts | tr '\n' '\0' | xargs -0 grep -qE 'rs\.initiate|replSetInitiate'; then
-    initiate=$HOSTNAME:$port
-    # The member's name must be one by which clients reach the container. If it is a random name, the server replaces it
-    # in the next container.
-    say "Initiating the replica set with the single member $initiate, so that the scripts can write." \
-      "To use another name, set the container's host name, or pass a configuration to rs.initiate()."
-    touch "$data/$PROVISIONAL"
-    SHARDLET_ROOT_USERNAME='' SHARDLET_ROOT_PASSWORD='' start_temporary "$port" "${temporary[@]}" --bind_ip_all --initiate "$initiate"
-    await_primary "$port"
-    stop_temporary
+  mapfile -t scripts < <(init_scripts)
+  # The scripts must be able to write before the set is initiated, so they get a standalone server unless they initiate it.
+  if [[ -n $(setting replSet replSetName) ]] && ! initiates_set "${scripts[@]}"; then
+    has_option --initiate || touch "$data/$AUTOMATIC"
+    SHARDLET_IGNORE_REPL_SET=1 start_temporary "$port" "${temporary[@]}" --bind_ip 127.0.0.1
+  else
+    start_temporary "$port" "${temporary[@]}" --bind_ip 127.0.0.1
   fi
-  start_temporary "$port" "${temporary[@]}" --bind_ip 127.0.0.1
-  [[ -z $initiate ]] || await_primary "$port"
   run_scripts "$port" "$data"
   stop_temporary
   end_initialization "$data"
+}
+
+# allow_provisional_initiation FOLDER: sets the variables of common/node/replication/provisional.h.
+# An application may have started with the container, and its driver gives up after 30 seconds. If the scripts have used most
+# of that time, a health check that runs every 10 seconds must still be able to initiate the set.
+allow_provisional_initiation() {
+  export SHARDLET_PROVISIONAL_SET=$1/$PROVISIONAL
+  [[ ! -e $1/$AUTOMATIC ]] || export SHARDLET_PROVISIONAL_WAIT=$((SECONDS < 10 ? 25 - SECONDS : 15))
 }
 
 initialize_cluster() {

@@ -15,4 +15,27 @@ if [[ ${arguments[0]:-} == --asRootUser ]]; then
   arguments=("${arguments[@]:1}")
   node+=(--import 'data:text/javascript,process.argv.splice(2, 0, "--password=" + process.env.MONGO_INITDB_ROOT_PASSWORD)')
 fi
+# Health checks for the legacy shell compare the output of piped input, such as `rs.initiate().ok || rs.status().ok`, with 1.
+# That shell prints no prompts then, and these two functions return their errors. Input with a `catch` expects an exception.
+# The code is part of a URL, so it can contain no line comment, question mark or number sign.
+legacy_input='
+  import repl from "node:repl";
+  const start = repl.start, awaited = { [Symbol.for("@@mongosh.syntheticPromise")]: true };
+  repl.start = options => {
+    const shell = start(options);
+    let catches = false;
+    const asReply = error => { if (catches || !error.errorResponse) throw error; return error.errorResponse; };
+    shell.displayPrompt = shell.prompt = () => shell.resume();
+    shell.prependListener("line", line => {
+      const { rs } = shell.context;
+      catches ||= /\bcatch\b/.test(line);
+      if (!rs || Object.hasOwn(rs, "status")) return;
+      for (const name of ["initiate", "status"]) {
+        const call = rs[name].bind(rs), value = (...given) => Object.assign(call(...given).catch(asReply), awaited);
+        Object.defineProperty(rs, name, { value });
+      }
+    });
+    return shell;
+  };'
+[[ ${0##*/} != mongo || -t 0 ]] || node+=(--import "data:text/javascript,$legacy_input")
 exec "${node[@]}" /opt/mongosh/node_modules/mongosh/bin/mongosh.js "${arguments[@]}"

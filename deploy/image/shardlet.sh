@@ -5,7 +5,11 @@
 . /usr/lib/shardlet/image/common.sh
 # The temporary server of the initialization listens on the address that the probe checks.
 if [[ ${1:-} == ready && -z ${SHARDLET_INITIALIZING:-} ]] && is_initializing; then fail "The initialization scripts are running."; fi
-[[ -z ${REALISTIC:-} ]] || export SHARDLET_REALISTIC=${SHARDLET_REALISTIC:-$REALISTIC}
+read_switch REALISTIC
+[[ -z $switch ]] || export SHARDLET_REALISTIC=${SHARDLET_REALISTIC:-$switch}
+read_switch ROLLBACKS
+[[ -z $switch ]] || export SHARDLET_ROLLBACKS=${SHARDLET_ROLLBACKS:-$switch}
+adopt_initdb_aliases
 [[ ! ${1:-} =~ ^(up|test)$ ]] || pass_faults_to_launcher "$@"
 if [[ $EUID -eq 0 ]]; then
   pid=$(launcher_pid)

@@ -13,6 +13,7 @@
 #include "common/net/server/connection.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/server/disconnects.h"
+#include "common/net/server/ready_message.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/security/security.h"
 
@@ -198,12 +199,12 @@ struct server *server_listen(struct loop *l, const struct server_options *o, ser
     log_error("NETWORK", "Failed to set up listener", "error:e", err);
     return NULL;
   }
-  if (!loop_security(l)->access_control && listens_beyond_loopback(s))
+  // A container listens on all its addresses, even if its ports are published only on the host's loopback address.
+  if (!loop_security(l)->access_control && listens_beyond_loopback(s) && !getenv("SHARDLET_PUBLISHED_ON_LOOPBACK"))
     log_startup_warning("CONTROL", "Access control is not enabled, and this server listens beyond loopback. Every "
                                    "client that reaches it can read and change all data");
   log_info("NETWORK", "Listening", "what:s port:d", o->what, s->port);
-  const char *ssl = loop_security(l)->tls ? "on" : "off";
-  log_info("NETWORK", "Waiting for connections", "port:d ssl:s", s->port, ssl); // which tools wait for
+  ready_messages_log(s->port, loop_security(l)->tls);
   return s;
 }
 

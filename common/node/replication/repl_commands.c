@@ -1,9 +1,7 @@
 // replSet*: the administration of this member's replica set.
 #include "common/node/commands.h"
 
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/bson/doc.h"
 #include "common/net/server/advertised.h"
@@ -12,6 +10,7 @@
 #include "common/node/replication/apply_ops.h"
 #include "common/node/replication/implicit_concern.h"
 #include "common/node/replication/initiation.h"
+#include "common/node/replication/provisional.h"
 #include "common/query/type_names.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/config.h"
@@ -20,26 +19,11 @@
 enum { STEP_DOWN_S = 60, CATCH_UP_S = 10 }; // of a step-down that does not say
 enum { LEAST_LOG_MB = 990, MOST_LOG_MB = 1 << 30 };
 
-// The container image initiates a set for its initialization scripts, whereas MongoDB's image leaves that to the user.
-// The user's own replSetInitiate may therefore replace that configuration. The image passes the name of a file that
-// exists until the user has configured the set.
-#define PROVISIONAL_VARIABLE "SHARDLET_PROVISIONAL_SET"
-
-static bool is_provisional(const struct repl *repl) {
-  const char *file = getenv(PROVISIONAL_VARIABLE);
-  return file && repl_config(repl) && config_members(repl_config(repl)) == 1 && access(file, F_OK) == 0;
-}
-
-static void end_provisional(void) {
-  const char *file = getenv(PROVISIONAL_VARIABLE);
-  if (file) (void)unlink(file);
-}
-
 static bool initiate_alone(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   const char *host = node_default_member(r->op->arena, n->program, n->own->command_line);
-  if (is_provisional(n->repl))
-    end_provisional();
+  if (provisional_is_in_force(n->repl))
+    provisional_end();
   else if (!repl_initiate_alone(r->op, n->repl, host, err))
     return false;
   bson_t *hello = arena_bson(r->op->arena);
@@ -54,9 +38,9 @@ static bool initiate_run(struct request *r, bson_t *reply, struct error *err) {
   const bson_t *config = iter_child(r->op->arena, &it);
   if (!config || bson_empty(config)) return initiate_alone(r, reply, err);
   struct repl *repl = request_node(r)->repl;
-  if (!is_provisional(repl)) return repl_initiate(r->op, repl, config, err);
+  if (!provisional_is_in_force(repl)) return repl_initiate(r->op, repl, config, err);
   if (!repl_reconfig(r->op, repl, config, true, err)) return false;
-  end_provisional();
+  provisional_end();
   return true;
 }
 
@@ -97,7 +81,7 @@ static bool reconfig_run(struct request *r, bson_t *reply, struct error *err) {
   if (!needs_config(r, err) || !implicit_concern_check(r->op, n, config, err) ||
       !repl_reconfig(r->op, n->repl, config, force, err))
     return false;
-  end_provisional();
+  provisional_end();
   return true;
 }
 

@@ -1,0 +1,62 @@
+#include "common/node/replication/provisional.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/base/log.h"
+#include "common/node/internal.h"
+#include "common/node/node_options.h"
+#include "common/repl/members/config.h"
+#include "common/repl/members/initiate.h"
+
+#define FILE_VARIABLE "SHARDLET_PROVISIONAL_SET"
+#define WAIT_VARIABLE "SHARDLET_PROVISIONAL_WAIT"
+
+enum { RETRY_MS = 1000 };
+
+bool provisional_is_in_force(const struct repl *repl) {
+  const char *file = getenv(FILE_VARIABLE);
+  return file && repl_config(repl) && config_members(repl_config(repl)) == 1 && access(file, F_OK) == 0;
+}
+
+void provisional_end(void) {
+  const char *file = getenv(FILE_VARIABLE);
+  if (file) (void)unlink(file);
+}
+
+// Creates the file first, because the configuration takes effect before the initiation returns.
+static void initiate(struct operation *op, struct node *n) {
+  const char *host = node_default_member(op->arena, n->program, n->own->command_line), *file = getenv(FILE_VARIABLE);
+  int fd = file ? open(file, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
+  if (fd >= 0) (void)close(fd);
+  struct error err = {0};
+  if (repl_initiate_alone(op, n->repl, host, &err)) {
+    log_warn("REPL",
+             "Initiated the replica set automatically, because nobody initiated it after the initialization scripts. "
+             "If clients cannot resolve this host, pass a configuration to rs.initiate()",
+             "host:s", host);
+    return;
+  }
+  provisional_end();
+  // AlreadyInitialized means that the user's own replSetInitiate is running.
+  if (err.code != ERR_AlreadyInitialized)
+    log_warn("REPL", "Failed to initiate the replica set automatically; retrying", "error:e", &err);
+}
+
+static void initiate_later(struct operation *op, void *arg) {
+  struct node *n = arg;
+  const char *text = getenv(WAIT_VARIABLE);
+  int32_t seconds = text ? (int32_t)strtol(text, NULL, 10) : 0;
+  log_info("REPL", "Waiting for rs.initiate() before initiating the replica set automatically", "seconds:d", seconds);
+  for (int64_t ms = (int64_t)seconds * 1000; op_sleep(op, ms, NULL) && !repl_config(n->repl); ms = RETRY_MS) {
+    initiate(op, n);
+    arena_reset(op->arena);
+  }
+}
+
+void provisional_start(struct node *n) {
+  if (!getenv(WAIT_VARIABLE) || n->own->standalone || repl_config(n->repl)) return;
+  provisional_end(); // An earlier process may have ended between creating the file and initiating the set.
+  node_background(n, "provisional initiation", initiate_later, n);
+}

@@ -1,0 +1,22 @@
+// The provisional initiation of a replica set in the container image.
+//
+// The image runs its initialization scripts on a standalone server, and then leaves the set uninitiated, as MongoDB's
+// image does. Containers of earlier releases may rely on an automatic initiation, however. If nobody initiates the set in
+// time, the member therefore initiates it alone. The user's first replSetInitiate may replace that configuration.
+//
+//   SHARDLET_PROVISIONAL_SET    the path of a file that exists while the configuration is provisional
+//   SHARDLET_PROVISIONAL_WAIT   the seconds after which a member without a configuration initiates the set
+#ifndef SHARDLET_NODE_PROVISIONAL_H
+#define SHARDLET_NODE_PROVISIONAL_H
+
+#include "common/node/node.h"
+
+// Starts the wait in the background, if the variables ask for it and the member has no configuration.
+void provisional_start(struct node *n);
+
+bool provisional_is_in_force(const struct repl *repl);
+
+// Records that the user has configured the set.
+void provisional_end(void);
+
+#endif
