@@ -27,8 +27,8 @@ const { checkPlatform } = require('./platform.cjs');
 
 const reportOptionNames = ['config', 'report', 'failOn', 'baseline', 'saveKeys'];
 const startOptionNames = ['shards', 'members', 'routers', 'port', 'bind', 'data', 'setParameter', 'shardAll', 'shardKeys', 'shardKey',
-  'unsharded', 'strict', 'chaos', 'seed', 'reject', 'record', 'chunkSize', 'failoverTime', 'realistic', 'oplogSize', 'maxConns', 'replSet',
-  'storageEngine', 'advertise', ...reportOptionNames];
+  'unsharded', 'strict', 'chaos', 'seed', 'reject', 'record', 'chunkSize', 'failoverTime', 'realistic', 'rollbacks', 'oplogSize', 'maxConns',
+  'replSet', 'storageEngine', 'advertise', ...reportOptionNames];
 
 /** Returns the program that SHARDLET names, or else the program in this package. */
 function program() {
@@ -93,13 +93,25 @@ function launch(words) {
 }
 
 /**
+ * Connects to the control socket in a data directory. The path of a socket has at most 107 bytes, so the directory is named by its
+ * descriptor.
+ * @param {string} data
+ */
+function connect(data) {
+  const directory = fs.openSync(data, 'r');
+  return net.connect(`/proc/self/fd/${directory}/control.sock`)
+    .on('error', error => { error.message = error.message.replace(`/proc/self/fd/${directory}`, () => data); })
+    .on('close', () => fs.closeSync(directory));
+}
+
+/**
  * Sends one request to the control socket in a data directory, and returns the reply.
  * @param {string} data
  * @param {object} request
  * @returns {Promise<any>}
  */
 async function ask(data, request) {
-  const socket = net.connect(path.join(data, 'control.sock'));
+  const socket = connect(data);
   socket.write(`${JSON.stringify(request)}\n`);
   let answer = '';
   try {

@@ -51,6 +51,8 @@ export interface Options extends ReportFileOptions {
   failoverTime?: number | string;
   /** Makes a failure look to a client as it does on MongoDB, with its waits and its errors. A failover then takes 10 seconds, unless `failoverTime` is set. */
   realistic?: boolean;
+  /** Lets an isolated primary acknowledge `w: 1` writes, which a failover then rolls back, as on MongoDB. It implies `realistic`. */
+  rollbacks?: boolean;
   /** The size of the log that each member keeps for change streams, in megabytes. The default is 256. */
   oplogSize?: number;
   /** The maximum number of client connections to each router, at least 5. The cluster's own connections do not count. */

@@ -13,6 +13,7 @@ routers: 2
 drained: [] # the shards that removeShard has drained, such as sh3; an upgrade may delete their pods
 
 realistic: false # makes a failure look to a client as it does on MongoDB
+rollbacks: false # lets a failover roll back writes with w: 1, and implies realistic
 faults: false # allows the fault commands; without a password, any pod can then inject faults
 
 auth:

@@ -76,7 +76,11 @@ spec:
             - --port=27017
             - --bind_ip_all
             - --setParameter=enableTestCommands={{ $.Values.faults }}
+            {{- if $.Values.rollbacks }}
+            - --setParameter=rollbacks=true
+            {{- else }}
             - --setParameter=realisticFailures={{ $.Values.realistic }}
+            {{- end }}
           ports: [{name: mongodb, containerPort: 27017}]
           # The startup probe only polls faster. No probe restarts a daemon, because that repairs no replica set.
           startupProbe:
