@@ -55,7 +55,10 @@ UNIT_SOURCES := $(sort $(shell find tests/unit -name 'test_*.c' 2>/dev/null))
 unit_support = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out tests/unit/$(1)/test_%,$(wildcard tests/unit/$(1)/*.c)))
 # The libraries a unit test links: its layer and those below, or all with its daemon's objects but main.
 unit_layer = $(patsubst tests/unit/%/,%,$(dir $(1)))
-unit_link = $(if $(filter $(call unit_layer,$(1)),$(LAYERS)),$(call link_upto,$(call unit_layer,$(1))),$(filter-out %/main.o,$(call objects,$(call unit_layer,$(1)))) $(LINK))
+unit_link = $(if $(filter $(call unit_layer,$(1)),$(LAYERS)),$(call link_upto,$(call unit_layer,$(1))),$(call program_parts,$(call unit_layer,$(1))) $(LINK))
+# The program `shardlet` is linked as a library, because some of its functions have the same names as the harness's.
+program_parts = $(if $(filter deploy/cli,$(1)),$(call library,$(1)),$(filter-out %/main.o,$(call objects,$(1))))
+$(eval $(call layer_rule,deploy/cli))
 
 define unit_rule
 $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(CASE_RUNNER) $(TEST_SUPPORT) $(call unit_support,$(call unit_layer,$(1))) $(call unit_link,$(1))

@@ -16,7 +16,8 @@
 #include "deploy/cli/test/outage/sentences.h"
 #include "deploy/cli/text.h"
 
-// shardlet's own tests set this variable to a factor by which the run is shortened.
+// shardlet's own tests set this variable to a factor by which the run is shortened. It does not shorten the limits that
+// only a slow machine would reach.
 #define SPEED_VARIABLE "SHARDLET_OUTAGE_SPEED"
 
 enum { POLL_MS = 100, MIN_RECOVERY_MS = 1000, EXIT_NO_VERDICT = 2 };
@@ -26,19 +27,19 @@ static bool read_times(const struct command_line *line, struct outage_times *t, 
   int64_t second = 1000 / MIN(100, MAX(1, variable ? strtol(variable, NULL, 10) : 1));
   *t = (struct outage_times){.window_ms = 18 * second,
                              .learning_ms = 60 * second,
-                             .aim_ms = 20 * second,
+                             .aim_ms = 20000,
                              .outage_ms = 10 * second,
                              .spacing_ms = second,
                              .recovery_ms = 60 * second,
                              .check_period_ms = 2 * second,
-                             .check_limit_ms = 10 * second};
+                             .check_limit_ms = 10000};
   struct error cause;
   for (const struct setting *s = NULL; (s = command_line_next(line, "recoveryTime", s));) {
     if (!duration_parse(s->text, &t->recovery_ms, &cause) || t->recovery_ms < MIN_RECOVERY_MS)
       return error_set(err, ERR_BadValue, "%s: '%s' is not a duration from 1s to 60m, such as 90s or 5m.", s->place,
                        s->text);
   }
-  t->start_ms = MAX(60 * second, t->recovery_ms);
+  t->start_ms = MAX(60000, t->recovery_ms);
   return true;
 }
 

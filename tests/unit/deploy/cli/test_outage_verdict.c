@@ -1,0 +1,311 @@
+// The verdict of `shardlet test --outage`, on written histories. The cases give their times in seconds.
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "common/base/error.h"
+#include "deploy/cli/test/outage/sentences.h"
+
+enum { LOST = ERR_ClientDisconnect };
+
+static struct arena *arena;
+static struct outage_history history;
+
+static int64_t ms(double seconds) {
+  return 1000000 + (int64_t)(seconds * 1000);
+}
+
+static int set_up(void **state) {
+  arena = arena_new();
+  history = (struct outage_history){.times = {.start_ms = 60000,
+                                              .window_ms = 18000,
+                                              .learning_ms = 60000,
+                                              .aim_ms = 20000,
+                                              .outage_ms = 10000,
+                                              .spacing_ms = 1000,
+                                              .recovery_ms = 60000,
+                                              .check_period_ms = 2000,
+                                              .check_limit_ms = 10000},
+                                    .started_ms = ms(0),
+                                    .connected_ms = ms(1),
+                                    .works = arena_zalloc(arena, 10 * sizeof *history.works)};
+  return 0;
+}
+
+static int tear_down(void **state) {
+  arena_free(arena);
+  return 0;
+}
+
+static size_t add_work(const char *method, const char *ns) {
+  history.works[history.n_works] = (struct work){.name = arena_printf(arena, "%s on %s", method, ns), .ns = ns};
+  return history.n_works++;
+}
+
+static void request(size_t work, double at, int32_t code) {
+  struct work *w = &history.works[work];
+  w->events = arena_grow(arena, w->events, w->n_events, &w->events_cap, sizeof *w->events);
+  w->events[w->n_events++] = (struct work_event){ms(at), code};
+}
+
+static void succeed(size_t work, int from, int to, int period) {
+  for (int at = from; at <= to; at += period) request(work, at, 0);
+}
+
+static void run_checks(int from, int to, bool passed) {
+  history.has_check = true;
+  for (int at = from; at <= to; at += 2) {
+    history.checks = arena_grow(arena, history.checks, history.n_checks, &history.checks_cap, sizeof *history.checks);
+    history.checks[history.n_checks++] = (struct check_run){ms(at), ms(at + 0.5), passed};
+  }
+}
+
+// If `began` is 0, no outage has begun.
+static void add_round(size_t work, double ordered, double began) {
+  history.rounds[history.n_rounds++] = (struct outage_round){work, ms(ordered), began > 0 ? ms(began) : 0};
+}
+
+static struct outage_decision decide_at(double now) {
+  history.now_ms = ms(now);
+  return outage_decide(arena, &history);
+}
+
+#define assert_step(now, expected) assert_int_equal(decide_at(now).step, expected)
+
+static void assert_verdict(double now, enum outage_step step, int exit_code, const char *part) {
+  struct outage_decision d = decide_at(now);
+  assert_int_equal(d.step, step);
+  assert_int_equal(outage_exit_code(d.step), exit_code);
+  const char *text = outage_verdict_text(arena, &history, &d, NULL);
+  if (!strstr(text, part)) fail_msg("'%s' is missing in:\n%s", part, text);
+}
+
+// Adds work that succeeds each second, and then fails in an outage from 21 to 31.
+static size_t add_failed_work(const char *method, const char *ns) {
+  size_t work = add_work(method, ns);
+  succeed(work, 1, 20, 1);
+  request(work, 21, LOST);
+  if (!history.n_rounds) add_round(work, 20, 21);
+  return work;
+}
+
+static void learning_ends_after_a_window_without_new_work(void **state) {
+  size_t import = add_work("insert", "shop.prices"), poll = add_work("find", "shop.jobs");
+  succeed(import, 1, 12, 1);
+  succeed(poll, 10, 28, 5);
+  assert_step(27.9, STEP_LEARNING);
+  struct outage_decision d = decide_at(28);
+  assert_int_equal(d.step, STEP_ORDER);
+  assert_int_equal(d.target, poll);
+  assert_int_equal(d.n_regular, 1);
+  assert_non_null(strstr(outage_progress_text(arena, &history, &d), "  find on shop.jobs, every 5 s\n"));
+}
+
+static void learning_ends_at_its_limit_although_new_work_appears(void **state) {
+  succeed(add_work("find", "shop.jobs"), 1, 61, 1);
+  request(add_work("find", "shop.late"), 55, 0);
+  assert_step(60.9, STEP_LEARNING);
+  assert_step(61, STEP_ORDER);
+}
+
+static void rare_and_failing_work_is_not_regular(void **state) {
+  succeed(add_work("find", "shop.rare"), 1, 61, 15);
+  size_t failing = add_work("create", "shop.jobs");
+  for (int at = 1; at < 61; at++) request(failing, at, ERR_NamespaceExists);
+  assert_step(60, STEP_LEARNING);
+  assert_verdict(61, UNPROVEN_NO_REGULAR_WORK, 2, "--check");
+}
+
+static void a_service_without_a_connection_has_no_verdict(void **state) {
+  history.connected_ms = 0;
+  assert_step(59, STEP_STARTING);
+  assert_verdict(60, UNPROVEN_NO_CONNECTION, 2, "--env NAME");
+}
+
+static void a_passing_check_alone_proves_nothing(void **state) {
+  run_checks(0, 70, true);
+  assert_verdict(71, UNPROVEN_NO_REGULAR_WORK, 2, "The check must make the service use the database.");
+}
+
+static void the_check_must_pass_three_times_in_a_row(void **state) {
+  succeed(add_work("find", "shop.jobs"), 1, 60, 1);
+  for (int at = 0; at < 60; at += 6) {
+    run_checks(at, at + 2, true);
+    run_checks(at + 4, at + 4, false);
+  }
+  assert_verdict(60, UNPROVEN_NO_PASSED_CHECK, 2, "did not pass");
+}
+
+static void no_outage_begins_while_the_check_fails(void **state) {
+  succeed(add_work("find", "shop.jobs"), 1, 70, 1);
+  run_checks(0, 10, true);
+  run_checks(12, 30, false);
+  assert_step(31, STEP_LEARNING);
+  assert_step(70, UNPROVEN_NO_PASSED_CHECK);
+}
+
+static void work_returns_with_two_successes_that_are_a_second_apart(void **state) {
+  size_t poll = add_failed_work("find", "shop.jobs");
+  assert_step(30.9, STEP_OUTAGE);
+  request(poll, 33, 0);
+  request(poll, 33.9, 0);
+  assert_step(35, STEP_RECOVERING);
+  request(poll, 36, 0);
+  assert_verdict(36, VERDICT_RECOVERED, 0, "The find on shop.jobs returned within 2 s.\nOther work was not tested.");
+}
+
+static void missing_work_fails_if_its_last_request_failed(void **state) {
+  succeed(add_failed_work("update", "shop.workers"), 32, 91, 1);
+  size_t stream = add_failed_work("change stream", "shop.orders");
+  history.works[stream].is_cursor = true;
+  history.works[stream].source = "worker.js:7";
+  assert_step(90.9, STEP_RECOVERING);
+  assert_verdict(91, VERDICT_NOT_RECOVERED, 1,
+                 "Its change stream on shop.orders was not reopened (worker.js:7).\n"
+                 "    Its last request lost its connection.\n"
+                 "The update on shop.workers returned");
+}
+
+static void work_that_keeps_failing_has_not_returned(void **state) {
+  size_t poll = add_failed_work("find", "shop.jobs");
+  for (int at = 32; at < 91; at++) request(poll, at, ERR_CursorNotFound);
+  assert_verdict(91, VERDICT_NOT_RECOVERED, 1, "failed with CursorNotFound (43)");
+}
+
+static void finished_work_is_a_note_and_is_not_awaited_again(void **state) {
+  size_t first = add_failed_work("update", "shop.workers"), import = add_failed_work("insert", "shop.prices");
+  size_t second = add_failed_work("find", "shop.jobs");
+  succeed(first, 32, 110, 1);
+  request(import, 32, 0);
+  succeed(second, 32, 110, 1);
+  struct outage_decision d = decide_at(91);
+  assert_int_equal(d.step, STEP_ORDER);
+  assert_int_equal(d.target, second);
+  add_round(second, 91, 92);
+  assert_verdict(104, VERDICT_RECOVERED, 0, "The insert on shop.prices did not return. Its last request succeeded");
+}
+
+static void a_run_in_which_all_work_finished_proves_nothing(void **state) {
+  request(add_failed_work("insert", "shop.prices"), 32, 0);
+  assert_verdict(91, UNPROVEN_NO_RETURN, 2, "No regular work continued");
+}
+
+static void new_regular_work_on_the_same_collection_replaces_missing_work(void **state) {
+  (void)add_failed_work("change stream", "shop.orders");
+  size_t fallback = add_work("find", "shop.other");
+  succeed(fallback, 40, 91, 2);
+  assert_step(91, VERDICT_NOT_RECOVERED);
+  history.works[fallback].ns = "shop.orders";
+  assert_verdict(91, VERDICT_RECOVERED, 0, "may have replaced it");
+}
+
+static void older_work_on_the_same_collection_replaces_nothing(void **state) {
+  (void)add_failed_work("change stream", "shop.orders");
+  succeed(add_failed_work("insert", "shop.orders"), 32, 91, 1);
+  assert_step(91, VERDICT_NOT_RECOVERED);
+}
+
+static void a_return_at_the_deadline_may_complete(void **state) {
+  size_t poll = add_failed_work("find", "shop.jobs");
+  request(poll, 90, 0);
+  assert_step(92, STEP_RECOVERING);
+  request(poll, 94, 0);
+  assert_step(94, VERDICT_RECOVERED);
+}
+
+static void each_regular_kind_gets_an_outage_up_to_the_limit(void **state) {
+  for (size_t i = 0; i <= MAX_OUTAGES; i++) succeed(add_work("find", arena_printf(arena, "shop.c%zu", i)), 1, 200, 1);
+  for (int round = 0; round < MAX_OUTAGES; round++) {
+    struct outage_decision d = decide_at(20 + 15 * round);
+    assert_int_equal(d.step, STEP_ORDER);
+    assert_int_equal(d.target, round);
+    add_round(d.target, 20 + 15 * round, 21 + 15 * round);
+  }
+  assert_verdict(120, VERDICT_RECOVERED, 0, "No outage began at this regular work: find on shop.c6.");
+}
+
+static void a_later_outage_can_fail_work_that_has_returned_before(void **state) {
+  size_t first = add_failed_work("find", "shop.jobs"), second = add_failed_work("update", "shop.jobs");
+  succeed(first, 32, 106, 1);
+  succeed(second, 32, 34, 1);
+  add_round(second, 34, 35);
+  request(second, 35, LOST);
+  assert_verdict(105, VERDICT_NOT_RECOVERED, 1, "Its update on shop.jobs has stopped.");
+}
+
+static void a_run_without_an_outage_proves_nothing(void **state) {
+  succeed(add_work("insert", "shop.prices"), 1, 20, 1);
+  add_round(0, 20, 0);
+  assert_step(40, STEP_AIMING);
+  assert_verdict(41, UNPROVEN_NO_OUTAGE, 2, "before an outage could begin");
+}
+
+static void only_an_exit_with_an_error_after_an_outage_is_a_failure(void **state) {
+  (void)add_failed_work("find", "shop.jobs");
+  history.exited_ms = ms(22);
+  assert_verdict(22, UNPROVEN_CLEAN_EXIT, 2, "exited with code 0");
+  history.exit_code = 7;
+  assert_verdict(22, VERDICT_EXITED, 1, "exited with code 7 after an outage had begun at the find on shop.jobs");
+  history.rounds[0].began_ms = 0;
+  assert_verdict(22, UNPROVEN_EARLY_EXIT, 2, "before the first outage");
+}
+
+static void only_checks_that_start_after_the_outage_show_a_recovery(void **state) {
+  succeed(add_failed_work("find", "shop.jobs"), 32, 91, 1);
+  run_checks(0, 34, true);
+  assert_step(35, STEP_RECOVERING);
+  run_checks(36, 36, true);
+  assert_verdict(37, VERDICT_RECOVERED, 0, "The check passed after each outage.");
+}
+
+static void a_failing_check_fails_a_service_whose_work_has_returned(void **state) {
+  succeed(add_failed_work("find", "shop.jobs"), 32, 91, 1);
+  run_checks(0, 20, true);
+  run_checks(22, 90, false);
+  assert_verdict(91, VERDICT_NOT_RECOVERED, 1, "The check keeps failing.");
+}
+
+static void a_check_that_passes_at_the_deadline_gets_a_limited_extension(void **state) {
+  succeed(add_failed_work("find", "shop.jobs"), 32, 110, 1);
+  run_checks(0, 20, true);
+  run_checks(22, 88, false);
+  run_checks(90, 90, true);
+  assert_step(91, STEP_RECOVERING);
+  assert_step(107, VERDICT_NOT_RECOVERED);
+  run_checks(92, 94, true);
+  assert_step(95, VERDICT_RECOVERED);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void) {
+  const struct CMUnitTest tests[] = {
+      CASE(learning_ends_after_a_window_without_new_work),
+      CASE(learning_ends_at_its_limit_although_new_work_appears),
+      CASE(rare_and_failing_work_is_not_regular),
+      CASE(a_service_without_a_connection_has_no_verdict),
+      CASE(a_passing_check_alone_proves_nothing),
+      CASE(the_check_must_pass_three_times_in_a_row),
+      CASE(no_outage_begins_while_the_check_fails),
+      CASE(work_returns_with_two_successes_that_are_a_second_apart),
+      CASE(missing_work_fails_if_its_last_request_failed),
+      CASE(work_that_keeps_failing_has_not_returned),
+      CASE(finished_work_is_a_note_and_is_not_awaited_again),
+      CASE(a_run_in_which_all_work_finished_proves_nothing),
+      CASE(new_regular_work_on_the_same_collection_replaces_missing_work),
+      CASE(older_work_on_the_same_collection_replaces_nothing),
+      CASE(a_return_at_the_deadline_may_complete),
+      CASE(each_regular_kind_gets_an_outage_up_to_the_limit),
+      CASE(a_later_outage_can_fail_work_that_has_returned_before),
+      CASE(a_run_without_an_outage_proves_nothing),
+      CASE(only_an_exit_with_an_error_after_an_outage_is_a_failure),
+      CASE(only_checks_that_start_after_the_outage_show_a_recovery),
+      CASE(a_failing_check_fails_a_service_whose_work_has_returned),
+      CASE(a_check_that_passes_at_the_deadline_gets_a_limited_extension),
+  };
+  return cmocka_run_group_tests(tests, NULL, NULL);
+}
