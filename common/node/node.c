@@ -38,6 +38,7 @@
 #include "common/node/crud/validation.h"
 #include "common/node/crud/where.h"
 #include "common/node/diagnostics/maintenance.h"
+#include "common/node/diagnostics/rolled_back_ids.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/plans/table_scans.h"
 #include "common/node/internal.h"
@@ -63,11 +64,11 @@ enum {
 };
 
 static const struct command *const node_tables[] = {
-    node_crud_commands,        node_user_commands,          login_commands,      node_ddl_commands,
-    node_stats_commands,       node_diagnostic_commands,    node_repl_commands,  node_sync_commands,
-    node_stream_commands,      node_transaction_commands,   process_commands,    monitor_commands,
-    node_maintenance_commands, node_between_tests_commands, fail_point_commands, fault_commands,
-    observed_member_commands,  node_testing_commands};
+    node_crud_commands,        node_user_commands,          login_commands,           node_ddl_commands,
+    node_stats_commands,       node_diagnostic_commands,    node_repl_commands,       node_sync_commands,
+    node_stream_commands,      node_transaction_commands,   process_commands,         monitor_commands,
+    node_maintenance_commands, node_between_tests_commands, fail_point_commands,      fault_commands,
+    observed_member_commands,  node_testing_commands,       node_rolled_back_commands};
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;

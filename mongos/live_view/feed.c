@@ -4,6 +4,8 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/security/security.h"
+#include "common/service/faults/daemon_names.h"
+#include "mongos/live_view/daemons.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/stale_log.h"
@@ -77,9 +79,30 @@ static bool run_router_state(struct request *r, bson_t *reply, struct error *err
   return BSON_APPEND_ARRAY(reply, "rejections", rejections);
 }
 
+// Passes the command on to `member`, which `watch` may be unable to reach. See rolled_back_ids.h in common/node.
+static bool run_rolled_back(struct request *r, bson_t *reply, struct error *err) {
+  enum { REPLY_MS = 5000 };
+  struct view *v = router_of(r)->view;
+  const char *id = doc_str(r->body, "member", "");
+  if (!check_access(v, r, err)) return false;
+  const struct daemon_state *member = v->survey ? map_gets(v->survey->observer.picture->by_id, id) : NULL;
+  if (!member || member->is_router || member->removed)
+    return error_set(err, ERR_HostNotFound, "The router does not observe such a member");
+  bson_t *body = arena_bson(r->op->arena), ids;
+  BSON_APPEND_UTF8(body, "_shardletRolledBack", doc_str(r->body, "_shardletRolledBack", ""));
+  if (doc_doc(r->body, "ids", &ids)) BSON_APPEND_ARRAY(body, "ids", &ids);
+  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
+  const bson_t *answer;
+  if (!control_call(r->op, id, false, &command, &answer, err)) return false;
+  if (doc_doc(answer, "ids", &ids)) BSON_APPEND_ARRAY(reply, "ids", &ids);
+  return BSON_APPEND_INT64(reply, "term", doc_i64(answer, "term", 0));
+}
+
 const struct command router_view_commands[] = {
     {"shardletWatch", NULL, CMD_READ | CMD_ADMIN_ONLY, run_watch, "Returns the events of the live view."},
     {"_shardletRouterState", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_INTERNAL, run_router_state,
      "Describes this router to the live view of another router."},
+    {"_shardletRolledBack", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_INTERNAL, run_rolled_back,
+     "Searches a member's rollback files for the writes of shardlet watch."},
     {NULL, NULL, 0, NULL, NULL},
 };
