@@ -32,6 +32,7 @@
 #include "common/service/profiling/query_stats.h"
 #include "common/service/requests/request.h"
 #include "common/service/aggregation/spill_files.h"
+#include "common/service/faults/daemon_names.h"
 #include "common/service/faults/fail_points.h"
 #include "common/service/faults/faults.h"
 #include "common/node/crud/local_database.h"
@@ -149,6 +150,8 @@ static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
   if (state != MEMBER_PRIMARY) return;
   index_builds_resume(n);
   log_info("REPL", "Transition to primary complete; database writes are now permitted", "term:l", term);
+  // Testcontainers for Rust waits for this line of MongoDB's log after it has initiated a set.
+  if (runs_in_container()) log_info("REPL", "Rebuilding PrimaryOnlyService due to stepUp", NULL);
 }
 
 static void on_replaced(void *ctx) {

@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc_array.h"
 #include "common/net/remote/control.h"
+#include "common/net/server/ready_message.h"
 #include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/balancing.h"
 #include "deploy/cli/cluster/change_check.h"
@@ -40,6 +41,7 @@ struct launcher {
   struct process_watch *with;           // the process that the cluster ends with, or NULL
   int ready_fd;                         // of --detach: the parent waits for a byte; -1
   const struct report_settings *report; // NULL if no report is wanted when the cluster stops
+  int ready_messages;                   // the number that the container image asks for
   bool failed;
 };
 
@@ -383,6 +385,8 @@ static void start(struct operation *op, void *arg) {
     else
       describe(f);
     if (in_force && !f->settings.json) describe_testing(op->arena, f, in_force);
+    if (!f->routers_wait && !f->settings.json)
+      ready_messages_print(l->ready_messages, f->settings.port, f->settings.access.security->tls);
     (void)fflush(stdout);
     if (f->settings.demo) demo_start(f);
     leave_terminal(l);
@@ -430,6 +434,7 @@ int launcher_run(struct arena *a, const struct launch *launch) {
   struct launcher l = {.fleet.arena = a, .ready_fd = launch->ready_fd, .report = launch->report};
   struct fleet *f = &l.fleet;
   struct error err = {0};
+  l.ready_messages = ready_messages_take(0);
   if (!log_open("/dev/null", true, &err) || !prepare(&l, launch, &err)) {
     if (f->settings.temporary && f->settings.data) folder_remove(f->settings.data);
     return print_error(&err);
