@@ -6,9 +6,6 @@
 
 #include <stdbool.h>
 
-// A daemon sets this field in a request that it sends to a member on behalf of a client.
-#define FOR_CLIENT_FIELD "$_forClient"
-
 extern bool rollbacks_enabled;
 
 // Sets realistic_failures if the parameter is set. Call it after the parameters have been read.

@@ -27,10 +27,10 @@ static bool passed_on(const bson_iter_t *it, bson_t *view) {
 
 void client_show_field(bson_t *to, const bson_iter_t *field, bool carried) {
   bson_t client;
-  if (passed_on(field, &client))
-    BSON_APPEND_DOCUMENT(to, "$client", &client);
-  else
+  if (!passed_on(field, &client))
     secrets_append_field(to, field, carried);
+  else if (!bson_empty(&client))
+    BSON_APPEND_DOCUMENT(to, "$client", &client);
 }
 
 void client_show_command(bson_t *to, const char *name, const bson_t *command) {
@@ -44,7 +44,10 @@ void client_show_command(bson_t *to, const char *name, const bson_t *command) {
 
 bool client_metadata(const struct request *r, bson_t *view) {
   bson_iter_t it;
-  if (doc_get(r->originating ? r->originating : r->body, "$client", &it)) return passed_on(&it, view);
+  if (doc_get(r->originating ? r->originating : r->body, "$client", &it)) {
+    if (!passed_on(&it, view)) return false;
+    if (!bson_empty(view)) return true; // otherwise it is only a mark
+  }
   const bson_t *own = r->conn ? connection_client(r->conn) : NULL;
   if (own) doc_view(view, bson_get_data(own), own->len);
   return own != NULL;
@@ -68,4 +71,17 @@ void client_pass_on(const struct request *r, bson_t *body) {
   const bson_t *client = r->conn ? connection_client(r->conn) : NULL;
   if (client && !doc_has(body, "$client"))
     BSON_APPEND_BINARY(body, "$client", BSON_SUBTYPE_BINARY, bson_get_data(client), client->len);
+}
+
+void client_append_mark(bson_t *body, const struct request *r) {
+  const bson_t empty = BSON_INITIALIZER, *client = r && r->conn ? connection_client(r->conn) : NULL;
+  if (!client) client = &empty;
+  if (!doc_has(body, "$client"))
+    BSON_APPEND_BINARY(body, "$client", BSON_SUBTYPE_USER, bson_get_data(client), client->len);
+}
+
+bool client_has_mark(const struct request *r) {
+  bson_value_t v;
+  return doc_value(r->body, "$client", &v) && v.value_type == BSON_TYPE_BINARY &&
+         v.value.v_binary.subtype == BSON_SUBTYPE_USER;
 }

@@ -11,6 +11,11 @@ bool client_metadata(const struct request *r, bson_t *view); // false: not known
 const char *client_application(const struct request *r);     // the appName of its connection string; NULL = none
 bool client_is_daemon(const struct request *r);              // another one of the cluster, or this one itself
 void client_pass_on(const struct request *r, bson_t *body);  // to a command for a shard
+// Marks a command that a daemon sends to a member on behalf of a client (rule U6 in common/repl/overlay/overlay.h). The
+// mark is the binary subtype of $client, because earlier releases reject unknown fields. `r` is the client's request, or
+// NULL. Call it instead of client_pass_on().
+void client_append_mark(bson_t *body, const struct request *r);
+bool client_has_mark(const struct request *r);
 // Append a command, or one of its fields, for people to read: $client as a document, and no secrets (secrets.h).
 void client_show_command(bson_t *to, const char *name, const bson_t *command);
 void client_show_field(bson_t *to, const bson_iter_t *field, bool carried);
