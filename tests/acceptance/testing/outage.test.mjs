@@ -8,8 +8,8 @@ import { program, start, work, write } from '../../support/program.mjs';
 import { until } from '../../support/wait.mjs';
 
 const script = path.join(root, 'deploy/examples/outage/outage.sh');
-const manual = fs.readFileSync(path.join(root, 'deploy/docs/chaos.md'), 'utf8');
-const reopeningLoop = manual.match(/```js\n(let resumeAfter[^`]*)```/)[1];
+const manual = fs.readFileSync(path.join(root, 'deploy/docs/failover-bugs.md'), 'utf8');
+const reopeningLoop = manual.match(/^\+for \(let resumeAfter[^`]*/m)[0].replace(/^\+/gm, '');
 
 // The service copies each order's _id into a file. The check inserts an order and waits for that file.
 const service = (name, follow, options = {}) => write(`${name}.mjs`, `

@@ -1,5 +1,5 @@
 // Follows deploy/docs/tutorial-testing.md: runs the commands of its console blocks on a copy of the example, and applies its diffs.
-// It does the same for the example in deploy/docs/chaos.md.
+// It does the same for the examples in deploy/docs/failover-bugs.md.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -8,7 +8,7 @@ import { root } from '../../support/environment.mjs';
 import { program, read, start, work, write } from '../../support/program.mjs';
 
 const sectionsOf = page => fs.readFileSync(path.join(root, 'deploy/docs', page), 'utf8').split(/^## /m);
-const env = { PATH: [path.dirname(program), path.dirname(process.execPath), process.env.PATH].join(':'), npm_config_update_notifier: 'false' };
+const env = { PATH: [path.dirname(program), path.dirname(process.execPath), process.env.PATH].join(':'), npm_config_update_notifier: 'false', SHARDLET_OUTAGE_SPEED: '3' };
 fs.cpSync(path.join(root, 'deploy/examples/shop'), work, { recursive: true, filter: file => path.basename(file) !== 'node_modules' });
 
 function applyDiff(block, file) {
@@ -43,7 +43,9 @@ async function follow(section, file) {
 for (const section of sectionsOf('tutorial-testing.md').filter(text => text.includes('```')))
   test(section.split('\n')[0], () => follow(section, 'shop.js'));
 
-test('the program in the guide to chaos passes, fails under chaos, and is fixed', () => {
-  const [section] = sectionsOf('chaos.md');
-  return follow(section, write('checkout.mjs', /^```js\n(.*?)^```/ms.exec(section)[1]));
-});
+for (const [heading, file] of [['Work that does not return', 'mailer.mjs'], ['Code that a retry breaks', 'checkout.mjs']]) {
+  test(`${heading}: the guide's program fails, and its fix passes`, () => {
+    const section = sectionsOf('failover-bugs.md').find(text => text.startsWith(heading));
+    return follow(section, write(file, /^```js\n(.*?)^```/ms.exec(section)[1]));
+  });
+}

@@ -1,4 +1,4 @@
-// Takes a service through the outages of `shardlet test --outage`. ../README.md describes the design.
+// Takes a service through the outages of `shardlet test --outage`. README.md describes the design.
 #ifndef SHARDLET_CLI_TEST_OUTAGE_RUN_H
 #define SHARDLET_CLI_TEST_OUTAGE_RUN_H
 
