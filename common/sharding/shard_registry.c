@@ -31,8 +31,8 @@ struct shard_registry {
   struct mutex reloading;
   int64_t looked_ms;         // when it was looked whether a silent shard has other hosts
   uint64_t begun, finished;  // reloads: numbers of the last one begun and the last one that succeeded
-  uint64_t failed_searches;  // counts the reloads that found no config server
-  struct error search_error; // of the last such reload
+  uint64_t failed;           // the number of the last reload that reached no config server
+  struct error search_error; // of that reload
 };
 
 struct shard_registry *shard_registry_new(struct loop *l, struct remotes *r, struct replica_set *config) {
@@ -97,18 +97,19 @@ static bool read_shards(struct operation *op, struct shard_registry *g, struct e
 }
 
 bool shard_registry_reload(struct operation *op, struct shard_registry *g, struct error *err) {
-  uint64_t seen = g->begun, failed_searches = g->failed_searches;
+  // The queued requests fail together, because each would otherwise search after the previous one. With
+  // realisticFailures, they share even the failure of the running reload, as on MongoDB.
+  uint64_t seen = g->begun, first_shared = realistic_failures && g->failed < seen ? seen : seen + 1;
   if (!mutex_lock(op, &g->reloading, err)) return false;
   bool ok = true;
-  if (g->finished <= seen && realistic_failures && g->failed_searches != failed_searches) {
-    // On MongoDB, the queued requests fail together and do not search one after another.
+  if (g->finished <= seen && g->failed >= first_shared) {
     ok = error_set(err, g->search_error.code, "%s", g->search_error.message);
   } else if (g->finished <= seen) {
     uint64_t mine = ++g->begun;
     ok = read_shards(op, g, err);
     if (ok) g->finished = mine;
-    if (!ok && err->code == ERR_FailedToSatisfyReadPreference) {
-      g->failed_searches++;
+    if (!ok && (err->code == ERR_FailedToSatisfyReadPreference || error_is_network(err->code))) {
+      g->failed = mine;
       (void)error_set(&g->search_error, err->code, "%s", err->message);
     }
   }

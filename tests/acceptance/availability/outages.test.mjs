@@ -11,7 +11,7 @@ import { killProcess } from '../../support/outcome.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, range } from '../../support/suite-cluster.mjs';
 
-const cluster = await launchCluster({ shards: 1, members: 3 }), clients = [];
+const cluster = await launchCluster({ shards: 1, members: 3, setParameter: { enableTestCommands: true } }), clients = [];
 after(async () => {
   await Promise.all(clients.map(c => c.close()));
   await cluster.stop();
@@ -53,6 +53,16 @@ test("a shard's cursorTimeoutMillis does not close the cursor of a live session"
   await shard.command({ setParameter: 1, cursorTimeoutMillis: 1 });
   await sleep(4500);
   assert.equal((await cursor.toArray()).length, 9);
+});
+
+test('the requests that wait for the list of shards share a failed search', async () => {
+  const config = admin(await primaryOf('cfg')), failCommand = (mode, data) => config.command({ configureFailPoint: 'failCommand', mode, data });
+  await failCommand('alwaysOn',
+    { failCommands: ['find'], namespace: 'config.shards', failInternalCommands: true, blockConnection: true, blockTimeMS: 500, errorCode: 133 });
+  const codes = await Promise.all(range(10).map(() => router.db('admin').command({ getShardMap: 1 }).catch(e => e.code)));
+  const { count } = await failCommand('off');
+  assert.deepEqual(codes, range(10).map(() => 133));
+  assert.ok(count < 10, `${count} searches`);
 });
 
 test('only the exit of a primary bypasses the election timeout', async () => {
