@@ -20,6 +20,7 @@ struct variables {
   bool fails_late;   // as in updates: a constant that cannot be evaluated is an error only when a document needs it
   bool scripts;      // something that was parsed runs JavaScript
   int64_t now_ms;    // $$NOW; may be changed between evaluations
+  uint64_t seed;     // gives each parsed $rand a seed (match/random_seed.h); 0 = every evaluation draws again
   const struct collation *collation;
   struct budget *budget; // what evaluations spend from; never NULL but while `let` is evaluated
   struct budget own;     // ... unless a filter or an update has another

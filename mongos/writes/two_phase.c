@@ -4,11 +4,13 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/strict.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/work.h"
+#include "common/query/match/random_seed.h"
 #include "common/query/sort.h"
 #include "common/service/requests/collection_uuid.h"
 #include "mongos/reads/read_find.h"
@@ -44,6 +46,18 @@ bool attempt_again(struct attempts *x, struct request *r, struct error *err) {
   x->number = new_number();
   if (x->number <= newer) x->number = newer + 1;
   return true;
+}
+
+// --- preparation ---
+
+const bson_t *two_phase_command(struct arena *a, const bson_t *command, const bson_t *filter) {
+  bson_t given;
+  const bson_t *let = doc_doc(command, "let", &given) ? &given : NULL, *seeded = random_seed_add(a, filter, let);
+  if (seeded == let) return command;
+  bson_t *copy = arena_bson(a);
+  bson_copy_to_excluding_noinit(command, copy, "let", NULL);
+  BSON_APPEND_DOCUMENT(copy, "let", seeded);
+  return copy;
 }
 
 // --- find ---
@@ -195,14 +209,20 @@ static const bson_t *upsert_filter(struct arena *a, const struct shard_key *k, c
   return filter;
 }
 
+static const struct match *parse_filter(struct arena *a, const struct filter_spec *f, struct match_options *o,
+                                        struct error *err) {
+  *o = (struct match_options){.budget = arena_zalloc(a, sizeof(struct budget))};
+  work_yields(f->op, o->budget, NULL, NULL); // the routing table is held, the update is the command's
+  if (!body_let(a, f->command, &o->let, err)) return NULL;
+  if (f->options != NULL && !collation_of(a, f->options, &o->collation, err)) return NULL;
+  return match_parse(a, f->filter, o, err);
+}
+
 static struct update *parse_update(struct arena *a, const struct filter_spec *f, const bson_value_t *update,
                                    const bson_t *array_filters, const struct match **match, struct error *err) {
   bson_t u;
-  struct match_options o = {.budget = arena_zalloc(a, sizeof(struct budget))};
-  work_yields(f->op, o.budget, NULL, NULL); // the routing table is held, the update is the command's
-  if (!body_let(a, f->command, &o.let, err)) return NULL;
-  if (f->options != NULL && !collation_of(a, f->options, &o.collation, err)) return NULL;
-  *match = match_parse(a, f->filter, &o, err);
+  struct match_options o;
+  *match = parse_filter(a, f, &o, err);
   if (*match == NULL) return NULL;
   bool is_array = update->value_type == BSON_TYPE_ARRAY;
   if (!is_array && update->value_type != BSON_TYPE_DOCUMENT) {
@@ -222,6 +242,13 @@ bool two_phase_update_check(struct arena *a, const struct filter_spec *f, const 
   if (!doc_value(holder, field, &update)) return true;
   bool has = doc_doc(holder, "arrayFilters", &array_filters);
   return parse_update(a, f, &update, has ? &array_filters : NULL, &ignored, err) != NULL;
+}
+
+bool two_phase_check_upsert(struct arena *a, const struct filter_spec *f, struct error *err) {
+  struct match_options o;
+  if (!strict_mode()) return true;
+  const struct match *m = parse_filter(a, f, &o, err);
+  return m != NULL && update_check_upsert_filter(m, err);
 }
 
 bool two_phase_upsert(struct arena *a, const struct placement *p, const struct filter_spec *f,

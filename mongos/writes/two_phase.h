@@ -33,6 +33,9 @@ void attempt_append(const struct attempts *x, bool begins, bson_t *body);
 // Whether err says that another attempt has begun since. Then begins the next one, after a pause. false: err stands.
 bool attempt_again(struct attempts *x, struct request *r, struct error *err);
 
+// Returns the command that both phases must use. If the filter is random, it is a copy with a seed in its `let`.
+const bson_t *two_phase_command(struct arena *a, const bson_t *command, const bson_t *filter);
+
 // sort NULL = any. command: the document whose let, collation and readConcern-free options apply.
 bool two_phase_find(struct request *r, const struct placement *p, const struct filter_spec *f, const bson_t *sort,
                     struct found_document *out, struct error *err);
@@ -48,6 +51,10 @@ const bson_t *two_phase_no_match(struct arena *a, const bson_t *filter);
 // Whether `holder`'s update, in `field`, is one: asked where nothing matched, so that no shard would say it.
 bool two_phase_update_check(struct arena *a, const struct filter_spec *f, const bson_t *holder, const char *field,
                             struct error *err);
+
+// Checks the filter of an upsert in strict mode. No shard can do that, because neither phase sends the client's filter
+// together with `upsert`. May yield.
+bool two_phase_check_upsert(struct arena *a, const struct filter_spec *f, struct error *err);
 
 // The document that an upsert inserts, the filter {_id, shard key} that names it, and where it belongs.
 struct upsert_document {

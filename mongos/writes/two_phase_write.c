@@ -1,7 +1,9 @@
 // A statement of an update or delete command in two phases.
 #include <string.h>
 
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/query/time_series.h"
 #include "common/query/update/update.h"
 #include "mongos/writes/moved_document.h"
 #include "mongos/writes/two_phase.h"
@@ -13,6 +15,7 @@ struct two_phase {
   const struct write_statement *s;
   const struct placement *p;
   struct write_query q;
+  const bson_t *base; // from two_phase_command()
   struct attempts attempts;
 };
 
@@ -36,7 +39,7 @@ static const bson_t *statement_with(const struct two_phase *t, const bson_t *fil
 
 static bson_t *command_for(const struct two_phase *t, bool begins) {
   bson_t *body = arena_bson(t->r->op->arena);
-  bson_concat(body, t->w->base);
+  bson_concat(body, t->base);
   if (t->r->has_txn_number) {
     bson_t ids;
     bson_append_array_begin(body, "stmtIds", -1, &ids);
@@ -111,13 +114,20 @@ static bool upsert(const struct two_phase *t, const struct filter_spec *f, const
   return send_statement(t, &u.target, statement_with(t, u.filter, u.doc, true), reply, err);
 }
 
+// A shard rejects every single update of a time series, but it receives none if no measurement matches.
+static bool check_time_series(const struct two_phase *t, struct error *err) {
+  if (!strict_mode() || t->w->kind != WRITE_UPDATE || t->p->routing->collection.time_series == NULL) return true;
+  return time_series_check_update(&(struct time_series){0}, &t->q.filter, NULL, false, t->q.upsert, err);
+}
+
 static bool one_attempt(const struct two_phase *t, size_t op, struct write_result *out, struct error *err) {
   struct request *r = t->r;
-  struct filter_spec f = {.filter = &t->q.filter, .options = &t->q.statement, .command = t->w->base, .op = r->op};
+  struct filter_spec f = {.filter = &t->q.filter, .options = &t->q.statement, .command = t->base, .op = r->op};
   bson_t sort;
   bool sorted = doc_doc(&t->q.statement, "sort", &sort) && !bson_empty(&sort);
   const bson_t *reply = NULL;
   const char *shard = NULL;
+  if (!check_time_series(t, err) || (t->q.upsert && !two_phase_check_upsert(r->op->arena, &f, err))) return false;
   if (r->has_txn_number && !probe(t, &reply, &shard, err)) return false;
   for (int tries = 0; reply == NULL; tries++) {
     if (tries == TWO_PHASE_TRIES) {
@@ -143,6 +153,7 @@ bool two_phase_write(struct request *r, const struct write_command *w, size_t op
                      struct write_result *out, struct error *err) {
   struct two_phase t = {.r = r, .w = w, .s = &w->statements[op], .p = p};
   if (!write_query_parse(w->kind, t.s, &t.q, err)) return false;
+  t.base = two_phase_command(r->op->arena, w->base, &t.q.filter);
   attempt_begin(&t.attempts, r);
   while (!one_attempt(&t, op, out, err)) {
     if (!attempt_again(&t.attempts, r, err)) return false;

@@ -10,6 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/crud/row_metadata.h"
+#include "common/query/match/random_seed.h"
 #include "common/query/sort_internal.h"
 #include "common/service/aggregation/file_md5.h"
 #include "common/service/logical_sessions.h"
@@ -190,6 +191,7 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   q->options.metadata = pipeline_metadata(g->pipeline);
   q->filter = leading_filter(a, r, ns, g->pipeline, err);
   if (!q->filter) return false;
+  q->options.let = random_seed_add(a, q->filter, let);
   work_yields(r->op, q->options.budget, NULL, NULL); // the command is its own
   q->match = match_parse(a, q->filter, &q->options, err);
   work_rests(q->options.budget);

@@ -98,6 +98,9 @@ static enum exec_status accept_document(struct plan_run *r, const struct operati
                                         bool owned, struct error *err) {
   enum exec_status status = judge_document(&r->x->judge, op, row->rid, &row->doc, err);
   if (status == EXEC_PAUSE) hold(r, row);
+  // A script can use Math.random(), so another branch must not test the document again.
+  if (status == EXEC_END && r->plan->n_branches && match_runs_scripts(r->x->query->match))
+    (void)id_set_add(&r->given, row->rid);
   return status == EXEC_ROW ? accept_match(r, row, owned) : status;
 }
 

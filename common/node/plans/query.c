@@ -9,6 +9,7 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/creations.h"
 #include "common/query/expression/expression.h"
+#include "common/query/match/random_seed.h"
 #include "common/query/metadata.h"
 #include "common/query/update/update.h"
 
@@ -86,8 +87,7 @@ bool query_parse_ends(struct arena *a, const bson_t *command, struct query *out,
 }
 
 bool query_may_upsert(const struct query *q, struct error *err) {
-  return !match_has_expr(q->match) ||
-         error_set(err, ERR_QueryFeatureNotAllowed, "$expr is not allowed in the query predicate for an upsert");
+  return update_check_upsert_filter(q->match, err);
 }
 
 const bson_t *query_inherit(struct arena *a, const struct request *r, const char *ns, const bson_t *spec) {
@@ -116,6 +116,7 @@ bool query_of_filter(struct arena *a, const bson_t *filter, struct query *out, s
 }
 
 static bool parse_filter(struct operation *op, struct arena *a, struct query *q, struct error *err) {
+  q->options.let = random_seed_add(a, q->filter, q->options.let);
   if (op) work_yields(op, q->options.budget, NULL, NULL); // the command is its own
   q->match = match_parse(a, q->filter, &q->options, err);
   work_rests(q->options.budget);

@@ -16,7 +16,8 @@ struct evaluation {
   size_t produced;     // bytes of strings, arrays and documents made so far, but for those that went again
   struct budget *budget;
   const struct collation *collation;
-  bool stopped; // the budget or the memory ended it: nothing more is built, and whoever evaluates sees it soon
+  uint64_t random; // the generator of the $rand operators that have a seed; 0 = unused so far
+  bool stopped;    // the budget or the memory ended it: nothing more is built, and whoever evaluates sees it soon
 };
 
 struct expr_operator;
@@ -38,7 +39,7 @@ struct expression {
   const struct expr_operator *op; // of operators
   struct expression **args;       // named arguments that were not given are NULL
   size_t n;
-  bson_value_t constant; // literals; objects: their spec
+  bson_value_t constant; // literals; objects: their spec; $rand: its seed, if it has one
   const char **names;    // objects: field names; paths: components
   size_t slot;           // variables; the first of those an operator binds
   bool reads_slot;       // it is a variable bound in the expression

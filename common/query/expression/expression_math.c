@@ -2,10 +2,12 @@
 #include <math.h>
 
 #include "common/base/clock.h"
+#include "common/base/fast_hash.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/numbers/decimal.h"
 #include "common/query/numbers/number_sum.h"
 #include "common/query/type_names.h"
+#include "common/query/variables.h"
 
 static bool is_decimal(const bson_value_t *v) {
   return v->value_type == BSON_TYPE_DECIMAL128;
@@ -240,14 +242,22 @@ static bool call_pow(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
+static uint64_t draw(const struct expr_call *c) {
+  struct evaluation *v = c->v;
+  if (c->e->constant.value_type != BSON_TYPE_INT64) return random_u64();
+  if (!v->random) v->random = fnv1a_64((uint64_t)c->e->constant.value.v_int64, bson_get_data(v->doc), v->doc->len);
+  return splitmix64(&v->random);
+}
+
 static bool call_rand(const struct expr_call *c, bson_value_t *out) {
-  *out = value_real((double)(random_u64() >> 11) * 0x1p-53);
+  *out = value_real((double)(draw(c) >> 11) * 0x1p-53);
   return true;
 }
 
 // {$rand: {}} has an empty document for no argument.
 static bool parse_rand(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   bson_iter_t it;
+  if (p->vars->seed) e->constant = value_int64((int64_t)splitmix64(&p->vars->seed));
   if ((value_is_doc(spec) || value_is_array(spec)) && value_iter(spec, &it) && !bson_iter_next(&it)) return true;
   if (!value_is_doc(spec) && !value_is_array(spec)) return error_set(p->err, 10065, "$rand takes an empty object");
   return error_set(p->err, 3040501, "$rand does not currently accept arguments");

@@ -53,7 +53,7 @@ static bool has_expr(const struct match_node *n) {
   for (size_t i = 0; i < n->n; i++) {
     if (has_expr(n->children[i])) return true;
   }
-  return n->kind == MATCH_EXPR && strcmp(n->name, "$where") != 0;
+  return n->kind == MATCH_EXPR && !n->samples && strcmp(n->name, "$where") != 0;
 }
 
 bool match_has_expr(const struct match *m) {

@@ -82,6 +82,7 @@ struct match_node {
   int64_t size;                  // SIZE
   struct bits_test bits;         // BITS
   struct expression *expr;       // EXPR; its only child, if any, is the filter that it implies (implied.h)
+  bool samples;                  // EXPR: it was written as $sampleRate
   const struct schema *schema;   // SCHEMA
   struct schema_use *schema_use; // SCHEMA
   const struct geometry *geo;    // GEO

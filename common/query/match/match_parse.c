@@ -9,6 +9,7 @@
 #include "common/base/clock.h"
 #include "common/bson/compare.h"
 #include "common/query/match/implied.h"
+#include "common/query/match/random_seed.h"
 #include "common/query/metadata.h"
 #include "common/query/script/script.h"
 #include "common/query/values.h"
@@ -137,6 +138,7 @@ static struct match_node *parse_expr(struct match_parser *p, const struct pathle
     if (!p->variables) return NULL;
     variables_spend_from(p->variables, p->runtime->budget);
     p->variables->names_only = p->options && p->options->names_only;
+    if (p->variables->let) p->variables->seed = (uint64_t)doc_i64(p->variables->let, RANDOM_SEED_VARIABLE, 0);
     variables_collate(p->variables, p->runtime->collation);
   }
   struct match_node *n = match_node_new(p, MATCH_EXPR, op->name, NULL);
@@ -189,7 +191,9 @@ static struct match_node *parse_sample_rate(struct match_parser *p, const struct
   bson_append_array_end(less, &pair);
   bson_value_t v = value_doc(less);
   const struct pathless expr = {"$expr", MATCH_EXPR, parse_expr};
-  return parse_expr(p, &expr, &v);
+  struct match_node *n = parse_expr(p, &expr, &v);
+  if (n) n->samples = true;
+  return n;
 }
 
 static struct match_node *parse_comment(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {

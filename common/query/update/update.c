@@ -166,6 +166,11 @@ static const bson_t *with_id(struct arena *a, const bson_t *doc) {
   return led_by(a, &id, doc);
 }
 
+bool update_check_upsert_filter(const struct match *m, struct error *err) {
+  return !match_has_expr(m) ||
+         error_set(err, ERR_QueryFeatureNotAllowed, "$expr is not allowed in the query predicate for an upsert");
+}
+
 bool update_upsert_document(const struct update *u, struct arena *a, const struct match *m, int64_t now_ms,
                             const bson_t **out, struct error *err) {
   const bson_t *start, *result;

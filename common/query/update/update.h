@@ -22,6 +22,9 @@ bool update_is_replacement(const struct update *u);
 bool update_apply(const struct update *u, struct arena *a, const bson_t *doc, int position, int64_t now_ms, bool insert,
                   const bson_t **out, bool *modified, struct error *err);
 
+// Fails with QueryFeatureNotAllowed (224) if the filter contains $expr, which an upsert must not use.
+bool update_check_upsert_filter(const struct match *m, struct error *err);
+
 // The document an upsert starts from: the filter's equalities, then update_apply with insert; `_id` made if absent, and
 // first. err also: NotSingleValueField (54) when the filter fixes a path twice.
 bool update_upsert_document(const struct update *u, struct arena *a, const struct match *m, int64_t now_ms,
