@@ -12,8 +12,10 @@
 
 struct modify_job {
   struct request *r;
+  const bson_t *command; // from two_phase_command()
   bson_t query, sort;
   bool has_sort, upsert;
+  bool created_database;
   bson_t *reply;
   struct attempts attempts;
 };
@@ -34,7 +36,8 @@ static bool ask(const struct modify_job *j, const struct target *target, bson_t 
 static bson_t *with_query(const struct modify_job *j, const bson_t *query, const bson_t *update, bool begins) {
   static const char *const queried[] = {"query", "upsert", NULL};
   static const char *const inserted[] = {"query", "upsert", "update", "arrayFilters", "sort", NULL};
-  bson_t *body = forward_body(j->r, update != NULL ? inserted : queried);
+  bson_t *body = arena_bson(j->r->op->arena);
+  forward_fields(body, j->command, update != NULL ? inserted : queried);
   attempt_append(&j->attempts, begins, body);
   bson_append_document(body, "query", -1, query);
   if (update == NULL) return body;
@@ -113,8 +116,10 @@ static bool one_attempt(const struct modify_job *j, const struct placement *p, c
   return true;
 }
 
-static bool in_two_phases(struct modify_job *j, const struct placement *p, const struct filter_spec *f,
-                          struct error *err) {
+static bool in_two_phases(struct modify_job *j, const struct placement *p, struct filter_spec *f, struct error *err) {
+  struct arena *a = j->r->op->arena;
+  f->command = j->command = two_phase_command(a, j->r->body, &j->query);
+  if (j->upsert && !two_phase_check_upsert(a, f, err)) return false;
   attempt_begin(&j->attempts, j->r);
   while (!one_attempt(j, p, f, err)) {
     if (!attempt_again(&j->attempts, j->r, err)) return false;
@@ -129,6 +134,11 @@ static bool modify_attempt(struct operation *op, struct router *rt, const struct
   struct target *targets;
   size_t n;
   bool exact;
+  if (p->kind == PLACE_NOWHERE && missing_database_is_created() && !j->created_database) {
+    j->created_database = true;
+    return missing_database_create(j->r, p->db, err) &&
+           routed_run(op, rt, p->ns, "findAndModify", false, modify_attempt, j, err);
+  }
   if (p->kind == PLACE_NOWHERE) {
     if (!missing_database_check_retry(j->r, p->db, err)) return false;
     reply_nothing(j);

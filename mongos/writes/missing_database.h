@@ -1,11 +1,17 @@
-// A retryable update or delete on a database that does not exist. It matches nothing, but it may be the retry of a write
-// that was executed before the database was dropped. Every shard then has its record (shardd/ddl/retry_records.h).
+// An update, a delete or a findAndModify without an upsert, on a database that does not exist. It matches nothing.
 #ifndef SHARDLET_MONGOS_MISSING_DATABASE_H
 #define SHARDLET_MONGOS_MISSING_DATABASE_H
 
 #include "mongos/router.h"
 
-// Fails with NamespaceNotFound if the request is such a retry. If no shard answers, it is taken for a first attempt.
+// Returns whether such a write creates its database, as it does on MongoDB. Later writes then need its primary shard.
+// By default it does not, because a later enableSharding could no longer choose that shard.
+bool missing_database_is_created(void);
+// Creates the database, but no collection. May yield.
+bool missing_database_create(struct request *r, const char *db, struct error *err);
+
+// Fails with NamespaceNotFound if the request retries a write that was executed before the database was dropped. Every
+// shard then has its record (shardd/ddl/retry_records.h). If no shard replies, the request counts as a first attempt.
 // May yield.
 bool missing_database_check_retry(struct request *r, const char *db, struct error *err);
 

@@ -140,6 +140,9 @@ static bool run_round(struct execution *x, bool *done, struct error *err) {
   struct operation *op = x->r->op;
   struct placement p;
   if (!placement_get(op, rt, x->w->ns, x->w->creates, &p, err)) return false;
+  if (p.kind == PLACE_NOWHERE && missing_database_is_created() &&
+      !(missing_database_create(x->r, x->w->db, err) && placement_get(op, rt, x->w->ns, false, &p, err)))
+    return false;
   *done = p.kind == PLACE_NOWHERE;
   if (*done) {
     // If this attempt has executed a statement, the shards have a record that does not prove a retry.
