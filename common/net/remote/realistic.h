@@ -17,6 +17,7 @@
 //   cannot reach another replica set, as long as a config server answers.
 // - A router asks the shards before it has a createIndexes coordinated, so existing indexes need no config primary.
 //   It does not if a DDL operation on the collection is in progress.
+// - A router creates the database of an update or a delete that matches nothing.
 // - An ordered write visits one shard at a time, unless orderedWritesTogether is set.
 // - The drop of an unsharded collection waits until all shards answer.
 // - A change stream that loses a member returns a resumable error, instead of reopening its cursor.

@@ -55,7 +55,7 @@ async function getMoreAfter(c, change) {
 
 /**
  * Each key is the beginning of a row. An example has the code through a router, the code on a plain set, and the request.
- * The code 0 means that the request succeeds, and null means that a plain set lacks the command.
+ * The code 0 means that the request succeeds, and null means that the example does not apply to a plain set.
  */
 export const ROWS = {
   '`$unionWith`': [
@@ -82,6 +82,7 @@ export const ROWS = {
     [0, 0, x => resume(x, 'c', 'resumeAfter')],
   ],
   '`$where` in a single-document write': [[2, 0, sharded(x => x.c.updateOne({ $where: 'this.a == 3' }, { $set: { b: 1 } }))]],
+  '`$expr` in an upsert': [[224, null, sharded(x => x.c.updateOne({ a: 3, $expr: true }, { $set: { b: 1 } }, { upsert: true }))]],
   '`$where` together': [[2, 2, x => x.c.findOne({ list: 1, $where: 'true' }, { projection: { 'list.$': 1 } })]],
   '`$text` in an `$or`': [
     [291, 291, withText(x => x.c.findOne(TEXT_OR))],
