@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/service/faults/daemon_names.h"
 #include "common/service/observer/fault_fields.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/locate.h"
@@ -103,10 +104,16 @@ static void conclude(struct arena *a, struct status *s) {
 
 // --- output ---
 
-static const bson_t *member_row(struct arena *a, const struct feed *f, const struct daemon_state *d) {
-  const struct picture *p = f->picture;
-  // A router describes itself by a loopback address, which is wrong outside its container.
-  const char *host = d == p->observer ? f->host : d->host;
+// A router describes itself by a loopback address, which is wrong outside its container. Under Compose and Helm,
+// this command reaches the router of its own container at that address too, but all others use the router's id.
+static const char *observer_address(const struct status *s) {
+  bool is_own_router = locate_config_servers(s->line, &(struct uri){0}) && is_loopback_host(s->feed.host);
+  return is_own_router ? s->feed.router : s->feed.host;
+}
+
+static const bson_t *member_row(struct arena *a, const struct status *s, const struct daemon_state *d) {
+  const struct picture *p = s->feed.picture;
+  const char *host = d == p->observer ? observer_address(s) : d->host;
   bson_t *row = arena_bson(a);
   struct bson_array peers = {.bson = arena_bson(a)};
   bool is_known = d == p->observer || !picture_is_blind(p);
@@ -130,7 +137,7 @@ static const bson_t *describe(struct arena *a, const struct status *s) {
   struct bson_array members = {.bson = arena_bson(a)};
   bson_t *status = arena_bson(a), *hold = arena_bson(a);
   for (size_t i = 0; i < p->n; i++)
-    if (!p->daemons[i]->removed) bson_array_add(&members, member_row(a, &s->feed, p->daemons[i]));
+    if (!p->daemons[i]->removed) bson_array_add(&members, member_row(a, s, p->daemons[i]));
   BCON_APPEND(status, "ok", BCON_BOOL(true), "uri", BCON_UTF8(s->uri), "members", BCON_ARRAY(members.bson), "sets",
               BCON_ARRAY(s->sets.bson), "healthy", BCON_BOOL(s->healthy));
   bson_copy_to_excluding_noinit(p->hold, hold, "description", NULL);
@@ -142,7 +149,12 @@ static const bson_t *describe(struct arena *a, const struct status *s) {
   return status;
 }
 
-static void print_row(struct arena *a, const bson_t *row, int name_width, int set_width) {
+// The JSON names the config servers "config", as the released versions do. The table uses the name of their set.
+static const char *shown_set(const struct daemon_state *d) {
+  return !strcmp(d->set, CONFIG_SET) ? d->replica_set : d->set;
+}
+
+static void print_row(struct arena *a, const bson_t *row, const char *set, int name_width, int set_width) {
   __attribute__((cleanup(buf_cleanup))) struct buf faults = {0};
   const bson_t *peers = untimed_cuts(a, row);
   if (!bson_empty(peers)) buf_printf(&faults, "; cut from %s", list_text(a, peers));
@@ -150,7 +162,7 @@ static void print_row(struct arena *a, const bson_t *row, int name_width, int se
   if (doc_has(row, "lagSeconds")) buf_printf(&faults, "; %lld s behind", (long long)doc_i64(row, "lagSeconds", 0));
   if (doc_has(row, "seenOnlyByPeers")) buf_printf(&faults, "; only other members reach it");
   output_row(arena_printf(a, "  %-*s  %-12s  %-*s  %s", name_width, doc_str(row, "name", ""), doc_str(row, "state", ""),
-                          set_width, doc_str(row, "set", ""), doc_str(row, "host", "")),
+                          set_width, set, doc_str(row, "host", "")),
              faults.len ? buf_str(&faults) + strlen("; ") : "");
 }
 
@@ -160,14 +172,16 @@ static void print_table(struct arena *a, const struct picture *p, const bson_t *
   bson_t row;
   for (size_t i = 0; i < p->n; i++) {
     name_width = BSON_MAX(name_width, (int)strlen(p->daemons[i]->name));
-    set_width = BSON_MAX(set_width, (int)strlen(p->daemons[i]->set));
+    set_width = BSON_MAX(set_width, (int)strlen(shown_set(p->daemons[i])));
   }
   if (!p->observer)
     (void)printf("%s\n\n", text_plain(a, doc_str(status, "uri", "")));
   else
     (void)printf("The cluster as %s sees it:\n\n", text_plain(a, p->observer->name));
-  for (struct array_reader r = array_at(status, "members"); array_next_doc(&r, &row);)
-    print_row(a, &row, name_width, set_width);
+  struct array_reader rows = array_at(status, "members");
+  for (size_t i = 0; i < p->n; i++)
+    if (!p->daemons[i]->removed && array_next_doc(&rows, &row))
+      print_row(a, &row, shown_set(p->daemons[i]), name_width, set_width);
   if (doc_has(status, "notes")) (void)puts("");
   for (struct array_reader r = array_at(status, "notes"); array_next_str(&r, &note);)
     output_summary(&(struct output){0}, NULL, note);

@@ -15,11 +15,14 @@
 enum { CAUSE_WAIT_MS = 3000 };
 enum { ELECTION_WAIT_MS = 8000 }; // a set that can elect a primary gets this long before its outage is reported
 enum { HEARTBEAT_GAP_MS = 2000 }; // a member that has not heard from its primary for this long has lost it
+// A member that has just returned is far behind for a moment. A lag is reported only if it lasts this long.
+enum { LASTING_LAG_MS = 2000 };
 
 struct reported_daemon {
   const char *state;
   int64_t pid;
-  bool is_behind;
+  int64_t behind_since_ms;              // or 0
+  bool is_behind;                       // as reported
   bool is_missed;                       // only the other members reach it
   const struct daemon_state *missed_by; // the observer at that time
 };
@@ -130,8 +133,13 @@ static void report_reach(struct transitions *t, struct arena *a, const struct da
 // An injected lag has its own lines.
 static void report_lag(struct transitions *t, struct arena *a, const struct daemon_state *d) {
   struct reported_daemon *r = reported_daemon(t, d);
-  if (strcmp(d->probed, "secondary") != 0 || d->slowdown_ms[SLOWDOWN_LAG]) return;
-  if (r->is_behind ? d->lag_seconds > 0 : d->lag_seconds < BEHIND_SECONDS) return;
+  bool is_measured = !strcmp(d->probed, "secondary") && !d->slowdown_ms[SLOWDOWN_LAG];
+  if (!is_measured || d->lag_seconds < BEHIND_SECONDS)
+    r->behind_since_ms = 0;
+  else if (!r->behind_since_ms)
+    r->behind_since_ms = clock_mono_ms();
+  bool has_lasted = r->behind_since_ms && clock_mono_ms() - r->behind_since_ms >= LASTING_LAG_MS;
+  if (!is_measured || (r->is_behind ? d->lag_seconds > 0 : !has_lasted)) return;
   r->is_behind = !r->is_behind;
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "names", "[", BCON_UTF8(d->name), "]", "lagSeconds", BCON_INT64(d->lag_seconds));

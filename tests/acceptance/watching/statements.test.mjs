@@ -10,7 +10,7 @@ import { newFolder } from '../../support/outcome.mjs';
 import { add } from '../../support/replica-set.mjs';
 import { has } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
-import { status, watch } from '../../support/watching.mjs';
+import { shardlet, status, watch } from '../../support/watching.mjs';
 import { startWithoutLauncher } from '../../support/fault-commands.mjs';
 
 const includes = part => text => text.includes(part);
@@ -44,6 +44,27 @@ test('the measured lag is the age of the oldest missing write', async t => {
   await sleep(3000);
   await c.insertOne({});
   assert.ok(await lag() >= 3);
+});
+
+test('a lag is reported only if it lasts', async t => {
+  const { cluster, uri } = await startWithoutLauncher(t, { members: 3 }), c = cluster.client.db('app').collection('c');
+  await c.insertOne({}, { writeConcern: { w: 3 } });
+  const w = await watch(t, '--uri', uri), primary = await cluster.primary('sh1'), since = Date.now();
+  const locked = (await cluster.sets.sh1.members.find(m => m !== primary).client()).db('admin');
+  await locked.command({ fsync: 1, lock: true });
+  await c.insertOne({});
+  assert.ok((await w.event('lag', { lagSeconds: n => n > 0 })).at - since >= 6500, 'A lag of five seconds must last for two more.');
+  await locked.command({ fsyncUnlock: 1 });
+  await w.event('lag', { lagSeconds: 0 });
+});
+
+test("status in a router's container uses the names that the other daemons know", async t => {
+  const { cluster } = await startWithoutLauncher(t), [router] = cluster.routers, [config] = cluster.sets.cfg.members;
+  const { _id: id } = await cluster.client.db('config').collection('mongos').findOne();
+  const compose = { SHARDLET_CLUSTER: newFolder('no-launcher'), SHARDLET_COMPOSE_ROUTERS: id, SHARDLET_COMPOSE_CONFIG_SERVERS: config.hostPort };
+  assert.notEqual(id, router.hostPort);
+  assert.deepEqual((await status(t, [], compose)).members.map(m => [m.set, m.host]).toSpliced(1, 1), [['config', config.hostPort], ['mongos', id]]);
+  assert.match((await shardlet(t, ['status'], compose).ended).lines.join('\n'), /^ +cfg +primary +cfg +127/m);
 });
 
 test('a hold counts as blocked time only in the critical section', async t => {
