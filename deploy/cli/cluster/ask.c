@@ -20,6 +20,7 @@
 #include "deploy/cli/cluster/shape.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/fault_text.h"
+#include "deploy/cli/watch/rollbacks.h"
 
 enum { DOWN_MS = 120000, POLL_MS = 20, MAX_RUNNING = 256 };
 
@@ -209,6 +210,7 @@ static void print_status(struct arena *a, const bson_t *answer) {
   const char *note;
   for (struct array_reader notes = array_at(answer, "notes"); array_next_str(&notes, &note);)
     (void)printf("\n%s\n", text_plain(a, note));
+  rollbacks_print_notes(a, answer);
 }
 
 int ask_status(const char *name, struct command_line *line) {

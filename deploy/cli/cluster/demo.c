@@ -72,7 +72,7 @@ static bool show_failover(struct operation *op, struct fleet *f, struct error *e
   feed->arena = f->arena;
   feed_init(feed, f->loop);
   if (!uri_parse(f->arena, f->uri, &feed->uri, err) || !feed_open(op, feed, err)) return false;
-  struct watch_writer *w = watch_writer_start(f->loop, feed, NULL, "demo.ticks");
+  struct watch_writer *w = watch_writer_start(f->loop, feed, NULL, "demo.ticks", WRITER_MAJORITY);
   bool ok = kill_under_writes(op, f, feed, w, err);
   watch_writer_stop(w);
   while (ok && !watch_writer_result(w)) ok = follow_for(op, feed, POLL_MS, err);

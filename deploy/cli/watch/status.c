@@ -15,6 +15,7 @@
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/injected.h"
 #include "deploy/cli/watch/no_router.h"
+#include "deploy/cli/watch/rollbacks.h"
 
 struct status {
   const struct command_line *line;
@@ -185,6 +186,7 @@ static void print_table(struct arena *a, const struct picture *p, const bson_t *
   if (doc_has(status, "notes")) (void)puts("");
   for (struct array_reader r = array_at(status, "notes"); array_next_str(&r, &note);)
     output_summary(&(struct output){0}, NULL, note);
+  rollbacks_print_notes(a, status);
 }
 
 int command_status(const char *name, struct command_line *line) {

@@ -10,6 +10,7 @@
 #include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/injected.h"
+#include "deploy/cli/watch/rollbacks.h"
 
 // An election can become known before the failure that caused it. Its report waits this long for that of the failure.
 enum { CAUSE_WAIT_MS = 3000 };
@@ -25,6 +26,7 @@ struct reported_daemon {
   bool is_behind;                       // as reported
   bool is_missed;                       // only the other members reach it
   const struct daemon_state *missed_by; // the observer at that time
+  struct reported_rollbacks rollbacks;
 };
 
 struct reported_set {
@@ -166,6 +168,7 @@ static void report_daemons(struct transitions *t, struct arena *a) {
     report_daemon(t, a, daemons[i]);
     report_reach(t, a, daemons[i]);
     report_lag(t, a, daemons[i]);
+    rollbacks_report(a, t->out, t->picture, daemons[i], &reported_daemon(t, daemons[i])->rollbacks);
   }
 }
 

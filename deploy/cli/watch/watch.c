@@ -16,6 +16,9 @@
 
 static const struct option watch_options[] = {
     FLAG("write", "Insert 200 documents per second into a temporary collection, and verify them at the end."),
+    STRING("writeConcern", "W",
+           "Write concern of --write: majority (default) or 1. On a cluster with --rollbacks, a failover can roll back "
+           "writes with 1."),
     {0},
 };
 const struct option_group watch_group = {NULL, watch_options, false};
@@ -38,6 +41,7 @@ struct watch {
   struct watch_writer *writer; // NULL until it starts
   uv_signal_t signals[STOP_SIGNALS];
   int64_t stopped_ms; // the time of the first signal, or 0
+  enum writer_concern concern;
   bool writes, reported_no_router, reported_slow_end;
   int exit_code;
 };
@@ -117,7 +121,7 @@ static void follow(struct operation *op, struct watch *w) {
   struct error err;
   (void)transitions_report(transitions, op->arena);
   improve_router(op, w);
-  if (w->writes && !w->stopped_ms) w->writer = watch_writer_start(op->loop, &w->feed, &w->out, NULL);
+  if (w->writes && !w->stopped_ms) w->writer = watch_writer_start(op->loop, &w->feed, &w->out, NULL, w->concern);
   while (op_sleep(op, FEED_POLL_MS, &err) && !has_ended(w)) {
     arena_reset(op->arena);
     if (!w->feed.connected || !feed_poll(op, &w->feed, &err)) change_router(op, w);
@@ -152,6 +156,15 @@ static void run(struct operation *op, void *ctx) {
   }
 }
 
+static bool read_concern(struct watch *w, struct error *err) {
+  const char *given = options_string(w->line->options, "writeConcern", NULL);
+  if (!given) return true;
+  if (!w->writes) return error_set(err, ERR_BadValue, "--writeConcern needs --write.");
+  w->concern = !strcmp(given, "1") ? WRITER_W1 : WRITER_MAJORITY;
+  return w->concern == WRITER_W1 || !strcmp(given, "majority") ||
+         error_set(err, ERR_BadValue, "--writeConcern must be majority or 1, and not '%s'.", given);
+}
+
 int command_watch(const char *name, struct command_line *line) {
   struct watch *w = arena_zalloc(line->arena, sizeof *w);
   struct error err;
@@ -162,6 +175,7 @@ int command_watch(const char *name, struct command_line *line) {
   w->exit_code = w->writes ? 1 : 0; // until the writer has verified its writes
   w->incidents.feed = &w->feed;
   w->incidents.out = &w->out;
+  if (!read_concern(w, &err)) return print_error(&err);
   if (!feed_locate(&w->feed, line, &err)) {
     (void)check_router_has_started(line, &err);
     return print_error(&err);

@@ -6,6 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/profiling/client.h"
 #include "deploy/cli/watch/writer/internal.h"
 
 enum { INTERVAL_MS = 5, BACKLOG = 12 };
@@ -15,7 +16,13 @@ static const bson_t *insert_command(struct arena *a, const struct insert *x) {
   BCON_APPEND(body, "insert", BCON_UTF8(x->writer->collection), "documents", "[", "{", "_id", BCON_INT64(x->number),
               "}", "]");
   BCON_APPEND(body, "lsid", "{", "id", BCON_BIN(BSON_SUBTYPE_UUID, x->session, sizeof x->session), "}", "txnNumber",
-              BCON_INT64(x->txn_number), "writeConcern", "{", "w", "majority", "}");
+              BCON_INT64(x->txn_number));
+  if (x->writer->concern == WRITER_W1)
+    BCON_APPEND(body, "writeConcern", "{", "w", BCON_INT32(1), "}");
+  else
+    BCON_APPEND(body, "writeConcern", "{", "w", "majority", "}");
+  // A member takes this program for a daemon, and it would not make a daemon's write pending.
+  if (x->writer->feed->plain) client_append_mark(body, NULL);
   return body;
 }
 

@@ -7,7 +7,8 @@
 #include "deploy/cli/watch/connections.h"
 #include "deploy/cli/watch/writer/writer.h"
 
-enum { RETRY_MS = 100, WRITE_MS = 30000, READ_MS = 10000 };
+enum { RETRY_MS = 100, WRITE_MS = 30000, READ_MS = 10000, VERIFY_MS = 30000 /* for each step of the verification */ };
+enum { VERIFY_BATCH = 5000 };
 
 // The hashes from `min` to the `min` of the next range. INT64_MIN stands for MinKey.
 struct hash_range {
@@ -39,6 +40,7 @@ struct watch_writer {
   struct operation *op;     // NULL after the end
   struct connections connections;
   const char *database, *collection, *ns;
+  enum writer_concern concern;
   bool is_temporary, stopping;
 
   // These fields describe the current collection. The writer starts another one if a client drops it.
@@ -97,6 +99,17 @@ void inserts_run(struct operation *op, struct watch_writer *w);
 const struct insert *inserts_running_on(const struct watch_writer *w, const char *shard);
 // Interrupts the running inserts, and waits for their end. Clears the operation's kill.
 void inserts_end(struct operation *op, struct watch_writer *w);
+
+// --- rolled_back.c ---
+struct rollback_search {
+  const struct buf *missing; // the set of acknowledged numbers that the collection lacks
+  struct buf found;          // the set of those in rollback files, which the caller frees
+  const char *holders;       // the names of the members that have these files, or NULL
+  const char *obstacle;      // a sentence if a member may still roll back the other missing numbers, and otherwise NULL
+};
+// Asks the members until all missing numbers are found, all members have replied and caught up, or the time is up. The
+// caller sets `missing`. The strings live as long as the feed.
+void rolled_back_search(struct operation *op, struct watch_writer *w, struct rollback_search *s);
 
 // --- verify.c ---
 // Reads the acknowledged writes back, completes `result`, and prints the summary.

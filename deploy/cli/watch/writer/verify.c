@@ -11,27 +11,29 @@
 
 #define BATCH_VARIABLE "SHARDLET_WATCH_BATCH" // lets a test lower the size of a batch
 
-enum { BATCH = 5000, VERIFY_MS = 30000 /* for each batch */ };
-
 struct shard_check {
   struct watch_writer *writer;
   const char *shard;
   struct buf numbers;
-  int64_t next; // the number at which the next batch starts
+  struct buf *missing; // a set of numbers, which all checks share
+  int64_t next;        // the number at which the next batch starts
   int64_t unverified, lost;
   struct error err;
+  const char *obstacle; // a sentence if missing writes count as unverified, and otherwise NULL
 };
 
 struct verification {
   struct watch_writer *writer;
   struct shard_check *checks;
   size_t n, capacity;
+  struct buf missing;
+  const char *holders; // the members whose rollback files have missing writes
 };
 
 static int64_t batch_size(void) {
   const char *text = getenv(BATCH_VARIABLE);
   long size = text ? strtol(text, NULL, 10) : 0;
-  return size > 0 && size < BATCH ? size : BATCH;
+  return size > 0 && size < VERIFY_BATCH ? size : VERIFY_BATCH;
 }
 
 static int compare_checks(const void *left, const void *right) {
@@ -47,7 +49,7 @@ static void group_by_shard(struct verification *v) {
     while (i < v->n && strcmp(v->checks[i].shard, shard) != 0) i++;
     if (i == v->n) {
       v->checks = arena_grow(w->feed->arena, v->checks, v->n, &v->capacity, sizeof *v->checks);
-      v->checks[v->n++] = (struct shard_check){.writer = v->writer, .shard = shard};
+      v->checks[v->n++] = (struct shard_check){.writer = v->writer, .shard = shard, .missing = &v->missing};
     }
     numbers_add(&v->checks[i].numbers, number);
     v->checks[i].unverified++;
@@ -62,7 +64,18 @@ static const bson_t *next_numbers(struct arena *a, struct shard_check *c) {
   return numbers.bson;
 }
 
-// Duplicates cannot hide a missing document, because the query returns distinct values.
+static void note_missing(struct shard_check *c, const bson_t *numbers, const bson_t *values) {
+  __attribute__((cleanup(buf_cleanup))) struct buf present = {0};
+  bson_iter_t it;
+  for (bson_iter_init(&it, values); bson_iter_next(&it);)
+    if (numbers_have(&c->numbers, iter_i64(&it))) numbers_add(&present, iter_i64(&it));
+  for (bson_iter_init(&it, numbers); bson_iter_next(&it);) {
+    if (numbers_have(&present, iter_i64(&it))) continue;
+    numbers_add(c->missing, iter_i64(&it));
+    c->lost++;
+  }
+}
+
 static bool verify_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct shard_check *c = ctx;
   struct watch_writer *w = c->writer;
@@ -76,7 +89,7 @@ static bool verify_batch(struct operation *op, void *ctx, bool *more, struct err
   do {
     const bson_t *reply = writer_call(op, w, w->database, body, READ_MS, err);
     if (!reply || !doc_doc(reply, "values", &values)) continue;
-    c->lost += (int64_t)bson_count_keys(numbers) - bson_count_keys(&values);
+    note_missing(c, numbers, &values);
     c->unverified -= bson_count_keys(numbers);
     *more = c->unverified > 0;
     return true;
@@ -87,7 +100,25 @@ static bool verify_batch(struct operation *op, void *ctx, bool *more, struct err
 static void verify_shard(struct operation *op, size_t i, void *ctx) {
   struct shard_check *c = &((struct verification *)ctx)->checks[i];
   (void)op_in_batches(op, verify_batch, c, &c->err);
-  buf_free(&c->numbers);
+}
+
+// A missing write is no loss if a rollback file has it. It is unverified while a member may still roll it back.
+static void account_for_rollbacks(struct operation *op, struct verification *v) {
+  struct rollback_search s = {.missing = &v->missing};
+  rolled_back_search(op, v->writer, &s);
+  v->holders = s.holders;
+  for (struct shard_check *c = v->checks; c < v->checks + v->n; c++) {
+    int64_t found = 0;
+    for (int64_t number = 1; number < (int64_t)s.found.len * 8; number++)
+      found += numbers_have(&s.found, number) && numbers_have(&c->numbers, number);
+    v->writer->result.rolled_back += found;
+    c->lost -= found;
+    if (!c->lost || !s.obstacle) continue;
+    if (!c->unverified) c->obstacle = s.obstacle;
+    c->unverified += c->lost;
+    c->lost = 0;
+  }
+  buf_free(&s.found);
 }
 
 // --- the summary ---
@@ -96,6 +127,7 @@ static const char *cause_text(struct arena *a, const struct feed *f, const struc
   const struct picture *p = f->picture;
   const struct daemon_state *recipient = writer_recipient(c->writer);
   const char *fault = f->plain && recipient ? writer_cut_text(a, recipient) : observer_fault_text(a, p);
+  if (c->obstacle) return c->obstacle;
   if (!f->connected) return "No router is available.";
   if (*c->shard && !picture_is_blind(p) && !set_is_writable(p, c->shard)) return set_outage_text(a, p, c->shard);
   return fault ? arena_printf(a, "%s.", fault) : arena_printf(a, "The last error was: %s", c->err.message);
@@ -121,18 +153,29 @@ static const char *verb(int64_t n, const char *singular, const char *plural) {
   return n == 1 ? singular : plural;
 }
 
+// Returns the end of a sentence about the verified writes.
+static const char *loss_text(struct arena *a, const struct verification *v) {
+  const struct watch_writer *w = v->writer;
+  const struct writer_result *r = &w->result;
+  const char *lost = text_count(a, r->lost, NULL), *are = verb(r->lost, "is", "are");
+  if (!r->rolled_back) return r->lost ? arena_printf(a, "%s %s lost. See %s.", lost, are, w->ns) : "none is lost.";
+  const char *others = "No other write is lost.";
+  if (r->lost) others = arena_printf(a, "%s more %s lost, and in no rollback file. See %s.", lost, are, w->ns);
+  return arena_printf(a, "%s %s rolled back, as the rollback files of %s show. %s", text_count(a, r->rolled_back, NULL),
+                      verb(r->rolled_back, "was", "were"), v->holders, others);
+}
+
 static void summarize(struct arena *a, const struct verification *v) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   struct watch_writer *w = v->writer;
   struct writer_result *r = &w->result;
   int64_t n = r->acknowledged, checked = n - r->unverified - r->dropped;
   bool verified = n && checked == n;
-  const char *loss = "none is lost.";
-  if (r->lost)
-    loss = arena_printf(a, "%s %s lost. See %s.", text_count(a, r->lost, NULL), verb(r->lost, "is", "are"), w->ns);
+  const char *loss = loss_text(a, v);
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "ns", BCON_UTF8(w->ns), "acknowledged", BCON_INT64(n), "verified", BCON_BOOL(verified));
   if (verified || r->lost) BSON_APPEND_INT64(fields, "lost", r->lost);
+  if (w->concern == WRITER_W1) BSON_APPEND_INT64(fields, "rolledBack", r->rolled_back);
   buf_printf(&text, "%s %s acknowledged", text_count(a, n, "write"), verb(n, "was", "were"));
   if (verified)
     buf_printf(&text, ", and %s", loss);
@@ -157,11 +200,15 @@ void writer_verify(struct operation *op, struct watch_writer *w) {
   if (w->created && set_is_usable(w->feed->picture, CONFIG_SET)) ranges_refresh(op, w);
   if (!w->was_dropped) group_by_shard(&v);
   if (v.n) op_parallel(op, v.n, verify_shard, &v);
+  if (v.missing.len) ranges_check_drop(op, w);
+  // A write that a majority has acknowledged must survive, so no rollback excuses its loss.
+  if (v.missing.len && !w->was_dropped && w->concern == WRITER_W1) account_for_rollbacks(op, &v);
   for (size_t i = 0; i < v.n; i++) {
     r->lost += v.checks[i].lost;
     r->unverified += v.checks[i].unverified;
+    buf_free(&v.checks[i].numbers);
   }
-  if (r->lost) ranges_check_drop(op, w);
+  buf_free(&v.missing);
   if (w->was_dropped) {
     r->dropped = r->acknowledged;
     r->lost = r->unverified = 0;

@@ -104,10 +104,14 @@ static void run(struct operation *op, void *arg) {
   w->op = NULL;
 }
 
-struct watch_writer *watch_writer_start(struct loop *l, struct feed *f, const struct output *out, const char *ns) {
+struct watch_writer *watch_writer_start(struct loop *l, struct feed *f, const struct output *out, const char *ns,
+                                        enum writer_concern concern) {
   struct watch_writer *w = arena_alloc(f->arena, sizeof *w);
-  *w = (struct watch_writer){
-      .feed = f, .out = out, .progress.period_began_ms = clock_mono_ms(), .result.slowest_shard = ""};
+  *w = (struct watch_writer){.feed = f,
+                             .out = out,
+                             .concern = concern,
+                             .progress.period_began_ms = clock_mono_ms(),
+                             .result.slowest_shard = ""};
   w->connections = (struct connections){.arena = f->arena, .uri = &f->uri, .application = WATCH_APPLICATION};
   use_collection(w, ns);
   w->op = operation_start(l, "writer", run, w);

@@ -1,5 +1,5 @@
 // The client of `shardlet watch --write` and `shardlet demo`. It inserts numbers into a hashed collection, and retries
-// each insert until a majority acknowledges it. It uses the feed's current router, or the primary of a plain set.
+// each insert until it is acknowledged. It uses the feed's current router, or the primary of a plain set.
 // No function here yields.
 #ifndef SHARDLET_CLI_WATCH_WRITER_H
 #define SHARDLET_CLI_WATCH_WRITER_H
@@ -7,19 +7,23 @@
 #include "deploy/cli/watch/feed.h"
 #include "deploy/cli/watch/output.h"
 
+enum writer_concern { WRITER_MAJORITY, WRITER_W1 };
+
 struct writer_result {
   int64_t acknowledged;
   int64_t lost, unverified, dropped; // parts of `acknowledged`; another client has dropped the last kind
+  int64_t rolled_back;               // another part: missing writes with w: 1 that are in a rollback file
   int64_t errors;                    // the attempts of inserts that have failed
   int64_t longest_ms;                // of an acknowledged insert
   const char *slowest_shard;         // the shard of that insert, or "" if it is unknown
   const char *summary;               // a text for the user
-  bool ok;                           // writes were acknowledged, and all of them exist
+  bool ok;                           // writes were acknowledged, and each exists or was rolled back
 };
 
 // Starts the writer in its own operation. The feed must be open, and the caller keeps polling it. If `out` is NULL, the
 // writer prints nothing. If `ns` is NULL, it uses a temporary database. The result lives in the feed's arena.
-struct watch_writer *watch_writer_start(struct loop *l, struct feed *f, const struct output *out, const char *ns);
+struct watch_writer *watch_writer_start(struct loop *l, struct feed *f, const struct output *out, const char *ns,
+                                        enum writer_concern concern);
 const char *watch_writer_database(const struct watch_writer *w);
 int64_t watch_writer_acknowledged(const struct watch_writer *w);
 // Prints the rate if it is due. Call it several times a second.
