@@ -11,6 +11,7 @@
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/node/transactions/transaction.h"
 #include "common/repl/breathe.h"
+#include "common/repl/overlay/overlay.h"
 #include "common/service/requests/concern_error.h"
 #include "proto/reply.h"
 
@@ -42,6 +43,14 @@ static bool enter_hooks(struct request *r, struct arena *a, struct held_access *
   return true;
 }
 
+struct overlay *node_attach_overlay(struct request *r, struct arena *a, struct access *x) {
+  struct node *n = request_node(r);
+  struct overlay *o = overlay_hold(n->repl, r->op, a);
+  x->view = o ? overlay_view(o, store_collection(n->store, x->ns)) : NULL;
+  x->kind = x->view ? ACCESS_OVERLAY : ACCESS_CURRENT;
+  return o;
+}
+
 bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, struct access **out,
                 struct error *err) {
   struct held_access *h = arena_zalloc(a, sizeof *h);
@@ -52,7 +61,10 @@ bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, 
   if (cluster_id_catalog_is_replaced() && !strcmp(ns, "config.databases"))
     return error_set(err, ERR_ShardingStateNotInitialized, CATALOG_REPLACED_TEXT);
   if (!catalog_use(r, ns, err) || !enter_hooks(r, a, h, write, err)) return false;
+  bool is_local = r->read_level == LEVEL_LOCAL || r->read_level == LEVEL_AVAILABLE;
+  if (!write && is_local && overlay_serves(r)) (void)node_attach_overlay(r, a, &h->access);
   if (!r->transaction && r->read_level != LEVEL_SNAPSHOT) return true;
+  h->access.kind = r->transaction ? ACCESS_TRANSACTION : ACCESS_SNAPSHOT;
   h->access.view = r->transaction ? transaction_view(r->transaction, r, err)
                                   : view_begin(a, h->node->store, r->at_cluster_time, err);
   if (h->access.view) view_set_pause(h->access.view, repl_breathe, h->node->repl);
@@ -60,7 +72,7 @@ bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, 
 }
 
 uint64_t node_snapshot_time(const struct request *r, const struct access *x) {
-  return x && x->view && !r->transaction ? view_time(x->view) : 0;
+  return x && x->kind == ACCESS_SNAPSHOT ? view_time(x->view) : 0;
 }
 
 bool node_still(struct node *n, const struct access *x, bool write, struct error *err) {

@@ -9,6 +9,7 @@
 #include "common/node/final_reply.h"
 #include "common/node/internal.h"
 #include "common/repl/members/arbiter.h"
+#include "common/repl/overlay/overlay.h"
 #include "common/repl/status.h"
 #include "common/service/profiling/client.h"
 
@@ -89,6 +90,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (command_counter(r->command) == COUNTER_COMMAND) n->own->ops.command++;
   rw_defaults_apply(n, r);
   concern_limit_admit(r);
+  overlay_admit(n->repl, r);
   if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
   if (n->own->standalone && needs_replica_set(r->command->name))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
@@ -150,6 +152,7 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   struct node *n = daemon;
   if (err && err->code == ERR_StaleConfig && n->hooks.stale_config_seen) n->hooks.stale_config_seen(n->hooks.ctx);
   transaction_leave(r, reply, err);
+  overlay_conclude(n->repl, r, reply, err);
   bool gone = err ? test_commands_enabled() && err->code == ERR_ClientDisconnect : !fail_command_after(r, reply);
   if (!gone) concern_limit_finish(r, reply, err);
   if (n->own->testing && !member_testing_finish(r, reply, &err)) gone = true;

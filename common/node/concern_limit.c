@@ -10,6 +10,7 @@
 #include "common/net/remote/realistic.h"
 #include "common/node/internal.h"
 #include "common/repl/members/arbiter.h"
+#include "common/repl/overlay/overlay.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
 #include "proto/reply.h"
@@ -43,6 +44,7 @@ void concern_limit_admit(struct request *r) {
   struct concern_state *state = operation_concern(r->op);
   if (r->conn && (state->limit_ms = limit_of_part(r))) return;
   int64_t limit_ms = concern_commit_limit_ms(concern_of(r));
+  if (limit_ms) limit_ms = BSON_MAX(limit_ms, overlay_min_limit_ms(request_node(r)->repl));
   unsigned flags = r->command->flags;
   bool may_write = flags & CMD_WRITE || command_is(r->command, TRAIT_MAY_WRITE);
   // A transaction waits for its write concern only when it ends.

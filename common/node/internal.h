@@ -74,6 +74,9 @@ bool node_await_times(struct request *r, struct error *err); // Performs only th
 bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, struct access **out, struct error *err);
 // The time of a snapshot that a command reads outside of transactions, which its reply names; 0 = none.
 uint64_t node_snapshot_time(const struct request *r, const struct access *x);
+// Lets `x` read the current overlay until `a` is freed or reset, and returns that overlay or NULL. node_enter() does this
+// for a client's local read. Does not yield.
+struct overlay *node_attach_overlay(struct request *r, struct arena *a, struct access *x);
 // In the uninterrupted step that acts: is what node_enter() said still so?
 bool node_still(struct node *n, const struct access *x, bool write, struct error *err);
 void node_leave(struct node *n, struct access *x); // before its arena goes; harmless twice

@@ -196,7 +196,8 @@ static bool open_data(struct operation *op, struct node *n, const struct node_op
                               .clock = &n->clock,
                               .self = n->host_port,
                               .readers_bytes = (uint64_t)options_int(o->options, "oplogSize", OPLOG_MB) << 20,
-                              .log_bytes = (uint64_t)n->log_kb * 1024};
+                              .log_bytes = (uint64_t)n->log_kb * 1024,
+                              .rollbacks = rollbacks_enabled && strcmp(n->program, "configsvr") != 0};
   if (standalone_may_be_empty(&repl)) {
     if (!standalone_discard_if_empty(op, &repl, err)) return false;
     store_close(n->store);

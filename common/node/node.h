@@ -13,6 +13,13 @@
 
 struct view; // common/store/mvcc/view.h
 
+enum access_kind {
+  ACCESS_CURRENT, // reads the applied data, without a view
+  ACCESS_SNAPSHOT,
+  ACCESS_TRANSACTION,
+  ACCESS_OVERLAY, // reads the applied data and the pending writes (common/repl/overlay/overlay.h)
+};
+
 // The result of the version check, which determines the documents that a command may read and write. It is held until
 // the command or its cursor ends. Nothing is filtered on a config server or without a shardVersion.
 struct access {
@@ -22,8 +29,9 @@ struct access {
   struct chunk_map *owner_map; // the routing table for that filter, with a reference; NULL = none
   const char *shard;           // this shard's name in owner_map
   uint64_t token;              // private to the checker; identifies the metadata that it used
-  struct view *view; // the MVCC view of a snapshot or transaction, set by the node; NULL reads the current data
-  bool of_snapshot;  // owner_map has the owners at the time of the view
+  enum access_kind kind;       // set by the node, with `view`
+  struct view *view;           // NULL for ACCESS_CURRENT
+  bool of_snapshot;            // owner_map has the owners at the time of the view
   // The command's transaction holds the namespace lock. A change of placement waits for the transaction, so the
   // transaction must not wait for that change.
   bool inside;

@@ -1,6 +1,7 @@
 // What a read waits for, by its read concern.
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
+#include "common/repl/overlay/overlay.h"
 #include "common/repl/writes/catch_up.h"
 
 // What a reader sees at a time is complete once an entry of that time or later is applied.
@@ -32,11 +33,18 @@ bool node_await_times(struct request *r, struct error *err) {
          wait_for_time(r, "atClusterTime", r->at_cluster_time, err);
 }
 
+// All applied data is committed. A primary also makes sure that it still is one, except for a client that accepts
+// rollbacks. Such a client gets the older data at once, as from MongoDB (rule U6).
+static bool confirm_committed_read(struct request *r, struct error *err) {
+  struct repl *repl = request_node(r)->repl;
+  return !repl_in_office(repl) || overlay_serves(r) || repl_barrier(r->op, repl, err);
+}
+
 bool node_read_concern(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   if (r->time_is_guess && repl_last_applied(n->repl).ts > r->at_cluster_time)
     return error_set(err, ERR_SnapshotUnavailable, "There are writes after the time that was chosen for the snapshot");
-  if (!node_await_times(r, err)) return false;
+  if (!overlay_covers_time(n->repl, r) && !node_await_times(r, err)) return false;
   if (r->transaction) return true; // its end makes sure that this was the primary
   switch (r->read_level) {
   case LEVEL_SNAPSHOT:
@@ -45,15 +53,13 @@ bool node_read_concern(struct request *r, struct error *err) {
     if (r->has_shard_version || r->has_database_version)
       return error_set(err, ERR_InvalidOptions,
                        "read concern level 'snapshot' is not supported without atClusterTime on a sharded cluster");
-    return !repl_in_office(n->repl) || repl_barrier(r->op, n->repl, err);
+    return confirm_committed_read(r, err);
   case LEVEL_LINEARIZABLE:
     if (!repl_in_office(n->repl)) {
       return error_set(err, ERR_NotWritablePrimary, "cannot satisfy linearizable read concern on non-primary node");
     }
     return repl_barrier(r->op, n->repl, err);
-  case LEVEL_MAJORITY:
-    // What a secondary has applied is committed; a primary must make sure that it still is one.
-    return !repl_in_office(n->repl) || repl_barrier(r->op, n->repl, err);
+  case LEVEL_MAJORITY: return confirm_committed_read(r, err);
   case LEVEL_LOCAL:
   case LEVEL_AVAILABLE: break;
   }

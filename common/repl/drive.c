@@ -18,6 +18,7 @@
 #include "common/repl/full_disk.h"
 #include "common/repl/log/groups.h"
 #include "common/repl/members/initial_sync.h"
+#include "common/repl/overlay/hooks.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/service/faults/faults.h"
@@ -47,7 +48,7 @@ static void on_vote(void *ctx, uint64_t term, uint64_t voted_for) {
 
 static void on_append(void *ctx, uint64_t first, struct entry *const *entries, size_t n) {
   struct repl *r = ctx;
-  raft_log_append(r->log, first, entries, n);
+  raft_log_replace(r->log, first, entries, n, first <= raft_log_last(r->log) ? overlay_truncating(r, first) : NULL);
   while (n && entries[n - 1]->type != ENTRY_COMMAND) n--;
   if (!n) return;
   bson_t doc; // whoever leads next gives out later times than any entry in its log
@@ -57,6 +58,7 @@ static void on_append(void *ctx, uint64_t first, struct entry *const *entries, s
 }
 
 static void on_install(void *ctx, const struct snapshot_mark *mark, struct entry *snapshot) {
+  overlay_installing(ctx);
   initial_sync_install(ctx, mark);
 }
 
@@ -148,6 +150,7 @@ static void apply_next(struct repl *r, struct entry *e) {
   // A leader's role has followed Raft before it applies a successor's entry.
   INVARIANT_SLOW(!r->role.leading || e->term <= r->role.leading || roles_are_outdated(r) || r->shutdown.stopping);
   INVARIANT_SLOW(e->term == consensus_term_of(r->consensus, index));
+  overlay_applying(r, index, e);
   if (e->type == ENTRY_COMMAND) apply_document(r, index, e);
   r->apply.index = index;
   r->apply.term = e->term;
@@ -320,7 +323,11 @@ static void apply_committed(struct repl *r) {
 static void notice_gap(struct repl *r) {
   uint64_t now = drive_now(), gap = r->role.ticked ? now - r->role.ticked : 0;
   r->role.ticked = now;
-  if (gap > r->election.timeout_ms / 4) roles_stood_still(r, gap);
+  // A primary without a majority cannot dispel the doubt. If it has to serve pending writes, it therefore doubts only after
+  // a pause that is long in comparison with a failover.
+  uint64_t timeout_ms = r->election.timeout_ms;
+  if (r->publisher) timeout_ms = BSON_MAX(timeout_ms, (uint64_t)failover_duration_ms(r));
+  if (gap > timeout_ms / 4) roles_stood_still(r, gap);
 }
 
 static void on_timer(uv_timer_t *timer) {

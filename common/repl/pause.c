@@ -3,6 +3,7 @@
 
 #include "common/base/clock.h"
 #include "common/net/loop/wait_reason.h"
+#include "common/repl/overlay/hooks.h"
 #include "common/service/requests/command.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/stall.h"
@@ -29,6 +30,7 @@ bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) 
 
 // Writes that are on their way are answered first.
 static bool drain(struct operation *op, struct repl *r, struct error *err) {
+  overlay_release(r);
   for (uint64_t last = consensus_last(r->consensus); r->role.leading && r->apply.index < last;)
     if (!event_wait(op, &r->progressed, err)) return false;
   return true;

@@ -13,6 +13,7 @@
 #include "common/repl/members/discard.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/members/standalone.h"
+#include "common/repl/overlay/hooks.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/store/files/pairing.h"
@@ -31,7 +32,7 @@ struct opening {
   const char *dbpath;
   struct log_file *file;
   struct log_found found;
-  bson_t *identity, *config, *position, *generation, *former, *left_behind, *log_size;
+  bson_t *identity, *config, *position, *generation, *former, *left_behind, *log_size, *rollbacks;
   struct error err;
   bool ok;
 };
@@ -48,6 +49,7 @@ static void open_job(void *arg) {
   (void)log_file_note(o->file, LOG_SIZE_NOTE, &o->log_size);
   (void)log_file_note(o->file, "position", &o->position);
   (void)log_file_note(o->file, GENERATION_NOTE, &o->generation);
+  (void)log_file_note(o->file, ROLLBACKS_NOTE, &o->rollbacks);
   o->ok = true;
 }
 
@@ -64,6 +66,7 @@ static void opening_free(struct opening *o) {
   bson_destroy(o->former);
   bson_destroy(o->left_behind);
   bson_destroy(o->log_size);
+  bson_destroy(o->rollbacks);
 }
 
 static const char *stored_set(const struct opening *o) {
@@ -256,6 +259,7 @@ struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_
   r->log = raft_log_new(l, opening.file, &opening.found, &events);
   pair_with_store(op, r);
   take_identity(r, &opening);
+  if (o->rollbacks) overlay_start(r, opening.rollbacks);
   r->sync = initial_sync_new(opening.generation ? (uint64_t)doc_i64(opening.generation, "n", 0) : 0,
                              opening.identity && doc_bool(opening.identity, "joining", false));
   r->retention.kept_bytes = opening.log_size ? (uint64_t)doc_i64(opening.log_size, "bytes", 0) : 0;
@@ -321,6 +325,7 @@ void repl_stop(struct operation *op, struct repl *r) {
   repl_end_jobs(op, r);
   if (r->consensus && !r->apply.replay_target) (void)pacing_snapshot(op, r);
   proposals_lose(&r->proposals, ERR_ShutdownInProgress);
+  overlay_stop(op, r);
   store_watch_log(r->store, NULL, NULL);
   raft_log_close(op, r->log);
   close_timer(op, r);

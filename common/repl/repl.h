@@ -4,7 +4,8 @@
 // - A Raft leader becomes primary when it has applied the first entry of its term and has restored its critical
 //   sections. Only then does hello report it as primary, and only then does it evaluate writes.
 // - A write is acknowledged when a majority has synced it and this member has applied it. Only committed entries are
-//   applied, so there are no rollbacks.
+//   applied, so the store is never rolled back. With the parameter rollbacks, clients can also see uncommitted entries,
+//   and w: 1 does not wait for the majority (overlay/overlay.h).
 // - A proposal that fails with NotWritablePrimary was not written. A proposal that fails with
 //   InterruptedDueToReplStateChange or PrimarySteppedDown may have been written.
 #ifndef SHARDLET_REPL_REPL_H
@@ -46,6 +47,7 @@ struct repl_options {
   const char *self;       // this member's host:port, used until a configuration names it
   uint64_t readers_bytes; // the maximum size of the log that is kept for local.oplog.rs and change streams
   uint64_t log_bytes;     // the amount of log that triggers a snapshot and a compaction; 0 = 32 MiB
+  bool rollbacks;         // enables the overlay (overlay/overlay.h)
 };
 
 // The hooks run in the event loop's thread. Only stepping_up() may yield.

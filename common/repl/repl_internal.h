@@ -9,6 +9,7 @@
 //   consensus/       the Raft algorithm and its messages
 //   log/             the Raft log and its compaction
 //   members/         the configuration, membership changes, initial sync and forced reconfiguration
+//   overlay/         the writes that clients see before their commit, and rollbacks
 //   writes/          the primary's locks, proposals, barriers and write concerns
 #ifndef SHARDLET_REPL_REPL_INTERNAL_H
 #define SHARDLET_REPL_REPL_INTERNAL_H
@@ -186,6 +187,7 @@ struct repl {
   struct initial_sync *sync;
   struct copy_source *copies;
   struct proposals proposals;
+  struct publisher *publisher; // NULL without the parameter rollbacks
   uv_timer_t timer;
   struct event progressed; // an entry was applied, or a role changed
 

@@ -21,7 +21,15 @@ struct concern_state {
   // The code of the error that has ended the wait for a proposed write, or 0. The reply reports that write's result with
   // a writeConcernError. The operation must not write again, because a further statement would not see that write.
   int32_t unconfirmed;
+  // The following fields are used only by members with the parameter rollbacks (common/repl/overlay/overlay.h).
+  bool sees_pending;     // the operation has the mark of rule U6
+  bool needs_barrier;    // its last write has proposed nothing, so no commit confirms that the member is still primary
+  uint64_t pending_term; // the earliest term whose uncommitted entries it has seen or published; 0 = none
 };
+
+static inline void concern_note_pending(struct concern_state *state, uint64_t term) {
+  if (!state->pending_term) state->pending_term = term;
+}
 
 // Returns the state of the operation's outermost parent.
 struct concern_state *operation_concern(struct operation *op);

@@ -1,6 +1,6 @@
 // The parameter rollbacks, with which a primary that cannot reach a majority acknowledges writes with w: 1. A failover can
 // then lose these writes. The parameter changes only at the start. It implies realisticFailures, which is its only effect
-// on a config server.
+// on a router and on a config server. common/repl/overlay/overlay.h explains its effects on other members.
 #ifndef SHARDLET_NET_REMOTE_ROLLBACKS_H
 #define SHARDLET_NET_REMOTE_ROLLBACKS_H
 

@@ -42,6 +42,7 @@ bool count_open(struct request *r, struct arena *a, const bson_t *command, const
 
 // As MongoDB: without a filter the statistics answer, orphans included. An index that is named may have fewer.
 bool count_is_known(const struct reading *x) {
+  if (x->access && x->access->kind == ACCESS_OVERLAY) return false; // the statistics lack the pending writes
   return x->collection && bson_empty(x->query.filter) && !x->query.hint_name && !x->query.hint_key;
 }
 

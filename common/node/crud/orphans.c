@@ -23,8 +23,8 @@ enum step orphan_remove(struct batch *b, struct collection *c, const bson_t *doc
   const bson_t *old;
   *removed = false;
   if (!b->access->filtered || !collection_id_is_unique(c) || !document_id(doc, &id)) return STEP_DONE;
-  bool found = b->transaction ? view_find_id(b->access->view, c, b->scratch, &id, &file, &rid, &old)
-                              : store_find_id(c, b->scratch, &id, &file, &rid, &old);
+  bool found = b->access->view ? view_find_id(b->access->view, c, b->scratch, &id, &file, &rid, &old)
+                               : store_find_id(c, b->scratch, &id, &file, &rid, &old);
   if (!found || access_owns(b->access, b->scratch, old)) return STEP_DONE;
   if (!even_if_in_use && state_of(b, c, old) != DOCUMENT_ORPHAN) return STEP_DONE;
   enum step step = batch_lock_document(b, c, rid, err);

@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/query/update/outline.h"
+#include "common/repl/overlay/overlay.h"
 
 // Appends the top-level field in which `path` begins, unless the excerpt already has it.
 static void append_top_field(struct arena *a, const bson_t *doc, const char *path, bson_t *excerpt) {
@@ -32,6 +33,7 @@ bool update_log_patch(struct batch *b, struct change_list *l, const struct colle
   int64_t min_bytes = b->n->patch_min_bytes;
   // A transaction's changes are also read from its prepare record, where the old version is not at hand.
   if (after->len < min_bytes || !outline || b->transaction || c->internal) return false;
+  if (overlay_is_enabled(b->n->repl)) return false; // the overlay and the rollback files need whole documents
   size_t max_bytes = min_bytes ? after->len / 2 : DOC_MAX_BYTES;
   const bson_t *excerpt = excerpt_of(b->scratch, c, after, outline);
   struct patch patch;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/base/memory.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
@@ -19,6 +20,7 @@
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/node/transactions/transaction.h"
+#include "common/repl/overlay/overlay.h"
 #include "common/repl/stall.h"
 #include "common/repl/writes/limited.h"
 #include "common/repl/writes/unawaited.h"
@@ -62,6 +64,12 @@ static void find_client(struct batch *b) {
   b->client = client;
 }
 
+static struct write *begin_write(const struct batch *b) {
+  struct write *w = write_begin(b->op, b->n->repl);
+  if (b->sees_overlay) write_sees_overlay(w);
+  return w;
+}
+
 bool batch_begin(struct batch *b, struct request *r, const char *ns, struct error *err) {
   struct arena *a = r->op->arena;
   *b = (struct batch){.r = r, .n = request_node(r), .op = r->op, .ns = ns, .started_us = clock_mono_us()};
@@ -70,7 +78,8 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   b->expects_uuid = doc_has(r->body, COLLECTION_UUID);
   b->transaction = r->transaction;
   b->started_at = b->n->clock.time;
-  if (!b->transaction) b->unawaited_ts = repl_newest_unawaited(b->n->repl);
+  b->sees_overlay = overlay_serves(r);
+  if (!b->transaction) b->unawaited_ts = (b->sees_overlay ? repl_newest_hidden : repl_newest_unawaited)(b->n->repl);
   find_client(b);
   b->write_errors = arena_bson(a);
   b->retried = arena_bson(a);
@@ -82,11 +91,15 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   b->matched_bytes = (size_t)doc_i64(r->body, "matchedOf", 0) / 8 + 1;
   if (r->has_shard_version && doc_has(r->body, "matchedOf")) b->matched = arena_zalloc(a, b->matched_bytes);
   if (b->retryable && !session_txn_is_current(b->client, err)) return false;
-  b->w = r->transaction ? transaction_write(r->transaction) : write_begin(r->op, b->n->repl);
+  b->w = r->transaction ? transaction_write(r->transaction) : begin_write(b);
   return operation_may_write(b->op, err) && write_admit(b->op, b->n->repl, err) && enter(b, err);
 }
 
 // --- locks ---
+
+bool batch_overlay_changed(const struct batch *b) {
+  return b->sees_overlay && !overlay_is_current(b->n->repl, b->overlay);
+}
 
 static bool names_one_document(const struct query *q) {
   bson_value_t id;
@@ -100,7 +113,7 @@ bool batch_concerns_pending(const struct batch *b, const struct query *q) {
 enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err) {
   if (b->prepared_checked) return STEP_DONE;
   struct prepared_horizon h = {.waits = b->started_at};
-  if (b->access->view) h = prepared_horizon_of_view(b->access->view);
+  if (b->transaction) h = prepared_horizon_of_view(b->access->view);
   bool waits = prepared_may_conflict(b->op, b->n, b->ns, q, h);
   if (waits && !(batch_pause(b, err) && prepared_await(b->op, b->n, b->ns, q, h, err))) return STEP_FAILED;
   b->prepared_checked = true;
@@ -137,7 +150,7 @@ void batch_reserve(struct batch *b, const struct collection *c, int64_t rid) {
   struct reservation *r = &b->reserved;
   if (b->transaction || is_reserved(b, c, rid)) return; // a transaction's view does not change
   end_reservation(b);
-  if (!r->lock) r->lock = write_begin(b->op, b->n->repl);
+  if (!r->lock) r->lock = begin_write(b);
   r->state = RESERVATION_WANTED;
   r->rid = rid;
   memcpy(r->collection, c->uuid, sizeof c->uuid);
@@ -170,6 +183,7 @@ void batch_next_document(struct batch *b) {
 }
 
 enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid, struct error *err) {
+  if (batch_overlay_changed(b)) return STEP_WAIT;
   if (is_reserved(b, c, rid)) return STEP_DONE;
   end_reservation(b);
   if (!write_lock_document(b->w, c, rid)) return STEP_WAIT;
@@ -204,7 +218,7 @@ static enum step check_uuid(struct batch *b, struct error *err) {
 
 enum step batch_may_act(struct batch *b, struct error *err) {
   ATOMIC_SECTION();
-  if (repl_is_stalled(b->n->repl) || !use_reservation(b)) return STEP_WAIT;
+  if (batch_overlay_changed(b) || repl_is_stalled(b->n->repl) || !use_reservation(b)) return STEP_WAIT;
   enum step step = check_session(b, err);
   if (step != STEP_DONE) return step;
   if (b->transaction && !transaction_has_room(b->transaction, err)) return STEP_FAILED;
@@ -277,7 +291,9 @@ bool batch_work(struct batch *b, struct error *err) {
 
 bool batch_wait(struct batch *b, struct error *err) {
   end_reservation(b);
-  if (!write_wait(b->op, b->w, err) || !repl_await_proposals(b->op, b->n->repl, b->unawaited_ts, err)) return false;
+  if (!write_wait(b->op, b->w, err)) return false;
+  if (!(b->sees_overlay ? repl_await_hidden : repl_await_proposals)(b->op, b->n->repl, b->unawaited_ts, err))
+    return false;
   b->unawaited_ts = 0;
   pending_clear(b->pending);
   return true;
@@ -295,14 +311,20 @@ static bool fail_command(const struct batch *b, struct error *err) {
                    partly ? "; a part of it was written" : "");
 }
 
+// overlay_conclude() knows whether the write concern needs the barrier, and it keeps the result if that wait fails.
+static bool confirm_primary(struct batch *b, struct error *err) {
+  if (!b->sees_overlay) return repl_barrier(b->op, b->n->repl, err);
+  operation_concern(b->op)->needs_barrier = true;
+  return repl_in_office(b->n->repl) || error_set(err, ERR_NotWritablePrimary, "not primary");
+}
+
 // invariant: what a statement found is not from the past, also when nothing was to be written: then a barrier takes the
 // entry's place.
 static bool commit_evaluated(struct batch *b, struct error *err) {
   end_reservation(b);
   uint64_t before = write_last_index(b->w);
   bool barrier = !b->transaction; // whose commit does that for all of its statements
-  if (!write_commit(b->op, b->w, err) ||
-      (barrier && write_last_index(b->w) == before && !repl_barrier(b->op, b->n->repl, err)))
+  if (!write_commit(b->op, b->w, err) || (barrier && write_last_index(b->w) == before && !confirm_primary(b, err)))
     return fail_command(b, err);
   pending_clear(b->pending);
   return true;
@@ -311,6 +333,7 @@ static bool commit_evaluated(struct batch *b, struct error *err) {
 bool batch_commit(struct batch *b, struct error *err) {
   if (b->transaction || write_is_empty(b->w)) return commit_evaluated(b, err);
   end_reservation(b);
+  if (b->sees_overlay) operation_concern(b->op)->needs_barrier = false;
   return node_commit_last(b->op, b->w, b->retryable, err) || fail_command(b, err);
 }
 
@@ -368,6 +391,7 @@ static bool is_newer_than_snapshot(const struct batch *b, const struct collectio
 
 enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err) {
   *out = NULL;
+  if (batch_overlay_changed(b)) return STEP_WAIT;
   if (!node_writable_namespace(b->r, b->ns, err)) return STEP_FAILED;
   enum step checked = check_uuid(b, err);
   if (checked != STEP_DONE) return checked;
@@ -470,6 +494,18 @@ static const bson_t *find_answer(struct batch *b) {
   return answer;
 }
 
+static enum step attempt_statement(struct batch *b, batch_evaluate evaluate, void *statement, struct error *err) {
+  if (b->sees_overlay) b->overlay = node_attach_overlay(b->r, b->plans, b->access);
+  enum step step = conclude(b, evaluate(b, statement, err), err);
+  arena_reset(b->plans); // no scan is open when others run
+  if (b->sees_overlay) {
+    b->overlay = NULL;
+    b->access->view = NULL;
+    b->access->kind = ACCESS_CURRENT;
+  }
+  return step;
+}
+
 static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
                                   const bson_t **answer, struct error *err) {
   b->statement = i;
@@ -481,8 +517,7 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
     arena_reset(b->scratch);
     *err = (struct error){0};
     b->acted = false;
-    enum step step = conclude(b, evaluate(b, statement, err), err);
-    arena_reset(b->plans); // no scan is open when others run
+    enum step step = attempt_statement(b, evaluate, statement, err);
     if (step == STEP_FAILED && b->many && b->access->ended) step = STEP_AGAIN;
     // invariant: what a statement did not find, it has looked for in the collection that it was routed to
     if (b->access->replaced && !b->acted && (step == STEP_DONE || step == STEP_FAILED)) step = STEP_AGAIN;

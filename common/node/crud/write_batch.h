@@ -16,6 +16,8 @@
 // - Outside a transaction, evaluation sees only applied data. If a statement depends on earlier statements of the
 //   batch, it waits until they are applied. It detects this when it meets their locks, or when its filter matches one
 //   of the `pending` versions.
+// - With the parameter rollbacks, a client's batch also sees the published entries, which then count as applied
+//   (common/repl/overlay/overlay.h). Each attempt of a statement reads one overlay, and starts again if that changes.
 //
 // Safety rules of retryable writes
 // R1. A statement's effects and the record of its reply are in the same log entry. A retry returns that reply.
@@ -98,6 +100,8 @@ struct batch {
   // of a document by its _id, need not wait for those proposals, because it would conflict with their locks. Such writes
   // thus keep reporting their results while a majority is missing, as they do in MongoDB.
   uint64_t unawaited_ts;
+  bool sees_overlay;
+  struct overlay *overlay; // of the current attempt, or NULL; `plans` holds it
   // --- The reply ---
   bson_t *write_errors, *retried;
   uint32_t n_errors, n_retried;
@@ -156,6 +160,9 @@ struct query;
 bool batch_concerns_pending(const struct batch *b, const struct query *q);
 // Applies the rule of transactions/prepared_wait.h before a statement searches. Returns STEP_WAIT if it has yielded.
 enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err);
+// Returns true if the attempt has not read the current overlay. The caller must then return STEP_WAIT (rule U2). Does not
+// yield.
+bool batch_overlay_changed(const struct batch *b);
 // Adds a new version to `pending`. Does not yield.
 void batch_remember(struct batch *b, const bson_t *after);
 // Performs the last checks before a statement adds its effects. It takes the session and namespace locks, and checks

@@ -133,6 +133,7 @@ static enum step act_with_waits(struct batch *b, struct collection **c, struct e
   for (;;) {
     enum step step = act(b, ctx, *c, row, err);
     if (step != STEP_WAIT && step != STEP_LONG) return step;
+    if (step == STEP_WAIT && batch_overlay_changed(b)) return STEP_WAIT;
     bool there;
     executor_save(e);
     if (!(step == STEP_WAIT ? batch_wait : batch_work)(b, err) || !look_again(b, e, c, err)) return STEP_FAILED;

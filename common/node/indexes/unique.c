@@ -189,7 +189,7 @@ static enum step find_owner(struct batch *b, struct collection *c, const struct 
   uint32_t file;
   int64_t applied, seen;
   bool now = store_find_unique(c, i, key, &file, &applied);
-  if (!b->transaction) {
+  if (!v) {
     *taken = now && applied != rid;
     return STEP_DONE;
   }
@@ -201,7 +201,7 @@ static enum step find_owner(struct batch *b, struct collection *c, const struct 
   // Its own writes count: they take keys, and free them.
   bool conflict = then ? view_changed(v, c, seen) : now && !view_wrote(v, c, applied);
   *taken = then && seen != rid;
-  if (!conflict) return STEP_DONE;
+  if (!conflict || !b->transaction) return STEP_DONE; // batch_may_act() notices a change below the overlay
   error_set(err, ERR_WriteConflict,
             "Caused by :: Another operation has changed a key of the unique index %s :: Please retry your operation or "
             "multi-document transaction.",
@@ -235,7 +235,9 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
     enum step step = find_owner(b, c, c->indexes[0], key, 0, &taken, err);
     if (step != STEP_DONE) return step;
   } else {
-    taken = store_find_id(c, b->scratch, &id, NULL, NULL, NULL);
+    struct view *v = b->access->view;
+    taken =
+        v ? view_find_id(v, c, b->scratch, &id, NULL, NULL, NULL) : store_find_id(c, b->scratch, &id, NULL, NULL, NULL);
   }
   if (!taken) return STEP_DONE;
   enum step awaited = await_prepared_owner(b, c, &id, err);

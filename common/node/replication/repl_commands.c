@@ -15,6 +15,7 @@
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/config.h"
 #include "common/repl/members/initiate.h"
+#include "common/repl/overlay/overlay.h"
 
 enum { STEP_DOWN_S = 60, CATCH_UP_S = 10 }; // of a step-down that does not say
 enum { LEAST_LOG_MB = 990, MOST_LOG_MB = 1 << 30 };
@@ -125,7 +126,7 @@ static bool step_up_run(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool rbid_run(struct request *r, bson_t *reply, struct error *err) {
-  return needs_config(r, err) && BSON_APPEND_INT32(reply, "rbid", 1); // nothing is ever rolled back
+  return needs_config(r, err) && BSON_APPEND_INT32(reply, "rbid", rollback_id(request_node(r)->repl));
 }
 
 static bool abort_catch_up_run(struct request *r, bson_t *reply, struct error *err) {
@@ -245,7 +246,7 @@ const struct command node_repl_commands[] = {
      "This command is not supported, because a new primary never has to catch up."},
     {"replSetResizeOplog", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, resize_run,
      "Sets how much of the Raft log is kept for lagging members."},
-    {"replSetGetRBID", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, rbid_run, "Returns the rollback id, which is always 1."},
+    {"replSetGetRBID", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, rbid_run, "Returns the rollback id."},
     {"appendOplogNote", NULL, CMD_ADMIN_ONLY | CMD_WRITE, oplog_note_run,
      "Advances the Raft log to a cluster time with an entry that changes no data."},
     {"applyOps", NULL, CMD_WRITE, apply_ops_run, "Applies oplog entries."},

@@ -11,7 +11,9 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/bson/writer.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/remote/cursor_owner.h"
+#include "common/repl/overlay/overlay.h"
 #include "common/service/cursors/cursor_id.h"
 #include "common/service/cursors/cursor_memory.h"
 #include "common/service/requests/known_fields.h"
@@ -100,6 +102,7 @@ struct cursor *cursor_new(struct request *r, const char *ns) {
   c->txn_number = r->transaction ? r->txn_number : -1;
   c->no_timeout = doc_bool(r->body, "noCursorTimeout", false);
   c->of_router = r->has_shard_version;
+  c->sees_pending = overlay_serves(r);
   cursor_time_begin(&c->time, r);
   lend(r, c);
   return c;
@@ -176,6 +179,7 @@ static bool end_batch(struct request *r, struct cursor *c, const char *batch_nam
   writer_end(batch, 0);
   doc_view(&array, batch->data, batch->len);
   if (keep && !c->plans) c->plans = arena_strdup(c->arena, r->plans);
+  if (!c->pending_term) c->pending_term = operation_concern(r->op)->pending_term;
   if (keep && !c->id) begin_lease(r, c);
   if (keep) give_back(request_node(r), c);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "cursor", &doc);
@@ -315,6 +319,16 @@ static bool await_batch(struct request *r, struct cursor *c, int64_t batch_size,
   }
 }
 
+// Passes the cursor's mark on to the getMore (rule U6). Fails if the cursor may return writes that were rolled back.
+static bool resume_pending(struct request *r, const struct cursor *c, struct error *err) {
+  struct concern_state *state = operation_concern(r->op);
+  state->sees_pending |= c->sees_pending;
+  if (!c->pending_term) return true;
+  concern_note_pending(state, c->pending_term);
+  return !overlay_has_lost(request_node(r)->repl, c->pending_term) ||
+         error_set(err, ERR_QueryPlanKilled, "the cursor was killed by a rollback of this member");
+}
+
 bool cursor_get_more(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   bson_iter_t first = r->first;
@@ -340,7 +354,7 @@ bool cursor_get_more(struct request *r, bson_t *reply, struct error *err) {
   struct buf batch __attribute__((cleanup(buf_cleanup))) = {0};
   (void)writer_begin(&batch);
   bool more;
-  if (!await_batch(r, c, batch_size, &batch, &more, err)) {
+  if (!resume_pending(r, c, err) || !await_batch(r, c, batch_size, &batch, &more, err)) {
     if (c->tells) (void)stream_label_error(err, r->op->arena); // only a change stream has this hook
     return failed_during(err, "Executor error during getMore");
   }

@@ -35,6 +35,8 @@ struct cursor {
   int64_t txn_number;       // of the transaction that it belongs to, and ends with; -1 = none
   uint64_t at_cluster_time; // of a snapshot outside of transactions; 0 = none
   bool no_timeout, killed;
+  bool sees_pending; // these two are from the concern_state of the commands that have read the cursor
+  uint64_t pending_term;
   bool adopted; // a pipeline of this daemon reads it and ends it, so it does not expire
   // A router renews the lease of its cursor (mongos/cursors/leases.h). Before version 0.6.0, it renewed only the session.
   bool of_router;

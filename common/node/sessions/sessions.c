@@ -4,12 +4,17 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
 #include "common/node/internal.h"
+#include "common/repl/overlay/overlay.h"
 #include "common/sharding/chunk_map.h"
 #include "common/store/session_names.h"
 #include "common/store/session_time.h"
 
 bool session_txn_is_current(const struct request *r, struct error *err) {
   int64_t newest = store_session_txn_number(request_node(r)->store, r->lsid);
+  if (overlay_serves(r)) {
+    int64_t published = overlay_txn_number(request_node(r)->repl, r->op, r->lsid);
+    newest = BSON_MAX(newest, published);
+  }
   if (newest <= r->txn_number) return true;
   return error_set(
       err, ERR_TransactionTooOld,
@@ -18,13 +23,20 @@ bool session_txn_is_current(const struct request *r, struct error *err) {
       (long long)r->txn_number, doc_text(r->op->arena, &r->lsid_doc), (long long)newest);
 }
 
+static const struct overlay_record *published_record(const struct request *r, int32_t stmt_id) {
+  return overlay_serves(r) ? overlay_record(request_node(r)->repl, r->op, r->lsid, r->txn_number, stmt_id) : NULL;
+}
+
 const bson_t *session_answer(const struct request *r, struct arena *a, int32_t stmt_id) {
+  const struct overlay_record *record = published_record(r, stmt_id);
+  if (record) return doc_copy(a, record->reply);
   return store_session_statement(request_node(r)->store, a, r->lsid, r->txn_number, stmt_id);
 }
 
 void session_note_event(const struct request *r, int32_t stmt_id) {
   struct node *n = request_node(r);
-  uint64_t time = store_session_time(n->store, r->lsid, r->txn_number, stmt_id);
+  const struct overlay_record *record = published_record(r, stmt_id);
+  uint64_t time = record ? record->time : store_session_time(n->store, r->lsid, r->txn_number, stmt_id);
   if (!time && session_answer(r, r->op->arena, stmt_id)) time = repl_last_applied(n->repl).ts; // an old record
   operation_note_event(r->op, time);
 }

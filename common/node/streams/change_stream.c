@@ -5,6 +5,7 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/loop/concern_state.h"
 #include "common/service/streams/output.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
@@ -70,6 +71,7 @@ static bool set_up(struct change_stream *s, struct request *r, struct arena *a, 
 
 bool change_stream_run(struct request *r, const char *ns, const bson_t *stages, bson_t *reply, struct error *err) {
   int64_t batch_size;
+  operation_concern(r->op)->sees_pending = false; // rule U1 in common/repl/overlay/overlay.h
   if (!cursor_batch_size(r->body, true, &batch_size, err) || !node_read_concern(r, err)) return false;
   struct cursor *c = cursor_new(r, ns);
   struct change_stream *s = arena_zalloc(c->arena, sizeof *s);

@@ -322,6 +322,9 @@ void consensus_timeout(struct consensus *c, uint64_t now) {
   c->excused = !c->excused && c->raft.state == RAFT_LEADER && c->now > filter_timer(c) + c->raft.election_timeout / 4;
   if (c->excused) c->step_down.grace_from = c->now;
   c->last_timeout = c->now;
+  // The randomized timeout is at most twice the configured one, so this makes it expire.
+  if (filter_is_eager(c) && c->now >= c->raft.election_timer_start + c->raft.heartbeat_timeout)
+    c->raft.election_timer_start = c->now - BSON_MIN(c->now, 2 * (uint64_t)c->raft.election_timeout);
   // Whoever was not elected asks again before it begins another term. libraft asks only the first time, and not at all
   // after a hand-over: then the term of one whom nobody hears, or who does not stand any more, would grow for as long
   // as that lasts, and depose whoever leads meanwhile.
@@ -463,4 +466,8 @@ void consensus_set_failover_delay(struct consensus *c, uint32_t ms) {
 
 void consensus_skip_failover_delay(struct consensus *c) {
   c->failover.term = 0;
+}
+
+void consensus_set_eager(struct consensus *c, bool eager) {
+  c->eager = eager;
 }

@@ -213,6 +213,14 @@ void consensus_set_step_down_delay(struct consensus *c, uint32_t ms);
 // Cancels the failover delay until the next message of a leader.
 void consensus_skip_failover_delay(struct consensus *c);
 
+// Makes an eligible member without a leader request pre-votes at every heartbeat instead of every election timeout.
+void consensus_set_eager(struct consensus *c, bool eager);
+
+// Keeps the next proposed entry from these members, and also the entries that are already kept from them. They still get
+// heartbeats. Any entry that is proposed without this call releases all of them, and so does the end of the term.
+void consensus_withhold_next(struct consensus *c, const uint64_t *ids, size_t n);
+void consensus_release(struct consensus *c); // The members get the entries after their next heartbeat.
+
 // --- State ---
 enum consensus_role consensus_role(const struct consensus *c);
 // Returns true if this member leads although it is ineligible. It never becomes primary, and transfers the leadership.

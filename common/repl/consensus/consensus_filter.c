@@ -1,5 +1,8 @@
 // The filter around raft_step(): keeps away from the faults of libraft 0.22.1, and lets members that are not eligible
 // vote without standing. Each fault was found by simulation; the numbers are those of consensus.h's header comment.
+#include <string.h>
+
+#include "common/base/invariant.h"
 #include "common/repl/consensus/consensus_internal.h"
 
 enum { CARETAKER_PATIENCE = 4, CARETAKER_TRY = 2, FORGETFUL_PATIENCE = 2 }; // in election timeouts
@@ -102,10 +105,47 @@ static void keep_from_loser(const struct consensus *c, struct raft_message *m) {
     a->n_entries = (unsigned)(change - 1 - a->prev_log_index); // libraft takes the rest for lost, and sends it again
 }
 
+static bool withholds(const struct consensus *c) {
+  return c->withheld.last == c->trail.last && c->withheld.term == raft_current_term(&c->raft);
+}
+
+void consensus_withhold_next(struct consensus *c, const uint64_t *ids, size_t n) {
+  INVARIANT(n <= CONSENSUS_MAX_MEMBERS);
+  if (!withholds(c)) c->withheld.first = c->trail.last + 1;
+  c->withheld.last = c->trail.last + 1;
+  c->withheld.term = raft_current_term(&c->raft);
+  c->withheld.n = n;
+  memcpy(c->withheld.ids, ids, n * sizeof *ids);
+}
+
+void consensus_release(struct consensus *c) {
+  c->withheld.term = 0;
+}
+
+// libraft assumes that the member has received the entries. A heartbeat therefore has to name an earlier entry, or the
+// member would reject it. After the release, that rejection makes libraft send the entries again.
+static void keep_withheld(const struct consensus *c, struct raft_message *m) {
+  struct raft_append_entries *a = &m->append_entries;
+  if (!withholds(c)) return;
+  INVARIANT(c->raft.configuration_uncommitted_index < c->withheld.first); // rule U8
+  uint64_t limit = BSON_MAX(c->commit, c->withheld.first - 1);
+  for (size_t i = 0; i < c->withheld.n; i++) {
+    if (c->withheld.ids[i] != m->server_id || a->prev_log_index + a->n_entries <= limit) continue;
+    if (a->prev_log_index > limit) {
+      a->prev_log_index = limit;
+      a->prev_log_term = trail_term(&c->trail, limit);
+    }
+    a->n_entries = (unsigned)(limit - a->prev_log_index);
+  }
+}
+
 bool filter_outgoing(struct consensus *c, struct raft_message *m) {
   if (m->server_id == c->raft.id) return false; // the answer to consensus_force()
   switch (m->type) {
-  case RAFT_APPEND_ENTRIES: keep_from_loser(c, m); return true;
+  case RAFT_APPEND_ENTRIES:
+    keep_from_loser(c, m);
+    keep_withheld(c, m);
+    return true;
   case RAFT_REQUEST_VOTE: return may_stand(c);
   case RAFT_REQUEST_VOTE_RESULT: {
     // Fault 3, pre-vote livelock: a refusal must carry the refuser's term, or the one with the best log never learns
@@ -125,9 +165,16 @@ bool filter_outgoing(struct consensus *c, struct raft_message *m) {
   }
 }
 
+// A real election is not interrupted, because its votes may need longer than a heartbeat.
+bool filter_is_eager(const struct consensus *c) {
+  if (!c->eager || !c->eligible || consensus_leader(c) || filter_delays_failover(c)) return false;
+  return c->raft.state == RAFT_FOLLOWER || (c->raft.state == RAFT_CANDIDATE && c->raft.candidate_state.in_pre_vote);
+}
+
 uint64_t filter_timer(const struct consensus *c) {
   // Fault 4, a timer in the past: after a member leaves replication the leader's timer stands still.
   uint64_t timer = raft_timeout(&c->raft), step = c->raft.heartbeat_timeout / 5;
+  if (filter_is_eager(c)) timer = BSON_MIN(timer, c->raft.election_timer_start + c->raft.heartbeat_timeout);
   return timer > c->last_timeout ? timer : c->last_timeout + (step ? step : 1);
 }
 

@@ -41,7 +41,13 @@ struct consensus {
     uint64_t id, since, last;
   } forgetful;
 
-  bool eligible;
+  struct {                      // see consensus_withhold_next()
+    uint64_t term, first, last; // the entries are withheld only while `last` is the end of the log
+    uint64_t ids[CONSENSUS_MAX_MEMBERS];
+    size_t n;
+  } withheld;
+
+  bool eligible, eager;
   uint64_t required_term; // see consensus_require_term()
   uint64_t leader_seen;   // when a leader was last known
   uint64_t leader_heard;  // when one of this term said anything
@@ -89,6 +95,8 @@ bool filter_delays_failover(const struct consensus *c);
 bool filter_must_step_down(const struct consensus *c);
 // Asks the successor of a leadership transfer to stand, if it has the whole log.
 void filter_repeat_transfer(struct consensus *c);
+// Returns true if the member is eager and may start a new round of pre-votes.
+bool filter_is_eager(const struct consensus *c);
 uint64_t filter_timer(const struct consensus *c);
 void filter_tick(struct consensus *c); // the caretaker's clock and its handing over
 

@@ -308,8 +308,17 @@ void raft_log_vote(struct raft_log *log, uint64_t term, uint64_t voted_for) {
 }
 
 void raft_log_append(struct raft_log *log, uint64_t first, struct entry *const *entries, size_t n) {
+  raft_log_replace(log, first, entries, n, NULL);
+}
+
+void raft_log_replace(struct raft_log *log, uint64_t first, struct entry *const *entries, size_t n,
+                      struct log_truncation *t) {
   INVARIANT(n > 0 && first >= log->first && first <= log->last + 1);
   struct log_op o = {.kind = LOG_PUT_ENTRIES, .first = first, .replaces = first <= log->last, .n = n};
+  if (t) {
+    o.ctx = o.truncation = t;
+    o.done = t->done;
+  }
   size_t cap = 0;
   o.entries = array_grow(NULL, &cap, n, sizeof(struct entry *));
   ring_truncate(log, first);

@@ -28,6 +28,9 @@ void raft_log_close(struct operation *op, struct raft_log *log);
 void raft_log_vote(struct raft_log *log, uint64_t term, uint64_t voted_for);
 void raft_log_append(struct raft_log *log, uint64_t first, struct entry *const *entries,
                      size_t n); // as struct consensus_output
+// Works like raft_log_append(), and passes the replaced entries to `t` unless that is NULL.
+void raft_log_replace(struct raft_log *log, uint64_t first, struct entry *const *entries, size_t n,
+                      struct log_truncation *t);
 // Replaces the whole log; the note (NULL = none) changes in the same write.
 void raft_log_install(struct raft_log *log, const struct snapshot_mark *mark, const char *note, const bson_t *doc);
 // Remembers a snapshot; the log begins with `first` from now on. Entries before it are removed in the background, but

@@ -335,11 +335,6 @@ static void write_entry(struct log_file *f, uint64_t index, const struct entry *
   free(compressed);
 }
 
-static void write_append(struct log_file *f, const struct log_op *o) {
-  if (o->replaces) delete_from(f, o->first);
-  for (size_t i = 0; i < o->n; i++) write_entry(f, o->first + i, o->entries[i]);
-}
-
 static void write_mark(struct log_file *f, const struct log_op *o) {
   const struct entry *members = o->mark.configuration;
   bind_u64(f, SET_MARK, 1, o->mark.index);
@@ -353,6 +348,29 @@ static void set_note(struct log_file *f, const char *name, const bson_t *doc) {
   (void)sqlite3_bind_text(f->statements[SET_NOTE], 1, name, -1, SQLITE_STATIC);
   (void)sqlite3_bind_blob(f->statements[SET_NOTE], 2, bson_get_data(doc), (int)doc->len, SQLITE_STATIC);
   step(f, SET_NOTE);
+}
+
+// Reads through the writing connection, because the open transaction may have added some of the entries.
+static void report_truncation(struct log_file *f, uint64_t first, struct log_truncation *t) {
+  sqlite3_stmt *s = NULL;
+  int rc = sqlite3_prepare_v2(f->write, "SELECT idx, term, type, data FROM entries WHERE idx >= ?1 ORDER BY idx", -1,
+                              &s, NULL);
+  if (rc == SQLITE_OK) (void)sqlite3_bind_int64(s, 1, (int64_t)first);
+  while (s && (rc = sqlite3_step(s)) == SQLITE_ROW) {
+    struct entry *e = row_entry(f, s);
+    t->entry(t, e);
+    entry_unref(e);
+  }
+  if (rc != SQLITE_DONE) fail(f, f->write, "reading the replaced entries");
+  (void)sqlite3_finalize(s);
+  const bson_t *note = t->end(t);
+  if (note) set_note(f, t->note, note);
+}
+
+static void write_append(struct log_file *f, const struct log_op *o) {
+  if (o->truncation) report_truncation(f, o->first, o->truncation);
+  if (o->replaces) delete_from(f, o->first);
+  for (size_t i = 0; i < o->n; i++) write_entry(f, o->first + i, o->entries[i]);
 }
 
 static void note_number(struct log_file *f, const char *note, const char *field, int64_t n) {

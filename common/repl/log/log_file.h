@@ -28,13 +28,24 @@ struct log_file;
 
 enum log_op_kind { LOG_PUT_NOTHING, LOG_PUT_VOTE, LOG_PUT_ENTRIES, LOG_PUT_SNAPSHOT, LOG_PUT_MARK, LOG_PUT_NOTE };
 
+// Receives the entries that an append replaces, before they are deleted.
+struct log_truncation {
+  const char *note;
+  // These two functions run in the thread that writes the log. end() follows the last entry, and returns the new value of
+  // the note or NULL. That value is stored in the same transaction as the append.
+  void (*entry)(struct log_truncation *t, const struct entry *e);
+  const bson_t *(*end)(struct log_truncation *t);
+  void (*done)(void *t); // runs in the loop's thread when the append is durable
+};
+
 struct log_op {
   enum log_op_kind kind;
   uint64_t term, voted_for; // LOG_PUT_VOTE
   // The first index for LOG_PUT_ENTRIES; for LOG_PUT_MARK, earlier entries may be removed once the mark is durable.
   uint64_t first;
-  bool replaces;          // the new entries replace existing ones from `first` on
-  struct entry **entries; // holds a reference to each
+  bool replaces;                     // the new entries replace existing ones from `first` on
+  struct log_truncation *truncation; // receives the replaced entries; may be NULL
+  struct entry **entries;            // holds a reference to each
   size_t n;
   struct snapshot_mark mark; // LOG_PUT_SNAPSHOT also removes all entries, and LOG_PUT_MARK keeps them
   char *name; // the note for LOG_PUT_NOTE; for LOG_PUT_SNAPSHOT, a note to write atomically with it, or NULL

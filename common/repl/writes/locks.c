@@ -9,6 +9,7 @@
 
 #include "common/base/breath.h"
 #include "common/base/fast_hash.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc_array.h"
@@ -34,6 +35,7 @@ struct lock {
   bool first_used;
   uint64_t intent; // the writer that waits to have it alone, 0 = none
   uint32_t waiters;
+  uint32_t published; // the number of holds of published owners, which are not in `holds`
   struct event freed;
   uint8_t kind;
   size_t key_len;
@@ -124,7 +126,7 @@ static struct lock *find_or_make(struct lock_table *t, enum lock_kind kind, cons
 }
 
 static void drop_unused(struct lock_table *t, struct lock *l) {
-  if (l->holds || l->waiters || l->intent) return;
+  if (l->holds || l->published || l->waiters || l->intent) return;
   struct lock **at = slot_of(t, l->hash);
   while (*at != l) at = &(*at)->next;
   *at = l->next;
@@ -158,6 +160,11 @@ static void hold_add(struct lock_table *t, struct lock *l, struct lock_owner *o,
   o->holds = h;
 }
 
+static void hold_unlink(const struct hold *h) {
+  *h->back_of_lock = h->next_of_lock;
+  if (h->next_of_lock) h->next_of_lock->back_of_lock = h->back_of_lock;
+}
+
 // Whether a hold of another owner stands in the way of `mode` for this writer.
 static bool compatible(const struct hold *h, uint64_t writer, enum lock_mode mode) {
   if (h->owner->ended || (h->mode == LOCK_SHARED && mode == LOCK_SHARED)) return true;
@@ -173,6 +180,7 @@ static bool grantable(const struct lock *l, const struct lock_owner *o, uint64_t
                       struct hold **own) {
   bool by_writer = false;
   *own = NULL;
+  if (l->published && !(l->kind == LOCK_NAMESPACE ? mode == LOCK_SHARED : o && o->passes)) return false; // rule U2
   for (struct hold *h = l->holds; h; h = h->next_of_lock) {
     by_writer = by_writer || h->owner->writer == writer;
     if (h->owner == o)
@@ -208,8 +216,10 @@ void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most) 
   for (struct hold *h; most && (h = o->holds); most--) {
     struct lock *l = h->lock;
     o->holds = h->next_of_owner;
-    *h->back_of_lock = h->next_of_lock;
-    if (h->next_of_lock) h->next_of_lock->back_of_lock = h->back_of_lock;
+    if (o->published)
+      l->published--;
+    else
+      hold_unlink(h);
     hold_free(l, h);
     event_signal(&l->freed); // only marks fibers: none runs before all is released
     drop_unused(t, l);
@@ -231,6 +241,18 @@ void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_ow
     }
     if (for_both) hold_add(t, h->lock, to, h->mode);
     at = &h->next_of_owner;
+  }
+}
+
+void lock_publish(struct lock_owner *o) {
+  INVARIANT(!o->published && !o->held);
+  o->published = true;
+  for (const struct hold *h = o->holds; h; h = h->next_of_owner) {
+    struct lock *l = h->lock;
+    INVARIANT(l->kind != LOCK_NAME && (l->kind != LOCK_NAMESPACE || h->mode == LOCK_SHARED)); // rule U3
+    hold_unlink(h);
+    l->published++;
+    event_signal(&l->freed);
   }
 }
 
@@ -264,11 +286,11 @@ static bool not_granted(struct operation *op, const struct lock *l, struct error
   return wait_failed(op, err, "the lock on %s, which %s holds", what, holder);
 }
 
-bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, int64_t ms, bool *timed_out,
-               struct error *err) {
+static bool wait_as(struct operation *op, struct lock *l, const struct lock_owner *o, uint64_t writer,
+                    enum lock_mode mode, int64_t ms, bool *timed_out, struct error *err) {
   struct hold *own;
   int64_t until = loop_now_ms(op->loop) + ms;
-  while (!grantable(l, NULL, writer, mode, &own)) {
+  while (!grantable(l, o, writer, mode, &own)) {
     int64_t left = until - loop_now_ms(op->loop);
     operation_waits_for_lock(op, true);
     bool freed =
@@ -277,6 +299,15 @@ bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_
     if (!freed) return timed_out && *timed_out ? false : not_granted(op, l, err);
   }
   return op_check(op, err);
+}
+
+bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, int64_t ms, bool *timed_out,
+               struct error *err) {
+  return wait_as(op, l, NULL, writer, mode, ms, timed_out, err);
+}
+
+bool lock_wait_passing(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, struct error *err) {
+  return wait_as(op, l, &(struct lock_owner){.passes = true}, writer, mode, -1, NULL, err);
 }
 
 bool lock_is_namespace(const struct lock *l) {

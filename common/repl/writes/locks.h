@@ -29,9 +29,11 @@ struct lock_owner {
   struct hold *holds;
   // These are a txnNumber plus 1, or 0. A request for a session ignores a hold whose `given_up` is below its `supersedes`.
   uint64_t given_up, supersedes;
-  bool held;     // of a transaction, which nobody may ever go on with
-  bool unwanted; // somebody has waited too long for what it has
-  bool ended;    // its term has ended, and its remaining holds keep nobody out
+  bool held;      // of a transaction, which nobody may ever go on with
+  bool unwanted;  // somebody has waited too long for what it has
+  bool ended;     // its term has ended, and its remaining holds keep nobody out
+  bool published; // see lock_publish()
+  bool passes;    // it ignores the holds of published owners, except on namespaces
 };
 
 struct lock; // one thing that is locked or waited for
@@ -56,6 +58,11 @@ void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most);
 // earlier holds, both owners keep those on sessions, namespaces and names, and the others move if they are `reserved`.
 void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to, struct hold_range reserved);
 
+// Marks an owner whose changes are in the overlay, and wakes the waiters that may now pass it (rule U2 in
+// overlay/overlay.h). It must take no further locks. Its holds are only counted from now on, so that the cost of a request
+// does not depend on their number.
+void lock_publish(struct lock_owner *o);
+
 // --- waiting for one that was refused ---
 struct lock *lock_ref(struct lock *l); // it stays valid until lock_forget()
 void lock_forget(struct lock_table *t, struct lock *l, uint64_t writer);
@@ -64,6 +71,8 @@ bool lock_intended(const struct lock *l, uint64_t writer); // whether this write
 // (*timed_out).
 bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, int64_t ms, bool *timed_out,
                struct error *err);
+// Works like lock_wait() without a time limit, for an owner that passes the published ones.
+bool lock_wait_passing(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, struct error *err);
 bool lock_is_namespace(const struct lock *l);
 
 // --- transactions ---

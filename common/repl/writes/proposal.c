@@ -13,7 +13,7 @@ void proposals_init(struct proposals *ps, struct cluster_clock *clock, uint64_t 
                     void *ctx) {
   *ps = (struct proposals){
       .refusal = ERR_NotWritablePrimary, .patience_ms = PATIENCE_MS, .clock = clock, .submit = submit, .ctx = ctx};
-  ps->end = &ps->first;
+  ps->end = ps->unexamined = &ps->first;
   ps->deferred_end = &ps->deferred;
   lock_table_init(&ps->locks);
 }
@@ -34,7 +34,8 @@ struct proposal *proposal_new(uint64_t writer) {
 static void release_locks(struct proposals *ps, struct proposal *p) {
   lock_release_some(&ps->locks, &p->owner, (size_t)tunables.released_locks);
   if (!p->owner.holds) return;
-  if (ps->term || !ps->start_release || (!ps->ended && !ps->start_release(ps->ctx))) {
+  // The holds of a published owner are only counted, so they would keep others out even after `ended`.
+  if (ps->term || p->owner.published || !ps->start_release || (!ps->ended && !ps->start_release(ps->ctx))) {
     lock_release_all(&ps->locks, &p->owner);
     return;
   }
@@ -145,6 +146,7 @@ static void finish_first(struct proposals *ps, enum proposal_state state, int32_
   INVARIANT(p->state == PROPOSAL_SENT && ps->bytes >= p->bytes);
   ps->first = p->next;
   if (!ps->first) ps->end = &ps->first;
+  if (ps->unexamined == &p->next) ps->unexamined = &ps->first;
   p->next = NULL;
   finish(ps, p, state, code);
 }
@@ -175,4 +177,9 @@ void proposals_lose(struct proposals *ps, int32_t code) {
   INVARIANT(!ps->bytes);
   ps->next_deferred = 0;
   event_signal(&ps->room);
+}
+
+void proposal_mark_unawaited(struct proposals *ps, const struct proposal *p) {
+  ps->unawaited_ts = BSON_MAX(ps->unawaited_ts, p->ts);
+  if (!p->publishable) ps->hidden_ts = BSON_MAX(ps->hidden_ts, p->ts);
 }

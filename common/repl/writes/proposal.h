@@ -27,6 +27,8 @@ struct proposal {
   struct entry *entry; // while it is deferred
   size_t stored_bytes; // see struct change_list
   size_t bytes;        // of the entry, plus `stored_bytes`
+  bool publishable;    // clients may see it before its commit (overlay/overlay.h)
+  uint32_t writes;     // the number of its inserts, updates and deletes, if it is publishable
   struct lock_owner owner;
   struct event done;
   struct proposal *next; // in the queue, or among the ended proposals
@@ -39,6 +41,10 @@ struct proposals {
   size_t bytes;                              // of sent and deferred proposals
   struct event room;                         // some were applied
   uint64_t unawaited_ts; // of the newest proposal that was pending when its write stopped waiting (unawaited.h)
+  uint64_t hidden_ts;    // of the newest such proposal that is not publishable
+  // The link to the first sent proposal that the overlay has not examined, and the time of the last one that it has.
+  struct proposal **unexamined;
+  uint64_t examined_ts;
   struct lock_table locks;
   uint64_t writers, entries; // numbers for writes, and for what they fill
   int64_t patience_ms;       // then transactions have to end that keep somebody from a namespace
@@ -82,5 +88,8 @@ bool proposals_release_some(struct proposals *ps, uint64_t index);
 bool proposals_release_ended(struct proposals *ps);
 // Ends the term: sent proposals are lost with `code`, and deferred ones are refused.
 void proposals_lose(struct proposals *ps, int32_t code);
+
+// Records that a pending proposal's write has stopped waiting for it (unawaited.h).
+void proposal_mark_unawaited(struct proposals *ps, const struct proposal *p);
 
 #endif

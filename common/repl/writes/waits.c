@@ -5,6 +5,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/wait_reason.h"
+#include "common/repl/overlay/hooks.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/catch_up.h"
 
@@ -150,6 +151,7 @@ static bool wait_applied(struct operation *op, struct repl *r, uint64_t ts, bool
       continue;
     }
     if (r->shutdown.stopping) return not_primary(r, err);
+    if (primary) overlay_release(r);
     int64_t wait = primary ? ASK_AGAIN_MS : ask_at - loop_now_ms(op->loop);
     if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return time_not_reached(op, ts, err);
   }

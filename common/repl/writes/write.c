@@ -18,6 +18,7 @@
 #include "common/net/loop/wait_reason.h"
 #include "common/repl/breathe.h"
 #include "common/repl/consensus/transport.h"
+#include "common/repl/overlay/hooks.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/stall.h"
@@ -44,7 +45,7 @@ static bool is_pending(const struct proposal *p) {
 static void drop_sent(struct write *w) {
   for (size_t i = 0; i < w->n_sent; i++) {
     struct proposal *p = w->sent[i];
-    if (is_pending(p)) w->ps->unawaited_ts = BSON_MAX(w->ps->unawaited_ts, p->ts);
+    if (is_pending(p)) proposal_mark_unawaited(w->ps, p);
     proposal_unref(w->ps, p);
   }
   w->n_sent = 0;
@@ -148,6 +149,7 @@ bool write_take_lock(struct write *w, enum lock_kind kind, const void *key, size
   if (!w->failed && w->held && w->term != w->ps->term) w->failed = ERR_NotWritablePrimary; // its locks may be another's
   if (w->failed) return false;                                                             // write_wait() says why
   open_proposal(w);
+  w->open->owner.passes = w->sees_overlay;
   const struct hold *newest = w->open->owner.holds;
   if (lock_take(&w->ps->locks, &w->open->owner, kind, key, len, mode, &lock)) {
     if (w->open->owner.holds != newest) w->lock_bytes += LOCK_BYTES + len;
@@ -240,7 +242,11 @@ static int32_t send_entry(struct write *w, uint64_t *ts) {
   int32_t code = check_entry(w, doc);
   w->open->event_time = last_event_time(&w->list, doc);
   w->open->stored_bytes = w->list.stored_bytes;
-  return code ? code : proposal_send(w->ps, w->open, doc, *ts) ? 0 : ERR_NotWritablePrimary;
+  if (code) return code;
+  if (w->sees_overlay) overlay_proposing(w->repl, w->open, doc);
+  bool sent = proposal_send(w->ps, w->open, doc, *ts);
+  if (w->sees_overlay) overlay_proposed(w->repl, w->open);
+  return sent ? 0 : ERR_NotWritablePrimary;
 }
 
 static int32_t send_group(struct write *w, uint64_t *ts) {
@@ -373,6 +379,11 @@ void write_is_patient(struct write *w) {
   w->patient = true;
 }
 
+void write_sees_overlay(struct write *w) {
+  INVARIANT(!w->held); // rule U7
+  w->sees_overlay = true;
+}
+
 void write_abandon(struct write *w) {
   drop_open(w);
   drop_refused(w);
@@ -403,7 +414,7 @@ bool write_propose(struct write *w, struct error *err) {
 static bool await_proposal(struct operation *op, const struct repl *r, struct proposal *p, int64_t limit_ms,
                            struct error *err) {
   struct commit_stall stall = {.index = limit_ms ? repl_first_uncommitted(r) : 0};
-  while (is_pending(p)) {
+  while (is_pending(p) && !p->owner.published) {
     if (limit_ms && stall.ms >= limit_ms && stall.index <= p->index)
       return error_set(err, ERR_WriteConcernFailed, "waiting for replication timed out");
     bool timed_out;
@@ -419,7 +430,7 @@ static bool await_proposal(struct operation *op, const struct repl *r, struct pr
   return true;
 }
 
-// Waits until the proposals are applied. Refused proposals are in no log, so they count as never proposed.
+// Waits until the proposals are applied or published. Refused proposals are in no log, so they count as never proposed.
 static bool wait_sent(struct operation *op, struct write *w, int64_t limit_ms, struct error *err) {
   int32_t lost = 0, refused = 0;
   bool ok = true;
@@ -428,7 +439,9 @@ static bool wait_sent(struct operation *op, struct write *w, int64_t limit_ms, s
     struct proposal *p = w->sent[i];
     ok = ok && await_proposal(op, w->repl, p, limit_ms, err);
     if (!ok && operation_concern(op)->limit_ms) p->owner.given_up = w->session_rank;
-    if (p->state == PROPOSAL_APPLIED) operation_note_event(op, p->event_time);
+    bool published = is_pending(p) && p->owner.published;
+    if (published) concern_note_pending(operation_concern(op), p->term); // rule U5
+    if (published || p->state == PROPOSAL_APPLIED) operation_note_event(op, p->event_time);
     if (p->state == PROPOSAL_LOST) lost = p->lost_code;
     if (p->state == PROPOSAL_REFUSED)
       refused = p->lost_code;
@@ -498,10 +511,19 @@ static bool wait_alone(struct operation *op, struct write *w, struct error *err)
   }
 }
 
-static bool wait_refused(struct operation *op, struct write *w, struct error *err) {
+static bool wait_for_release(struct operation *op, struct write *w, struct error *err) {
   if (w->held) return wait_held(op, w, err);
   if (w->refused_mode == LOCK_EXCLUSIVE && lock_is_namespace(w->refused)) return wait_alone(op, w, err);
   return lock_wait(op, w->refused, w->writer, w->refused_mode, -1, NULL, err);
+}
+
+static bool wait_refused(struct operation *op, struct write *w, struct error *err) {
+  if (w->sees_overlay && !lock_is_namespace(w->refused))
+    return lock_wait_passing(op, w->refused, w->writer, w->refused_mode, err);
+  overlay_begin_wait(w->repl);
+  bool ok = wait_for_release(op, w, err);
+  overlay_end_wait(w->repl);
+  return ok;
 }
 
 bool write_wait(struct operation *op, struct write *w, struct error *err) {
@@ -538,6 +560,7 @@ static bool admit(struct operation *op, struct repl *r, enum store_work work, st
           "less than %d MiB or %d inodes are free in the file system of the data directory: writes are refused",
           LEAST_FREE_BYTES >> 20, LEAST_FREE_BYTES >> 20);
     if (why == WAIT_NONE && ps->bytes < (size_t)tunables.in_flight_bytes) break;
+    if (why == WAIT_NONE) overlay_release(r);
     if (why == WAIT_NONE ? !event_wait(op, &ps->room, err) : !op_sleep(op, BEHIND_MS, err))
       return wait_failed(op, err, "%s", why == WAIT_NONE ? "earlier writes to be replicated" : store_wait_text(why));
   }

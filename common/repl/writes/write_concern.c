@@ -13,6 +13,7 @@
 #include "common/net/remote/provenance.h"
 #include "common/net/remote/realistic.h"
 #include "common/repl/members/arbiter.h"
+#include "common/repl/overlay/hooks.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/repl/writes/limited.h"
@@ -127,6 +128,7 @@ static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, 
 static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const struct wanted *w, int64_t timeout_ms,
                      struct error *err) {
   int64_t begun = loop_now_ms(op->loop), end = timeout_ms > 0 ? begun + timeout_ms : OPERATION_NO_DEADLINE;
+  if (!w->majority && index > r->apply.index) overlay_release(r);
   if (!reached(r, w, index)) consensus_announce_commit(r->consensus, drive_now());
   while (!reached(r, w, index)) {
     bool timed_out = false;

@@ -22,6 +22,7 @@ struct write {
   struct proposal **sent; // waited for by the next commit
   size_t n_sent, cap_sent;
   bool atomic, held, yields, patient;
+  bool sees_overlay;
   int32_t failed; // an entry in between was refused: the code. Nothing more is proposed before the commit that says so
   struct lock *refused; // what write_wait() waits for
   enum lock_mode refused_mode;

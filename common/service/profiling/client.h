@@ -13,7 +13,7 @@ bool client_is_daemon(const struct request *r);              // another one of t
 void client_pass_on(const struct request *r, bson_t *body);  // to a command for a shard
 // Marks a command that a daemon sends to a member on behalf of a client (rule U6 in common/repl/overlay/overlay.h). The
 // mark is the binary subtype of $client, because earlier releases reject unknown fields. `r` is the client's request, or
-// NULL. Call it instead of client_pass_on().
+// NULL. It makes a later client_pass_on() do nothing.
 void client_append_mark(bson_t *body, const struct request *r);
 bool client_has_mark(const struct request *r);
 // Append a command, or one of its fields, for people to read: $client as a document, and no secrets (secrets.h).

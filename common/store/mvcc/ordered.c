@@ -63,6 +63,14 @@ void ordered_put(struct ordered *o, struct key key, int64_t rid, const void *val
   }
 }
 
+void ordered_remove(struct ordered *o, struct key key, int64_t rid, const void *value) {
+  struct node *const *links[LEVELS];
+  (void)descend(o, key, rid, links);
+  const struct node *n = *links[0];
+  if (!n || compare(&n->row, key, rid) != 0 || n->row.value != value) return;
+  for (int level = 0; level < LEVELS && *links[level] == n; level++) *(struct node **)links[level] = n->next[level];
+}
+
 const struct ordered_row *ordered_find(const struct ordered *o, struct key key, int64_t rid, bool backward) {
   struct node *const *links[LEVELS];
   const struct node *before = descend(o, key, rid, links), *at = *links[0];

@@ -16,6 +16,8 @@ struct ordered_row {
 struct ordered *ordered_new(struct arena *a);
 // Adds a row or changes the value of one that is there. The key is not copied.
 void ordered_put(struct ordered *o, struct key key, int64_t rid, const void *value);
+// Removes the row if it exists and has this value. Its memory stays in the arena.
+void ordered_remove(struct ordered *o, struct key key, int64_t rid, const void *value);
 // The first row at or after (key, rid), or, backward, the last one at or before it. NULL = none.
 const struct ordered_row *ordered_find(const struct ordered *o, struct key key, int64_t rid, bool backward);
 

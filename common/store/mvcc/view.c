@@ -115,7 +115,7 @@ bool view_predates_definition(const struct view *v, const struct collection *c) 
 static struct version *add_version(struct view *v, struct view_collection *p, int64_t rid, const bson_t *doc) {
   struct version *x = arena_alloc(v->arena, sizeof *x);
   *x = (struct version){.doc = doc, .rid = rid};
-  (void)map_put(p->by_rid, &rid, sizeof rid, x);
+  x->replaced = map_put(p->by_rid, &rid, sizeof rid, x);
   p->versions = arena_grow(v->arena, p->versions, p->n, &p->cap, sizeof(struct version *));
   p->versions[p->n++] = x;
   return x;
@@ -148,13 +148,24 @@ struct view_collection *view_part(struct view *v, const struct collection *c) {
   return p;
 }
 
-void view_put(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
-  struct view_collection *p = view_part(v, c);
-  if (!p) return;
-  const bson_t *kept = doc ? arena_bson_copy(v->arena, bson_get_data(doc), doc->len) : NULL;
-  struct version *x = add_version(v, p, rid, kept);
+static void add_own(struct view *v, struct view_collection *p, uint32_t file, int64_t rid, const bson_t *doc) {
+  struct version *x = add_version(v, p, rid, doc);
   x->file = file;
   x->own = true;
+}
+
+void view_put(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
+  struct view_collection *p = view_part(v, c);
+  if (p) add_own(v, p, file, rid, doc ? arena_bson_copy(v->arena, bson_get_data(doc), doc->len) : NULL);
+}
+
+void view_put_borrowed(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
+  struct view_collection *p = view_part(v, c);
+  if (p) add_own(v, p, file, rid, doc);
+}
+
+void view_drops_old_rows(struct view *v) {
+  v->drops_old_rows = true;
 }
 
 bool view_changed(struct view *v, struct collection *c, int64_t rid) {
@@ -203,6 +214,23 @@ static void add_rows(struct view *v, struct view_index *x, const struct version 
   }
 }
 
+// Removes the rows that still belong to a replaced version. A scan does not miss them, because it would skip them.
+static void remove_rows(struct view_index *x, const struct version *old) {
+  if (!old || !old->doc) return;
+  if (x->by_rid) {
+    ordered_remove(x->rows, (struct key){0}, old->rid, old);
+    return;
+  }
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct index_keys keys;
+  struct error ignored; // add_rows() has failed in the same way
+  if (!index_form_keys(a, &x->form, old->doc, &keys, &ignored)) return;
+  for (size_t k = 0; k < keys.n; k++) {
+    breath_tick();
+    ordered_remove(x->rows, keys.keys[k], old->rid, old);
+  }
+}
+
 // Adds the rows of the new versions. Under a filter with a regular expression, it stops at an undecided version or at a
 // tick of the timer.
 static void add_versions(struct view *v, struct view_index *x) {
@@ -214,6 +242,7 @@ static void add_versions(struct view *v, struct view_index *x) {
     const struct version *version = p->versions[x->done];
     if (version->doc && !regex_filter_is_decided(filter, version->doc)) break;
     add_rows(v, x, version);
+    if (v->drops_old_rows && !filter) remove_rows(x, version->replaced);
     x->done++;
     if (filter && tick != budget_ticks) break;
   }

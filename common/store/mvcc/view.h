@@ -79,5 +79,10 @@ bool view_wrote(struct view *v, const struct collection *c, int64_t rid);
 // Stores a copy of the document's new version, or a deletion if `doc` is NULL. The caller must hold the document's
 // lock.
 void view_put(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc);
+// Works like view_put(), but does not copy `doc`, which must live as long as the view.
+void view_put_borrowed(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc);
+// Makes the view remove the index rows of a version that a later write has replaced, instead of skipping them in each
+// search. Call it before the first write, if the same documents can be written thousands of times.
+void view_drops_old_rows(struct view *v);
 
 #endif

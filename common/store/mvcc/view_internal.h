@@ -9,7 +9,8 @@
 struct version {
   const bson_t *doc; // NULL: it is not there
   int64_t rid;
-  uint32_t file; // of an own one, as of its writing
+  const struct version *replaced; // the document's previous version in this view, or NULL
+  uint32_t file;                  // of an own one, as of its writing
   bool own;
 };
 
@@ -41,6 +42,7 @@ struct view {
   struct store *store;
   uint64_t time;
   bool of_transaction;
+  bool drops_old_rows;
   bool of_now; // later entries are left out whatever their time, except commits of transactions prepared earlier
   struct history_reader reader;
   bool closed;
