@@ -27,6 +27,7 @@
 #include "common/service/requests/request.h"
 #include "common/service/requests/system_variables.h"
 #include "common/service/start_note.h"
+#include "common/workload/testing/failed_operations.h"
 #include "common/workload/testing/outage.h"
 #include "common/workload/testing/tracker.h"
 #include "mongos/analysis/analyze.h"
@@ -129,8 +130,9 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   if (!quiesce_admit(r, err)) return false;
   tracker_arrive(r);
   return fail_command_before(r, err) && transactions_enter(r, err) && departed_drops_admit(r, err) &&
-         (!process_tracker->outage || outage_admit(process_tracker->outage, r, err)) && testing_admit(r, err) &&
-         chaos_admit(r, err);
+         (!process_tracker->outage || outage_admit(process_tracker->outage, r, err)) &&
+         (!process_tracker->errors || failed_operations_admit(process_tracker->errors, r, err)) &&
+         testing_admit(r, err) && chaos_admit(r, err);
 }
 
 // Whether a driver may send the same write again: under its txnNumber every shard executes it once.
@@ -156,6 +158,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
   transactions_leave(r, reply, err);
   if (!chaos_finish(r, reply, err)) gone = true;
   if (process_tracker->outage && !outage_finish(process_tracker->outage, r, reply, &err)) gone = true;
+  if (process_tracker->errors) failed_operations_finish(process_tracker->errors, r, reply, &err);
   if (retry_helps(r, reply, err)) {
     bson_t labels;
     bson_append_array_begin(reply, "errorLabels", -1, &labels);

@@ -3,6 +3,7 @@
 #include "common/node/testing/internal.h"
 #include "common/workload/testing/aimed.h"
 #include "common/workload/testing/attempts.h"
+#include "common/workload/testing/failed_operations.h"
 #include "common/workload/testing/lost_replies.h"
 #include "common/workload/testing/observation.h"
 #include "common/workload/testing/outage.h"
@@ -25,6 +26,7 @@ bool member_testing_admit(struct request *r, struct error *err) {
   struct member_testing *m = request_node(r)->own->testing;
   struct injector *in = m->tracker->injector;
   if (m->tracker->outage && !outage_admit(m->tracker->outage, r, err)) return false;
+  if (m->tracker->errors && !failed_operations_admit(m->tracker->errors, r, err)) return false;
   if (!in->kinds || !is_from_application(r)) return true;
   in->operations += testing_is_application(r);
   if (injector_has(in, FAULT_CRASH)) crash_if_selected(m, r);
@@ -76,6 +78,7 @@ bool member_testing_finish(struct request *r, bson_t *reply, const struct error 
   attempts_finish(r, *err);
   if (m->tracker->outage && !outage_finish(m->tracker->outage, r, reply, err)) return false;
   if (!is_from_application(r)) return true;
+  if (m->tracker->errors) failed_operations_finish(m->tracker->errors, r, reply, err);
   if (in->kinds && aimed_finish(in, r, reply, *err)) *err = m->tracker->host.lost_reply;
   bool is_closed = !*err && may_lose_connection(in, r, reply) && lose_risky_reply(in, r, reply);
   m->has_served |= testing_is_application(r);

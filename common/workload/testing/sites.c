@@ -1,19 +1,18 @@
 #include "common/workload/testing/sites.h"
 
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/bson/doc.h"
+#include "common/workload/test_files.h"
 #include "common/workload/test_run.h"
 #include "common/workload/testing/tracker.h"
 
 enum { IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, NEWLY_COUNTED = 8, STARTS_TRANSACTION = 16, NEXT_TEST = 32 };
-enum { MAX_FRAMES = 6 };
-enum { REMEMBERED_MESSAGES = 16384, MAX_FILES = 20000, MAX_PATH_BYTES = 512, MAX_PARTS = 64, READ_BYTES = 16384 };
+enum { REMEMBERED_MESSAGES = 16384, MAX_FILES = 20000, READ_BYTES = 16384 };
 
 struct source_file {
   int64_t version; // of the settings by which `is_test` was decided
@@ -66,58 +65,7 @@ void site_reader_free(struct site_reader *s) {
   free(s);
 }
 
-// --- test files ---
-
-static size_t split_path(char *path, const char *parts[MAX_PARTS]) {
-  size_t n = 0;
-  for (char *rest, *part = strtok_r(path, "/", &rest); part != NULL && n < MAX_PARTS;
-       part = strtok_r(NULL, "/", &rest)) {
-    if (strcmp(part, ".") != 0) parts[n++] = part;
-  }
-  return n;
-}
-
-// As in .gitignore, a pattern without a slash applies at every level, and a directory stands for all files below it.
-static bool glob_matches(const char *pattern, const char *const *parts, size_t n_parts) {
-  char copy[MAX_PATH_BYTES + sizeof "**/"];
-  const char *globs[MAX_PARTS], *slash = strchr(pattern, '/');
-  (void)snprintf(copy, sizeof copy, "%s%s", slash == NULL || slash[1] == '\0' ? "**/" : "", pattern);
-  size_t n_globs = split_path(copy, globs), glob = 0, part = 0, after_stars = 0, resume = 0;
-  while (glob < n_globs) {
-    if (strcmp(globs[glob], "**") == 0) {
-      after_stars = ++glob;
-      resume = part;
-    } else if (part < n_parts && fnmatch(globs[glob], parts[part], 0) == 0) {
-      glob++;
-      part++;
-    } else if (after_stars > 0 && resume < n_parts) {
-      glob = after_stars;
-      part = ++resume;
-    } else {
-      return false;
-    }
-  }
-  return n_globs > 0;
-}
-
-static bool is_test_file(const char *path, const bson_t *patterns) {
-  static const char *const defaults[] = {
-      "test",     "tests",       "__tests__",    "__mocks__",      "spec",         "e2e",
-      "test.*",   "tests.*",     "test[-_]*.*",  "*[-_.]test.*",   "*[-_.]spec.*", "*Test.*",
-      "*Tests.*", "conftest.py", "jest.setup.*", "vitest.setup.*", "setupTests.*"};
-  char copy[MAX_PATH_BYTES + 1];
-  const char *parts[MAX_PARTS];
-  bson_iter_t it;
-  (void)snprintf(copy, sizeof copy, "%s", path);
-  size_t n = split_path(copy, parts);
-  for (size_t i = 0; bson_empty(patterns) && i < sizeof defaults / sizeof *defaults; i++) {
-    if (glob_matches(defaults[i], parts, n)) return true;
-  }
-  for (bson_iter_init(&it, patterns); bson_iter_next(&it);) {
-    if (BSON_ITER_HOLDS_UTF8(&it) && glob_matches(bson_iter_utf8(&it, NULL), parts, n)) return true;
-  }
-  return false;
-}
+// --- files ---
 
 // Returns NULL if the path is not acceptable or if there are too many files.
 static struct source_file *file_named(struct site_reader *s, const char *path, size_t len) {
@@ -337,6 +285,22 @@ uint64_t transaction_callers_hash(const struct request *r) {
   const struct tracker *t = process_tracker;
   uint64_t of_start = hash_callers(0, t, message_of(t->sites, r, true));
   return hash_callers(of_start, t, message_of(t->sites, r, false));
+}
+
+struct call_path call_path_of(const struct request *r, bool of_transaction) {
+  const struct tracker *t = process_tracker;
+  const struct sent_message *m = of_transaction ? message_of(t->sites, r, true) : NULL;
+  if (m == NULL) m = message_of(t->sites, r, false);
+  struct call_path path = {.has_hook = m != NULL};
+  for (size_t i = 0; m != NULL && i < MAX_FRAMES && m->files[i] != NULL; i++) {
+    struct origin frame = origin_in(t, m->files[i], m->lines[i]);
+    path.in_test |= frame.is_test;
+    if (frame.is_test) continue;
+    path.frames[path.n++] = (struct position){frame.file, frame.line};
+    path.functions = hash_bytes(path.functions, frame.file, strlen(frame.file));
+    path.functions = hash_bytes(path.functions, &m->functions[i], sizeof *m->functions);
+  }
+  return path;
 }
 
 enum gap gap_of(const struct request *r) {

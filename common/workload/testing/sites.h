@@ -24,7 +24,7 @@
 
 #include "common/service/requests/command.h"
 
-enum { MAX_CALLERS = 3 };
+enum { MAX_CALLERS = 3, MAX_FRAMES = 6 };
 
 struct position {
   const char *file; // NULL if there is none
@@ -44,6 +44,15 @@ struct origin {
   bool in_next_test;                 // the flag 32
   bool test_awaits;                  // `test` is the position of an `await`, which may differ from that of the call
   bool newly_located, newly_counted; // the flags 4 and 8
+};
+
+// All positions outside the test files that a hook has reported for a call.
+struct call_path {
+  struct position frames[MAX_FRAMES]; // the innermost first
+  size_t n;
+  uint64_t functions; // a hash of their files and functions
+  bool has_hook;      // a hook has reported the request, even if without a position
+  bool in_test;       // a test file was on the stack
 };
 
 // The reasons why a request has no source line.
@@ -68,6 +77,8 @@ struct origin origin_of_transaction(const struct request *r);
 // Returns a hash of the application's functions that have started the transaction of a first statement and that have
 // sent the statement, each up to its first caller in another file. Line numbers do not count.
 uint64_t transaction_callers_hash(const struct request *r);
+// Returns the path of a request, or of the call that has started the transaction of a first statement.
+struct call_path call_path_of(const struct request *r, bool of_transaction);
 enum gap gap_of(const struct request *r); // The request's origin must have no line.
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "common/base/invariant.h"
 #include "common/workload/testing/attempts.h"
+#include "common/workload/testing/failed_operations.h"
 #include "common/workload/testing/injector.h"
 #include "common/workload/testing/outage.h"
 
@@ -24,6 +25,7 @@ struct tracker *tracker_new(const struct tracker_host *host) {
   t->records = records_new();
   t->injector = injector_new();
   t->outage = outage_new();
+  t->errors = failed_operations_new();
   t->retry_until = map_new();
   t->attempts = map_new();
   t->last_changes = map_new();
@@ -35,6 +37,7 @@ struct tracker *tracker_new(const struct tracker_host *host) {
 void tracker_free(struct tracker *t) {
   injector_free(t->injector);
   outage_free(t->outage);
+  failed_operations_free(t->errors);
   records_free(t->records);
   map_free(t->retry_until, free);
   map_free(t->attempts, attempt_free);

@@ -48,8 +48,9 @@ struct tracker {
   char id[48]; // distinguishes this process from all others of the run
   struct testing_settings settings;
   struct arena *settings_memory;
-  struct injector *injector; // injector.h
-  struct outage *outage;     // outage.h; NULL without --outage
+  struct injector *injector;        // injector.h
+  struct outage *outage;            // outage.h; NULL without --outage
+  struct failed_operations *errors; // failed_operations.h; NULL without --errors
 
   struct records *records; // records.h; shardletReport replaces it when it clears the records
   struct buf shape;        // scratch space, valid until the next yield

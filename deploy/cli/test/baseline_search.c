@@ -125,6 +125,11 @@ void baseline_search_add(struct baseline_search *s, const bson_t *report, int ex
   s->stage = s->stage == SURVEY_COMMITS && s->aborts_statements && has_transactions ? SURVEY_STATEMENTS : SURVEY_OFF;
 }
 
+void baseline_search_adopt(struct baseline_search *s, const bson_t *report, int exit_code, int runs) {
+  s->runs = runs;
+  baseline_search_add(s, report, exit_code);
+}
+
 bool baseline_search_save(const struct baseline_search *s, const struct output_file *file) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   struct arena *a = s->arena;

@@ -13,6 +13,8 @@ struct baseline_search *baseline_search_new(struct arena *a, const bson_t *confi
 const bson_t *baseline_search_next(struct baseline_search *s);
 // Adds the result of that run. The report must live as long as the search.
 void baseline_search_add(struct baseline_search *s, const bson_t *report, int exit_code);
+// Replaces the two functions above if another search has combined its runs into one report.
+void baseline_search_adopt(struct baseline_search *s, const bson_t *report, int exit_code, int runs);
 const struct baseline *baseline_search_result(const struct baseline_search *s);
 // Writes the file and prints the outcome. Returns false if the baseline is incomplete or cannot be written.
 bool baseline_search_save(const struct baseline_search *s, const struct output_file *file);

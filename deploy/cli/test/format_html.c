@@ -80,6 +80,7 @@ static void add_summary(const struct report *r, struct buf *out) {
   buf_printf(out, "<p>%s. <span%s>%s</span> %s</p>\n", r->headline, r->n_failing ? " class=\"failing\"" : "",
              html(r, r->verdict), r->uncounted ? html(r, r->uncounted) : "");
   for (const char *const *gap = r->gaps; *gap; gap++) buf_printf(out, "<p>%s</p>\n", html(r, *gap));
+  if (r->errors) buf_printf(out, "<p>%s</p>\n", html(r, r->errors));
   if (r->chaos) buf_printf(out, "<p>%s</p>\n", html(r, r->chaos));
   if (r->chaos_advice) buf_printf(out, "<p>%s</p>\n", html(r, r->chaos_advice));
   if (r->failure) buf_printf(out, "<p class=\"failing\">%s</p>\n", html(r, r->failure));
@@ -218,7 +219,7 @@ void format_html(const struct report *r, struct buf *out) {
   add_issues(r, out, false);
   add_issues(r, out, true);
   add_section(r, out, "Notes", r->notes);
-  add_section(r, out, "Spared by chaos", r->spared);
+  add_section(r, out, r->errors ? "Spared by the baseline" : "Spared by chaos", r->spared);
   add_section(r, out, "Queries of the tests (not counted)", r->of_tests);
   add_section(r, out, "Injected faults", r->events);
   buf_printf(out, "</body>\n</html>\n");

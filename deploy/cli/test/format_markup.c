@@ -3,6 +3,7 @@
 
 #include "deploy/cli/markup.h"
 #include "deploy/cli/test/formats.h"
+#include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
 
 enum { URGENT_ISSUES = 8, SHOWN_SITES = 5 };
@@ -38,8 +39,11 @@ static bool is_junit_failure(const struct report *r, const struct finding *f) {
 
 static void junit_add_finding(const struct report *r, struct buf *out, const struct finding *f) {
   struct arena *a = r->arena;
-  const char *name = arena_printf(a, "%s %s %s", f->kind->name, f->ns, f->operation);
-  const char *sites = f->sites.n ? arena_printf(a, "Sent by %s. ", sites_text(a, &f->sites, SHOWN_SITES)) : "";
+  const char *name =
+      finding_is_unhandled(f) ? f->group : arena_printf(a, "%s %s %s", f->kind->name, f->ns, f->operation);
+  const char *sites = f->sites.n && !finding_is_unhandled(f)
+                          ? arena_printf(a, "Sent by %s. ", sites_text(a, &f->sites, SHOWN_SITES))
+                          : "";
   const char *details = xml(r, arena_printf(a, "%s %s Count: %lld. %s%s", f->explanation, f->remedy,
                                             (long long)f->count, sites, finding_origin(a, f)));
   buf_printf(out, "    <testcase classname=\"shardlet.%s\" name=\"%s\">\n", xml(r, f->kind->name), xml(r, name));
@@ -72,6 +76,7 @@ void format_junit(const struct report *r, struct buf *out) {
   for (const char *const *gap = r->gaps; *gap; gap++) buf_printf(out, "%s\n", xml(r, *gap));
   for (const char *const *line = r->of_tests; *line; line++) buf_printf(out, "Not counted: %s\n", xml(r, *line));
   for (const char *const *note = r->notes; *note; note++) buf_printf(out, "%s\n", xml(r, *note));
+  if (r->errors) buf_printf(out, "%s\n", xml(r, r->errors));
   if (r->chaos) buf_printf(out, "%s\n", xml(r, r->chaos));
   if (r->chaos_advice) buf_printf(out, "%s\n", xml(r, r->chaos_advice));
   buf_printf(out, "%s</system-out>\n  </testsuite>\n</testsuites>\n", xml(r, r->verdict));
@@ -90,6 +95,7 @@ static void markdown_add_summary(const struct report *r, struct buf *out) {
   if (r->warning) buf_printf(out, "**%s**\n\n", markdown(r, r->warning));
   buf_printf(out, "%s. %s %s\n", r->headline, r->verdict, r->uncounted ? markdown(r, r->uncounted) : "");
   for (const char *const *gap = r->gaps; *gap; gap++) buf_printf(out, "\n%s\n", markdown(r, *gap));
+  if (r->errors) buf_printf(out, "\n%s\n", markdown(r, r->errors));
   if (r->chaos) buf_printf(out, "\n%s\n", markdown(r, r->chaos));
   if (r->chaos_advice) buf_printf(out, "\n%s\n", markdown(r, r->chaos_advice));
   if (r->failure) buf_printf(out, "\n**%s**\n", r->failure);
@@ -149,7 +155,7 @@ void format_markdown(const struct report *r, struct buf *out) {
   if (!r->plain_set) markdown_add_collections(r, out);
   markdown_add_issues(r, out, false);
   markdown_add_issues(r, out, true);
-  markdown_add_section(r, out, "Spared by chaos", r->spared);
+  markdown_add_section(r, out, r->errors ? "Spared by the baseline" : "Spared by chaos", r->spared);
   markdown_add_section(r, out, "Queries of the tests (not counted)", r->of_tests);
   if (r->notes[0]) buf_printf(out, "\n## Notes\n\n");
   for (const char *const *note = r->notes; *note; note++) buf_printf(out, "- Note: %s\n", markdown(r, *note));

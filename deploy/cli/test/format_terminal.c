@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "deploy/cli/test/errors/wording.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
@@ -207,7 +208,7 @@ static bool shrink(struct layout *l) {
   return l->notes ? l->notes-- : false;
 }
 
-void format_terminal(const struct report *r, struct buf *out) {
+static void add_overview(const struct report *r, struct buf *out) {
   __attribute__((cleanup(buf_cleanup))) struct buf failure = {0}, text = {0};
   struct layout l = {.issues = MAX_ISSUES, .collections = MAX_COLLECTIONS, .notes = MAX_NOTES, .details = 4};
   format_failure(r, &failure);
@@ -222,7 +223,25 @@ void format_terminal(const struct report *r, struct buf *out) {
     add_notes(r, &l, &text);
     if (r->chaos) add_paragraph(r, &text, 0, r->chaos);
     if (r->chaos_advice) add_paragraph(r, &text, 0, r->chaos_advice);
-    buf_printf(&text, "%s\n", r->verdict);
+    if (!r->errors) buf_printf(&text, "%s\n", r->verdict);
   } while (count_lines(&text) + other_lines > MAX_LINES && shrink(&l));
   buf_add(out, text.data, text.len);
+}
+
+// Under --errors, the overview appears only if the run without errors has findings of its own.
+static void add_errors(const struct report *r, struct buf *out) {
+  struct report first_run = *r;
+  const char *no_notes[] = {NULL};
+  first_run.notes = no_notes;
+  while (first_run.n_issues && finding_is_unhandled(r->issues[first_run.n_issues - 1].first)) first_run.n_issues--;
+  if (first_run.n_issues) add_overview(&first_run, out);
+  format_errors(r, out);
+  if (first_run.n_issues) buf_printf(out, "%s\n", r->verdict);
+}
+
+void format_terminal(const struct report *r, struct buf *out) {
+  if (r->errors)
+    add_errors(r, out);
+  else
+    add_overview(r, out);
 }

@@ -26,6 +26,10 @@ EMBED(hook_stacks, "stacks.cjs")
 EMBED(hook_runners, "runners.cjs")
 EMBED(hook_source_maps, "source-maps.cjs")
 EMBED(hook_shim, "shim.sh")
+EMBED(hook_escapes, "escapes.cjs")
+EMBED(hook_returns, "returns.cjs")
+EMBED(hook_throws, "throws.cjs")
+EMBED(hook_python_escapes, "shardlet_escapes.py")
 
 static void prepend(struct arena *a, const char *variable, const char *value, const char *separator) {
   const char *old = getenv(variable);
@@ -63,6 +67,15 @@ static bool install_shims(struct arena *a, const char *folder) {
   return true;
 }
 
+// Each row has the name of a file and its text.
+static bool write_files(struct arena *a, const char *run, const char *const files[][2], size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    if (!file_replace(arena_printf(a, "%s/%s", run, files[i][0]), files[i][1], strlen(files[i][1]), false))
+      return false;
+  }
+  return true;
+}
+
 bool hooks_install(struct arena *a, const char *run) {
   const char *const files[][2] = {{"preload.cjs", hook_preload_text},
                                   {"node.cjs", hook_node_text},
@@ -75,11 +88,7 @@ bool hooks_install(struct arena *a, const char *run) {
                                   {"python/shardlet_calls.py", hook_python_calls_text},
                                   {"python/sitecustomize.py", hook_python_text}};
   const char *python = arena_printf(a, "%s/python", run);
-  if (!folder_make(python)) return false;
-  for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
-    if (!file_replace(arena_printf(a, "%s/%s", run, files[i][0]), files[i][1], strlen(files[i][1]), false))
-      return false;
-  }
+  if (!folder_make(python) || !write_files(a, run, files, sizeof files / sizeof *files)) return false;
   const char *option = arena_printf(a, "--require=%s", node_word(a, arena_printf(a, "%s/preload.cjs", run)));
   (void)setenv("SHARDLET_NODE_OPTIONS", option, 1);
   prepend(a, "NODE_OPTIONS", option, " ");
@@ -87,4 +96,12 @@ bool hooks_install(struct arena *a, const char *run) {
   (void)setenv("SHARDLET_PYTHONPATH", python, 1);
   prepend(a, "PYTHONPATH", python, ":");
   return !getenv("PATH") || install_shims(a, arena_printf(a, "%s/bin", run));
+}
+
+bool hooks_install_escapes(struct arena *a, const char *run) {
+  const char *const files[][2] = {{"escapes.cjs", hook_escapes_text},
+                                  {"returns.cjs", hook_returns_text},
+                                  {"throws.cjs", hook_throws_text},
+                                  {"python/shardlet_escapes.py", hook_python_escapes_text}};
+  return write_files(a, run, files, sizeof files / sizeof *files);
 }

@@ -9,5 +9,7 @@ void hooks_name_sources(void);
 // Writes the hooks for Node.js and Python into the run's directory, and names them in the environment of this process.
 // Returns false and sets errno if a file cannot be written.
 bool hooks_install(struct arena *a, const char *run);
+// Adds the hooks that report unhandled errors to those that are installed. Returns false and sets errno if that fails.
+bool hooks_install_escapes(struct arena *a, const char *run);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "common/bson/doc.h"
 #include "common/workload/finding_group.h"
+#include "common/workload/names.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/test/reading.h"
 
@@ -33,11 +34,14 @@ const struct kind finding_kinds[] = {
      "Add the key to the filter."},
     {"monotonic-key", "All inserts go to one shard", NULL, true, true, "Hash the key."},
     {"low-cardinality-key", "The key has too few values", NULL, true, true, "Add a field to the key."},
+    {UNHANDLED_ERROR, "A database error reaches no handler", NULL, false, false,
+     "Await or catch the promise, or handle the error where it ends the process, the thread or the task."},
     {0},
 };
 
 bool kind_occurs_on_plain_set(const struct kind *k) {
-  static const char *const names[] = {"retry-differs", "outside-transaction", "parallel-in-transaction", "not-retried"};
+  static const char *const names[] = {"retry-differs", "outside-transaction", "parallel-in-transaction", "not-retried",
+                                      UNHANDLED_ERROR};
   for (size_t i = 0; i < sizeof names / sizeof *names; i++)
     if (!strcmp(k->name, names[i])) return true;
   return false;
@@ -54,7 +58,17 @@ const struct kind *kind_named(struct arena *a, const char *name) {
   return arena_memdup(a, &(struct kind){.name = name, .title = name}, sizeof(struct kind));
 }
 
+// Timing decides which operation fails first, so the operation counts only if the responsible code is unknown.
+static const char *group_of_unhandled_error(struct arena *a, const bson_t *finding) {
+  const char *code = doc_str(finding, "code", ""), *dot = strchr(doc_str(finding, "ns", ""), '.');
+  if (!*code)
+    code = arena_printf(a, "%s %s", collection_name_pattern(a, dot ? dot + 1 : ""), doc_str(finding, "command", ""));
+  return arena_printf(a, UNHANDLED_ERROR " %s in %s: %s", doc_str(finding, "cause", ""), doc_str(finding, "scope", ""),
+                      code);
+}
+
 const char *finding_group(struct arena *a, const bson_t *finding) {
+  if (!strcmp(doc_str(finding, "kind", ""), UNHANDLED_ERROR)) return group_of_unhandled_error(a, finding);
   struct finding_subject subject = {.kind = doc_str(finding, "kind", ""),
                                     .ns = doc_str(finding, "ns", ""),
                                     .method = doc_str(finding, "method", ""),

@@ -4,6 +4,8 @@
 
 #include "common/base/error.h"
 
+#define UNHANDLED_ERROR "unhandled-error" // the kind that only --errors reports; such findings come last
+
 struct kind {
   const char *name, *title;
   const char *advice; // NULL if each finding needs its own explanation and remedy

@@ -18,7 +18,8 @@ static const struct option test_options[] = {
          "replaced. May be repeated."),
     FLAG("sites", "Find the source lines of findings in Node.js and Python (default: true)."),
     STRING("saveBaseline", "FILE",
-           "Accept all current findings, and write them to FILE for --baseline. With --chaos, the command runs several "
+           "Accept all current findings, and write them to FILE for --baseline. With --chaos or --errors, the command "
+           "runs several "
            "times."),
     FLAG("json", "Print the report as JSON."),
     {0},

@@ -15,6 +15,7 @@
 
 #include "common/base/version.h"
 #include "common/bson/doc.h"
+#include "common/workload/error_journal.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/programs.h"
@@ -188,6 +189,7 @@ int own_server_main(struct arena *a, int argc, char **argv) {
   struct error err = {0};
   if (argument(argc, argv, "--version", NULL)) return printf("db version v%s\n", shardlet_version) < 0;
   if (!read_settings(&c, argc, argv, &err)) return print_error(&err);
+  if (access(arena_printf(a, "%s/" ERROR_JOURNAL_FILE, c.run), F_OK) == 0) (void)setenv(ERRORS_VARIABLE, "1", 1);
   if (topology_is_plain(c.options) && !become_mongod(&c, argc, argv, &err)) return print_error(&err);
   int code = test_cluster_start(&c);
   if (code) return code;

@@ -121,7 +121,7 @@ const char *sites_text(struct arena *a, const struct sites *sites, size_t limit)
   return arena_strdup(a, buf_str(&out));
 }
 
-static const char *position_text(struct arena *a, const bson_t *position) {
+const char *position_text(struct arena *a, const bson_t *position) {
   const char *file = doc_str(position, "file", "");
   long long line = doc_i64(position, "line", 0);
   return line ? arena_printf(a, "%s:%lld", file, line) : file;

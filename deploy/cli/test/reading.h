@@ -18,6 +18,7 @@ const char *joined_strings(struct arena *a, const bson_t *doc, const char *name,
 const char *shape_text(struct arena *a, const bson_t *shape);
 const char *operation_text(struct arena *a, const bson_t *doc);          // Returns its method, shape and sort.
 void sites_add(struct arena *a, struct sites *sites, const bson_t *doc); // Adds the array `sites` of a document.
+const char *position_text(struct arena *a, const bson_t *position); // Returns FILE:LINE for {file, line}, or only FILE.
 // Returns the most frequent entry of `stacks` that starts at the document's first site, or an empty document.
 const bson_t *main_stack(struct arena *a, const bson_t *doc);
 // Returns what that stack adds to the site, such as "called from a.js:1 < b.js:2", or "".
@@ -31,6 +32,7 @@ void read_findings(struct report *r);                       // report_findings.c
 void read_omissions(struct report *r);                      // report_omissions.c; needs the collections
 void read_chaos(struct report *r, struct sentences *notes); // report_faults.c; needs the collections
 void read_failure(struct report *r);                        // the same
+bool finding_is_unhandled(const struct finding *f);
 bool finding_is_of_probe(const struct report *r, const struct finding *f);
 
 #endif

@@ -1,6 +1,7 @@
 #include "deploy/cli/test/report.h"
 
 #include "common/bson/doc.h"
+#include "deploy/cli/test/errors/wording.h"
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
 
@@ -10,10 +11,16 @@ static const char *verdict(const struct report *r) {
   const char *text = arena_printf(a, "%s.", text_count(a, (int64_t)r->n_findings, "finding"));
   if (r->settings->baseline)
     text = arena_printf(a, "%s The baseline has %s of them.", text, text_count(a, (int64_t)r->n_known, NULL));
-  if (r->n_failing)
-    return arena_printf(a, "%s Failed: --failOn matches %s.", text,
-                        text_count(a, (int64_t)r->n_failing, r->settings->baseline ? "new finding" : "finding"));
-  return r->settings->fail_on[0] && !r->failure ? arena_printf(a, "%s None of them fails the run.", text) : text;
+  if (r->n_new_unhandled)
+    text =
+        arena_printf(a, "%s Failed: %s reached no handler.", text, text_count(a, (int64_t)r->n_new_unhandled, "error"));
+  if (r->n_failing > r->n_new_unhandled)
+    return arena_printf(
+        a, "%s Failed: --failOn matches %s.", text,
+        text_count(a, (int64_t)(r->n_failing - r->n_new_unhandled), r->settings->baseline ? "new finding" : "finding"));
+  return r->settings->fail_on[0] && !r->failure && !r->n_failing
+             ? arena_printf(a, "%s None of them fails the run.", text)
+             : text;
 }
 
 static const char *probe_text(const struct report *r) {
@@ -63,6 +70,7 @@ void report_read(struct arena *a, const bson_t *reply, const struct report_setti
   note_clean_ups(r, &notes);
   sentences_add_array(a, &notes, reply, "notes");
   read_chaos(r, &notes);
+  read_errors(r, &notes);
   r->notes = sentences_finish(a, &notes);
   r->verdict = verdict(r);
   r->unlisted = probe_text(r);

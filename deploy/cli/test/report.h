@@ -87,7 +87,8 @@ struct report {
   struct map *collection_of;                // namespace -> an element of `collections`
   struct finding *findings; // grouped by kind. Within a kind, new findings come first, and then the most frequent.
   size_t n_findings, n_known, n_failing;
-  struct issue *issues; // in the same order
+  size_t n_unhandled, n_new_unhandled; // of the kind `unhandled-error`
+  struct issue *issues;                // in the same order
   size_t n_issues;
   const char **notes;                // sentences; ends with NULL
   const char *uncounted;             // a sentence about the operations of the tests, or NULL
@@ -98,6 +99,7 @@ struct report {
   const char *unlisted;              // a sentence about the findings of the default key, or NULL
   const char *chaos;                 // a summary; NULL if chaos was off
   const char *chaos_advice;          // explains a crash, or suggests another kind; may be NULL
+  const char *errors;                // a summary of the runs; NULL without --errors
   const char **events;               // one line for each injected fault; ends with NULL
   const char *verdict;               // counts the findings, and states whether they fail the run
   const char *failure;               // states that the command has failed; NULL if it has not

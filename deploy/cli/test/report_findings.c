@@ -9,6 +9,10 @@
 
 enum { FEW_LABELS = 3 };
 
+bool finding_is_unhandled(const struct finding *f) {
+  return !strcmp(f->kind->name, UNHANDLED_ERROR);
+}
+
 static void read_finding(const struct report *r, const bson_t *doc, struct finding *f) {
   struct arena *a = r->arena;
   *f = (struct finding){.source = doc,
@@ -31,6 +35,7 @@ static void read_finding(const struct report *r, const bson_t *doc, struct findi
   const struct collection_summary *c = map_gets(r->collection_of, f->ns);
   f->fails = !f->known && report_settings_fails_on(r->settings, f->kind->name) &&
              (all_checks || !baseline_predates(baseline, doc, c ? c->key : NULL));
+  f->fails |= !f->known && finding_is_unhandled(f); // --errors is itself the request to fail
 }
 
 // The router orders the findings by kind and then by count. This keeps that order otherwise.
@@ -94,6 +99,8 @@ void read_findings(struct report *r) {
     read_finding(r, all[i], &r->findings[i]);
     r->n_known += r->findings[i].known;
     r->n_failing += r->findings[i].fails;
+    r->n_unhandled += finding_is_unhandled(&r->findings[i]);
+    r->n_new_unhandled += finding_is_unhandled(&r->findings[i]) && !r->findings[i].known;
   }
   put_new_findings_first(r);
   group_findings(r);

@@ -6,6 +6,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/security/security.h"
+#include "common/workload/error_journal.h"
 #include "common/workload/outage_files.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/cluster/topology.h"
@@ -15,6 +16,7 @@
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/test/child.h"
 #include "deploy/cli/test/commands.h"
+#include "deploy/cli/test/errors/search.h"
 #include "deploy/cli/test/hooks.h"
 #include "deploy/cli/test/methods.h"
 #include "deploy/cli/test/outage/run.h"
@@ -29,7 +31,8 @@ struct test_run {
   struct command_line *line;
   struct report_settings report;
   struct test_cluster cluster;
-  const char *run; // the directory of the hooks and of the files that they share with the routers
+  const char *run;             // the directory of the hooks and of the files that they share with the routers
+  struct error_search *errors; // NULL without --errors
 };
 
 // --- the options ---
@@ -124,7 +127,8 @@ static const bson_t *fetch_report(const struct test_run *t) {
 
 // A fault can end the command before any of its operations is recorded.
 static bool was_used(struct arena *a, const bson_t *report) {
-  return doc_i64(report, "operations", 0) > 0 || !bson_empty(part_at(a, report, "chaos.events"));
+  return doc_i64(report, "operations", 0) > 0 || doc_has(report, "errors") ||
+         !bson_empty(part_at(a, report, "chaos.events"));
 }
 
 // Returns the exit code that the report asks for.
@@ -149,17 +153,27 @@ static int conclude(const struct test_run *t, const bson_t *report) {
 
 // --- runs ---
 
+// Starts a new cluster, and prepares the environment for the command. Returns 0, or else an exit code.
+static int begin_run(struct test_run *t) {
+  clear_earlier_run(t);
+  hooks_name_sources();
+  if (t->errors) (void)setenv(ERRORS_VARIABLE, "1", 1);
+  int code = test_cluster_start(&t->cluster);
+  (void)unsetenv(ERRORS_VARIABLE);
+  if (code) return code;
+  environment_set(t->line, &t->cluster);
+  install_helpers(t);
+  return 0;
+}
+
 // Runs the command on a new cluster, and sets t->report.exit_code. Returns NULL if there is no report.
 static const bson_t *run_once(struct test_run *t) {
   char **original = environment_copy(t->arena);
-  clear_earlier_run(t);
-  hooks_name_sources();
-  t->report.exit_code = test_cluster_start(&t->cluster);
+  t->report.exit_code = begin_run(t);
   if (t->report.exit_code) return NULL;
-  environment_set(t->line, &t->cluster);
-  install_helpers(t);
   announce(t);
-  t->report.exit_code = child_run(t->line->words);
+  t->report.exit_code =
+      t->errors ? error_search_run(t->errors, t->line->words, &t->cluster, t->run) : child_run(t->line->words);
   warn_of_exited_daemons(t);
   const bson_t *report = t->cluster.configure ? fetch_report(t) : NULL;
   test_cluster_stop(&t->cluster);
@@ -209,14 +223,48 @@ static int run_and_report(struct test_run *t) {
   return report ? conclude(t, report) : 1;
 }
 
+// Returns 0 if the search has ended by itself, and otherwise an exit code.
+static int repeat_with_errors(struct test_run *t) {
+  while (error_search_continues(t->errors)) {
+    char **original = environment_copy(t->arena);
+    int code = begin_run(t);
+    if (code) return code;
+    (void)error_search_run(t->errors, t->line->words, &t->cluster, t->run); // tests are expected to fail
+    warn_of_exited_daemons(t);
+    test_cluster_stop(&t->cluster);
+    environment_restore(original);
+  }
+  return child_caught_signal() ? EXIT_SIGNAL_BASE + child_caught_signal() : error_search_is_broken(t->errors);
+}
+
+static int run_with_errors(struct test_run *t) {
+  t->errors = error_search_new(t->arena, t->cluster.configure, t->report.baseline);
+  const bson_t *report = run_once(t);
+  if (!report || error_search_is_broken(t->errors)) return 1;
+  if (!error_search_saw_hook(t->errors)) {
+    if (!error_search_saw_operation(t->errors) && !was_used(t->arena, report)) return conclude(t, report);
+    (void)fputs("shardlet test: --errors needs the hook for Node.js or Python 3, and no operation came through it.\n"
+                "To test a service in another language, use --outage.\n",
+                stderr);
+    return 1;
+  }
+  int interruption = repeat_with_errors(t);
+  report = error_search_report(t->errors, report);
+  if (interruption || !t->report.new_baseline.path) {
+    int verdict = conclude(t, report);
+    return interruption ? interruption : verdict;
+  }
+  struct baseline_search *accepted = baseline_search_new(t->arena, t->cluster.configure);
+  baseline_search_adopt(accepted, report, t->report.exit_code, error_search_runs(t->errors));
+  t->report.baseline = baseline_search_result(accepted);
+  int verdict = conclude(t, report);
+  return baseline_search_save(accepted, &t->report.new_baseline) ? verdict : 1;
+}
+
 static int run_with_outages(struct test_run *t) {
-  clear_earlier_run(t);
-  hooks_name_sources();
   (void)setenv(OUTAGE_VARIABLE, "1", 1);
-  int code = test_cluster_start(&t->cluster);
+  int code = begin_run(t);
   if (code) return code;
-  environment_set(t->line, &t->cluster);
-  install_helpers(t);
   announce(t);
   code = outage_run(t->line, &t->cluster, t->run);
   warn_of_exited_daemons(t);
@@ -235,6 +283,8 @@ int command_test(const char *name, struct command_line *line) {
   if (code) return code;
   if (options_has(line->options, "outage")) return run_with_outages(&t);
   if (options_has(line->options, "chaos")) t.report.repetition = repetition_text(line);
-  int verdict = t.report.new_baseline.path ? save_baseline(&t) : run_and_report(&t);
+  int verdict = options_has(line->options, "errors") ? run_with_errors(&t)
+                : t.report.new_baseline.path         ? save_baseline(&t)
+                                                     : run_and_report(&t);
   return t.report.exit_code ? t.report.exit_code : verdict;
 }

@@ -8,7 +8,7 @@ const path = require('node:path');
 const { onLoad, packageOf } = require('./loading.cjs');
 const { locate, memoized } = require('./positions.cjs');
 const { isInNextTest } = require('./runners.cjs');
-const { callersOf, functionOf, libraryOf, positionsOf } = require('./stacks.cjs');
+const { DRIVER_PACKAGES, callersOf, functionOf, libraryOf, positionsOf } = require('./stacks.cjs');
 
 /** @typedef {(...args: any[]) => any} Method */
 /**
@@ -26,7 +26,6 @@ const OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16;
 const IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, STARTS_TRANSACTION = 16, IN_NEXT_TEST = 32;
 const NEAR_FRAMES = 3, CALLER_FRAMES = 16, ALL_FRAMES = 80;
 const PROCESS_FLAGS = process.env.SHARDLET_RESTORED ? NEWLY_LOCATED : 0;
-const DRIVER_PACKAGES = ['mongodb', 'mongoose', 'mquery', 'kareem'];
 
 /** @type {AsyncLocalStorage<Call | undefined>} */
 const current = new AsyncLocalStorage();

@@ -100,7 +100,7 @@ const positions = new Map();
 
 /**
  * Returns the position of a frame, or undefined if the frame is in a dependency or in the runtime.
- * @param {NodeJS.CallSite} frame
+ * @param {Pick<NodeJS.CallSite, 'getFileName' | 'getLineNumber' | 'getColumnNumber'>} frame
  * @param {string} method the method that the frame calls, or '' if that is unknown. A line that does not name it is not trusted.
  * @returns {Position | undefined}
  */
@@ -119,4 +119,4 @@ function locate(frame, method) {
   return position;
 }
 
-module.exports = { locate, memoized, pathOf, root };
+module.exports = { linesOf, locate, memoized, pathOf, root };

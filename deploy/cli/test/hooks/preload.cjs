@@ -8,5 +8,7 @@ try {
     Object.defineProperty(process, installed, { value: true });
     require('./node.cjs');
     require('./children.cjs');
+    // This file exists only in the runs with errors.
+    if (require('fs').existsSync(__dirname + '/escapes.cjs')) require('./escapes.cjs');
   }
 } catch (error) { /* Findings then have no source lines. */ }

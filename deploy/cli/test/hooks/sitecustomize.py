@@ -10,15 +10,15 @@ FOLDER = os.path.dirname(os.path.abspath(__file__))
 OBSERVED = ("pymongo", "motor.core", "motor.frameworks.asyncio", "motor.frameworks.tornado")
 
 
-def load_calls():
-    """Loads the rest of the hook by its path, because the application may have replaced sys.path."""
+def load(name):
+    """Loads a part of the hook by its path, because the application may have replaced sys.path."""
     import importlib.util
 
-    if "shardlet_calls" not in sys.modules:
-        spec = importlib.util.spec_from_file_location("shardlet_calls", os.path.join(FOLDER, "shardlet_calls.py"))
+    if name not in sys.modules:
+        spec = importlib.util.spec_from_file_location(name, os.path.join(FOLDER, name + ".py"))
         sys.modules[spec.name] = importlib.util.module_from_spec(spec)
         spec.loader.exec_module(sys.modules[spec.name])
-    return sys.modules["shardlet_calls"]
+    return sys.modules[name]
 
 
 class AfterImport:
@@ -49,7 +49,9 @@ class AfterImport:
         def exec_module(module):
             execute(module)
             try:
-                load_calls().observe(module)
+                load("shardlet_calls").observe(module)
+                if os.path.exists(os.path.join(FOLDER, "shardlet_escapes.py")):  # only in the runs with errors
+                    load("shardlet_escapes").observe(module)
             except Exception:
                 pass
 

@@ -5,6 +5,7 @@ const { packageOf } = require('./loading.cjs');
 const { locate, memoized, pathOf, root } = require('./positions.cjs');
 
 const MAX_POSITIONS = 6;
+const DRIVER_PACKAGES = ['mongodb', 'mongoose', 'mquery', 'kareem'];
 // These packages pass a caller's query on, and build none of their own.
 const MAPPERS = /^(mongodb|mongoose|mquery|kareem|mongodb-legacy|monk|mongoist|mongojs|papr|typeorm|@mikro-orm\/.*|@typegoose\/.*|.*emulate-mongo-.*)$/;
 const UTILITIES = /^(@?jest.*|@?vitest.*|tinyspy|expect|sinon|chai.*|mocha|tslib|@babel\/.*|regenerator-runtime|bluebird|lodash.*|async)$/;
@@ -48,7 +49,7 @@ function libraryOf(frames, innermost) {
 
 /**
  * Returns the name of a frame's function, without the name of its object.
- * @param {NodeJS.CallSite | undefined} frame
+ * @param {Pick<NodeJS.CallSite, 'getFunctionName'> | undefined} frame
  */
 const nameOf = frame => /[\w$]*$/.exec(frame?.getFunctionName() ?? '')?.[0] ?? '';
 
@@ -74,4 +75,4 @@ function positionsOf(frames) {
  */
 const functionOf = frames => nameOf(frames.find(frame => locate(frame, '')));
 
-module.exports = { callersOf, functionOf, libraryOf, positionsOf };
+module.exports = { DRIVER_PACKAGES, UTILITIES, callersOf, functionOf, libraryOf, nameOf, positionsOf };

@@ -1,0 +1,158 @@
+#include "deploy/cli/test/errors/escapes.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "common/base/fast_hash.h"
+#include "common/workload/statements.h"
+#include "common/workload/test_files.h"
+#include "deploy/cli/test/errors/wording.h"
+
+struct unhandled {
+  const bson_t *description; // the fields of the finding that the first escape decides
+  const char *file;
+  int64_t line;                    // 0 if it is unknown
+  struct map *operations, *tokens; // sets
+  struct bson_array spares;
+};
+
+// Each sentence follows a position.
+static const struct escape_kind {
+  const char *name;
+  const char *at_line;    // if the position is the responsible line
+  const char *in_library; // if it is the project's function to which a dependency has not listened
+  const char *unlocated;  // a whole sentence
+  const char *remedy;
+} kinds[] = {
+    {"rejection", "neither awaits nor catches this promise", "returns a promise that its caller does not catch",
+     "A promise is neither awaited nor caught", "Await the promise, or add a catch handler."},
+    {"exception", "throws the error where no caller can catch it", NULL, "A callback throws the error",
+     "Handle the error in the callback, or pass it on to the caller."},
+    {"event", NULL, NULL, NULL, "Add a listener for \"error\"."},
+    {"thread", "lets the error end its thread", "lets the error end its thread", "The error ends a thread",
+     "Catch the error inside the thread."},
+    {"task", "lets the error end a task that nothing awaits", "lets the error end a task that nothing awaits",
+     "The error ends a task that nothing awaits", "Catch the error inside the task, or await the task."},
+    {0},
+};
+
+struct escapes escapes_new(struct arena *a, const bson_t *test_files) {
+  return (struct escapes){.arena = a, .test_files = test_files, .lines = map_in_arena(a), .noted = map_in_arena(a)};
+}
+
+// If a hook knows no line at all, a test on the operation's stack may have dropped the error itself.
+static bool has_reached_test(const struct escapes *all, const bson_t *escape, const bson_t *failure) {
+  struct array_reader files = array_at(escape, "through");
+  for (const char *file; array_next_str(&files, &file);)
+    if (is_test_file(file, all->test_files)) return true;
+  bool is_located = doc_has(escape, "site") || doc_has(escape, "dependency") || doc_has(escape, "emitter");
+  return !is_located && doc_bool(failure, "inTest", false);
+}
+
+// The users of a library are expected to listen, whereas its own tests often do not.
+static void note_own_event(struct escapes *all, const bson_t *site) {
+  const char *place = position_text(all->arena, site);
+  if (map_puts(all->noted, place, all)) return;
+  sentences_add(
+      all->arena, &all->notes,
+      arena_printf(all->arena, "%s emitted \"error\" without a listener. Check that its users add one.", place));
+}
+
+// Returns the line that must handle the error, or an empty document.
+static const bson_t *responsible_line(struct arena *a, const bson_t *escape, const bson_t *failure) {
+  if (doc_has(escape, "site")) return part_at(a, escape, "site");
+  const bson_t *of_operation = part_at(a, failure, "frames.0");
+  return bson_empty(of_operation) ? part_at(a, escape, "dependency") : of_operation;
+}
+
+static const char *problem_of(struct arena *a, const struct escape_kind *kind, const bson_t *escape) {
+  const bson_t *site = part_at(a, escape, "site"), *dependency = part_at(a, escape, "dependency");
+  const char *emitter = doc_str(escape, "emitter", "");
+  if (!strcmp(emitter, "ChangeStream")) return "A change stream has no listener for \"error\"";
+  if (!kind->at_line) return arena_printf(a, "An object of the class %s has no listener for \"error\"", emitter);
+  if (bson_empty(site) && bson_empty(dependency)) return kind->unlocated;
+  bool both = !bson_empty(site) && !bson_empty(dependency) && kind->in_library;
+  return arena_printf(a, "%s %s", position_text(a, bson_empty(site) ? dependency : site),
+                      both ? kind->in_library : kind->at_line);
+}
+
+static const bson_t *describe(struct arena *a, const struct escape_kind *kind, const bson_t *escape,
+                              const bson_t *failure) {
+  const bson_t *line = responsible_line(a, escape, failure);
+  const bson_t *shown = part_at(a, escape, doc_has(escape, "site") ? "site" : "dependency");
+  const char *problem = problem_of(a, kind, escape), *function = doc_str(line, "function", "");
+  bson_t *doc = arena_bson(a), *operation = arena_bson(a);
+  BCON_APPEND(doc, "kind", UNHANDLED_ERROR, "ns", BCON_UTF8(doc_str(failure, "ns", "")), "command",
+              BCON_UTF8(doc_str(failure, "command", "")), "method", BCON_UTF8(doc_str(failure, "method", "")), "cause",
+              BCON_UTF8(kind->name), "problem", BCON_UTF8(problem));
+  if (!bson_empty(line))
+    BSON_APPEND_UTF8(doc, "scope",
+                     arena_printf(a, "%s%s%s", doc_str(line, "file", ""), *function ? " " : "", function));
+  if (kind->at_line && *doc_str(shown, "code", "")) BSON_APPEND_UTF8(doc, "code", doc_str(shown, "code", ""));
+  append_failed_operation(a, failure, operation);
+  BCON_APPEND(
+      doc, "operation", BCON_DOCUMENT(operation), "explanation",
+      BCON_UTF8(arena_printf(a, "%s. The failed operation was %s.", problem, failed_operation_text(a, operation))),
+      "remedy", BCON_UTF8(kind->remedy), "appNames", "[", "]", "labels", "[", "]");
+  return doc;
+}
+
+static const bson_t *finding_of(struct arena *a, const struct unhandled *u) {
+  const char *identity = arena_printf(a, "%s %" PRId64, finding_group(a, u->description), u->line);
+  int32_t count = (int32_t)map_count(u->operations);
+  bson_t *doc = arena_bson(a), *site = arena_bson(a);
+  BSON_APPEND_UTF8(doc, "id", arena_printf(a, "%016" PRIx64, fnv1a_64(FNV1A_64_BASIS, identity, strlen(identity))));
+  (void)bson_concat(doc, u->description);
+  BCON_APPEND(doc, "spares", BCON_ARRAY(u->spares.bson), "count", BCON_INT32(count));
+  struct bson_array sites = BSON_ARRAY_BEGIN(doc, "sites");
+  if (u->line) {
+    BCON_APPEND(site, "file", BCON_UTF8(u->file), "line", BCON_INT32((int32_t)u->line), "count", BCON_INT32(count));
+    bson_array_add(&sites, site);
+  }
+  bson_array_end(doc, &sites);
+  return doc;
+}
+
+const bson_t *escapes_add(struct escapes *all, const bson_t *escape, const bson_t *failure) {
+  struct arena *a = all->arena;
+  const struct escape_kind *kind = kinds;
+  while (kind->name && strcmp(kind->name, doc_str(escape, "kind", "")) != 0) kind++;
+  if (!kind->name || has_reached_test(all, escape, failure)) return NULL;
+  if (!kind->at_line && doc_has(escape, "site")) {
+    note_own_event(all, part_at(a, escape, "site"));
+    return NULL;
+  }
+  const bson_t *line = responsible_line(a, escape, failure), *description = describe(a, kind, escape, failure);
+  const char *key = bson_empty(line) ? finding_group(a, description) : position_text(a, line);
+  struct unhandled *u = map_gets(all->lines, key);
+  bool is_new = !u;
+  if (is_new) {
+    u = arena_alloc(a, sizeof *u);
+    *u = (struct unhandled){.description = description,
+                            .file = arena_strdup(a, doc_str(line, "file", "")),
+                            .line = doc_i64(line, "line", 0),
+                            .operations = map_in_arena(a),
+                            .tokens = map_in_arena(a),
+                            .spares.bson = arena_bson(a)};
+    (void)map_puts(all->lines, key, u);
+  }
+  const char *spare = doc_str(failure, "spare", "");
+  (void)map_puts(u->operations, doc_str(failure, "failed", ""), u);
+  if (!map_puts(u->tokens, spare, u)) bson_array_add_str(&u->spares, spare);
+  return is_new ? finding_of(a, u) : NULL;
+}
+
+struct listing {
+  struct arena *arena;
+  struct bson_array *findings;
+};
+
+static bool list_finding(void *listing, const void *key, size_t len, void *value) {
+  const struct listing *x = listing;
+  bson_array_add(x->findings, finding_of(x->arena, value));
+  return true;
+}
+
+void escapes_append_findings(const struct escapes *all, struct bson_array *findings) {
+  map_each(all->lines, list_finding, &(struct listing){all->arena, findings});
+}

@@ -1,0 +1,304 @@
+#include "deploy/cli/test/errors/search.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/workload/error_journal.h"
+#include "common/workload/statements.h"
+#include "deploy/cli/test/child.h"
+#include "deploy/cli/test/errors/escapes.h"
+#include "deploy/cli/test/errors/wording.h"
+#include "deploy/cli/test/hooks.h"
+#include "deploy/cli/text.h"
+
+enum {
+  MAX_RUNS_WITH_ERRORS = 10,
+  MAX_ATTEMPTS = 3,    // for an operation whose process ends before the error arrives
+  AFTERMATH_MS = 5000, // from the last error until the end of a run
+  NO_RETRY_MS = 1000,  // a driver that has sent no retry in this time does not retry
+  DURATION_FACTOR = 3, // a run may take this multiple of the first run's time,
+  EXTRA_MS = 30000,    // and this much more
+  EXTRA_SILENCE_MS = 60000,
+  PROGRESS_MS = 15000,
+  POLL_MS = 20,
+};
+
+struct known_operation {
+  const char *token;
+  const bson_t *entry; // of the journal
+  int attempts;
+  bool is_tried;   // its error has arrived in a process
+  bool has_failed; // in the current run
+};
+
+struct failure {
+  struct known_operation *operation;
+  const bson_t *entry;
+  int64_t received, received_ms; // the number of the errors that have arrived, and the time of the last one
+  bool has_escaped;
+};
+
+struct error_search {
+  struct arena *arena;
+  const struct baseline *baseline;
+  struct escapes escapes;
+  struct map *by_token;                // token -> an element of `operations`
+  struct known_operation **operations; // in the order of their arrival
+  size_t n_operations, capacity;
+  struct map *spares; // the set of the tokens of `spared`
+  struct bson_array spared;
+  int runs;
+  bool saw_hook, saw_no_hook, is_broken;
+  int64_t first_duration_ms, first_silence_ms;
+  // These fields describe the current run. All times are monotonic.
+  struct map *failures; // marker -> struct failure
+  int64_t failed, started_ms, active_ms, failed_ms, ended_ms;
+};
+
+struct error_search *error_search_new(struct arena *a, const bson_t *configure, const struct baseline *baseline) {
+  struct error_search *s = arena_alloc(a, sizeof *s);
+  *s = (struct error_search){.arena = a,
+                             .baseline = baseline,
+                             .escapes = escapes_new(a, part_at(a, configure, "testFiles")),
+                             .by_token = map_in_arena(a),
+                             .spares = map_in_arena(a),
+                             .spared.bson = arena_bson(a)};
+  return s;
+}
+
+static bool is_due(const struct known_operation *x) {
+  return !x->is_tried && !x->has_failed && x->attempts < MAX_ATTEMPTS;
+}
+
+static int64_t count_due(const struct error_search *s) {
+  int64_t n = 0;
+  for (size_t i = 0; i < s->n_operations; i++) n += is_due(s->operations[i]);
+  return n;
+}
+
+// --- the journal ---
+
+static struct known_operation *operation_of(struct error_search *s, const char *token, const bson_t *entry) {
+  struct arena *a = s->arena;
+  struct known_operation *x = map_gets(s->by_token, token);
+  if (x) return x;
+  x = arena_alloc(a, sizeof *x);
+  *x = (struct known_operation){.token = arena_strdup(a, token), .entry = doc_copy(a, entry)};
+  (void)map_puts(s->by_token, token, x);
+  s->operations = arena_grow(a, s->operations, s->n_operations, &s->capacity, sizeof(struct known_operation *));
+  return s->operations[s->n_operations++] = x;
+}
+
+static void take_activity(struct error_search *s, bool has_hook, int64_t now_ms) {
+  *(has_hook ? &s->saw_hook : &s->saw_no_hook) = true;
+  if (s->runs == 1) s->first_silence_ms = BSON_MAX(s->first_silence_ms, now_ms - s->active_ms);
+  s->active_ms = now_ms;
+}
+
+// The entry keeps its token, so that this report can serve as the next baseline.
+static void take_accepted(struct error_search *s, const bson_t *entry) {
+  struct arena *a = s->arena;
+  const char *spare = doc_str(entry, "spare", "");
+  if (map_puts(s->spares, spare, s)) return;
+  bson_t *doc = arena_bson(a);
+  BCON_APPEND(doc, "cause", "spared", "ns", BCON_UTF8(doc_str(entry, "ns", "")), "method",
+              BCON_UTF8(doc_str(entry, "method", "")), "spares", "[", BCON_UTF8(spare), "]");
+  struct bson_array sites = BSON_ARRAY_BEGIN(doc, "sites");
+  if (doc_i64(part_at(a, entry, "frames.0"), "line", 0)) bson_array_add(&sites, part_at(a, entry, "frames.0"));
+  bson_array_end(doc, &sites);
+  bson_array_add(&s->spared, doc);
+}
+
+static void take_failure(struct error_search *s, const bson_t *entry, int64_t now_ms) {
+  struct failure *f = arena_alloc(s->arena, sizeof *f);
+  *f = (struct failure){.operation = operation_of(s, doc_str(entry, "failed", ""), entry),
+                        .entry = doc_copy(s->arena, entry)};
+  (void)map_puts(s->failures, doc_str(entry, "marker", ""), f);
+  s->failed += !f->operation->has_failed;
+  s->failed_ms = now_ms;
+  f->operation->attempts += !f->operation->has_failed;
+  f->operation->has_failed = true;
+}
+
+static void take_escape(struct error_search *s, struct failure *f, const bson_t *entry) {
+  struct arena *a = s->arena;
+  const bson_t *finding = escapes_add(&s->escapes, entry, f->entry);
+  f->has_escaped = true;
+  if (finding && !(s->baseline && baseline_has(s->baseline, finding, finding_group(a, finding))))
+    (void)fprintf(stderr, "shardlet: run %d: %s\n", s->runs, text_plain(a, doc_str(finding, "explanation", "")));
+}
+
+static void take_entry(void *search, const bson_t *entry) {
+  struct error_search *s = search;
+  struct failure *f = map_gets(s->failures, doc_str(entry, "received", doc_str(entry, "escape", "")));
+  int64_t now_ms = clock_mono_ms();
+  if (doc_has(entry, "active")) {
+    take_activity(s, doc_bool(entry, "active", false), now_ms);
+  } else if (doc_has(entry, "seen")) {
+    (void)operation_of(s, doc_str(entry, "seen", ""), entry);
+  } else if (doc_has(entry, "accepted")) {
+    take_accepted(s, entry);
+  } else if (doc_has(entry, "failed")) {
+    take_failure(s, entry, now_ms);
+  } else if (f && doc_has(entry, "received")) {
+    f->received++;
+    f->received_ms = now_ms;
+  } else if (f) {
+    take_escape(s, f, entry);
+  }
+}
+
+static bool write_instructions(const struct error_search *s, const struct error_journal *journal) {
+  bson_t *entry = arena_bson(s->arena);
+  BSON_APPEND_BOOL(entry, "inject", true);
+  bool written = error_journal_append(journal, entry);
+  for (size_t i = 0; written && i < s->n_operations; i++) {
+    if (is_due(s->operations[i])) continue;
+    bson_reinit(entry);
+    BSON_APPEND_UTF8(entry, "tried", s->operations[i]->token);
+    written = error_journal_append(journal, entry);
+  }
+  return written;
+}
+
+// --- one run ---
+
+// An error may leave a test waiting for ever, which is no finding.
+static bool is_over(const struct error_search *s, int64_t now_ms) {
+  return (now_ms > s->failed_ms + AFTERMATH_MS && !count_due(s)) ||
+         now_ms > s->started_ms + DURATION_FACTOR * s->first_duration_ms + EXTRA_MS ||
+         now_ms > s->active_ms + s->first_silence_ms + EXTRA_SILENCE_MS;
+}
+
+static void print_progress(const struct error_search *s, const char *ending) {
+  int64_t due = count_due(s);
+  (void)fprintf(stderr, "shardlet: run %d: %s failed on purpose, and %s %s%s\n", s->runs,
+                text_count(s->arena, s->failed, "operation"), text_count(s->arena, due, NULL),
+                due == 1 ? "remains" : "remain", ending);
+}
+
+static int follow(struct error_search *s, struct child child, struct error_journal *journal) {
+  for (int64_t shown_ms = s->started_ms; !child_poll(&child); (void)poll(NULL, 0, POLL_MS)) {
+    error_journal_read(journal, take_entry, s);
+    int64_t now_ms = clock_mono_ms();
+    if (s->runs == 1) continue;
+    if (child_caught_signal() || is_over(s, now_ms)) break;
+    if (now_ms < shown_ms + PROGRESS_MS) continue;
+    print_progress(s, ". The command is still running.");
+    shown_ms = now_ms;
+  }
+  s->ended_ms = clock_mono_ms();
+  child_stop(&child);
+  error_journal_read(journal, take_entry, s);
+  return child.exit_code;
+}
+
+// Another error may have ended the process before this one had outlasted the retry. The operation then fails again.
+static bool settle_failure(void *search, const void *key, size_t len, void *value) {
+  const struct error_search *s = search;
+  const struct failure *f = value;
+  f->operation->is_tried |= f->has_escaped || doc_bool(f->entry, "compressed", false) ||
+                            f->received > doc_i64(f->entry, "retries", 0) ||
+                            (f->received && s->ended_ms > f->received_ms + NO_RETRY_MS);
+  f->operation->has_failed = false;
+  return true;
+}
+
+static void end_first_run(struct error_search *s) {
+  s->first_duration_ms = s->ended_ms - s->started_ms;
+  s->first_silence_ms = BSON_MAX(s->first_silence_ms, s->ended_ms - s->active_ms);
+  if (s->saw_hook)
+    (void)fprintf(stderr, "shardlet: run 1, without errors: %s.%s\n",
+                  text_count(s->arena, (int64_t)s->n_operations, "operation"),
+                  error_search_continues(s) ? " The next runs fail them, and their output is hidden." : "");
+}
+
+int error_search_run(struct error_search *s, const char *const *argv, const struct test_cluster *cluster,
+                     const char *run) {
+  struct arena *a = s->arena;
+  __attribute__((cleanup(error_journal_close))) struct error_journal journal = {.fd = -1};
+  bool injects = s->runs > 0;
+  s->is_broken = !error_journal_open(&journal, run, true) ||
+                 (injects && !(write_instructions(s, &journal) && hooks_install_escapes(a, run)));
+  if (s->is_broken) {
+    (void)fprintf(stderr, "shardlet test: cannot write to %s: %s.\n", run, strerror(errno));
+    return 1;
+  }
+  s->runs++;
+  s->failures = map_in_arena(a);
+  s->failed = 0;
+  s->started_ms = s->active_ms = s->failed_ms = clock_mono_ms();
+  const char *output = injects ? arena_printf(a, "%s/errors-run-%d.txt", cluster->data, s->runs) : NULL;
+  int code = follow(s, child_start(argv, (struct child_options){.output = output}), &journal);
+  map_each(s->failures, settle_failure, s);
+  if (injects)
+    print_progress(s, ".");
+  else
+    end_first_run(s);
+  return code;
+}
+
+bool error_search_continues(const struct error_search *s) {
+  return !s->is_broken && !child_caught_signal() && count_due(s) && s->runs <= MAX_RUNS_WITH_ERRORS &&
+         (s->runs == 1 || s->failed);
+}
+
+bool error_search_is_broken(const struct error_search *s) {
+  return s->is_broken;
+}
+
+bool error_search_saw_operation(const struct error_search *s) {
+  return s->saw_hook || s->saw_no_hook;
+}
+
+bool error_search_saw_hook(const struct error_search *s) {
+  return s->saw_hook;
+}
+
+int error_search_runs(const struct error_search *s) {
+  return s->runs;
+}
+
+// --- the report ---
+
+static const char *reason_for_untried(const struct error_search *s) {
+  if (child_caught_signal() || s->is_broken) return "The search was interrupted.";
+  if (!count_due(s)) return "Some processes ended before their errors had arrived.";
+  if (s->failed) return "The search ends after ten runs with errors. A part of the suite needs fewer runs.";
+  return "Some operations did not occur again in the last run.";
+}
+
+static void append_errors(const struct error_search *s, bson_t *report) {
+  struct arena *a = s->arena;
+  struct bson_array untried = {.bson = arena_bson(a)}, notes = {.bson = arena_bson(a)};
+  for (size_t i = 0; i < s->n_operations; i++) {
+    if (s->operations[i]->is_tried) continue;
+    bson_t *operation = arena_bson(a);
+    append_failed_operation(a, s->operations[i]->entry, operation);
+    bson_array_add(&untried, operation);
+  }
+  for (size_t i = 0; i < s->escapes.notes.n; i++) bson_array_add_str(&notes, s->escapes.notes.all[i]);
+  if (s->saw_no_hook)
+    bson_array_add_str(&notes, "Some operations came from a process without the hook for Node.js or Python 3. They "
+                               "were not tested.");
+  if (untried.n) bson_array_add_str(&notes, reason_for_untried(s));
+  BCON_APPEND(report, "errors", "{", "runs", BCON_INT32(s->runs), "operations", BCON_INT64((int64_t)s->n_operations),
+              "tried", BCON_INT64((int64_t)s->n_operations - untried.n), "accepted", BCON_INT64(s->spared.n), "untried",
+              BCON_ARRAY(untried.bson), "notes", BCON_ARRAY(notes.bson), "}");
+}
+
+const bson_t *error_search_report(const struct error_search *s, const bson_t *first) {
+  struct arena *a = s->arena;
+  bson_t *report = arena_bson(a);
+  struct bson_array findings = {.bson = arena_bson(a)};
+  for (const bson_t **f = array_docs(a, first, "findings", NULL); *f; f++) bson_array_add(&findings, *f);
+  escapes_append_findings(&s->escapes, &findings);
+  // The first run has no chaos, so it has spared nothing.
+  bson_copy_to_excluding_noinit(first, report, "findings", "spared", NULL);
+  BCON_APPEND(report, "findings", BCON_ARRAY(findings.bson), "spared", BCON_ARRAY(s->spared.bson));
+  append_errors(s, report);
+  return report;
+}

@@ -1,0 +1,217 @@
+// Reports the errors of `shardlet test --errors` that reach no handler, as common/workload/error_journal.h specifies.
+// The hook installs no listener and suppresses nothing, so the test runner behaves as usual.
+'use strict';
+const { appendFileSync } = require('node:fs');
+const net = require('node:net');
+const path = require('node:path');
+const { isProxy } = require('node:util').types;
+const { promiseHooks } = require('node:v8');
+const { onLoad, packageOf } = require('./loading.cjs');
+const { linesOf, locate, pathOf, root } = require('./positions.cjs');
+const { returnsResult } = require('./returns.cjs');
+const { DRIVER_PACKAGES, UTILITIES, nameOf } = require('./stacks.cjs');
+const { codeAt, observeThrows, throwsWith } = require('./throws.cjs');
+
+/** @typedef {import('./throws.cjs').Frame} Frame */
+/** @typedef {{file: string, line: number, function: string, code: string}} Place */
+/** @typedef {{kind: string, site?: Place, dependency?: Place, emitter?: string, through: string[]}} Escape */
+
+const MARKER = /\(shardlet error (\d+-\d+)\)/;
+const OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16, ERROR_REPLY_BYTES = 2000;
+const BIRTH_FRAMES = 12, SEARCHED_VALUES = 500, CODE_CHARACTERS = 200;
+const TEST_TOOLS = /^(@?jest.*|@?vitest.*|expect|chai.*|should|mocha|jasmine.*|ava|tape?)$/;
+const journal = path.join(__dirname, 'errors.journal'), RealError = Error, { captureStackTrace } = Error, { stringify } = JSON;
+
+/** @param {object} entry */
+const record = entry => appendFileSync(journal, `${stringify(entry)}\n`);
+
+// --- frames ---
+
+/** @param {Frame} frame */
+const fileOf = frame => pathOf(frame.getFileName() ?? '');
+/** @param {Frame} frame */
+const isRuntime = frame => fileOf(frame).startsWith('node:');
+/** @param {Frame} frame */
+const isOfHook = frame => path.dirname(fileOf(frame)) === __dirname || /^node:.*(async_hooks|promise_hooks|async_local_storage)/.test(fileOf(frame));
+/** @param {Frame} frame */
+const isOfTestTool = frame => TEST_TOOLS.test(packageOf(fileOf(frame))) || fileOf(frame).startsWith('node:internal/test_runner/');
+
+/**
+ * @param {Frame} frame
+ * @param {import('./positions.cjs').Position} position
+ * @returns {Place}
+ */
+function placeOf(frame, { file, line }) {
+  const code = (linesOf(path.resolve(root, file))[line - 1] ?? '').trim().slice(0, CODE_CHARACTERS);
+  return { file, line, function: nameOf(frame), code: Buffer.from(code).toString() }; // the cut may divide a character
+}
+
+/**
+ * Returns the places of the frames that are in the project's files.
+ * @param {Frame[]} frames
+ */
+const projectPlaces = frames => frames.flatMap(frame => {
+  const position = locate(frame, '');
+  return position?.file ? [placeOf(frame, position)] : [];
+});
+
+/**
+ * Returns the place of a frame if it is in a dependency.
+ * @param {Frame | undefined} frame
+ */
+function dependencyPlace(frame) {
+  if (!frame || !packageOf(fileOf(frame)) || locate(frame, '')) return undefined;
+  return placeOf(frame, { file: path.relative(root, fileOf(frame)), line: frame.getLineNumber() ?? 0 });
+}
+
+// --- dropped promises ---
+
+/** @type {WeakMap<object, {stack?: any}>} the stack at which each promise was created */
+const births = new WeakMap();
+let followsPromises = false;
+
+/** @param {Promise<unknown>} promise */
+function noteBirth(promise) {
+  const holder = {}, limit = RealError.stackTraceLimit;
+  if (!Reflect.set(RealError, 'stackTraceLimit', BIRTH_FRAMES)) return;
+  try {
+    captureStackTrace(holder, noteBirth);
+    births.set(promise, holder);
+  } catch { /* The stack is exhausted. */ }
+  RealError.stackTraceLimit = limit;
+}
+
+// This slows down every promise, so processes without a driver do without it.
+function followPromises() {
+  if (!followsPromises) promiseHooks.onInit(noteBirth);
+  followsPromises = true;
+}
+
+/**
+ * Returns the synchronous frames at which a promise was created. V8 formats a stack when it is first read.
+ * @param {object} promise
+ * @returns {NodeJS.CallSite[]}
+ */
+function birthOf(promise) {
+  const { prepareStackTrace } = RealError;
+  try {
+    RealError.prepareStackTrace = (_, frames) => frames;
+    return births.get(promise)?.stack.filter((/** @type {NodeJS.CallSite} */ frame) => !frame.isAsync() && !isOfHook(frame)) ?? [];
+  } finally {
+    RealError.prepareStackTrace = prepareStackTrace;
+  }
+}
+
+/**
+ * Returns the frames through which a promise was passed. The last one has dropped it.
+ * @param {NodeJS.CallSite[]} birth
+ */
+function pathOfPromise(birth) {
+  /** @type {Frame[]} */
+  const passed = [];
+  let isDiscarded = false;
+  for (const [i, frame] of birth.entries()) {
+    const owner = packageOf(fileOf(frame));
+    if (isRuntime(frame) && passed.length) break;
+    isDiscarded ||= !fileOf(frame) && frame.getFunctionName() === 'forEach';
+    if (!fileOf(frame) || isRuntime(frame) || DRIVER_PACKAGES.includes(owner) || UTILITIES.test(owner)) continue;
+    passed.push(frame);
+    // Any other promise comes from a built-in function, so the first frame is the `async` function that has made it.
+    if (i === 0) continue;
+    const source = codeAt(frame);
+    if (isDiscarded || !source || !returnsResult(source.code, source.offset)) break;
+  }
+  return passed;
+}
+
+// --- escapes ---
+
+/**
+ * Searches an error, its causes and its other properties. It calls no getter.
+ * @param {unknown} error
+ */
+function markerOf(error) {
+  const values = new Set([error]);
+  for (const value of values) {
+    const marker = typeof value === 'string' && MARKER.exec(value)?.[1];
+    if (marker) return marker;
+    if (typeof value !== 'object' || !value || isProxy(value) || ArrayBuffer.isView(value)) continue;
+    for (const name of Object.getOwnPropertyNames(value))
+      if (name !== 'stack' && values.size < SEARCHED_VALUES) values.add(Object.getOwnPropertyDescriptor(value, name)?.value);
+  }
+  return undefined;
+}
+
+/**
+ * Describes how an error has escaped. Returns undefined if a test framework has thrown it.
+ * @param {string} marker
+ * @param {any} error
+ * @param {object | undefined} promise
+ * @returns {Escape | undefined}
+ */
+function describeEscape(marker, error, promise) {
+  const message = typeof error === 'string' ? error : Object.getOwnPropertyDescriptor(Object(error), 'message')?.value;
+  // A wrapping error may have the marker only in its cause.
+  const throws = throwsWith([`(shardlet error ${marker})`, typeof message === 'string' && !MARKER.test(message) ? message : '']);
+  const throwers = throws.map(({ frames }) => frames.find(frame => isOfTestTool(frame) || (!isRuntime(frame) && !isOfHook(frame))));
+  // If a library throws while a line of the project calls it, as an assertion does, the error has reached that line.
+  const sites = throws.map(({ frames }) => projectPlaces(frames)[0]), through = sites.flatMap(site => site?.file ?? []);
+  if (throwers.some((frame, i) => frame && isOfTestTool(frame) && !sites[i])) return undefined;
+  const passed = promise ? pathOfPromise(birthOf(promise)) : [], places = projectPlaces(passed);
+  through.push(...places.map(place => place.file));
+  const emit = throws.findIndex(each => each.emitter), caller = throwers[emit];
+  if (emit >= 0) return { kind: 'event', emitter: throws[emit].emitter, site: projectPlaces(caller ? [caller] : [])[0], dependency: dependencyPlace(caller), through };
+  if (promise) return { kind: 'rejection', site: places.at(-1), dependency: dependencyPlace(passed.at(-1)), through };
+  const site = sites.find(Boolean);
+  return { kind: 'exception', site, dependency: site ? undefined : dependencyPlace(throwers[0]), through };
+}
+
+/** @type {Set<string>} the markers of the errors that have escaped */
+const escaped = new Set();
+
+/**
+ * @param {unknown} name the event of the process
+ * @param {unknown} error
+ * @param {any} detail the promise of a rejection, or the origin of an exception
+ */
+function noteEvent(name, error, detail) {
+  const isRejection = name === 'unhandledRejection', marker = isRejection || name === 'uncaughtExceptionMonitor' ? markerOf(error) : undefined;
+  // Node.js and some runners throw an error again after it has escaped.
+  if (!marker || (!isRejection && escaped.has(marker))) return;
+  escaped.add(marker);
+  // The rejection of a top-level `await` appears only as an exception. The main script has then dropped its promise.
+  const escape = detail === 'unhandledRejection'
+    ? { kind: 'rejection', through: process.argv[1] ? [path.relative(root, process.argv[1])] : [] }
+    : describeEscape(marker, error, isRejection ? detail : undefined);
+  if (escape) record({ escape: marker, ...escape });
+}
+
+/** @param {unknown} data */
+function noteReply(data) {
+  if (!Buffer.isBuffer(data) || data.length < HEADER_BYTES || data.length > ERROR_REPLY_BYTES) return;
+  const opcode = data.readInt32LE(12), marker = opcode === OP_MSG && MARKER.exec(data.toString('latin1'))?.[1];
+  if (opcode === OP_MSG) followPromises(); // the driver may be part of a bundle
+  if (marker) record({ received: marker });
+  if (marker || opcode === OP_COMPRESSED) observeThrows();
+}
+
+/**
+ * Shows the arguments of each call of an inherited method to an observer, whose errors are ignored.
+ * @param {any} object
+ * @param {string} name
+ * @param {(...args: any[]) => void} observer
+ */
+function observeCalls(object, name, observer) {
+  const own = Object.getOwnPropertyDescriptor(object, name)?.value, parent = Object.getPrototypeOf(object);
+  const { [name]: value } = { [name](/** @type {any[]} */ ...args) {
+    try {
+      observer(...args);
+    } catch { /* The finding is then missing. */ }
+    return Reflect.apply(own ?? parent[name], this, args);
+  } };
+  Object.defineProperty(object, name, { value, writable: true, configurable: true });
+}
+
+onLoad({ 'mongodb/lib/utils.js': followPromises });
+observeCalls(net.Socket.prototype, 'push', noteReply);
+observeCalls(process, 'emit', noteEvent);
