@@ -157,6 +157,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
     router_rw_defaults_append(r, kind, call->body);
   }
   append_preference(r, kind, call->body);
+  bool for_client = call_is_for_client(op);
+  if (kind != CALL_DDL && for_client) client_append_mark(call->body, r);
   if (kind != CALL_DDL) client_pass_on(r, call->body);
   if (strict_mode() && !doc_has(call->body, STRICT_MODE_FIELD))
     BSON_APPEND_INT64(call->body, STRICT_MODE_FIELD, strict_mode_stamp());
@@ -168,7 +170,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
                                .body = call->body,
                                .sequences = call->sequences,
                                .n_sequences = call->n_sequences,
-                               .for_client = call_is_for_client(op)};
+                               .for_client = for_client};
   stale_log_call_begins(rt->stale_log, r, &call->target);
   struct view_leg *leg = rt->watched ? view_leg_begins(rt->view, r, call, kind) : NULL;
   call->ok = kind == CALL_PARTIAL_READ

@@ -93,7 +93,10 @@ bool trial_take(struct trial *t, struct exec_row *row) {
   if (t->winner->run.held || !trial_has_rows(t)) return false;
   *row = t->winner->kept[t->taken++];
   // invariant: a document is changed as it is now. A reader may have it as it was when it was read.
-  if (row->doc && (!t->x->writes || t->applied == store_applied(t->x->collection->store))) return true;
+  // The overlay changes although no entry is applied.
+  const struct run_context *x = t->x;
+  bool is_shared = x->access && x->access->kind == ACCESS_OVERLAY;
+  if (row->doc && (!x->writes || (!is_shared && t->applied == store_applied(x->collection->store)))) return true;
   plan_run_again(&t->winner->run, row);
   return false;
 }
