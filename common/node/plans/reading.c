@@ -39,7 +39,9 @@ bool reading_open(struct request *r, struct arena *a, const char *ns, struct rea
   if (!node_read_concern(r, err) || !enter(r, a, out, err)) return false;
   // A read without a view does not yield from the version check to the opened executor.
   if (!catalog_check_unchanged(r, ns, false, err) || !expected_uuid_check_request(r, ns, err)) return false;
-  out->collection = request_collection(r, ns);
+  // Until replSetInitiate, a former standalone server still stores the configuration of its hidden set.
+  bool is_hidden = !repl_config(n->repl) && !strcmp(ns, "local.system.replset");
+  out->collection = is_hidden ? NULL : request_collection(r, ns);
   if (out->query.sort) out->query.spilling = spill_files_for(n->spill_files, r->body);
   if (!out->collection && (virtual_is(ns) || virtual_is_own(n, ns)))
     return (out->virtual = virtual_open(a, n, out->ns, &out->query, err)) != NULL;
