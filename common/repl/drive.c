@@ -325,8 +325,7 @@ static void notice_gap(struct repl *r) {
   r->role.ticked = now;
   // A primary without a majority cannot dispel the doubt. If it has to serve pending writes, it therefore doubts only after
   // a pause that is long in comparison with a failover.
-  uint64_t timeout_ms = r->election.timeout_ms;
-  if (r->publisher) timeout_ms = BSON_MAX(timeout_ms, (uint64_t)failover_duration_ms(r));
+  uint64_t timeout_ms = r->publisher ? r->election.silence_ms : r->election.timeout_ms;
   if (gap > timeout_ms / 4) roles_stood_still(r, gap);
 }
 

@@ -73,6 +73,7 @@ void standing_update(struct repl *r) {
   write_blocks_note_ineligible(standing_obstacle(r));
   consensus_set_eligible(r->consensus, electable);
   int64_t silence_ms = BSON_MAX((int64_t)r->election.timeout_ms, failover_duration_ms(r));
+  r->election.silence_ms = (uint64_t)silence_ms;
   consensus_set_step_down_delay(r->consensus, (uint32_t)silence_ms);
   election_times_note(failover_duration_ms(r), silence_ms);
   if (failover_time_ms)

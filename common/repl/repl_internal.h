@@ -74,6 +74,7 @@ struct repl_role {
 // Eligibility for elections (elections.c).
 struct repl_election {
   uint64_t timeout_ms;  // electionTimeoutMillis
+  uint64_t silence_ms;  // how long a primary stays without a majority
   bool founder;         // this member initiated a set that has had no leader yet, so it stands first
   bool electable;       // the value last passed to consensus_set_eligible()
   int64_t frozen_until; // loop_now_ms(); set by replSetFreeze and replSetStepDown
