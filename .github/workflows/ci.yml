@@ -66,5 +66,7 @@ jobs:
       - run: docker build -f deploy/Dockerfile -t shardlet .
       - name: Test the images
         run: tests/packages/image.sh shardlet shardlet:slim
+      - name: Test the Testcontainers modules
+        run: IMAGE=shardlet tests/packages/testcontainers/run.sh
       - name: Test the manual's recipe for containers
         run: tests/packages/testing-recipe.sh shardlet

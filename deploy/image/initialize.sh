@@ -62,6 +62,7 @@ initiates_set() { grep -qE 'rs\.initiate|replSetInitiate' "$@"; }
 
 report_failed_script() {
   say "$running failed."
+  [[ -z ${server:-} ]] || kill -TERM "$server" 2>/dev/null || true
   ! initiates_set "$running" ||
     say "During the scripts, the server listens only on 127.0.0.1, so rs.initiate() cannot name a service or another container." \
       "Move that call to a health check, and start on a new volume."

@@ -35,6 +35,11 @@ expect 12 '^kind: Service'
 expect 1 '^  name: demo-shardlet$'
 expect 4 'maxUnavailable: 1'
 expect 3 'volumeClaimTemplates'
+expect 0 'rollbacks'
+
+render demo rollbacks=true
+expect 4 'setParameter=rollbacks=true'
+expect 0 'realisticFailures'
 
 render demo shards=0,members=5,auth.existingSecret=root,persistence.storageClass=fast
 expect 1 '^kind: StatefulSet'

@@ -64,6 +64,10 @@ case_realistic() {
     start -e REALISTIC=1 "$full" $command
     prints true 'db.adminCommand({getParameter: 1, realisticFailures: 1}).realisticFailures'
     remove
+    # shellcheck disable=SC2086
+    start -e ROLLBACKS=yes "$full" $command
+    prints 'true true' 'const p = db.adminCommand({getParameter: "*"}); print(p.rollbacks, p.realisticFailures)'
+    remove
   done
 }
 
@@ -135,11 +139,26 @@ case_replica_set_with_scripts() {
 
 primary='while (!db.hello().isWritablePrimary) sleep(100);'
 
+# piped EXPECTED INPUT: checks the whole output of the legacy shell.
+piped() {
+  local got
+  got=$(docker exec -i "$name" mongo --quiet <<<"$2" 2>&1) || true
+  [[ $got == "$1" ]] || fail "$2 printed '$got', not '$1'"
+}
+
+case_legacy_shell() {
+  start "$full" --replSet rs0
+  piped 0 'rs.status().ok'
+  piped NotYetInitialized $'try {\n  rs.status()\n} catch (e) { e.codeName }'
+  for _ in 1 2; do piped 1 'rs.initiate().ok || rs.status().ok'; done
+}
+
 # The set follows its container's random name until the user chooses a name.
 case_new_container() {
   local server=(-v "$name:/data/db" "${scripts[@]}" "$full" --replSet rs0)
   echo 'db.items.insertOne({})' >"$work/init/1.js"
   start "${server[@]}"
+  prints true "$primary true"
   remove
   start "${server[@]}"
   prints "$(docker inspect -f '{{.Config.Hostname}}' "$name"):27017 1" "$primary print(db.hello().hosts[0], db.items.countDocuments())"
@@ -279,7 +298,7 @@ case_bitnami() {
   [[ $(docker logs "$name" 2>&1) == *'MONGODB_ROOT_PASSWORD is ignored'* ]] || fail "a password was ignored without a warning"
 }
 
-[[ $# -gt 0 ]] || set -- paths bitnami health small_container tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster plain_set realistic
+[[ $# -gt 0 ]] || set -- legacy_shell paths bitnami health small_container tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster plain_set realistic
 for case; do
   reset
   "case_$case"
