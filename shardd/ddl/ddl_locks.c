@@ -21,6 +21,7 @@ struct lock_request {
   struct event removed;
   struct error failure;     // of the holder's last attempt, without extra fields; code 0 = none
   int64_t failing_since_ms; // loop time
+  struct error shared;      // ends the wait (ddl_fail_waiters()); code 0 = none
   struct lock_request *newer;
 };
 
@@ -63,6 +64,7 @@ static bool await_turn(struct operation *op, struct ddl_locks *l, const struct l
                        struct error *err) {
   for (;;) {
     struct lock_request *ahead = NULL;
+    if (request->shared.code) return error_set(err, request->shared.code, "%s", request->shared.message);
     for (struct lock_request *x = l->oldest; x != request; x = x->newer) {
       if (!ddl_scopes_overlap(x->scope, request->scope)) continue;
       if (is_stuck(x, err)) return false;
@@ -99,6 +101,14 @@ void ddl_unlock_scope(struct ddl_locks *l, const char *ns) {
   while (x && strcmp(x->scope.ns, ns) != 0) x = x->newer;
   INVARIANT(x && x->granted);
   remove_request(l, x);
+}
+
+void ddl_fail_waiters(struct ddl_locks *l, struct ddl_scope scope, const struct error *why) {
+  for (struct lock_request *x = l->oldest; x; x = x->newer) {
+    if (!x->granted && ddl_scopes_overlap(x->scope, scope))
+      error_set(&x->shared, why->code, "An earlier DDL operation on %s failed :: caused by :: %s", scope.ns,
+                why->message);
+  }
 }
 
 static struct lock_request *held_by(const struct ddl_locks *l, const struct operation *op) {

@@ -27,6 +27,8 @@ void ddl_locks_free(struct ddl_locks *l); // No lock may be held. Accepts NULL.
 bool ddl_lock_scope(struct operation *op, struct ddl_locks *l, struct ddl_scope scope, struct error *err);
 // Releases the lock whose scope has this `ns`.
 void ddl_unlock_scope(struct ddl_locks *l, const char *ns);
+// Makes the requests that are waiting for a name of the scope fail with this error. scope.ns must not be NULL.
+void ddl_fail_waiters(struct ddl_locks *l, struct ddl_scope scope, const struct error *why);
 bool ddl_holds_lock(const struct ddl_locks *l, const struct operation *op);
 
 // Notes why the recorded steps of a lock's holder have failed. `why` is NULL if they have ended.

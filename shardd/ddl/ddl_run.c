@@ -121,6 +121,9 @@ static void run(struct operation *op, void *arg) {
             (done_before(&j->sh->node, op->arena, j->body, j->reply) || j->fn(&r, j->reply, &err)) &&
             ddl_protect(op, j->sh, &err) && note_done(op, j->sh, j->body, j->reply, &err);
   INVARIANT(!ddl_holds_lock(j->sh->ddl_locks, op));
+  // Each queued command would otherwise search for the config servers after the previous one.
+  if (!ok && err.code == ERR_FailedToSatisfyReadPreference && j->scope.ns && !replica_set_primary(j->sh->config))
+    ddl_fail_waiters(j->sh->ddl_locks, j->scope, &err);
   if (is_abandoned(j) && !ok && err.code == ERR_Interrupted)
     log_info("SHARDING", "Abandoned a DDL command because its request has ended", "command:s namespace:s",
              j->command->name, j->scope.ns);

@@ -99,3 +99,10 @@ test('a router starts and serves reads while the config servers have no primary'
     assert.equal((await fresh.stop()).code, 0);
   }
 });
+
+test('queued DDL commands share a failed search for the config servers', async () => {
+  for (const { pid } of [...await members('cfg', 'secondary'), ...await members('cfg', 'primary')]) killProcess(pid);
+  const errors = await Promise.all(range(3).map(i => orders.createIndex({ [`field${i}`]: 1 }).catch(e => e)));
+  assert.deepEqual(errors.map(e => e.code), [133, 133, 133]);
+  assert.equal(errors.filter(e => e.message.includes('An earlier DDL operation')).length, 2);
+});
