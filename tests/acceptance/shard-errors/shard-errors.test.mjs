@@ -8,7 +8,7 @@ import { OPERATIONS, RECORD, createCollection, faultsOf, runCell } from './cells
 const recorded = JSON.parse(fs.readFileSync(RECORD, 'utf8'));
 const QUICK_FAULTS = ['89', '10107', '262 once', 'concern 91'];
 
-/** Returns shardlet's outcome. It is MongoDB's, except for the differences that reference/fail-points.md lists. */
+/** Returns shardlet's outcome. It is MongoDB's, except for the differences that ../failure-matrix/README.md lists. */
 function expected(operation, fault) {
   const like = other => recorded[other][fault];
   if (operation.endsWith('bulkWrite')) return like(operation.replace('bulkWrite', 'insert'));
