@@ -26,8 +26,9 @@ export const SETTLE_MS = 2000;
 export const isShardlet = fs.existsSync(path.join(bin, 'shardlet'));
 
 export class Deployment {
-  constructor(topology, realistic) {
-    const argv = isShardlet && realistic ? ['--setParameter', 'realisticFailures=1'] : [];
+  /** Turns on the given parameters in all daemons of shardlet. */
+  constructor(topology, parameters) {
+    const argv = isShardlet ? parameters.flatMap(name => ['--setParameter', `${name}=1`]) : [];
     Object.assign(this, { topology, sharded: 'cfg' in TOPOLOGIES[topology], cluster: new Cluster({ argv }) });
   }
 

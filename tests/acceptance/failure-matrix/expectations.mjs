@@ -9,11 +9,12 @@ export const EQUAL = 'equal';
 const recordFile = path.join(import.meta.dirname, 'mongodb-8.0.23.json');
 const recorded = JSON.parse(fs.readFileSync(recordFile, 'utf8'));
 
+const readLines = name => fs.readFileSync(path.join(import.meta.dirname, name), 'utf8').split('\n').filter(line => line && !line.startsWith('#'));
+
 /** Returns a map from "FAILURE | CELL" to the accepted outcomes. */
 function readKnownDifferences() {
-  const lines = fs.readFileSync(path.join(import.meta.dirname, 'known-differences.txt'), 'utf8').split('\n');
   const differences = new Map();
-  for (const line of lines.filter(line => line && !line.startsWith('#'))) {
+  for (const line of readLines('known-differences.txt')) {
     const [failure, cell, ...outcomes] = line.split(' | '), key = `${failure} | ${cell}`;
     if (!recorded[failure]?.[cell]) throw new Error(`known-differences.txt names a cell that is not recorded: ${line}`);
     if (differences.has(key)) throw new Error(`known-differences.txt names a cell twice: ${line}`);
@@ -23,6 +24,15 @@ function readKnownDifferences() {
   return differences;
 }
 const known = readKnownDifferences();
+let hasRollbacks = false;
+
+/** Makes the following judgements apply to daemons with the parameter `rollbacks`. */
+export function expectRollbacks() {
+  hasRollbacks = true;
+  for (const key of readLines('equal-with-rollbacks.txt')) {
+    if (!known.delete(key)) throw new Error(`equal-with-rollbacks.txt names a cell that is no known difference: ${key}`);
+  }
+}
 
 export const outcomesOfMongoDB = (failure, cell) => Object.keys(recorded[failure]?.[cell] ?? {});
 
@@ -34,7 +44,7 @@ export const accepted = (failure, cell) => known.get(`${failure} | ${cell}`) ?? 
 
 /**
  * Returns true if an acknowledged write is missing, a write was applied more often than the application sent it,
- * only a part of a transaction has committed, or a change stream has skipped or repeated an event.
+ * only a part of a transaction has committed, or a change stream has skipped or repeated an event. With rollbacks, a write with w: 1 may be missing.
  */
 export function breaksGuarantee({ cell, outcome, later }) {
   const result = later ? `${later.outcome}; ${later.effect}` : outcome;
@@ -42,7 +52,8 @@ export function breaksGuarantee({ cell, outcome, later }) {
   const mayBeRepeated = cell.includes('repeated') && !result.startsWith('ok');
   const tooOften = mayBeRepeated ? /(counters|copies) .*[3-9]/ : /(counters|copies) .*[2-9]/;
   const partial = /commit|withTransaction/.test(cell) && /only on|half/.test(result);
-  return missing.test(result) || tooOften.test(result) || partial || /wrong (events|counters)/.test(result);
+  const mayBeLost = hasRollbacks && /: insert w:1\b/.test(cell);
+  return (missing.test(result) && !mayBeLost) || tooOften.test(result) || partial || /wrong (events|counters)/.test(result);
 }
 
 /** Adds the outcomes of one run on MongoDB to the file. */

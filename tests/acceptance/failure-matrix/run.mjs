@@ -1,10 +1,10 @@
 // Compares what a client sees during failures with the recorded outcomes of MongoDB. See README.md.
 //
-//   node run.mjs [--record] [--without-realistic] [--tries=N] [--jobs=N] [--cells=PATTERN] [--log=FILE] [FAILURE...]
+//   node run.mjs [--record] [--without-realistic | --rollbacks] [--tries=N] [--jobs=N] [--cells=PATTERN] [--log=FILE] [FAILURE...]
 import fs from 'node:fs';
 import { parseArgs } from 'node:util';
 import { Deployment, isShardlet } from './deployment.mjs';
-import { EQUAL, accepted, breaksGuarantee, compare, outcomesOfMongoDB, record } from './expectations.mjs';
+import { EQUAL, accepted, breaksGuarantee, compare, expectRollbacks, outcomesOfMongoDB, record } from './expectations.mjs';
 import { failures } from './failures.mjs';
 import { Trial } from './trial.mjs';
 
@@ -13,6 +13,7 @@ const { values: options, positionals } = parseArgs({
   options: {
     'record': { type: 'boolean', default: false },
     'without-realistic': { type: 'boolean', default: false },
+    'rollbacks': { type: 'boolean', default: false },
     'tries': { type: 'string', default: '3' },
     'jobs': { type: 'string', default: isShardlet ? '4' : '1' },
     'cells': { type: 'string', default: '' },
@@ -28,12 +29,16 @@ function reject(message) {
 }
 for (const name of names) if (!Object.hasOwn(failures, name)) reject(`There is no failure "${name}". The failures are ${Object.keys(failures).join(', ')}.`);
 if (![tries, jobs].every(number => Number.isInteger(number) && number > 0)) reject('--tries and --jobs must be positive whole numbers.');
+if (options.rollbacks && options['without-realistic']) reject('--rollbacks cannot be combined with --without-realistic.');
 if (options.record === isShardlet) reject(isShardlet ? '--record needs the programs of MongoDB in BIN.' : 'BIN does not have the programs of shardlet.');
+
+const parameters = options['without-realistic'] ? [] : [options.rollbacks ? 'rollbacks' : 'realisticFailures'];
+if (options.rollbacks) expectRollbacks();
 
 /** Runs a failure on a new deployment, and returns its selected cells. */
 async function measure(failure) {
   const { topology, run } = failures[failure];
-  const deployment = new Deployment(topology, !options['without-realistic']), trial = new Trial(deployment);
+  const deployment = new Deployment(topology, parameters), trial = new Trial(deployment);
   try {
     await deployment.start();
     await run(trial, deployment);
@@ -48,7 +53,7 @@ async function measure(failure) {
 
 function describeSurprise(failure, cell) {
   const expected = accepted(failure, cell.cell);
-  if (compare(failure, cell) === EQUAL) return `${cell.cell} no longer differs. Remove it from known-differences.txt.`;
+  if (compare(failure, cell) === EQUAL) return `${cell.cell} no longer differs. ${options.rollbacks ? 'Add it to equal-with-rollbacks.txt' : 'Remove it from known-differences.txt'}.`;
   return [
     `${cell.cell} has an unlisted difference.`,
     `shardlet: ${cell.outcome}${cell.message ? ` (${cell.message})` : ''}`,
