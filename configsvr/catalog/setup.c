@@ -3,6 +3,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/node/replication/initiation.h"
 #include "common/repl/writes/write.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/trim.h"
@@ -95,7 +96,9 @@ static void upkeep(struct operation *op, void *arg) {
   struct config_server *cs = arg;
   int64_t term = cs->upkeep_term;
   struct error err = {0};
-  while (still(cs, term) && !set_up(op, cs, &err)) {
+  // A former standalone server is primary before replSetInitiate, but the balancer needs the set's addresses.
+  bool initiated = initiation_await(op, &cs->node);
+  while (initiated && still(cs, term) && !set_up(op, cs, &err)) {
     log_warn("SHARDING", "The config server could not complete its catalog, trying again", "error:e", &err);
     if (!op_sleep(op, RETRY_MS, &err)) break;
   }

@@ -6,6 +6,13 @@ INITIALIZING=/tmp/shardlet-initializing
 [[ -w /tmp ]] || INITIALIZING=/dev/shm/shardlet-initializing
 is_initializing() { [[ -e $INITIALIZING ]]; }
 
+# This link leads to the process of the last mongosh that was started to initiate the replica set.
+# shellcheck disable=SC2034 # the other scripts use it
+INITIATOR=$INITIALIZING-shell
+
+# initiates_set [FILE...]: succeeds if one of the files, or else the input, initiates a replica set.
+initiates_set() { grep -qsE 'rs\.initiate|replSetInitiate' "$@"; }
+
 # The user that servers run as. It is also the id of that user's group.
 server_uid=10001
 

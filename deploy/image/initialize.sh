@@ -57,9 +57,6 @@ end_initialization() {
   say "The initialization is complete."
 }
 
-# initiates_set FILE...: succeeds if one of the scripts initiates a replica set.
-initiates_set() { grep -qE 'rs\.initiate|replSetInitiate' "$@"; }
-
 report_failed_script() {
   say "$running failed."
   [[ -z ${server:-} ]] || kill -TERM "$server" 2>/dev/null || true
@@ -159,7 +156,7 @@ initialize_server() {
 # An application may have started with the container, and its driver gives up after 30 seconds. If the scripts have used most
 # of that time, a health check that runs every 10 seconds must still be able to initiate the set.
 allow_provisional_initiation() {
-  export SHARDLET_PROVISIONAL_SET=$1/$PROVISIONAL
+  export SHARDLET_PROVISIONAL_SET=$1/$PROVISIONAL SHARDLET_PROVISIONAL_HOLD=$INITIATOR
   [[ ! -e $1/$AUTOMATIC ]] || export SHARDLET_PROVISIONAL_WAIT=$((SECONDS < 10 ? 25 - SECONDS : 15))
 }
 

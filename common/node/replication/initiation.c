@@ -219,3 +219,10 @@ struct initiation *initiation_start(struct node *n, const char *const *hosts, si
     node_background(n, "initiate", run, i);
   return i;
 }
+
+bool initiation_await(struct operation *op, struct node *n) {
+  enum { POLL_MS = 50 };
+  while (!repl_config(n->repl))
+    if (!op_sleep(op, POLL_MS, NULL)) return false;
+  return true;
+}

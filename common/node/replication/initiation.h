@@ -14,5 +14,7 @@ struct initiation;
 struct initiation *initiation_start(struct node *n, const char *const *hosts, size_t n_hosts);
 // Adds the list to the reply of _isSelf, so that members with different lists find out. NULL: there is none.
 void initiation_describe(const struct initiation *i, bson_t *reply);
+// Waits until the set is initiated in any way. Returns false if the operation is killed. May yield.
+bool initiation_await(struct operation *op, struct node *n);
 
 #endif

@@ -12,8 +12,9 @@
 
 #define FILE_VARIABLE "SHARDLET_PROVISIONAL_SET"
 #define WAIT_VARIABLE "SHARDLET_PROVISIONAL_WAIT"
+#define HOLD_VARIABLE "SHARDLET_PROVISIONAL_HOLD"
 
-enum { RETRY_MS = 1000 };
+enum { RETRY_MS = 1000, LONGEST_HOLD_MS = 120000 };
 
 bool provisional_is_in_force(const struct repl *repl) {
   const char *file = getenv(FILE_VARIABLE);
@@ -46,10 +47,12 @@ static void initiate(struct operation *op, struct node *n) {
 
 static void initiate_later(struct operation *op, void *arg) {
   struct node *n = arg;
-  const char *text = getenv(WAIT_VARIABLE);
+  const char *text = getenv(WAIT_VARIABLE), *hold = getenv(HOLD_VARIABLE);
   int32_t seconds = text ? (int32_t)strtol(text, NULL, 10) : 0;
   log_info("REPL", "Waiting for rs.initiate() before initiating the replica set automatically", "seconds:d", seconds);
-  for (int64_t ms = (int64_t)seconds * 1000; op_sleep(op, ms, NULL) && !repl_config(n->repl); ms = RETRY_MS) {
+  int64_t ms = (int64_t)seconds * 1000, hold_until_ms = loop_now_ms(op->loop) + ms + LONGEST_HOLD_MS;
+  for (; op_sleep(op, ms, NULL) && !repl_config(n->repl); ms = RETRY_MS) {
+    if (hold && access(hold, F_OK) == 0 && loop_now_ms(op->loop) < hold_until_ms) continue;
     initiate(op, n);
     arena_reset(op->arena);
   }

@@ -6,6 +6,7 @@
 //
 //   SHARDLET_PROVISIONAL_SET    the path of a file that exists while the configuration is provisional
 //   SHARDLET_PROVISIONAL_WAIT   the seconds after which a member without a configuration initiates the set
+//   SHARDLET_PROVISIONAL_HOLD   a path that exists while a shell that calls rs.initiate() runs; the member then waits longer
 #ifndef SHARDLET_NODE_PROVISIONAL_H
 #define SHARDLET_NODE_PROVISIONAL_H
 
