@@ -6,6 +6,7 @@
 // not available in the log's thread, so the namespaces come from the entries. These name only users' collections.
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -135,15 +136,15 @@ static bool make_directory(const char *path, const char *parent) {
   return (mkdir(path, 0700) == 0 || errno == EEXIST) && sync_directory(parent);
 }
 
-// Removes the file if it is incomplete, because bsondump could not read its end.
-static bool write_file(const char *path, struct map *documents) {
-  struct output o = {.fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), .ok = true};
+// A crash must not leave an incomplete file under `path`, because bsondump would reject it.
+static bool write_file(const char *path, const char *temporary, struct map *documents) {
+  struct output o = {.fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600), .ok = true};
   if (o.fd < 0) return false;
   map_each(documents, write_document, &o);
-  bool ok = sync_and_close(o.fd, flush(&o));
+  bool ok = sync_and_close(o.fd, flush(&o)) && rename(temporary, path) == 0;
   int error = errno;
   buf_free(&o.unwritten);
-  if (!ok) (void)unlink(path);
+  if (!ok) (void)unlink(temporary);
   errno = error;
   return ok;
 }
@@ -166,11 +167,12 @@ static bool write_collection(const struct saving *s, const uint8_t uuid[16], str
   const char *root = arena_printf(s->arena, "%s/rollback", s->dbpath);
   const char *directory = *path = arena_printf(s->arena, "%s/%s", root, name);
   if (!make_directory(root, s->dbpath) || !make_directory(directory, root)) return false;
-  for (unsigned n = 0;; n++) {
-    *path = arena_printf(s->arena, "%s/removed.%s.%u.bson", directory, s->time, n);
-    if (write_file(*path, documents)) return sync_directory(directory);
-    if (errno != EEXIST) return false;
-  }
+  unsigned n = 0;
+  do {
+    *path = arena_printf(s->arena, "%s/removed.%s.%u.bson", directory, s->time, n++);
+  } while (access(*path, F_OK) == 0);
+  return write_file(*path, arena_printf(s->arena, "%s/incomplete.tmp", directory), documents) &&
+         sync_directory(directory);
 }
 
 // A failure does not stop the rollback, because the member could not rejoin its set otherwise.
