@@ -440,11 +440,40 @@ static void test_many_locks_are_released_after_the_step_down(void **state) {
   proposals_free(&ps);
 }
 
+// Rule U2 of common/repl/overlay/overlay.h.
+static void test_published_locks(void **state) {
+  struct lock_table t;
+  struct lock_owner first = {.writer = 1}, second = {.writer = 2, .passes = true},
+                    third = {.writer = 3, .passes = true};
+  struct lock_owner other = {.writer = 4};
+  struct lock *lock;
+  lock_table_init(&t);
+  assert_true(lock_take(&t, &first, LOCK_DOCUMENT, "d", 1, LOCK_EXCLUSIVE, &lock));
+  assert_true(lock_take(&t, &first, LOCK_NAMESPACE, "n", 1, LOCK_SHARED, &lock));
+  assert_false(lock_take(&t, &second, LOCK_DOCUMENT, "d", 1, LOCK_EXCLUSIVE, &lock));
+  lock_publish(&first);
+  assert_false(lock_take(&t, &other, LOCK_DOCUMENT, "d", 1, LOCK_EXCLUSIVE, &lock));
+  assert_true(lock_take(&t, &second, LOCK_DOCUMENT, "d", 1, LOCK_EXCLUSIVE, &lock));
+  assert_false(lock_take(&t, &third, LOCK_DOCUMENT, "d", 1, LOCK_EXCLUSIVE, &lock));
+  assert_false(lock_take(&t, &third, LOCK_NAMESPACE, "n", 1, LOCK_EXCLUSIVE, &lock));
+  lock_forget(&t, lock_ref(lock), third.writer);
+  assert_true(lock_take(&t, &other, LOCK_NAMESPACE, "n", 1, LOCK_SHARED, &lock));
+  lock_publish(&second);
+  lock_release_all(&t, &first);
+  assert_false(lock_take(&t, &other, LOCK_DOCUMENT, "d", 1, LOCK_EXCLUSIVE, &lock));
+  lock_release_all(&t, &second);
+  assert_true(lock_take(&t, &other, LOCK_DOCUMENT, "d", 1, LOCK_EXCLUSIVE, &lock));
+  lock_release_all(&t, &other);
+  assert_int_equal(lock_count(&t), 0);
+  lock_table_free(&t);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_replaced_proposal_is_lost),
       cmocka_unit_test(test_many_locks_are_released_after_the_step_down),
       cmocka_unit_test(test_modes),
+      cmocka_unit_test(test_published_locks),
       cmocka_unit_test(test_full_entries),
       cmocka_unit_test(test_failing),
       cmocka_unit_test(test_random_batches),

@@ -1,0 +1,83 @@
+// Rules U4 and U8 of common/repl/overlay/overlay.h. The set's secondary is down, so the arbiter decides which entries commit.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { Cluster } from '../../support/manual-cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { W1, ask, codeOf, ids, kill, start, startSet, statusOf, whilePaused } from './set.mjs';
+
+const cluster = new Cluster(), ARBITER = { arbiterOnly: true }, COMMITTED = { readConcern: { level: 'majority' } };
+let set, databases = 0;
+before(async () => {
+  set = await startSet(cluster, { members: [{}, {}, ARBITER], settings: { internalInFlightBytes: 1 << 20, internalOverlayStallMillis: 40 } });
+  await kill(set.others[0]);
+  await until(async () => !(await ask(set.primary, { replSetGetStatus: 1 })).members[1].health);
+});
+after(() => cluster.stop());
+
+const scenario = (name, run) => test(name, async () => {
+  const db = set.client.db(`d${++databases}`);
+  await run({ db, c: await db.createCollection('c', W1) });
+});
+
+/** Inserts a document that stays pending. A background task's entry can release it, so the insert may be repeated. */
+const insertPending = (c, _id) => until(async () => {
+  await c.replaceOne({ _id }, { time: performance.now() }, { upsert: true });
+  return (await statusOf(set.primary)).pendingEntries;
+});
+
+scenario('An arbiter does not commit the writes of clients', async ({ db, c }) => {
+  await insertPending(c, 1);
+  assert.equal(await codeOf(db.command({ insert: 'c', documents: [{ _id: 2 }], writeConcern: { w: 'majority', wtimeout: 300 } })), 64);
+  assert.deepEqual([await ids(c), await ids(c, COMMITTED)], [[1, 2], []]);
+});
+
+const WAITS = {
+  'a linearizable read': ({ c }) => c.findOne({}, { readConcern: { level: 'linearizable' } }),
+  'a causal majority read': ({ c }) => set.client.withSession(session => c.findOne({}, { session }).then(() => c.findOne({}, { session, ...COMMITTED }))),
+  'a transaction': ({ c }) => set.client.withSession(session => session.withTransaction(() => c.findOne({}, { session }), W1)),
+  'an index build': ({ db }) => db.command({ createIndexes: 'c', indexes: [{ key: { a: 1 }, name: 'a' }], commitQuorum: 1, ...W1 }),
+  'a new collection': ({ db }) => db.collection('other').insertOne({}),
+  'the limit of pending bytes': async ({ c }) => { for (const _id of [2, 3]) await c.insertOne({ _id, text: 'x'.repeat(1 << 20) }); },
+  'fsyncLock': () => ask(set.primary, { fsync: 1, lock: true }).then(() => ask(set.primary, { fsyncUnlock: 1 })),
+  'a reconfiguration': async () => {
+    const { config } = await ask(set.primary, { replSetGetConfig: 1 });
+    await ask(set.primary, { replSetReconfig: { ...config, version: config.version + 1 } });
+  },
+};
+for (const [what, run] of Object.entries(WAITS)) {
+  scenario(`U8: The withheld entries do not delay ${what}`, async x => {
+    await insertPending(x.c, 1);
+    await run(x);
+    assert.equal((await ids(x.c, COMMITTED))[0], 1);
+  });
+}
+
+scenario('U4: A read sees a hidden entry that commits below the overlay', async ({ c }) => {
+  const session = set.client.startSession();
+  session.startTransaction(W1);
+  await c.insertOne({ _id: 2 }, { session });
+  let commit;
+  await whilePaused([set.others[1]], async () => {
+    await c.insertOne({ _id: 1 });
+    const appended = async () => (await ask(set.primary, { currentOp: 1, 'command.commitTransaction': 1 })).inprog.length;
+    commit = session.commitTransaction();
+    await until(appended);
+    await c.insertOne({ _id: 3 });
+    assert.deepEqual(await ids(c), [1, 3]);
+  });
+  await commit;
+  assert.deepEqual(await ids(c), [1, 2, 3]);
+  await session.endSession();
+});
+
+scenario('The writes commit when the secondary returns', async ({ c }) => {
+  await insertPending(c, 1);
+  await start(set.others[0]);
+  await c.insertOne({ _id: 2 }, { writeConcern: { w: 'majority' } });
+  assert.deepEqual(await ids(c, COMMITTED), [1, 2]);
+});
+
+test('A primary whose only other member is an arbiter satisfies "majority"', async () => {
+  const { client } = await startSet(cluster, { name: 'pair', members: [{}, ARBITER] });
+  for (const _id of [1, 2]) await client.db('d').collection('c').insertOne({ _id }, { writeConcern: { w: 'majority' } });
+});

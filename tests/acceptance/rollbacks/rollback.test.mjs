@@ -1,0 +1,88 @@
+// A successor lacks the pending writes of a former primary, which then rolls them back.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { test } from 'node:test';
+import { newCluster } from '../../support/replica-set.mjs';
+import { until, untilNoError } from '../../support/wait.mjs';
+import { ANY_MEMBER, W1, ask, awaitRollback, clientOf, codeOf, contents, ids, kill, primaryAmong, replacePrimary, replicate, start, startSet,
+  statusOf } from './set.mjs';
+
+const TEXT = 'x'.repeat(20000); // large enough for a patch and for compression
+const BEFORE = [{ _id: 1, n: 0, text: TEXT }, { _id: 2 }];
+
+/** Starts a set whose primary has pending writes in d.c, because the members in `down` were killed. */
+async function startWithPendingWrites(t, size = 3) {
+  const set = await startSet(newCluster(t), { members: Array(size).fill({}) }), c = set.client.db('d').collection('c');
+  await c.insertMany(BEFORE);
+  await set.client.db('d').createCollection('other');
+  await replicate(set.primary, size);
+  const down = set.members.slice(size >> 1);
+  await kill(...down);
+  for (let i = 0; i < 2; i++) await c.updateOne({ _id: 1 }, { $inc: { n: 1 } }, W1);
+  await c.insertMany([{ _id: 3 }, { _id: 4 }], W1);
+  await c.deleteMany({ _id: { $in: [2, 4] } }, W1);
+  return { ...set, c, down };
+}
+const PENDING = [{ _id: 1, n: 2, text: TEXT }, { _id: 3 }];
+const awaitContents = (c, expected) => untilNoError(async () => assert.deepEqual(await contents(c, ANY_MEMBER), expected) ?? true);
+
+test('U4: A rollback discards the overlay, kills its cursors, and saves the documents', async t => {
+  const { primary, down, client, c } = await startWithPendingWrites(t);
+  const unacknowledged = codeOf(client.db('d').collection('other').insertOne({ _id: 9 }));
+  await until(async () => (await statusOf(primary)).pendingWrites === 7);
+  const cursor = c.aggregate([{ $group: { _id: '$_id' } }], { batchSize: 1, ...ANY_MEMBER });
+  await cursor.next();
+  await replacePrimary(primary, down);
+  const { id, entries, writes, documents, files, saved } = await awaitRollback(primary);
+  assert.deepEqual({ id, entries, writes, documents }, { id: 2, entries: 5, writes: 7, documents: 3 });
+  assert.deepEqual(saved, { 'd.c': PENDING, 'd.other': [{ _id: 9 }] });
+  assert.equal(await unacknowledged, 11602);
+  await awaitContents(c, BEFORE);
+  assert.equal(await codeOf(cursor.toArray()), 175);
+  const { info } = await client.db('d').listCollections({ name: 'c' }, ANY_MEMBER).next();
+  assert.equal(path.dirname(files[0].path), path.join(primary.data, 'rollback', info.uuid.toString()));
+  assert.equal((await statusOf(primary)).pendingWrites, 0);
+
+  for (const [signal, rbid] of [['SIGTERM', 2], ['SIGKILL', 3]]) {
+    await primary.stop(signal);
+    await primary.start();
+    assert.equal((await untilNoError(() => ask(primary, { replSetGetRBID: 1 }))).rbid, rbid);
+    assert.deepEqual((await awaitRollback(primary)).saved, saved);
+  }
+});
+
+test('Both members of a minority roll back, and only a member with the parameter saves the documents', async t => {
+  const { primary, others: [follower], down, c } = await startWithPendingWrites(t, 5);
+  await kill(primary, follower);
+  const successor = await replacePrimary(primary, down);
+  follower.argv = ['--replSet', 'rs'];
+  await start(primary, follower);
+  await replicate(successor, 5);
+  assert.deepEqual((await awaitRollback(primary)).saved, { 'd.c': PENDING });
+  await awaitContents(c, BEFORE);
+  await awaitContents((await clientOf(follower)).db('d').collection('c'), BEFORE);
+  assert.equal(await statusOf(follower), undefined);
+  assert.ok(!fs.existsSync(path.join(follower.data, 'rollback')));
+});
+
+test('A member rejoins even if it cannot write the rollback file', async t => {
+  const { primary, down, c } = await startWithPendingWrites(t);
+  fs.writeFileSync(path.join(primary.data, 'rollback'), '');
+  await replacePrimary(primary, down);
+  assert.match((await awaitRollback(primary)).error, /^Failed to write .*: Not a directory$/);
+  await awaitContents(c, BEFORE);
+});
+
+test('A former primary serves its pending writes, and they survive if it is elected again', async t => {
+  const { primary, down, c } = await startWithPendingWrites(t);
+  await ask(primary, { replSetStepDown: 600, secondaryCatchUpPeriodSecs: 0, force: true });
+  await until(async () => (await ask(primary, { hello: 1 })).secondary);
+  assert.deepEqual(await contents(c, ANY_MEMBER), PENDING);
+  assert.deepEqual(await ids(c, { ...ANY_MEMBER, readConcern: { level: 'majority' } }), [1, 2]);
+  await ask(primary, { replSetFreeze: 0 });
+  await start(down[0]);
+  assert.equal(await primaryAmong([primary, down[0]]), primary);
+  await awaitContents((await clientOf(down[0])).db('d').collection('c'), PENDING);
+  assert.deepEqual((await statusOf(primary)).history, []);
+});
