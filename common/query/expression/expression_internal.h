@@ -118,8 +118,9 @@ bool expr_argument(const struct expression *e, size_t i, struct evaluation *v, b
 bool expr_evaluate_all(const struct expression *e, struct evaluation *v, bson_value_t **out);
 // Whether a text of that many bytes may be made; asked before it is built. The codes are MongoDB's: 16493, 13548.
 bool expr_text_fits(struct evaluation *v, size_t bytes);
-// Of what was made: false when it was too much, or when the evaluation was stopped meanwhile; err is set.
-size_t expr_work_on(const bson_value_t *args, size_t n); // what a function that walks over them may cost
+// Returns the units of work that a function may need to walk over its arguments.
+size_t expr_work_on(const bson_value_t *args, size_t n);
+// Counts the bytes of a result. Returns false and sets v->err if they exceed the limit, or if the evaluation was stopped.
 bool expr_account(struct evaluation *v, const bson_value_t *made);
 // A number as an int64: doubles are cut off, decimals rounded to even; decimals out of range give INT64_MIN.
 bool expr_coerce_to_long(struct evaluation *v, const bson_value_t *from, int64_t *out);
