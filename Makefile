@@ -1,13 +1,15 @@
 # shardlet: build, run, test.
 #
+# For users:
 #   make run           install the required packages, build, and start a cluster (PORT=27017 DATA=data SHARDS=2)
 #                      MEMBERS=3: replica sets of 3 members;  BIND=0.0.0.0: accept connections from other machines
-#   make stop          stop the cluster;  make revive: restart the daemons that were killed
-#   make install       install the program `shardlet` and the daemons (PREFIX=/usr/local);  make uninstall: remove them
-#   make release       build/release/: tarballs of the static program (ARCHITECTURES="amd64 arm64"), with checksums
-#   make package       a Debian package of the static program;  make static: only the program, in build/static/
+#   make stop          stop the cluster
+#   make revive        restart the daemons that were killed
+#   make install       install the program `shardlet` and the daemons (PREFIX=/usr/local)
+#   make uninstall     remove them
 #   make test          install the required packages, build, and run the quick tests
 #                      T=NAME: one file or directory;  CASE=PATTERN: some of its cases;  V=1: print the tests' output
+# For testing and measuring shardlet:
 #   make test-slow     run the slower acceptance tests that make test leaves to CI
 #   make test-long     run all tests, under sanitizers;  make test-sanitized: only the selection that CI runs
 #   make soak          MINUTES=30: search for unknown faults with new seeds
@@ -23,6 +25,9 @@
 #   make simulate-cluster SEED=1 or SEEDS=1-100: run the real daemons on a simulated clock, network and disk, under faults
 #   make bench         measure speed and footprint against this machine's limits;  AGAINST=DIR: compare with other daemons
 #   make bench-mongodb MONGODB=DIR: run application workloads and YCSB on shardlet and on the MongoDB in DIR, through the driver
+# For building and packaging:
+#   make release       build/release/: tarballs of the static program (ARCHITECTURES="amd64 arm64"), with checksums
+#   make package       a Debian package of the static program;  make static: only the program, in build/static/
 #   make               build/mongos, build/configsvr, build/shardd, build/shardlet, build/mongod
 #   make deps          only install the packages for building;  make test-deps: also those for testing
 #   make BUILD=DIR     build in another folder;  SAN=1: with ASan and UBSan;  TSAN=1: with TSan;  CC=clang: with clang

@@ -61,8 +61,8 @@ static const char process_details[] =
     "If the cluster has no launcher, the command only prints the docker, kubectl or shell command to run instead.";
 
 static const struct launcher_command commands[] = {
-    {"up", "", "Start a cluster and run it until Ctrl-C.", up_groups, 0, launcher_up, "Run a cluster",
-     .example = "--shards 2 --members 3 --detach", .page = "cluster.md",
+    {"up", "", "Start a cluster and run it until Ctrl-C. With --shards 0, start a plain replica set.", up_groups, 0,
+     launcher_up, "Run a cluster", .example = "--shards 2 --members 3 --detach", .page = "cluster.md",
      .listing = {.common = "shards members routers realistic rollbacks port data detach temporary",
                  .ignored = "clusterAuthMode",
                  .of_test =
@@ -92,15 +92,16 @@ static const struct launcher_command commands[] = {
                 "and includes them among the candidates."},
 
     {"test", "-- COMMAND",
-     "Run a test suite on a temporary sharded cluster, and report its sharding problems. The connection string is in "
-     "MONGODB_URI, MONGO_URL and MONGO_URI.",
+     "Run a test suite or a service on a temporary cluster, and report its sharding and failover bugs. The connection "
+     "string is in MONGODB_URI, MONGO_URL and MONGO_URI.",
      test_groups, SIZE_MAX, command_test, "Test an application",
      .example = "--shardKey 'shop.orders={customerId: 1}' --failOn broadcast-write -- npm test",
      .page = "testing-applications.md",
      .details = "The command records operations, and it implies --strict. If no rule gives a shard key, it also "
                 "implies --shardAll. With --shards 0, the suite runs on a plain replica set, which records operations "
-                "only for --chaos or an option of the report.",
-     .listing = {.common = "shardKey chaos failOn report baseline config env shards",
+                "only for --chaos or an option of the report. --errors and --outage use a plain set of one member "
+                "unless you ask for shards.",
+     .listing = {.common = "errors outage check chaos shardKey failOn report baseline config env shards",
                  .ignored = "record clusterAuthMode"}},
     {"report", "", "Print the report of a running cluster or replica set.", report_groups, 0, command_report,
      .example = "--report sharding.html", .page = "testing-applications.md",
@@ -164,9 +165,18 @@ static const char target_help[] =
     "Under Docker Compose, a daemon has the name of its service (sh1a) or of its container.\n"
     "Under Kubernetes, it has the name of its pod, or the end of that name (sh1-0).\n";
 
+// The README begins with the same goals.
+static const char goals_help[] =
+    "\nWhere to begin:\n"
+    "  See a failover                    shardlet demo\n"
+    "  Find unhandled errors             shardlet test --errors -- npm test\n"
+    "  Test a service through an outage  shardlet test --outage -- npm start\n"
+    "  Find sharding and retry mistakes  shardlet test --chaos -- npm test\n"
+    "  Choose a shard key                shardlet plan --dump dump/ --queries mongod.log\n";
+
 static void print_commands(struct arena *a, FILE *to) {
   __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
-  buf_printf(&out, "shardlet runs a MongoDB-compatible sharded cluster on this machine.\n");
+  buf_printf(&out, "shardlet runs a MongoDB-compatible sharded cluster that you can break on purpose.\n%s", goals_help);
   for (const struct launcher_command *c = commands; c->name; c++) {
     if (c->section) buf_printf(&out, "\n%s:\n", c->section);
     help_add_entry(&out, arena_printf(a, "shardlet %s %s", c->name, c->arguments), c->description);

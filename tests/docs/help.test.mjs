@@ -36,7 +36,7 @@ test('every command names a page that mentions it', () => {
 });
 
 test('the common options come first, and no option is listed twice', () => {
-  assert.deepEqual(['up', 'test', 'cut'].map(name => offered(name)[0]), ['--shards', '--shardKey', '--from']);
+  assert.deepEqual(['up', 'test', 'cut'].map(name => offered(name)[0]), ['--shards', '--errors', '--from']);
   for (const { name } of commands) assert.deepEqual(offered(name), [...new Set(offered(name))]);
   assert.match(named('hold').text, /^ {2}before-prepare /m);
 });

@@ -10,9 +10,11 @@ import { reservePorts } from '../support/ports.mjs';
 import { read, start, work, write } from '../support/program.mjs';
 import { until } from '../support/wait.mjs';
 
-const commands = fs.readFileSync(new URL('../../README.md', import.meta.url), 'utf8').match(/(?<=^ {4}shardlet ).*/gm);
+const readme = fs.readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
+const goals = [...readme.matchAll(/^\| \[(.+?)\].*`(shardlet .+)` \|$/gm)].map(([, goal, command]) => [goal, command]);
+const commands = [...goals.map(([, command]) => command), ...readme.match(/(?<=^ {4})shardlet .*/gm)].map(line => line.slice('shardlet '.length));
 const commandsOf = verb => commands.map(line => line.split(' ')).filter(([first]) => first === verb);
-const installed = (...words) => start(path.join(work, 'prefix/bin/shardlet'), words, { env: { npm_config_update_notifier: 'false' } });
+const installed = (...words) => start(path.join(work, 'prefix/bin/shardlet'), words, { env: { npm_config_update_notifier: 'false', SHARDLET_OUTAGE_SPEED: '6' } });
 
 // The runner has installed the packages and built the programs, so make skips both steps.
 const make = (...words) => start('make', ['-C', root, '--assume-old=deps', 'build=@:', `BUILD=${bin}`, ...words], { env: { PWD: work } });
@@ -31,7 +33,13 @@ async function printed({ child, output }, pattern) {
 before(() => outputOf(make('install', `PREFIX=${work}/prefix`)));
 
 test('every command of the README has a case in this file', () => {
-  assert.deepEqual(commands.map(line => line.split(' ')[0]).sort(), ['down', 'kill', 'plan', 'test', 'test', 'up']);
+  assert.deepEqual(commands.map(line => line.split(' ')[0]).sort(), ['demo', 'down', 'kill', 'plan', 'test', 'test', 'test', 'up']);
+});
+
+test('the README and the help begin with the same five goals', async () => {
+  const [, first] = (await outputOf(installed('--help'))).split('\n\n');
+  assert.equal(goals.length, 5);
+  assert.deepEqual(first.split('\n').slice(1).map(line => line.trim().split(/ {2,}/)), goals);
 });
 
 test('make run serves a driver and the live view', async t => {
@@ -67,7 +75,9 @@ test('watch verifies its writes after the outage of a plain set', async t => {
   assert.match(await outputOf(watch), /acknowledged, and none is lost/);
 });
 
-test('chaos repeats the transaction of a suite in both topologies', async () => {
+const testCommand = option => commandsOf('test').find(words => words.includes(option));
+
+test('chaos repeats the transaction of a suite', async () => {
   write('package.json', JSON.stringify({ scripts: { test: 'node application.mjs' } }));
   write('application.mjs', `
     import { MongoClient } from 'mongodb';
@@ -76,12 +86,26 @@ test('chaos repeats the transaction of a suite in both topologies', async () => 
     await client.withSession(session => session.withTransaction(() => orders.insertOne({ attempt: ++attempts }, { session })));
     console.log('repeated:', attempts > 1, 'stored:', await orders.countDocuments());
     await client.close();`);
-  for (const words of commandsOf('test')) assert.match(await outputOf(installed(...words)), /^repeated: true stored: 1$/m);
+  assert.match(await outputOf(installed(...testCommand('--chaos'))), /^repeated: true stored: 1$/m);
+});
+
+test('a poller without a handler fails both --errors and --outage', async () => {
+  write('package.json', JSON.stringify({ scripts: { test: 'node poller.mjs 3', start: 'node poller.mjs Infinity' } }));
+  write('poller.mjs', `
+    import { setTimeout } from 'node:timers/promises';
+    import { MongoClient } from 'mongodb';
+    const client = await MongoClient.connect(process.env.MONGODB_URI);
+    for (let round = 0; round < Number(process.argv[2]); round++, await setTimeout(50)) await client.db('shop').collection('jobs').findOne();
+    await client.close();`);
+  const [errors, outage] = await Promise.all(['--errors', '--outage'].map(option => installed(...testCommand(option)).done));
+  assert.deepEqual([errors.code, outage.code], [1, 1], errors.stdout + errors.stderr + outage.stdout + outage.stderr);
+  assert.match(errors.stdout, /poller\.mjs:5/);
+  assert.match(outage.stdout, /exited with code 1 after an outage had begun at the find on shop\.jobs/);
 });
 
 test('plan proposes the field that the queries use', async () => {
   writeCollection(path.join(work, 'dump'), 'shop', 'orders', generate(i => ({ customer: i * 7919 % 1000 }), 5000));
   write('mongod.log', Array.from({ length: 500 }, (_, customer) => findLine('shop.orders', { customer })).join(''));
-  assert.match(await outputOf(installed(...commandsOf('plan')[0], '--growth=100000')), /shop\.orders[^]*customer/);
+  assert.match(await outputOf(installed(...commandsOf('plan')[0], '--growth=100000', '--report=plan.html')), /shop\.orders[^]*customer/);
   assert.match(read('plan.html'), /shop\.orders[^]*customer/);
 });
