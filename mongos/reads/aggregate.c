@@ -93,6 +93,12 @@ static bool aggregate_attempt(struct operation *op, struct router *rt, const str
   struct aggregate_job *j = ctx;
   if (p->kind == PLACE_NOWHERE) {
     if (!collection_uuid_check_absent(op->arena, j->r->body, p->ns, err)) return false;
+    bson_iter_t it, stage;
+    // Drivers estimate a count with $collStats, and some rely on either a document or this error.
+    if (bson_iter_init(&it, j->r->body) && bson_iter_find_descendant(&it, "pipeline.0.$collStats", &stage))
+      return error_set(err, ERR_NamespaceNotFound,
+                       "Unable to retrieve information for $collStats stage :: caused by :: database %s not found",
+                       j->r->db);
     reply_empty_cursor(j->reply, p->ns, false);
     return true;
   }
