@@ -74,9 +74,10 @@ bool member_testing_finish(struct request *r, bson_t *reply, const struct error 
   struct injector *in = m->tracker->injector;
   if (!r->conn || !r->command) return true;
   if (!*err && m->tracker->settings.record && testing_is_application(r)) record(r, reply);
+  bool is_open = !m->tracker->outage || outage_finish(m->tracker->outage, r, reply, err);
   if (*err && (*err)->code == ERR_Unauthorized) return true;
   attempts_finish(r, *err);
-  if (m->tracker->outage && !outage_finish(m->tracker->outage, r, reply, err)) return false;
+  if (!is_open) return false;
   if (!is_from_application(r)) return true;
   if (m->tracker->errors) failed_operations_finish(m->tracker->errors, r, reply, err);
   if (in->kinds && aimed_finish(in, r, reply, *err)) *err = m->tracker->host.lost_reply;

@@ -58,11 +58,33 @@ bool lasting_error_reject(struct request *r, const struct lasting_error *e, stru
   return false;
 }
 
+// Returns false if MongoDB's router fails the whole command instead of its statements.
+static bool reply_with_write_errors(const struct request *r, const struct error *err, bson_t *reply) {
+  enum { MAX_WRITE_ERRORS = 10000 }; // keeps the reply below the size limit
+  enum write_kind kind = is_command(r, "insert") ? WRITE_INSERT : is_command(r, "update") ? WRITE_UPDATE : WRITE_DELETE;
+  struct documents statements;
+  struct error ignored;
+  if (err->code != ERR_FailedToSatisfyReadPreference || r->autocommit_given ||
+      !is_command(r, write_command_name(kind)) ||
+      !request_documents(r, write_statements_field(kind), &statements, &ignored) || statements.count > MAX_WRITE_ERRORS)
+    return false;
+  uint32_t n = doc_bool(r->body, "ordered", true) ? 1 : (uint32_t)statements.count;
+  bson_t errors;
+  bson_reinit(reply);
+  BSON_APPEND_INT32(reply, "n", 0);
+  if (kind == WRITE_UPDATE) BSON_APPEND_INT32(reply, "nModified", 0);
+  BSON_APPEND_ARRAY_BEGIN(reply, "writeErrors", &errors);
+  for (uint32_t i = 0; i < n; i++) reply_append_write_error(&errors, i, (int32_t)i, err);
+  bson_append_array_end(reply, &errors);
+  reply_ok(reply);
+  return true;
+}
+
 const struct error *lasting_error_replace(const struct request *r, const struct lasting_error *e, bson_t *reply) {
   struct error *err = arena_zalloc(r->op->arena, sizeof *err);
   int64_t opened = is_get_more(r) ? 0 : cursor_id_of_reply(reply);
   if (opened) process_tracker->host.kill_cursor(r, opened);
   inject(r, e, err);
-  reply_error(reply, err);
+  if (!reply_with_write_errors(r, err, reply)) reply_error(reply, err);
   return err;
 }

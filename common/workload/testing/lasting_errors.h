@@ -29,7 +29,8 @@ struct lasting_error {
 // returns false. Sets the code ClientDisconnect if it has closed the connection. Yields only for a commit.
 bool lasting_error_reject(struct request *r, const struct lasting_error *e, struct error *err);
 // Replaces the reply of a request that has run, and ends the cursor that the request has read or opened. It leaves a
-// transaction open. Returns the error, which is in the operation's arena. Does not yield.
+// transaction open. A router reports the absence of a primary to insert, update and delete as write errors, so
+// call this function after such a rejection too. Returns the error, which is in the operation's arena. Does not yield.
 const struct error *lasting_error_replace(const struct request *r, const struct lasting_error *e, bson_t *reply);
 
 #endif

@@ -51,7 +51,10 @@ void outage_free(struct outage *o) {
 static bool is_work(const struct request *r) {
   static const char *const spared[] = {"ping",      "saslStart",   "saslContinue", "authenticate",     "logout",
                                        "buildInfo", "endSessions", "killCursors",  "abortTransaction", NULL};
-  if (!is_from_application(r) || !r->db || !strncmp(r->command->name, "shardlet", strlen("shardlet"))) return false;
+  // A member's replication stream sends no handshake, so it must not count as an application without a name.
+  if (!is_from_application(r) || !client_is_application(r) || !r->db ||
+      !strncmp(r->command->name, "shardlet", strlen("shardlet")))
+    return false;
   for (const char *const *name = spared; *name; name++)
     if (is_command(r, *name)) return false;
   if (!tracker_is_router(process_tracker) || testing_is_application(r)) return true;
@@ -123,11 +126,10 @@ bool outage_finish(struct outage *o, const struct request *r, bson_t *reply, con
   if (is_command(r, "killCursors") && !*err) work_follow_cursors(o->work, r, NULL, reply);
   if (!is_work(r)) return true;
   struct work_kind *k = work_kind_of(o->work, r);
-  if (is_command(r, "getMore")) {
-    struct outage_order order = read_order(o);
-    struct lasting_error e = error_for(r, k);
-    if (is_in_force(&order)) *err = lasting_error_replace(r, &e, reply);
-  }
+  struct lasting_error e = error_for(r, k);
+  bool is_allowed = !*err || (*err)->code != ERR_Unauthorized;
+  struct outage_order order = is_allowed && is_command(r, "getMore") ? read_order(o) : (struct outage_order){0};
+  if (is_in_force(&order) || (*err && strstr((*err)->message, e.note))) *err = lasting_error_replace(r, &e, reply);
   work_follow_cursors(o->work, r, k, reply);
   if (k) append_event(o, work_event(k, r, outcome_of(reply, *err)));
   return !*err || (*err)->code != ERR_ClientDisconnect;

@@ -36,7 +36,7 @@ describe('--outage', { concurrency: 4 }, () => {
 
   test('an idle service gets no verdict', async () => {
     const { output } = await begin(["await db.collection('settings').findOne();"], []).expect(2);
-    assert.match(output, /There is no verdict\. The service repeats no request.*\nThis work was too rare: find on shop\.settings\.\n.*--check/);
+    assert.match(output, /There is no verdict\. The service repeats no request.*\n.*--check/);
   });
 
   test('an exit with an error fails the run', async () => {
@@ -71,6 +71,17 @@ describe('--outage', { concurrency: 4 }, () => {
       if (topology[0] === '--shards=1') assert.deepEqual(errors, ['MongoServerError 133']);
     });
   }
+
+  test('a router fails the statements of a write, as MongoDB does', async () => {
+    const inserting = `repeat(() => db.collection('events').insertMany([{}, {}], { ordered: false })
+      .catch(e => fs.writeFileSync('codes', String(e.writeErrors.map(error => error.code)))));`;
+    assert.equal((await begin([inserting], ['--shards=1', ...patient]).expect(0)).file('codes'), '133,133');
+  });
+
+  test('replication is not work of the service', async () => {
+    const { output, file } = await begin([heartbeat], ['--members=3', '--data=data', ...patient]).expect(0);
+    assert.doesNotMatch(output + file('data/shardlet-test-run/outage.events'), /admin/);
+  });
 
   test('an outage affects both routers', async () => {
     await begin([heartbeat, lostStream], ['--routers=2', '--shards=1', ...impatient]).expect(1);

@@ -7,7 +7,7 @@
 #include "deploy/cli/test/child.h"
 #include "deploy/cli/text.h"
 
-enum { SLOTS = 8, TAIL_BYTES = 400, TAIL_LINES = 3 };
+enum { SLOTS = 8, MAX_OVERLAP = 2, TAIL_BYTES = 400, TAIL_LINES = 3 };
 
 struct slot {
   struct child child;
@@ -70,6 +70,16 @@ static void start(struct checks *c, struct slot *s, struct outage_history *h) {
   s->child = child_start(c->argv, (struct child_options){.output = s->output, .is_secondary = true});
 }
 
+// A slow check would starve its own copies. Only the checks that an outage may have blocked do not count.
+static bool is_crowded(const struct checks *c, const struct outage_history *h) {
+  const struct outage_round *round = h->n_rounds ? &h->rounds[h->n_rounds - 1] : NULL;
+  int64_t since_ms = round && round->began_ms ? round->began_ms + h->times.outage_ms : 0;
+  size_t running = 0;
+  for (const struct slot *s = c->slots; s < c->slots + SLOTS; s++)
+    running += s->is_used && h->checks[s->run].started_ms > since_ms;
+  return running >= MAX_OVERLAP;
+}
+
 void checks_advance(struct checks *c, struct outage_history *h) {
   struct slot *unused = NULL;
   for (struct slot *s = c->slots; s < c->slots + SLOTS; s++) {
@@ -82,7 +92,7 @@ void checks_advance(struct checks *c, struct outage_history *h) {
     }
   }
   bool is_due = !h->n_checks || h->now_ms >= h->checks[h->n_checks - 1].started_ms + h->times.check_period_ms;
-  if (is_due && unused) start(c, unused, h);
+  if (is_due && unused && !is_crowded(c, h)) start(c, unused, h);
 }
 
 void checks_stop(struct checks *c) {

@@ -20,6 +20,7 @@
 // only a slow machine would reach.
 #define SPEED_VARIABLE "SHARDLET_OUTAGE_SPEED"
 
+enum { MIN_OUTAGE_MS = 4000 }; // must outlast a driver's retries on a busy machine
 enum { POLL_MS = 100, MIN_RECOVERY_MS = 1000, EXIT_NO_VERDICT = 2 };
 
 static bool read_times(const struct command_line *line, struct outage_times *t, struct error *err) {
@@ -28,7 +29,7 @@ static bool read_times(const struct command_line *line, struct outage_times *t, 
   *t = (struct outage_times){.window_ms = 18 * second,
                              .learning_ms = 60 * second,
                              .aim_ms = 20000,
-                             .outage_ms = 10 * second,
+                             .outage_ms = MAX(10 * second, MIN_OUTAGE_MS),
                              .spacing_ms = second,
                              .recovery_ms = 60 * second,
                              .check_period_ms = 2 * second,
@@ -117,6 +118,7 @@ int outage_run(const struct command_line *line, const struct test_cluster *clust
     r.checks = checks_new(line->arena, check, run);
   }
   bool is_decided = follow(&r, scratch, &d);
+  if (!is_decided) (void)fputs("shardlet: stopping the service. It is killed after 10 s.\n", stderr);
   if (r.checks) checks_stop(r.checks);
   child_stop(&r.service);
   daemon_files_close(r.files);

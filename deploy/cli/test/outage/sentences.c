@@ -115,12 +115,50 @@ static void add_other_work(struct writer *x, const char *indent) {
   if (returned > MAX_LISTED) buf_printf(&x->out, "%s%zu more kinds of work returned.\n", indent, returned - MAX_LISTED);
 }
 
-// Adds a line with the names of the irregular work, or of the regular work at which no outage began.
+static const struct work_event *last_event(const struct work *w) {
+  return &w->events[w->n_events - 1];
+}
+
+// Setup commands would crowd out the rare work that a user should know about.
+static bool is_repeated(const struct outage_history *h, const struct work *w) {
+  return last_event(w)->at_ms - w->events[0].at_ms >= h->times.spacing_ms;
+}
+
+// Names the irregular work whose last request has failed. It may be dead, or it may not be due yet.
+static void add_failed_rare_work(struct writer *x) {
+  size_t n = 0;
+  for (size_t i = 0; i < x->h->n_works; i++) {
+    const struct work *w = &x->h->works[i];
+    bool has_met_outage = x->h->n_rounds && last_event(w)->at_ms > x->h->rounds[0].ordered_ms;
+    if (x->d->results[i].is_regular || !last_event(w)->code || !has_met_outage || n++ >= MAX_UNTESTED_LISTED) continue;
+    buf_printf(&x->out, "The %s%s failed %s before the end of the run, and was not seen again. It may have stopped.\n",
+               w->name, source_of(x, w), seconds(x, x->h->now_ms - last_event(w)->at_ms));
+  }
+}
+
+// Names work that has been repeated without any success, and returns true if there is such work.
+static bool add_failing_work(struct writer *x) {
+  for (size_t i = 0; i < x->h->n_works; i++) {
+    const struct work *w = &x->h->works[i];
+    size_t failures = 0;
+    char name[24];
+    while (failures < w->n_events && w->events[failures].code) failures++;
+    if (failures < w->n_events || !is_repeated(x->h, w)) continue;
+    buf_printf(&x->out, "The %s%s always fails with %s (%d).\n", w->name, source_of(x, w),
+               error_code_name(last_event(w)->code, name), last_event(w)->code);
+    return true;
+  }
+  return false;
+}
+
+// Adds a line with the names of the repeated but irregular work, or of the regular work at which no outage began.
 static void add_untested_work(struct writer *x, bool regular, const char *introduction) {
   size_t n = 0;
   for (size_t i = 0; i < x->h->n_works; i++) {
     const struct work_result *r = &x->d->results[i];
-    if (r->is_regular != regular || r->began_outage || n++ >= MAX_UNTESTED_LISTED) continue;
+    if (r->is_regular != regular || r->began_outage || !is_repeated(x->h, &x->h->works[i]) ||
+        n++ >= MAX_UNTESTED_LISTED)
+      continue;
     buf_printf(&x->out, "%s%s", n == 1 ? introduction : "; ", x->h->works[i].name);
   }
   if (n > MAX_UNTESTED_LISTED) buf_printf(&x->out, "; and %zu more", n - MAX_UNTESTED_LISTED);
@@ -130,11 +168,15 @@ static void add_untested_work(struct writer *x, bool regular, const char *introd
 // --- verdicts ---
 
 static void add_recovery(struct writer *x) {
-  buf_printf(&x->out, "The service recovered from %s.\n", text_count(x->arena, (int64_t)x->d->n_outages, "outage"));
+  bool is_whole = true;
+  for (size_t i = 0; i < x->h->n_works; i++) is_whole &= x->d->results[i].fate != FATE_FINISHED;
+  buf_printf(&x->out, "The service recovered from %s%s.\n", text_count(x->arena, (int64_t)x->d->n_outages, "outage"),
+             is_whole ? "" : ", but some work ended without an error");
   add_other_work(x, "  ");
   if (x->h->has_check) buf_printf(&x->out, "  The check passed after each outage.\n");
   add_untested_work(x, true, "No outage began at this regular work: ");
   add_untested_work(x, false, "This work was too rare for a verdict: ");
+  add_failed_rare_work(x);
   buf_printf(&x->out, "Other work was not tested.%s\n",
              x->h->has_check ? "" : " If it needs requests, add --check COMMAND.");
 }
@@ -145,8 +187,10 @@ static void add_failure(struct writer *x, const char *check_failure) {
   add_stopped_work(x);
   if (x->d->check_fails) buf_printf(&x->out, "  - The check keeps failing.\n%s", check_failure);
   add_other_work(x, "");
-  buf_printf(&x->out, "If the service pauses for longer after an error, add --recoveryTime %lldm.\n",
-             (long long)MIN(60, (5 * recovery_ms + 59999) / 60000));
+  buf_printf(
+      &x->out,
+      "If the service pauses for longer after an error, or waits for a lock to expire, add --recoveryTime %lldm.\n",
+      (long long)MIN(60, (15 * recovery_ms + 59999) / 60000));
 }
 
 static void add_exit(struct writer *x) {
@@ -161,17 +205,19 @@ static void add_unproven(struct writer *x, const char *check_failure) {
   switch (x->d->step) {
   case UNPROVEN_NO_CONNECTION:
     buf_printf(&x->out,
-               "The service did not connect to the database within %s.\n"
+               "The service did not connect to the database within %s. Its own output may give the reason.\n"
                "It must connect to the address in MONGODB_URI, MONGO_URL or MONGO_URI.\n"
                "If it reads another variable, add --env NAME. If it uses a fixed address, add --port N.\n"
-               "If it connects only on demand, add --check COMMAND. If it starts slowly, raise --recoveryTime.\n",
-               seconds(x, h->now_ms - h->started_ms));
+               "If it connects only on demand, %s. If it starts slowly, raise --recoveryTime.\n",
+               seconds(x, h->now_ms - h->started_ms),
+               h->has_check ? "the check must cause that" : "add --check COMMAND");
     break;
   case UNPROVEN_NO_PASSED_CHECK:
     buf_printf(&x->out, "The check did not pass steadily, although no outage had begun.\n%s", check_failure);
     if (!h->connected_ms) buf_printf(&x->out, "The service has not connected to the database.\n");
     break;
   case UNPROVEN_NO_REGULAR_WORK:
+    if (add_failing_work(x)) break;
     buf_printf(&x->out, "The service repeats no request at least every %s.\n", seconds(x, h->times.window_ms / 3));
     add_untested_work(x, false, "This work was too rare: ");
     buf_printf(&x->out, h->has_check ? "The check must make the service use the database.\n"
@@ -179,16 +225,14 @@ static void add_unproven(struct writer *x, const char *check_failure) {
                                        "localhost:3000/orders'.\n");
     break;
   case UNPROVEN_EARLY_EXIT:
-    buf_printf(&x->out,
-               "The command exited with code %d before the first outage.\n"
-               "It must run the service in the foreground.%s\n",
-               h->exit_code,
-               h->connected_ms ? ""
-                               : " It has not connected to the address in MONGODB_URI, so it may need --env NAME.");
+    buf_printf(&x->out, "The command exited with code %d before the first outage.\n%s\n", h->exit_code,
+               h->exit_code ? "Its own output should give the reason." : "It must run the service in the foreground.");
+    if (!h->connected_ms)
+      buf_printf(&x->out, "If it does not read MONGODB_URI, MONGO_URL or MONGO_URI, add --env NAME.\n");
     break;
   case UNPROVEN_CLEAN_EXIT:
     add_exit(x);
-    buf_printf(&x->out, "If it had not finished its work, the outage has ended it without reporting an error.\n");
+    buf_printf(&x->out, "Unless it had finished its work, it has crashed without saying so. Read its output.\n");
     break;
   case UNPROVEN_NO_OUTAGE: buf_printf(&x->out, "The regular work ended before an outage could begin.\n"); break;
   default: buf_printf(&x->out, "No regular work continued after the outage.\n"); add_other_work(x, "  ");

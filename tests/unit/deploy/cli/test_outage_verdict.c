@@ -114,10 +114,11 @@ static void learning_ends_at_its_limit_although_new_work_appears(void **state) {
 
 static void rare_and_failing_work_is_not_regular(void **state) {
   succeed(add_work("find", "shop.rare"), 1, 61, 15);
+  assert_verdict(61, UNPROVEN_NO_REGULAR_WORK, 2, "too rare: find on shop.rare.\nAdd a command");
   size_t failing = add_work("create", "shop.jobs");
   for (int at = 1; at < 61; at++) request(failing, at, ERR_NamespaceExists);
   assert_step(60, STEP_LEARNING);
-  assert_verdict(61, UNPROVEN_NO_REGULAR_WORK, 2, "--check");
+  assert_verdict(61, UNPROVEN_NO_REGULAR_WORK, 2, "The create on shop.jobs always fails with NamespaceExists (48).");
 }
 
 static void a_service_without_a_connection_has_no_verdict(void **state) {
@@ -209,6 +210,16 @@ static void older_work_on_the_same_collection_replaces_nothing(void **state) {
   assert_step(91, VERDICT_NOT_RECOVERED);
 }
 
+static void rare_work_that_has_failed_is_named_but_fails_nothing(void **state) {
+  succeed(add_failed_work("update", "shop.workers"), 32, 34, 1);
+  request(add_work("createIndexes", "shop.jobs"), 1, 0);
+  size_t rare = add_work("find", "shop.jobs");
+  succeed(rare, 1, 16, 15);
+  request(rare, 30, LOST);
+  assert_verdict(34, VERDICT_RECOVERED, 0,
+                 "for a verdict: find on shop.jobs.\nThe find on shop.jobs failed 4 s before");
+}
+
 static void a_return_at_the_deadline_may_complete(void **state) {
   size_t poll = add_failed_work("find", "shop.jobs");
   request(poll, 90, 0);
@@ -298,6 +309,7 @@ int main(void) {
       CASE(a_run_in_which_all_work_finished_proves_nothing),
       CASE(new_regular_work_on_the_same_collection_replaces_missing_work),
       CASE(older_work_on_the_same_collection_replaces_nothing),
+      CASE(rare_work_that_has_failed_is_named_but_fails_nothing),
       CASE(a_return_at_the_deadline_may_complete),
       CASE(each_regular_kind_gets_an_outage_up_to_the_limit),
       CASE(a_later_outage_can_fail_work_that_has_returned_before),
