@@ -22,7 +22,8 @@ static int32_t code_of(const struct request *r, enum lasting_cause cause) {
 static const char *text_of(int32_t code) {
   switch (code) {
   case ERR_MaxTimeMSExpired: return "operation exceeded time limit";
-  case ERR_InterruptedDueToReplStateChange: return "operation was interrupted because the primary stepped down";
+  // If the message contains "interrupted", the Node.js driver ends a cursor's stream without any error or resumption.
+  case ERR_InterruptedDueToReplStateChange: return "the primary stepped down during the operation";
   case ERR_FailedToSatisfyReadPreference: return "Could not find host matching read preference { mode: \"primary\" }";
   default: return "Connection closed by peer";
   }
