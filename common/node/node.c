@@ -139,6 +139,21 @@ static void on_stepping_up(struct operation *op, void *ctx) {
   if (!n->own->stopping) feature_version_store(op, n);
 }
 
+// Tools wait for these lines of MongoDB's log after they have initiated a set. Testcontainers for Rust needs the second.
+static void log_primary(int64_t term) {
+  log_info("REPL", "Transition to primary complete; database writes are now permitted", "term:l", term);
+  if (runs_in_container()) log_info("REPL", "Rebuilding PrimaryOnlyService due to stepUp", NULL);
+}
+
+// A former standalone server leads its Raft group before replSetInitiate, so no election follows that command.
+static void await_conversion(struct operation *op, void *arg) {
+  struct node *n = arg;
+  int64_t term = repl_term(n->repl);
+  if (!initiation_await(op, n) || !repl_in_office(n->repl) || repl_term(n->repl) != term) return;
+  feature_version_store(op, n);
+  log_primary(term);
+}
+
 static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
   struct node *n = ctx;
   local_role_changed(n);
@@ -149,9 +164,10 @@ static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
   if (h->role_changed) h->role_changed(h->ctx, state, term);
   if (state != MEMBER_PRIMARY) return;
   index_builds_resume(n);
-  log_info("REPL", "Transition to primary complete; database writes are now permitted", "term:l", term);
-  // Testcontainers for Rust waits for this line of MongoDB's log after it has initiated a set.
-  if (runs_in_container()) log_info("REPL", "Rebuilding PrimaryOnlyService due to stepUp", NULL);
+  if (!repl_config(n->repl))
+    node_background(n, "conversion", await_conversion, n);
+  else if (!n->own->standalone)
+    log_primary(term);
 }
 
 static void on_replaced(void *ctx) {

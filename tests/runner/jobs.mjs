@@ -80,6 +80,7 @@ export function allJobs(build) {
     ...['acceptance/failure-matrix/run.mjs', 'acceptance/limits/greedy-clients.mjs', 'acceptance/scenarios/failover.mjs', 'page/run.mjs', 'steps/run.mjs']
       .map(name => aloneJob(`tests/${name}`)),
     { ...aloneJob('tests/docs/docker.mjs'), absent: withoutDocker },
+    { ...aloneJob('tests/packages/testcontainers/run.sh'), absent: withoutDocker },
     { ...aloneJob('tests/kubernetes/run.mjs'), absent: process.env.KUBE_CONTEXT ? undefined : 'KUBE_CONTEXT does not name a Kubernetes cluster' },
     ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/packages/${name}`), targets: ['all', 'static-files'], absent: unpackaged })),
     { ...aloneJob('tests/packages/arm64.sh'), absent: withoutArm64 },

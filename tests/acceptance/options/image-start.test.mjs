@@ -1,0 +1,145 @@
+// The image's entry point with the real programs: its ready messages, and the state of a replica set after the scripts.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MongoClient } from 'mongodb';
+import { bin } from '../../support/environment.mjs';
+import { copyImageScripts } from '../../support/image.mjs';
+import { reservePorts } from '../../support/ports.mjs';
+import { read, start, work, write } from '../../support/program.mjs';
+import { until, untilNoError } from '../../support/wait.mjs';
+import { send } from '../../support/wire.mjs';
+
+const port = await reservePorts(4), auth = { username: 'root', password: 'secret' };
+const rootUser = { MONGO_INITDB_ROOT_USERNAME: auth.username, MONGO_INITDB_ROOT_PASSWORD: auth.password };
+const readyMessages = text => text.match(/waiting for connections/gi)?.length ?? 0;
+const ask = command => send(port, { ...command, $db: 'admin' });
+
+// The script stores a document in a transaction, and creates a user.
+write('seed.mjs', `import { MongoClient } from 'mongodb';
+  const client = new MongoClient('mongodb://127.0.0.1:${port}/'), db = client.db('app');
+  await client.withSession(session => session.withTransaction(() => db.collection('seeds').insertOne({}, { session })));
+  await db.command({ createUser: 'app', pwd: 'secret', roles: ['read'] });
+  await client.close();`);
+const seedScript = `"${process.execPath}" seed.mjs`;
+
+/** Prepares an empty volume, and returns a function that starts a container on it. */
+function newVolume(t, script) {
+  const imageEnv = copyImageScripts();
+  if (script) write('init/1.sh', script);
+  // WAIT replaces the entry point's time until the automatic initiation, so that no case depends on the machine's speed.
+  fs.writeFileSync(`${work}/image/mongod`, `#!/bin/sh
+    [ -z "$SHARDLET_PROVISIONAL_WAIT" ] || { echo $SHARDLET_PROVISIONAL_WAIT >wait; SHARDLET_PROVISIONAL_WAIT=$WAIT; }
+    exec ${bin}/mongod "$@"`, { mode: 0o755 });
+  return (words, env) => {
+    const address = ['--port', port, words[0] === 'cluster' ? '--bind' : '--bind_ip', '127.0.0.1'];
+    const { child, output, done } = start(`${work}/image/entrypoint.sh`, [...words, ...address], { env: { ...imageEnv, WAIT: 3600, ...env } });
+    const stop = () => { child.kill(); return done; };
+    const logs = pattern => until(() => pattern.test(output.stdout + output.stderr) || assert.equal(child.exitCode, null, output.stderr), pattern);
+    t.after(stop);
+    return { output, stop, logs, ready: () => logs(/Waiting for connections/) };
+  };
+}
+
+// The numbers are those of MongoDB 8.0 under its image's entry point. A later start on the same volume has one message.
+for (const [name, words, env, script, expected] of [
+  ['a cluster', ['cluster', '--shards', 1], {}, '', 1],
+  ['a cluster with a user', ['cluster', '--shards', 1], rootUser, '', 2],
+  ['a plain set with a script', ['cluster', '--shards', 0, '--members', 1], {}, 'true', 2],
+  ['a server', ['mongod'], {}, '', 1],
+  ['a server with a user', ['mongod'], rootUser, '', 2],
+  ['a member with a script', ['--replSet', 'rs0'], {}, 'true', 2],
+]) {
+  test(`the ready messages of ${name}`, async t => {
+    const run = newVolume(t, script);
+    for (const count of [expected, 1]) {
+      const container = run(words, env);
+      await container.ready();
+      assert.equal((await ask({ listDatabases: 1 })).code === 13, env === rootUser);
+      assert.equal(readyMessages((await container.stop()).stdout), count);
+    }
+  });
+}
+
+test('the temporary server writes no ready message, and a log file gets one', async t => {
+  const container = newVolume(t, 'echo seeding; until [ -e continue ]; do sleep 0.05; done')(['mongod', '--logpath', `${work}/log`, '--logappend']);
+  await container.logs(/seeding/);
+  await ask({ ping: 1 });
+  assert.equal(readyMessages(container.output.stdout + read('log')), 0);
+  write('continue', '');
+  await container.ready();
+  assert.deepEqual([(await container.stop()).stdout, read('log')].map(readyMessages), [1, 1]);
+});
+
+async function checkUninitiated() {
+  const hello = await ask({ hello: 1 });
+  assert.deepEqual([hello.isWritablePrimary, hello.isreplicaset, hello.setName], [false, true, undefined]);
+  const probes = [{ replSetGetStatus: 1 }, { replSetGetConfig: 1 }, { insert: 'c', documents: [{}] }];
+  assert.deepEqual(await Promise.all(probes.map(async probe => (await ask(probe)).codeName)), ['NotYetInitialized', 'NotYetInitialized', 'NotWritablePrimary']);
+  assert.deepEqual((await send(port, { find: 'system.replset', $db: 'local' })).cursor.firstBatch, []);
+}
+
+/** Checks the member's name, and that the script's user can read the script's document. */
+async function checkInitiated(host) {
+  await until(async () => (await ask({ hello: 1 })).isWritablePrimary);
+  assert.deepEqual((await ask({ hello: 1 })).hosts, [host]);
+  const client = new MongoClient(`mongodb://app:secret@${host}/app?replicaSet=rs0`);
+  assert.equal(await client.db().collection('seeds').countDocuments().finally(() => client.close()), 1);
+}
+
+const ownHost = `localhost:${port}`, initiate = () => ask({ replSetInitiate: { _id: 'rs0', members: [{ _id: 0, host: ownHost }] } });
+
+test('after the scripts, the set is uninitiated until the user initiates it', async t => {
+  const run = newVolume(t, seedScript), words = ['--config', write('mongod.conf', 'replication: {replSetName: rs0}')];
+  const first = run(words);
+  await first.ready();
+  await checkUninitiated();
+  assert.ok(read('wait') >= 15 && read('wait') <= 25);
+  await first.stop();
+  const second = run(words);
+  await second.ready();
+  await checkUninitiated();
+  assert.doesNotMatch(first.output.stdout, /Transition to primary/);
+  assert.equal((await initiate()).ok, 1);
+  await second.logs(/Transition to primary complete/);
+  await checkInitiated(ownHost);
+  assert.equal((await initiate()).codeName, 'AlreadyInitialized');
+});
+
+test('if nobody initiates the set, the member does, and the user can still name it once', async t => {
+  const run = newVolume(t, seedScript), first = run(['--replSet', 'rs0'], { WAIT: 0 });
+  await first.logs(/Initiated the replica set automatically/);
+  await checkInitiated(`127.0.0.1:${port}`);
+  await first.stop();
+  await run(['--replSet', 'rs0']).ready();
+  await checkInitiated(`127.0.0.1:${port}`);
+  await untilNoError(async () => (await initiate()).ok);
+  await checkInitiated(ownHost);
+  assert.equal((await initiate()).codeName, 'AlreadyInitialized');
+});
+
+test('the member waits for a slow shell that initiates the set', async t => {
+  const run = newVolume(t, seedScript);
+  write('mongosh.cjs', 'console.log("started"); setInterval(() => {}, 1000)');
+  const shell = start(`${work}/image/mongosh.sh`, ['--eval', 'rs.initiate()']);
+  t.after(() => shell.child.kill());
+  await until(() => shell.output.stdout);
+  const container = run(['--replSet', 'rs0'], { WAIT: 0 });
+  await container.logs(/Waiting for rs.initiate/);
+  await sleep(500);
+  await checkUninitiated();
+  shell.child.kill();
+  await container.logs(/Initiated the replica set automatically/);
+});
+
+test('a config server with scripts starts its balancer', async t => {
+  const container = newVolume(t, 'true')(['--configsvr', '--replSet', 'cfg', '--dbpath', `${work}/db`]);
+  await container.logs(/Waiting for rs.initiate[^]*"PRIMARY"/);
+  assert.equal((await ask({ replSetInitiate: {} })).ok, 1);
+  await container.logs(/New replica set initiated.*"cfg"[^]*CSRS balancer is starting/);
+});
+
+test('a failed script that initiates the set gets advice', async t => {
+  await newVolume(t, 'false rs.initiate')(['--replSet', 'rs0']).logs(/listens only on 127.0.0.1/);
+});
