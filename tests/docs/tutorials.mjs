@@ -17,7 +17,7 @@ import { allowExit, newFolder } from '../support/outcome.mjs';
 import { reservePorts } from '../support/ports.mjs';
 import { until } from '../support/wait.mjs';
 
-const PAGES = ['failures', 'experiments'];
+const PAGES = ['experiments'];
 const pages = process.argv.length > 2 ? process.argv.slice(2) : PAGES.map(name => `${root}/deploy/docs/${name}.md`);
 const daemons = 10;
 

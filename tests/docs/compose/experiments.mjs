@@ -45,7 +45,8 @@ export async function checkExperiments() {
       assert.match(output, expected, `${lines[0]}\n${output}`);
       if (!shown.includes('Error')) assert.doesNotMatch(output, /Error\b/);
       assert.ok(output.split('\n').length <= SCREEN_LINES, `${lines[0]} prints more than a screen`);
-      if (lines[0].startsWith('shardlet up')) assert.match(await (await fetch(`http://127.0.0.1:${port + 2}/`)).text(), /<html/);
+      // A plain replica set has no live view.
+      if (/^shardlet up(?!.*--shards 0)/.test(lines[0])) assert.match(await (await fetch(`http://127.0.0.1:${port + 2}/`)).text(), /<html/);
       console.log(`ok  ${lines[0]}`);
     }
   } finally {
