@@ -4,8 +4,12 @@
 
 #include "mongos/live_view/internal.h"
 
-bool view_watched(const struct view *v) {
+bool view_has_page(const struct view *v) {
   return !v->rt->stopping && (v->pages || loop_now_ms(v->rt->loop) - v->left_ms < VIEW_LINGER_MS);
+}
+
+bool view_watched(const struct view *v) {
+  return view_has_page(v) || (!v->rt->stopping && loop_now_ms(v->rt->loop) - v->polled_ms < VIEW_LINGER_MS);
 }
 
 void view_choose(struct view *v, const char *ns) {

@@ -145,7 +145,7 @@ static bool balance_until(struct operation *op, const struct lesson *l, lesson_g
     bool reached = false;
     if (!op_sleep(op, POLL_MS, err) || !goal(op, l, &reached, err)) return false;
     if (reached) return true;
-    if (!view_watched(l->view)) return error_set(err, ERR_Interrupted, "The last page was closed.");
+    if (!view_has_page(l->view)) return error_set(err, ERR_Interrupted, "The last page was closed.");
     if (!check_balancer(op, l, err)) return false;
     if (major_version(l) > major) {
       major = major_version(l);

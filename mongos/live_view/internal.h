@@ -35,6 +35,7 @@ struct view {
   bool demonstrates;               // one demonstration at a time
   size_t pages;                    // that listen to the stream
   int64_t left_ms;                 // when the last one went (loop time)
+  int64_t polled_ms;               // the last request of `shardlet watch` (loop time)
   size_t watchers;                 // operations that run because somebody looks
   bool runs[VIEW_WATCHERS];        // which of them
   uint64_t keyframe;               // grows when everything is to be told again
@@ -60,6 +61,9 @@ void view_tell_state(struct view *v, const char *type, const struct buf *fields,
 // --- audience.c ---
 // Whether anybody looks, or did a moment ago. A watcher ends when not.
 bool view_watched(const struct view *v);
+// Returns true if a page is open, or was a moment ago. The actions of pages end with the last page, even if `shardlet
+// watch` keeps the watchers running.
+bool view_has_page(const struct view *v);
 void view_page_closes(struct view *v);
 void view_choose(struct view *v, const char *ns);
 // Ends a round of a watcher: forgets its memory, waits. false: the watcher ends.

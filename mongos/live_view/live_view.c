@@ -15,7 +15,7 @@ static void page_opens(struct view *v) {
 }
 
 void view_keep_watching(struct view *v) {
-  v->left_ms = loop_now_ms(v->rt->loop);
+  v->polled_ms = loop_now_ms(v->rt->loop);
   start_watching(v);
 }
 

@@ -59,7 +59,7 @@ static void steer(struct operation *op, struct walker *w) {
   while (!w->finished) {
     const bson_t *reply;
     view_deadline(op, ASK_MS);
-    if (v->walk_request == WALK_FINISH || !view_watched(v)) {
+    if (v->walk_request == WALK_FINISH || !view_has_page(v)) {
       tell_step(w, "");
       if (release(op, v)) return;
     } else if (v->walk_request == WALK_NEXT) {

@@ -86,7 +86,7 @@ static bool climbs(const struct writer *w) {
 }
 
 static bool works(const struct writer *w) {
-  return (w->on || climbs(w)) && view_watched(w->view);
+  return (w->on || climbs(w)) && view_has_page(w->view);
 }
 
 // --- which customer orders ---
