@@ -1,7 +1,7 @@
 // The transaction of the step-through: it inserts one order on each of two shards.
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "mongos/live_view/internal.h"
+#include "mongos/live_view/narration.h"
 
 enum { RETRY_MS = 500, RETRIES = 120 };
 
@@ -48,9 +48,16 @@ const char *demo_commit(struct operation *op, struct view *v, const struct walk 
             insert(op, v, id + 1, walk->customers[1], false, session, &err) && commit(op, v, session, &err);
   const char *outcome =
       ok ? "The transaction committed." : arena_printf(op->arena, "The client received an error (%s).", err.message);
-  if (!demo_command(op, v, VIEW_DB, &reply, &count_err, "{'count':'orders','query':{'_id':{'$in':[%lld,%lld]}}}",
-                    (long long)id, (long long)id + 1))
-    return outcome;
-  return arena_printf(op->arena, "%s A query finds %lld of its 2 documents.", outcome,
-                      (long long)doc_i64(reply, "n", 0));
+  int found = 0;
+  for (int i = 0; i < 2; i++) {
+    if (!demo_command(op, v, VIEW_DB, &reply, &count_err, "{'count':'orders','query':{'_id':%lld,'customerId':%d}}",
+                      (long long)id + i, walk->customers[i]))
+      return outcome;
+    bool stored = doc_i64(reply, "n", 0) > 0;
+    found += stored;
+    narration_note(v, i ? walk->to : walk->from, stored,
+                   arena_printf(op->arena, "The transaction’s order for customer %d is %s", walk->customers[i],
+                                stored ? "stored" : "absent"));
+  }
+  return arena_printf(op->arena, "%s A query finds %d of its 2 documents.", outcome, found);
 }

@@ -1,5 +1,6 @@
 // What there is to try. Each demonstration is ordinary commands on the real cluster, in collections of its own with
 // ranges of 1 MB; the page tells what it sees of them as it would of anybody's.
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +12,7 @@
 #include "mongos/live_view/demo_balancer.h"
 #include "mongos/live_view/json.h"
 #include "mongos/live_view/narration.h"
+#include "mongos/live_view/replies.h"
 
 enum {
   ORDERS = 20000,
@@ -20,8 +22,7 @@ enum {
   RANGES = 6,
   NOTE_BYTES = 60,
   FILLING = 5000, // orders with which a range is past its size
-  CLIMB_MS = 8000,
-  SEEN_MS = 600, // until the page has been told what changed
+  SEEN_MS = 600,  // until the page has been told what changed
 };
 
 struct demo {
@@ -34,6 +35,12 @@ struct demo {
 #define RUN(db, ...) demo_command(op, v, db, NULL, err, __VA_ARGS__)
 
 // --- the collection ---
+
+// Large totals are rare, so that the results of a sort by the total differ visibly.
+static int32_t random_total(void) {
+  enum { MEAN = 100, STEPS = 1 << 30 };
+  return (int32_t)(MEAN * log((double)STEPS / (double)(1 + random_u64() % STEPS)));
+}
 
 static bool insert_orders(struct operation *op, struct view *v, int64_t first, int n, int customer, int bytes,
                           struct error *err) {
@@ -51,7 +58,7 @@ static bool insert_orders(struct operation *op, struct view *v, int64_t first, i
     BSON_APPEND_INT32(&order, "customerId", customer >= 0 ? customer : (int32_t)(random_u64() % CUSTOMERS));
     BSON_APPEND_UTF8(&order, "status", states[random_u64() % 3]);
     BSON_APPEND_DATE_TIME(&order, "orderDate", clock_wall_ms() - (int64_t)(random_u64() % 5000000000));
-    BSON_APPEND_INT32(&order, "total", (int32_t)(random_u64() % 500));
+    BSON_APPEND_INT32(&order, "total", random_total());
     BSON_APPEND_UTF8(&order, "note", note);
     bson_array_end_doc(&documents, &order);
   }
@@ -131,7 +138,8 @@ static bool have_orders(struct operation *op, struct view *v, struct error *err)
 struct owned {
   const char *shard;
   const bson_t *min, *max;
-  double low; // the smallest customer of it that has a number
+  double low;    // the smallest customer of it that has a number
+  double middle; // a customer in its middle
 };
 
 struct owned_list {
@@ -153,6 +161,7 @@ static bool take_range(void *ctx, const struct chunk *c) {
   o->shard = arena_strdup(l->arena, c->shard);
   chunk_docs(l->routing->chunks, l->arena, c, &o->min, &o->max);
   o->low = first_number(o->min, 0);
+  o->middle = (o->low + first_number(o->max, o->low + RANGE)) / 2;
   return true;
 }
 
@@ -238,20 +247,56 @@ static bool move(struct operation *op, struct view *v, const struct owned *range
 
 // --- the demonstrations ---
 
+// Reloads this router's routing table, so that an earlier migration does not add a StaleConfig to the demonstration.
+static bool refresh_router(struct operation *op, struct view *v, struct error *err) {
+  struct routing *r;
+  routing_cache_forget(v->rt->cache, VIEW_ORDERS);
+  if (!routing_cache_get(op, v->rt->cache, VIEW_ORDERS, &r, err)) return false;
+  routing_unref(r);
+  return op_sleep(op, SEEN_MS, err);
+}
+
+// The page counts the first batch of each shard, which must therefore hold all its matches.
+static bool find_all(struct operation *op, struct view *v, const char *name, const char *customers, struct error *err) {
+  return RUN(VIEW_DB,
+             "{'find':'orders','filter':{'customerId':%s},'projection':{'_id':1},'batchSize':100000,"
+             "'singleBatch':true,'comment':'live view: %s'}",
+             customers, name);
+}
+
 static bool find_by_key(struct operation *op, struct view *v, struct error *err) {
-  return RUN(VIEW_DB,
-             "{'find':'orders','filter':{'customerId':470},'limit':20,'singleBatch':true,'comment':'live view: key'}");
+  return refresh_router(op, v, err) && find_all(op, v, "key", "470", err);
 }
 
+// Selects a range around the first boundary between two shards.
 static bool find_range(struct operation *op, struct view *v, struct error *err) {
-  return RUN(VIEW_DB, "{'find':'orders','filter':{'customerId':{'$gte':50,'$lt':250}},'limit':20,'singleBatch':true,"
-                      "'comment':'live view: range'}");
+  struct owned_list l;
+  if (!refresh_router(op, v, err) || !read_ranges(op, v, &l, err)) return false;
+  int from = RANGE / 2, to = from + RANGE;
+  for (size_t i = l.n - 1; i > 0; i--) {
+    if (!strcmp(l.ranges[i - 1].shard, l.ranges[i].shard)) continue;
+    from = (int)l.ranges[i - 1].middle;
+    to = (int)ceil(l.ranges[i].middle);
+  }
+  return find_all(op, v, "range", arena_printf(op->arena, "{'$gte':%d,'$lt':%d}", from, to), err);
 }
 
+// The event "merged" has the rows that the client has received.
 static bool find_without_key(struct operation *op, struct view *v, struct error *err) {
-  return RUN(VIEW_DB,
-             "{'find':'orders','filter':{'status':'open'},'sort':{'orderDate':-1},'limit':3,'singleBatch':true,"
-             "'comment':'live view: all'}");
+  const bson_t *reply;
+  bson_t *sort = arena_bson(op->arena);
+  BSON_APPEND_INT32(sort, "total", -1);
+  if (!refresh_router(op, v, err) ||
+      !demo_command(op, v, VIEW_DB, &reply, err,
+                    "{'find':'orders','filter':{'status':'open'},'sort':{'total':-1},'limit':3,'singleBatch':true,"
+                    "'comment':'live view: all'}"))
+    return false;
+  struct buf *to = journal_event(v->journal, "merged");
+  buf_printf(to, ",\"options\":\".sort({total: -1}).limit(3)\"");
+  reply_add_rows(to, reply, sort);
+  journal_end(v->journal);
+  web_news(v->web);
+  return true;
 }
 
 // With balancerClassicPolicy the shard has cut the range by itself by then; else nobody does before it is moved.
@@ -309,21 +354,18 @@ static bool use_old_map(struct operation *op, struct view *v, struct error *err)
   struct owned_list l;
   const struct owned *range = NULL;
   // If the cached table is already marked as stale, the router refreshes it without a StaleConfig from a shard.
-  if (!RUN(VIEW_DB, "{'find':'orders','limit':1,'singleBatch':true}")) return false;
+  if (!refresh_router(op, v, err)) return false;
   for (int i = 0; i < TRIES && !range; i++) {
     if (!read_ranges(op, v, &l, err)) return false;
     if (!misplaced(v, &l) && (!make_old_map(op, v, &l, err) || !read_ranges(op, v, &l, err))) return false;
     range = misplaced(v, &l);
   }
   if (!range) return error_set(err, ERR_IllegalOperation, "Another operation has already refreshed the routing table.");
-  return RUN(VIEW_DB,
-             "{'find':'orders','filter':{'customerId':%d},'limit':20,'singleBatch':true,'comment':'live view: old'}",
-             (int)range->low);
+  return find_all(op, v, "old", arena_printf(op->arena, "%d", (int)range->middle), err);
 }
 
 static bool increasing_key(struct operation *op, struct view *v, struct error *err) {
-  writer_climb(v->writer, CLIMB_MS, false);
-  return op_sleep(op, CLIMB_MS, err);
+  return refresh_router(op, v, err) && demo_inserts(op, v, "orders", err);
 }
 
 static bool have_hashed(struct operation *op, struct view *v, struct error *err) {
@@ -342,9 +384,7 @@ static bool compare_bulks(struct operation *op, struct view *v, struct error *er
 }
 
 static bool hashed_key(struct operation *op, struct view *v, struct error *err) {
-  if (!have_hashed(op, v, err)) return false;
-  writer_climb(v->writer, CLIMB_MS, true);
-  return op_sleep(op, CLIMB_MS, err);
+  return have_hashed(op, v, err) && demo_inserts(op, v, "hashed", err);
 }
 
 // The reply does not always reveal the outcome after a failover, so the config servers are asked for the owner.
@@ -373,7 +413,7 @@ static bool walk_migration(struct operation *op, struct view *v, struct error *e
 
 static bool walk_commit(struct operation *op, struct view *v, struct error *err) {
   struct owned_list l;
-  if (!read_ranges(op, v, &l, err)) return false;
+  if (!refresh_router(op, v, err) || !read_ranges(op, v, &l, err)) return false;
   for (const struct owned *first = l.ranges, *other = first; other < l.ranges + l.n; other++) {
     if (!strcmp(other->shard, first->shard)) continue;
     struct walk walk = {.kind = "commit",

@@ -39,6 +39,12 @@ FILE_OF(sizes, "sizes.js")
 FILE_OF(bars, "bars.js")
 FILE_OF(conclusions, "conclusions.js")
 FILE_OF(demos, "demos.js")
+FILE_OF(evidence, "evidence.js")
+FILE_OF(lessons, "lessons.js")
+FILE_OF(routes, "routes.js")
+FILE_OF(cards, "cards.js")
+FILE_OF(marks, "marks.js")
+FILE_OF(rollbacks, "rollbacks.js")
 
 #define SCRIPT(name)                                                                                                   \
   { "/" #name ".js", "text/javascript; charset=utf-8", name##_data, name##_end }
@@ -74,6 +80,12 @@ static const struct view_file files[] = {
     SCRIPT(bars),
     SCRIPT(conclusions),
     SCRIPT(demos),
+    SCRIPT(evidence),
+    SCRIPT(lessons),
+    SCRIPT(routes),
+    SCRIPT(cards),
+    SCRIPT(marks),
+    SCRIPT(rollbacks),
 };
 
 const struct view_file *view_file_at(const char *path) {

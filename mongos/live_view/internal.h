@@ -121,9 +121,8 @@ void lookup_start(struct view *v, enum view_lookup which);
 struct writer *writer_new(struct view *v);
 void writer_free(struct writer *w);
 void writer_switch(struct writer *w, bool on);
-// For so long all loops write ever higher customer numbers, to VIEW_HASHED if `hashed`; a writer that is off works
-// meanwhile.
-void writer_climb(struct writer *w, int64_t ms, bool hashed);
+// Makes the writer start no further order while `suspended` is true.
+void writer_suspend(struct writer *w, bool suspended);
 // Keeps away from two shards, so that they tell nobody how old the router's map is; NULL, NULL: from none.
 void writer_avoid(struct writer *w, const char *one, const char *other);
 bool writer_touches(const struct writer *w); // something that began before is still on its way to them
@@ -145,6 +144,9 @@ struct walk {
 bool walk_run(struct operation *op, struct view *v, const struct walk *walk, struct error *err);
 const char *demo_commit(struct operation *op, struct view *v, const struct walk *walk);
 bool demo_bulk(struct operation *op, struct view *v, struct error *err); // VIEW_HASHED must exist
+// Inserts a fixed number of orders with increasing customer IDs into a collection of VIEW_DB, and suspends the writer
+// meanwhile.
+bool demo_inserts(struct operation *op, struct view *v, const char *collection, struct error *err);
 // `shard` must own the shard key value `customer`. Repairs the members that it has stopped.
 bool demo_secondary(struct operation *op, struct view *v, const char *shard, int customer, struct error *err);
 
@@ -171,6 +173,8 @@ void watch_launcher(struct operation *op, struct view *v);
 // Starts "kill", "pause" (for five seconds), "cut", "join", "stall" or "continue" on a daemon. A failure becomes an
 // event. Does not yield.
 void direct_fault_start(struct view *v, const char *action, const char *id);
+// Runs one of these actions, and waits for it. Reports a "kill" or a "pause" as an event. May yield.
+bool direct_fault_run(struct operation *op, struct view *v, const char *action, const char *id, struct error *err);
 
 // --- actions.c: what a page may ask for ---
 // err: why not. What comes of it is told by events.

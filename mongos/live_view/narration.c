@@ -22,3 +22,13 @@ void narration_say(struct view *v, const char *ns, const char *headline, const c
   journal_end(v->journal);
   web_news(v->web);
 }
+
+void narration_note(struct view *v, const char *shard, bool ok, const char *text) {
+  struct buf *to = journal_event(v->journal, "note");
+  buf_printf(to, ",\"shard\":");
+  json_text(to, shard);
+  buf_printf(to, ",\"ok\":%s,\"text\":", ok ? "true" : "false");
+  json_text(to, text);
+  journal_end(v->journal);
+  web_news(v->web);
+}

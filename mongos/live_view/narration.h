@@ -10,4 +10,7 @@ void narration_show(struct view *v, const char *ns);
 // animations of earlier migrations.
 void narration_say(struct view *v, const char *ns, const char *headline, const char *text);
 
+// Adds an observation to the picture of a shard. `ok` is false if it describes a failure.
+void narration_note(struct view *v, const char *shard, bool ok, const char *text);
+
 #endif

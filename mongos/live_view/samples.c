@@ -15,6 +15,7 @@
 #include "mongos/live_view/describe.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
+#include "mongos/live_view/replies.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/testing/testing.h"
 
@@ -39,12 +40,14 @@ struct view_leg {
   bool detached;  // no sample contains it, so view_leg_ends() counts and frees it
   const char *ns; // belongs to the request; may be NULL
   const char *result;
+  struct running *query; // set if the reply is to be described
 };
 
 struct running {
   const struct request *r;
   struct running *next; // of its bucket
   int64_t began_us;
+  struct buf replies; // JSON objects, separated by commas
   size_t n;
   struct view_leg legs[LEGS];
 };
@@ -80,6 +83,7 @@ void samples_free(struct samples *s) {
   for (size_t i = 0; i < BUCKETS; i++) {
     for (struct running *x = s->buckets[i], *next; x; x = next) {
       next = x->next;
+      buf_free(&x->replies);
       free(x);
     }
   }
@@ -88,6 +92,12 @@ void samples_free(struct samples *s) {
 }
 
 // --- what runs ---
+
+static const char *demonstration(const struct request *r) {
+  static const char mark[] = "live view: ";
+  const char *comment = r->body ? doc_str(r->body, "comment", "") : "";
+  return strncmp(comment, mark, sizeof mark - 1) ? NULL : comment + sizeof mark - 1;
+}
 
 static struct running **place_of(struct samples *s, const struct request *r) {
   struct running **at = &s->buckets[hash_mix((uintptr_t)r) >> 56];
@@ -103,6 +113,7 @@ void view_request_begins(struct view *v, const struct request *r) {
   x->r = r;
   x->next = NULL;
   x->began_us = clock_mono_us();
+  x->replies = (struct buf){0};
   x->n = 0;
   *at = x;
   v->rt->watched_requests++;
@@ -118,6 +129,7 @@ struct view_leg *view_leg_begins(struct view *v, const struct request *r, const 
   *leg = (struct view_leg){.began_us = clock_mono_us(), .took_us = -1, .statements = 1, .writes = kind == CALL_WRITE};
   leg->detached = detached;
   leg->ns = r->ns;
+  if (!detached && kind == CALL_READ && demonstration(r)) leg->query = x;
   if (call->n_sequences) leg->statements = (int64_t)call->sequences[0].count;
   (void)bson_strncpy(leg->shard, call->target.shard, sizeof leg->shard);
   return leg;
@@ -170,6 +182,10 @@ void view_leg_ends(struct view *v, struct view_leg *leg, const struct shard_call
     count_writes(v, f, leg, completed_statements(leg, call));
   else
     f->reads++;
+  if (leg->query) {
+    if (leg->query->replies.len) buf_add_byte(&leg->query->replies, ',');
+    reply_describe(&leg->query->replies, leg->query->r, call);
+  }
   if (leg->detached) free(leg);
 }
 
@@ -257,12 +273,6 @@ static void add_text(struct buf *to, struct arena *a, const struct request *r) {
   json_text(to, arena_printf(a, "%.*s%s", (int)len, what, what[len] ? " …" : ""));
 }
 
-static const char *demonstration(const struct request *r) {
-  static const char mark[] = "live view: ";
-  const char *comment = r->body ? doc_str(r->body, "comment", "") : "";
-  return strncmp(comment, mark, sizeof mark - 1) ? NULL : comment + sizeof mark - 1;
-}
-
 static bool is_commit(const struct request *r) {
   return r->transaction && r->conn && !strcmp(r->command->name, "commitTransaction");
 }
@@ -288,7 +298,9 @@ static void tell(struct view *v, const struct running *x, int64_t us, const stru
     buf_printf(to, ",%lld,%lld,\"%s\"]", (long long)(leg->began_us - x->began_us), (long long)leg->took_us,
                leg->result ? leg->result : "failed");
   }
-  buf_printf(to, "],\"demo\":");
+  buf_add_byte(to, ']');
+  if (x->replies.len) buf_printf(to, ",\"replies\":[%s]", buf_str(&x->replies));
+  buf_printf(to, ",\"demo\":");
   json_text(to, demonstration(r));
   buf_printf(to, ",\"error\":");
   json_text(to, error ? error_text(error, a) : NULL);
@@ -331,6 +343,7 @@ void view_request_ends(struct view *v, const struct request *r, const struct err
   v->rt->watched_requests--;
   int64_t now = clock_mono_us();
   if ((x->n ? is_shown(r) : is_commit(r)) && is_told(s, x, now, err)) tell(v, x, now - x->began_us, err);
+  buf_free(&x->replies);
   free(x);
 }
 

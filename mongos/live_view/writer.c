@@ -47,9 +47,8 @@ struct writer {
   uint8_t collection[16];   // the UUID of VIEW_ORDERS in this run
   struct write_loop loops[MOST_LOOPS];
   int64_t sent, acknowledged, failed, checked, lost;
-  unsigned next_check;          // the loop whose orders are looked for
-  int64_t climbs_until_ms, top; // writer_climb()
-  bool hashed;
+  unsigned next_check; // the loop whose orders are looked for
+  bool suspended;
   char *avoided[2];
 };
 
@@ -81,12 +80,8 @@ bool writer_touches(const struct writer *w) {
   return w->checks;
 }
 
-static bool climbs(const struct writer *w) {
-  return loop_now_ms(w->view->rt->loop) < w->climbs_until_ms;
-}
-
 static bool works(const struct writer *w) {
-  return (w->on || climbs(w)) && view_has_page(w->view);
+  return w->on && view_has_page(w->view);
 }
 
 // --- which customer orders ---
@@ -118,10 +113,7 @@ static bool choose_range(void *ctx, const struct chunk *c) {
 // A customer whose orders the loop's shard has. false: there is none, or the shard is to be left alone.
 static bool choose_customer(struct operation *op, const struct write_loop *l, int64_t *customer) {
   struct writer *w = l->writer;
-  if (climbs(w)) {
-    *customer = ++w->top;
-    return true;
-  }
+  if (w->suspended) return false;
   for (int i = 0; i < 2; i++)
     if (w->avoided[i] && !strcmp(w->avoided[i], l->shard)) return false;
   struct routing *r = routing_cache_peek(w->view->rt->cache, VIEW_ORDERS);
@@ -143,12 +135,10 @@ static const bson_t *order_of(struct operation *op, const struct write_loop *l, 
                               const uint8_t session[16], int64_t txn) {
   static const char *const states[] = {"open", "paid", "sent"};
   bson_t *body = arena_bson(op->arena), documents, order, lsid;
-  bool hashed = climbs(l->writer) && l->writer->hashed;
-  BSON_APPEND_UTF8(body, "insert", hashed ? "hashed" : "orders");
+  BSON_APPEND_UTF8(body, "insert", "orders");
   BSON_APPEND_ARRAY_BEGIN(body, "documents", &documents);
   BSON_APPEND_DOCUMENT_BEGIN(&documents, "0", &order);
-  // The orders of the hashed collection do not advance the loop's count, so they need other IDs.
-  BSON_APPEND_INT64(&order, "_id", hashed ? (int64_t)(random_u64() >> 1) : id_of(l, l->acknowledged));
+  BSON_APPEND_INT64(&order, "_id", id_of(l, l->acknowledged));
   BSON_APPEND_INT32(&order, "customerId", (int32_t)customer);
   BSON_APPEND_UTF8(&order, "status", states[random_u64() % 3]);
   BSON_APPEND_DATE_TIME(&order, "orderDate", clock_wall_ms());
@@ -200,13 +190,12 @@ static void write_orders(struct operation *op, void *arg) {
   uuid_new(session);
   while (works(w)) {
     if (choose_customer(op, l, &customer)) {
-      bool elsewhere = climbs(w) && w->hashed; // not among those that are counted
       l->begun_ms = loop_now_ms(op->loop);
       int64_t run = w->run;
       if (write_order(op, l, customer, session, &txn) && run == w->run) {
-        if (!w->first_ms && !elsewhere) w->first_ms = clock_wall_ms();
+        if (!w->first_ms) w->first_ms = clock_wall_ms();
         w->acknowledged++;
-        l->acknowledged += !elsewhere;
+        l->acknowledged++;
       }
       l->begun_ms = 0;
     }
@@ -366,10 +355,6 @@ void writer_switch(struct writer *w, bool on) {
   if (on) begin(w);
 }
 
-void writer_climb(struct writer *w, int64_t ms, bool hashed) {
-  enum { FIRST = 600 };
-  if (w->top < FIRST) w->top = FIRST;
-  w->hashed = hashed;
-  w->climbs_until_ms = loop_now_ms(w->view->rt->loop) + ms;
-  begin(w);
+void writer_suspend(struct writer *w, bool suspended) {
+  w->suspended = suspended;
 }

@@ -9,10 +9,15 @@ const admin = command => cluster.client.db('admin').command(command);
 export const stop = () => cluster.stop();
 
 export const steps = {
-  'the page follows the balancer to another collection': async () => {
+  'the page does not open on the collection of shardlet watch': async () => {
     cluster = await startCluster(2, 3);
-    await admin({ shardCollection: 'test.c', key: { _id: 1 } });
+    await admin({ shardCollection: 'shardlet_watch_1.writes', key: { _id: 1 } });
     await open(cluster.port);
+    await sees('None of your collections is sharded yet');
+    await says('#collection', 'Writes of shardlet watch');
+  },
+  'the page follows the balancer to another collection': async () => {
+    await admin({ shardCollection: 'test.c', key: { _id: 1 } });
     await sees('1 chunk on 1 shard');
     await admin({ shardCollection: 'test.big', key: { _id: 1 } });
     await says('#collection', 'test.big');

@@ -58,6 +58,14 @@ export async function sees(text, picture, where = '#what') {
 /** Presses a button and sees what it does, however short: the page looks for it from before. */
 export const tries = (button, ...expected) => Promise.all([sees(...expected), press(button)]);
 
+/** Waits until the page has drawn again. It skips frames on a slow machine, so the wait is for a call of its canvas. */
+export const redrawn = () => page.evaluate(async () => {
+  const g = document.getElementById('space').getContext('2d'), drawn = () => new Promise(resolve => {
+    g.clearRect = (...area) => { delete g.clearRect; g.clearRect(...area); resolve(); };
+  });
+  await drawn().then(drawn);
+});
+
 export const snap = name => page.screenshot({ path: path.join(pictures, `${name}.png`) });
 export const counts = (selector, n) => page.waitForFunction(([where, many]) => document.querySelectorAll(where).length === many, [selector, n], { timeout: patience });
 
@@ -98,7 +106,7 @@ export async function snapSizes(name) {
   for (const [width, height, colorScheme] of [[390, 900, 'dark'], [1366, 650, 'dark'], [1440, 900, 'light']]) {
     await page.setViewportSize({ width, height });
     await page.emulateMedia({ colorScheme });
-    await page.waitForTimeout(300); // the page skips frames on a slow machine
+    await redrawn();
     await snap(`${name}-${width}`);
     assert.deepEqual(await page.locator('#names .member, #names .head').evaluateAll(all => all.filter(e => e.scrollWidth > e.clientWidth + 1).map(e => e.textContent)), []);
   }

@@ -93,6 +93,7 @@ export const steps = {
     assert.equal(await page.locator('#collection').inputValue(), 'live_view.orders');
   },
   'the time goes back': async () => {
+    await page.locator('#earlier').click();
     await Promise.all([sees('migrates from'), page.locator('#news button', { hasText: 'Writes were blocked' }).first().click()]);
     await says('#live', 'Back to live');
     await page.locator('#live').click();
@@ -155,7 +156,6 @@ export const steps = {
   'a StaleConfig retry is replayed': async () => {
     await tab('Operations');
     await Promise.all([sees('refreshes its routing table'), page.getByRole('button', { name: 'Show the StaleConfig retry' }).first().click({ timeout: patience })]);
-    await tab('Events');
   },
   'a commit survives its coordinator at 960 pixels': async () => {
     await page.setViewportSize({ width: 960, height: 900 });

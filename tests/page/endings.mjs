@@ -1,11 +1,11 @@
-// Checks the end of every demonstration in a laptop's window, and photographs it in both themes. SHARDS sets the size of the cluster.
+// Checks the end of every demonstration on a laptop and on a phone, and photographs it in both themes. SHARDS sets the size of the cluster.
 import assert from 'node:assert/strict';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../support/cluster.mjs';
 import { until } from '../support/wait.mjs';
-import { counts, happened, isHealthy, open, order, page, press, says, sees, snap, textOf } from './browser.mjs';
+import { counts, happened, isHealthy, open, order, page, press, redrawn, says, sees, snap, textOf } from './browser.mjs';
 
-const shards = Number(process.env.SHARDS ?? 2), laptop = { width: 1366, height: 650 }, usualWindow = page.viewportSize();
+const shards = Number(process.env.SHARDS ?? 2), laptop = { width: 1366, height: 650 }, phone = { width: 390, height: 664 }, usualWindow = page.viewportSize();
 /** Exceeds the animation of a request. */
 const settleMs = 4000;
 let cluster, client, settings;
@@ -15,19 +15,65 @@ async function snapThemes(name) {
   await page.mouse.move(0, 0);
   for (const theme of ['dark', 'light']) {
     if (await page.locator('html').getAttribute('data-theme') !== theme) await page.locator('#theme').dispatchEvent('click');
-    await page.waitForTimeout(300); // the page skips frames on a slow machine
+    await redrawn();
     await snap(`${name}-${theme}`);
   }
 }
 
-/** Waits for a conclusion, and checks that it stays. */
+/** Returns the pairs of cards that overlap, and the cards that leave the map. */
+const misplacedCards = () => page.evaluate(() => {
+  const cards = [...document.querySelectorAll('.card')];
+  const map = document.getElementById('space').getBoundingClientRect(), boxes = cards.map(card => card.getBoundingClientRect());
+  const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom - 2 && b.top < a.bottom - 2;
+  return cards.filter((_, i) => boxes[i].left < map.left || boxes[i].right > map.right + 1 || boxes.some((other, n) => n !== i && overlap(boxes[i], other)))
+    .map(card => card.textContent);
+});
+
+/** Waits for a conclusion, and checks that it stays and that the map fits. */
 async function concludes(name, text) {
   await says('#sentence', text);
   await counts('#demos button:disabled', 0);
   await page.waitForTimeout(settleMs);
-  await snapThemes(`end-${name.toLowerCase().replaceAll(' ', '-')}`);
+  for (const size of [phone, laptop]) {
+    await page.setViewportSize(size);
+    await snapThemes(`end-${name.toLowerCase().replaceAll(' ', '-')}-${size.width}`);
+    const { y, height } = await page.locator('.shard-row').nth(1).boundingBox();
+    assert.ok(y + height <= size.height, `The second shard ends at ${y + height}.`);
+    if (shards === 2) assert.deepEqual(await misplacedCards(), []);
+  }
   await says('#sentence', text);
   assert.ok(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), 'The page fits into the window.');
+}
+
+/** Waits until the card on a shard's row matches, and returns the match. Without a shard, it reads the router's card. */
+const card = (pattern, on = '') => until(async () => pattern.exec((await page.locator(`.card[data-on="${on}"]`).allTextContents()).join()), `a card with ${pattern}`);
+const number = text => Number(text.replaceAll(',', ''));
+
+/** Returns the chunks of live_view.orders, with each one's version as text. */
+async function chunks() {
+  const [{ uuid }] = await config('collections', { _id: 'live_view.orders' });
+  return (await config('chunks', { uuid })).map(c => ({ ...c, version: `${c.lastmod.t}|${c.lastmod.i}` })).sort((a, b) => b.lastmod.t - a.lastmod.t || b.lastmod.i - a.lastmod.i);
+}
+
+/** Returns the number of matching documents on each shard that a query reaches. */
+async function matches(name, filter) {
+  const { executionStats } = await client.db('live_view').collection(name).find(filter).explain('executionStats');
+  return Object.fromEntries(executionStats.executionStages.shards.map(s => [s.shardName, s.nReturned]));
+}
+
+/** Checks the cards of the shards that a query has reached, and returns their number. */
+async function checkReplies() {
+  const [, from, to] = await card(/customerId: (?:\{\$gte: )?(\d+)(?:, \$lt: (\d+))?/);
+  const expected = Object.entries(await matches('orders', { customerId: to ? { $gte: Number(from), $lt: Number(to) } : Number(from) }));
+  for (const [shard, n] of expected) assert.equal(number((await card(/returned ([\d,]+) doc/, shard))[1]), n);
+  return expected.length;
+}
+
+/** Checks each shard's count of inserts, and returns the counts. */
+async function checkInserts(name) {
+  const [, from, to] = await card(/400 inserts with the increasing IDs (\d+) to (\d+)/), found = await matches(name, { customerId: { $gte: Number(from), $lte: Number(to) } });
+  for (let i = 1; i <= shards; i++) assert.equal(number((await card(/(\d+) inserts?/, `sh${i}`))[1]), found[`sh${i}`] ?? 0);
+  return found;
 }
 
 /** Counts the pixels of each shard's row that have one of the theme's colours, on the map and in the column of bars. */
@@ -68,7 +114,11 @@ const demo = (name, conclusion, { during, after } = {}) => ({
 async function finishWalk() {
   await says('#why', 'Step 1 of');
   await snap('walk');
+  await page.setViewportSize(phone);
+  await redrawn();
+  await snap('walk-390');
   await press('Run to the end');
+  await page.setViewportSize(laptop);
 }
 
 export async function stop() {
@@ -97,13 +147,45 @@ export const steps = {
     await page.keyboard.press('Escape');
     await counts('details[open]', 0);
   },
-  ...demo('Find by key', 'contains the shard key'),
-  ...demo('Find a range', 'restricts the shard key to a range'),
-  ...demo('Find without key', 'is broadcast'),
-  ...demo('Migrate a chunk', 'has migrated to'),
-  ...demo('Use a stale router', 'The client saw no error'),
+  'a narrow window folds the controls': async () => {
+    await page.setViewportSize(phone);
+    await page.locator('#try').waitFor({ state: 'hidden' });
+    await press('Controls');
+    await snap('controls');
+    await press('Find by key');
+    await page.locator('#try').waitFor({ state: 'hidden' });
+    await page.setViewportSize(laptop);
+  },
+  ...demo('Find by key', 'contains the shard key', { after: async () => assert.equal(await checkReplies(), 1) }),
+  ...demo('Find a range', 'restricts the shard key to a range', { after: async () => assert.equal(await checkReplies(), 2) }),
+  ...demo('Find without key', 'is broadcast', {
+    after: async () => {
+      const top = await client.db('live_view').collection('orders').find({ status: 'open' }).sort({ total: -1 }).limit(3).toArray();
+      assert.deepEqual((await page.locator('.card[data-on=""] .kept').allTextContents()).map(text => Number.parseInt(text, 10)), top.map(o => o.total));
+      await counts('.card:not([data-on=""]) .kept', 3);
+      await counts('.card .dropped', 3 * Math.min(shards, 6) - 3);
+      await counts('#news li', 1); // the earlier demonstrations are folded away
+    },
+  }),
+  ...demo('Migrate a chunk', 'has migrated to', {
+    after: async () => {
+      const moved = (await chunks()).find(c => c.lastmod.t === 2 && c.lastmod.i === 0);
+      await card(/Recipient owns it with version 2\|0/, moved.shard);
+    },
+  }),
+  ...demo('Use a stale router', 'The client saw no error', {
+    after: async () => {
+      const [, donor] = await card(/Outdated row of the router: .* on (\w+)/), all = await chunks();
+      const [, sent, wanted] = await card(/StaleConfig sent shard version (\S+), \w+ has (\S+)/, donor);
+      assert.equal(wanted, all.find(c => c.shard === donor)?.version ?? '0|0');
+      assert.notEqual(sent, wanted);
+      assert.deepEqual((await card(/refreshed (\S+) → (\S+)/, 'config')).slice(1), ['2|1', all[0].version]);
+      await checkReplies();
+    },
+  }),
   ...demo('Kill a primary', 'won the election', {
     after: async () => {
+      await card(/killed → no primary for .* elected for term/, 'sh1');
       await order('.member.killed', 'Restart');
       await isHealthy();
     },
@@ -112,24 +194,34 @@ export const steps = {
     after: async () => {
       await cluster.continue();
       await concludes('a pause that has ended', 'has replaced it as the primary');
+      await card(/paused → no primary for .* is back as a secondary/, 'sh1');
       await press('Stop writer');
       await isHealthy();
     },
   }),
-  ...demo('Restart a secondary', 'has since repaired the shard'),
+  ...demo('Restart a secondary', 'has since repaired the shard', { after: () => card(/running secondary \S+ succeeded.*restarted secondary \S+ failed/, 'sh1') }),
   ...demo('Split a chunk', 'The chunk was split', {
     during: () => counts('#as-text td:last-child:not(:empty)', 7), // the earlier pauses must not suspend the measurements
-    after: () => checkScale('live_view.orders'),
+    after: () => checkScale('live_view.orders').then(() => card(/Split at 580 500 – Max → 500 – 580 580 – Max/)),
   }),
-  ...demo('Increasing key', 'received 100 %'),
-  ...demo('Hashed key', '%. The IDs still increase'),
-  ...demo('Step through a migration', 'The routing table assigns', { during: finishWalk }),
-  ...demo('Step through a commit', 'The transaction committed', { during: finishWalk }),
+  ...demo('Increasing key', 'belongs to the last chunk', {
+    after: async () => {
+      const [hot, ...others] = Object.keys(await checkInserts('orders'));
+      assert.deepEqual(others, []);
+      await card(/Hot shard 400 inserts/, hot);
+      assert.deepEqual((await pixelsOf('warm')).map(p => p.map > 1000), Array.from({ length: shards }, (_, i) => `sh${i + 1}` === hot));
+    },
+  }),
+  ...demo('Hashed key', 'The IDs still increase', { after: () => checkInserts('hashed').then(() => counts('.card.orange', 0)) }),
+  ...demo('Bulk inserts', 'an unordered one took 1', { after: () => counts('.bulk', 6) }),
+  ...demo('Step through a migration', 'The routing table assigns', { during: finishWalk, after: () => counts('.bulk', 0).then(() => card(/migrated from .* critical section/)) }),
+  ...demo('Step through a commit', 'The transaction committed', { during: finishWalk, after: () => card(/2 of 2 orders stored/) }),
   ...demo('Balance a collection', 'The collection is balanced', {
     during: () => sees('One shard has all the data').then(() => sees('More chunks migrate')),
     after: async () => {
       const bytes = await checkScale('live_view.balanced');
       assert.ok(shards > 4 || Math.max(...bytes) < 1.35 * Math.min(...bytes), `The sizes ${bytes} do not look even.`);
+      await card(/The balancer migrated \d+ chunks/);
     },
   }),
   ...demo('Jumbo chunk', 'No jumbo chunk remains', {
@@ -144,12 +236,12 @@ export const steps = {
     },
     after: async () => {
       await checkScale('live_view.jumbo');
+      await card(/jumbo chunk, 3\.8 MiB .* split into \d chunks/);
       assert.deepEqual(await config('chunks', { jumbo: true }), []);
       assert.deepEqual((await config('collections', { noBalance: true })).map(c => c._id), ['live_view.orders']);
       assert.deepEqual(await config('settings'), settings);
     },
   }),
-  ...demo('Bulk inserts', 'an unordered one took 1'),
   'a fault from outside the page ends the conclusion': async () => {
     await cluster.kill('mongos-2');
     await sees('The router mongos-2 was killed');

@@ -8,6 +8,9 @@ export const verdict = (set, more) => ({
   type: 'health', set, condition: 'writable', canElect: true, primary: `shardlet-${set}a`, members: 3, voters: 3,
   missing: [], majorityAwaits: [], indexAwaits: [], ...more,
 });
+export const rollback = (path, time = Date.now()) => ({
+  id: 2, time: { $date: new Date(time).toISOString() }, entries: 9, writes: 412, documents: 400, files: [{ ns: 'shop.orders', path, documents: 400 }],
+});
 export const router = name => ({ router: `${name}:27017`, host: `${name}:27017`, name, role: 'router' });
 export const routers = ['shardlet-mongos1', 'shardlet-mongos2'].map(router);
 
@@ -24,7 +27,7 @@ export function composeEvents(shards, actions = []) {
 }
 
 /** Returns the headline, its explanation and the other faults, once all animations have ended. */
-export function sentences(history, ns) {
-  const { main, others } = headline({ moment: history.moment(Infinity), collection: history.collection(Infinity, ns), at: Infinity, showing: ns });
+export function sentences(history, ns, at = Infinity) {
+  const { main, others } = headline({ moment: history.moment(Infinity), collection: history.collection(Infinity, ns), at, showing: ns });
   return [...main, ...others].join('. ');
 }

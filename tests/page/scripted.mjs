@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { launchCluster } from '../support/cluster.mjs';
 import { counts, isHealthy, member, open, page, press, says, sees, snapSizes, textOf } from './browser.mjs';
-import { composeEvents, probe, router, routers, verdict } from './events.mjs';
+import { composeEvents, probe, rollback, router, routers, verdict } from './events.mjs';
 
 let cluster;
 const stream = 'export const connection = {}, order = () => null, listen = onEvent => { globalThis.emit = onEvent; };';
@@ -42,6 +42,18 @@ export const steps = {
     await emit(probe('sh1', 'a', 'primary', { stalled: true, timers, failCommand: { all: true } }), verdict('sh1', { condition: 'stalled' }));
     await says('#timers', 'The stall of shardlet-sh1a ends in');
     await snapSizes('stall');
+    await openCompose(2);
+  },
+  'pending writes and their rollback are shown, and a path stays text': async () => {
+    await emit(probe('sh1', 'a', 'primary', { pendingWrites: 412 }), verdict('sh1', { condition: 'electing', primary: undefined, minorityPrimary: 'shardlet-sh1a' }));
+    await says('#cards', '412 writes on shardlet-sh1a that no other member has');
+    await snapSizes('pending');
+    await emit(probe('sh1', 'a', 'secondary', { rollbacks: [rollback('/data/<img src=x>/removed.0.bson')] }), probe('sh1', 'b', 'primary', { term: 3 }),
+      verdict('sh1', { primary: 'shardlet-sh1b' }));
+    await says('#why code', '/data/<img src=x>/removed.0.bson');
+    await says('#cards', 'rolled back on shardlet-sh1a');
+    await counts('img', 0);
+    await snapSizes('rollback');
     await openCompose(2);
   },
   'the advice names the container': async () => {

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { conclusionOf } from '../../mongos/live_view/page/conclusions.js';
+import { lessonOf } from '../../mongos/live_view/page/lessons.js';
+import { routeLesson } from '../../mongos/live_view/page/routes.js';
 import { blocksOf, thresholdOf } from '../../mongos/live_view/page/sizes.js';
 import { History } from '../../mongos/live_view/page/state.js';
 import { composeEvents, probe } from './events.mjs';
@@ -96,4 +98,40 @@ test('a new demonstration does not wait for the animations of the previous one',
   add(history, 2000, migration(0).map);
   add(history, 3000, demo('key', 'begins'));
   assert.deepEqual([2999, 3000].map(at => history.collection(at, ns).chunks), [1, 2]);
+});
+
+/** Returns the text of each card by its row. The router's card has the key ''. */
+const cardsOf = lesson => Object.fromEntries(lesson.cards.map(card => [card.on ?? '', card.lines.flat().map(([text]) => text).join(' ')]));
+const request = (name, legs, more) => ({ type: 'request', op: 'find', text: '{}', demo: name, us: 900, legs: legs.map(([shard, result]) => [shard, 0, 1, result ?? 'ok']), ...more });
+
+test('the counts of inserts stay after the history has forgotten their requests', () => {
+  const history = oneChunk(), hour = 3600000;
+  add(history, 2000, demo('increasing', 'begins'), { type: 'show' });
+  for (let n = 1; n <= 3; n++) add(history, 2000 + n, request(`insert ${600 + n}`, [['sh2', 'stale'], ['sh1']], { op: 'insert', from: key(n) }));
+  add(history, 3000, demo('increasing', 'ended'));
+  assert.deepEqual([history.asks, history.news(3000, ns)], [[], []]);
+  assert.equal(lessonOf(history, 2001, ns).inserts.counts.sh1, 1);
+  history.forget(hour);
+  assert.match(cardsOf(lessonOf(history, hour, ns)).sh1, /^Hot shard 3 inserts IDs 601, 602, 603/);
+  assert.equal(cardsOf(lessonOf(history, hour, ns)).sh2, '0 inserts');
+  add(history, hour, demo('key', 'begins'), { type: 'show' });
+  assert.equal(lessonOf(history, hour, ns), null);
+});
+
+test('a merge tells equal values apart by their documents', () => {
+  const history = oneChunk(), replies = [{ shard: 'sh1', documents: 2, rows: [['a', '9'], ['b', '7']] }, { shard: 'sh2', documents: 2, rows: [['c', '7'], ['d', '1']] }];
+  add(history, 2000, demo('all', 'begins'), { type: 'show' }, request('all', [['sh1'], ['sh2']], { replies }), { type: 'merged', options: '', rows: [['a', '9'], ['c', '7']] });
+  const lesson = routeLesson(history.asks[0], Infinity, history.moment(2000), history.collection(2000, ns));
+  assert.match(cardsOf(lesson)[''], /merged 4 and kept 2: 9 from sh1 7 from sh2$/);
+  assert.deepEqual(lesson.cards.slice(1).map(card => card.lines[0].slice(2).map(([, style]) => style)), [['kept', 'dropped'], ['kept', 'dropped']]);
+});
+
+test('a stale request keeps the outdated row after the refresh', () => {
+  const history = oneChunk(), replies = [{ shard: 'sh1', sent: '1|0', wanted: '2|1' }, { shard: 'sh2', sent: '2|0', documents: 1 }];
+  add(history, 2000, demo('old', 'begins'), { type: 'show' }, { type: 'router_map', version: [1, 0] }, migration(0).map);
+  add(history, 3000, request('old', [['sh1', 'stale'], ['sh2']], { replies, from: key(0), to: key(0) }), { type: 'router_map', version: [2, 1] });
+  const cardsAt = step => cardsOf(routeLesson(history.asks[0], step, history.moment(Infinity), history.collection(Infinity, ns)));
+  assert.deepEqual(Object.keys(cardsAt(1)), ['', 'sh1']);
+  const { '': router, sh1, config, sh2 } = cardsAt(Infinity);
+  assert.match([router, sh1, config, sh2].join(), /Min – 1 on sh1,1 Rejected.*version 1\|0, sh1 has 2\|1,2 .* 1\|0 → 2\|1,3 Retried with version 2\|0/);
 });

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { Cluster } from '../support/manual-cluster.mjs';
 import { newFolder } from '../support/outcome.mjs';
-import { counts, isHealthy, member, open, order, page, press, says, sees, snap, textOf } from './browser.mjs';
+import { until } from '../support/wait.mjs';
+import { counts, happened, isHealthy, member, open, order, page, press, says, sees, snap, snapSizes, textOf } from './browser.mjs';
 
 let cluster;
 const fault = (shardletFault, what, more) => cluster.client.db('admin').command({ shardletFault, what, ...more });
@@ -67,6 +68,32 @@ export const steps = {
   'a demonstration that needs the launcher lists the commands': async () => {
     await press('Restart a secondary');
     await says('#notice', `kill -STOP $(lsof -t -i :${(await cluster.primary('sh1')).port} `);
+  },
+  'in containers, that demonstration runs': async () => {
+    await cluster.stop();
+    process.env.SHARDLET_RUN_PREFIX = `${newFolder('run')}/daemon-`; // the image sets it
+    await start({ shards: 1, members: 3, waitsForElections: true, argv: ['--setParameter', 'enableTestCommands=1'] });
+    await press('Restart a secondary');
+    await (await until(() => cluster.daemons.find(d => d.exit), 'a secondary has exited')).start(); // as a restart policy does
+    delete process.env.SHARDLET_RUN_PREFIX;
+    await says('#why', 'has since repaired the shard');
+    assert.match(await textOf('#cards'), /running secondary \S+ succeeded.*restarted secondary \S+ failed/);
+    await counts('.member.secondary', 2);
+  },
+  'an isolated primary accepts writes, and rolls them back': async () => {
+    await cluster.stop();
+    await start({ shards: 1, members: 3, argv: ['--setParameter', 'enableTestCommands=1', '--setParameter', 'rollbacks=true'] });
+    const primary = await cluster.primary('sh1'), orders = cluster.client.db('live_view').collection('orders');
+    await fault('cut', primary.hostPort, { from: 'sh1' });
+    await orders.insertMany([1, 2, 3].map(customerId => ({ customerId })), { writeConcern: { w: 1 } });
+    await sees('is accepting writes that no other member has');
+    await says('#cards', '3 writes');
+    await snapSizes('real-pending');
+    await happened('won the election of sh1');
+    await fault('join');
+    await sees('rolled back 3 writes');
+    assert.ok(fs.statSync(await textOf('#why code')).size > 0);
+    await snapSizes('real-rollback');
   },
   'without faults, the buttons say what to type': async () => {
     await cluster.stop();

@@ -6,7 +6,7 @@ import { timerTexts } from '../../mongos/live_view/page/injected.js';
 import { actionsFor } from '../../mongos/live_view/page/menu.js';
 import { outageOf } from '../../mongos/live_view/page/outages.js';
 import { History, migratingElsewhere } from '../../mongos/live_view/page/state.js';
-import { composeEvents, probe, routers, sentences, verdict } from './events.mjs';
+import { composeEvents, probe, rollback, routers, sentences, verdict } from './events.mjs';
 
 /** Returns the page after the events, which arrive at the time 2000. */
 function pageAfter(...events) {
@@ -14,7 +14,7 @@ function pageAfter(...events) {
   for (const e of composeEvents(2, ['kill', 'stall', 'continue', 'join'])) history.add({ ...e, at: 1000 });
   for (const e of events) history.add({ ...e, at: 2000 });
   const moment = history.moment(Infinity);
-  return { moment, text: sentences(history, 'shop.orders'), news: moment.news.map(n => n.text).join('\n') };
+  return { history, moment, text: sentences(history, 'shop.orders'), news: moment.news.map(n => n.text).join('\n') };
 }
 const leaderless = (set, condition, more) => verdict(set, { condition, primary: undefined, canElect: condition === 'electing', ...more });
 const configLost = [...[...'abc'].map(letter => probe('config', letter, 'unreachable')), leaderless('config', 'no majority')];
@@ -94,4 +94,19 @@ test('a migration names its collection, which the page can follow', () => {
   assert.match(pageAfter(change('test.big', 'moveChunk.from')).news, /of test.big migrated from sh1 to sh2/);
   assert.equal(followed('shardlet_watch_1.c', 'test.big'), 'test.big');
   assert.equal(followed('shop.orders', 'test.big'), undefined);
+});
+
+test('the page reports the pending writes of an isolated primary, and later their rollback', () => {
+  const isolated = [probe('sh1', 'a', 'primary', { pendingWrites: 412 }), leaderless('sh1', 'electing', { minorityPrimary: 'shardlet-sh1a' })];
+  assert.match(pageAfter(...isolated).text, /^shardlet-sh1a is accepting writes that no other member has\. It has 412 writes.*has lost its majority/);
+  assert.match(pageAfter(probe('sh1', 'a', 'secondary', { pendingWrites: 412 })).text, /^shardlet-sh1a still has 412 writes that no other member has/);
+  const rejoined = probe('sh1', 'a', 'secondary', { rollbacks: [rollback('/data/rollback/u/removed.0.bson', 2000)] });
+  const { history, news } = pageAfter(...isolated, rejoined, probe('sh1', 'b', 'primary', { term: 3 }), verdict('sh1', { primary: 'shardlet-sh1b' }), rejoined);
+  assert.match(sentences(history, 'shop.orders', 3000), /^shardlet-sh1a rolled back 412 writes.*400 documents in `\/data\/rollback\/u\/removed\.0\.bson`/);
+  assert.match(sentences(history, 'shop.orders', 3600000), /All members are healthy/);
+  assert.equal(news.match(/began to accept|rolled back 412/g).length, 2);
+});
+
+test('containers need no commands for the restart of a secondary', () => {
+  assert.equal(demoAdvice(pageAfter().moment, 'secondary'), null);
 });

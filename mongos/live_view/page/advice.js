@@ -57,17 +57,14 @@ export function faultsOffAdvice({ hello }) {
 
 /** @param {Moment} moment */
 function secondaryAdvice(moment) {
-  if (moment.hello.kubectl)
-    return 'This demonstration needs a member that stays down, but Kubernetes restarts it. Try it on a cluster from `shardlet up --members 3`';
   const [shard = 'a shard'] = shardsOf(moment), primary = primaryOf(moment, shard), members = membersOf(moment, shard);
   const [reader, other] = members.filter(m => m.role === 'secondary');
   if (members.length !== 3 || !primary || !other) return `This demonstration requires three healthy members in ${shard}.`;
   /** @param {string} action @param {Daemon} d */
   const line = (action, d) => `\`${processCommand(moment, action, d)}\``;
-  const shell = moment.hello.container ? 'docker compose run --rm shell' : `mongosh mongodb://${location.host}/`;
-  const read = `\`${shell} --eval "db.getSiblingDB('live_view').orders.find().readPref('secondary').maxTimeMS(4000).itcount()"\``;
+  const read = `\`mongosh mongodb://${location.host}/ --eval "db.getSiblingDB('live_view').orders.find().readPref('secondary').maxTimeMS(4000).itcount()"\``;
   return [
-    `Without a launcher, the page cannot restart a daemon. To try it yourself, kill one secondary and read from the other: ${line('kill', other)} ${read}`,
+    `Without a launcher or containers, the page cannot restart a daemon. To try it yourself, kill one secondary and read from the other: ${line('kill', other)} ${read}`,
     `Pause the primary. The same read still succeeds: ${line('pause', primary)}`,
     `Restart the secondary. The read now fails, because a restarted member needs a primary: ${line('kill', reader)} ${line('revive', reader)}`,
     `Repair the shard: ${line('continue', primary)} ${line('revive', other)}`,
@@ -88,6 +85,6 @@ function balancerAdvice(moment) {
 /** Returns what to do instead of a demonstration, or null if the router can run it. @param {Moment} moment @param {string} name */
 export function demoAdvice(moment, name) {
   if (usesBalancer(name)) return balancerAdvice(moment);
-  if (name === 'secondary' && !moment.hello.launcher) return secondaryAdvice(moment);
-  return (name === 'bulk' || name.startsWith('walk-')) && !moment.hello.actions.length ? faultsOffAdvice(moment) : null;
+  if (name === 'secondary' && !moment.hello.launcher && !moment.hello.container) return secondaryAdvice(moment);
+  return (name === 'bulk' || name === 'secondary' || name.startsWith('walk-')) && !moment.hello.actions.length ? faultsOffAdvice(moment) : null;
 }

@@ -1,25 +1,30 @@
 // The page: time goes on, and each picture shows the cluster as it was then.
 import { demoAdvice, processCommand, usesBalancer } from './advice.js';
+import { drawCards } from './cards.js';
 import { conclusionOf } from './conclusions.js';
 import { targetOf } from './daemons.js';
 import { closeDemoLists, demoButtons } from './demos.js';
 import { $, button, element, renew, say, withCommands } from './dom.js';
 import { headline, lostSentence } from './headline.js';
 import { timerTexts } from './injected.js';
+import { lessonOf } from './lessons.js';
 import { Space } from './map.js';
 import { drawNames } from './members.js';
 import { canAct, openMenu } from './menu.js';
 import { reason, shapeText, shardsReached, wasRetried } from './operations.js';
 import { drawLookup, lookups, openTab, panel } from './panel.js';
 import { commitProcedure, holdProcedure, migrationProcedure, migrationSteps, reshardingProcedure, walkProcedure } from './procedures.js';
+import { rollbackCards } from './rollbacks.js';
+import { routeLesson } from './routes.js';
 import { askTimes, History, isOfUser, lastAt, migratingElsewhere, staleTimes, storyMs } from './state.js';
 import { connection, listen, order } from './stream.js';
 import { explained, showTip, showTipOfTarget } from './terms.js';
 import { TimeLine } from './timeline.js';
 import { moveStep, stepAt } from './traffic.js';
-import { count, daemonsOf, duration, primaryOf, rangeText, shell, shardsOf, size } from './words.js';
+import { count, daemonsOf, duration, many, primaryOf, rangeText, shell, shardsOf, size } from './words.js';
 /** @import { Run } from './conclusions.js' */
 /** @import { Scene } from './headline.js' */
+/** @import { Lesson } from './lessons.js' */
 /** @import { Picture } from './map.js' */
 /** @import { Procedure } from './procedures.js' */
 /** @import { Collection, Daemon, Event, Moment, News, Request } from './state.js' */
@@ -38,6 +43,8 @@ let ownNs = '';
 let selected = null;
 const panelMs = 250, mapLoadMs = 700, mostFaults = 6;
 let panelDrawnAt = 0;
+/** The event list starts at this time, so that a demonstration begins with an empty one. */
+let newsSince = 0;
 
 let noticeTimer = 0;
 /** Shows a message. If it contains a command, it stays until the user closes it. @param {string | null} text */
@@ -57,13 +64,23 @@ function beginAction(run) {
   history.add({ type: 'page_action', at: Date.now() + time.offset, run: run && { ns, ...run } });
 }
 
+/** @param {number} at the start of a demonstration */
+function clearPanel(at) {
+  newsSince = at;
+  openTab('news');
+}
+
 // --- what is shown ---
+
+/** @param {string} name */
+const isOfDemo = name => name.startsWith('live_view.');
 
 /** @param {string} name @param {boolean} [byHand] */
 function choose(name, byHand = false) {
   if (byHand) chosen = true;
   if (ns === name) return;
-  ownNs = name.startsWith('live_view.') ? (ns.startsWith('live_view.') ? ownNs : ns) : '';
+  if (!isOfDemo(name) || !isOfUser(ns)) ownNs = '';
+  else if (!isOfDemo(ns)) ownNs = ns;
   ns = name;
   space.zoom = { from: 0, to: 1 };
   if (name) void order({ do: 'choose', ns: name });
@@ -82,7 +99,7 @@ function onEvent(e) {
   if (e.type === 'change' && !chosen && time.live) choose(migratingElsewhere(history.moment(Infinity), ns, Date.now() + time.offset) ?? ns);
   if (e.type === 'collections') {
     if (ns && !e.names.includes(ns) && chosen) chosen = false;
-    const ofUser = e.names.filter(isOfUser), preferred = ofUser.length ? ofUser : e.names;
+    const names = e.names.filter(isOfUser), own = names.filter((/** @type {string} */ name) => !isOfDemo(name)), preferred = own.length ? own : names;
     if (!chosen && !preferred.includes(ns)) choose(preferred[0] ?? '');
   }
 }
@@ -110,7 +127,9 @@ function goLive() {
 /** @param {Moment} moment @param {Collection | null} c */
 function showBar(moment, c) {
   const names = [...new Set([...(moment.collections ?? []), ...(ns ? [ns] : [])])];
-  renew($('collection'), names, () => (names.length ? names.map(n => new Option(n, n)) : [new Option('No collection', '')]));
+  renew($('collection'), [names, !ns], () => [
+    ...(ns ? [] : [new Option('No collection', '')]), ...names.map(n => new Option(isOfUser(n) || names.filter(isOfUser).length < names.length - 1 ? n : 'Writes of shardlet watch', n)),
+  ]);
   const select = /** @type {HTMLSelectElement} */ ($('collection'));
   if (select.value !== ns && document.activeElement !== select) select.value = ns;
   const totals = Object.values(c?.totals ?? {});
@@ -134,8 +153,8 @@ function showDetour(moment) {
   const busy = moment.demo ? undefined : migratingElsewhere(moment, ns, time.at);
   $('detour').hidden = !ownNs && !busy;
   renew($('detour'), [ownNs, ns, busy], () => [
-    ...(ownNs ? [`The demonstrations use their own collection, ${ns}. `, button(`Return to ${ownNs}`, () => choose(ownNs, true))] : []),
-    ...(busy ? [` The recent migrations belong to ${busy}. `, button(`Follow ${busy}`, () => choose(busy, true))] : []),
+    ...(ownNs ? [button(`Return to ${ownNs}`, () => choose(ownNs, true), 'link')] : []),
+    ...(busy ? [button(`Follow ${busy}, whose chunks migrate`, () => choose(busy, true), 'link')] : []),
   ]);
 }
 
@@ -154,6 +173,7 @@ function showWalkButtons({ walk }) {
   const roles = walk?.kind === 'migration' ? ['donor', 'recipient'] : ['coordinator', 'participant'], running = !!walk && !walk.outcome;
   $('walk').hidden = !running;
   $('demos').hidden = running;
+  document.body.classList.toggle('walking', running);
   if (!walk) return;
   renew($('walk'), [walk.kind, walk.from, walk.to], () => {
     const next = () => { if (history.moment(Infinity).walk?.held) void act({ do: 'next' }); };
@@ -169,7 +189,7 @@ function select(r) {
   goLive();
   if (r.key) choose(r.ns, true);
   const begins = Date.now() + time.offset + (history.collection(time.at, ns) ? -behindMs : mapLoadMs);
-  const replay = { ...r, begins, ends: begins + storyMs(r) };
+  const replay = { ...r, begins, ends: begins + storyMs(r), replies: undefined }; // the cards would compare them with today's map
   beginAction({ name: 'replay', ask: r.participants ? undefined : replay, sentence: replayProcedure(replay, Infinity)?.sentence });
   selected = replay;
 }
@@ -199,10 +219,12 @@ function showPanel(moment, now) {
 
 /** @param {Moment} moment */
 function showNews({ collections }) {
-  const news = history.news(time.at, ns);
+  const all = history.news(time.at, ns), news = time.live ? all.filter(n => n.at >= newsSince) : all;
+  $('earlier').hidden = news.length === all.length;
+  say($('earlier'), `Show ${many(all.length - news.length, 'earlier event')}`);
   const otherNs = (/** @type {News} */ n) => (n.ns && n.ns !== ns && collections?.includes(n.ns) ? n.ns : '');
   const list = /** @type {HTMLElement} */ ($('news').firstElementChild);
-  renew(list, news.slice(0, 60).map(n => [n.id, n.text, otherNs(n)]), () => (news.length ? news.slice(0, 60).map(n => {
+  renew(list, [!newsSince, news.slice(0, 60).map(n => [n.id, n.text, otherNs(n)])], () => (news.length || newsSince ? news.slice(0, 60).map(n => {
     const li = element('li', '', n.bad ? 'bad' : ''), replay = button('', () => leaveLive(1, (n.move?.begins ?? Math.max(n.at, n.map?.at ?? 0)) - 500));
     replay.dataset.focus = n.id;
     replay.title = n.text; // the list cuts a long text off
@@ -266,6 +288,12 @@ function frame(now) {
   time.rests = now + 2 * (performance.now() - began) - 1;
 }
 
+/** Adds the cards of pending and rolled-back writes, which replace other cards on their rows. @param {Lesson | null} lesson @param {Moment} moment @returns {Lesson | null} */
+function withRollbacks(lesson, moment) {
+  const cards = rollbackCards(moment, time.at);
+  return cards.length ? { ...lesson, cards: [...(lesson?.cards ?? []).filter(card => !cards.some(c => c.on === card.on)), ...cards] } : lesson;
+}
+
 /** @param {number} now */
 function draw(now) {
   const wall = turnClock(now), { at } = time, moment = history.moment(at), collection = history.collection(at, ns);
@@ -275,10 +303,13 @@ function draw(now) {
   const ask = replayed?.participants ? null : (replayed ?? history.asks.findLast(r => r.ns === ns && r.begins <= at && r.ends > at) ?? null);
   const step = move ? moveStep(move, at)[0] : 0, askStep = ask ? stepAt(ask.legs.some(l => l[3] === 'stale') ? staleTimes : askTimes, at - ask.begins)[0] : 0;
   const route = !move && conclusion?.ask && conclusion.ask.begins <= at ? conclusion.ask : null;
+  const query = ask ?? route, busy = procedure?.names.length || procedure?.labels.length;
+  const lesson = withRollbacks(query ? collection && routeLesson(query, ask ? askStep : Infinity, moment, collection) : busy ? null : lessonOf(history, at, ns), moment);
   /** @type {Picture} */
-  const picture = { history, at, clock: at, moment, collection, ns, move, ask: ask ?? route, still: still.matches, procedure };
+  const picture = { history, at, clock: at, moment, collection, ns, move, ask: query, still: still.matches, procedure, lesson };
   space.layOut(moment, collection, drawNames($('names'), moment, collection));
   space.draw(picture);
+  drawCards($('cards'), space, lesson);
   line.draw(history, Math.max(at, time.live ? at : wall), at, history.news(time.live ? at : wall, ns), space.colours);
   showHeadline({ moment, collection, move: replayed ? null : move, step, ask, askStep, at, showing: ns, procedure, moved, conclusion });
   showBar(moment, collection);
@@ -300,15 +331,21 @@ function closeMenu() {
   if ($('menu').contains(document.activeElement)) /** @type {HTMLElement | null} */ ($('names').querySelector(`[data-member="${CSS.escape(menuMember)}"]`))?.focus();
   $('menu').hidden = true;
 }
+/** Shows or hides the controls that a narrow window folds away. @param {boolean} open */
+function unfold(open) {
+  $('fold').ariaExpanded = String(open);
+  document.body.classList.toggle('unfolded', open);
+}
 /** @param {string} name */
 function startDemo(name) {
   goLive();
   beginAction();
+  clearPanel(Date.now() + time.offset);
+  unfold(false);
   if (name === 'kill' || name === 'pause') return failPrimary(name);
   const advice = demoAdvice(history.moment(Infinity), name);
   if (advice && name === 'secondary') void order({ do: 'demo', name: 'sample' }); // the advice reads this collection
   if (advice) return notice(advice);
-  if (name === 'bulk') openTab('operations');
   return act({ do: 'demo', name });
 }
 /** @param {string} action @param {Daemon} d @param {boolean} [concludes] true if the action is a demonstration */
@@ -368,6 +405,8 @@ $('pause').onclick = pause;
 $('slow').onclick = slow;
 $('live').onclick = goLive;
 $('theme').onclick = turnTheme;
+$('fold').onclick = () => unfold($('fold').ariaExpanded !== 'true');
+$('earlier').onclick = () => { newsSince = 0; };
 $('writer').onclick = () => act({ do: 'writer', on: !history.moment(Infinity).writer?.on });
 $('balancer').onclick = () => act({ do: 'balancer', on: !history.moment(Infinity).balancer });
 $('collection').onchange = () => choose(/** @type {HTMLSelectElement} */ ($('collection')).value, true);

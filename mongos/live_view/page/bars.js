@@ -1,10 +1,12 @@
 // The column to the right of the map: each shard's size as a bar, the balancer's threshold, and the write rates.
+// The demonstrations of shard keys show their inserts instead. A narrow map has each bar below its row.
 import { thresholdOf } from './sizes.js';
 import { lastAt } from './state.js';
-import { count, primaryOf, size } from './words.js';
+import { count, many, primaryOf, size } from './words.js';
+/** @import { Lesson } from './lessons.js' */
 /** @import { Picture, Row, Space } from './map.js' */
 
-const margin = 14, lineHeight = 15, sparkMs = 15000, sparkBars = 60, leastWidthForText = 130;
+const margin = 14, lineHeight = 15, sparkMs = 15000, sparkBars = 60, textWidth = 76;
 /** If the threshold exceeds the largest shard by more than this factor, it is off the scale, so that the bars stay readable. */
 const farthestThreshold = 4;
 
@@ -26,29 +28,54 @@ function drawThresholdMark(s, x, top, h) {
   s.box(x - 1, top, 2, h, { fill: s.colours.text, round: 0 });
 }
 
-/** @param {Space} s @param {string[]} lines @param {boolean} marked true if the bars have the threshold's mark */
-function drawLegend(s, lines, marked) {
+/** @param {Space} s @param {string} title @param {string[]} lines @param {boolean} marked true if the bars have the threshold's mark */
+function drawLegend(s, title, lines, marked) {
   const x = s.width + margin, top = Math.max(12, s.rows[0].y - 10 - lines.length * lineHeight);
-  s.write('Size of each shard', x, top, { bold: true });
+  s.write(title, x, top, { bold: true });
   if (marked) drawThresholdMark(s, x + 1, top + 6, 2 * lineHeight - 4);
   lines.forEach((line, i) => s.write(line, x + (marked ? 8 : 0), top + (i + 1) * lineHeight, { colour: s.colours.quiet }));
 }
 
+/** Returns the place of a row's bar. @param {Space} s @param {Row} row */
+function barOf(s, row) {
+  if (!s.barsWidth) return { x: textWidth, y: row.y + row.h + 5, w: s.width - textWidth, h: 7, high: false };
+  const high = row.h >= 56, h = high ? Math.min(22, row.h - 44) : Math.max(3, Math.min(10, row.h - 18));
+  return { x: s.width + margin, y: row.y + (row.h - h) / 2 + (high ? 0 : 6), w: s.barsWidth - margin, h, high };
+}
+
+/** @param {Space} s @param {Row} row @param {string} text @param {number} share of the bar's width @param {string} colour */
+function drawBar(s, row, text, share, colour) {
+  const { x, y, w, h, high } = barOf(s, row);
+  if (s.barsWidth) s.write(text, x, y - (high ? 7 : 3), { bold: high, px: high ? 14 : 11 });
+  else s.write(text, 1, y + h + 1, { bold: true, px: 11 });
+  s.box(x, y, w, h, { fill: s.colours.empty });
+  s.box(x, y, share * (w - 6), h, { fill: colour });
+}
+
+/** @param {Space} s @param {NonNullable<Lesson['inserts']>} inserts */
+function drawInsertBars(s, { all, counts, hot }) {
+  if (s.barsWidth) drawLegend(s, 'Inserts of each shard', [], false);
+  for (const row of s.rows) {
+    const n = counts[row.shard] ?? 0;
+    drawBar(s, row, many(n, 'insert'), n / all.length, row.shard === hot ? s.colours.orange : s.colours.blue);
+  }
+}
+
 /** @param {Space} s @param {Picture} p */
 export function drawBars(s, p) {
-  const k = s.colours, c = p.collection, x = s.width + margin, w = s.barsWidth - margin, wide = w >= leastWidthForText;
-  const threshold = c ? thresholdOf(p.moment, c) : { bytes: 0, lines: [] }, largest = Math.max(1, ...Object.values(c?.totals ?? {}));
-  const offScale = threshold.bytes > farthestThreshold * largest, marked = threshold.bytes > 0 && !offScale;
-  const pixelsPerByte = (w - 6) / Math.max(largest, marked ? threshold.bytes : 0);
-  if (c && wide && s.rows.length) drawLegend(s, offScale ? [...threshold.lines.slice(0, 2), '(beyond this scale)'] : threshold.lines, marked);
+  if (!s.rows.length) return;
+  if (p.lesson?.inserts) {
+    drawInsertBars(s, p.lesson.inserts);
+    return;
+  }
+  const c = p.collection, threshold = c ? thresholdOf(p.moment, c) : { bytes: 0, lines: [] }, largest = Math.max(1, ...Object.values(c?.totals ?? {}));
+  const offScale = threshold.bytes > farthestThreshold * largest, marked = threshold.bytes > 0 && !offScale, scale = Math.max(largest, marked ? threshold.bytes : 0);
+  if (c && s.barsWidth) drawLegend(s, 'Size of each shard', offScale ? [...threshold.lines.slice(0, 2), '(beyond this scale)'] : threshold.lines, marked);
   for (const row of s.rows) {
-    const total = c?.totals[row.shard], high = row.h >= 56, h = high ? Math.min(22, row.h - 44) : Math.max(3, Math.min(10, row.h - 18));
-    const y = row.y + (row.h - h) / 2 + (high ? 0 : 6);
-    if (wide) drawRate(s, p, row, x + w - 56, 56, high ? y + h + 19 : y - 4);
+    const total = c?.totals[row.shard], { x, y, w, h, high } = barOf(s, row);
+    if (s.barsWidth) drawRate(s, p, row, x + w - 56, 56, high ? y + h + 19 : y - 4);
     if (total === undefined) continue;
-    s.write(size(total), x, y - (high ? 7 : 3), { bold: high, px: high && wide ? 14 : 11 });
-    s.box(x, y, w, h, { fill: k.empty });
-    s.box(x, y, total * pixelsPerByte, h, { fill: k.edge });
-    if (marked) drawThresholdMark(s, x + threshold.bytes * pixelsPerByte, y - (high ? 4 : 1), h + (high ? 8 : 2));
+    drawBar(s, row, size(total), total / scale, s.colours.edge);
+    if (marked) drawThresholdMark(s, x + (threshold.bytes / scale) * (w - 6), y - (high ? 4 : 1), h + (high ? 8 : 2));
   }
 }

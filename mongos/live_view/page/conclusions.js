@@ -1,19 +1,16 @@
 // Tracks the latest demonstration, and words its conclusion. A conclusion stays until the next action.
+import { noEvidence, settlingMs } from './evidence.js';
 import { askSentence, movedSentence } from './headline.js';
-import { count, isAway, listText, many, primaryOf, shardsOf } from './words.js';
+import { isAway, many, primaryOf, shardsOf } from './words.js';
 /** @import { Sentence } from './conditions.js' */
+/** @import { Evidence } from './evidence.js' */
 /** @import { Event, History, Moment, News, Request } from './state.js' */
 /**
  * A demonstration. `ended` is missing while it runs. The page itself adds the runs "failover", which has the failed `member`,
  * and "replay", which has the selected request as `ask`.
- * @typedef {{name: string, began: number, ended?: number, ns?: string, sentence?: Sentence, member?: string, ask?: Request}} Run
+ * @typedef {{name: string, began: number, ended?: number, ns?: string, sentence?: Sentence, member?: string, ask?: Request, evidence: Evidence}} Run
  * @typedef {{sentence: Sentence, ask?: Request}} Conclusion The route of `ask` stays on the map.
  */
-
-/** The watchers can report the last effects of a demonstration this long after its end. */
-const settlingMs = 1500;
-/** The shares of the inserts cover this last part of a demonstration, which excludes the loading of the sample data. */
-const sharesMs = 6000;
 
 /** Returns true if an event shows that the user has done something else outside the page. @param {Run} run @param {Event} e @param {News[]} lines the event's new lines */
 function isSuperseded({ ended = Infinity, ns, member }, e, lines) {
@@ -26,27 +23,19 @@ function isSuperseded({ ended = Infinity, ns, member }, e, lines) {
 
 /** @param {Run | null} run @param {Event} e @param {News[]} lines the event's new lines @returns {Run | null} */
 export function runAfter(run, e, lines) {
-  if (e.type === 'page_action') return run && !run.ended ? run : (e.run ? { ...e.run, began: e.at, ended: e.at } : null);
-  if (e.type === 'demo' && e.state === 'begins') return { name: e.name, began: e.at };
+  if (e.type === 'page_action') return run && !run.ended ? run : (e.run ? { ...e.run, began: e.at, ended: e.at, evidence: noEvidence() } : null);
+  if (e.type === 'demo' && e.state === 'begins') return { name: e.name, began: e.at, evidence: noEvidence() };
   if (!run || run.ended) return run && !isSuperseded(run, e, lines) ? run : null;
   if (e.type === 'demo') return e.state === 'ended' ? { ...run, ended: e.at } : null;
   if (e.type === 'show') return { ...run, ns: e.ns };
   return e.type === 'narration' && !e.ns ? { ...run, sentence: [e.headline, e.text] } : run;
 }
 
-/** @param {History} history @param {string} ns @param {number} ended */
-function sharesText(history, ns, ended) {
-  const rates = history.rates.filter(r => r.at > ended - sharesMs && r.at <= ended), shards = shardsOf(history.moment(ended));
-  const writes = shards.map(shard => rates.reduce((sum, r) => sum + (r.shards[shard]?.writesTo?.[ns] ?? 0), 0)), all = writes.reduce((a, b) => a + b, 0);
-  if (!all || shards.length > 4) return '';
-  return `Of the last ${count(all)} inserts, ${listText(shards.map((shard, i) => `${shard} received ${Math.round((100 * writes[i]) / all)} %`))}. `;
-}
-
 /** @param {Request[]} bulks @returns {Sentence | undefined} */
 function bulkSentence([unordered, serial]) {
   return serial && [`With MongoDB’s method, an ordered insert took ${many(serial.rounds, 'round trip')}, and an unordered one took ${unordered.rounds}`,
     'MongoDB waits for each shard in turn, as shardlet does with --realistic or orderedWritesTogether=false. By default, shardlet writes to all '
-    + 'shards at once. The tab “Operations” also shows the effect of a shard that replies 50 ms late.'];
+    + 'shards at once.'];
 }
 
 /** Describes a failure that has ended by itself, as it does under Docker. @param {Moment} moment @param {Run} run @returns {Sentence | undefined} */
@@ -60,16 +49,15 @@ function failoverSentence(moment, { member = '', began }) {
 
 /** @param {History} history @param {Moment} moment @param {Run} run @param {string} ns @param {number} at @returns {Sentence | undefined} */
 function sentenceOf(history, moment, run, ns, at) {
-  const shares = () => sharesText(history, ns, run.ended ?? at);
   switch (run.name) {
     case 'move': {
       const move = history.moves.findLast(m => m.ns === ns && m.begins >= run.began && m.commits !== null && m.commits <= at);
       return move && movedSentence(move);
     }
     case 'fill': return ['The chunk was split', 'The inserts made the last chunk grow. The split has changed only the routing table, so both parts are still on the same shard.'];
-    case 'increasing': return ['An increasing shard key overloads one shard', `${shares()}Each new customer has the highest ID so far, and therefore belongs to the last chunk.`];
-    case 'hashed': return ['A hashed shard key spreads the writes', `${shares()}The IDs still increase, but their hashes are spread over all chunks.`];
-    case 'bulk': return bulkSentence(history.operations.bulks);
+    case 'increasing': return ['An increasing shard key overloads one shard', 'Each new customer has the highest ID so far, and therefore belongs to the last chunk.'];
+    case 'hashed': return ['A hashed shard key spreads the writes', 'The IDs still increase, but their hashes are spread over all chunks.'];
+    case 'bulk': return bulkSentence(run.evidence.bulks);
     case 'secondary':
       return run.sentence && [run.sentence[0].replace('cannot', 'could not'), `${run.sentence[1]} The demonstration has since repaired the shard.`];
     case 'failover': return failoverSentence(moment, run);

@@ -2,7 +2,9 @@
 import { repairAdvice, usesBalancer } from './advice.js';
 import { faultSentences, outageSentences } from './conditions.js';
 import { activeHold, holdText } from './holds.js';
-import { seriesGapMs } from './state.js';
+import { pendingSentences, rollbackSentences } from './rollbacks.js';
+import { callText } from './routes.js';
+import { isOfUser, seriesGapMs } from './state.js';
 import { duration, many, ownRouter, rangeText, rejectionText, routerText, shardsOf } from './words.js';
 /** @import { Conclusion } from './conclusions.js' */
 /** @import { Sentence } from './conditions.js' */
@@ -84,6 +86,8 @@ function calmSentence({ moment, collection: c, showing }) {
   const judged = moment.surveyed && Object.values(moment.members).every(m => moment.health[m.set]);
   if (!moment.collections || !judged || !moment.routers.length) return ['Loading the state of the cluster', 'The router is contacting the other daemons.'];
   if (!c) {
+    if (!showing && moment.collections.length && !moment.collections.some(isOfUser))
+      return ['None of your collections is sharded yet', 'Start a demonstration, or select the collection of shardlet watch at the top.'];
     return moment.collections.length
       ? [`Loading the routing table of ${showing}`, 'You can select another collection at the top.']
       : ['No collection is sharded yet', 'Run sh.shardCollection("shop.orders", {customerId: 1}), or load the sample data.'];
@@ -101,7 +105,8 @@ function calmSentence({ moment, collection: c, showing }) {
 
 /** Returns the main sentence, and the headlines of the faults that it does not cover. @param {Scene} scene @returns {{main: Sentence, others: string[]}} */
 export function headline(scene) {
-  const { moment, procedure } = scene, outages = outageSentences(moment), faults = faultSentences(moment);
+  const { moment, procedure } = scene, outages = [...pendingSentences(moment), ...outageSentences(moment)];
+  const faults = [...faultSentences(moment), ...rollbackSentences(moment, scene.at)];
   if (moment.reachesNobody && !moment.hello.launcher && outages.length) return { main: outages[0], others: [] };
   const main = moment.narration ?? outages[0] ?? activitySentence(scene) ?? faults[0] ?? calmSentence(scene);
   const hold = main === procedure?.sentence && procedure.isHold ? '' : holdText(activeHold(moment));
@@ -117,7 +122,7 @@ export function lostSentence(moment, ms, silent) {
 
 /** @param {Request} ask @param {number} step @param {Collection | null} c @param {number} shards @returns {[string, string]} */
 export function askSentence(ask, step, c, shards) {
-  const text = `${ask.op}(${ask.text.replace(/^\{ /, '{').replace(/ \}$/, '}')})`, stale = ask.legs.find(leg => leg[3] === 'stale');
+  const text = callText(ask), stale = ask.legs.find(leg => leg[3] === 'stale');
   const asked = [...new Set(ask.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]))],
     headline = `The operation is targeted to ${asked.length} of ${many(shards, 'shard')}`;
   if (ask.error) return ['The operation failed', `${text} returned an error: ${ask.error}`];

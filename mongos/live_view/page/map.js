@@ -1,28 +1,31 @@
 // The map: left to right the shard key, top to bottom who has it.
 import { drawBars } from './bars.js';
+import { drawMarks } from './marks.js';
 import { outageOf } from './outages.js';
 import { drawProcedure } from './procedures.js';
 import { blocksOf } from './sizes.js';
-import { rangeAt, staleTimes } from './state.js';
+import { overlaps, rangeAt, staleTimes } from './state.js';
 import { drawConfig, drawRouter, stripOf } from './strips.js';
 import { drawAsk, drawMoves, drawTraffic } from './traffic.js';
 import { duration, keyText, primaryLostAt, rangeText, size } from './words.js';
+/** @import { Lesson, Span } from './lessons.js' */
 /** @import { Band } from './members.js' */
 /** @import { Block } from './sizes.js' */
 /** @import { Strip } from './strips.js' */
 /** @import { Procedure } from './procedures.js' */
 /** @import { Collection, History, Key, Moment, Move, Range, Request } from './state.js' */
 /**
- * @typedef {{ground: string, row: string, text: string, quiet: string, line: string, card: string, empty: string, full: string, over: string, edge: string, blue: string, orange: string}} Colours
+ * @typedef {{ground: string, row: string, text: string, quiet: string, line: string, card: string, empty: string, full: string, over: string, edge: string, blue: string, orange: string,
+ *   warm: string, hot: string}} Colours
  * @typedef {{history: History, at: number, moment: Moment, collection: Collection | null, ns: string, move: Move | null, ask: Request | null, still: boolean, clock: number,
- *   procedure: Procedure | null}} Picture
+ *   procedure: Procedure | null, lesson: Lesson | null}} Picture
  * @typedef {{shard: string, y: number, h: number}} Row
  * @typedef {{x: number, y: number, w: number, h: number}} Rectangle
  */
 const slideMs = 500;
 /** Until then a request with an old map has not reached the right shard. */
 const refusedMs = staleTimes.slice(0, 4).reduce((a, b) => a + b);
-const wideBars = 164, narrowBars = 66, leastWidthForWideBars = 420, leastLevel = 0.02, leastBlock = 6, mostSliding = 300;
+const wideBars = 164, barsHeight = 17, leastWidthForWideBars = 420, leastLevel = 0.02, leastBlock = 6, mostSliding = 300;
 /** A chunk is drawn as oversized from this multiple of the chunk size on, because the balancer's own chunks can be slightly larger. */
 const oversizedFrom = 1.05;
 
@@ -111,7 +114,7 @@ export class Space {
 
   readColours() {
     const style = getComputedStyle(document.documentElement);
-    for (const name of ['ground', 'row', 'text', 'quiet', 'line', 'card', 'empty', 'full', 'over', 'edge', 'blue', 'orange'])
+    for (const name of ['ground', 'row', 'text', 'quiet', 'line', 'card', 'empty', 'full', 'over', 'edge', 'blue', 'orange', 'warm', 'hot'])
       this.colours[/** @type {keyof Colours} */ (name)] = style.getPropertyValue(`--${name}`).trim();
     this.hatches = {};
   }
@@ -132,7 +135,6 @@ export class Space {
   layOut(moment, c, bands) {
     this.configHeight = bands[0].h;
     this.routers = bands.filter(b => b.kind === 'router').map(b => stripOf(moment, c, b));
-    this.rows = bands.filter(b => b.kind === 'shard').map(({ id, y, h }) => ({ shard: id, y, h }));
     this.fallY = Math.max(this.configHeight, ...this.routers.map(r => r.y + r.h));
     const { clientWidth: w, clientHeight: h } = this.canvas, ratio = devicePixelRatio;
     if (this.canvas.width !== Math.round(w * ratio) || this.canvas.height !== Math.round(h * ratio)) {
@@ -141,7 +143,8 @@ export class Space {
     }
     this.g.setTransform(ratio, 0, 0, ratio, 0, 0);
     this.g.imageSmoothingEnabled = false;
-    this.barsWidth = w < leastWidthForWideBars ? narrowBars : wideBars;
+    this.barsWidth = w < leastWidthForWideBars ? 0 : wideBars; // a narrow map has each bar below its row
+    this.rows = bands.filter(b => b.kind === 'shard').map(band => ({ shard: band.id, y: band.y, h: band.h - (this.barsWidth ? 0 : barsHeight) }));
     this.width = w - this.barsWidth;
     this.height = h;
   }
@@ -150,6 +153,8 @@ export class Space {
   x(place) { return ((place - this.zoom.from) / (this.zoom.to - this.zoom.from)) * this.width; }
   /** @param {Key | null | undefined} key @param {number} [otherwise] */
   xOf(key, otherwise = 0) { return this.x(key && this.places ? this.places.of(key) : otherwise); }
+  /** @param {Span} span */
+  edgesOf([min, max]) { return [this.xOf(min), this.xOf(max?.[1] === 'Max' ? null : max, 1)]; }
   /** @param {string} shard */
   row(shard) { return this.rows.find(r => r.shard === shard); }
 
@@ -166,7 +171,7 @@ export class Space {
     const { g, colours: k } = this;
     g.clearRect(0, 0, this.width + this.barsWidth, this.height);
     this.place(p.collection, p.still);
-    for (const row of this.rows) this.box(0, row.y, this.width, row.h, { fill: k.row });
+    for (const row of this.rows) this.box(0, row.y, this.width, row.h, { fill: row.shard === p.lesson?.inserts?.hot ? k.warm : k.row });
     if (p.collection && this.places) {
       g.save();
       g.beginPath();
@@ -179,6 +184,7 @@ export class Space {
       this.drawZones(p);
       drawMoves(this, p, p.collection);
       drawTraffic(this, p, p.collection);
+      if (p.lesson) drawMarks(this, p.collection, p.lesson);
       g.restore();
       this.drawAxis(p.collection);
     } else {
@@ -290,6 +296,7 @@ export class Space {
       if (!row) continue;
       const x = this.xOf(o.min), w = (o.max[1] === 'Max' ? this.x(1) : this.xOf(o.max)) - x;
       this.box(x + 1.5, row.y + 1, w - 3, row.h - 2, { fill: this.hatch(k.line), stroke: k.full, dash: [4, 3] });
+      if (w < 74 && row.h >= 22) this.write('Orphans', x + w / 2, row.y + row.h - 11, { colour: k.quiet, px: 9, align: 'center', most: w - 4 });
       if (row.h < 56 || w < 74) continue;
       const left = o.until - p.at, goes = left > 0 ? `for ${Math.floor(left / 60000)}:${String(Math.floor(left / 1000) % 60).padStart(2, '0')}` : 'expiring';
       this.box(x + 6, row.y + row.h - 42, 64, 36, { fill: k.row });
@@ -318,40 +325,43 @@ export class Space {
       }
       const lit = !!asked?.has(r.shard) && !!p.ask && overlaps(p.ask, r, c.ranges[i + 1]);
       const place = { x, w: Math.max(w, leastBlock), y, h: row.h };
-      this.drawBlock(c, i, place, lit);
+      this.drawBlock(c, i, place, lit, !!p.lesson?.inserts?.hot && i === c.ranges.length - 1);
       this.labelBlock(c, i, place);
     });
   }
 
-  /** @param {Collection} c @param {number} i @param {Rectangle} place @param {boolean} lit */
-  drawBlock(c, i, { x, w, y, h }, lit) {
+  /** @param {Collection} c @param {number} i @param {Rectangle} place @param {boolean} lit @param {boolean} hot */
+  drawBlock(c, i, { x, w, y, h }, lit, hot) {
     const { g, colours: k } = this, { bytes, level, measured } = this.blocks[i], { jumbo } = c.ranges[i], times = bytes / c.chunkSize;
     const fill = jumbo ? h : bytes && h * Math.max(leastLevel, level), oversized = times >= oversizedFrom;
     g.save();
     g.beginPath();
     g.roundRect(x + 1.5, y, w - 3, h, 4);
     g.clip();
-    g.fillStyle = k.empty;
+    g.fillStyle = hot ? k.warm : k.empty;
     g.fillRect(x, y, w, h);
-    g.fillStyle = jumbo ? k.orange : oversized ? k.over : k.full;
+    g.fillStyle = jumbo ? k.orange : hot ? k.hot : oversized ? k.over : k.full;
     g.fillRect(x, y + h - fill, w, fill);
     g.fillStyle = jumbo ? k.ground : k.edge;
     if (measured) g.fillRect(x, y + h - fill - 0.5, w, 1);
     // The notches mark the multiples of the chunk size.
     if (oversized && w / times >= leastBlock) for (let n = 1; n < times; n++) g.fillRect(x + (n * w) / times - 0.75, y, 1.5, h / 8);
     g.restore();
-    this.box(x + 1.5, y + 0.5, w - 3, h - 1, { stroke: lit ? k.blue : jumbo ? k.orange : k.edge, width: lit ? 3 : oversized ? 2 : 1, round: 4 });
+    this.box(x + 1.5, y + 0.5, w - 3, h - 1, { stroke: lit ? k.blue : jumbo || hot ? k.orange : k.edge, width: lit ? 3 : oversized ? 2 : 1, round: 4 });
   }
 
   /** @param {Collection} c @param {number} i @param {Rectangle} place */
   labelBlock(c, i, { x, w, y, h }) {
     if (h < 22 || w < 40) return;
-    const r = c.ranges[i], { bytes, measured } = this.blocks[i], times = bytes / c.chunkSize, left = Math.max(0, x) + 8, most = x + w - left - 5;
+    const narrow = w < 70, inset = narrow ? 5 : 8;
+    const r = c.ranges[i], { bytes, measured } = this.blocks[i], times = bytes / c.chunkSize, left = Math.max(0, x) + inset, most = x + w - left - (narrow ? 2 : 5);
     const colour = r.jumbo ? this.colours.ground : this.colours.text, range = rangeText(r.min, c.ranges[i + 1]?.min ?? null);
     /** Writes the first text that fits. @param {string[]} texts @param {number} above the bottom @param {boolean} bold */
-    const write = (texts, above, bold, px = 12) => texts.some(text => this.write(text, left, y + h - above, { bold, most, colour, px }) <= most);
-    const titles = r.jumbo ? [`Jumbo chunk ${range}`, 'Jumbo'] : [range, `${keyText(r.min)} …`];
-    if (!r.jumbo || h < 56 || !write(titles, 29, true, 18)) write(titles, h < 44 ? 7 : 27, true);
+    const write = (texts, above, bold, px = narrow ? 10 : 12) => texts.some(text => this.write(text, left, y + h - above, { bold, most, colour, px }) <= most);
+    const titles = r.jumbo ? [`Jumbo chunk ${range}`, 'Jumbo'] : [range, range.replaceAll(' ', '')];
+    const fits = (r.jumbo && h >= 56 && write(titles, 29, true, 18)) || write(titles, h < 44 ? 7 : 27, true), [min, max] = range.split(' – ');
+    if (!fits && h >= 56 && write([`${min} –`], 39, true)) write([max, '…'], 27, true);
+    else if (!fits) write([`${min} …`], h < 44 ? 7 : 27, true);
     if (h < 44 || !(measured || r.shard in c.totals)) return;
     const text = `${measured ? '' : '≈ '}${size(bytes)}`, factor = times.toFixed(times < 10 ? 1 : 0);
     write(times < oversizedFrom ? [text] : [`${text}, ${factor} times the chunk size`, `${text}, oversized`, text], 11, false);
@@ -386,7 +396,7 @@ export class Space {
     const since = primaryLostAt(p.moment, row.shard), leaderless = `No primary${since ? ` for ${duration(Math.max(0, p.clock - since))}` : ''}`;
     const text = outage.label ?? leaderless;
     const writes = waiting && this.width > 300 ? `, ${waiting} ${waiting === 1 ? 'write waits' : 'writes wait'}` : '';
-    this.label(text + writes, this.width / 2, row.y + row.h / 2, k.orange, true);
+    this.label(text + writes, this.width / 2, row.y + (p.lesson?.cards.some(card => card.on === row.shard) ? row.h - 16 : row.h / 2), k.orange, true);
   }
 }
 
@@ -400,10 +410,4 @@ function joinedOrphans(orphans) {
     else joined.push({ ...o });
   }
   return joined;
-}
-
-/** Whether a request concerns a range. @param {Request} ask @param {Range} r @param {Range | undefined} next */
-function overlaps(ask, r, next) {
-  if (!ask.from || !ask.to) return true;
-  return (!next || ask.from[0] < next.min[0]) && (ask.to[0] === ask.from[0] ? ask.to[0] >= r.min[0] : ask.to[0] > r.min[0] || ask.from[0] === r.min[0]);
 }

@@ -78,6 +78,7 @@ function entriesOf(moment, c) {
 function daemonButton({ name, role, notes }) {
   const b = element('button', '', `member ${role.replace(' ', '-')}${notes.some(([, bad]) => bad) ? ' bad' : ''}`), state = element('small');
   b.dataset.member = b.dataset.focus = name;
+  b.title = `${name}: ${notes.map(([text]) => text).join(', ')}`; // a narrow window shows only the mark
   b.ariaHasPopup = 'menu';
   b.innerHTML = `<svg viewBox="0 0 15 15" aria-hidden="true">${marks[role] ?? marks.other}</svg>`;
   notes.forEach(([text, bad], i) => state.append(i ? ', ' : '', element('span', text, bad ? 'bad' : '')));
@@ -102,7 +103,7 @@ function entryElement({ kind, id, title, notes, labels }) {
  * @param {Entry[]} entries @param {Daemon[]} daemons
  */
 function chooseLayout(entries, daemons) {
-  const restOfPage = 250, leastWideWindow = 1181, { style, classList } = $('map');
+  const restOfPage = 276, leastWideWindow = 1181, { style, classList } = $('map');
   /** @param {(members: number) => number} heightOf a row */
   const fits = heightOf => entries.reduce((sum, e) => sum + heightOf(e.labels.length), restOfPage) <= innerHeight;
   const compact = innerWidth >= leastWideWindow && !fits(n => 16 * n + 22);

@@ -1,8 +1,10 @@
 // The lines of the event list.
 import { cutsOf } from './cuts.js';
+import { isCountedInsert } from './evidence.js';
 import { holdText } from './holds.js';
 import { delayText, lagText, reportedFaults } from './injected.js';
 import { wasRetried, writersOf } from './operations.js';
+import { rollbackNews } from './rollbacks.js';
 import { daemonsOf, duration, faultText, isAway, outageText, rangeText, rejectionText, setText, shardsOf, shell } from './words.js';
 /** @import { Event, Moment, News, Request } from './state.js' */
 
@@ -68,6 +70,7 @@ function memberNews(before, after, at) {
   let { news } = after;
   for (const m of Object.values(after.members)) {
     const was = before.members[m.name];
+    news = rollbackNews(after, was, m, at).reduce(withLine, news);
     if (!was || m.role === 'unknown') continue;
     if (m.fault && (m.role !== was.role || m.fault !== was.fault)) {
       const text = `${m.name} ${faultText[m.role]}. ${outageText(m)}`.trim(), id = `${m.name} ${m.fault.id}`;
@@ -157,7 +160,7 @@ export function newsOf(before, after, e) {
     }
     case 'request': {
       const r = /** @type {Request} */ (/** @type {any} */ (e)), writers = writersOf(r).sort().join(' and ');
-      if (writersOf(r).length < 2 || r.error) return r.demo && !wasRetried(r) && !r.demo.startsWith('bulk ') ? add(requestText(r, shardsOf(after).length), r.op) : after.news;
+      if (writersOf(r).length < 2 || r.error) return r.demo && !wasRetried(r) && !r.demo.startsWith('bulk ') && !isCountedInsert(r) ? add(requestText(r, shardsOf(after).length), r.op) : after.news;
       const text = `A transaction committed on ${writers} with a two-phase commit in ${duration(r.us / 1000)}. Its coordinator was ${r.coordinator}.`;
       return withLine(after.news, { id: `commit ${writers}`, at: e.at, text, mark: 'commit', bad: false }); // only the latest one, because there can be many
     }

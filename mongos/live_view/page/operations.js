@@ -1,16 +1,14 @@
-// The tab "Operations": the sampled operations grouped by shape, and the comparison of bulk writes.
+// The tab "Operations": the sampled operations grouped by shape.
 import { button, element, renew } from './dom.js';
 import { explained } from './terms.js';
-import { count, duration, many, shell } from './words.js';
+import { duration, many, shell } from './words.js';
 /** @import { Request } from './state.js' */
 /** @typedef {{id: string, count: number, us: number, last: Request, retried: Request | null}} Group */
 
 const mostGroups = 50;
-/** @type {Record<string, string>} */
-const bulkNames = { unordered: 'Unordered', serial: 'Ordered, as MongoDB sends it', parallel: 'Ordered, to all shards at once' };
 
 /** @param {number} us */
-const preciseDuration = us => (us < 10000 ? `${(us / 1000).toFixed(1)} ms` : duration(us / 1000));
+export const preciseDuration = us => (us < 10000 ? `${(us / 1000).toFixed(1)} ms` : duration(us / 1000));
 /** Returns the shards that executed a request. @param {Request} r */
 export const shardsReached = r => [...new Set(r.participants?.map(p => p[0]) ?? r.legs.filter(leg => leg[3] !== 'stale').map(leg => leg[0]))].sort();
 /** @param {Request} r */
@@ -45,14 +43,11 @@ export class Operations {
   constructor() {
     /** The groups in the order of their last use. @type {Map<string, Group>} */
     this.groups = new Map();
-    /** The inserts of the last bulk demonstration. @type {Request[]} */
-    this.bulks = [];
   }
 
   /** @param {Request} r */
   add(r) {
-    if (r.bulk) this.bulks = [...(r.bulk === 'unordered' ? [] : this.bulks), r];
-    if (!r.listed || r.bulk) return;
+    if (!r.listed) return;
     const id = `${shapeText(r)} ${writersOf(r).length > 1} ${shell(r.key)}`, before = this.groups.get(id);
     this.groups.delete(id);
     this.groups.set(id, { id, count: (before?.count ?? 0) + 1, us: (before?.us ?? 0) + r.us, last: r, retried: wasRetried(r) ? r : (before?.retried ?? null) });
@@ -62,8 +57,8 @@ export class Operations {
   /** Sorts by name, so that a row stays in place while its figures change. @param {HTMLElement} place @param {(r: Request) => void} select */
   draw(place, select) {
     const groups = [...this.groups.values()].sort((a, b) => a.id.localeCompare(b.id));
-    renew(place, [groups.map(g => g.last.id), this.bulks.map(r => r.id)], () => {
-      const items = [...this.bulks.map(r => bulkItem(r, Math.max(...this.bulks.map(b => b.us)))), ...groups.map(g => groupItem(g, select))];
+    renew(place, groups.map(g => g.last.id), () => {
+      const items = groups.map(g => groupItem(g, select));
       return items.length ? items : [element('p', 'Operations that an application sends through this router appear here.')];
     });
   }
@@ -77,25 +72,5 @@ function groupItem({ id, last, retried, count: n, us }, select) {
   item.append(title, element('small', `${shardsReached(last).join(', ')} · ${preciseDuration(us / n)} on average · ${many(n, 'sample')}`), why);
   if (last.error) item.append(element('p', `The last one failed: ${last.error}`, 'bad'));
   if (retried) item.append(button('Show the StaleConfig retry', () => select(retried), 'link'));
-  return item;
-}
-
-/** Draws one lane for each shard, with a bar for each call. @param {Request} r @param {number} longestUs the scale */
-function bulkItem(r, longestUs) {
-  const [kind, ...traits] = String(r.bulk).split(' '), item = element('div', '', 'item bulk');
-  const commit = kind === 'parallel' && shardsReached(r).length > 1 ? ' and a two-phase commit' : '';
-  item.append(element('b', `${bulkNames[kind]}${traits.includes('slow') ? ', with a slow shard' : ''}`), element('small', `${count(r.rounds)} round trip${r.rounds === 1 ? '' : 's'}${commit} · ${preciseDuration(r.us)}`));
-  if (traits.includes('active')) item.append(element('p', 'This router uses this method for your ordered writes.'));
-  for (const shard of shardsReached(r)) {
-    const lane = element('div', '', 'lane');
-    lane.title = shard;
-    for (const [, began, took] of r.legs.filter(leg => leg[0] === shard)) {
-      const bar = element('i');
-      bar.style.left = `${(100 * began) / longestUs}%`;
-      bar.style.width = `${(100 * took) / longestUs}%`;
-      lane.append(bar);
-    }
-    item.append(lane);
-  }
   return item;
 }

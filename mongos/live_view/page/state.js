@@ -26,7 +26,7 @@
  *   narration?: {sentence: [string, string], at: number}}} Collection
  * @typedef {{id: number, at: number, exact: boolean, term: number, replacedAt: number, successor?: string}} Fault `term` is 0 unless the member was primary.
  * @typedef {Daemon & {set: string, term: number, answered?: number, elected?: number, lag: number, since: number, ledUntil?: number,
- *   fault?: Fault, votes?: boolean, peersSee?: string}} Member
+ *   fault?: Fault, votes?: boolean, peersSee?: string, pendingWrites?: number, rollbacks?: Rollback[]}} Member
  * @typedef {{ns: string, from: string, to: string, min?: Key, max?: Key, step: number, bytes: number, slow: boolean}} Migration `step` counts from 1.
  * @typedef {{reads: number, writes: number, waiting: number, failed: number, writesTo?: Record<string, number>}} Figures
  *   `writesTo` has the writes of each selected collection.
@@ -46,7 +46,8 @@
  * @typedef {{id: number, ns: string, op: string, text: string, from: Key | null, to: Key | null, writes: boolean, us: number,
  *   legs: [string, number, number, string][], demo: string | null, error: string | null, at: number, begins: number, ends: number,
  *   listed: boolean, method?: string, shape?: object, key?: Record<string, unknown>, reach?: string, coordinator?: string | null,
- *   participants?: [shard: string, wrote: boolean][], bulk?: string, rounds: number}} Request
+ *   participants?: [shard: string, wrote: boolean][], bulk?: string, rounds: number, replies?: Reply[], table?: RouterMap | null}} Request
+ *   Only the query of a demonstration has `replies`, and `table` is the router's table before it.
  * @typedef {{kind: string, ns: string, from: string, to: string, min?: Key, max?: Key, steps: {name: string, description: string}[], held: boolean,
  *   reached: number, outcome: string | null, at: number}} Walk A step-through. `reached` is the last step at which it was held.
  * @typedef {{ns: string, min: Key, max: Key | null, from: string, to: string, begins: number, commits: number | null, ends: number,
@@ -57,12 +58,15 @@
 import { runAfter } from './conclusions.js';
 import { withCuts } from './cuts.js';
 import { membersWhere, routerAfter, withMember, withRoles } from './daemons.js';
+import { collect, isCountedInsert } from './evidence.js';
 import { lastingMigrations } from './holds.js';
 import { newsOf } from './news.js';
 import { Operations, wasRetried, writersOf } from './operations.js';
 import { commitStepMs } from './procedures.js';
 import { sizesAfter, summedTotals } from './sizes.js';
 /** @import { Run } from './conclusions.js' */
+/** @import { Rollback } from './rollbacks.js' */
+/** @import { Reply } from './routes.js' */
 /** @import { Size } from './sizes.js' */
 
 /** How long the steps of a move are drawn, in milliseconds: accept, prepare, start copy, copy, writes wait, commit. */
@@ -147,6 +151,12 @@ export function rangeAt(ranges, key) {
   return Math.max(0, low - 1);
 }
 
+/** Returns true if a request concerns a chunk. @param {Request} ask @param {Range} r @param {Range | undefined} next */
+export function overlaps(ask, r, next) {
+  if (!ask.from || !ask.to) return true;
+  return (!next || ask.from[0] < next.min[0]) && (ask.to[0] === ask.from[0] ? ask.to[0] >= r.min[0] : ask.to[0] > r.min[0] || ask.from[0] === r.min[0]);
+}
+
 /** Returns false if a split or a merge has changed these bounds. @param {Range[]} ranges @param {Key} min @param {Key} max */
 function isChunk(ranges, min, max) {
   const i = rangeAt(ranges, min);
@@ -204,6 +214,7 @@ export class History {
     const next = this.momentAfter(now, e);
     const news = newsOf(now, next, e), lines = news === now.news ? [] : news.filter(n => !now.news.includes(n)), run = runAfter(now.run, e, lines);
     if (next !== now || news !== now.news || run !== now.run) this.moments.push({ at, moment: { ...next, run, news: news.slice(0, mostNews) } });
+    if (run) collect(run, e, next, this.collection(Infinity, e.ns));
     const move = e.what === 'moveChunk.from' ? this.moveOf(e) : undefined;
     this.tell(e);
     if (['change', 'narration', 'request', 'stale'].includes(e.type)) for (const line of lines) Object.assign(line, { move, map: this.maps.at(-1) });
@@ -318,7 +329,7 @@ export class History {
       case 'hold': case 'migrations': for (const m of lastingMigrations(moment)) this.cancelAnimation(m, e.at); break;
       case 'change': if (c && !walks) this.tellMove(e, c, from); break;
       case 'request':
-        if (c && e.demo) put(from, {}); // the request's line in the event list waits for this state
+        if (c && e.demo && !isCountedInsert(e)) put(from, {}); // the request's line in the event list waits for this state
         this.tellRequest(e, from);
         break;
     }
@@ -429,15 +440,18 @@ export class History {
     const r = /** @type {Request} */ (/** @type {any} */ ({ ...e, id: this.requestsSeen++, begins: e.at, ends: e.at + 750 }));
     r.rounds = roundsOf(r.legs);
     if (e.demo?.startsWith('bulk ')) r.bulk = e.demo.slice('bulk '.length);
-    this.operations.add(r);
+    if (r.bulk) this.moment(Infinity).run?.evidence.bulks.push(r);
+    else this.operations.add(r);
     if (r.participants || r.bulk) return;
-    if (e.demo) {
+    const explained = e.demo && !isCountedInsert(e);
+    if (explained) {
+      r.table = this.collection(Infinity, e.ns)?.router;
       const stale = r.legs.some(leg => leg[3] === 'stale');
       r.begins = from;
       r.ends = from + sum(stale ? staleTimes : askTimes);
       // What the router has learnt by it is shown when it has asked the config servers.
       this.told = stale ? from + sum(staleTimes.slice(0, 3)) : r.ends;
     }
-    (e.demo ? this.asks : this.requests).push(r);
+    (explained ? this.asks : this.requests).push(r);
   }
 }

@@ -3,14 +3,15 @@ import { tableOf } from './members.js';
 import { outageOf } from './outages.js';
 import { rangeAt } from './state.js';
 /** @import { Band } from './members.js' */
-/** @import { Picture, Space } from './map.js' */
+/** @import { Picture, Rectangle, Space } from './map.js' */
 /** @import { Collection, Moment, Range, RouterMap } from './state.js' */
 /**
  * A router's row. `old`: the ranges of the truth that it has elsewhere, by their number, with its own entry if that is known.
  * @typedef {{map: RouterMap | null, old: [number, Range | null][], y: number, h: number}} Strip
  */
 
-const namedWidth = 14;
+/** Narrower chunks have no labels, and the strips become fingerprints. */
+const namedWidth = 8;
 
 /** @type {WeakMap<RouterMap, {truth: Range[], old: Strip['old']}>} */
 const compared = new WeakMap();
@@ -43,15 +44,31 @@ function fingerprint(s, c, y, h) {
   for (let i = 0; i < image.height; i++) s.g.drawImage(image, 0, i, image.width, 1, 0, y + i * each, image.width, Math.max(1.5, Math.min(6, each)));
 }
 
-/** @param {Space} s @param {Range} r @param {number} x @param {number} w @param {number} middle */
-function rangeLabel(s, r, x, w, middle) {
-  if (w < 44) {
-    const how = /** @type {const} */ ({ px: 11, align: 'center', most: w - 3 });
-    if (s.write(r.shard, x + w / 2, middle + 4, how) > how.most) s.write(r.shard.replace(/^\D+(?=\d)/, ''), x + w / 2, middle + 4, how);
+/**
+ * Writes a chunk's shard and version side by side, above each other, or upwards, as the room allows.
+ * @param {Space} s @param {Range} r @param {Rectangle} place
+ */
+function rangeLabel(s, r, { x, w, y, h }, colour = s.colours.text) {
+  const version = `${r.major}|${r.minor}`, middle = y + h / 2, centre = x + w / 2, quiet = colour === s.colours.text ? s.colours.quiet : colour;
+  const widthOf = (/** @type {string} */ text, /** @type {number} */ px) => s.write(text, 0, 0, { px, bold: true, most: -1 });
+  if (widthOf(`${r.shard} v ${version}`, 12) + 24 <= w) {
+    s.write(r.shard, x + 10, middle + 4, { bold: true, colour });
+    s.write(`v ${version}`, x + w - 9, middle + 4, { colour: quiet, align: 'right' });
     return;
   }
-  const margin = 10, used = s.write(r.shard, x + margin, middle + 4, { bold: true, most: w - margin - 1 });
-  s.write(`v ${r.major}|${r.minor}`, x + w - 9, middle + 4, { colour: s.colours.quiet, align: 'right', most: w - used - 30 });
+  const px = w < 26 ? 9 : w < 36 ? 10 : 11;
+  if (h >= 22 && widthOf('00|0', px) <= w) {
+    const name = widthOf(r.shard, px) <= w - 3 ? r.shard : r.shard.replace(/^\D+(?=\d)/, '');
+    s.write(name, centre, middle - 2, { px, bold: true, colour, align: 'center', most: w - 3 });
+    s.write(version, centre, middle + px - 1, { px, colour: quiet, align: 'center' });
+    return;
+  }
+  const both = `${r.shard} ${version}`;
+  s.g.save();
+  s.g.translate(centre, middle);
+  s.g.rotate(-Math.PI / 2);
+  s.write(widthOf(`${r.shard} 00|0`, 9) <= h ? both : version, 0, 3, { px: 9, colour, align: 'center' });
+  s.g.restore();
 }
 
 /** @param {Space} s @param {Picture} p @param {Collection} c */
@@ -62,7 +79,7 @@ export function drawConfig(s, p, c) {
     for (const i of s.inView()) {
       const [x, w] = s.span(i);
       s.box(x + 1, 0, w - 2, h, { fill: k.empty });
-      rangeLabel(s, c.ranges[i], x, w, h / 2);
+      rangeLabel(s, c.ranges[i], { x, w, y: 0, h });
     }
   }
   if (p.moment.config && !outageOf(p.moment, 'config')) return;
@@ -79,8 +96,8 @@ function drawCopy(s, c, ranges, { y, h }) {
   for (let i = rangeAt(ranges, c.ranges[s.inView()[0]].min); i < ranges.length; i++) {
     const x = s.xOf(ranges[i].min), w = s.xOf(ranges[i + 1]?.min, 1) - x;
     if (x > s.width) return;
-    s.box(x + 1.5, y + 1, w - 3, h - 2, { fill: s.colours.row, stroke: s.colours.edge, dash: [3, 2] });
-    rangeLabel(s, ranges[i], x, w, y + h / 2);
+    s.box(x + 1.5, y + 1, w - 3, h - 2, { fill: s.colours.row, stroke: w < 16 ? undefined : s.colours.edge, dash: [3, 2] });
+    rangeLabel(s, ranges[i], { x, w, y, h });
   }
 }
 
@@ -91,7 +108,7 @@ export function drawRouter(s, c, strip) {
     s.box(1, y + 1, s.width - 2, h - 2, { stroke: k.edge, dash: [3, 3] });
     if (!map) return;
     const text = map.known ? 'The router will refresh its routing table before its next request.' : 'The router loads the routing table when it first needs it.';
-    s.write(text, 12, y + h / 2 + 4, { colour: k.quiet, most: s.width - 20 });
+    s.write(s.barsWidth ? text : map.known ? 'The router will refresh its table.' : 'The router has not loaded the table yet.', 12, y + h / 2 + 4, { colour: k.quiet, most: s.width - 20 });
     return;
   }
   const narrow = s.rangeWidth < namedWidth;
@@ -104,8 +121,9 @@ export function drawRouter(s, c, strip) {
     if (narrow) continue;
     s.box(x + 1.5, y + 1, w - 3, h - 2, { fill: k.row, stroke: k.orange, dash: [3, 2] });
     const now = c.ranges[i], widthOf = (/** @type {string} */ t) => s.write(t, 0, 0, { most: -1 });
-    const texts = believed ? [`${entryText(believed)}, now ${entryText(now)}`, `${believed.shard}, now ${now.shard}`, believed.shard] : [`now ${entryText(now)}`, 'changed'];
+    const texts = believed ? [`${entryText(believed)}, now ${entryText(now)}`, `${believed.shard}, now ${now.shard}`] : [`now ${entryText(now)}`, 'changed'];
     const text = texts.find(t => widthOf(t) <= w - 6);
     if (text) s.write(text, x + w / 2, y + h / 2 + 4, { colour: k.orange, align: 'center' });
+    else if (believed) rangeLabel(s, believed, { x, w, y, h }, k.orange);
   }
 }

@@ -1,6 +1,7 @@
 // What moves: requests fall from the router, ranges go from one shard to another.
 import { heldMigration, lastingMigrations } from './holds.js';
-import { askTimes, lastAt, rangeAt, staleTimes, stepTimes } from './state.js';
+import { drawArrow } from './marks.js';
+import { askTimes, lastAt, overlaps, rangeAt, staleTimes, stepTimes } from './state.js';
 import { rangeText, size } from './words.js';
 /** @import { Picture, Row, Space } from './map.js' */
 /** @import { Collection, Key, Move, Request } from './state.js' */
@@ -100,7 +101,7 @@ const rowOf = (s, c, key) => (s.places ? s.row(c.ranges[s.places.indexOf(key)].s
 /** @param {Space} s @param {Picture} p @param {Collection} c */
 export function drawTraffic(s, p, c) {
   const { requests } = p.history, { g, colours: k } = s, y0 = s.fallY;
-  if (p.ask) g.globalAlpha = 0.45;
+  if (p.ask || p.lesson) g.globalAlpha = 0.45;
   let drawn = 0;
   for (let i = lastAt(requests, p.clock); i >= 0 && requests[i].at > p.clock - fallMs - landMs && drawn < mostDots; i--) {
     const r = requests[i];
@@ -163,18 +164,37 @@ function dot(s, x, y, r, ring) {
   g.fillStyle = colour;
 }
 
+/**
+ * Shades the range of a request, and draws an arrow to each shard's last chunk in that range.
+ * @param {Space} s @param {Collection} c @param {Request} r @param {Row[]} rows @param {number} t the share of the way
+ */
+function drawFan(s, c, r, rows, t) {
+  const [from, to] = r.from ? s.edgesOf([r.from, r.to]) : [0, s.width];
+  s.g.globalAlpha = 0.14;
+  if (r.from) s.box(from, s.fallY, to - from, s.height - s.fallY - 22, { fill: s.colours.blue, round: 0 });
+  s.g.globalAlpha = 1;
+  for (const row of rows) {
+    const chunk = c.ranges.findLastIndex((range, i) => range.shard === row.shard && overlaps(r, range, c.ranges[i + 1])), [left, w] = s.span(Math.max(0, chunk));
+    drawArrow(s, (Math.max(from, left) + Math.min(to, left + w)) / 2, s.fallY, s.fallY + (row.y + row.h / 2 - s.fallY) * t);
+  }
+}
+
 /** A request with its story. @param {Space} s @param {Picture} p @param {Request} r */
 export function drawAsk(s, p, r) {
   const y0 = s.fallY;
   const k = s.colours, stale = r.legs.find(l => l[3] === 'stale'), times = stale ? staleTimes : askTimes;
   const [step, t] = stepAt(times, p.at - r.begins), rows = [...new Set(r.legs.filter(l => l[3] === 'ok').map(l => l[0]))].map(name => s.row(name)).filter(row => !!row);
   const rejecting = stale && s.row(stale[0]);
-  if (rejecting) drawLine(s, s.xOf(r.from, 0.5) + rejectionOffset, y0, rejecting.y + (rows.includes(rejecting) ? 48 : 22), step === 0 ? eased(t) : 1, k.orange, 'StaleConfig', true);
+  if (rejecting) drawLine(s, s.xOf(r.from, 0.5) + rejectionOffset, y0, rejecting.y + (rows.includes(rejecting) ? 48 : 22), step === 0 ? eased(t) : 1, k.orange, r.replies ? '' : 'StaleConfig', true);
   if (stale && step <= 3) return; // the retry follows the refresh
   const goes = p.still ? 1 : step === 0 || (stale && t < 0.3) ? eased(stale ? t / 0.3 : t) : 1;
-  const one = r.from && r.to && r.from[0] === r.to[0], text = r.text.replace(/^\{ | \}$/g, '');
+  const one = r.from && r.to && r.from[0] === r.to[0], text = r.replies ? '' : r.text.replace(/^\{ | \}$/g, ''); // cards describe the replies
   if (one) {
     for (const row of rows) drawLine(s, s.xOf(r.from), y0, row.y + 22, goes, k.blue, text, false);
+    return;
+  }
+  if (r.replies && p.collection) {
+    drawFan(s, p.collection, r, rows, goes);
     return;
   }
   if (!r.key || !r.from && r.reach !== 'noKey') { // the request has no single place on the map

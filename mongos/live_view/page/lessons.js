@@ -1,0 +1,192 @@
+// Computes the annotations that make the map show a demonstration's result. cards.js and marks.js draw them.
+import { outageOf } from './outages.js';
+import { spanOf } from './routes.js';
+import { thresholdOf } from './sizes.js';
+import { rangeAt } from './state.js';
+import { count, duration, isAway, keyText, many, primaryOf, rangeText, shardsOf, shell, size } from './words.js';
+/** @import { Run } from './conclusions.js' */
+/** @import { Insert } from './evidence.js' */
+/** @import { Collection, History, Key, Moment, Range, Request } from './state.js' */
+/**
+ * @typedef {[min: Key, max: Key | null]} Span A range of the shard key. Null stands for its end.
+ * @typedef {[text: string, style?: 'strong' | 'large' | 'code' | 'chip' | 'kept' | 'dropped' | 'good' | 'bad' | 'old' | 'step']} Part
+ * @typedef {{on?: string, beside?: Span, over?: Span, tone?: 'orange' | 'quiet', lines: Part[][]}} Card
+ *   `on` is a shard or "config". Without it, the card lies between the router and the shards. A card on a row leaves `beside` visible, or starts `over` a range.
+ * @typedef {object} Lesson
+ * @property {Card[]} cards
+ * @property {string[]} [idle] the shards that a query has not reached
+ * @property {Span} [lookup] the part of the router's table that a query has used
+ * @property {{span: Span, old?: Range, now: Range}} [refreshed] the row of the router's table that a refresh has replaced
+ * @property {{shard: string, span: Span, tone?: 'orange'}[]} [outlines]
+ * @property {{span: Span, from: string, to: string}[]} [moves]
+ * @property {Key} [cut] the bound that a split has added
+ * @property {{all: Insert[], counts: Record<string, number>, hot?: string}} [inserts]
+ * @property {Request[]} [bulks]
+ * @typedef {{history: History, at: number, moment: Moment, run: Run, c: Collection}} Context
+ */
+
+const listedCustomers = 4;
+
+/** @param {Context} context @returns {Lesson | null} */
+function insertsLesson({ at, moment, run, c }) {
+  const all = run.evidence.inserts.filter(insert => insert.at <= at), shards = shardsOf(moment);
+  if (!all.length) return null;
+  const received = shards.map(shard => all.filter(insert => insert.shard === shard)), hashed = Object.values(c.key).includes('hashed');
+  const hot = hashed || shards.length < 2 ? undefined : shards.find((_, i) => received[i].length === all.length), last = spanOf(c, c.ranges.length - 1);
+  /** @type {Card[]} */
+  const cards = shards.map((shard, i) => {
+    /** @type {Part[]} */
+    const figures = [[many(received[i].length, 'insert'), 'large']];
+    if (shard === hot) figures.unshift(['Hot shard', 'bad']);
+    if (received[i].length) figures.push([`IDs ${received[i].slice(0, listedCustomers).map(insert => insert.customer).join(', ')} …`]);
+    return { on: shard, beside: hashed ? undefined : last, tone: shard === hot ? 'orange' : received[i].length ? undefined : 'quiet', lines: [figures] };
+  });
+  const ids = `${many(all.length, 'insert')} with the increasing IDs ${all[0].customer} to ${all[all.length - 1].customer}`;
+  cards.push({ lines: [[[ids, 'strong'], [`placed by ${hashed ? 'the hash of the ID' : 'the ID itself'}`]]] });
+  return { cards, inserts: { all, hot, counts: Object.fromEntries(shards.map((shard, i) => [shard, received[i].length])) } };
+}
+
+/** @param {Context} context @returns {Lesson | null} */
+function splitLesson({ run, c }) {
+  const before = run.evidence.beforeChange, i = before ? c.ranges.findIndex(r => !before.ranges.some(old => old.min[0] === r.min[0])) : -1;
+  if (!before || i < 1) return null;
+  const whole = rangeAt(before.ranges, c.ranges[i].min), beside = spanOf(before, whole), { shard, min: cut } = c.ranges[i];
+  const parts = [i - 1, i].map(n => spanOf(c, n));
+  return {
+    cut, outlines: parts.map(span => ({ shard, span })),
+    cards: [
+      { beside, lines: [[[`Split at ${keyText(cut)}`, 'strong'], [rangeText(...beside), 'old'], ['→'], [rangeText(...parts[0]), 'chip'], [rangeText(...parts[1]), 'chip']],
+        [[`The version rose from ${before.version.join('|')} to ${c.version.join('|')}.`]]] },
+      { on: shard, beside, lines: [[[`Both parts stay on ${shard}`, 'strong']], [['No document moved']]] },
+    ],
+  };
+}
+
+/** @param {Collection} c @param {Span} span @param {string} from @param {string} to @param {Part[]} details @returns {Lesson} */
+function migratedLesson(c, span, from, to, details) {
+  const { major, minor } = c.ranges[rangeAt(c.ranges, span[0])], orphans = c.orphans.find(o => o.shard === from && o.min[0] === span[0][0]);
+  return {
+    moves: [{ span, from, to }], outlines: [{ shard: to, span }],
+    cards: [
+      { beside: span, lines: [[[`${rangeText(...span)} migrated from ${from} to ${to}`, 'strong']], details] },
+      { on: from, beside: span, lines: [[['Donor', 'strong']], orphans ? [[`keeps ${many(orphans.documents, 'orphan')} for now`]] : []] },
+      { on: to, beside: span, lines: [[['Recipient', 'strong']], [[`owns it with version ${major}|${minor}`]]] },
+    ],
+  };
+}
+
+/** @param {Context} context @returns {Lesson | null} */
+function moveLesson({ history, at, run, c }) {
+  const move = history.moves.findLast(m => m.ns === c.ns && m.begins >= run.began && m.commits !== null && m.commits <= at);
+  if (!move) return null;
+  const { steps } = move, times = `It took ${duration(steps.reduce((a, b) => a + b, 0))}, and blocked writes for ${duration((steps[4] ?? 0) + (steps[5] ?? 0))}.`;
+  return migratedLesson(c, [move.min, move.max], move.from, move.to, steps.length ? [[times]] : []);
+}
+
+/** @param {Context} context @returns {Lesson | null} */
+function walkedMigrationLesson({ moment: { walk }, c }) {
+  if (!walk?.outcome || !walk.min || !walk.max) return null;
+  /** @type {Span} */
+  const span = [walk.min, walk.max], owner = c.ranges[rangeAt(c.ranges, walk.min)].shard;
+  if (owner === walk.to) return migratedLesson(c, span, walk.from, walk.to, [[walk.steps.map(step => step.name.replace('-', ' ')).join(' → ')]]);
+  return { outlines: [{ shard: owner, span, tone: 'orange' }], cards: [{ on: owner, beside: span, tone: 'orange', lines: [[[`${rangeText(...span)} is still on ${owner}`, 'strong']]] }] };
+}
+
+/** @param {Run} run @param {number} at @param {string} shard @returns {Part[][]} */
+const noteLines = (run, at, shard) => run.evidence.notes.filter(note => note.shard === shard && note.at <= at)
+  .map(note => [[note.ok ? '✓' : '✕', note.ok ? 'good' : 'bad'], [note.text]]);
+
+/** @param {Context} context @returns {Lesson | null} */
+function commitLesson({ at, moment: { walk }, run }) {
+  const { notes } = run.evidence;
+  if (!walk?.outcome || notes.length < 2) return null;
+  const committed = notes.every(note => note.ok), tone = committed ? undefined : 'orange';
+  /** @type {(on: string, role: string, steps: string[]) => Card} */
+  const card = (on, role, steps) => ({ on, tone, lines: [[[role, 'strong'], [committed ? steps.join(' → ') : 'did not commit']], ...noteLines(run, at, on)] });
+  return {
+    cards: [
+      { tone, lines: [[['One transaction on two shards', 'strong'], [`two-phase commit: ${notes.filter(note => note.ok).length} of 2 orders stored`]]] },
+      card(walk.from, 'Coordinator', ['prepared', 'stored the decision', 'committed']), card(walk.to, 'Participant', ['prepared', 'learned the decision', 'committed']),
+    ],
+  };
+}
+
+/** @param {Context} context @returns {Lesson | null} */
+function secondaryLesson({ at, moment, run }) {
+  const shard = run.evidence.notes.find(note => note.at <= at)?.shard;
+  if (!shard) return null;
+  const title = moment.demo ? `While ${shard} has no primary` : `While ${shard} had no primary (now repaired)`;
+  return { cards: [{ on: shard, tone: 'orange', lines: [[[title, 'strong']], ...noteLines(run, at, shard)] }] };
+}
+
+/** @param {Context} context @returns {Lesson | null} */
+function failoverLesson({ moment, run: { member = '', evidence: { failure, mostWaiting }, began } }) {
+  const m = moment.members[member], primary = m && primaryOf(moment, m.set);
+  if (!failure || !primary || outageOf(moment, m.set)) return null;
+  const gap = (failure.replacedAt || primary.elected || 0) - failure.at, { writer } = moment;
+  /** @type {Part[]} */
+  const steps = [[`primary ${member} ${failure.role}`, 'bad'], ['→']];
+  if (gap > 0) steps.push([`no primary for ${failure.exact ? '' : 'at most '}${duration(gap)}`, 'chip'], ['→']);
+  steps.push([primary.term > failure.term ? `${primary.name} elected for term ${primary.term}` : `${primary.name} is still the primary`, 'good']);
+  const effects = [mostWaiting ? `${many(mostWaiting, 'write')} waited.` : '', isAway(m.role) || m === primary ? '' : `${member} is back as a ${m.role}.`].join(' ').trim();
+  /** @type {Card[]} */
+  const cards = [{ on: m.set, lines: [steps, effects ? [[effects]] : []] }];
+  for (const shard of shardsOf(moment))
+    if (shard !== m.set && (primaryOf(moment, shard)?.since ?? Infinity) < began) cards.push({ on: shard, tone: 'quiet', lines: [[[`${shard} kept its primary`]]] });
+  if (writer?.acknowledged) cards.push({ tone: writer.lost ? 'orange' : undefined, lines: [[[`${many(writer.acknowledged, 'write')} acknowledged,`], [`${count(writer.lost)} lost`, 'strong']]] });
+  return { cards };
+}
+
+/** @param {Context} context @returns {Lesson | null} */
+function balancerLesson({ moment, run, c }) {
+  const [before, after] = run.evidence.narrated;
+  if (!after || (c.narration?.at ?? 0) <= (before.narration?.at ?? 0) || c.version[0] < after.version[0]) return null;
+  const shards = shardsOf(moment), sizes = shards.map(shard => c.totals[shard] ?? 0), limit = thresholdOf(moment, c).bytes - Math.min(...sizes);
+  const gap = Math.max(...sizes) - Math.min(...sizes), chunksOf = (/** @type {Collection} */ one, /** @type {string} */ shard) => one.ranges.filter(r => r.shard === shard).length;
+  const donor = before.ranges[0].shard;
+  /** @type {Card[]} */
+  const cards = shards.map((shard, i) => ({
+    on: shard, lines: [[['before'], [size(before.totals[shard] ?? 0), 'old'], ['now'], [size(sizes[i]), 'large'], [`in ${many(chunksOf(c, shard), 'chunk')}`]]],
+  }));
+  /** @type {Part[][]} */
+  const lines = [[[`The balancer migrated ${many(c.ranges.length - chunksOf(c, donor), 'chunk')} from ${donor}`, 'strong']]];
+  if (gap < limit) lines.push([[`It stopped at a difference of ${size(gap)}, below its threshold of ${size(limit)}.`]]);
+  return { cards: [...cards, { lines }], moves: c.ranges.flatMap((r, i) => (r.shard === donor ? [] : { span: spanOf(c, i), from: donor, to: r.shard })) };
+}
+
+/** @param {Context} context @returns {Lesson | null} */
+function jumboLesson({ moment, run, c }) {
+  const before = run.evidence.narrated.findLast(one => one.ranges.some(r => r.jumbo) && shell(one.key) !== shell(c.key));
+  if (!before || moment.demo) return null;
+  const jumbo = before.ranges.findIndex(r => r.jumbo), [min, max] = spanOf(before, jumbo), bytes = before.sizes[min[0]]?.bytes;
+  // The encodings of the old and the refined key differ, so the bounds are compared by their customer.
+  const parts = c.ranges.flatMap((r, i) => ((r.min[2] ?? -Infinity) < (max?.[2] ?? Infinity) ? { shard: r.shard, span: spanOf(c, i) } : []));
+  const owners = [...new Set(parts.map(part => part.shard))];
+  /** @type {Card[]} */
+  const cards = owners.map(on => ({ on, over: parts.find(part => part.shard === on)?.span, lines: [[['Part of the former jumbo chunk', 'strong']]] }));
+  cards.push({
+    lines: [
+      [['Old key'], [shell(before.key), 'code'], [`jumbo chunk${bytes ? `, ${size(bytes)}` : ''}`, 'bad'], ['one value, so it cannot be split']],
+      [['Refined key'], [shell(c.key), 'code'], [`split into ${many(parts.length, 'chunk')} on ${many(owners.length, 'shard')}`, 'good']],
+    ],
+  });
+  return { cards, outlines: parts };
+}
+
+/** @param {Context} context @returns {Lesson | null} */
+function bulkLesson({ run, at }) {
+  const bulks = run.evidence.bulks.filter(r => r.at <= at);
+  return bulks.length ? { cards: [], bulks } : null;
+}
+
+/** @type {Record<string, (context: Context) => Lesson | null>} */
+const lessons = {
+  increasing: insertsLesson, hashed: insertsLesson, fill: splitLesson, move: moveLesson, 'walk-migration': walkedMigrationLesson, 'walk-commit': commitLesson,
+  secondary: secondaryLesson, failover: failoverLesson, balancer: balancerLesson, jumbo: jumboLesson, bulk: bulkLesson,
+};
+
+/** Returns the annotations of the latest demonstration, unless it is a query. @param {History} history @param {number} at @param {string} ns */
+export function lessonOf(history, at, ns) {
+  const moment = history.moment(at), { run } = moment, c = history.collection(at, ns);
+  return run?.ns === ns && c && Object.hasOwn(lessons, run.name) ? lessons[run.name]({ history, at, moment, run, c }) : null;
+}
