@@ -185,6 +185,10 @@ const char *actor_read_concern(struct actor *a, const char *level) {
   return TEXT(a, "'readConcern':{'level':'%s','afterClusterTime':%s}", level, timestamp_json(a, a->operation_time));
 }
 
+const char *actor_majority_read_concern(struct actor *a) {
+  return w1_writes_can_be_lost ? actor_read_concern(a, "majority") : "'readConcern':{'level':'majority'}";
+}
+
 bool find_path(const bson_t *doc, const char *path, bson_iter_t *out) {
   bson_iter_t it;
   return bson_iter_init(&it, doc) && bson_iter_find_descendant(&it, path, out);

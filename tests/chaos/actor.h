@@ -59,6 +59,8 @@ void actor_take_batch(struct actor *a, const bson_t *reply, struct documents *ou
 const char *session_next(struct actor *a, struct session *s);
 // Returns a readConcern field that includes every write whose reply the actor has received.
 const char *actor_read_concern(struct actor *a, const char *level);
+// Does the same for the level majority on a primary, and omits afterClusterTime unless such a read can be stale.
+const char *actor_majority_read_concern(struct actor *a);
 const char *timestamp_json(struct actor *a, uint64_t time);
 // Returns the value at a dotted path as JSON, or NULL if there is none.
 const char *json_at(struct actor *a, const bson_t *doc, const char *path);

@@ -59,15 +59,34 @@ enum outcome outcome_of(struct worker *w, const char *kind, bool ok, bool is_wri
   return o;
 }
 
+bool w1_writes_can_be_lost;
+
+const char *weakest_safe_w(void) {
+  return w1_writes_can_be_lost ? "'majority'" : "1";
+}
+
+const char *committed_level(void) {
+  return w1_writes_can_be_lost ? "majority" : "local";
+}
+
+const char *current_level(void) {
+  return w1_writes_can_be_lost ? "linearizable" : "majority";
+}
+
+static const char *level_of(const struct reading *how) {
+  if (!w1_writes_can_be_lost) return how->concern;
+  return how->secondary || !how->concern || !strcmp(how->concern, "local") ? committed_level() : current_level();
+}
+
 bool read_one(mongoc_collection_t *coll, int64_t key, const struct reading *how, bson_t **doc, bson_error_t *why) {
   bson_t *filter = json("{'_id':{'$numberLong':'%lld'},'k':{'$numberLong':'%lld'}}", (long long)key, (long long)key);
   bson_t *opts = json("{'limit':1,'maxTimeMS':%d}", MAX_TIME_MS), concern;
   mongoc_read_prefs_t *prefs = how->secondary ? mongoc_read_prefs_new(MONGOC_READ_SECONDARY_PREFERRED) : NULL;
   const bson_t *found;
   *doc = NULL;
-  if (how->concern) {
+  if (level_of(how)) {
     BSON_APPEND_DOCUMENT_BEGIN(opts, "readConcern", &concern);
-    BSON_APPEND_UTF8(&concern, "level", how->concern);
+    BSON_APPEND_UTF8(&concern, "level", level_of(how));
     bson_append_document_end(opts, &concern);
   }
   bool ok = !how->session || mongoc_client_session_append(how->session, opts, why);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "tests/chaos/client.h"
 #include "tests/chaos/host.h"
 
 enum {
@@ -372,7 +373,7 @@ static bool set_default_concern(struct fleet *f) {
     if (!primary) continue;
     mongoc_client_t *c = fleet_direct_client(primary, 5000);
     bson_t reply;
-    ok = command(c, "admin", &reply, "{'setDefaultRWConcern':1,'defaultWriteConcern':{'w':1}}");
+    ok = command(c, "admin", &reply, "{'setDefaultRWConcern':1,'defaultWriteConcern':{'w':%s}}", weakest_safe_w());
     bson_destroy(&reply);
     mongoc_client_destroy(c);
   }

@@ -168,9 +168,9 @@ static void count_document(struct scan *s, const bson_t *doc) {
 static bool scan_all(mongoc_client_t *c, enum place p, mongoc_client_session_t *session, bool secondary, struct scan *s,
                      bson_error_t *why) {
   bson_t *opts = json("{'batchSize':%d,'maxTimeMS':%d,'projection':{'w':1,'i':1}}", SCAN_BATCH, SCAN_MAX_MS), concern;
-  if (!secondary) {
+  if (!secondary || w1_writes_can_be_lost) {
     BSON_APPEND_DOCUMENT_BEGIN(opts, "readConcern", &concern);
-    BSON_APPEND_UTF8(&concern, "level", "majority");
+    BSON_APPEND_UTF8(&concern, "level", secondary ? committed_level() : current_level());
     bson_append_document_end(opts, &concern);
   }
   for (int w = 0; w < SET_WRITERS; w++) s->counts[w] = calloc(MAX_ITEMS, 1);

@@ -1,29 +1,40 @@
 #!/usr/bin/env bash
-# The suite of the cluster simulation: checks that runs repeat exactly, that no request waits for a timer and that idle clients
-# lose nothing. It then runs ten seeds.
-set -euo pipefail
-cd "$(dirname "$0")/../.."
+# The suite of the cluster simulation: checks that runs repeat exactly, that no request waits for a timer, that idle clients
+# lose nothing, and that rollbacks keep their rules. It then runs ten seeds. Every part runs, even if an earlier one has failed.
+set -uo pipefail
+cd "$(dirname "$0")/../.." || exit
+seed=${SEED:-1} failures=()
 simulate() { "${BIN:-build}/simulator/simulate-cluster" --folder "${TMPDIR:-${BIN:-build}/simulator}/runs" "$@"; }
 result() { simulate "$@" | tee >(cat >&2) | grep '^seed .* trace '; }
 
+# Runs the seeds $1 of the workload $2, which may be empty.
+run_seeds() {
+  simulate --seeds "$1" ${2:+--workload "$2"} --command "make simulate-cluster${2:+ WORKLOAD=$2}" || failures+=("the seeds $1${2:+ of $2}")
+}
+
 # The second run differs in its addresses, its pid, its parent and its output.
 for workload in storage replica-set transactions administrator; do
-  first=$(result --seed 1 --workload $workload)
+  first=$(result --seed 1 --workload $workload) || failures+=("the seed 1 of $workload")
   second=$(result --seeds 1 --workload $workload --log)
-  if [[ $first != "$second" ]]; then
-    echo "The workload $workload does not repeat: '$first' and then '$second'." >&2
-    exit 1
+  if [[ $first == "$second" ]]; then
+    echo "$workload repeats: $first"
+  else
+    failures+=("the workload $workload does not repeat: '$first' and then '$second'")
   fi
-  echo "$workload repeats: $first"
 done
-if [[ $(result --seed 2 --workload storage | cut -d, -f2) == "$(result --seed 3 --workload storage | cut -d, -f2)" ]]; then
-  echo "Two seeds have the same trace." >&2
-  exit 1
-fi
+first=$(result --seed 2 --workload storage) || failures+=("the seed 2 of storage")
+second=$(result --seed 3 --workload storage) || failures+=("the seed 3 of storage")
+[[ ${first#*,} != "${second#*,}" ]] || failures+=("two seeds have the same trace")
 
 # An even seed sets realisticFailures.
-for workload in latency sharded-latency; do simulate --seeds 1-2 --workload $workload; done
+for workload in latency sharded-latency; do run_seeds 1-2 $workload; done
 
-for workload in idle sharded-idle; do simulate --seeds "${SEED:-1}" --workload $workload --command "make simulate-cluster WORKLOAD=$workload"; done
+for workload in idle sharded-idle; do run_seeds "$seed" $workload; done
 
-simulate --seeds "${SEED:-1}-$((${SEED:-1} + 9))"
+# Eight runs fail unless they lose an acknowledged write.
+run_seeds "$seed-$((seed + 7))" rollbacks
+run_seeds "$seed" sharded-rollbacks
+
+run_seeds "$seed-$((seed + 9))" ""
+
+((${#failures[@]} == 0)) || { printf 'FAILED: %s\n' "${failures[@]}" >&2; exit 1; }

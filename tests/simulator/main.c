@@ -25,6 +25,7 @@ struct settings {
   bool many;
   long jobs;
   const char *folder, *workload;
+  enum rollbacks_choice rollbacks;
   const char *command; // repeats a run if SEED=N is appended
 };
 
@@ -93,7 +94,7 @@ static _Noreturn void run_seed(const struct settings *s, uint64_t seed) {
   static const int fatal[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGXCPU};
   static char folder[PATH_MAX], signal_stack[SIGNAL_STACK_BYTES];
   (void)snprintf(folder, sizeof folder, "%s/seed-%llu", s->folder, (unsigned long long)seed);
-  request = (struct run_request){.seed = seed, .folder = folder, .workload = s->workload};
+  request = (struct run_request){.seed = seed, .folder = folder, .workload = s->workload, .rollbacks = s->rollbacks};
   (void)sigaltstack(&(stack_t){.ss_sp = signal_stack, .ss_size = sizeof signal_stack}, NULL);
   for (size_t i = 0; i < sizeof fatal / sizeof *fatal; i++)
     (void)sigaction(fatal[i], &(struct sigaction){.sa_handler = on_fatal_signal, .sa_flags = SA_ONSTACK}, NULL);
@@ -153,6 +154,7 @@ static int run_seeds(const struct settings *s) {
   }
   bool complete = count < COMPLETE_SEEDS || situations_report() || s->workload;
   if (!complete) (void)printf("VIOLATION: the runs no longer reach every situation\n");
+  complete = tallies_report() && complete;
   (void)printf("%llu seeds, %llu failed, %.1f processor seconds\n", (unsigned long long)count,
                (unsigned long long)failed, processor_seconds(RUSAGE_CHILDREN));
   return failed || !complete;
@@ -175,6 +177,7 @@ static bool read_settings(int argc, char **argv, struct settings *s) {
                                           {"jobs", required_argument, NULL, 'j'},
                                           {"folder", required_argument, NULL, 'f'},
                                           {"workload", required_argument, NULL, 'w'},
+                                          {"rollbacks", required_argument, NULL, 'r'},
                                           {"command", required_argument, NULL, 'c'},
                                           {"log", no_argument, NULL, 'l'},
                                           {0}};
@@ -184,6 +187,8 @@ static bool read_settings(int argc, char **argv, struct settings *s) {
     if (o == 'j') s->jobs = strtol(optarg, NULL, 10);
     if (o == 'f') s->folder = optarg;
     if (o == 'w') s->workload = optarg;
+    if (o == 'r' && strcmp(optarg, "0") != 0 && strcmp(optarg, "1") != 0) return false;
+    if (o == 'r') s->rollbacks = *optarg == '1' ? ROLLBACKS_ALWAYS : ROLLBACKS_NEVER;
     if (o == 'c') s->command = optarg;
     keeps_log |= o == 'l';
   }
@@ -196,7 +201,7 @@ int main(int argc, char **argv) {
       .first = 1, .last = 1, .jobs = 1, .folder = "build/simulator/runs", .command = "make simulate-cluster"};
   if (!read_settings(argc, argv, &s)) {
     (void)fprintf(stderr, "usage: simulate-cluster [--seed N | --seeds A-B] [--jobs N] [--workload NAME] [--log] "
-                          "[--folder DIR] [--command TEXT]\n");
+                          "[--rollbacks 0|1] [--folder DIR] [--command TEXT]\n");
     return USAGE_ERROR;
   }
   situations_start();

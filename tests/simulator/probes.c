@@ -67,6 +67,20 @@ static void before_log_change(const char *change) {
   moment_report(&(struct moment){.kind = MOMENT_DISK, .machine = machine_current(), .call = change});
 }
 
+static void report_append(const struct log_op *o) {
+  if (o->replaces) report_stored(MOMENT_TRUNCATING, o->first, 0);
+  for (size_t i = 0; i < o->n; i++) {
+    const struct entry *e = o->entries[i];
+    bool is_command = e->type == ENTRY_COMMAND;
+    moment_report(&(struct moment){.kind = MOMENT_APPENDING,
+                                   .machine = machine_current(),
+                                   .data = is_command ? (const char *)e->data : NULL,
+                                   .length = is_command ? e->len : 0,
+                                   .index = o->first + i,
+                                   .term = e->term});
+  }
+}
+
 void __wrap_log_file_write(struct log_file *f, struct log_op *const *ops, size_t n) {
   for (size_t i = 0; i < n; i++) {
     if (ops[i]->kind == LOG_PUT_VOTE) before_log_change("store a vote");
@@ -74,6 +88,8 @@ void __wrap_log_file_write(struct log_file *f, struct log_op *const *ops, size_t
     if (ops[i]->kind == LOG_PUT_MARK) before_log_change("mark a snapshot");
     if (ops[i]->replaces) before_log_change("replace log entries");
   }
+  for (size_t i = 0; i < n; i++)
+    if (ops[i]->kind == LOG_PUT_ENTRIES) report_append(ops[i]);
   __real_log_file_write(f, ops, n);
   for (size_t i = 0; i < n; i++) {
     const struct log_op *o = ops[i];
@@ -82,6 +98,7 @@ void __wrap_log_file_write(struct log_file *f, struct log_op *const *ops, size_t
     for (size_t k = 0; o->kind == LOG_PUT_ENTRIES && k < o->n; k++)
       report_stored(MOMENT_STORED, o->first + k, o->entries[k]->term);
   }
+  report_stored(MOMENT_WRITTEN, 0, 0);
 }
 
 bool __wrap_log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *oldest) {
@@ -96,6 +113,7 @@ bool __wrap_consensus_start(struct consensus *c, uint64_t now, const struct cons
   report_stored(MOMENT_STORED, 0, s->term);
   report_stored(MOMENT_SNAPSHOT, s->snapshot.index, 0);
   for (size_t i = 0; i < s->n; i++) report_stored(MOMENT_STORED, (s->first ? s->first : 1) + i, s->heads[i].term);
+  report_stored(MOMENT_STARTED, 0, 0);
   return __real_consensus_start(c, now, s, err);
 }
 

@@ -61,7 +61,8 @@ simulate-cluster: c-test-deps
 	$(if $(SAN)$(TSAN),$(error The sanitizers cannot follow the simulated threads. Use the ordinary build))
 	$(build) $(SIMULATOR)/simulate-cluster
 	@$(SIMULATOR)/simulate-cluster --folder $(SIMULATOR)/runs --jobs $(JOBS) $(if $(SEEDS),--seeds $(SEEDS),--seed $(or $(SEED),1)) \
-	  $(if $(WORKLOAD),--workload $(WORKLOAD)) $(SIMULATION) --command "make simulate-cluster$(if $(WORKLOAD), WORKLOAD=$(WORKLOAD))"
+	  $(if $(WORKLOAD),--workload $(WORKLOAD)) $(if $(ROLLBACKS),--rollbacks $(ROLLBACKS)) $(SIMULATION) \
+	  --command "make simulate-cluster$(if $(WORKLOAD), WORKLOAD=$(WORKLOAD))$(if $(ROLLBACKS), ROLLBACKS=$(ROLLBACKS))"
 
 # A coverage build instruments only these folders. daemons.ld needs each counter in a section of its own.
 COVERED := common/repl common/store common/node/transactions common/node/plans shardd configsvr mongos/routing mongos/reads \

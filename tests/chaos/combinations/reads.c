@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/base/fast_hash.h"
+#include "tests/chaos/client.h"
 #include "tests/chaos/combinations/operations.h"
 
 enum { PERCENT_SECONDARY = 15, PERCENT_STALE_OUT = 25 };
@@ -10,7 +11,7 @@ enum { PERCENT_SECONDARY = 15, PERCENT_STALE_OUT = 25 };
 static const char *consistent(struct actor *a) {
   if (rng_chance(&a->rng, PERCENT_SECONDARY))
     return TEXT(a, "%s,'$readPreference':{'mode':'secondaryPreferred'}", actor_read_concern(a, "majority"));
-  return rng_chance(&a->rng, 50) ? actor_read_concern(a, "local") : "'readConcern':{'level':'majority'}";
+  return rng_chance(&a->rng, 50) ? actor_read_concern(a, committed_level()) : actor_majority_read_concern(a);
 }
 
 static enum result read_and_check(struct actor *a, struct collection *c, const char *command, struct selection s) {

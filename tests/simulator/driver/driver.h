@@ -32,6 +32,10 @@ struct scenario { // everything that the seed decides before the cluster starts
   int background_period_ms; // minBackgroundPeriodMillis of the members
   int failover_ms;          // failoverTimeMillis of all daemons
   bool realistic;           // realisticFailures of all daemons
+  bool rollbacks;           // the parameter rollbacks of all daemons, which implies `realistic`
+  bool risks_writes;        // the clients of rollbacks.h run beside the workload
+  bool reconfigures;        // the workload changes the voters of a set
+  int stranded_percent;     // of the episodes, which leave a primary without a majority while it accepts writes
   bool arbiter;
   int episodes;           // each has a burst of operations and one fault
   int burst_turns;        // the most operations of a burst

@@ -207,13 +207,23 @@ static void lose_majority(struct episodes *e) {
   injector_await_recovery(e->injector);
 }
 
+static void strand_primary(struct episodes *e) {
+  if (rng_chance(&e->rng, 80)) injector_await_recovery(e->injector);
+  struct member_daemon *primary = observer_last_primary(rng_between(&e->rng, 1, e->fleet->plan.shards));
+  if (!primary) return;
+  injector_strand(e->injector, primary);
+  if (rng_chance(&e->rng, 70)) injector_await_recovery(e->injector);
+}
+
 void episodes_run(struct run *run, uint64_t seed, uint32_t without) {
   struct episodes e = {&run->fleet, injector_start(&run->fleet, seed, without), rng_stream(seed, "episodes")};
   int held_percent = fleet_is_sharded(e.fleet) ? rng_between(&e.rng, 30, 80) : 0;
   e.outages_left = rng_chance(&e.rng, 60);
   for (int i = 0; i < scenario.episodes && !rounds_interrupted(); i++) {
     int choice = rng_below(&e.rng, 100);
-    if (scenario.members > 1 && rng_chance(&e.rng, held_percent ? 15 : 5))
+    if (scenario.rollbacks && rng_chance(&e.rng, scenario.stranded_percent))
+      strand_primary(&e);
+    else if (scenario.members > 1 && rng_chance(&e.rng, held_percent ? 15 : 5))
       lose_majority(&e);
     else if (!rng_chance(&e.rng, held_percent))
       injector_random_episode(e.injector);

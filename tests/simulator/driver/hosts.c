@@ -4,6 +4,7 @@
 
 #include "tests/chaos/host.h"
 #include "tests/simulator/driver/driver.h"
+#include "tests/simulator/driver/rollbacks.h"
 
 enum { FIRST_PORT = 20000, MAX_ARGUMENTS = 200, LAST_LINES = 8, LINE_BYTES = 700 };
 
@@ -45,8 +46,9 @@ void process_launch(struct process *p) {
                    scenario.background_period_ms);
   (void)snprintf(line, sizeof line,
                  "%s --port %d --noscripting --setParameter failoverTimeMillis=%d "
-                 "--setParameter realisticFailures=%d %s %s",
-                 p->program, p->port, scenario.failover_ms, scenario.realistic, of_member, p->arguments);
+                 "--setParameter realisticFailures=%d --setParameter rollbacks=%d %s %s",
+                 p->program, p->port, scenario.failover_ms, scenario.realistic, scenario.rollbacks, of_member,
+                 p->arguments);
   int n = 0;
   for (char *word = strtok_r(line, " ", &rest); word; word = strtok_r(NULL, " ", &rest)) {
     if (n == MAX_ARGUMENTS) run_fail("%s has too many arguments", p->name);
@@ -80,6 +82,7 @@ FILE *host_open_log(const struct process *p) {
 
 void host_erase_data(const struct process *p) {
   machine_erase_disk(machine_for(p));
+  fates_erase_member(machine_for(p));
 }
 
 bool host_mount_disk(const struct process *p) {

@@ -20,6 +20,9 @@ void injector_strike(struct injector *in, struct member_daemon *d);
 void injector_depose(struct injector *in, struct member_daemon *d);
 // Stops all other members of this member's replica set for longer than a primary remains in office without them.
 void injector_leave_alone(struct injector *in, const struct member_daemon *d);
+// Leaves a primary without a majority while the clients write. Afterwards, the others either return to it or elect a
+// successor without it.
+void injector_strand(struct injector *in, struct member_daemon *primary);
 // Kills most of the daemon's operations with killOp.
 void injector_interrupt(struct injector *in, struct member_daemon *d);
 // Makes the member's replica set unreachable for longer than the other daemons wait for it.

@@ -37,6 +37,7 @@ enum {
   KILL_MS = 500,
   RETRY_MS = 1000, // a daemon repeats a failed request within this time
   MOST_LOST_REPLIES = 8,
+  STRANDED_BURSTS = 4,
 };
 
 enum scope { // two active faults of one scope cannot have the same target
@@ -469,6 +470,38 @@ void injector_random_episode(struct injector *in) {
   bool brief = rng_chance(rng, 30);
   injector_wait(in,
                 brief ? (int)draw_magnitude(rng, 1, election_ms) : rng_between(rng, election_ms / 2, 2 * election_ms));
+}
+
+// Stops just enough members, so an arbiter or one secondary of five can stay with the primary.
+static void stop_majority(struct injector *in, const struct member_daemon *primary, int duration_ms) {
+  static const int stopping[] = {FAULT_KILL, FAULT_KILL, FAULT_POWER_CUT, FAULT_STOP};
+  struct fleet *f = in->fleet;
+  int n = fleet_members(f, primary->set), data_members = fleet_data_members(f, primary->set);
+  int left = n / 2 + (data_members == n || rng_chance(&in->rng, 30));
+  for (int i = 0; i < n && left; i++) {
+    if (i == primary->member) continue;
+    inject_or(in, stopping[rng_below(&in->rng, 4)], FAULT_POWER_CUT, fleet_member(f, primary->set, i), duration_ms);
+    left--;
+  }
+}
+
+void injector_strand(struct injector *in, struct member_daemon *primary) {
+  static const int ending[] = {FAULT_KILL, FAULT_POWER_CUT, FAULT_RESTART, FAULT_NO_PEERS, FAULT_NO_PEERS};
+  struct rng *rng = &in->rng;
+  int election_ms = in->fleet->plan.election_ms, failover_ms = scenario.failover_ms + 3 * election_ms;
+  int alone_ms = rng_between(rng, MOMENT_MS, MOMENT_MS + 2 * election_ms);
+  bool is_cut_off = rng_chance(rng, 35), is_replaced = rng_chance(rng, 65);
+  (void)await_moment_in_burst(in, FAULT_NO_PEERS, NULL);
+  if (is_cut_off)
+    inject_or(in, FAULT_NO_PEERS, FAULT_SUSPEND, primary, alone_ms + (is_replaced ? failover_ms : 0));
+  else
+    stop_majority(in, primary, alone_ms);
+  for (int i = 0; i < STRANDED_BURSTS; i++) {
+    pace_burst(scenario.burst_turns / 2);
+    injector_wait(in, alone_ms / (STRANDED_BURSTS + 1));
+  }
+  if (is_replaced && (!is_cut_off || rng_chance(rng, 30)))
+    inject_or(in, ending[rng_below(rng, 5)], FAULT_POWER_CUT, primary, alone_ms / 2 + failover_ms);
 }
 
 struct member_daemon *nemesis_stop_set(struct run *run, int set) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "tests/simulator/driver/driver.h"
+#include "tests/simulator/driver/rollbacks.h"
 #include "tests/simulator/rules/rules.h"
 #include "tests/simulator/rules/situations.h"
 
@@ -138,10 +139,14 @@ void observer_forget_history(int set) {
     if (e->machine) *e = (struct applied){0};
   memset(observer.primaries[set], 0, sizeof observer.primaries[set]);
   observer.last_term[set] = 0;
+  fates_stop();
 }
 
 void observer_report(void) {
   (void)printf("%d elections, %d migrations\n", observer.elections, observer.migrations);
+  if (scenario.rollbacks)
+    (void)printf("%d overlays, %d rollbacks, %d acknowledged writes lost\n", tallies_of_run(TALLY_OVERLAYS),
+                 tallies_of_run(TALLY_ROLLBACKS), tallies_of_run(TALLY_LOST_WRITES));
 }
 
 struct member_daemon *observer_last_primary(int set) {
@@ -235,10 +240,9 @@ static bool hold_if_awaited(const struct moment *m) {
 
 static bool observe(const struct moment *m) {
   int elections = observer.elections;
-  if (m->kind >= MOMENT_STORED) {
-    promises_observe(m);
-    return false;
-  }
+  fates_observe(m);
+  if (m->kind >= MOMENT_STORED) promises_observe(m);
+  if (m->kind > MOMENT_STEP) return false;
   if (m->kind == MOMENT_STEP) return hold_if_awaited(m);
   if (m->kind == MOMENT_MESSAGE) check_message(m);
   if (m->kind == MOMENT_LOG) check_line(m);
@@ -266,6 +270,7 @@ static bool observe(const struct moment *m) {
 void observer_start(struct run *run) {
   observer.run = run;
   moment_observer = observe;
+  if (scenario.rollbacks) fates_start(&run->fleet);
 }
 
 // Chooses up to `most` kinds of the class. Returns false if none has occurred recently.

@@ -2,9 +2,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/chaos/client.h"
 #include "tests/simulator/driver/driver.h"
 #include "tests/simulator/driver/idle.h"
 #include "tests/simulator/driver/latency.h"
+#include "tests/simulator/driver/rollbacks.h"
 #include "tests/simulator/driver/storage.h"
 #include "tests/simulator/rules/situations.h"
 
@@ -13,6 +15,7 @@ int administrator_main(int argc, char **argv);
 int combinations_main(int argc, char **argv);
 
 enum { MAX_WORDS = 8 };
+enum { ROLLBACKS_FACTOR = 10 }; // multiplies the weight of the workloads for rollbacks if every run has that parameter
 
 struct workload {
   const char *name;
@@ -31,6 +34,8 @@ static const struct workload workloads[] = {
     {"transactions", 13, chaos_main, 2, PROTOCOL_COMMIT, "transfer,append"},
     {"administrator", 7, administrator_main, 2, PROTOCOL_DDL | PROTOCOL_RESHARDING | PROTOCOL_MOVE_PRIMARY},
     {"combinations", 3, combinations_main, 2, PROTOCOL_COMMIT},
+    {"rollbacks", 7, rollbacks_main, 0},
+    {"sharded-rollbacks", 5, rollbacks_main, 2, PROTOCOL_COMMIT},
     {"idle", 0, idle_main, 0},
     {"sharded-idle", 0, idle_main, 2},
     {"latency", 0, latency_main, 0},
@@ -43,12 +48,18 @@ static const struct run *current_run;
 
 // --- drawing ---
 
-static const struct workload *draw_workload(struct rng *rng, const char *wanted) {
+static int weight_of(const struct workload *w, enum rollbacks_choice choice) {
+  if (w->main != rollbacks_main || choice == ROLLBACKS_BY_SEED) return w->weight;
+  return choice == ROLLBACKS_ALWAYS ? ROLLBACKS_FACTOR * w->weight : 0;
+}
+
+static const struct workload *draw_workload(struct rng *rng, const struct run_request *request) {
+  const char *wanted = request->workload;
   int total = 0;
-  for (int i = 0; i < WORKLOADS; i++) total += workloads[i].weight;
+  for (int i = 0; i < WORKLOADS; i++) total += weight_of(&workloads[i], request->rollbacks);
   int left = rng_below(rng, total);
   for (const struct workload *w = workloads; w < workloads + WORKLOADS; w++)
-    if (wanted ? !strcmp(wanted, w->name) : (left -= w->weight) < 0) return w;
+    if (wanted ? !strcmp(wanted, w->name) : (left -= weight_of(w, request->rollbacks)) < 0) return w;
   run_fail("there is no workload named '%s'", wanted);
 }
 
@@ -95,9 +106,27 @@ static void draw_hardware(struct rng *rng) {
   scenario.background_period_ms = rng_chance(rng, 10) ? 500 : 0;
 }
 
+static void draw_rollbacks(struct rng *rng, const struct workload *w) {
+  enum rollbacks_choice choice = scenario.request->rollbacks;
+  bool is_aimed = w->main == rollbacks_main, drawn = rng_chance(rng, 15) && w->weight && scenario.members > 1;
+  if (is_aimed && choice == ROLLBACKS_NEVER) run_fail("the workload %s needs the parameter rollbacks", w->name);
+  scenario.rollbacks = is_aimed || choice == ROLLBACKS_ALWAYS || (choice == ROLLBACKS_BY_SEED && drawn);
+  if (!scenario.rollbacks) return;
+  tallies_add(TALLY_RUNS);
+  if (is_aimed) tallies_add(TALLY_AIMED_RUNS);
+  scenario.realistic = true;
+  scenario.members = rng_chance(rng, w->least_shards ? 8 : 35) ? 5 : 3;
+  scenario.arbiter = rng_chance(rng, 30);
+  scenario.reconfigures = w->main == storage_main && !w->least_shards;
+  // The other workloads drain shards or examine all databases, and they know only their own collections.
+  scenario.risks_writes = is_aimed || w->main == storage_main || w->main == chaos_main;
+  scenario.stranded_percent = is_aimed ? 50 : 20;
+  if (is_aimed) scenario.episodes = rng_between(rng, 5, 10);
+}
+
 int driver_main(const struct run_request *request) {
   struct rng rng = rng_stream(request->seed, "scenario");
-  const struct workload *w = draw_workload(&rng, request->workload);
+  const struct workload *w = draw_workload(&rng, request);
   scenario = (struct scenario){.request = request, .workload = w->name};
   scenario.protocols = PROTOCOL_WRITE | PROTOCOL_MIGRATION | w->protocols;
   draw_cluster(&rng, w);
@@ -105,6 +134,7 @@ int driver_main(const struct run_request *request) {
   scenario.arbiter = scenario.members > 1 && rng_chance(&rng, 20);
   scenario.failover_ms = rng_chance(&rng, 10) ? 3000 : 0;
   scenario.realistic = rng_chance(&rng, 20);
+  draw_rollbacks(&rng, w);
   char selected[80] = "", *argv[MAX_WORDS] = {(char *)w->name};
   int argc = 1;
   if (w->main == chaos_main) {
@@ -127,7 +157,9 @@ static void print_settings(const struct fleet *f) {
                "%d episodes%s\n",
                f->plan.config_members, f->plan.shards, f->plan.members, f->plan.arbiter ? " with an arbiter" : "",
                scenario.failover_ms, f->plan.election_ms, scenario.background_period_ms, scenario.episodes,
-               scenario.realistic ? ", realisticFailures" : "");
+               scenario.rollbacks   ? ", rollbacks"
+               : scenario.realistic ? ", realisticFailures"
+                                    : "");
   (void)printf("machines: step %lld ns, sync %lld us, stall %lld ms, latency %lld us, clock skew %lld ms, "
                "%d descriptors\n",
                (long long)m->step_time, (long long)(m->sync_time / MICROSECOND),
@@ -142,7 +174,9 @@ bool rounds_interrupted(void) {
 }
 
 void rounds_disturb(struct run *run, uint64_t seed, int seconds, uint32_t without) {
+  if (scenario.risks_writes) rollback_clients_start(run);
   episodes_run(run, seed, without);
+  if (scenario.risks_writes && !rounds_interrupted()) rollback_clients_finish();
 }
 
 static void check_metadata(struct run *run) {
@@ -162,6 +196,7 @@ static void check_metadata(struct run *run) {
 static void check_cluster(struct run *run) {
   bool sharded = fleet_is_sharded(&run->fleet);
   if (scenario.checks_members && (!sharded || chunks_settle(run))) final_check_members(run);
+  if (scenario.rollbacks && !rounds_interrupted()) rollbacks_check_members(run);
   if (sharded && !rounds_interrupted()) check_metadata(run);
 }
 
@@ -178,6 +213,7 @@ int rounds_run(const struct rounds *r) {
   plan.members = scenario.members;
   plan.config_members = scenario.config_members;
   plan.arbiter = scenario.arbiter;
+  w1_writes_can_be_lost = scenario.rollbacks;
   plan.election_ms = scenario.election_ms;
   plan.tuned_percent = scenario.tuned_percent;
   mongoc_log_set_handler(NULL, NULL);

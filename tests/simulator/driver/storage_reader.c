@@ -136,7 +136,7 @@ static void count_collection(struct writer *w, int collection) {
       TEXT(a, "'distinct':'c%d','key':'%s','query':%s", collection, rng_chance(&a->rng, 50) ? "_id" : "u", filter),
       TEXT(a, "'aggregate':'c%d','pipeline':[{'$match':%s},{'$count':'n'}],'cursor':{}", collection, filter)};
   // A majority read may return the old version if a prepared participant cannot reach its coordinator (prepared_wait.h).
-  const char *level = fleet_is_sharded(&a->run->fleet) ? "linearizable" : "majority";
+  const char *level = fleet_is_sharded(&a->run->fleet) ? "linearizable" : current_level();
   q.command = TEXT(a, "%s,'readConcern':{'level':'%s'},'maxTimeMS':10000", ONE_OF(a, commands), level);
   const bson_t *reply = actor_call(a, STORAGE_DB, q.command);
   report_count(&a->run->report, "count", reply_code(reply) ? OUTCOME_FAILED : OUTCOME_OK);
@@ -149,7 +149,7 @@ static void count_collection(struct writer *w, int collection) {
 // --- the members that are asked ---
 
 void read_from_any_member(struct writer *w) {
-  static const char *const levels[] = {"local", "majority", "snapshot"};
+  const char *const levels[] = {committed_level(), "majority", "snapshot"};
   struct actor *a = &w->actor;
   int primary = a->router;
   a->router = rng_below(&a->rng, fleet_entries(&a->run->fleet));
@@ -217,7 +217,7 @@ void read_from_primary(struct writer *w, int collection) {
   if (rng_chance(&a->rng, 25)) return count_collection(w, collection);
   int way = fleet_is_sharded(&a->run->fleet) ? 0 : rng_below(&a->rng, 3);
   if (way == 0) return (void)read_linearizable(w, collection);
-  if (way == 1) return (void)read_collection(w, collection, "'readConcern':{'level':'majority'}", NULL);
+  if (way == 1) return (void)read_collection(w, collection, actor_majority_read_concern(a), NULL);
   const char *fields = TEXT(a, "%s,'autocommit':false", session_next(a, &a->session));
   (void)read_collection(w, collection, TEXT(a, "%s,'startTransaction':true", fields),
                         TEXT(a, "'commitTransaction':1,%s", fields));

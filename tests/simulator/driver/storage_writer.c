@@ -105,12 +105,12 @@ static const bson_t *call_with_wtimeout(struct actor *a, const char *command) {
 }
 
 static const char *draw_wtimeout(struct actor *a) {
-  return TEXT(a, "%s,'wtimeout':%d", rng_chance(&a->rng, 80) ? "'majority'" : "1",
+  return TEXT(a, "%s,'wtimeout':%d", rng_chance(&a->rng, 80) ? "'majority'" : weakest_safe_w(),
               (int)draw_magnitude(&a->rng, 1, 500));
 }
 
 static void write_batch(struct writer *w) {
-  static const char *const concerns[] = {"'majority'", "'majority'", "1", "2,'wtimeout':2000"};
+  const char *const concerns[] = {"'majority'", "'majority'", weakest_safe_w(), "2,'wtimeout':2000"};
   struct actor *a = &w->actor;
   struct change changes[MAX_CHANGES];
   int most = (int)draw_magnitude(&a->rng, 1, run_of(w)->most_changes);

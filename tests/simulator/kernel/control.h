@@ -54,6 +54,10 @@ void machine_resume(struct machine *m, int64_t spread);
 void machine_erase_disk(struct machine *m); // no process may run
 int64_t machine_used_bytes(const struct machine *m);
 int64_t machine_used_files(const struct machine *m);
+// Calls fn for each file below a directory of DISK_PATH, with the content that a power cut cannot take. The observer may
+// call it.
+void machine_each_durable_file(const struct machine *m, const char *directory,
+                               void (*fn)(void *ctx, const char *name, const void *data, size_t length), void *ctx);
 
 // While this is true, a thread, a sync or a segment occasionally takes far longer than usual.
 extern bool rare_delays;
@@ -94,11 +98,15 @@ extern int overtaken_messages; // counts the delays and holds with `resets_sende
 // --- observing ---
 
 enum moment_kind {
-  MOMENT_MESSAGE, // the machine has sent bytes
-  MOMENT_LOG,     // the machine has logged a line
-  MOMENT_DISK,    // the machine is about to change its disk
-  MOMENT_ENTRY,   // the machine is about to apply a log entry
-  MOMENT_STEP,    // an operation has reached the fail point `index`, whose name is `call`
+  MOMENT_MESSAGE,    // the machine has sent bytes
+  MOMENT_LOG,        // the machine has logged a line
+  MOMENT_DISK,       // the machine is about to change its disk
+  MOMENT_ENTRY,      // the machine is about to apply a log entry
+  MOMENT_STEP,       // an operation has reached the fail point `index`, whose name is `call`
+  MOMENT_TRUNCATING, // the machine is about to remove its log entries from the index on
+  MOMENT_APPENDING,  // the machine is about to store a log entry, which has no data unless it is a command
+  MOMENT_WRITTEN,    // the machine has finished a batch of such changes
+  MOMENT_STARTED,    // the machine has read its log
   // In the following kinds, the index 0 stands for the member's current term.
   MOMENT_STORED,   // the machine's Raft log has stored an entry
   MOMENT_SNAPSHOT, // the machine has stored a snapshot up to the index
@@ -138,10 +146,13 @@ _Noreturn void run_fail(const char *format, ...) __attribute__((format(printf, 1
 
 // --- defined by the driver ---
 
+enum rollbacks_choice { ROLLBACKS_BY_SEED, ROLLBACKS_ALWAYS, ROLLBACKS_NEVER }; // the daemons' parameter rollbacks
+
 struct run_request {
   uint64_t seed;
   const char *folder;   // receives the merged log and other evidence
   const char *workload; // NULL lets the seed choose
+  enum rollbacks_choice rollbacks;
 };
 // Runs as the main thread of the first process. Returns 0 if the run has found no violation.
 int driver_main(const struct run_request *request);

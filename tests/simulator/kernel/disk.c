@@ -205,6 +205,27 @@ int64_t machine_used_files(const struct machine *m) {
   return m->disk->used_files;
 }
 
+static const struct inode *durable_child(const struct inode *directory, const char *name) {
+  for (const struct entry *e = directory ? directory->durable_entries : NULL; e; e = e->next)
+    if (!strcmp(e->name, name)) return e->inode;
+  return NULL;
+}
+
+static void each_durable_file(const struct inode *directory,
+                              void (*fn)(void *ctx, const char *name, const void *data, size_t length), void *ctx) {
+  for (const struct entry *e = directory ? directory->durable_entries : NULL; e; e = e->next) {
+    if (e->inode->is_directory)
+      each_durable_file(e->inode, fn, ctx);
+    else
+      fn(ctx, e->name, e->inode->durable_content.data, e->inode->durable_content.length);
+  }
+}
+
+void machine_each_durable_file(const struct machine *m, const char *directory,
+                               void (*fn)(void *ctx, const char *name, const void *data, size_t length), void *ctx) {
+  each_durable_file(durable_child(durable_child(m->disk->root, &DISK_PATH[1]), directory), fn, ctx);
+}
+
 static void persist_sectors(struct inode *node, const struct file_change *c) {
   for (size_t from = 0, to; from < c->length; from = to) {
     to = from + SECTOR - (c->offset + from) % SECTOR;
