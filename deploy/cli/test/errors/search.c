@@ -18,7 +18,6 @@ enum {
   MAX_RUNS_WITH_ERRORS = 10,
   MAX_ATTEMPTS = 3,    // for an operation whose process ends before the error arrives
   AFTERMATH_MS = 5000, // from the last error until the end of a run
-  NO_RETRY_MS = 1000,  // a driver that has sent no retry in this time does not retry
   DURATION_FACTOR = 3, // a run may take this multiple of the first run's time,
   EXTRA_MS = 30000,    // and this much more
   EXTRA_SILENCE_MS = 60000,
@@ -37,7 +36,7 @@ struct known_operation {
 struct failure {
   struct known_operation *operation;
   const bson_t *entry;
-  int64_t received, received_ms; // the number of the errors that have arrived, and the time of the last one
+  int64_t received; // the number of the errors that have arrived in a process
   bool has_escaped;
 };
 
@@ -55,7 +54,7 @@ struct error_search {
   int64_t first_duration_ms, first_silence_ms;
   // These fields describe the current run. All times are monotonic.
   struct map *failures; // marker -> struct failure
-  int64_t failed, started_ms, active_ms, failed_ms, ended_ms;
+  int64_t failed, started_ms, active_ms, failed_ms;
 };
 
 struct error_search *error_search_new(struct arena *a, const bson_t *configure, const struct baseline *baseline) {
@@ -145,7 +144,6 @@ static void take_entry(void *search, const bson_t *entry) {
     take_failure(s, entry, now_ms);
   } else if (f && doc_has(entry, "received")) {
     f->received++;
-    f->received_ms = now_ms;
   } else if (f) {
     take_escape(s, f, entry);
   }
@@ -190,26 +188,25 @@ static int follow(struct error_search *s, struct child child, struct error_journ
     print_progress(s, ". The command is still running.");
     shown_ms = now_ms;
   }
-  s->ended_ms = clock_mono_ms();
   child_stop(&child);
   error_journal_read(journal, take_entry, s);
   return child.exit_code;
 }
 
-// Another error may have ended the process before this one had outlasted the retry. The operation then fails again.
-static bool settle_failure(void *search, const void *key, size_t len, void *value) {
-  const struct error_search *s = search;
+// The command may have ended its process or closed its client before the error had outlasted the retry. The operation
+// then fails again in the next run. If the retry is missing again, the driver probably sends none.
+static bool settle_failure(void *unused, const void *key, size_t len, void *value) {
   const struct failure *f = value;
   f->operation->is_tried |= f->has_escaped || doc_bool(f->entry, "compressed", false) ||
-                            f->received > doc_i64(f->entry, "retries", 0) ||
-                            (f->received && s->ended_ms > f->received_ms + NO_RETRY_MS);
+                            f->received > (f->operation->attempts > 1 ? 0 : doc_i64(f->entry, "retries", 0));
   f->operation->has_failed = false;
   return true;
 }
 
 static void end_first_run(struct error_search *s) {
-  s->first_duration_ms = s->ended_ms - s->started_ms;
-  s->first_silence_ms = BSON_MAX(s->first_silence_ms, s->ended_ms - s->active_ms);
+  int64_t now_ms = clock_mono_ms();
+  s->first_duration_ms = now_ms - s->started_ms;
+  s->first_silence_ms = BSON_MAX(s->first_silence_ms, now_ms - s->active_ms);
   if (s->saw_hook)
     (void)fprintf(stderr, "shardlet: run 1, without errors: %s.%s\n",
                   text_count(s->arena, (int64_t)s->n_operations, "operation"),
@@ -233,7 +230,7 @@ int error_search_run(struct error_search *s, const char *const *argv, const stru
   s->started_ms = s->active_ms = s->failed_ms = clock_mono_ms();
   const char *output = injects ? arena_printf(a, "%s/errors-run-%d.txt", cluster->data, s->runs) : NULL;
   int code = follow(s, child_start(argv, (struct child_options){.output = output}), &journal);
-  map_each(s->failures, settle_failure, s);
+  map_each(s->failures, settle_failure, NULL);
   if (injects)
     print_progress(s, ".");
   else

@@ -10,14 +10,14 @@ const { onLoad, packageOf } = require('./loading.cjs');
 const { linesOf, locate, pathOf, root } = require('./positions.cjs');
 const { returnsResult } = require('./returns.cjs');
 const { DRIVER_PACKAGES, UTILITIES, nameOf } = require('./stacks.cjs');
-const { codeAt, observeThrows, throwsWith } = require('./throws.cjs');
+const { codeAt, connectDebugger, observeThrows, throwsWith } = require('./throws.cjs');
 
 /** @typedef {import('./throws.cjs').Frame} Frame */
 /** @typedef {{file: string, line: number, function: string, code: string}} Place */
 /** @typedef {{kind: string, site?: Place, dependency?: Place, emitter?: string, through: string[]}} Escape */
 
 const MARKER = /\(shardlet error (\d+-\d+)\)/;
-const OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16, ERROR_REPLY_BYTES = 2000;
+const OP_REPLY = 1, OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16, ERROR_REPLY_BYTES = 2000;
 const BIRTH_FRAMES = 12, SEARCHED_VALUES = 500, CODE_CHARACTERS = 200;
 const TEST_TOOLS = /^(@?jest.*|@?vitest.*|expect|chai.*|should|mocha|jasmine.*|ava|tape?)$/;
 const journal = path.join(__dirname, 'errors.journal'), RealError = Error, { captureStackTrace } = Error, { stringify } = JSON;
@@ -33,6 +33,8 @@ const fileOf = frame => pathOf(frame.getFileName() ?? '');
 const isRuntime = frame => fileOf(frame).startsWith('node:');
 /** @param {Frame} frame */
 const isOfHook = frame => path.dirname(fileOf(frame)) === __dirname || /^node:.*(async_hooks|promise_hooks|async_local_storage)/.test(fileOf(frame));
+/** @param {Frame} frame */
+const isOfDriver = frame => DRIVER_PACKAGES.includes(packageOf(fileOf(frame)));
 /** @param {Frame} frame */
 const isOfTestTool = frame => TEST_TOOLS.test(packageOf(fileOf(frame))) || fileOf(frame).startsWith('node:internal/test_runner/');
 
@@ -111,10 +113,9 @@ function pathOfPromise(birth) {
   const passed = [];
   let isDiscarded = false;
   for (const [i, frame] of birth.entries()) {
-    const owner = packageOf(fileOf(frame));
     if (isRuntime(frame) && passed.length) break;
     isDiscarded ||= !fileOf(frame) && frame.getFunctionName() === 'forEach';
-    if (!fileOf(frame) || isRuntime(frame) || DRIVER_PACKAGES.includes(owner) || UTILITIES.test(owner)) continue;
+    if (!fileOf(frame) || isRuntime(frame) || isOfDriver(frame) || UTILITIES.test(packageOf(fileOf(frame)))) continue;
     passed.push(frame);
     // Any other promise comes from a built-in function, so the first frame is the `async` function that has made it.
     if (i === 0) continue;
@@ -162,8 +163,9 @@ function describeEscape(marker, error, promise) {
   const emit = throws.findIndex(each => each.emitter), caller = throwers[emit];
   if (emit >= 0) return { kind: 'event', emitter: throws[emit].emitter, site: projectPlaces(caller ? [caller] : [])[0], dependency: dependencyPlace(caller), through };
   if (promise) return { kind: 'rejection', site: places.at(-1), dependency: dependencyPlace(passed.at(-1)), through };
-  const site = sites.find(Boolean);
-  return { kind: 'exception', site, dependency: site ? undefined : dependencyPlace(throwers[0]), through };
+  // Older drivers catch the exception of a callback, and throw it again.
+  const site = sites.find(Boolean), thrower = throwers.find(frame => frame && !isOfDriver(frame)) ?? throwers[0];
+  return { kind: 'exception', site, dependency: site ? undefined : dependencyPlace(thrower), through };
 }
 
 /** @type {Set<string>} the markers of the errors that have escaped */
@@ -190,7 +192,10 @@ function noteEvent(name, error, detail) {
 function noteReply(data) {
   if (!Buffer.isBuffer(data) || data.length < HEADER_BYTES || data.length > ERROR_REPLY_BYTES) return;
   const opcode = data.readInt32LE(12), marker = opcode === OP_MSG && MARKER.exec(data.toString('latin1'))?.[1];
-  if (opcode === OP_MSG) followPromises(); // the driver may be part of a bundle
+  if ((opcode === OP_REPLY || opcode === OP_MSG) && data.readInt32LE(0) === data.length) {
+    followPromises(); // the driver may be part of a bundle
+    connectDebugger(); // this takes a while, and it would otherwise delay the driver's retry
+  }
   if (marker) record({ received: marker });
   if (marker || opcode === OP_COMPRESSED) observeThrows();
 }

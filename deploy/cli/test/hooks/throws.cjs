@@ -57,7 +57,7 @@ function notePause({ data, callFrames }) {
   if (now() > observedUntil) session?.post('Debugger.setPauseOnExceptions', { state: 'none' });
 }
 
-function connect() {
+function connectDebugger() {
   if (session) return session;
   session = new (require('node:inspector').Session)();
   session.connect();
@@ -72,7 +72,7 @@ function connect() {
 
 /** Records the exceptions of the next half second. Each one then takes about a millisecond. */
 function observeThrows() {
-  connect().post('Debugger.setPauseOnExceptions', { state: 'all' });
+  connectDebugger().post('Debugger.setPauseOnExceptions', { state: 'all' });
   observedUntil = now() + WINDOW_NS;
 }
 
@@ -87,7 +87,7 @@ const throwsWith = texts => throws.filter(each => texts.some(text => text && eac
  * @param {Frame} frame
  */
 function codeAt(frame) {
-  const name = frame.getFileName() ?? '', debug = connect();
+  const name = frame.getFileName() ?? '', debug = connectDebugger();
   const script = scripts.get(name) ?? scripts.get(require('node:url').pathToFileURL(name).href) ?? scripts.get(`file://${name}`);
   let code = '', offset = 0;
   if (!script) return undefined;
@@ -97,4 +97,4 @@ function codeAt(frame) {
   return { code, offset: offset + (frame.getColumnNumber() ?? 1) - 1 - (line ? 0 : script.startColumn) };
 }
 
-module.exports = { codeAt, observeThrows, throwsWith };
+module.exports = { codeAt, connectDebugger, observeThrows, throwsWith };

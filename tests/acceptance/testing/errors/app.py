@@ -1,0 +1,54 @@
+"""Each function meets one injected error. A comment marks each line that must get a finding, with its cause."""
+import asyncio
+import threading
+
+
+class Poller(threading.Thread):
+    def __init__(self, collection):
+        super().__init__()
+        self.collection = collection
+
+    def run(self):
+        self.collection.find_one({"polled": True})  # thread
+
+
+def flush(collection):
+    try:
+        collection.insert_one({"flushed": True})
+    except Exception as error:
+        raise RuntimeError("Cannot flush") from error  # thread
+
+
+def flush_later(collection):
+    timer = threading.Timer(0, flush, [collection])
+    timer.start()
+    return timer
+
+
+async def refresh(collection):
+    collection.count_documents({})  # task
+
+
+async def expire(collection):
+    collection.delete_one({"expired": True})  # task
+
+
+def start_tasks(collection):
+    asyncio.ensure_future(refresh(collection))
+    return asyncio.ensure_future(expire(collection))
+
+
+def load(collection):
+    return collection.find_one({"loaded": True})
+
+
+async def store(collection):
+    collection.insert_one({"stored": True})
+
+
+async def read(collection):
+    return collection.distinct("read")
+
+
+async def read_carefully(collection):
+    await asyncio.gather(read(collection), return_exceptions=True)

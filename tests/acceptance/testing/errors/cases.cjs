@@ -1,0 +1,45 @@
+// The tests of app.cjs, for any runner. The run with errors must blame none of their lines.
+const assert = require('node:assert');
+const { setTimeout: sleep } = require('node:timers/promises');
+
+/** Returns a function for each test. `run` calls one of them with a collection. */
+module.exports = (app, MongoClient) => {
+  const cases = {
+    ...Object.fromEntries(['dropped', 'droppedElsewhere', 'withoutCatch', 'inTimer', 'wrapped', 'thrown', 'route', 'caught', 'allowed', 'emitter']
+      .map(name => [name, c => app[name](c)])),
+    async deafStream(c, idle) {
+      const stream = app.deafStream(c);
+      await idle();
+      await stream.close();
+    },
+    drops(c) {
+      app.load(c);
+      app.store(c);
+    },
+    async awaitsLate(c, idle) {
+      const result = app.late(c);
+      await idle();
+      await result;
+    },
+    omitsCatch(c) {
+      app.chained(c).then(() => {});
+    },
+    throws: c => app.calling(c, error => assert.ifError(error)),
+  };
+  async function run(name) {
+    // The client has one connection, so a round trip waits for the earlier operations, and the next one for their retries.
+    const client = new MongoClient(process.env.MONGODB_URI, { maxPoolSize: 1, minHeartbeatFrequencyMS: 10 });
+    async function idle() {
+      await sleep(5);
+      for (let i = 0; i < 8; i++) await client.db('admin').command({ ping: 1 });
+    }
+    try {
+      await client.connect();
+      await cases[name](client.db('shop').collection(name), idle);
+    } finally {
+      await idle();
+      await client.close();
+    }
+  }
+  return { names: Object.keys(cases), run };
+};
