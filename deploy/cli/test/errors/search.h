@@ -1,5 +1,5 @@
-// Repeats the command of `shardlet test --errors` until each of its operations has failed once. README.md in the parent
-// folder describes the runs.
+// Repeats the command of `shardlet test --errors` until each of its operations has failed once. ../README.md describes the
+// runs.
 #ifndef SHARDLET_LAUNCHER_ERRORS_SEARCH_H
 #define SHARDLET_LAUNCHER_ERRORS_SEARCH_H
 

@@ -144,7 +144,7 @@ function markerOf(error) {
 }
 
 /**
- * Describes how an error has escaped. Returns undefined if a test framework has thrown it.
+ * Describes how an error has escaped. Returns undefined if a test framework has thrown or dropped it.
  * @param {string} marker
  * @param {any} error
  * @param {object | undefined} promise
@@ -158,7 +158,8 @@ function describeEscape(marker, error, promise) {
   // If a library throws while a line of the project calls it, as an assertion does, the error has reached that line.
   const sites = throws.map(({ frames }) => projectPlaces(frames)[0]), through = sites.flatMap(site => site?.file ?? []);
   if (throwers.some((frame, i) => frame && isOfTestTool(frame) && !sites[i])) return undefined;
-  const passed = promise ? pathOfPromise(birthOf(promise)) : [], places = projectPlaces(passed);
+  const birth = promise ? birthOf(promise) : [], passed = pathOfPromise(birth), places = projectPlaces(passed);
+  if (!passed.length && birth.some(isOfTestTool)) return undefined;
   through.push(...places.map(place => place.file));
   const emit = throws.findIndex(each => each.emitter), caller = throwers[emit];
   if (emit >= 0) return { kind: 'event', emitter: throws[emit].emitter, site: projectPlaces(caller ? [caller] : [])[0], dependency: dependencyPlace(caller), through };

@@ -15,7 +15,7 @@ test('the example fails at the line that drops the promise, and passes with its 
   assert.deepEqual(findings, ['counter.js:7 rejection']);
   assert.match(stderr, /run 1, without errors: 1 operation\.[^]*run 2: counter\.js:7 neither/);
   assert.match(stdout, /counter\.js:7 neither awaits nor catches this promise:\n +countView\(db, page\);\n +The failed operation was updateOne on site\.views, at counter\.js:3/);
-  write('counter.js', read('counter.js').replace('  countView(db, page);', /^ {2}countView.*/m.exec(example('README.md'))[0]));
+  write('counter.js', read('counter.js').replace('  countView(db, page);', /^ {2}countView.*/m.exec(fs.readFileSync(`${root}/deploy/examples/unhandled-error/README.md`, 'utf8'))[0]));
   assert.match((await search(0, [], command)).stdout, /No unhandled error was found\.\nTried 1 of 1 operation in/);
 });
 

@@ -2,14 +2,15 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { reservePorts } from '../../../support/ports.mjs';
 import { program, read, shardlet, start, work, write } from '../../../support/program.mjs';
 import { until } from '../../../support/wait.mjs';
-import { certificate, file } from '../../auth/fixtures.mjs';
+import { certificate, endAll, file } from '../../auth/fixtures.mjs';
 import { marked, search } from './suite.mjs';
 
 const node = (...words) => [process.execPath, ...words];
+after(endAll);
 
 test('each kind of escape gets its line, and the mistakes of tests get none', async () => {
   const { findings, report, stdout } = await search(1, [], node('test/plain.cjs'));
@@ -25,8 +26,7 @@ test('Python: threads and tasks get their lines', { skip: !python && 'PyMongo is
   assert.deepEqual((await search(1, [], [python, '-m', 'unittest', 'test_app'])).findings, marked('app.py'));
 });
 
-write('kinds.cjs', `
-  async function transact(client, write) {
+write('kinds.cjs', `async function transact(client, write) {
     const session = client.startSession();
     await session.withTransaction(() => write(session)).finally(() => session.endSession());
   }
