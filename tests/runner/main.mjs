@@ -53,6 +53,8 @@ function environment(long, seed) {
     SHARDLET_SLOW_INVARIANTS: '1',
     SEED: String(seed),
     LONG: long ? '1' : undefined,
+    // Only long tests download anything. With this variable, every start of Node.js parses all its certificates, which triples its cost.
+    NODE_EXTRA_CA_CERTS: long ? process.env.NODE_EXTRA_CA_CERTS : undefined,
   };
 }
 
@@ -86,7 +88,8 @@ async function runTier(name, names) {
   await Promise.all(Array.from({ length: workers }, () => work(queue)));
   await work(jobs.filter(job => job.alone));
   const command = tier.command + (seed === 1 ? '' : ` SEED=${seed}`) + (process.env.CASE ? ` CASE='${process.env.CASE.replaceAll("'", "'\\''")}'` : '');
-  const leftOut = name === 'quick' && !names.length ? leftOutLines(selectJobs(all, sections, 'slow', []), all.length - jobs.length) : [];
+  const slow = selectJobs(all, sections, 'slow', []);
+  const leftOut = name === 'quick' && !names.length ? leftOutLines(slow, all.length - new Set([...jobs, ...slow].map(job => job.file)).size) : [];
   console.log(summary(results, command, (performance.now() - begun) / 1000, leftOut));
   return results.some(result => result.status === 'ok') && results.every(result => result.status !== 'FAILED');
 }

@@ -11,7 +11,7 @@ export const HEADING = 'result   elapsed  processor  file';
 
 /** @param {Result} result */
 export function resultLine({ job, status, elapsed, processor }) {
-  return `${status.padEnd(7)} ${elapsed.toFixed(1).padStart(6)} s ${processor.toFixed(1).padStart(8)} s  ${job.label ?? job.file}`;
+  return `${status.padEnd(7)} ${elapsed.toFixed(1).padStart(6)} s ${processor.toFixed(1).padStart(8)} s  ${job.label ?? job.file}${job.only ? ' (quick cases)' : ''}`;
 }
 
 /** Returns the lines around the first failed check, or the last lines if the output names none. @param {string} output */
@@ -22,15 +22,21 @@ function excerpt(output) {
 
 /**
  * Returns the lines that say which files `make test` has not run.
- * @param {import('./jobs.mjs').Job[]} slow the jobs of the slow tier @param {number} count of all files that did not run
+ * @param {import('./jobs.mjs').Job[]} slow the jobs of the slow tier @param {number} longFiles
  */
-export function leftOutLines(slow, count) {
+export function leftOutLines(slow, longFiles) {
   const folders = slow.map(job => path.basename(path.dirname(job.file))).sort();
   const counted = [...new Set(folders)].map(folder => `${folder} (${folders.filter(other => other === folder).length})`);
   return [
-    `Left out: ${slow.length} slower files, which \`make test-slow\` and .ci/run run. They are in ${counted.join(', ')}.`,
-    `Left out: ${count - slow.length} long files and some long cases, which \`make test-long\` runs. tests/tiers.txt lists both groups.`,
+    `Left out: slower cases in ${slow.length} files, which \`make test-slow\` and .ci/run run. They are in ${counted.join(', ')}.`,
+    `Left out: ${longFiles} long files, which \`make test-long\` runs. tests/tiers.txt lists both groups.`,
   ];
+}
+
+/** Returns the line that counts the long cases of the files that have run, if there are any. @param {Result[]} results */
+function longCasesLine(results) {
+  const counted = results.filter(result => result.longCases).map(({ job, longCases }) => `${path.basename(job.file).replace(/\..*/, '')} (${longCases})`);
+  return counted.length ? [`Left out: long cases, which \`make test-long\` runs. They are in ${counted.sort().join(', ')}.`] : [];
 }
 
 /**
@@ -48,7 +54,8 @@ export function summary(results, command, seconds, leftOut = []) {
     '',
     ...results.flatMap(({ job, skipped }) => skipped.map(name => `Skipped in ${job.file}: ${name}`)),
     ...leftOut,
-    `The tests took ${seconds.toFixed(0)} s.`,
+    ...longCasesLine(results),
+    `The tests took ${seconds.toFixed(0)} s, and ${results.reduce((sum, result) => sum + result.processor, 0).toFixed(0)} processor seconds.`,
     `files: ${having('ok').length} passed, ${having('FAILED').length} failed, ${having('skipped').length} skipped`,
   ].join('\n');
 }

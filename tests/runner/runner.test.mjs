@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
+import { PATIENCE_MS, patienceMs } from '../support/wait.mjs';
 import { execute } from './execute.mjs';
 import { makeFolder, prepareMemory } from './folders.mjs';
 import { builds, scriptJob } from './jobs.mjs';
@@ -64,6 +65,25 @@ test('a long case is omitted, and a skipped case is listed', async () => {
   assert.equal((await execute(nodeJob(source, []), { ...env, CASE: 'none' }, 600)).status, 'skipped');
 });
 
+test('the summary counts the long cases of tiers.txt and of longOnly()', async () => {
+  const source = `import { longOnly } from '${new URL('../support/environment.mjs', import.meta.url)}';
+    test('a', longOnly(false), () => {}); test('b', longOnly(), () => { throw 1; }); test('c', () => {});`;
+  assert.match(summary([await execute(nodeJob(source, ['c']), env, 600)], 'make test', 1), /Left out: long cases.* a \(2\)\./);
+  assert.equal((await execute(nodeJob(source, []), { ...env, LONG: '1' }, 600)).status, 'FAILED');
+});
+
+test('only the quick cases of a slow file run, and each of them must exist', async () => {
+  const job = nodeJob("test('a ($x)', () => {}); test('a ($x) too', () => { throw 1; });");
+  assert.equal((await execute({ ...job, only: ['a ($x)'] }, env, 600)).status, 'ok');
+  assert.match(summary([await execute({ ...job, only: ['a ($x)', 'b'] }, env, 600)], 'make test', 1), /has not run: b.*1 failed/s);
+});
+
+test('a wait gives up early on an idle machine, and after an earlier timeout', () => {
+  assert.ok(patienceMs(0, true) < patienceMs(0, false) && patienceMs(0, true) < patienceMs(3, true));
+  assert.equal(patienceMs(0, false), process.env.LONG ? PATIENCE_MS : PATIENCE_MS / 4);
+  assert.equal(patienceMs(50, false), PATIENCE_MS);
+});
+
 test('the tiers select and order the files', () => {
   const files = ['t/x/test_a.c', 't/x/b.test.mjs', 't/y/c.sh'], [a, b, c] = files, jobs = files.map(file => shellJob('', file));
   const sections = parseTiers(`[long]\nt/y/\n${b}: one: two\n[sanitized]\n${a}\n[first]\n${b}`, jobs);
@@ -83,6 +103,9 @@ test('the slow tier has exactly the files that the quick tier leaves to CI', () 
   const select = (tier, ...names) => selectJobs(jobs, sections, tier, names).map(job => job.file);
   assert.deepEqual(['quick', 'slow', 'sanitized', 'long'].map(tier => select(tier)), [[a], [b, c], [b], files]);
   assert.deepEqual(select('quick', 'b'), [b]);
-  assert.match(summary([], 'make test', 1, leftOutLines(selectJobs(jobs, sections, 'slow', []), 3)), /2 slower files.* y \(2\)\.\n.* 1 long files/);
-  assert.throws(() => parseTiers(`[slow]\n${b}: one`, jobs), /only files/);
+  assert.match(summary([], 'make test', 1, leftOutLines(selectJobs(jobs, sections, 'slow', []), 1)), /slower cases in 2 files.* y \(2\)\.\n.* 1 long files/);
+  const parts = parseTiers(`[slow]\nt/y/\n${a}: two\n[quick]\n${b}\n${c}: one`, jobs);
+  const cases = (tier, ...names) => selectJobs(jobs, parts, tier, names).flatMap(job => [job.file, ...job.only ?? job.deferred ?? []]);
+  assert.deepEqual([cases('quick'), cases('slow'), cases('quick', 'c')], [[a, 'two', b, c, 'one'], [a, c, d], [c]]);
+  assert.throws(() => parseTiers(`[first]\n${b}: one`, jobs), /only files/);
 });

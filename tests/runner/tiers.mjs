@@ -13,7 +13,7 @@ const covers = (entry, job) => job.file === entry || (entry.endsWith('/') && job
  */
 export function parseTiers(text, jobs) {
   /** @type {Sections} */
-  const sections = { slow: [], long: [], sanitized: [], first: [] };
+  const sections = { slow: [], quick: [], long: [], sanitized: [], first: [] };
   let section = '';
   for (const line of text.split('\n').filter(l => l.trim() && !l.startsWith('#'))) {
     if (line.startsWith('[')) {
@@ -23,7 +23,7 @@ export function parseTiers(text, jobs) {
     const [file, testCase] = line.split(/: (.*)/);
     if (!sections[section]) throw new Error(`tests/tiers.txt has the unknown section [${section}].`);
     if (!jobs.some(job => covers(file, job))) throw new Error(`tests/tiers.txt names ${file}, which is not a test.`);
-    if (testCase && section !== 'long') throw new Error(`tests/tiers.txt names a case in [${section}], which takes only files.`);
+    if (testCase && !['slow', 'quick', 'long'].includes(section)) throw new Error(`tests/tiers.txt names a case in [${section}], which takes only files.`);
     sections[section].push({ file, testCase });
   }
   return sections;
@@ -36,17 +36,27 @@ function hasName(job, name) {
 
 /**
  * Returns the jobs of a tier in the order in which they should start. `names` narrows the selection, and throws if a name
- * matches no job of the tier. A name can select a quick or a slow file in every tier.
+ * matches no job of the tier. A name can select a quick or a slow file in every tier, and it selects the file's slow cases too.
  * @param {Job[]} jobs @param {Sections} sections @param {string} tier quick, slow, sanitized or long @param {string[]} names
  * @returns {Job[]}
  */
 export function selectJobs(jobs, sections, tier, names) {
   /** @param {string} section @param {Job} job */
   const position = (section, job) => sections[section].findIndex(entry => !entry.testCase && covers(entry.file, job));
+  /** @param {string} section @param {Job} job */
+  const casesIn = (section, job) => sections[section].filter(entry => entry.file === job.file).flatMap(entry => entry.testCase ?? []);
   /** @param {Job} job */
-  const longCases = job => sections.long.filter(entry => entry.file === job.file).flatMap(entry => entry.testCase ?? []);
-  let selected = tier === 'long' ? jobs : jobs.filter(job => position('long', job) < 0).map(job => ({ ...job, omitted: longCases(job) }));
-  if (tier !== 'long' && !names.length) selected = selected.filter(job => tier === 'quick' ? position('slow', job) < 0 : position(tier, job) >= 0);
+  const isQuick = job => position('slow', job) < 0 || position('quick', job) >= 0;
+  /** @param {Job} job @returns {Job[]} */
+  const quickPart = job => {
+    if (isQuick(job)) return [{ ...job, deferred: casesIn('slow', job) }];
+    return casesIn('quick', job).length ? [{ ...job, only: casesIn('quick', job) }] : [];
+  };
+  /** @param {Job} job */
+  const hasSlowCases = job => !isQuick(job) || casesIn('slow', job).length > 0;
+  let selected = tier === 'long' ? jobs : jobs.filter(job => position('long', job) < 0).map(job => ({ ...job, omitted: casesIn('long', job) }));
+  if (tier === 'quick' && !names.length) selected = selected.flatMap(quickPart);
+  else if (tier !== 'long' && !names.length) selected = selected.filter(job => tier === 'slow' ? hasSlowCases(job) : position(tier, job) >= 0);
   for (const name of names.filter(n => !selected.some(job => hasName(job, n)))) {
     throw new Error(jobs.some(job => hasName(job, name)) ? `'${name}' is a long test. Run it with: make test-long T=${name}`
       : `No test file or directory is named '${name}'. See tests/README.md.`);

@@ -15,3 +15,9 @@ export function seed() {
   console.log(`SEED=${value}`);
   return value;
 }
+
+/**
+ * Returns the options of a row of a table that only the long tiers run, if `condition` holds. The other tiers report it as left out.
+ * A case with a fixed name belongs in tiers.txt instead.
+ */
+export const longOnly = (condition = true) => ({ skip: condition && !process.env.LONG && 'a long case' });

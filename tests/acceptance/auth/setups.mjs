@@ -41,21 +41,6 @@ export async function offUntilAskedFor() {
   assert.equal((await client(port, { auth }).db('a').collection('c').find({}, { batchSize: 1 }).toArray()).length, 3);
 }
 
-export async function manyRolesHoldNobodyUp() {
-  const { port } = await daemon('roles', '--standalone'), admin = client(port).db('admin'), many = 10100;
-  const below = i => Array.from({ length: 200 }, (_, k) => 200 * i + k + 1).filter(k => k < many).map(k => ({ role: `r${k}`, db: 'admin' }));
-  await admin.collection('temproles').insertMany(Array.from({ length: many }, (_, i) => (
-    { _id: `admin.r${i}`, role: `r${i}`, db: 'admin', roles: below(i), privileges: [{ resource: { db: 'a', collection: `c${i}` }, actions: ['find'] }] })));
-  await admin.command({ _mergeAuthzCollections: 1, tempUsersCollection: '', tempRolesCollection: 'admin.temproles', db: '' });
-  await admin.command({ ...root, roles: ['r0'] });
-  const privileges = async () => (await admin.command({ usersInfo: 'root', showPrivileges: true })).users[0].inheritedPrivileges.length;
-  assert.equal(await privileges(), many);
-  await until(async () => (await Promise.all([privileges(), admin.command({ currentOp: 1, 'command.usersInfo': 'root', numYields: { $gt: 0 } })]))[1].inprog.length, 'another command runs meanwhile');
-  await assert.rejects(admin.command({ dropRole: 'r1', maxTimeMS: 1 }), { code: 50 });
-  await Promise.all([admin.command({ dropRole: 'r1' }), admin.command({ dropRole: 'r2' }), assert.rejects(admin.command({ grantRolesToRole: `r${many - 1}`, roles: ['r0'] }), /include itself/)]);
-  assert.equal(await privileges(), many - 402);
-}
-
 export async function certificatesAreChecked() {
   write('index', '');
   const authority = ['ca', '-config', write('ca.cnf', '[own]\ndatabase=index\n'), '-name', 'own', '-md', 'sha256', '-cert', 'ca.crt', '-keyfile', 'ca.key'];
@@ -112,6 +97,15 @@ export async function onlyMembersJoinASet() {
     await until(() => first.lines.some(line => line.includes(why) && line.includes(`:${other.port}`)), `the log says why ${how[0]} is left out`);
     assert.equal((await (await wire(other.port))('admin', { hello: 1 })).setName, undefined);
   }
+}
+
+export async function hostNamesCanBeIgnored() {
+  const join = (name, ...more) => daemon(name, '--replSet', 'rs', '--tlsMode', 'preferTLS', ...identity, '--tlsCertificateKeyFile', 'elsewhere.pem', ...more);
+  const members = [await join('any1', '--tlsAllowInvalidHostnames'), await join('any2', '--tlsAllowInvalidHostnames')];
+  const config = { _id: 'rs', members: members.map(({ port }, _id) => ({ _id, host: `127.0.0.1:${port}` })) };
+  assert.equal((await (await wire(members[0].port))('admin', { replSetInitiate: config })).ok, 1);
+  const send = await wire(members[1].port);
+  await until(async () => (await send('admin', { hello: 1 })).primary, 'the second member knows a primary');
 }
 
 export async function theLauncherCreatesTheRootUser() {

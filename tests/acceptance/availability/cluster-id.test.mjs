@@ -111,7 +111,7 @@ test('no daemon follows an address into another cluster', async t => {
   assert.equal((await own.client.db('config').collection('shards').findOne({ _id: name })).host, own.sets[name].hosts);
 });
 
-for (const members of process.env.LONG ? [1, 3] : [1]) {
+for (const members of [1, 3]) {
   test(`the launcher names an emptied set of ${members} at its start`, async t => {
     const folder = path.join(work, `emptied-${members}`), data = ['--data', folder], command = (...words) => expectExit(0, [...words, ...data]);
     const up = (...words) => shardlet(['up', '--detach', '--json', '--with', process.pid, ...data, ...words]);

@@ -93,7 +93,7 @@ const endings = {
   'a restart': (cluster, set) => cluster.restart(`${set}-primary`),
 };
 
-for (const [ending, end] of process.env.LONG ? Object.entries(endings) : []) {
+for (const [ending, end] of Object.entries(endings)) {
   test(`migrations and two-phase commits survive a stall that ends with ${ending}`, async t => {
     const { cluster, client, db, member } = await start(t, { shards: 2, members: ending === 'a step-down' ? 3 : 1, realistic: ending === 'continue' });
 

@@ -5,8 +5,8 @@ import { range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 
 // The filters need a minute for the collection. A statement with FIRST has already changed a document during that time.
-const DOCUMENTS = 3000, INDEXED = { k: 0 }, INCREMENT = { $inc: { n: 1 } };
-const FIRST = { ...INDEXED, $where: 'sleep(20); return this._id === 0' }, NONE = { ...INDEXED, $where: 'sleep(20); return false' };
+const DOCUMENTS = 600, INDEXED = { k: 0 }, INCREMENT = { $inc: { n: 1 } };
+const FIRST = { ...INDEXED, $where: 'sleep(100); return this._id === 0' }, NONE = { ...INDEXED, $where: 'sleep(100); return false' };
 // A statement that is idle during the interruption calls awaitInterruption().
 const statements = {
   updateMany: (c, options) => c.updateMany(FIRST, INCREMENT, options),

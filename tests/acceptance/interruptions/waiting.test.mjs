@@ -121,19 +121,6 @@ function testDepartedWrites(deployment) {
     await d.untilRunning('drop', 0);
     assert.equal(await counters(c), '');
   });
-
-  test('the writes of departed clients are limited in number and in size', async () => {
-    const d = deployment();
-    for (const [bytes, batch, batches, kept] of [[0, 350, 3, 1000], [1e6 - 500, 25, 2, 48], [0, 1, 1, 1]]) {
-      const c = await d.newCollection(), write = { ...increment(c, 1), let: { unused: 'x'.repeat(bytes) } };
-      await d.whileStalled(async () => {
-        for (let i = 0; i < batches; i++) await d.abandon(ANY, ...range(batch).map(() => write));
-        await d.untilRunning(ANY, kept);
-      });
-      await d.untilRunning(ANY, 0);
-      assert.equal(await counters(c), `${kept},0,0`);
-    }
-  });
 }
 
 function testRouter(deployment) {
@@ -176,3 +163,19 @@ for (const topology of TOPOLOGIES) {
     });
   }
 }
+
+test('the writes of departed clients are limited in number and in size', async t => {
+  for (const topology of TOPOLOGIES) {
+    const d = await Deployment.start(topology, { realistic: true });
+    t.after(() => d.cluster.stop());
+    for (const [bytes, batch, batches, kept] of [[0, 350, 3, 1000], [1e6 - 500, 25, 2, 48], [0, 1, 1, 1]]) {
+      const c = await d.newCollection(), write = { ...increment(c, 1), let: { unused: 'x'.repeat(bytes) } };
+      await d.whileStalled(async () => {
+        for (let i = 0; i < batches; i++) await d.abandon(ANY, ...range(batch).map(() => write));
+        await d.untilRunning(ANY, kept);
+      });
+      await d.untilRunning(ANY, 0);
+      assert.equal(await counters(c), `${kept},0,0`);
+    }
+  }
+});

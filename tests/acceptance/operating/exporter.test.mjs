@@ -43,19 +43,31 @@ for (const [name, client] of Object.entries(daemons)) {
       metrics/queryExecutor/scanned metrics/queryExecutor/scannedObjects metrics/ttl/passes metrics/ttl/deletedDocuments` });
   });
 
-  test(`${name}: databases, collections, indexes and the profiler`, async () => {
+  test(`${name}: databases, collections and indexes`, async () => {
     const { databases } = await ask({ listDatabases: 1, nameOnly: true, authorizedDatabases: true, filter: { $and: [{ name: { $ne: 'local' } }] } });
     for (const { name: db } of databases) {
       const stats = await ask({ dbStats: 1, scale: 1, freeStorage: 1 }, db), filter = { $or: [{ name: /./i }], type: { $in: ['collection', 'timeseries'] } };
       for (const part of [stats, ...routes && db === 'seen' ? Object.values(stats.raw) : []]) reads(part, { String: 'db', number: 'collections objects dataSize indexes indexSize' });
-      assert.equal(await client.db(db).collection('system.profile').countDocuments({ ts: { $gte: new Date() } }), 0);
       for (const one of await client.db(db).listCollections(filter, { nameOnly: true, authorizedCollections: true }).toArray()) {
+        if (one.name === 'system.profile') continue; // It has no index.
         const parts = await rows(db, one.name, { $collStats: { latencyStats: { histograms: false }, storageStats: { scale: 1 } } },
           { $project: { 'storageStats.wiredTiger': 0, 'storageStats.indexDetails': 0 } });
         reads(parts, { number: '*/latencyStats/*/ops */storageStats/size */storageStats/count */storageStats/indexSizes/*', ...routes && db === 'seen' && { String: '*/shard' } });
         reads(await rows(db, one.name, { $indexStats: {} }), { String: '*/name', Long: '*/accesses/ops' });
       }
     }
+  });
+
+  // A router reads the profile of the database's primary shard, and the config servers have no such database.
+  test(`${name}: the profiler's entries since the last collection`, async () => {
+    const db = name === 'config' ? 'config' : 'seen', profiled = (routes ? daemons.shard : client).db(db, { readPreference: 'primaryPreferred' });
+    const countSince = time => client.db(db).collection('system.profile').countDocuments({ ts: { $gte: time }, 'command.comment': name });
+    const before = new Date();
+    await profiled.command({ profile: 2 });
+    for (const _id of [1, 2]) await profiled.collection('c').findOne({ _id }, { comment: name });
+    await profiled.command({ profile: 0 });
+    await until(async () => await countSince(before) === 2);
+    assert.equal(await countSince(new Date(Date.now() + 1)), 0);
   });
 
   test(`${name}: operations`, async () => {

@@ -1,11 +1,13 @@
-// mongod accepts MongoDB's command lines and configuration files.
+// mongod accepts MongoDB's command lines and configuration files, and the launcher passes its options on.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
+import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { startDaemon } from '../../support/daemon.mjs';
+import { launchCluster } from '../../support/cluster.mjs';
 import { bin } from '../../support/environment.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 
@@ -27,7 +29,7 @@ async function withMongod(args, use) {
     const { port } = (await daemon.ready(() => log.find(line => line.id === 23016))).attr;
     const connect = options => clients[clients.push(new MongoClient(`mongodb://127.0.0.1:${port}/`, { directConnection: true, ...options })) - 1];
     const client = connect();
-    await use({ client, connect, log, pid: daemon.child.pid, admin: command => client.db('admin').command(command) });
+    await use({ client, connect, log, port, pid: daemon.child.pid, admin: command => client.db('admin').command(command) });
     await Promise.all(clients.map(c => c.close()));
     daemon.expectShutdown();
     assert.equal((await startDaemon('mongod', ['--dbpath', dbpath, '--shutdown']).expectShutdown()).code, 0);
@@ -79,6 +81,54 @@ test('authenticationMechanisms disables the other mechanisms', () => withMongod(
     await assert.rejects(connect({ auth, authMechanism: 'SCRAM-SHA-1' }).connect(), { code: 334 });
     await connect({ auth: { username: '__system', password: 'ijklmnop' }, authSource: 'local' }).connect();
   }));
+
+test('options switch off table scans, scripts and compressors, and name the time zones', async () => {
+  const zones = fs.mkdtempSync(path.join(folder, 'zones'));
+  // This file has the format TZif, with one offset of 3 hours and no transitions.
+  const header = Buffer.concat([Buffer.from('TZif2'), Buffer.alloc(31), Buffer.from([0, 0, 0, 1, 0, 0, 0, 4])]);
+  const block = Buffer.concat([header, Buffer.from([0, 0, 0x2a, 0x30, 0, 0]), Buffer.from('OWN\0')]);
+  fs.mkdirSync(path.join(zones, 'Own'));
+  fs.writeFileSync(path.join(zones, 'Own/Zone'), Buffer.concat([block, block, Buffer.from('\nOWN-3\n')]));
+  await withMongod(['--notablescan', '--javascriptEnabled', 'false', '--networkMessageCompressors', 'zstd', '--timeZoneInfo', zones,
+    '--wiredTigerCacheSizePct', '0.01', '--setParameter', 'indexBuildThreads=0'], async ({ admin, client }) => {
+    const c = client.db('shop').collection('orders');
+    await c.insertOne({ _id: 1, at: new Date(0) });
+    await assert.rejects(c.findOne({ at: new Date(0) }), { code: 291 });
+    await c.createIndex({ at: 1 });
+    await assert.rejects(c.findOne({ _id: 1, $where: 'true' }), /JavaScript|script/i);
+    const projection = { hour: { $hour: { date: '$at', timezone: 'Own/Zone' } } };
+    assert.deepEqual(await c.findOne({ at: new Date(0) }, { projection }), { _id: 1, hour: 3 });
+    assert.deepEqual((await admin({ hello: 1, compression: ['snappy', 'zstd', 'zlib'] })).compression, ['zstd']);
+    const { storeCacheSizeKB } = await admin({ getParameter: 1, storeCacheSizeKB: 1 });
+    assert.ok(storeCacheSizeKB > 0 && storeCacheSizeKB * 1024 <= os.totalmem() / 99, String(storeCacheSizeKB));
+  });
+});
+
+test('--bind_ip_all listens on other addresses, and the localhost exception can be disabled', () => withMongod(
+  ['--bind_ip_all', '--auth', '--enableLocalhostAuthBypass', 'false'],
+  async ({ admin, port }) => {
+    await assert.rejects(admin({ createUser: 'u', pwd: 'p', roles: ['root'] }), { code: 13 });
+    const other = new MongoClient(`mongodb://127.0.0.2:${port}/`, { directConnection: true });
+    await other.db('admin').command({ ping: 1 }).finally(() => other.close());
+  }));
+
+test("the launcher's options and variables reach its daemons", async t => {
+  const options = path.join(folder, 'launcher.yaml');
+  fs.writeFileSync(options, 'chunkSize: 3\nfailoverTime: 7s\nliveViewForwarded: true\n');
+  Object.assign(process.env, { SHARDLET_NOSCRIPTING: '1', SHARDLET_CONFIG: options, SHARDLET_STORAGE_ENGINE: 'wiredTiger' });
+  const cluster = await launchCluster({ shards: 1 }).finally(() => {
+    for (const name of ['SHARDLET_NOSCRIPTING', 'SHARDLET_CONFIG', 'SHARDLET_STORAGE_ENGINE']) delete process.env[name];
+  });
+  const { host } = (await cluster.status()).find(daemon => daemon.set === 'sh1');
+  const [router, member] = [cluster.uri, `mongodb://${host}/?directConnection=true`].map(uri => new MongoClient(uri));
+  t.after(() => Promise.all([router.close(), member.close()]).then(() => cluster.stop()));
+  assert.ok((await router.db('admin').command({ getCmdLineOpts: 1 })).argv.includes('--liveViewForwarded'));
+  assert.equal((await router.db('config').collection('settings').findOne({ _id: 'chunksize' })).value, 3);
+  assert.equal((await member.db('admin').command({ getParameter: 1, failoverTimeMillis: 1 })).failoverTimeMillis, 7000);
+  assert.equal((await member.db('admin').command({ serverStatus: 1 })).storageEngine.name, 'wiredTiger');
+  await router.db('shop').collection('orders').insertOne({});
+  await assert.rejects(router.db('shop').collection('orders').findOne({ $where: 'true' }), /JavaScript|script/i);
+});
 
 test('options that would change results or security are rejected by name', () => {
   for (const [program, args, message] of [

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { longOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { runTable, startStage } from './final-replies.mjs';
 
@@ -189,9 +190,9 @@ async function settle({ router, direct }) {
   }
 }
 
-for (const realistic of LONG ? [true, false] : [true]) {
-  for (const { fault, quick, repeats, ...trial } of trials.filter(each => each.quick || LONG)) {
-    test(`F2: ${trial.ending} while ${fault}, ${realistic ? 'with' : 'without'} realisticFailures`, async () => {
+for (const realistic of [true, false]) {
+  for (const { fault, quick, repeats, ...trial } of trials) {
+    test(`F2: ${trial.ending} while ${fault}, ${realistic ? 'with' : 'without'} realisticFailures`, longOnly(!realistic || !quick), async () => {
       const stage = await startStage({ realistic }), rows = LONG ? [...conflicts, ...repetitions] : conflicts;
       await runTable(stage, repeats ? rows.map(repeating) : rows, {
         ...trial, fault: otherFaults[fault] ?? fault, through: LONG ? trial.through : quick, settled: () => settle(stage),

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Long, UUID } from 'mongodb';
+import { longOnly } from '../../support/environment.mjs';
 import { runTable, startStage } from './final-replies.mjs';
 
-const LONG = Boolean(process.env.LONG);
 const insert = (...documents) => ({ insert: 'c', documents });
 const update = (q, u, more) => ({ update: 'c', updates: [{ q, u, ...more }] });
 const remove = (q, limit = 0) => ({ delete: 'c', deletes: [{ q, limit }] });
@@ -145,11 +145,11 @@ const trials = [
   { fault: 'the primary is stalled', ending: 'killOp on the member' },
 ];
 
-for (const realistic of LONG ? [false, true] : [false]) {
-  test(`F1: the reply to a write or a commit is final${realistic ? ', with realisticFailures' : ''}`, async t => {
+for (const realistic of [false, true]) {
+  test(`F1: the reply to a write or a commit is final${realistic ? ', with realisticFailures' : ''}`, longOnly(realistic), async t => {
     const stage = await startStage({ realistic });
-    for (const trial of trials.filter(({ quick }) => quick || LONG)) {
-      await t.test(`F1: ${trial.ending} while ${trial.fault}`, () => runTable(stage, [...writes, ...commits], trial));
+    for (const trial of trials) {
+      await t.test(`F1: ${trial.ending} while ${trial.fault}`, longOnly(!trial.quick), () => runTable(stage, [...writes, ...commits], trial));
     }
 
     await t.test('F1: wtimeout limits the wait for an earlier write, and for a shard that cannot prepare', async () => {

@@ -5,6 +5,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Long, UUID } from 'mongodb';
+import { longOnly } from '../../support/environment.mjs';
+import { errorOf } from '../../support/requests.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { PATIENCE_MS, until, untilNoError, within } from '../../support/wait.mjs';
 import * as wire from '../../support/wire.mjs';
@@ -77,7 +79,6 @@ function allCases() {
   return cases;
 }
 
-const errorOf = reply => reply.ok ? reply.writeErrors?.[0] ?? (reply.nErrors ? reply.cursor.firstBatch.find(each => !each.ok) : reply.writeConcernError) : reply;
 const hasLabel = (reply, label) => Boolean(reply.errorLabels?.includes(label));
 const isAborted = reply => hasLabel(reply, 'TransientTransactionError') || (reply.code === NO_SUCH_TRANSACTION && !reply.writeConcernError);
 const isUnknown = reply => UNKNOWN_OUTCOME.includes(errorOf(reply)?.code) && !isAborted(reply);
@@ -208,10 +209,10 @@ const trials = [
 ];
 
 // The trials mostly wait for the routers to give up, so they run at the same time.
-for (const realistic of LONG ? [false, true] : [false]) {
+for (const realistic of [false, true]) {
   describe(`F1, R1, T4: no reply contradicts the data${realistic ? ', with realisticFailures' : ''}`, { concurrency: 3 }, () => {
-    for (const { name, members = 1, ...trial } of trials.filter(({ quick }) => quick || LONG)) {
-      test(name, async t => {
+    for (const { name, quick, members = 1, ...trial } of trials) {
+      test(name, longOnly(realistic || !quick), async t => {
         const { cluster, stop } = await startForFaults({ shards: 2, members, routers: 2, realistic, setParameter: { enableTestCommands: true, syncFiles: false } });
         t.after(stop);
         await runTrial(cluster, trial);
