@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Long, MinKey, UUID } from 'mongodb';
-import { clientsOf, errorOf } from '../../support/requests.mjs';
+import { clientOf, clientsOf, errorOf } from '../../support/requests.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { until, within } from '../../support/wait.mjs';
 import { BYSTANDERS, commandOn, createCollections, increment, LIMIT, OTHER_DATABASES, TARGET } from './bystanders.mjs';
@@ -14,7 +14,7 @@ const { router, otherRouter, cfg, sh1, sh2 } = await clientsOf(cluster);
 await router.run({ balancerStop: 1 });
 await createCollections(router, BYSTANDERS);
 
-const MAX_TIME_EXPIRED = 50, INTERNAL_ERROR = 1;
+const INTERNAL_ERROR = 1, LOCK_TIMEOUT = 24, MAX_TIME_EXPIRED = 50;
 const onTarget = (name, fields) => commandOn(TARGET, name, fields);
 const updateOf = (q, u = { $inc: { n: 1 } }) => ({ updates: [{ q, u }] });
 const move = (k, more) => ({ moveChunk: TARGET, find: { k }, to: 'sh2', ...more });
@@ -102,6 +102,19 @@ async function checkWait({ start, blocked, bystanders, sparesDdl = true }) {
 
 for (const wait of waits) test(`similar collections do not wait for ${wait.name}`, () => checkWait(wait));
 
+test('maxTransactionLockRequestTimeoutMillis limits the wait of a transaction on the target', async t => {
+  const setLimit = ms => sh1.run({ setParameter: 1, maxTransactionLockRequestTimeoutMillis: ms });
+  const errorInTransaction = async () => errorOf(await router.send(onTarget('update', {
+    ...updateOf({ k: 1 }), ...similarSession(), autocommit: false, startTransaction: true, maxTimeMS: 300,
+  })))?.code;
+  await createTarget();
+  t.after(await behindTransaction(onTarget('drop'))());
+  await until(async () => await errorInTransaction() === LOCK_TIMEOUT);
+  const { was } = await setLimit(60000);
+  t.after(() => setLimit(was));
+  assert.equal(await errorInTransaction(), MAX_TIME_EXPIRED);
+});
+
 test('similar keys do not wait for an open or a prepared transaction', async () => {
   const similar = ['a', 'abc', 'AB', 'ab\0', { ab: 1 }, 12, 12.5];
   for (const prepared of [false, true]) {
@@ -138,17 +151,18 @@ async function occupy(ns) {
   const definition = await definitionOf(ns), session = similarSession(), { lsid } = similarSession();
   const write = commandOn(ns, 'findAndModify', { query: { k: 1 }, update: { $inc: { n: 1 } }, ...session }), { value } = await router.run(write);
   const { cursor } = await router.run(commandOn(ns, 'find', { batchSize: 1, lsid }));
-  const { cursor: stream } = await router.run(commandOn(ns, 'aggregate', { pipeline: [{ $changeStream: {} }], cursor: {}, lsid }));
+  const scope = OTHER_DATABASES.includes(ns) && { aggregate: 1 }; // The stream then watches the whole database.
+  const { cursor: stream } = await router.run(commandOn(ns, 'aggregate', { ...scope, pipeline: [{ $changeStream: {} }], cursor: {}, lsid }));
   const transaction = await begin(fields => increment(router, ns, fields));
   const { collection, $db } = commandOn(ns, 'collection');
-  const next = async ({ id }, fields) => (await router.run({ getMore: id, collection, lsid, ...fields, $db })).cursor.nextBatch;
+  const next = async (from, fields) => (await router.run({ getMore: from.id, collection: from.ns.slice($db.length + 1), lsid, ...fields, $db })).cursor.nextBatch;
   return async () => {
     await transaction.commit();
     assert.deepEqual((await router.run(write)).value, value, `${ns} has lost a retry record.`);
     assert.equal((await next(cursor)).length, 2);
     const [event] = await until(() => next(stream, { maxTimeMS: 100 }).then(events => events.length && events), `an event of ${ns}`);
     assert.deepEqual([event.operationType, event.ns, event.documentKey._id], ['update', { db: $db, coll: collection }, 0]);
-    await router.run(commandOn(ns, 'killCursors', { cursors: [stream.id], lsid }));
+    await router.run(commandOn(stream.ns, 'killCursors', { cursors: [stream.id], lsid }));
     assert.deepEqual(await definitionOf(ns), definition);
   };
 }
@@ -226,6 +240,23 @@ test('the cut of an application spares similar applications and the other router
   assert.equal(await within(0, read, 'cut'), 'cut');
   await cluster.join(router.name, { from: 'app:shop' });
   await read;
+});
+
+test('a fault of one router spares the routers with similar names', async t => {
+  const large = await startForFaults({ shards: 1, routers: 10 });
+  t.after(large.stop);
+  const routers = (await large.cluster.status()).filter(daemon => daemon.state === 'router').map(clientOf);
+  const [first, tenth] = ['mongos-1', 'mongos-10'].map(name => routers.find(daemon => daemon.name === name));
+  const faults = [[['delay', '1m'], ['delay', '0']], [['cut', '--from', 'clients'], ['join']], [['pause'], ['continue']], [['kill'], ['revive']]];
+  const run = async ([command, ...words], { name }) => assert.equal((await large.shardlet(command, name, ...words)).code, 0);
+  const replies = (daemon, ms) => within(ms, daemon.send({ ping: 1 }).then(reply => Boolean(reply.ok)), false);
+  for (const [target, other] of [[first, tenth], [tenth, first]]) {
+    for (const [fault, repair] of faults) {
+      await run(fault, target);
+      assert.deepEqual([await replies(other, LIMIT.maxTimeMS), await replies(target, 50)], [true, false], `${fault[0]} ${target.name}`);
+      await run(repair, target);
+    }
+  }
 });
 
 // --- Whole databases. These cases remove the bystanders in the target's database. ---

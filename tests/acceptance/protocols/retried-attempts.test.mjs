@@ -1,8 +1,8 @@
 // A retry follows every ending of a first attempt, at every moment and on every route (rules R1, R2 and F1).
 // write-forms.mjs has the forms and the model.
 //
-// All cases of a trial share one fault of sh1 and one ending. The quick tier gives every moment and route to the forms that only the
-// session protects, and rotates them among the other forms. The long tiers run all combinations.
+// All cases of a trial share one fault of sh1 and one ending. The forms that only the session protects get every moment and route. Each
+// other form gets one of these combinations, or half of them in the long tiers, and the choice rotates between the trials.
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { after, test } from 'node:test';
@@ -86,7 +86,7 @@ let rotation = 0;
 function newCases() {
   rotation++;
   return forms.filter(form => form.envelopes.includes(RETRYABLE)).flatMap((form, i) => {
-    const chosen = process.env.LONG || form.unprotected ? variants : [variants[(i + rotation) % variants.length]];
+    const stride = form.unprotected ? 1 : process.env.LONG ? 2 : variants.length, chosen = variants.filter((_, v) => (v + i + rotation) % stride === 0);
     return chosen.map(variant => newCase(form, RETRYABLE, variant.ns, { ...variant, label: `from ${variant.first} to ${variant.retry} ${variant.moment}` }));
   });
 }

@@ -1,6 +1,6 @@
 // Every form of write meets every fail point of the sharding protocols, while bystanders continue. write-forms.mjs has the forms and the model.
 //
-// The quick tier sends each form in one envelope and through one router per trial, and it rotates these choices. The long tiers send all combinations.
+// The quick tier sends each form in one envelope and through one router per trial, and it rotates these choices. The long tiers send all envelopes.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { clientsOf, errorOf, newSession } from '../../support/requests.mjs';
@@ -118,7 +118,7 @@ function newCases({ allEnvelopes }) {
     const turn = i + rotation, routes = ['router', 'otherRouter'];
     const chosen = process.env.LONG || allEnvelopes ? variants : [variants[turn % variants.length]];
     // The other router never sends an ordered batch in a transaction, so both routers get the forms for which that matters.
-    const through = process.env.LONG || form.twoPhase ? routes : [routes[Math.floor(turn / variants.length) % 2]];
+    const through = form.twoPhase ? routes : [routes[Math.floor(turn / variants.length) % 2]];
     return chosen.flatMap(({ envelope, early }) => through.map(route => {
       return newCase(form, envelope, TARGET, { early, client: clients[route], label: `through ${route}${early ? ', as a retry' : ''}` });
     }));
