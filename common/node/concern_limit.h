@@ -9,6 +9,9 @@
 //   that a statement matches nothing. The operation is killed with WriteConcernFailed (concern_limit_tick()). It ends
 //   as it would after killOp, and its reply contains no result.
 //
+// With the parameter rollbacks, a published entry ends these waits. overlay_conclude() then waits for the commit, and it
+// keeps the command's result if the operation is killed (common/repl/overlay/overlay.h).
+//
 // Only the operation of a connection has a limit. Decided DDL commands, index builds, migrations and the delivery of a
 // commit decision run in operations of their own, and they continue.
 #ifndef SHARDLET_NODE_CONCERN_LIMIT_H

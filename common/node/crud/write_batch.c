@@ -35,6 +35,7 @@
 enum {
   // A version check stops to hold only when metadata changes, which takes a migration or a DDL step.
   MAX_RECHECKS = 20,
+  MAX_OVERLAYS = 4, // that can change during one statement; see leave_overlay()
 };
 
 static bool enter(struct batch *b, struct error *err) {
@@ -66,7 +67,7 @@ static void find_client(struct batch *b) {
 
 static struct write *begin_write(const struct batch *b) {
   struct write *w = write_begin(b->op, b->n->repl);
-  if (b->sees_overlay) write_sees_overlay(w);
+  write_sees_overlay(w, b->sees_overlay);
   return w;
 }
 
@@ -494,15 +495,25 @@ static const bson_t *find_answer(struct batch *b) {
   return answer;
 }
 
+// If a slow set alternates between stalls and commits, a long scan could start again without end. Such a set still
+// commits, so the rest of the batch can wait for the locks instead. The caller must continue with batch_wait().
+static void leave_overlay(struct batch *b) {
+  b->sees_overlay = false;
+  write_sees_overlay(b->w, false);
+  b->unawaited_ts = repl_newest_unawaited(b->n->repl);
+}
+
 static enum step attempt_statement(struct batch *b, batch_evaluate evaluate, void *statement, struct error *err) {
   if (b->sees_overlay) b->overlay = node_attach_overlay(b->r, b->plans, b->access);
   enum step step = conclude(b, evaluate(b, statement, err), err);
+  bool changed = step == STEP_WAIT && batch_overlay_changed(b);
   arena_reset(b->plans); // no scan is open when others run
   if (b->sees_overlay) {
     b->overlay = NULL;
     b->access->view = NULL;
     b->access->kind = ACCESS_CURRENT;
   }
+  if (changed && ++b->overlay_changes == MAX_OVERLAYS) leave_overlay(b);
   return step;
 }
 
@@ -542,6 +553,7 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
 enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
                        const bson_t **answer, struct error *err) {
   b->partly = b->prepared_checked = false;
+  b->overlay_changes = 0;
   enum outcome outcome = run_statement(b, i, total, evaluate, statement, answer, err);
   batch_next_document(b);
   end_many(b);

@@ -102,6 +102,7 @@ struct batch {
   uint64_t unawaited_ts;
   bool sees_overlay;
   struct overlay *overlay; // of the current attempt, or NULL; `plans` holds it
+  int overlay_changes;     // how often the current statement has started again because the overlay changed
   // --- The reply ---
   bson_t *write_errors, *retried;
   uint32_t n_errors, n_retried;

@@ -60,7 +60,7 @@ static bool reread(struct batch *b, struct executor *e, struct collection **c, s
   for (;;) {
     uint64_t unread = store_unread(b->n->store);
     row->file = collection_file_now(executor_collection(e), row->file);
-    *there = v ? view_find_rid(v, *c, b->scratch, row->file, row->rid, &row->doc)
+    *there = v ? view_find_rid(v, *c, b->scratch, &row->file, row->rid, &row->doc)
                : store_follow_rid(*c, b->scratch, &row->file, row->rid, &row->doc);
     if (!store_all_read(b->n->store, unread, err)) return false;
     enum exec_status status = *there ? executor_judge(e, b->op, row, err) : EXEC_END;

@@ -161,8 +161,8 @@ const bson_t *document_again(struct arena *a, const struct collection *c, struct
   struct collection *now = store_collection_by_uuid(c->store, c->uuid);
   const bson_t *doc;
   *file = collection_file_now(c, *file);
-  return now && (v ? view_find_rid(v, now, a, *file, rid, &doc) : store_follow_rid(now, a, file, rid, &doc)) ? doc
-                                                                                                             : NULL;
+  return now && (v ? view_find_rid(v, now, a, file, rid, &doc) : store_follow_rid(now, a, file, rid, &doc)) ? doc
+                                                                                                            : NULL;
 }
 
 const bson_t *plan_rows_document(struct plan_rows *r, struct arena *a, const struct plan_row *row) {

@@ -205,7 +205,13 @@ struct log_truncation *overlay_truncating(struct repl *r, uint64_t first) {
 
 void overlay_installing(struct repl *r) {
   const struct publisher *s = r->publisher;
-  if (!s || !s->first) return;
+  if (!s) return;
+  if (!s->first) { // A restarted member does not know which of its entries it had published.
+    if (raft_log_last(r->log) > consensus_commit(r->consensus))
+      log_warn("REPL", "An initial sync discards log entries that may not have committed; no rollback file is written",
+               NULL);
+    return;
+  }
   log_warn("REPL", "An initial sync discards writes that no majority had stored; no rollback file is written",
            "entries:l writes:l", s->entries, s->writes);
   remove_from(r, 0);

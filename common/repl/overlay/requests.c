@@ -50,13 +50,13 @@ static bool awaits_concern(const struct request *request) {
          command_writes_output(request->body);
 }
 
-// Returns true for w: 0 and w: 1. A member applies the implicit default only if that is "majority".
+// Returns true for w: 0 and w: 1. A member applies the implicit default only if that is "majority". MongoDB
+// completes a write concern without `w` from the default, so such a write waits for the commit.
 static bool needs_only_primary(const struct repl *r, const bson_t *concern) {
   bson_iter_t w;
   if (!concern) return arbiter_lowers_default(r->config);
   if (!strcmp(doc_str(concern, "provenance", ""), INTERNAL_PROVENANCE)) return false;
-  if (!doc_get(concern, "w", &w)) return !bson_empty(concern) || arbiter_lowers_default(r->config);
-  return iter_is_number(&w) && iter_i64(&w) <= 1;
+  return doc_get(concern, "w", &w) && iter_is_number(&w) && iter_i64(&w) <= 1;
 }
 
 static bool stepped_down(struct error *err) {

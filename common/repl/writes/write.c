@@ -379,9 +379,9 @@ void write_is_patient(struct write *w) {
   w->patient = true;
 }
 
-void write_sees_overlay(struct write *w) {
+void write_sees_overlay(struct write *w, bool sees) {
   INVARIANT(!w->held); // rule U7
-  w->sees_overlay = true;
+  w->sees_overlay = sees;
 }
 
 void write_abandon(struct write *w) {
@@ -411,10 +411,11 @@ bool write_propose(struct write *w, struct error *err) {
 
 // Fails if the proposal awaits a majority and the set has committed nothing for `limit_ms`, unless that is 0. The time
 // that this member needs to apply the entry does not count, because a large write on a healthy set must not time out.
-static bool await_proposal(struct operation *op, const struct repl *r, struct proposal *p, int64_t limit_ms,
+static bool await_proposal(struct operation *op, const struct write *w, struct proposal *p, int64_t limit_ms,
                            struct error *err) {
+  const struct repl *r = w->repl;
   struct commit_stall stall = {.index = limit_ms ? repl_first_uncommitted(r) : 0};
-  while (is_pending(p) && !p->owner.published) {
+  while (is_pending(p) && !(p->owner.published && w->sees_overlay)) {
     if (limit_ms && stall.ms >= limit_ms && stall.index <= p->index)
       return error_set(err, ERR_WriteConcernFailed, "waiting for replication timed out");
     bool timed_out;
@@ -437,7 +438,7 @@ static bool wait_sent(struct operation *op, struct write *w, int64_t limit_ms, s
   if (w->n_sent) w->last_index = w->awaited_index;
   for (size_t i = 0; i < w->n_sent; i++) {
     struct proposal *p = w->sent[i];
-    ok = ok && await_proposal(op, w->repl, p, limit_ms, err);
+    ok = ok && await_proposal(op, w, p, limit_ms, err);
     if (!ok && operation_concern(op)->limit_ms) p->owner.given_up = w->session_rank;
     bool published = is_pending(p) && p->owner.published;
     if (published) concern_note_pending(operation_concern(op), p->term); // rule U5

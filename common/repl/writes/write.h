@@ -75,7 +75,7 @@ void write_is_patient(struct write *w);
 // Marks a client's write that evaluates its statements on the overlay (overlay/overlay.h). It passes the locks of published
 // proposals. Its own proposals can be published, and write_wait() and write_commit() then treat them as applied. Its
 // command must end with overlay_conclude().
-void write_sees_overlay(struct write *w);
+void write_sees_overlay(struct write *w, bool sees);
 
 // Returns the list to which a statement adds its changes. Call it once for each statement, after taking the locks. It
 // starts a new entry if the current one has reached tunables.entry_bytes. After write_atomic(), all changes up to the

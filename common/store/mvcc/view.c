@@ -333,10 +333,11 @@ bool view_find_id(struct view *v, struct collection *c, struct arena *a, const b
   return true;
 }
 
-bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t file, int64_t rid,
+bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t *file, int64_t rid,
                    const bson_t **doc) {
   const struct version *x = version_of(view_part(v, c), rid);
-  if (!x) return store_find_rid(c, a, file, rid, doc);
+  if (!x) return store_find_rid(c, a, *file, rid, doc);
+  if (x->own) *file = x->file;
   if (doc) *doc = x->doc;
   return x->doc != NULL;
 }

@@ -55,7 +55,8 @@ int64_t view_scan_seeks(const struct view_scan *s);
 
 bool view_find_id(struct view *v, struct collection *c, struct arena *a, const bson_value_t *id, uint32_t *file,
                   int64_t *rid, const bson_t **doc);
-bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t file, int64_t rid,
+// Updates *file if one of the view's own writes has moved the document.
+bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t *file, int64_t rid,
                    const bson_t **doc);
 // Requires that view_has_rows() has returned true in the same step.
 bool view_find_unique(struct view *v, struct collection *c, const struct index *i, struct key key, int64_t *rid);

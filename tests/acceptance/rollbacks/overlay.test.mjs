@@ -139,6 +139,7 @@ scenario('U5: No other write concern succeeds on the basis of a pending write', 
       db.command({ insert: 'c', documents: [{ _id: 3 }], writeConcern }),
       db.command({ ...unchanged, writeConcern }),
       db.command({ ...unchanged, writeConcern: { w: 2, wtimeout: 1 } }),
+      db.command({ insert: 'target', documents: [{}], writeConcern: { j: true, wtimeout: 1 } }),
       admin.command({ bulkWrite: 1, nsInfo: [{ ns: `${db.databaseName}.c` }], ops: [{ insert: 0, document: { _id: 4 } }], writeConcern }),
       db.command({ aggregate: 'c', pipeline: [{ $match: { n: -1 } }, { $merge: 'target' }], cursor: {}, writeConcern }),
     ].map(replyOf));

@@ -525,6 +525,54 @@ static void test_idle_promotion(void **state) {
   run_plan("a vote in an idle set", &p, 50, idle_script);
 }
 
+static void eager_script(struct simulation *s) {
+  struct node *former = elected(s);
+  for (int i = 1; i <= s->plan.nodes; i++)
+    if (i != former->id) node_crash(s, &s->nodes[i]);
+  sim_propose(s, former, 3);
+  consensus_set_eager(former->c, true);
+  sim_run(s, s->now + 5 * ELECTION_MS + sim_below(s, ELECTION_MS));
+  if (sim_leader(s)) sim_break(s, "a leader without a majority has not stepped down");
+  for (int i = 1; i <= s->plan.nodes; i++)
+    if (i != former->id) node_start(s, &s->nodes[i]);
+  sim_run(s, s->now + 5 * ELECTION_MS);
+  if (sim_leader(s) != former) sim_break(s, "the returning members have not elected the eager member");
+}
+
+static void propose_withheld(struct simulation *s, struct node *leader, uint64_t arbiter) {
+  for (int i = 0; i < 3; i++) {
+    consensus_withhold_next(leader->c, &arbiter, 1);
+    sim_propose(s, leader, 1);
+  }
+}
+
+static void expect_commit(struct simulation *s, const struct node *leader, uint64_t index) {
+  sim_run(s, s->now + 5 * ELECTION_MS);
+  if (sim_leader(s) != leader || consensus_commit(leader->c) != index) sim_break(s, "the wrong entries have committed");
+}
+
+// Rule U8 of common/repl/overlay/overlay.h.
+static void withholding_script(struct simulation *s) {
+  struct node *leader = elected(s), *secondary = &s->nodes[leader->id % s->plan.nodes + 1];
+  uint64_t arbiter = (uint64_t)(secondary->id % s->plan.nodes + 1), last = consensus_last(leader->c);
+  node_crash(s, secondary);
+  propose_withheld(s, leader, arbiter);
+  expect_commit(s, leader, last);
+  sim_propose(s, leader, 1);
+  propose_withheld(s, leader, arbiter);
+  expect_commit(s, leader, last + 4);
+  consensus_release(leader->c);
+  expect_commit(s, leader, last + 7);
+}
+
+static void test_pending_entries(void **state) {
+  struct plan p = base;
+  p.drop = 0;
+  p.net_ms = p.disk_ms = 5;
+  run_plan("an eager member", &p, 100, eager_script);
+  run_plan("withheld entries", &p, 20, withholding_script);
+}
+
 static void test_standing_still(void **state) {
   run_plan("a leader stands still", &base, 100, still_script);
   struct plan p = base;
@@ -668,6 +716,7 @@ int main(void) {
       cmocka_unit_test(test_tail_of_an_earlier_term),
       cmocka_unit_test(test_idle_promotion),
       cmocka_unit_test(test_standing_still),
+      cmocka_unit_test(test_pending_entries),
       cmocka_unit_test(test_slow_appends),
       cmocka_unit_test(test_trail),
       cmocka_unit_test(test_message_damage),

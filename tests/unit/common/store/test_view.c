@@ -170,7 +170,7 @@ static void check_documents(struct model *m, struct view *v) {
     bool there = view_find_id(v, c, f->a, &id, NULL, &at, &doc);
     assert_int_equal(there, m->then[rid].doc != NULL);
     assert_true(!there || (at == rid && bson_equal(doc, m->then[rid].doc)));
-    there = view_find_rid(v, c, f->a, m->now[rid].file, rid, &doc);
+    there = view_find_rid(v, c, f->a, &(uint32_t){m->now[rid].file}, rid, &doc);
     assert_int_equal(there, m->then[rid].doc != NULL);
     assert_true(!there || bson_equal(doc, m->then[rid].doc));
   }
@@ -195,6 +195,7 @@ static void test_shows_its_time(void **state) {
     struct view *v = view_begin(a, f->s, late ? time : 0, &err);
     assert_non_null(v);
     assert_int_equal(view_time(v), time);
+    if (pick(m, 2)) view_drops_old_rows(v);
     for (int i = 0; i < 4; i++) {
       for (uint32_t n = pick(m, 10); n > 0; n--) write_one(m);
       for (uint32_t n = pick(m, 5); n > 0; n--) write_own(m, v);
@@ -224,6 +225,10 @@ static void test_unique_keys(void **state) {
   assert_false(view_find_unique(v, c, u, num(f, 20), &rid));
   assert_true(view_find_unique(v, c, u, num(f, 21), &rid));
   assert_int_equal(rid, 2);
+  uint32_t file = 1;
+  view_put(v, c, 7, 2, json(f, "{\"_id\": 2, \"u\": 22}"));
+  assert_true(view_find_rid(v, c, f->a, &file, 2, NULL));
+  assert_int_equal(file, 7);
   view_end(v);
 }
 
@@ -289,7 +294,7 @@ static int32_t read_after_departure(struct fixture *f, uint32_t file, int size, 
   change_unfile(f->list, UUID_A, file);
   apply(f);
   struct collection *c = store_collection(f->s, "db.a");
-  if (view_covers_owned(v, "db.a", c, &err)) assert_true(view_find_rid(v, c, f->a, file, file, NULL));
+  if (view_covers_owned(v, "db.a", c, &err)) assert_true(view_find_rid(v, c, f->a, &(uint32_t){file}, file, NULL));
   view_end(v);
   return err.code;
 }
@@ -341,7 +346,7 @@ static void test_history_without_a_replay(void **state) {
   del(f, UUID_A, 1, 1, 1);
   struct view *v = view_begin(f->a, f->s, before, &err);
   assert_non_null(v);
-  assert_true(view_find_rid(v, coll(f, UUID_A), f->a, 1, 1, NULL));
+  assert_true(view_find_rid(v, coll(f, UUID_A), f->a, &(uint32_t){1}, 1, NULL));
   view_end(v);
 }
 
