@@ -10,6 +10,9 @@
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/health.h"
 
+// A member drops its pending writes before its rollback is durable. The line about their end waits this long for it.
+enum { ROLLBACK_WAIT_MS = 5000 };
+
 #define FAILURE_FORMAT "A rollback file could not be written: %s"
 
 // Describes a rollback file, as in "7 documents of shop.orders".
@@ -69,6 +72,11 @@ static void report_pending(struct arena *a, const struct output *out, const stru
   int64_t n = doc_i64(d->faults, "pendingWrites", 0);
   bool is_primary = !strcmp(d->probed, "primary");
   const char *role = is_primary ? "primary" : "other";
+  if (n || is_primary || !reported->pending_as)
+    reported->ended_ms = 0;
+  else if (!reported->ended_ms)
+    reported->ended_ms = clock_mono_ms();
+  if (reported->ended_ms && clock_mono_ms() - reported->ended_ms < ROLLBACK_WAIT_MS) return;
   if (n ? reported->pending_as && !strcmp(reported->pending_as, role) : !reported->pending_as) return;
   reported->pending_as = n ? role : NULL;
   bson_t *fields = member_fields(a, d);
@@ -77,9 +85,8 @@ static void report_pending(struct arena *a, const struct output *out, const stru
     output_event(out, "pending", fields, "%s is accepting writes that %s. A failover would roll them back.", d->name,
                  holders_text(a, p, d));
   else if (n)
-    output_event(out, "pending", fields,
-                 "%s has %s that %s. It will roll them back if it follows a primary without them.", d->name,
-                 text_count(a, n, "write"), holders_text(a, p, d));
+    output_event(out, "pending", fields, "%s has %s. It will roll back those that the next primary lacks.", d->name,
+                 text_count(a, n, "pending write"));
   else if (is_primary)
     output_event(out, "pending", fields, "The pending writes of %s have reached a majority.", d->name);
   else

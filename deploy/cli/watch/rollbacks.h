@@ -11,6 +11,7 @@ struct reported_rollbacks {
   bool is_known;
   int64_t pid;
   int64_t last_rollback_ms; // a wall time; rollbacks up to this time need no line
+  int64_t ended_ms;         // the monotonic time since which a secondary has had no pending writes, or 0
   const char *pending_as;   // "primary" or "other" after a line about pending writes, and otherwise NULL
 };
 
