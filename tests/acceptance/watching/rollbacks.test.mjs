@@ -24,9 +24,13 @@ async function replace(t, uri, name) {
     const now = await status(t, ['--uri', uri]);
     return now.byName[name].pendingWrites >= 50 && now;
   });
-  const successor = members.find(m => m.set === byName[name].set && m.state === 'secondary');
-  await untilNoError(() => ask(successor.host, { replSetStepUp: 1 }));
-  return successor.name;
+  // The last entry before the cut may have reached only one secondary, and the other one cannot be elected then.
+  const candidates = members.filter(m => m.set === byName[name].set && m.state === 'secondary');
+  return untilNoError(async () => {
+    const [candidate] = candidates.reverse();
+    await ask(candidate.host, { replSetStepUp: 1 });
+    return candidate.name;
+  });
 }
 
 /** Stops a watch, and returns its summary with its exit code. */
