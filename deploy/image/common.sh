@@ -10,8 +10,8 @@ is_initializing() { [[ -e $INITIALIZING ]]; }
 # shellcheck disable=SC2034 # the other scripts use it
 INITIATOR=$INITIALIZING-shell
 
-# initiates_set [FILE...]: succeeds if one of the files, or else the input, initiates a replica set.
-initiates_set() { grep -qsE 'rs\.initiate|replSetInitiate' "$@"; }
+# initiates_set [FILE...]: succeeds if one of the files, or else the input, initiates a replica set outside a line comment.
+initiates_set() { grep -qsE '^[[:space:]]*((/[^/]|[^/#[:space:]]).*)?(rs\.initiate|replSetInitiate)' "$@"; }
 
 # The user that servers run as. It is also the id of that user's group.
 server_uid=10001

@@ -65,7 +65,8 @@ report_failed_script() {
       "Move that call to a health check, and start on a new volume."
 }
 
-# run_scripts PORT FOLDER: runs the scripts in the order of their names.
+# run_scripts PORT FOLDER: runs the scripts in the order of their names. If `standalone` is set, the temporary server ignores
+# --replSet, so that the scripts can write. It restarts as a member for the first script that initiates the set.
 run_scripts() {
   local file files
   # A .sh file is sourced, as in MongoDB's image, and may use this array to start mongosh.
@@ -83,6 +84,11 @@ run_scripts() {
   mv "$2/$PENDING" "$2/$UNFINISHED"
   for file in "${files[@]}"; do
     [[ $file == *.js || $file == *.sh ]] || { say "Ignoring $file" && continue; }
+    if [[ -n $standalone ]] && initiates_set "$file"; then
+      standalone=
+      stop_temporary
+      start_temporary "$1" "${temporary[@]}" --bind_ip 127.0.0.1
+    fi
     say "Running $file"
     running=$file # not local, because the trap runs after the function has ended
     trap report_failed_script EXIT
@@ -130,7 +136,7 @@ stop_temporary() {
 }
 
 initialize_server() {
-  local data=$1 port temporary scripts
+  local data=$1 port temporary scripts standalone=
   port=$(setting port port)
   if [[ -z $port ]]; then
     if has_role configsvr; then port=27019; elif has_role shardsvr; then port=27018; else port=27017; fi
@@ -140,9 +146,9 @@ initialize_server() {
   without_options --auth --keyFile= --bind_ip_all --bind_ip= --tlsMode= --sslMode= --fork --initiate=
   [[ -z $(setting tlsCertificateKeyFile certificateKeyFile) ]] || temporary+=(--tlsMode allowTLS)
   mapfile -t scripts < <(init_scripts)
-  # The scripts must be able to write before the set is initiated, so they get a standalone server unless they initiate it.
-  if [[ -n $(setting replSet replSetName) ]] && ! initiates_set "${scripts[@]}"; then
-    has_option --initiate || touch "$data/$AUTOMATIC"
+  if [[ -n $(setting replSet replSetName) ]] && ! initiates_set "${scripts[0]}"; then
+    standalone=1
+    has_option --initiate || initiates_set "${scripts[@]}" || touch "$data/$AUTOMATIC"
     SHARDLET_IGNORE_REPL_SET=1 start_temporary "$port" "${temporary[@]}" --bind_ip 127.0.0.1
   else
     start_temporary "$port" "${temporary[@]}" --bind_ip 127.0.0.1
@@ -161,7 +167,8 @@ allow_provisional_initiation() {
 }
 
 initialize_cluster() {
-  local data=$1 port temporary description primary='"host" : "127.0.0.1:([0-9]+)"[^{}]*"state" : "primary"'
+  local data=$1 port temporary standalone=
+  local description primary='"host" : "127.0.0.1:([0-9]+)"[^{}]*"state" : "primary"'
   port=$(option_value --port)
   begin_initialization "$data"
   without_options --bind= --advertise=

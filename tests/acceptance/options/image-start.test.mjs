@@ -22,7 +22,7 @@ write('seed.mjs', `import { MongoClient } from 'mongodb';
   await client.withSession(session => session.withTransaction(() => db.collection('seeds').insertOne({}, { session })));
   await db.command({ createUser: 'app', pwd: 'secret', roles: ['read'] });
   await client.close();`);
-const seedScript = `"${process.execPath}" seed.mjs`;
+const seedScript = `"${process.execPath}" seed.mjs\n# rs.initiate() is left to the health check.`;
 
 /** Prepares an empty volume, and returns a function that starts a container on it. */
 function newVolume(t, script) {
@@ -131,6 +131,16 @@ test('the member waits for a slow shell that initiates the set', async t => {
   await checkUninitiated();
   shell.child.kill();
   await container.logs(/Initiated the replica set automatically/);
+});
+
+test('a script can initiate the set after another script has written', async t => {
+  const run = newVolume(t, seedScript);
+  write('init/2.sh', `"${process.execPath}" --input-type=module -e "import { MongoClient } from 'mongodb';
+    const client = new MongoClient('mongodb://127.0.0.1:${port}/?directConnection=true');
+    await client.db('admin').command({ replSetInitiate: {} }).finally(() => client.close())"`);
+  await run(['--replSet', 'rs0']).ready();
+  await checkInitiated(`127.0.0.1:${port}`);
+  assert.equal((await initiate()).codeName, 'AlreadyInitialized');
 });
 
 test('a config server with scripts starts its balancer', async t => {
