@@ -135,3 +135,13 @@ test('a stale request keeps the outdated row after the refresh', () => {
   const { '': router, sh1, config, sh2 } = cardsAt(Infinity);
   assert.match([router, sh1, config, sh2].join(), /Min – 1 on sh1,1 Rejected.*version 1\|0, sh1 has 2\|1,2 .* 1\|0 → 2\|1,3 Retried with version 2\|0/);
 });
+
+test('a failover is drawn from its detection on, and stays after the member has returned', () => {
+  const history = oneChunk();
+  add(history, 2000, { type: 'page_action', run: { name: 'failover', member: 'shardlet-sh1a', ns } });
+  add(history, 3000, probe('sh1', 'a', 'unreachable'));
+  add(history, 3200, probe('sh1', 'b', 'primary', { term: 3 }));
+  add(history, 4000, probe('sh1', 'a', 'secondary', { term: 3 }));
+  assert.equal(lessonOf(history, 2900, ns), null);
+  assert.match(cardsOf(lessonOf(history, 5000, ns)).sh1, /no primary for at most 200 ms → shardlet-sh1b elected for term 3 shardlet-sh1a is back as a secondary/);
+});

@@ -17,6 +17,7 @@ async function start(options) {
   await open(cluster.routers[0].port);
   await press('Load sample data');
   await isHealthy();
+  await counts('#demos button:disabled', 0);
 }
 
 export const stop = () => cluster.stop();
@@ -73,6 +74,7 @@ export const steps = {
     await cluster.stop();
     process.env.SHARDLET_RUN_PREFIX = `${newFolder('run')}/daemon-`; // the image sets it
     await start({ shards: 1, members: 3, waitsForElections: true, argv: ['--setParameter', 'enableTestCommands=1'] });
+    for (const m of cluster.sets.sh1.members) m.daemon.allowCrash();
     await press('Restart a secondary');
     await (await until(() => cluster.daemons.find(d => d.exit), 'a secondary has exited')).start(); // as a restart policy does
     delete process.env.SHARDLET_RUN_PREFIX;

@@ -20,6 +20,7 @@ class Daemon {
   #errors = '';
   #starting = false;
   #requestedSignals = new Set();
+  #mayCrash = false;
 
   constructor(name, child) {
     const save = text => fs.appendFileSync(path.join(outputFolder, `${name}-${child.pid}.out`), text);
@@ -34,7 +35,7 @@ class Daemon {
 
   #noteExit(code, signal) {
     running.delete(this);
-    const requested = signal ? this.#requestedSignals.has(signal) : code === 0 && this.#requestedSignals.has('SIGTERM');
+    const requested = signal ? this.#requestedSignals.has(signal) : code === 0 ? this.#requestedSignals.has('SIGTERM') : code === 137 && this.#mayCrash;
     const rejectedStart = this.#starting && !signal; // ready() reports it, and some tests expect it
     if (!rejectedStart) process.stderr.write(this.#errors);
     if (!requested && !rejectedStart)
@@ -55,6 +56,9 @@ class Daemon {
     this.#requestedSignals.add('SIGTERM');
     return this.exited;
   }
+
+  /** Declares that the program may exit because of _shardletCrash. */
+  allowCrash() { this.#mayCrash = true; }
 
   /** Sends the signal, also to a paused program, and returns `exited`. A program that does not exit is killed, and the test fails. */
   stop(signal = 'SIGTERM') {

@@ -219,7 +219,7 @@ function showPanel(moment, now) {
 
 /** @param {Moment} moment */
 function showNews({ collections }) {
-  const all = history.news(time.at, ns), news = time.live ? all.filter(n => n.at >= newsSince) : all;
+  const all = history.news(time.at, ns), news = !time.live && time.at < newsSince ? all : all.filter(n => n.at >= newsSince);
   $('earlier').hidden = news.length === all.length;
   say($('earlier'), `Show ${many(all.length - news.length, 'earlier event')}`);
   const otherNs = (/** @type {News} */ n) => (n.ns && n.ns !== ns && collections?.includes(n.ns) ? n.ns : '');

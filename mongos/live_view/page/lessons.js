@@ -120,9 +120,9 @@ function secondaryLesson({ at, moment, run }) {
 }
 
 /** @param {Context} context @returns {Lesson | null} */
-function failoverLesson({ moment, run: { member = '', evidence: { failure, mostWaiting }, began } }) {
+function failoverLesson({ at, moment, run: { member = '', evidence: { failure, mostWaiting }, began } }) {
   const m = moment.members[member], primary = m && primaryOf(moment, m.set);
-  if (!failure || !primary || outageOf(moment, m.set)) return null;
+  if (!failure || at < failure.id || !primary || outageOf(moment, m.set)) return null; // `id` is the time of its detection
   const gap = (failure.replacedAt || primary.elected || 0) - failure.at, { writer } = moment;
   /** @type {Part[]} */
   const steps = [[`primary ${member} ${failure.role}`, 'bad'], ['→']];

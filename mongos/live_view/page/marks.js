@@ -5,7 +5,7 @@ import { rangeAt } from './state.js';
 /** @import { Collection } from './state.js' */
 
 /** The dots keep clear of the card at the top of a row and of the labels at its bottom, in pixels. */
-const cardHeight = 40, labelHeight = 44;
+const cardHeight = 36, labelHeight = 52;
 
 /** Draws a vertical arrow that ends at `y1`. @param {Space} s @param {number} x @param {number} y0 @param {number} y1 */
 export function drawArrow(s, x, y0, y1, width = 3) {
