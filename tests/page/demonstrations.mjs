@@ -142,7 +142,7 @@ export const steps = {
     await press('Bulk inserts');
     await counts('.bulk', 6);
     const rounds = (await page.locator('.bulk small').allTextContents()).map(text => Number.parseInt(text, 10));
-    assert.ok(rounds[0] === 1 && rounds[1] > 10 && rounds[2] < 5, `round trips: ${rounds}`);
+    assert.ok(rounds[0] === 1 && rounds[2] > 10 && rounds[4] < 5, `round trips: ${rounds}`);
     await snap('bulk');
   },
   'a migration is stepped through, and its donor is killed': async () => {
