@@ -22,12 +22,12 @@
 // The hooks write these:
 //
 //   {received: MARKER}  An injected error has arrived in the process.
-//   {escape: MARKER, kind, site, dependency, emitter, through}
+//   {escape: MARKER, kind, site, dependency, emitter, returned, through}
 //
 // `kind` is rejection, exception, event, thread or task. `site` is the project's line that is nearest to the escape, and
 // `dependency` is the responsible line if that is in a dependency. Both are optional, and have the form {file, line,
 // function, code}. `emitter` is the class that has emitted an event. `through` lists the project's files that have had
-// the error or its promise.
+// the error or its promise. `returned` means that the last of those functions has returned the promise to the runtime.
 #ifndef SHARDLET_WORKLOAD_ERROR_JOURNAL_H
 #define SHARDLET_WORKLOAD_ERROR_JOURNAL_H
 

@@ -19,9 +19,9 @@ struct unhandled {
 // Each sentence follows a position.
 static const struct escape_kind {
   const char *name;
-  const char *at_line;    // if the position is the responsible line
-  const char *in_library; // if it is the project's function to which a dependency has not listened
-  const char *unlocated;  // a whole sentence
+  const char *at_line;     // if the position is the responsible line
+  const char *at_function; // if it is a function whose result a dependency or the runtime has ignored
+  const char *unlocated;   // a whole sentence
   const char *remedy;
 } kinds[] = {
     {"rejection", "neither awaits nor catches this promise", "returns a promise that its caller does not catch",
@@ -71,9 +71,9 @@ static const char *problem_of(struct arena *a, const struct escape_kind *kind, c
   if (!strcmp(emitter, "ChangeStream")) return "A change stream has no listener for \"error\"";
   if (!kind->at_line) return arena_printf(a, "An object of the class %s has no listener for \"error\"", emitter);
   if (bson_empty(site) && bson_empty(dependency)) return kind->unlocated;
-  bool both = !bson_empty(site) && !bson_empty(dependency) && kind->in_library;
+  bool is_passed_on = doc_bool(escape, "returned", false) || (!bson_empty(site) && !bson_empty(dependency));
   return arena_printf(a, "%s %s", position_text(a, bson_empty(site) ? dependency : site),
-                      both ? kind->in_library : kind->at_line);
+                      is_passed_on && kind->at_function ? kind->at_function : kind->at_line);
 }
 
 static const bson_t *describe(struct arena *a, const struct escape_kind *kind, const bson_t *escape,

@@ -14,7 +14,7 @@ const { codeAt, connectDebugger, observeThrows, throwsWith } = require('./throws
 
 /** @typedef {import('./throws.cjs').Frame} Frame */
 /** @typedef {{file: string, line: number, function: string, code: string}} Place */
-/** @typedef {{kind: string, site?: Place, dependency?: Place, emitter?: string, through: string[]}} Escape */
+/** @typedef {{kind: string, site?: Place, dependency?: Place, emitter?: string, returned?: boolean, through: string[]}} Escape */
 
 const MARKER = /\(shardlet error (\d+-\d+)\)/;
 const OP_REPLY = 1, OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16, ERROR_REPLY_BYTES = 2000;
@@ -105,7 +105,7 @@ function birthOf(promise) {
 }
 
 /**
- * Returns the frames through which a promise was passed. The last one has dropped it.
+ * Returns the frames through which a promise was passed. The last one has dropped it, or has returned it to the runtime.
  * @param {NodeJS.CallSite[]} birth
  */
 function pathOfPromise(birth) {
@@ -120,9 +120,9 @@ function pathOfPromise(birth) {
     // Any other promise comes from a built-in function, so the first frame is the `async` function that has made it.
     if (i === 0) continue;
     const source = codeAt(frame);
-    if (isDiscarded || !source || !returnsResult(source.code, source.offset)) break;
+    if (isDiscarded || !source || !returnsResult(source.code, source.offset)) return { passed, returned: false };
   }
-  return passed;
+  return { passed, returned: true };
 }
 
 // --- escapes ---
@@ -158,12 +158,12 @@ function describeEscape(marker, error, promise) {
   // If a library throws while a line of the project calls it, as an assertion does, the error has reached that line.
   const sites = throws.map(({ frames }) => projectPlaces(frames)[0]), through = sites.flatMap(site => site?.file ?? []);
   if (throwers.some((frame, i) => frame && isOfTestTool(frame) && !sites[i])) return undefined;
-  const birth = promise ? birthOf(promise) : [], passed = pathOfPromise(birth), places = projectPlaces(passed);
+  const birth = promise ? birthOf(promise) : [], { passed, returned } = pathOfPromise(birth), places = projectPlaces(passed);
   if (!passed.length && birth.some(isOfTestTool)) return undefined;
   through.push(...places.map(place => place.file));
   const emit = throws.findIndex(each => each.emitter), caller = throwers[emit];
   if (emit >= 0) return { kind: 'event', emitter: throws[emit].emitter, site: projectPlaces(caller ? [caller] : [])[0], dependency: dependencyPlace(caller), through };
-  if (promise) return { kind: 'rejection', site: places.at(-1), dependency: dependencyPlace(passed.at(-1)), through };
+  if (promise) return { kind: 'rejection', site: places.at(-1), dependency: dependencyPlace(passed.at(-1)), returned, through };
   // Older drivers catch the exception of a callback, and throw it again.
   const site = sites.find(Boolean), thrower = throwers.find(frame => frame && !isOfDriver(frame)) ?? throwers[0];
   return { kind: 'exception', site, dependency: site ? undefined : dependencyPlace(thrower), through };
