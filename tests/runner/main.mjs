@@ -53,6 +53,7 @@ function environment(long, seed) {
     SHARDLET_SLOW_INVARIANTS: '1',
     SEED: String(seed),
     LONG: long ? '1' : undefined,
+    IDLE_PATIENCE_MS: long ? undefined : '60000', // see support/wait.mjs
     // Only long tests download anything. With this variable, every start of Node.js parses all its certificates, which triples its cost.
     NODE_EXTRA_CA_CERTS: long ? process.env.NODE_EXTRA_CA_CERTS : undefined,
   };

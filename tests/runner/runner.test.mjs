@@ -80,7 +80,7 @@ test('only the quick cases of a slow file run, and each of them must exist', asy
 
 test('a wait gives up early on an idle machine, and after an earlier timeout', () => {
   assert.ok(patienceMs(0, true) < patienceMs(0, false) && patienceMs(0, true) < patienceMs(3, true));
-  assert.equal(patienceMs(0, false), process.env.LONG ? PATIENCE_MS : PATIENCE_MS / 4);
+  assert.equal(patienceMs(0, false), Number(process.env.IDLE_PATIENCE_MS || PATIENCE_MS));
   assert.equal(patienceMs(50, false), PATIENCE_MS);
 });
 

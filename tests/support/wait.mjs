@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 export const PATIENCE_MS = 240000;
 
 const FIRST_PAUSE_MS = 10, MAX_PAUSE_MS = 250;
-// The long tiers wait for the daemons' longest timeouts. After one wait has timed out, the file has failed, so its other cases get little time.
-const IDLE_PATIENCE_MS = process.env.LONG ? PATIENCE_MS : 60000, AFTER_TIMEOUT_MS = 10000;
+// The runner lowers the limit outside the long tiers. After one wait has timed out, the file has failed, so its other cases get little time.
+const IDLE_PATIENCE_MS = Number(process.env.IDLE_PATIENCE_MS || PATIENCE_MS), AFTER_TIMEOUT_MS = 10000;
 let hasTimedOut = false;
 
 /**

@@ -104,9 +104,12 @@ for (const wait of waits) test(`similar collections do not wait for ${wait.name}
 
 test('maxTransactionLockRequestTimeoutMillis limits the wait of a transaction on the target', async t => {
   const setLimit = ms => sh1.run({ setParameter: 1, maxTransactionLockRequestTimeoutMillis: ms });
-  const errorInTransaction = async () => errorOf(await router.send(onTarget('update', {
-    ...updateOf({ k: 1 }), ...similarSession(), autocommit: false, startTransaction: true, maxTimeMS: 300,
-  })))?.code;
+  async function errorInTransaction() {
+    let reply;
+    const transaction = await begin(async fields => { reply = await router.send(onTarget('update', { ...updateOf({ k: 1 }), ...fields, maxTimeMS: 300 })); });
+    await transaction.abort();
+    return errorOf(reply)?.code;
+  }
   await createTarget();
   t.after(await behindTransaction(onTarget('drop'))());
   await until(async () => await errorInTransaction() === LOCK_TIMEOUT);
