@@ -16,6 +16,7 @@ enum {
   LASTING_SLOTS = RISKED_DOCUMENTS / 2, // the first documents are never deleted
   MAX_BATCH = 3,
   CHUNKS = 4,
+  UNIQUE_KEYS = 10,
   HEAL_MS = 60000,
   RETRY_MS = 50,
   POLL_MS = 200,
@@ -27,7 +28,7 @@ struct write { // a command that appends `number` to the histories of consecutiv
   bool retryable;
 };
 
-static struct actor clients[CLIENTS], mover;
+static struct actor clients[CLIENTS], administrator;
 static bool stopping;
 static int last_write;
 
@@ -138,6 +139,27 @@ static void read_at_any_level(struct actor *a) {
                        is_current ? virtual_now() : 0);
 }
 
+// The events begin a few seconds ago. Each update makes the stream look up the current version of its document.
+static void read_events(struct actor *a) {
+  struct documents events = {0};
+  bson_t doc;
+  if (!a->cluster_time) return;
+  const char *command = TEXT(a,
+                             "'aggregate':'c','pipeline':[{'$changeStream':{'fullDocument':'updateLookup',"
+                             "'startAtOperationTime':%s}}],'cursor':{'batchSize':10},'maxTimeMS':300",
+                             timestamp_json(a, a->cluster_time - (UINT64_C(3) << 32)));
+  const bson_t *reply = call(a, "change stream beside w: 1", command);
+  long long id = reply_i64(reply, "cursor.id");
+  if (reply_code(reply) || id <= 0) return;
+  actor_take_batch(a, reply, &events);
+  const char *cursor = TEXT(a, "{'$numberLong':'%lld'}", id);
+  reply = actor_call(a, RISKED_DB, TEXT(a, "'getMore':%s,'collection':'c','batchSize':10,'maxTimeMS':20", cursor));
+  actor_take_batch(a, reply, &events);
+  (void)actor_call(a, RISKED_DB, TEXT(a, "'killCursors':'c','cursors':[%s]", cursor));
+  for (size_t i = 0; i < events.n; i++)
+    if (doc_doc(events.list[i], "fullDocument", &doc)) fates_check_committed(&doc, 0, command);
+}
+
 // --- writes ---
 
 static const char *push_of(struct actor *a, int number) {
@@ -197,14 +219,17 @@ static void write_hastily(struct actor *a) {
 // The log shows the effects of these writes, so their replies need no check.
 static void write_unchecked(struct actor *a) {
   int slot = rng_between(&a->rng, LASTING_SLOTS, RISKED_DOCUMENTS - 1), id = FIRST_RISKED_ID + any_slot(a);
-  const char *push = push_of(a, ++last_write);
+  int number = ++last_write, unique = rng_between(&a->rng, 1, UNIQUE_KEYS);
+  const char *push = push_of(a, number);
+  const char *takes_key = is_sharded(a) ? push : TEXT(a, "{'$push':{'h':%d},'$set':{'u':%d}}", number, unique);
   const char *const commands[] = {
       TEXT(a, "'delete':'c','deletes':[{'q':{%s},'limit':1}]", key_of(a, slot)),
       TEXT(a, "'delete':'c','deletes':[{'q':{'k':{'$gte':%d}},'limit':0}]", FIRST_RISKED_ID + slot),
       TEXT(a, "'update':'c','updates':[{'q':{'k':{'$gte':%d,'$lt':%d}},'u':%s,'multi':true}]", id, id + 5, push),
-      TEXT(a, "'update':'c','updates':[{'q':{%s},'u':%s}],%s", filter_of(a, any_slot(a)), push,
+      TEXT(a, "'update':'c','updates':[{'q':{%s},'u':%s}],%s", filter_of(a, any_slot(a)), takes_key,
            session_next(a, &a->session))};
-  (void)call(a, "other write with w: 1", TEXT(a, "%s,'writeConcern':{'w':1},'maxTimeMS':1000", ONE_OF(a, commands)));
+  const char *command = rng_chance(&a->rng, 40) ? commands[3] : ONE_OF(a, commands);
+  (void)call(a, "other write with w: 1", TEXT(a, "%s,'writeConcern':{'w':1},'maxTimeMS':1000", command));
 }
 
 // Changes nothing, so only the wait for the write concern separates its reply from the pending writes.
@@ -243,10 +268,12 @@ static void write_in_transaction(struct actor *a) {
 
 static void take_turn(struct actor *a) {
   int choice = rng_below(&a->rng, a->id < HASTY_CLIENTS ? 60 : 120);
-  if (choice < 40) {
+  if (choice < 34) {
     write_hastily(a);
-  } else if (choice < 50) {
+  } else if (choice < 49) {
     write_unchecked(a);
+  } else if (choice < 52) {
+    read_events(a);
   } else if (choice < 65) {
     read_at_any_level(a);
   } else if (choice < 85) {
@@ -268,17 +295,33 @@ static void *run_client(void *actor) {
   return NULL;
 }
 
-// One of the shards owns the chunk already, and that request succeeds at once.
-static void *run_mover(void *actor) {
+// The shard may own the chunk already, and the request then succeeds at once.
+static void move_chunk(struct actor *a) {
+  int overlays = tallies_of_run(TALLY_OVERLAYS), shard = rng_between(&a->rng, 1, a->run->fleet.plan.shards);
+  const char *command =
+      TEXT(a, "'moveChunk':'" RISKED_DB ".c','find':{%s},'to':'sh%d','maxTimeMS':3000", key_of(a, any_slot(a)), shard);
+  bool ok = !reply_code(actor_call(a, "admin", command));
+  report_count(&a->run->report, "move beside w: 1", ok ? OUTCOME_OK : OUTCOME_FAILED);
+  if (overlays != tallies_of_run(TALLY_OVERLAYS)) situations_note(SITUATION_PENDING_MIGRATION);
+  if (!ok) actor_switch_router(a);
+}
+
+static void change_index(struct actor *a) {
+  static const char *const commands[] = {"'createIndexes':'c','indexes':[{'key':{'k':-1,'h':1},'name':'changing'}]",
+                                         "'dropIndexes':'c','index':'changing'"};
+  (void)call(a, "index beside w: 1", TEXT(a, "%s,%s", ONE_OF(a, commands), time_limit(a)));
+}
+
+// A waiting DDL command keeps the writes from being published, so most turns have none.
+static void *run_administrator(void *actor) {
   struct actor *a = actor;
   for (; !stopping; rounds_pause(0)) {
-    int overlays = tallies_of_run(TALLY_OVERLAYS), shard = rng_between(&a->rng, 1, a->run->fleet.plan.shards);
-    const char *command = TEXT(a, "'moveChunk':'" RISKED_DB ".c','find':{%s},'to':'sh%d','maxTimeMS':3000",
-                               key_of(a, any_slot(a)), shard);
-    bool ok = !reply_code(actor_call(a, "admin", command));
-    report_count(&a->run->report, "move beside w: 1", ok ? OUTCOME_OK : OUTCOME_FAILED);
-    if (overlays != tallies_of_run(TALLY_OVERLAYS)) situations_note(SITUATION_PENDING_MIGRATION);
-    if (!ok) actor_switch_router(a);
+    if (rng_chance(&a->rng, 10))
+      change_index(a);
+    else if (is_sharded(a))
+      move_chunk(a);
+    else
+      wait_ms(POLL_MS);
     arena_reset(a->arena);
   }
   return NULL;
@@ -298,6 +341,8 @@ static void create_collection(struct actor *a) {
   const char *field = rng_chance(&a->rng, 50) ? "_id" : "k";
   if (is_sharded(a)) insist(a, "admin", TEXT(a, "'shardCollection':'" RISKED_DB ".c','key':{'%s':1}", field));
   insist(a, RISKED_DB, "'createIndexes':'c','indexes':[{'key':{'k':1},'name':'k_1'},{'key':{'h':1},'name':'h_1'}]");
+  if (!is_sharded(a))
+    insist(a, RISKED_DB, "'createIndexes':'c','indexes':[{'key':{'u':1},'name':'u_1','unique':true,'sparse':true}]");
   for (int i = 1; is_sharded(a) && i < CHUNKS; i++) {
     int slot = i * RISKED_DOCUMENTS / CHUNKS;
     (void)actor_call(a, "admin",
@@ -310,23 +355,23 @@ static void start(struct actor *a, void *(*routine)(void *)) {
 }
 
 void rollback_clients_start(struct run *run) {
-  actor_init(&mover, run, "risked mover", 0);
-  create_collection(&mover);
+  actor_init(&administrator, run, "risk admin", 0);
+  create_collection(&administrator);
   for (int i = 0; i < CLIENTS; i++) {
     actor_init(&clients[i], run, "risker", i);
     clients[i].timeout_ms = rng_chance(&clients[i].rng, 50) ? (int)draw_magnitude(&clients[i].rng, 500, 4000) : 0;
     start(&clients[i], run_client);
   }
-  if (is_sharded(&mover)) start(&mover, run_mover);
+  start(&administrator, run_administrator);
 }
 
 void rollback_clients_finish(void) {
-  struct actor *a = &mover;
+  struct actor *a = &administrator;
   stopping = true;
   if (!fleet_heal(&a->run->fleet, HEAL_MS)) return;
   pace_turn();
   for (int i = 0; i < CLIENTS; i++) (void)pthread_join(clients[i].thread, NULL);
-  if (is_sharded(a)) (void)pthread_join(a->thread, NULL);
+  (void)pthread_join(a->thread, NULL);
   // This write waits for prepared transactions, and its commit decides the fate of all earlier entries.
   for (int slot = 0; slot < RISKED_DOCUMENTS; slot++)
     insist(a, RISKED_DB,

@@ -13,6 +13,7 @@ enum { MAX_CHANGES = 1 << 14, MAX_REPORTS = 1 << 13, MAX_SAVED = 1 << 10, MAX_IN
 struct version {
   int slot;
   int write;                  // the last element of the history; 0 for a deleted document
+  int unique;                 // the field `u`, which has a unique index on a plain set; 0 if it is absent
   uint64_t history, previous; // the digests of the history with and without that element; 0 if it is empty
 };
 
@@ -72,7 +73,7 @@ static int slot_in(const bson_t *doc, const char *field) {
 }
 
 static struct version version_of(const bson_t *doc) {
-  struct version v = {.slot = slot_in(doc, "_id")};
+  struct version v = {.slot = slot_in(doc, "_id"), .unique = (int)doc_i64(doc, "u", 0)};
   bson_iter_t list, it;
   bool has_history = v.slot >= 0 && bson_iter_init_find(&list, doc, "h") && bson_iter_recurse(&list, &it);
   while (has_history && bson_iter_next(&it)) {
@@ -166,6 +167,9 @@ static void commit_version(const struct moment *m, const struct version *v) {
   if (v->write ? v->previous != (before ? before->version.history : 0) : !before)
     run_fail("U2: %s applies write %d of document %d, which did not start from the committed version of write %d", name,
              v->write, v->slot, before ? before->version.write : 0);
+  for (int slot = 0; v->unique && slot < RISKED_DOCUMENTS; slot++)
+    if (slot != v->slot && documents[slot].current && documents[slot].current->version.unique == v->unique)
+      run_fail("U2: %s gives document %d the unique key of document %d", name, v->slot, slot);
   c->committed = true;
   if (before) before->replaced_at = virtual_now();
   if (!before || !v->write) documents[v->slot].changed_existence_at = virtual_now();
