@@ -113,7 +113,6 @@ bool __wrap_consensus_start(struct consensus *c, uint64_t now, const struct cons
   report_stored(MOMENT_STORED, 0, s->term);
   report_stored(MOMENT_SNAPSHOT, s->snapshot.index, 0);
   for (size_t i = 0; i < s->n; i++) report_stored(MOMENT_STORED, (s->first ? s->first : 1) + i, s->heads[i].term);
-  report_stored(MOMENT_STARTED, 0, 0);
   return __real_consensus_start(c, now, s, err);
 }
 

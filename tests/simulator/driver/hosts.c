@@ -56,6 +56,7 @@ void process_launch(struct process *p) {
   }
   struct machine *m = machine_for(p);
   (void)snprintf(m->name, sizeof m->name, "%s", p->name);
+  if (*of_member) fates_start_member(m);
   p->pid = machine_start(m, argv);
 }
 

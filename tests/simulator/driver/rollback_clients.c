@@ -12,7 +12,7 @@
 
 enum {
   CLIENTS = 4,
-  HASTY_CLIENTS = 2,                    // never wait for a commit, so they continue while a primary has no majority
+  HASTY_CLIENTS = 2, // wait only briefly for a commit, so they continue while a primary has no majority
   LASTING_SLOTS = RISKED_DOCUMENTS / 2, // the first documents are never deleted
   MAX_BATCH = 3,
   CHUNKS = 4,
@@ -102,13 +102,18 @@ static bool has_write(const bson_t *doc, int number) {
   return false;
 }
 
-// `interruptions` is the value of fates_interruptions() from before the write.
-static void read_own_write(struct actor *a, const struct write *w, int interruptions) {
+// `interruptions` is the value of fates_interruptions() from before the write. A transaction must wait for the write's
+// commit (rule U7).
+static void read_own_write(struct actor *a, const struct write *w, int interruptions, bool in_transaction) {
   struct documents found;
   bool seen[RISKED_DOCUMENTS] = {0};
   const char *concern = rng_chance(&a->rng, 30) ? actor_read_concern(a, "local") : "'readConcern':{'level':'local'}";
-  const char *command = TEXT(a, "%s,%s,'maxTimeMS':300", draw_read(a, w->first, w->n), concern);
-  if (!read_documents(a, "local read", command, &found)) return;
+  const char *fields = in_transaction ? TEXT(a, "%s,'autocommit':false", session_next(a, &a->session)) : NULL;
+  const char *command = fields ? TEXT(a, "'find':'c','filter':{},%s,'startTransaction':true,'maxTimeMS':300", fields)
+                               : TEXT(a, "%s,%s,'maxTimeMS':300", draw_read(a, w->first, w->n), concern);
+  bool ok = read_documents(a, "read after w: 1", command, &found);
+  if (fields) (void)actor_call(a, "admin", TEXT(a, "'abortTransaction':1,%s,'maxTimeMS':100", fields));
+  if (!ok) return;
   for (size_t i = 0; i < found.n; i++)
     seen[fates_check_visible(found.list[i], command)] = has_write(found.list[i], w->number);
   for (int slot = w->first; slot < w->first + w->n; slot++)
@@ -179,7 +184,7 @@ static struct write draw_write(struct actor *a) {
   }
   if (inserts)
     w.command = TEXT(a, "'insert':'c','documents':[%s]", list);
-  else if (w.n == 1 && rng_chance(&a->rng, 40))
+  else if (w.n == 1 && rng_chance(&a->rng, 60))
     w.command = TEXT(a, "'findAndModify':'c','query':{%s},'update':%s,'upsert':true", key_of(a, w.first), push);
   else
     w.command = TEXT(a, "'update':'c','updates':[%s],'ordered':%s", list, rng_chance(&a->rng, 50) ? "true" : "false");
@@ -187,9 +192,9 @@ static struct write draw_write(struct actor *a) {
   return w;
 }
 
-static void send_safely(struct actor *a, const struct write *w) {
+static void send_safely(struct actor *a, const struct write *w, const char *concern) {
   int64_t since = virtual_now();
-  const char *command = actor_join(a, w->command, safe_concern(a));
+  const char *command = actor_join(a, w->command, concern);
   const bson_t *reply = call(a, "safe write", command);
   for (int i = 0; !reply_code(reply) && i < w->n; i++) fates_promised(w->first + i, w->number, true);
   if (reply_code(reply) != ERR_DuplicateKey || doc_has(reply, "writeConcernError")) return;
@@ -197,23 +202,28 @@ static void send_safely(struct actor *a, const struct write *w) {
   fates_check_existence(w->first + index, true, since, command);
 }
 
+// The limits are short, so that the client soon writes again.
+static void follow_acknowledged(struct actor *a, const struct write *w, int interruptions) {
+  int choice = rng_below(&a->rng, 100);
+  if (choice < 25 && w->retryable) {
+    if (!fates_is_committed(w->first, w->number)) situations_note(SITUATION_PENDING_RETRY);
+    send_safely(a, w, "'writeConcern':{'w':'majority'},'maxTimeMS':100");
+  } else if (choice < 85) {
+    read_own_write(a, w, interruptions, choice >= 75);
+  }
+}
+
+// Sometimes repeats an acknowledged write too, as if its reply had been lost.
 static void write_hastily(struct actor *a) {
   struct write w = draw_write(a);
   const char *command = TEXT(a, "%s,'writeConcern':{'w':1}", w.command);
-  bool acknowledged = false;
   for (int attempts = w.retryable ? rng_between(&a->rng, 1, 4) : 1; attempts > 0; attempts--) {
     int interruptions = fates_interruptions(), code = reply_code(call(a, "write with w: 1", command));
     for (int i = 0; !code && i < w.n; i++) fates_acknowledged(w.first + i, w.number);
-    // A retry could commit a write that an earlier primary has lost, so only the last attempt is read.
-    bool is_last = !code && (attempts == 1 || rng_chance(&a->rng, 75));
-    acknowledged |= !code;
-    if (is_last && a->id < HASTY_CLIENTS) return read_own_write(a, &w, interruptions);
-    if (is_last || code == ERR_DuplicateKey) break;
+    if (!code && (attempts == 1 || rng_chance(&a->rng, 75))) return follow_acknowledged(a, &w, interruptions);
+    if (code == ERR_DuplicateKey) return;
     wait_ms(RETRY_MS);
   }
-  if (!acknowledged || !w.retryable || a->id < HASTY_CLIENTS || rng_chance(&a->rng, 50)) return;
-  if (!fates_is_committed(w.first, w.number)) situations_note(SITUATION_PENDING_RETRY);
-  send_safely(a, &w);
 }
 
 // The log shows the effects of these writes, so their replies need no check.
@@ -278,7 +288,7 @@ static void take_turn(struct actor *a) {
     read_at_any_level(a);
   } else if (choice < 85) {
     struct write w = draw_write(a);
-    send_safely(a, &w);
+    send_safely(a, &w, safe_concern(a));
   } else if (choice < 105) {
     write_nothing(a);
   } else {

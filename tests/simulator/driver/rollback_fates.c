@@ -284,10 +284,6 @@ void fates_observe(const struct moment *m) {
   case MOMENT_WRITTEN:
     if (log->truncating) end_truncation(log, m->machine, !log->has_failed);
     return;
-  case MOMENT_STARTED:
-    starts++;
-    log->last_at_start = log->last;
-    return end_truncation(log, m->machine, false);
   case MOMENT_ENTRY:
     if (m->index <= applied[set_of(m->machine)]) return;
     applied[set_of(m->machine)] = m->index;
@@ -302,6 +298,13 @@ void fates_start(struct fleet *f) {
 
 void fates_stop(void) {
   fleet = NULL;
+}
+
+void fates_start_member(const struct machine *m) {
+  struct member_log *log = &logs[m->index];
+  starts++;
+  log->last_at_start = log->last;
+  end_truncation(log, m, false);
 }
 
 void fates_erase_member(const struct machine *m) {
@@ -404,7 +407,7 @@ void fates_check_losses(void) {
   for (const struct report_of_client *r = reports; r < reports + n_reports; r++) {
     if (fates_is_committed(r->slot, r->write) == r->must_commit) continue;
     run_fail(r->must_commit ? "write %d of document %d has satisfied its write concern, but it was lost"
-                            : "U6: a local read missed write %d of document %d, which its primary had acknowledged",
+                            : "U6, U7: a read missed write %d of document %d, which its primary had acknowledged",
              r->write, r->slot);
   }
 }

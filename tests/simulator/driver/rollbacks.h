@@ -26,6 +26,7 @@ void rollbacks_check_members(struct run *run);
 void fates_start(struct fleet *f);
 void fates_stop(void); // Must precede a forced reconfiguration, which can lose committed entries.
 void fates_observe(const struct moment *m);
+void fates_start_member(const struct machine *m);
 void fates_erase_member(const struct machine *m);
 int fates_interruptions(void); // Counts the elections and the starts of members.
 
@@ -33,7 +34,7 @@ int fates_interruptions(void); // Counts the elections and the starts of members
 void fates_acknowledged(int slot, int write);
 // Reports that a write must survive. If `at_once` is true, it must have committed already.
 void fates_promised(int slot, int write, bool at_once);
-// Reports that a primary has not returned a write that it had acknowledged. That write must never commit.
+// Reports that a read on a primary has not returned a write that this primary had acknowledged. That write must never commit.
 void fates_missed(int slot, int write);
 bool fates_is_committed(int slot, int write);
 bool fates_has_pending(int slot); // Returns true if the last acknowledged write of the document has not committed.

@@ -106,7 +106,6 @@ enum moment_kind {
   MOMENT_TRUNCATING, // the machine is about to remove its log entries from the index on
   MOMENT_APPENDING,  // the machine is about to store a log entry, which has no data unless it is a command
   MOMENT_WRITTEN,    // the machine has finished a batch of such changes
-  MOMENT_STARTED,    // the machine has read its log
   // In the following kinds, the index 0 stands for the member's current term.
   MOMENT_STORED,   // the machine's Raft log has stored an entry
   MOMENT_SNAPSHOT, // the machine has stored a snapshot up to the index
