@@ -128,12 +128,26 @@ static void send_message(struct consensus *c, struct raft_message *m) {
   c->out.send(c->out.ctx, &o);
 }
 
+// Fault 11, a leader without a majority slows down: at each stored entry and each acknowledgement, libraft counts the votes
+// of all uncommitted entries. A commit index at the end of the log skips that search. These events use the index for
+// nothing else, except that they copy it into appends.
+static int step_without_commit(struct consensus *c, struct raft_event *e, struct raft_update *u) {
+  raft_index commit = c->raft.commit_index;
+  c->raft.commit_index = c->trail.last;
+  int rv = raft_step(&c->raft, e, u);
+  INVARIANT(c->raft.commit_index == c->trail.last && c->raft.state == RAFT_LEADER);
+  c->raft.commit_index = commit;
+  for (unsigned i = 0; u->flags & RAFT_UPDATE_MESSAGES && i < u->messages.n; i++)
+    if (u->messages.batch[i].type == RAFT_APPEND_ENTRIES) u->messages.batch[i].append_entries.leader_commit = commit;
+  return rv;
+}
+
 int consensus_step(struct consensus *c, struct raft_event *e) {
   struct raft_update u;
   memset(&u, 0, sizeof u);
   e->time = c->now;
   if (c->raft.state != RAFT_LEADER) c->step_down.grace_from = c->now;
-  int rv = raft_step(&c->raft, e, &u);
+  int rv = filter_cannot_commit(c, e) ? step_without_commit(c, e, &u) : raft_step(&c->raft, e, &u);
   if (rv) return rv;
   if (u.flags & (RAFT_UPDATE_CURRENT_TERM | RAFT_UPDATE_VOTED_FOR))
     c->out.vote(c->out.ctx, raft_current_term(&c->raft), raft_voted_for(&c->raft));

@@ -16,7 +16,7 @@
 // - Entries are applied in order up to consensus_commit(), and each is reported with consensus_applied().
 // - If a write fails, the process exits instead of reporting it.
 //
-// libraft 0.22.1 is not safe without this wrapper. The comments "Fault 1" to "Fault 10" in consensus*.c mark the
+// libraft 0.22.1 is not safe without this wrapper. The comments "Fault 1" to "Fault 11" in consensus*.c mark the
 // workarounds for its bugs, and consensus_members.c enforces the membership rules that it omits.
 #ifndef SHARDLET_REPL_CONSENSUS_H
 #define SHARDLET_REPL_CONSENSUS_H
@@ -213,7 +213,8 @@ void consensus_set_step_down_delay(struct consensus *c, uint32_t ms);
 // Cancels the failover delay until the next message of a leader.
 void consensus_skip_failover_delay(struct consensus *c);
 
-// Makes an eligible member without a leader request pre-votes at every heartbeat instead of every election timeout.
+// Makes an eligible member without a leader request pre-votes at every heartbeat instead of every election timeout. Set
+// it while the member has published entries (common/repl/overlay/overlay.h), which can be many thousands.
 void consensus_set_eager(struct consensus *c, bool eager);
 
 // Keeps the next proposed entry from these members, and also the entries that are already kept from them. They still get

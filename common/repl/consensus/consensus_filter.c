@@ -165,6 +165,24 @@ bool filter_outgoing(struct consensus *c, struct raft_message *m) {
   }
 }
 
+bool filter_cannot_commit(const struct consensus *c, const struct raft_event *e) {
+  if (!c->eager || c->raft.state != RAFT_LEADER) return false;
+  const struct raft_message *m = e->type == RAFT_RECEIVE ? e->receive.message : NULL;
+  bool is_result =
+      m && m->type == RAFT_APPEND_ENTRIES_RESULT && m->append_entries_result.term == raft_current_term(&c->raft);
+  if (!is_result && e->type != RAFT_PERSISTED_ENTRIES) return false;
+  const struct raft_configuration *members = &c->raft.configuration;
+  size_t voters = 0, ahead = 0;
+  for (const struct raft_server *s = members->servers; s < members->servers + members->n; s++) {
+    if (s->role != RAFT_VOTER) continue;
+    uint64_t stored = s->id == c->raft.id ? c->trail.last : consensus_match(c, s->id);
+    if (m && m->server_id == s->id) stored = BSON_MAX(stored, m->append_entries_result.last_log_index);
+    voters++;
+    ahead += stored > c->raft.commit_index;
+  }
+  return 2 * ahead <= voters;
+}
+
 // A real election is not interrupted, because its votes may need longer than a heartbeat.
 bool filter_is_eager(const struct consensus *c) {
   if (!c->eager || !c->eligible || consensus_leader(c) || filter_delays_failover(c)) return false;

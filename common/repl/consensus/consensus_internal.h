@@ -95,6 +95,8 @@ bool filter_delays_failover(const struct consensus *c);
 bool filter_must_step_down(const struct consensus *c);
 // Asks the successor of a leadership transfer to stand, if it has the whole log.
 void filter_repeat_transfer(struct consensus *c);
+// Returns true if the event on an eager leader certainly commits nothing.
+bool filter_cannot_commit(const struct consensus *c, const struct raft_event *e);
 // Returns true if the member is eager and may start a new round of pre-votes.
 bool filter_is_eager(const struct consensus *c);
 uint64_t filter_timer(const struct consensus *c);

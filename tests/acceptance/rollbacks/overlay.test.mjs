@@ -11,7 +11,7 @@ import { ANY_MEMBER, LIMIT, W1, ask, clientOf, codeOf, contents, ids, replicate,
 
 const cluster = new Cluster(), MAJORITY = { w: 'majority', wtimeout: 1 }, INCREMENT = { $inc: { n: 1 } };
 let set, databases = 0;
-before(async () => { set = await startSet(cluster, { settings: { internalInFlightBytes: 1 << 20 } }); });
+before(async () => { set = await startSet(cluster, { settings: { internalInFlightBytes: 1 << 20, internalSliceMicros: 20 } }); });
 after(() => cluster.stop());
 
 /** Defines a case whose `db` has the collection `c` with one document. `stalled` runs a function while the set cannot commit. */
@@ -27,6 +27,10 @@ const scenario = (name, run) => test(name, async () => {
   };
   await run({ db, c, stalled });
 });
+
+const concurrently = action => Promise.all(Array.from({ length: 8 }, action));
+/** Makes the driver open a connection for each of these actions, so that they reach the primary together. */
+const openConnections = async c => { for (let i = 0; i < 4; i++) await concurrently(() => c.findOne()); };
 
 /** Sends a command as another daemon does, and returns the reply. */
 async function sendAsDaemon(command) {
@@ -67,8 +71,7 @@ scenario('U1: Only local reads see a pending write', async ({ db, c, stalled }) 
 });
 
 scenario('U2: Writes that began before the publication lose no update', async ({ c, stalled }) => {
-  const concurrently = write => Promise.all(Array.from({ length: 8 }, write));
-  await concurrently(() => c.findOne()); // opens the connections
+  await openConnections(c);
   await stalled(async () => {
     await concurrently(() => c.updateMany({ n: { $gte: 0 } }, INCREMENT, W1));
     assert.deepEqual(await contents(c), [{ _id: 1, n: 8 }]);
@@ -77,11 +80,12 @@ scenario('U2: Writes that began before the publication lose no update', async ({
 
 scenario('U2: A write does not use the rows of a plan trial after another write has changed them', async ({ c, stalled }) => {
   await c.createIndexes([{ key: { a: 1 } }, { key: { b: 1 } }]);
-  await c.insertMany(Array.from({ length: 1000 }, (_, i) => ({ _id: i + 2, a: i, b: i, n: 0 })));
+  await c.insertMany(Array.from({ length: 200 }, (_, i) => ({ _id: i + 2, a: i, b: i, n: 0 })));
+  await openConnections(c);
   await stalled(async () => {
     await c.deleteOne({ _id: 1 }, W1);
-    await Promise.all([1, 2, 3].map(() => c.updateMany({ a: { $lt: 200 }, b: { $lt: 300 } }, INCREMENT, W1)));
-    assert.equal(await c.countDocuments({ n: 3 }), 200);
+    await concurrently(() => c.updateMany({ a: { $lt: 50 }, b: { $lt: 60 } }, INCREMENT, W1));
+    assert.equal(await c.countDocuments({ n: 8 }), 50);
   });
 });
 

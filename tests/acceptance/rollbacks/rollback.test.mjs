@@ -74,7 +74,7 @@ test('A member rejoins even if it cannot write the rollback file', async t => {
   await awaitContents(c, BEFORE);
 });
 
-test('A former primary serves its pending writes, and they survive if it is elected again', async t => {
+test('A former primary serves its pending writes, and they survive if it becomes primary again', async t => {
   const { primary, down, c } = await startWithPendingWrites(t);
   await ask(primary, { replSetStepDown: 600, secondaryCatchUpPeriodSecs: 0, force: true });
   await until(async () => (await ask(primary, { hello: 1 })).secondary);

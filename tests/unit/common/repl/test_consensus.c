@@ -565,7 +565,23 @@ static void withholding_script(struct simulation *s) {
   expect_commit(s, leader, last + 7);
 }
 
+// A leader that is eager skips libraft's search for a commit if it cannot succeed.
+static void eager_leaders_script(struct simulation *s) {
+  for (int i = 1; i <= s->plan.nodes; i++) node_start(s, &s->nodes[i]);
+  for (int round = 0; round < 300; round++) {
+    struct node *leader = sim_leader(s);
+    if (leader) consensus_set_eager(leader->c, true);
+    if (leader) sim_propose(s, leader, 2);
+    if (!sim_below(s, 8)) cut_something(s);
+    sim_run(s, s->now + 10);
+  }
+  quiet_phase(s);
+}
+
 static void test_pending_entries(void **state) {
+  struct plan five = base;
+  five.nodes = five.voters = five.least_voters = 5;
+  run_plan("eager leaders", &five, 25, eager_leaders_script);
   struct plan p = base;
   p.drop = 0;
   p.net_ms = p.disk_ms = 5;
