@@ -42,6 +42,7 @@ void actor_init(struct actor *a, struct run *run, const char *role, int id);
 void actor_free(struct actor *a);
 void actor_switch_router(struct actor *a);
 #define TEXT(a, ...) arena_printf((a)->arena, __VA_ARGS__)
+#define ONE_OF(a, list) ((list)[rng_below(&(a)->rng, sizeof(list) / sizeof *(list))])
 // Returns `list` with `item` appended after a comma, or `item` if the list is empty.
 const char *actor_join(struct actor *a, const char *list, const char *item);
 

@@ -8,7 +8,6 @@
 #include "tests/simulator/rules/situations.h"
 
 #define RISKED_DB "risked"
-#define ONE_OF(a, list) ((list)[rng_below(&(a)->rng, sizeof(list) / sizeof *(list))])
 
 enum {
   CLIENTS = 4,

@@ -60,8 +60,6 @@ static struct {
   int64_t changed_existence_at;
 } documents[RISKED_DOCUMENTS];
 
-#define EACH_CHANGE(c) for (struct logged_change *c = changes; c < changes + n_changes; c++)
-
 // --- reading ---
 
 // Returns -1 for a document of another workload.
@@ -115,7 +113,7 @@ static int set_of(const struct machine *m) {
 
 static struct logged_change *find_logged(const struct moment *m, const struct version *v) {
   uint64_t entry = fnv1a_64(FNV1A_64_BASIS, m->data, m->length);
-  EACH_CHANGE(c) {
+  for (struct logged_change *c = changes; c < changes + n_changes; c++) {
     if (c->index == m->index && c->entry == entry && c->set == set_of(m->machine) && same_version(&c->version, v))
       return c;
   }
@@ -144,7 +142,7 @@ static void note_stored(struct member_log *log, const struct moment *m) {
     return;
   }
   note_position(log, m);
-  EACH_CHANGE(c) {
+  for (struct logged_change *c = changes; c < changes + n_changes; c++) {
     if (c->index != m->index || c->term != m->term || c->set != set_of(m->machine)) continue;
     c->stored = true;
     if (log->current_term == m->term) c->replicas |= UINT64_C(1) << m->machine->index;
@@ -152,7 +150,7 @@ static void note_stored(struct member_log *log, const struct moment *m) {
 }
 
 bool fates_is_committed(int slot, int write) {
-  EACH_CHANGE(c) {
+  for (struct logged_change *c = changes; c < changes + n_changes; c++) {
     if (c->committed && c->version.slot == slot && c->version.write == write) return true;
   }
   return false;
@@ -193,7 +191,7 @@ static void expect_files(struct member_log *log, const struct moment *m) {
   const struct member_daemon *d = daemon_on(fleet, m->machine);
   const struct logged_change *last[RISKED_DOCUMENTS] = {0};
   if (d->member >= fleet_data_members(fleet, d->set)) return;
-  EACH_CHANGE(c) {
+  for (struct logged_change *c = changes; c < changes + n_changes; c++) {
     if (c->set != d->set || c->index < m->index || c->index > log->last || log->terms[c->index] != c->term) continue;
     if (c->committed) run_fail("%s removes the committed entry %llu", m->machine->name, (unsigned long long)c->index);
     if (c->index <= log->last_at_start) situations_note(SITUATION_ROLLBACK_AT_RESTART);
@@ -310,7 +308,7 @@ void fates_start_member(const struct machine *m) {
 void fates_erase_member(const struct machine *m) {
   logs[m->index].n_saved = 0;
   logs[m->index].last = 0;
-  EACH_CHANGE(c) c->replicas &= ~(UINT64_C(1) << m->index);
+  for (struct logged_change *c = changes; c < changes + n_changes; c++) c->replicas &= ~(UINT64_C(1) << m->index);
 }
 
 int fates_interruptions(void) {
@@ -321,7 +319,7 @@ int fates_interruptions(void) {
 
 void fates_acknowledged(int slot, int write) {
   const struct logged_change *found = NULL;
-  EACH_CHANGE(c) {
+  for (struct logged_change *c = changes; c < changes + n_changes; c++) {
     if (!c->stored || c->version.slot != slot || c->version.write != write) continue;
     c->acknowledged = true;
     found = c;
@@ -350,7 +348,7 @@ bool fates_has_pending(int slot) {
 }
 
 static const struct logged_change *find_committed(const struct version *v) {
-  EACH_CHANGE(c) {
+  for (struct logged_change *c = changes; c < changes + n_changes; c++) {
     if (c->committed && same_version(&c->version, v)) return c;
   }
   return NULL;
@@ -389,7 +387,7 @@ static void check_loss(const struct logged_change *lost) {
   int members = fleet_members(fleet, lost->set);
   if (!scenario.reconfigures && __builtin_popcountll(lost->replicas) > members / 2)
     run_fail("write %d of document %d was lost although a majority had stored it", v->write, v->slot);
-  EACH_CHANGE(c) {
+  for (struct logged_change *c = changes; c < changes + n_changes; c++) {
     if (c->committed && c->set == lost->set && c->term == lost->term && c->index >= lost->index)
       run_fail("write %d of document %d was lost, but the same primary's later write %d has survived", v->write,
                v->slot, c->version.write);
@@ -401,7 +399,7 @@ static void check_loss(const struct logged_change *lost) {
 }
 
 void fates_check_losses(void) {
-  EACH_CHANGE(c) {
+  for (struct logged_change *c = changes; c < changes + n_changes; c++) {
     if (c->acknowledged && !c->committed) check_loss(c);
   }
   for (const struct report_of_client *r = reports; r < reports + n_reports; r++) {

@@ -10,7 +10,6 @@
 #include "tests/chaos/actor.h"
 
 #define STORAGE_DB "storage"
-#define ONE_OF(a, list) ((list)[rng_below(&(a)->rng, sizeof(list) / sizeof *(list))])
 
 enum { STORAGE_WRITERS = 5, MAX_COLLECTIONS = 96, MAX_SLOTS = 64, IDS_PER_WRITER = 1000 };
 enum { LONGEST_PAUSE_MS = 3000 }; // of a writer, between two related requests
