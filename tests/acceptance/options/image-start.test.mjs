@@ -63,6 +63,7 @@ for (const [name, words, env, script, expected] of [
 }
 
 test('the temporary server writes no ready message, and a log file gets one', async t => {
+  t.after(() => write('continue', '')); // The entry point does not stop during a script.
   const container = newVolume(t, 'echo seeding; until [ -e continue ]; do sleep 0.05; done')(['mongod', '--logpath', `${work}/log`, '--logappend']);
   await container.logs(/seeding/);
   await ask({ ping: 1 });
