@@ -163,7 +163,8 @@ scenario('U6: A daemon sees pending writes only on behalf of a client', async ({
     assert.equal((await sendAsDaemon({ count: 'c', $db })).n, 1);
     assert.equal((await sendAsDaemon({ count: 'c', $db, $client })).n, 2);
     assert.equal((await sendAsDaemon({ count: 'c', readConcern: { level: 'majority' }, ...LIMIT, $db })).code, 50);
-    assert.equal((await sendAsDaemon({ insert: 'c', documents: [{ _id: 3 }], ...W1, ...LIMIT, $db })).writeConcernError.code, 50);
+    const reply = await sendAsDaemon({ insert: 'c', documents: [{ _id: 3 }], ...W1, ...LIMIT, $db });
+    assert.equal((reply.writeConcernError ?? reply).code, 50);
   });
 });
 
