@@ -109,13 +109,20 @@ static enum outage_step learn(const struct outage_history *h, const struct outag
 
 // --- after an outage ---
 
-static bool find_replacement(const struct outage_history *h, const struct outage_decision *d,
-                             const struct work *missing, int64_t at_ms, size_t *replacement) {
+// Work with a slightly longer period than a part of the window is regular only at some moments, but it has succeeded in
+// any two parts. Work that ran only at the start is new, because a fallback may also be the code that catches up.
+static bool is_new(const struct outage_history *h, const struct work *w) {
+  int64_t learned_ms = h->rounds[0].ordered_ms;
+  return !first_success(w, learned_ms - 2 * h->times.window_ms / WINDOW_PARTS, learned_ms);
+}
+
+static bool find_replacement(const struct outage_history *h, const struct work *missing, int64_t at_ms,
+                             size_t *replacement) {
   int64_t window_ms = MIN(h->times.window_ms, h->times.recovery_ms);
   for (size_t i = 0; i < h->n_works; i++) {
     const struct work *w = &h->works[i];
     *replacement = i;
-    if (!d->results[i].is_regular && !strcmp(w->ns, missing->ns) && is_regular(w, window_ms, at_ms)) return true;
+    if (is_new(h, w) && !strcmp(w->ns, missing->ns) && is_regular(w, window_ms, at_ms)) return true;
   }
   return false;
 }
@@ -133,7 +140,7 @@ static void judge_work(const struct outage_history *h, struct outage_decision *d
   size_t n = index_after(w, at_ms);
   INVARIANT(n > 0); // regular work has succeeded before
   r->last_code = w->events[n - 1].code;
-  if (find_replacement(h, d, w, at_ms, &r->replacement))
+  if (find_replacement(h, w, at_ms, &r->replacement))
     r->fate = FATE_REPLACED;
   else
     r->fate = r->last_code ? FATE_STOPPED : FATE_FINISHED;

@@ -198,6 +198,7 @@ static void a_run_in_which_all_work_finished_proves_nothing(void **state) {
 static void new_regular_work_on_the_same_collection_replaces_missing_work(void **state) {
   (void)add_failed_work("change stream", "shop.orders");
   size_t fallback = add_work("find", "shop.other");
+  request(fallback, 1, 0);
   succeed(fallback, 40, 91, 2);
   assert_step(91, VERDICT_NOT_RECOVERED);
   history.works[fallback].ns = "shop.orders";
@@ -207,6 +208,15 @@ static void new_regular_work_on_the_same_collection_replaces_missing_work(void *
 static void older_work_on_the_same_collection_replaces_nothing(void **state) {
   (void)add_failed_work("change stream", "shop.orders");
   succeed(add_failed_work("insert", "shop.orders"), 32, 91, 1);
+  assert_step(91, VERDICT_NOT_RECOVERED);
+}
+
+static void older_work_that_is_regular_by_chance_replaces_nothing(void **state) {
+  (void)add_failed_work("change stream", "shop.orders");
+  size_t poll = add_work("find", "shop.orders");
+  succeed(poll, 2, 16, 7);
+  succeed(poll, 34, 91, 7);
+  assert_int_equal(decide_at(91).n_regular, 1);
   assert_step(91, VERDICT_NOT_RECOVERED);
 }
 
@@ -309,6 +319,7 @@ int main(void) {
       CASE(a_run_in_which_all_work_finished_proves_nothing),
       CASE(new_regular_work_on_the_same_collection_replaces_missing_work),
       CASE(older_work_on_the_same_collection_replaces_nothing),
+      CASE(older_work_that_is_regular_by_chance_replaces_nothing),
       CASE(rare_work_that_has_failed_is_named_but_fails_nothing),
       CASE(a_return_at_the_deadline_may_complete),
       CASE(each_regular_kind_gets_an_outage_up_to_the_limit),
