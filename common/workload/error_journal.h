@@ -6,6 +6,7 @@
 //
 //   {inject: true}     The daemons fail operations. Without this line, they only list them.
 //   {tried: TOKEN}     An earlier run has failed this operation.
+//   {unretried: TOKEN} An earlier run has missed the retry of this operation, so it gets an error that no driver retries.
 //
 // The daemons write these:
 //

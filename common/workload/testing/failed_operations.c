@@ -32,16 +32,16 @@ struct awaited_retry {
   int64_t remaining, until_ms;
 };
 
-// Only the journal changes `injects`, `failures`, `tried` and `retries`, so all daemons of a run agree on them.
+// Only the journal changes `injects`, `failures`, `tried`, `unretried` and `retries`, so all daemons agree on them.
 struct failed_operations {
   struct error_journal journal;
   bool injects;
   int64_t failures;
-  struct map *tried, *listed; // sets of tokens
-  struct map *retries;        // key -> struct awaited_retry
-  struct map *cursors;        // cursor id -> struct candidate, for its getMore
-  struct map *transactions;   // session id -> struct candidate, for its commit
-  int64_t active_ms[2];       // when the journal was last told of an operation without and with a hook
+  struct map *tried, *unretried, *listed; // sets of tokens
+  struct map *retries;                    // key -> struct awaited_retry
+  struct map *cursors;                    // cursor id -> struct candidate, for its getMore
+  struct map *transactions;               // session id -> struct candidate, for its commit
+  int64_t active_ms[2];                   // when the journal was last told of an operation without and with a hook
 };
 
 struct failed_operations *failed_operations_new(void) {
@@ -49,6 +49,7 @@ struct failed_operations *failed_operations_new(void) {
   struct failed_operations *f = object_new(sizeof *f);
   *f = (struct failed_operations){.journal.fd = -1,
                                   .tried = map_new(),
+                                  .unretried = map_new(),
                                   .listed = map_new(),
                                   .retries = map_new(),
                                   .cursors = map_new(),
@@ -60,6 +61,7 @@ void failed_operations_free(struct failed_operations *f) {
   if (!f) return;
   error_journal_close(&f->journal);
   map_free(f->tried, NULL);
+  map_free(f->unretried, NULL);
   map_free(f->listed, NULL);
   map_free(f->retries, free);
   map_free(f->cursors, injector_free_entry);
@@ -80,6 +82,7 @@ static void take_entry(void *ctx, const bson_t *entry) {
   f->injects |= doc_has(entry, "inject");
   f->failures += failed != NULL;
   if (tried) (void)map_puts(f->tried, tried, f);
+  if (doc_has(entry, "unretried")) (void)map_puts(f->unretried, doc_str(entry, "unretried", ""), f);
   if (retry) retry->remaining--;
   if (!failed || !doc_i64(entry, "retries", 0)) return;
   retry = object_new(sizeof *retry);
@@ -255,8 +258,8 @@ static int32_t retries_of(const struct request *r, const struct candidate *c) {
   return retry_class_of(r) == RETRY_BY_DRIVER || (is_read(r) && !fails_after_running(r));
 }
 
-static struct lasting_error error_with(const struct request *r, const char *marker) {
-  return (struct lasting_error){.cause = LASTING_INTERRUPTION,
+static struct lasting_error error_with(const struct request *r, const char *marker, bool ends_retries) {
+  return (struct lasting_error){.cause = ends_retries ? LASTING_TIMEOUT : LASTING_INTERRUPTION,
                                 .note = arena_printf(r->op->arena, "(shardlet error %s)", marker)};
 }
 
@@ -265,7 +268,8 @@ static bool is_awaited(struct failed_operations *f, const struct request *r, uin
   if (!retry || retry->remaining <= 0 || (!r->has_txn_number && clock_wall_ms() > retry->until_ms)) return false;
   bson_t *entry = arena_bson(r->op->arena);
   BSON_APPEND_UTF8(entry, "retried", hexadecimal(r, key));
-  *e = error_with(r, retry->marker);
+  // With timeoutMS, a driver sends maxTimeMS and retries until that time has expired.
+  *e = error_with(r, retry->marker, retry->remaining == 1 && r->max_time_ms);
   return error_journal_append(&f->journal, entry);
 }
 
@@ -288,14 +292,14 @@ static bool select_first(struct failed_operations *f, const struct request *r, s
   if (is_accepted || !f->injects) return false;
   const char *port = strrchr(process_tracker->host.host_port, ':') + 1;
   const char *marker = arena_printf(r->op->arena, "%s-%" PRId64, port, f->failures + 1);
-  bool reads_stream = is_get_more(r) && c.stream;
-  int32_t retries = retries_of(r, &c);
+  bool reads_stream = is_get_more(r) && c.stream, is_unretried = map_gets(f->unretried, name) != NULL;
+  int32_t retries = is_unretried ? 0 : retries_of(r, &c);
   bson_t *entry = entry_for(r, "failed", &c);
   BCON_APPEND(entry, "marker", BCON_UTF8(marker), "inTest", BCON_BOOL(c.path.in_test), "retry",
               BCON_UTF8(hexadecimal(r, reads_stream ? c.stream : retry_key(r))), "retries", BCON_INT32(retries),
               "retryUntil", BCON_INT64(clock_wall_ms() + RETRY_MS), "compressed",
               BCON_BOOL(r->message->compressor != COMPRESSOR_NONE));
-  *e = error_with(r, marker);
+  *e = error_with(r, marker, is_unretried);
   e->reads_stream = reads_stream;
   return error_journal_append(&f->journal, entry);
 }

@@ -11,6 +11,7 @@ static bool is_get_more(const struct request *r) {
 }
 
 static int32_t code_of(const struct request *r, enum lasting_cause cause) {
+  if (cause == LASTING_TIMEOUT) return ERR_MaxTimeMSExpired;
   if (!tracker_is_router(process_tracker)) {
     if (cause == LASTING_ABSENCE) return ERR_ClientDisconnect;
     return r->autocommit_given ? ERR_MaxTimeMSExpired : ERR_InterruptedDueToReplStateChange;

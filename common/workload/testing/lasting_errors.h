@@ -10,12 +10,14 @@
 //   in a transaction     MaxTimeMSExpired                  FailedToSatisfyReadPreference
 // LASTING_ABSENCE        The connection is closed.         FailedToSatisfyReadPreference
 //   for a getMore        The connection is closed.         HostUnreachable
+// LASTING_TIMEOUT        MaxTimeMSExpired                  MaxTimeMSExpired
 //
 // The two codes of the first row have the label with which a driver retries a write or resumes a change stream. The
 // other codes have no label, so neither a driver nor withTransaction retries them.
 enum lasting_cause {
   LASTING_INTERRUPTION, // the primary was lost while it had the request
   LASTING_ABSENCE,      // the replica set has no primary
+  LASTING_TIMEOUT,      // the outage has outlasted the request's time limit
 };
 
 struct lasting_error {

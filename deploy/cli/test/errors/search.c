@@ -29,8 +29,9 @@ struct known_operation {
   const char *token;
   const bson_t *entry; // of the journal
   int attempts;
-  bool is_tried;   // its error has arrived in a process
-  bool has_failed; // in the current run
+  bool is_tried;     // its error has arrived in a process
+  bool is_unretried; // a process has received an error, but not that of the retry
+  bool has_failed;   // in the current run
 };
 
 struct failure {
@@ -154,9 +155,10 @@ static bool write_instructions(const struct error_search *s, const struct error_
   BSON_APPEND_BOOL(entry, "inject", true);
   bool written = error_journal_append(journal, entry);
   for (size_t i = 0; written && i < s->n_operations; i++) {
-    if (is_due(s->operations[i])) continue;
+    const struct known_operation *x = s->operations[i];
+    if (is_due(x) && !x->is_unretried) continue;
     bson_reinit(entry);
-    BSON_APPEND_UTF8(entry, "tried", s->operations[i]->token);
+    BSON_APPEND_UTF8(entry, is_due(x) ? "unretried" : "tried", x->token);
     written = error_journal_append(journal, entry);
   }
   return written;
@@ -194,11 +196,12 @@ static int follow(struct error_search *s, struct child child, struct error_journ
 }
 
 // The command may have ended its process or closed its client before the error had outlasted the retry. The operation
-// then fails again in the next run. If the retry is missing again, the driver probably sends none.
+// then fails again in the next run. If only the retry was missing, it then gets an error that needs no retry.
 static bool settle_failure(void *unused, const void *key, size_t len, void *value) {
   const struct failure *f = value;
-  f->operation->is_tried |= f->has_escaped || doc_bool(f->entry, "compressed", false) ||
-                            f->received > (f->operation->attempts > 1 ? 0 : doc_i64(f->entry, "retries", 0));
+  f->operation->is_tried |=
+      f->has_escaped || doc_bool(f->entry, "compressed", false) || f->received > doc_i64(f->entry, "retries", 0);
+  f->operation->is_unretried |= f->received > 0;
   f->operation->has_failed = false;
   return true;
 }

@@ -38,6 +38,21 @@ def start_tasks(collection):
     return asyncio.ensure_future(expire(collection))
 
 
+def count(collection):
+    collection.count_documents({"counted": True})  # thread
+
+
+def save(collection):
+    collection.insert_one({"saved": True})  # thread
+
+
+def start_threads(collection):
+    for target in count, save:
+        thread = threading.Thread(target=target, args=[collection])
+        thread.start()
+        thread.join()
+
+
 def load(collection):
     return collection.find_one({"loaded": True})
 

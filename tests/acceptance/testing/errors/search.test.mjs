@@ -20,6 +20,21 @@ test('each kind of escape gets its line, and the mistakes of tests get none', as
   assert.match(stdout, /returns a promise that its caller does not catch/);
 });
 
+write('background.cjs', 'exports.save = c => {\n  c.insertOne({});\n};');
+/** Returns the findings of a test that calls `app.save` once. */
+async function findingsOfTest(lines, ...nodeOptions) {
+  write('test/one.cjs', `const fs = require('node:fs'), app = require('../background.cjs'), { MongoClient } = require('mongodb');
+    const client = new MongoClient(process.env.MONGODB_URI, { monitorCommands: true }), c = client.db('shop').collection('c');
+    client.on('commandSucceeded', () => setImmediate(() => client.close()));
+    ${lines};
+    app.save(c);`);
+  return (await search(1, [], node(...nodeOptions, 'test/one.cjs'))).findings;
+}
+
+test('an error is found although the test ends before the retry', async () => {
+  assert.deepEqual(await findingsOfTest("client.on('commandFailed', event => event.failure.code === 50 || process.exit())"), ['background.cjs:2 rejection']);
+});
+
 const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'import pymongo']).status === 0);
 
 test('Python: threads and tasks get their lines', { skip: !python && 'PyMongo is not installed' }, async () => {

@@ -22,6 +22,12 @@ class Cases(unittest.TestCase):
         for thread in threads + [app.flush_later(self.collection)]:
             thread.join()
 
+    def test_time_limit(self):
+        # With this option, PyMongo 4.2 and later retry more than once.
+        options = {"timeoutMS": 60000} if hasattr(pymongo, "timeout") else {}
+        with pymongo.MongoClient(os.environ["MONGODB_URI"], **options) as client:
+            app.start_threads(client.shop.jobs)
+
     def test_tasks(self):
         async def main():
             self.tasks = [app.start_tasks(self.collection), asyncio.ensure_future(app.store(self.collection))]
