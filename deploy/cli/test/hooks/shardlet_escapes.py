@@ -20,6 +20,8 @@ SEARCHED_ERRORS, CODE_CHARACTERS = 100, 200
 
 # The tasks that an injected error has ended, and that are not reported yet
 failed_tasks = weakref.WeakSet()
+# The creator of the last task that each injected error has ended, by its marker
+task_creators = {}
 observed = set()
 
 
@@ -125,9 +127,18 @@ def report_unless_retrieved(reference):
 
 
 @ignoring_errors
+def report_logged(context):
+    error, future = context.get("exception"), context.get("future")
+    # The future of gather() has no creator of its own, but its caller has usually created the failed task.
+    report("task", error, getattr(future, "_shardlet_creator", future and task_creators.get(marker_of(error))))
+
+
+@ignoring_errors
 def note_end(task):
     # task.exception() would count as a retrieval, and a strong reference would delay asyncio's own message.
-    if marker_of(task._exception):
+    marker = marker_of(task._exception)
+    if marker:
+        task_creators[marker] = task._shardlet_creator
         failed_tasks.add(task)
         task.get_loop().call_later(RETRIEVAL_SECONDS, report_unless_retrieved, weakref.ref(task))
 
@@ -149,7 +160,7 @@ def observe_loops(loop_class):
 
     @functools.wraps(handle)
     def call_exception_handler(self, context):
-        report("task", context.get("exception"), getattr(context.get("future"), "_shardlet_creator", None))
+        report_logged(context)
         return handle(self, context)
 
     @functools.wraps(close_loop)

@@ -61,6 +61,10 @@ async def store(collection):
     collection.insert_one({"stored": True})
 
 
+async def touch(collection):
+    collection.update_one({"touched": True}, {"$set": {"a": 1}})
+
+
 async def read(collection):
     return collection.distinct("read")
 

@@ -30,6 +30,7 @@ class Cases(unittest.TestCase):
 
     def test_tasks(self):
         async def main():
+            asyncio.gather(app.touch(self.collection))
             self.tasks = [app.start_tasks(self.collection), asyncio.ensure_future(app.store(self.collection))]
             await asyncio.wait(self.tasks)
             await app.read_carefully(self.collection)
