@@ -61,7 +61,7 @@ function returnsResult(code, offset) {
     if (token === 'return' || token === '=>') return true;
     if (token === '=' && isWord(before)) {
       const variable = `(this\\.)?${before.replaceAll('$', '\\$')}`;
-      if (new RegExp(`\\breturn ${variable} *[;}\\r\\n]`).test(code.slice(offset, offset + FUNCTION_CHARACTERS))) return true;
+      if (new RegExp(`\\breturn ([^;\\n]*[?:] *)?${variable} *[:;}\\r\\n]`).test(code.slice(offset, offset + FUNCTION_CHARACTERS))) return true;
     }
     const isArgument = token === '(' && endsOperand(before), lacksSemicolon = endsOperand(token) && endsOperand(tokens[i + 1]) && isWord(tokens[i + 1]);
     if (isArgument || lacksSemicolon || /^([;,{[]|\$\{|void|else)$/.test(token)) return false;
