@@ -1,7 +1,8 @@
 // Reports the errors of `shardlet test --errors` that reach no handler, as common/workload/error_journal.h specifies.
 // The hook installs no listener and suppresses nothing, so the test runner behaves as usual.
 'use strict';
-const { appendFileSync } = require('node:fs');
+const { executionAsyncResource } = require('node:async_hooks');
+const { closeSync, openSync, writeSync } = require('node:fs');
 const net = require('node:net');
 const path = require('node:path');
 const { isProxy } = require('node:util').types;
@@ -22,8 +23,18 @@ const BIRTH_FRAMES = 12, SEARCHED_VALUES = 500, CODE_CHARACTERS = 200;
 const TEST_TOOLS = /^(@?jest.*|@?vitest.*|expect|chai.*|should|mocha|jasmine.*|ava|tape?)$/;
 const journal = path.join(__dirname, 'errors.journal'), RealError = Error, { captureStackTrace } = Error, { stringify } = JSON;
 
-/** @param {object} entry */
-const record = entry => appendFileSync(journal, `${stringify(entry)}\n`);
+/**
+ * Appends a line to the journal. appendFileSync would call fs.writeFileSync, which a test may have replaced.
+ * @param {object} entry
+ */
+function record(entry) {
+  const fd = openSync(journal, 'a');
+  try {
+    writeSync(fd, `${stringify(entry)}\n`);
+  } finally {
+    closeSync(fd);
+  }
+}
 
 // --- frames ---
 
@@ -162,7 +173,11 @@ function describeEscape(marker, error, promise) {
   if (!passed.length && birth.some(isOfTestTool)) return undefined;
   through.push(...places.map(place => place.file));
   const emit = throws.findIndex(each => each.emitter), caller = throwers[emit];
-  if (emit >= 0) return { kind: 'event', emitter: throws[emit].emitter, site: projectPlaces(caller ? [caller] : [])[0], dependency: dependencyPlace(caller), through };
+  if (emit >= 0) {
+    // The project may have returned a dependency's stream to a test. The file with the first listener has then had the stream.
+    const { emitter, listeners } = throws[emit], [site] = projectPlaces(caller ? [caller] : []), [reader] = site ? [] : projectPlaces(listeners);
+    return { kind: 'event', emitter, site, dependency: dependencyPlace(caller), through: reader ? [...through, reader.file] : through };
+  }
   if (promise) return { kind: 'rejection', site: places.at(-1), dependency: dependencyPlace(passed.at(-1)), returned, through };
   // Older drivers catch the exception of a callback, and throw it again.
   const site = sites.find(Boolean), thrower = throwers.find(frame => frame && !isOfDriver(frame)) ?? throwers[0];
@@ -171,6 +186,20 @@ function describeEscape(marker, error, promise) {
 
 /** @type {Set<string>} the markers of the errors that have escaped */
 const escaped = new Set();
+
+/**
+ * Describes a rejection that Node.js has raised as an exception, without the event that has its promise.
+ * @param {string} marker
+ * @param {unknown} error
+ * @returns {Escape | undefined}
+ */
+function describeRaisedRejection(marker, error) {
+  // Under --unhandled-rejections=strict, the promise is the current resource if Node.js uses async hooks.
+  const resource = executionAsyncResource();
+  if (projectPlaces(pathOfPromise(birthOf(resource)).passed).length) return describeEscape(marker, error, resource);
+  // Otherwise a top-level `await` has failed, so the main script has dropped its promise.
+  return { kind: 'rejection', through: process.argv[1] ? [path.relative(root, process.argv[1])] : [] };
+}
 
 /**
  * @param {unknown} name the event of the process
@@ -182,10 +211,7 @@ function noteEvent(name, error, detail) {
   // Node.js and some runners throw an error again after it has escaped.
   if (!marker || (!isRejection && escaped.has(marker))) return;
   escaped.add(marker);
-  // The rejection of a top-level `await` appears only as an exception. The main script has then dropped its promise.
-  const escape = detail === 'unhandledRejection'
-    ? { kind: 'rejection', through: process.argv[1] ? [path.relative(root, process.argv[1])] : [] }
-    : describeEscape(marker, error, isRejection ? detail : undefined);
+  const escape = detail === 'unhandledRejection' ? describeRaisedRejection(marker, error) : describeEscape(marker, error, isRejection ? detail : undefined);
   if (escape) record({ escape: marker, ...escape });
 }
 

@@ -12,6 +12,7 @@ const { pathOf } = require('./positions.cjs');
  * @property {string} text describes the thrown value
  * @property {Frame[]} frames
  * @property {string} [emitter] the class of an object that has emitted the error without a listener
+ * @property {Frame[]} listeners the definitions of that object's listeners for other events
  */
 
 const WINDOW_NS = 500_000_000n, KEPT_THROWS = 200;
@@ -34,7 +35,7 @@ const throws = [];
 const nameOf = url => (compiled.has(pathOf(url)) ? pathOf(url) : url);
 
 /**
- * @param {import('node:inspector').Debugger.CallFrame} frame
+ * @param {Pick<import('node:inspector').Debugger.CallFrame, 'location' | 'functionName'>} frame
  * @returns {Frame}
  */
 const frameOf = ({ location, functionName }) => ({
@@ -45,6 +46,33 @@ const frameOf = ({ location, functionName }) => ({
 });
 
 /**
+ * Sends a command to the debugger. The session is in the same thread, so the reply arrives at once.
+ * @param {string} method
+ * @param {object} parameters
+ * @returns {any} the reply, or undefined after an error
+ */
+function ask(method, parameters) {
+  let reply;
+  connectDebugger().post(method, parameters, (_, result) => { reply = result; });
+  return reply;
+}
+
+/**
+ * Returns the positions at which the listeners of an emitter are defined. The program must be paused.
+ * @param {string | undefined} objectId
+ * @returns {Frame[]}
+ */
+function listenersOf(objectId) {
+  const functionDeclaration = 'function () { return this.eventNames().flatMap(name => this.listeners(name)); }';
+  /** @param {import('node:inspector').Runtime.RemoteObject | undefined} object */
+  const inspect = object => ask('Runtime.getProperties', { objectId: object?.objectId, ownProperties: true });
+  /** @type {import('node:inspector').Runtime.PropertyDescriptor[]} */
+  const elements = inspect(ask('Runtime.callFunctionOn', { objectId, functionDeclaration, silent: true })?.result)?.result ?? [];
+  return elements.flatMap(element => inspect(element.value)?.internalProperties ?? [])
+    .filter(property => property.name === '[[FunctionLocation]]').map(property => frameOf({ location: property.value.value, functionName: '' }));
+}
+
+/**
  * The session is in the same thread, so the program continues when this function returns. The first exception after the
  * period ends the observation, because a timer would be visible to the tests.
  * @param {import('node:inspector').Debugger.PausedEventDataType} pause
@@ -52,7 +80,8 @@ const frameOf = ({ location, functionName }) => ({
 function notePause({ data, callFrames }) {
   const value = /** @type {any} */ (data), [top] = callFrames;
   const emits = top?.functionName === 'emit' && names.get(top.location.scriptId) === 'node:events';
-  if (value) throws.push({ text: String(value.description ?? value.value), frames: callFrames.map(frameOf), emitter: emits ? top.this.className : undefined });
+  const emitter = emits ? top.this.className : undefined, listeners = emits ? listenersOf(top.this.objectId) : [];
+  if (value) throws.push({ text: String(value.description ?? value.value), frames: callFrames.map(frameOf), emitter, listeners });
   if (throws.length > KEPT_THROWS) throws.shift();
   if (now() > observedUntil) session?.post('Debugger.setPauseOnExceptions', { state: 'none' });
 }
@@ -87,11 +116,12 @@ const throwsWith = texts => throws.filter(each => texts.some(text => text && eac
  * @param {Frame} frame
  */
 function codeAt(frame) {
-  const name = frame.getFileName() ?? '', debug = connectDebugger();
+  const name = frame.getFileName() ?? '';
+  connectDebugger(); // reports the scripts
   const script = scripts.get(name) ?? scripts.get(require('node:url').pathToFileURL(name).href) ?? scripts.get(`file://${name}`);
-  let code = '', offset = 0;
   if (!script) return undefined;
-  debug.post('Debugger.getScriptSource', { scriptId: script.scriptId }, (_, result) => { code = result?.scriptSource ?? ''; });
+  const code = ask('Debugger.getScriptSource', { scriptId: script.scriptId })?.scriptSource ?? '';
+  let offset = 0;
   const line = (frame.getLineNumber() ?? 1) - 1 - script.startLine;
   for (let i = 0; i < line; i++) offset = code.indexOf('\n', offset) + 1;
   return { code, offset: offset + (frame.getColumnNumber() ?? 1) - 1 - (line ? 0 : script.startColumn) };

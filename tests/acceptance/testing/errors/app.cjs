@@ -56,6 +56,8 @@ exports.chained = c => (
   c.findOne({ chained: true })
     .then(found => found)
 );
+exports.changes = c => c.watch([], { maxAwaitTimeMS: 10 });
+exports.documents = c => c.find({ streamed: true }).stream();
 exports.calling = (c, callback) => {
   c.findOne({ calling: true }).then(found => setImmediate(callback, null, found), error => setImmediate(callback, error));
 };

@@ -12,6 +12,14 @@ module.exports = (app, MongoClient) => {
       await idle();
       await stream.close();
     },
+    async readsDeafly(c, idle) {
+      const stream = app.changes(c).on('change', () => {});
+      await idle();
+      await stream.close();
+    },
+    readsDocumentsDeafly(c) {
+      app.documents(c).on('data', () => {});
+    },
     drops(c) {
       app.load(c);
       app.store(c);

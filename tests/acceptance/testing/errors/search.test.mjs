@@ -35,6 +35,14 @@ test('an error is found although the test ends before the retry', async () => {
   assert.deepEqual(await findingsOfTest("client.on('commandFailed', event => event.failure.code === 50 || process.exit())"), ['background.cjs:2 rejection']);
 });
 
+test('the hook does not call a stub of fs.writeFileSync', async () => {
+  assert.deepEqual(await findingsOfTest('fs.writeFileSync = () => {}'), ['background.cjs:2 rejection']);
+});
+
+test('a rejection gets its line under --unhandled-rejections=strict', { skip: parseInt(process.versions.node) >= 24 && 'promises have no async resource' }, async () => {
+  assert.deepEqual(await findingsOfTest('', '--unhandled-rejections=strict'), ['background.cjs:2 rejection']);
+});
+
 const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'import pymongo']).status === 0);
 
 test('Python: threads and tasks get their lines', { skip: !python && 'PyMongo is not installed' }, async () => {
