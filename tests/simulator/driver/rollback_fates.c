@@ -23,7 +23,9 @@ struct logged_change {
   uint64_t index, term, entry; // `entry` is a digest
   uint64_t replicas;           // a bit for each machine that has stored the entry in the entry's own term
   bool stored, acknowledged, committed;
-  int64_t replaced_at; // when the next version committed; INT64_MAX before that
+  // When a primary had applied it; INT64_MAX before that. A secondary can apply it earlier, but no reply depends on that.
+  int64_t effective_at;
+  const struct logged_change *next; // the committed change that follows on the same document
 };
 
 struct saved_version { // belongs in a member's rollback files
@@ -55,9 +57,8 @@ static struct member_log logs[MAX_DAEMONS + 1];
 static int n_changes, n_reports, starts;
 static uint64_t applied[MAX_SETS];
 static struct {
-  struct logged_change *current; // NULL if the document does not exist
+  struct logged_change *first, *last; // of the committed changes
   const struct logged_change *acknowledged;
-  int64_t changed_existence_at;
 } documents[RISKED_DOCUMENTS];
 
 // --- reading ---
@@ -128,7 +129,7 @@ static void log_version(const struct moment *m, const struct version *v) {
                                                 .index = m->index,
                                                 .term = m->term,
                                                 .entry = fnv1a_64(FNV1A_64_BASIS, m->data, m->length),
-                                                .replaced_at = INT64_MAX};
+                                                .effective_at = INT64_MAX};
 }
 
 static void note_position(struct member_log *log, const struct moment *m) {
@@ -157,21 +158,33 @@ bool fates_is_committed(int slot, int write) {
 }
 
 static void commit_version(const struct moment *m, const struct version *v) {
-  struct logged_change *c = find_logged(m, v), *before = documents[v->slot].current;
+  struct logged_change *c = find_logged(m, v), *before = documents[v->slot].last;
   const char *name = m->machine->name;
   if (!c) run_fail("U1: %s applies write %d of document %d, which no member has stored", name, v->write, v->slot);
   if (v->write && fates_is_committed(v->slot, v->write))
     run_fail("%s applies write %d of document %d a second time", name, v->write, v->slot);
-  if (v->write ? v->previous != (before ? before->version.history : 0) : !before)
+  if (v->write ? v->previous != (before ? before->version.history : 0) : !before || !before->version.write)
     run_fail("U2: %s applies write %d of document %d, which did not start from the committed version of write %d", name,
              v->write, v->slot, before ? before->version.write : 0);
   for (int slot = 0; v->unique && slot < RISKED_DOCUMENTS; slot++)
-    if (slot != v->slot && documents[slot].current && documents[slot].current->version.unique == v->unique)
+    if (slot != v->slot && documents[slot].last && documents[slot].last->version.unique == v->unique)
       run_fail("U2: %s gives document %d the unique key of document %d", name, v->slot, slot);
   c->committed = true;
-  if (before) before->replaced_at = virtual_now();
-  if (!before || !v->write) documents[v->slot].changed_existence_at = virtual_now();
-  documents[v->slot].current = v->write ? c : NULL;
+  if (before)
+    before->next = c;
+  else
+    documents[v->slot].first = c;
+  documents[v->slot].last = c;
+}
+
+static void note_applied(const struct moment *m) {
+  int set = set_of(m->machine);
+  if (m->index > applied[set]) each_version(m, commit_version);
+  applied[set] = BSON_MAX(applied[set], m->index);
+  if (observer_last_primary(set) != daemon_on(fleet, m->machine)) return;
+  for (struct logged_change *c = changes; c < changes + n_changes; c++)
+    if (c->committed && c->set == set && c->index <= m->index && c->effective_at == INT64_MAX)
+      c->effective_at = virtual_now();
 }
 
 // --- rollback files ---
@@ -282,10 +295,7 @@ void fates_observe(const struct moment *m) {
   case MOMENT_WRITTEN:
     if (log->truncating) end_truncation(log, m->machine, !log->has_failed);
     return;
-  case MOMENT_ENTRY:
-    if (m->index <= applied[set_of(m->machine)]) return;
-    applied[set_of(m->machine)] = m->index;
-    return each_version(m, commit_version);
+  case MOMENT_ENTRY: return note_applied(m);
   default: return;
   }
 }
@@ -366,16 +376,22 @@ int fates_check_visible(const bson_t *doc, const char *command) {
   return v.slot;
 }
 
+static bool is_effective(const struct logged_change *c, int64_t time) {
+  return c && c->effective_at < time;
+}
+
 void fates_check_committed(const bson_t *doc, int64_t since, const char *command) {
   struct version v = version_of(doc);
   const struct logged_change *c = find_committed(&v);
   if (!c) run_fail("U1: %s returned write %d of document %d, which has not committed", command, v.write, v.slot);
-  if (c->replaced_at < since)
+  if (is_effective(c->next, since))
     run_fail("%s returned write %d of document %d, which a committed write had replaced", command, v.write, v.slot);
 }
 
 void fates_check_existence(int slot, bool exists, int64_t since, const char *command) {
-  if (exists == (documents[slot].current != NULL) || documents[slot].changed_existence_at >= since) return;
+  if (!exists && !is_effective(documents[slot].first, since)) return;
+  for (const struct logged_change *c = documents[slot].first; c; c = c->next)
+    if (exists == (c->version.write != 0) && !is_effective(c->next, since)) return;
   run_fail("U5: the reply to %s implies that document %d %s, but no such write has committed", command, slot,
            exists ? "exists" : "does not exist");
 }

@@ -43,7 +43,7 @@ bool fates_has_pending(int slot); // Returns true if the last acknowledged write
 
 // Checks a version that a local read has returned, and returns its slot.
 int fates_check_visible(const bson_t *doc, const char *command);
-// Checks that the version has committed, and that no other version had replaced it before `since`.
+// Checks that the version has committed, and that no primary had replaced it before `since`.
 void fates_check_committed(const bson_t *doc, int64_t since, const char *command);
 // Checks that the committed document has existed, or has been absent, at some time from `since` on.
 void fates_check_existence(int slot, bool exists, int64_t since, const char *command);
