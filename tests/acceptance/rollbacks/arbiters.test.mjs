@@ -31,6 +31,15 @@ scenario('An arbiter does not commit the writes of clients', async ({ db, c }) =
   assert.deepEqual([await ids(c), await ids(c, COMMITTED)], [[1, 2], []]);
 });
 
+// Otherwise a failover could remove these documents, and the next primary would replace the target with the rest.
+scenario('The documents that $out collects are never pending', async ({ db, c }) => {
+  await insertPending(c, 1);
+  await db.createCollection('target', W1); // commits the insert
+  const { overlays } = await statusOf(set.primary);
+  await c.aggregate([{ $out: 'target' }], W1).toArray();
+  assert.deepEqual([(await statusOf(set.primary)).overlays, await ids(db.collection('target'), COMMITTED)], [overlays, [1]]);
+});
+
 const WAITS = {
   'a linearizable read': ({ c }) => c.findOne({}, { readConcern: { level: 'linearizable' } }),
   'a causal majority read': ({ c }) => set.client.withSession(session => c.findOne({}, { session }).then(() => c.findOne({}, { session, ...COMMITTED }))),
