@@ -505,8 +505,11 @@ static void leave_overlay(struct batch *b) {
 
 static enum step attempt_statement(struct batch *b, batch_evaluate evaluate, void *statement, struct error *err) {
   if (b->sees_overlay) b->overlay = node_attach_overlay(b->r, b->plans, b->access);
-  enum step step = conclude(b, evaluate(b, statement, err), err);
-  bool changed = step == STEP_WAIT && batch_overlay_changed(b);
+  enum step step = evaluate(b, statement, err);
+  // The store's history can overflow while a statement holds an overlay. The next attempt gets a new one.
+  bool outdated = b->overlay && step == STEP_FAILED && err->code == ERR_SnapshotTooOld;
+  step = outdated ? STEP_WAIT : conclude(b, step, err);
+  bool changed = outdated || (step == STEP_WAIT && batch_overlay_changed(b));
   arena_reset(b->plans); // no scan is open when others run
   if (b->sees_overlay) {
     b->overlay = NULL;

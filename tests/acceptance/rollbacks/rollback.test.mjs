@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { newCluster } from '../../support/replica-set.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { ANY_MEMBER, W1, ask, awaitRollback, clientOf, codeOf, contents, ids, kill, primaryAmong, replacePrimary, replicate, start, startSet,
-  statusOf } from './set.mjs';
+  statusOf, whilePaused } from './set.mjs';
 
 const TEXT = 'x'.repeat(20000); // large enough for a patch and for compression
 const BEFORE = [{ _id: 1, n: 0, text: TEXT }, { _id: 2 }];
@@ -85,4 +85,23 @@ test('A former primary serves its pending writes, and they survive if it becomes
   assert.equal(await primaryAmong([primary, down[0]]), primary);
   await awaitContents((await clientOf(down[0])).db('d').collection('c'), PENDING);
   assert.deepEqual((await statusOf(primary)).history, []);
+});
+
+test('A write starts again if the history of its overlay overflows', async t => {
+  const { primary, others, client } = await startSet(newCluster(t), { members: [{}, {}] });
+  const c = client.db('d').collection('c'), large = client.db('d').collection('large'), session = client.startSession();
+  await c.insertOne({ _id: 1 });
+  await large.insertOne({ text: 'x'.repeat(15 << 20) });
+  session.startTransaction();
+  await c.updateOne({ _id: 1 }, { $set: { locked: true } }, { session });
+  let update;
+  await whilePaused(others, async () => {
+    await c.insertOne({ _id: 2 }, W1);
+    update = c.updateMany({}, { $inc: { n: 1 } }).catch(error => error);
+    await until(async () => (await ask(primary, { currentOp: 1, 'command.update': 'c', waitingForLock: true })).inprog.length);
+  });
+  for (let i = 0; i < 10; i++) await large.updateOne({}, { $inc: { n: 1 } }); // The store keeps 128 MiB of old versions.
+  await session.abortTransaction();
+  assert.equal((await update).code, undefined);
+  assert.deepEqual(await contents(c), [{ _id: 1, n: 1 }, { _id: 2, n: 1 }]);
 });
