@@ -63,7 +63,9 @@ function returnsResult(code, offset) {
       const variable = `(this\\.)?${before.replaceAll('$', '\\$')}`;
       if (new RegExp(`\\breturn ([^;\\n]*[?:] *)?${variable} *[:;}\\r\\n]`).test(code.slice(offset, offset + FUNCTION_CHARACTERS))) return true;
     }
-    const isArgument = token === '(' && endsOperand(before), lacksSemicolon = endsOperand(token) && endsOperand(tokens[i + 1]) && isWord(tokens[i + 1]);
+    // Promise.resolve() returns the promise that it gets.
+    const isArgument = token === '(' && endsOperand(before) && tokens.slice(i - 3, i).join('') !== 'Promise.resolve';
+    const lacksSemicolon = endsOperand(token) && endsOperand(tokens[i + 1]) && isWord(tokens[i + 1]);
     if (isArgument || lacksSemicolon || /^([;,{[]|\$\{|void|else)$/.test(token)) return false;
   }
   return false;
