@@ -74,7 +74,7 @@ function listenersOf(objectId) {
 
 /**
  * The session is in the same thread, so the program continues when this function returns. The first exception after the
- * period ends the observation, because a timer would be visible to the tests.
+ * period ends the observation of caught exceptions, because a timer would be visible to the tests.
  * @param {import('node:inspector').Debugger.PausedEventDataType} pause
  */
 function notePause({ data, callFrames }) {
@@ -83,7 +83,7 @@ function notePause({ data, callFrames }) {
   const emitter = emits ? top.this.className : undefined, listeners = emits ? listenersOf(top.this.objectId) : [];
   if (value) throws.push({ text: String(value.description ?? value.value), frames: callFrames.map(frameOf), emitter, listeners });
   if (throws.length > KEPT_THROWS) throws.shift();
-  if (now() > observedUntil) session?.post('Debugger.setPauseOnExceptions', { state: 'none' });
+  if (now() > observedUntil) session?.post('Debugger.setPauseOnExceptions', { state: 'uncaught' });
 }
 
 function connectDebugger() {

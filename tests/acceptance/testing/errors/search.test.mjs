@@ -43,6 +43,14 @@ test('a rejection gets its line under --unhandled-rejections=strict', { skip: pa
   assert.deepEqual(await findingsOfTest('', '--unhandled-rejections=strict'), ['background.cjs:2 rejection']);
 });
 
+test('an error that is thrown more than half a second later gets its line', async () => {
+  write('late.cjs', `exports.save = c => c.insertOne({}).catch(error => setTimeout(() => {
+    try { JSON.parse(''); } catch {}
+    throw error;
+  }, 600));`);
+  assert.deepEqual(await findingsOfTest("app.save = require('../late.cjs').save"), ['late.cjs:3 exception']);
+});
+
 const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'import pymongo']).status === 0);
 
 test('Python: threads and tasks get their lines', { skip: !python && 'PyMongo is not installed' }, async () => {
