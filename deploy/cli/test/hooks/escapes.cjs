@@ -1,10 +1,11 @@
 // Reports the errors of `shardlet test --errors` that reach no handler, as common/workload/error_journal.h specifies.
 // The hook installs no listener and suppresses nothing, so the test runner behaves as usual.
 'use strict';
-const { executionAsyncResource } = require('node:async_hooks');
+const { createHook, executionAsyncResource } = require('node:async_hooks');
 const { closeSync, openSync, writeSync } = require('node:fs');
 const net = require('node:net');
 const path = require('node:path');
+const { Readable } = require('node:stream');
 const { isProxy } = require('node:util').types;
 const { promiseHooks } = require('node:v8');
 const { onLoad, packageOf } = require('./loading.cjs');
@@ -19,7 +20,7 @@ const { codeAt, connectDebugger, observeThrows, throwsWith } = require('./throws
 
 const MARKER = /\(shardlet error (\d+-\d+)\)/;
 const OP_REPLY = 1, OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16, ERROR_REPLY_BYTES = 2000;
-const BIRTH_FRAMES = 12, SEARCHED_VALUES = 500, CODE_CHARACTERS = 200;
+const BIRTH_FRAMES = 12, KEPT_PIPES = 100, SEARCHED_VALUES = 500, CODE_CHARACTERS = 200;
 const TEST_TOOLS = /^(@?jest.*|@?vitest.*|expect|chai.*|should|mocha|jasmine.*|ava|tape?)$/;
 const journal = path.join(__dirname, 'errors.journal'), RealError = Error, { captureStackTrace } = Error, { stringify } = JSON;
 
@@ -79,40 +80,80 @@ function dependencyPlace(frame) {
 
 // --- dropped promises ---
 
-/** @type {WeakMap<object, {stack?: any}>} the stack at which each promise was created */
+/** @typedef {{stack?: any, timer?: Birth}} Birth `timer` is that of the timer whose callback was running */
+
+/** @type {WeakMap<object, Birth>} the stack at which each promise was created */
 const births = new WeakMap();
+/** @type {WeakMap<object, Birth>} the same for each timer */
+const timers = new WeakMap();
 let followsPromises = false;
+
+/**
+ * Captures the stack of a function's caller.
+ * @param {Function} callee
+ */
+function capture(callee) {
+  /** @type {Birth} */
+  const birth = {};
+  const limit = RealError.stackTraceLimit;
+  if (!Reflect.set(RealError, 'stackTraceLimit', BIRTH_FRAMES)) return birth;
+  try {
+    captureStackTrace(birth, callee);
+  } catch { /* The stack is exhausted. */ }
+  RealError.stackTraceLimit = limit;
+  return birth;
+}
 
 /** @param {Promise<unknown>} promise */
 function noteBirth(promise) {
-  const holder = {}, limit = RealError.stackTraceLimit;
-  if (!Reflect.set(RealError, 'stackTraceLimit', BIRTH_FRAMES)) return;
-  try {
-    captureStackTrace(holder, noteBirth);
-    births.set(promise, holder);
-  } catch { /* The stack is exhausted. */ }
-  RealError.stackTraceLimit = limit;
+  births.set(promise, Object.assign(capture(noteBirth), { timer: timers.get(executionAsyncResource()) }));
+}
+
+/**
+ * @param {number} id
+ * @param {string} type
+ * @param {number} trigger
+ * @param {object} resource
+ */
+function noteTimer(id, type, trigger, resource) {
+  if (type === 'Timeout' || type === 'Immediate') timers.set(resource, capture(noteTimer));
 }
 
 // This slows down every promise, so processes without a driver do without it.
 function followPromises() {
-  if (!followsPromises) promiseHooks.onInit(noteBirth);
+  if (followsPromises) return;
   followsPromises = true;
+  promiseHooks.onInit(noteBirth);
+  createHook({ init: noteTimer }).enable();
 }
 
 /**
- * Returns the synchronous frames at which a promise was created. V8 formats a stack when it is first read.
- * @param {object} promise
+ * Returns the synchronous frames of a captured stack. V8 formats a stack when it is first read.
+ * @param {Birth | undefined} birth
  * @returns {NodeJS.CallSite[]}
  */
-function birthOf(promise) {
+function framesOf(birth) {
   const { prepareStackTrace } = RealError;
   try {
     RealError.prepareStackTrace = (_, frames) => frames;
-    return births.get(promise)?.stack.filter((/** @type {NodeJS.CallSite} */ frame) => !frame.isAsync() && !isOfHook(frame)) ?? [];
+    return birth?.stack?.filter((/** @type {NodeJS.CallSite} */ frame) => !frame.isAsync() && !isOfHook(frame)) ?? [];
   } finally {
     RealError.prepareStackTrace = prepareStackTrace;
   }
+}
+
+/** @param {object} promise */
+const birthOf = promise => framesOf(births.get(promise));
+
+/**
+ * Returns the file that has passed a function to a timer, if that function has returned the promise to the timer.
+ * @param {object} promise
+ * @param {Frame[]} passed the frames through which the promise was returned
+ */
+function schedulersOf(promise, passed) {
+  const birth = birthOf(promise), caller = birth[birth.findIndex(frame => frame === passed.at(-1)) + 1];
+  if (!caller || fileOf(caller) !== 'node:internal/timers') return [];
+  return projectPlaces(framesOf(births.get(promise)?.timer)).slice(0, 1).map(place => place.file);
 }
 
 /**
@@ -135,6 +176,23 @@ function pathOfPromise(birth) {
   }
   return { passed, returned: true };
 }
+
+// --- piped streams ---
+
+/** @type {{stream: WeakRef<Readable>, call: Birth}[]} the latest calls of pipe() */
+const pipes = [];
+
+/** @this {Readable} */
+function notePipe() {
+  if (followsPromises) pipes.push({ stream: new WeakRef(this), call: capture(notePipe) });
+  if (pipes.length > KEPT_PIPES) pipes.shift();
+}
+
+/**
+ * Returns the frames that have piped a stream which has failed with an error. Its listeners are all in the runtime.
+ * @param {unknown} error
+ */
+const pipersOf = error => framesOf(pipes.find(({ stream }) => stream.deref()?.errored === error)?.call);
 
 // --- escapes ---
 
@@ -175,9 +233,10 @@ function describeEscape(marker, error, promise) {
   const emit = throws.findIndex(each => each.emitter), caller = throwers[emit];
   if (emit >= 0) {
     // The project may have returned a dependency's stream to a test. The file with the first listener has then had the stream.
-    const { emitter, listeners } = throws[emit], [site] = projectPlaces(caller ? [caller] : []), [reader] = site ? [] : projectPlaces(listeners);
+    const { emitter, listeners } = throws[emit], [site] = projectPlaces(caller ? [caller] : []), [reader] = site ? [] : projectPlaces([...listeners, ...pipersOf(error)]);
     return { kind: 'event', emitter, site, dependency: dependencyPlace(caller), through: reader ? [...through, reader.file] : through };
   }
+  if (promise && returned) through.push(...schedulersOf(promise, passed));
   if (promise) return { kind: 'rejection', site: places.at(-1), dependency: dependencyPlace(passed.at(-1)), returned, through };
   // Older drivers catch the exception of a callback, and throw it again.
   const site = sites.find(Boolean), thrower = throwers.find(frame => frame && !isOfDriver(frame)) ?? throwers[0];
@@ -237,13 +296,14 @@ function observeCalls(object, name, observer) {
   const own = Object.getOwnPropertyDescriptor(object, name)?.value, parent = Object.getPrototypeOf(object);
   const { [name]: value } = { [name](/** @type {any[]} */ ...args) {
     try {
-      observer(...args);
+      Reflect.apply(observer, this, args);
     } catch { /* The finding is then missing. */ }
     return Reflect.apply(own ?? parent[name], this, args);
   } };
-  Object.defineProperty(object, name, { value, writable: true, configurable: true });
+  Object.defineProperty(object, name, { value, writable: true, configurable: true }); // an own method stays enumerable
 }
 
 onLoad({ 'mongodb/lib/utils.js': followPromises });
 observeCalls(net.Socket.prototype, 'push', noteReply);
+observeCalls(Readable.prototype, 'pipe', notePipe);
 observeCalls(process, 'emit', noteEvent);

@@ -58,6 +58,10 @@ exports.chained = c => (
 );
 exports.changes = c => c.watch([], { maxAwaitTimeMS: 10 });
 exports.documents = c => c.find({ streamed: true }).stream();
+exports.lines = c => c.find({ piped: true }).stream();
+exports.scheduled = async c => {
+  await c.findOne({ scheduled: true });
+};
 exports.calling = (c, callback) => {
   c.findOne({ calling: true }).then(found => setImmediate(callback, null, found), error => setImmediate(callback, error));
 };

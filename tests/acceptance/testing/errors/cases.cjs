@@ -20,6 +20,12 @@ module.exports = (app, MongoClient) => {
     readsDocumentsDeafly(c) {
       app.documents(c).on('data', () => {});
     },
+    pipesDeafly(c) {
+      app.lines(c).pipe(new (require('node:stream').PassThrough)({ objectMode: true }));
+    },
+    schedules(c) {
+      setTimeout(app.scheduled, 1, c);
+    },
     drops(c) {
       app.load(c);
       app.store(c);
