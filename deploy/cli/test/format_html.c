@@ -69,7 +69,7 @@ static void add_tiles(const struct report *r, struct buf *out) {
                (long long)of_probe);
   for (size_t i = 0; i < r->n_collections; i++) keys += r->collections[i].has_better_key;
   buf_printf(out, "</div>\n");
-  if (!r->plain_set)
+  if (r->advises_keys)
     buf_printf(out, "<p><a href=\"#keys\">%s</a></p>\n", text_count(r->arena, keys, "suggested shard key"));
 }
 
@@ -215,7 +215,7 @@ static void add_section(const struct report *r, struct buf *out, const char *hea
 void format_html(const struct report *r, struct buf *out) {
   buf_printf(out, "%s<title>%s</title>\n</head>\n<body>\n<h1>%s</h1>\n", head, r->title, r->title);
   add_summary(r, out);
-  if (!r->plain_set) add_collections(r, out);
+  if (r->advises_keys) add_collections(r, out);
   add_issues(r, out, false);
   add_issues(r, out, true);
   add_section(r, out, "Notes", r->notes);

@@ -65,7 +65,7 @@ void format_junit(const struct report *r, struct buf *out) {
   buf_printf(out, "  <testsuite name=\"%s\" %s skipped=\"%zu\">\n", r->title, totals, r->n_findings - failures);
   for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
     const char *summary =
-        r->plain_set ? "" : arena_printf(r->arena, "%s. %s %s", c->sharding, c->advice, paragraph(r, c->details));
+        !r->advises_keys ? "" : arena_printf(r->arena, "%s. %s %s", c->sharding, c->advice, paragraph(r, c->details));
     buf_printf(out, "    <testcase classname=\"shardlet.collections\" name=\"%s\">\n", xml(r, c->ns));
     buf_printf(out, "      <system-out>%s</system-out>\n    </testcase>\n", xml(r, summary));
   }
@@ -152,7 +152,7 @@ static void markdown_add_collections(const struct report *r, struct buf *out) {
 
 void format_markdown(const struct report *r, struct buf *out) {
   markdown_add_summary(r, out);
-  if (!r->plain_set) markdown_add_collections(r, out);
+  if (r->advises_keys) markdown_add_collections(r, out);
   markdown_add_issues(r, out, false);
   markdown_add_issues(r, out, true);
   markdown_add_section(r, out, r->errors ? "Spared by the baseline" : "Spared by chaos", r->spared);

@@ -59,7 +59,8 @@ static const struct option report_options[] = {
          "May be repeated."),
     LIST("failOn", "KINDS", "Exit with 1 if the report has a finding of these kinds, separated by commas, or \"all\"."),
     STRING("baseline", "FILE",
-           "Do not fail for the findings that this earlier JSON report contains. Chaos spares their operations."),
+           "Do not fail for the findings that this earlier JSON report contains. Chaos and --errors spare their "
+           "operations."),
     STRING("saveKeys", "FILE", "Write the well-supported shard keys to a YAML file for --config."),
     {0},
 };

@@ -62,7 +62,8 @@ static void note_newer_kinds(const struct report *r, struct sentences *notes) {
 void report_read(struct arena *a, const bson_t *reply, const struct report_settings *settings, struct report *r) {
   struct sentences notes = {0};
   *r = (struct report){.arena = a, .source = reply, .settings = settings, .plain_set = report_is_of_plain_set(reply)};
-  r->title = r->plain_set ? "Failover report" : "Sharding report";
+  r->advises_keys = !r->plain_set && !doc_has(reply, "errors");
+  r->title = r->advises_keys ? "Sharding report" : "Failover report";
   read_collections(r);
   read_findings(r);
   read_failure(r);

@@ -78,7 +78,8 @@ struct report {
   struct arena *arena;
   const bson_t *source; // the router's reply
   const struct report_settings *settings;
-  bool plain_set; // the report is about a plain replica set, so it must not mention shards
+  bool plain_set;    // the report is about a plain replica set, so it must not mention shards
+  bool advises_keys; // false for a plain set, and with --errors
   const char *title;
   const char *headline;                   // "4,112 operations on 3 collections"
   struct collection_summary *collections; // the busiest first

@@ -252,6 +252,8 @@ static int run_with_errors(struct test_run *t) {
   report = error_search_report(t->errors, report);
   if (interruption || !t->report.new_baseline.path) {
     int verdict = conclude(t, report);
+    if (t->report.new_baseline.path)
+      (void)fputs("shardlet test: the search is incomplete, so no baseline was written.\n", stderr);
     return interruption ? interruption : verdict;
   }
   struct baseline_search *accepted = baseline_search_new(t->arena, t->cluster.configure);

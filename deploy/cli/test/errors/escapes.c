@@ -50,12 +50,14 @@ static bool has_reached_test(const struct escapes *all, const bson_t *escape, co
 }
 
 // The users of a library are expected to listen, whereas its own tests often do not.
-static void note_own_event(struct escapes *all, const bson_t *site) {
+static void note_own_event(struct escapes *all, const bson_t *site, const bson_t *failure) {
   const char *place = position_text(all->arena, site);
   if (map_puts(all->noted, place, all)) return;
   sentences_add(
       all->arena, &all->notes,
-      arena_printf(all->arena, "%s emitted \"error\" without a listener. Check that its users add one.", place));
+      arena_printf(all->arena,
+                   "%s emitted \"error\" without a listener after a failed %s on %s. Check that its users add one.",
+                   place, doc_str(failure, "method", ""), doc_str(failure, "ns", "")));
 }
 
 // Returns the line that must handle the error, or an empty document.
@@ -119,7 +121,7 @@ const bson_t *escapes_add(struct escapes *all, const bson_t *escape, const bson_
   while (kind->name && strcmp(kind->name, doc_str(escape, "kind", "")) != 0) kind++;
   if (!kind->name || has_reached_test(all, escape, failure)) return NULL;
   if (!kind->at_line && doc_has(escape, "site")) {
-    note_own_event(all, part_at(a, escape, "site"));
+    note_own_event(all, part_at(a, escape, "site"), failure);
     return NULL;
   }
   const bson_t *line = responsible_line(a, escape, failure), *description = describe(a, kind, escape, failure);

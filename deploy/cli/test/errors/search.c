@@ -21,6 +21,7 @@ enum {
   DURATION_FACTOR = 3, // a run may take this multiple of the first run's time,
   EXTRA_MS = 30000,    // and this much more
   EXTRA_SILENCE_MS = 60000,
+  STUCK_MS = 10000, // after its last error, a run may take the first run's time and this much more
   PROGRESS_MS = 15000,
   POLL_MS = 20,
 };
@@ -166,9 +167,13 @@ static bool write_instructions(const struct error_search *s, const struct error_
 
 // --- one run ---
 
-// An error may leave a test waiting for ever, which is no finding.
-static bool is_over(const struct error_search *s, int64_t now_ms) {
-  return (now_ms > s->failed_ms + AFTERMATH_MS && !count_due(s)) ||
+static bool is_complete(const struct error_search *s, int64_t now_ms) {
+  return now_ms > s->failed_ms + AFTERMATH_MS && !count_due(s);
+}
+
+// An error may leave a test waiting for ever, which is no finding. The next run spares that operation.
+static bool is_overdue(const struct error_search *s, int64_t now_ms) {
+  return (s->failed && now_ms > s->failed_ms + s->first_duration_ms + STUCK_MS) ||
          now_ms > s->started_ms + DURATION_FACTOR * s->first_duration_ms + EXTRA_MS ||
          now_ms > s->active_ms + s->first_silence_ms + EXTRA_SILENCE_MS;
 }
@@ -185,7 +190,14 @@ static int follow(struct error_search *s, struct child child, struct error_journ
     error_journal_read(journal, take_entry, s);
     int64_t now_ms = clock_mono_ms();
     if (s->runs == 1) continue;
-    if (child_caught_signal() || is_over(s, now_ms)) break;
+    if (child_caught_signal() || is_complete(s, now_ms)) break;
+    if (is_overdue(s, now_ms)) {
+      (void)fprintf(
+          stderr,
+          "shardlet: run %d is stopped, because it takes much longer than the first. A test may be waiting for ever.\n",
+          s->runs);
+      break;
+    }
     if (now_ms < shown_ms + PROGRESS_MS) continue;
     print_progress(s, ". The command is still running.");
     shown_ms = now_ms;
@@ -204,6 +216,12 @@ static bool settle_failure(void *unused, const void *key, size_t len, void *valu
   f->operation->is_unretried |= f->received > 0;
   f->operation->has_failed = false;
   return true;
+}
+
+static void announce_new_operations(const struct error_search *s, size_t known) {
+  if (s->n_operations > known)
+    (void)fprintf(stderr, "shardlet: run %d also sent %s that no earlier run had sent.\n", s->runs,
+                  text_count(s->arena, (int64_t)(s->n_operations - known), "operation"));
 }
 
 static void end_first_run(struct error_search *s) {
@@ -232,12 +250,15 @@ int error_search_run(struct error_search *s, const char *const *argv, const stru
   s->failed = 0;
   s->started_ms = s->active_ms = s->failed_ms = clock_mono_ms();
   const char *output = injects ? arena_printf(a, "%s/errors-run-%d.txt", cluster->data, s->runs) : NULL;
+  size_t known = s->n_operations;
   int code = follow(s, child_start(argv, (struct child_options){.output = output}), &journal);
   map_each(s->failures, settle_failure, NULL);
-  if (injects)
+  if (injects) {
+    announce_new_operations(s, known);
     print_progress(s, ".");
-  else
+  } else {
     end_first_run(s);
+  }
   return code;
 }
 

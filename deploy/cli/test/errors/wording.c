@@ -73,7 +73,7 @@ static void add_findings(const struct report *r, struct buf *out) {
   if (n)
     buf_printf(out, "%s reached no handler. In production, such an error ends a process, a thread or a task.\n\n",
                text_count(a, (int64_t)n, "database error"));
-  else if (doc_i64(part_at(a, r->source, "errors"), "tried", 0))
+  else if (doc_i64(part_at(a, r->source, "errors"), "tried", 0) && !(r->settings->new_baseline.path && r->n_unhandled))
     buf_printf(out, "No %sunhandled error was found.\n", r->settings->baseline ? "new " : "");
   for (size_t i = 0; i < n; i++) add_finding(a, &all[i], out);
   if (n) buf_add_byte(out, '\n');

@@ -15,7 +15,7 @@ after(endAll);
 test('each kind of escape gets its line, and the mistakes of tests get none', async () => {
   const { findings, report, stdout } = await search(1, [], node('test/plain.cjs'));
   assert.deepEqual(findings, marked('app.cjs'));
-  assert.deepEqual(report.errors.notes, [`${marked('app.cjs', 'note')[0].split(' ')[0]} emitted "error" without a listener. Check that its users add one.`]);
+  assert.deepEqual(report.errors.notes.map(note => note.replace(/ after a failed \w+ on \S+\./, '!')), [`${marked('app.cjs', 'note')[0].split(' ')[0]} emitted "error" without a listener! Check that its users add one.`]);
   assert.match(stdout, /A change stream has no listener for "error"/);
   assert.match(stdout, /returns a promise that its caller does not catch/);
 });
