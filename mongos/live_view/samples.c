@@ -129,7 +129,8 @@ struct view_leg *view_leg_begins(struct view *v, const struct request *r, const 
   *leg = (struct view_leg){.began_us = clock_mono_us(), .took_us = -1, .statements = 1, .writes = kind == CALL_WRITE};
   leg->detached = detached;
   leg->ns = r->ns;
-  if (!detached && kind == CALL_READ && demonstration(r)) leg->query = x;
+  // A client can copy a demonstration's comment, but its results must not reach the page.
+  if (!detached && kind == CALL_READ && !r->conn && demonstration(r)) leg->query = x;
   if (call->n_sequences) leg->statements = (int64_t)call->sequences[0].count;
   (void)bson_strncpy(leg->shard, call->target.shard, sizeof leg->shard);
   return leg;

@@ -103,6 +103,13 @@ test('the writer notices the loss of an order that it has already checked', asyn
   assert.ok((await act({ do: 'writer', on: false })).ok);
 });
 
+test('a client that copies the comment of a demonstration does not publish its results', async () => {
+  const orders = cluster.client.db('shop').collection('orders');
+  await orders.insertOne({ _id: 'private', salary: 4711 });
+  await orders.find({}, { sort: { salary: -1 }, limit: 1, comment: 'live view: all' }).toArray();
+  assert.equal((await awaitEvent('request', event => event.demo === 'all')).replies, undefined);
+});
+
 test('an action kills a member through the launcher', async () => {
   assert.ok((await act({ do: 'kill', member: 'sh1' })).ok);
   await awaitEvent('launcher', event => JSON.stringify(event).includes('"killed"'));
