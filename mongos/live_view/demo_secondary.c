@@ -109,9 +109,12 @@ static bool show_read(struct operation *op, const struct trial *t, const char *s
                       const char *if_failed, struct error *err) {
   struct error failure = {0};
   bool ok = read_secondary(op, t, &failure);
+  char code[24];
+  const char *result =
+      ok ? "succeeded" : arena_printf(op->arena, "failed with %s", error_code_name(failure.code, code));
   narration_note(t->view, t->shard, ok,
-                 arena_printf(op->arena, "A read from the %s secondary %s %s", state, t->secondaries[0].name,
-                              ok ? "succeeded" : "failed"));
+                 arena_printf(op->arena, "A read from the %s secondary %s %s. %s", state, t->secondaries[0].name,
+                              result, ok ? if_served : if_failed));
   narration_say(t->view, NULL,
                 arena_printf(op->arena, "The %s secondary %s", state, ok ? "serves reads" : "cannot serve reads"),
                 ok ? if_served : arena_printf(op->arena, "The read failed (%s). %s", failure.message, if_failed));
@@ -125,12 +128,18 @@ static bool play(struct operation *op, const struct trial *t, struct error *err)
                     : "The primary and one secondary are cut off, so the other secondary cannot win an election.");
   if (!inject(op, t, t->secondaries[1], "kill", "cut", err)) return false;
   (void)read_secondary(op, t, &(struct error){0}); // the remaining secondary loads the routing table
-  if (!inject(op, t, t->primary, "pause", "cut", err) || !op_sleep(op, READING_TIME_MS, err) ||
+  if (!inject(op, t, t->primary, "pause", "cut", err)) return false;
+  narration_step(t->view, t->shard,
+                 arena_printf(op->arena, "%s was %s and the primary %s was %s, so no primary could be elected.",
+                              t->secondaries[1].name, launcher_there() ? "killed" : "cut off", t->primary.name,
+                              launcher_there() ? "paused" : "cut off"));
+  if (!op_sleep(op, READING_TIME_MS, err) ||
       !show_read(op, t, "running", "It has its data and its routing table, so it needs no primary.", "", err))
     return false;
   narration_say(t->view, NULL, "The secondary restarts", "There is still no primary, and the same read is sent again.");
-  return restart(op, t, t->secondaries[0], err) &&
-         show_read(op, t, "restarted", "It has reached a primary.",
+  if (!restart(op, t, t->secondaries[0], err)) return false;
+  narration_step(t->view, t->shard, arena_printf(op->arena, "%s was restarted.", t->secondaries[0].name));
+  return show_read(op, t, "restarted", "It has reached a primary.",
                    "A restarted member needs a primary before it can serve reads.", err);
 }
 

@@ -38,7 +38,7 @@ struct demo {
 
 // Large totals are rare, so that the results of a sort by the total differ visibly.
 static int32_t random_total(void) {
-  enum { MEAN = 100, STEPS = 1 << 30 };
+  enum { MEAN = 1000, STEPS = 1 << 30 };
   return (int32_t)(MEAN * log((double)STEPS / (double)(1 + random_u64() % STEPS)));
 }
 

@@ -23,12 +23,20 @@ void narration_say(struct view *v, const char *ns, const char *headline, const c
   web_news(v->web);
 }
 
-void narration_note(struct view *v, const char *shard, bool ok, const char *text) {
+static void tell_note(struct view *v, const char *shard, const char *fields, const char *text) {
   struct buf *to = journal_event(v->journal, "note");
   buf_printf(to, ",\"shard\":");
   json_text(to, shard);
-  buf_printf(to, ",\"ok\":%s,\"text\":", ok ? "true" : "false");
+  buf_printf(to, "%s,\"text\":", fields);
   json_text(to, text);
   journal_end(v->journal);
   web_news(v->web);
+}
+
+void narration_note(struct view *v, const char *shard, bool ok, const char *text) {
+  tell_note(v, shard, ok ? ",\"ok\":true" : ",\"ok\":false", text);
+}
+
+void narration_step(struct view *v, const char *shard, const char *text) {
+  tell_note(v, shard, "", text);
 }

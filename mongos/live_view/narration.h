@@ -12,5 +12,7 @@ void narration_say(struct view *v, const char *ns, const char *headline, const c
 
 // Adds an observation to the picture of a shard. `ok` is false if it describes a failure.
 void narration_note(struct view *v, const char *shard, bool ok, const char *text);
+// Adds a step that the demonstration has taken to the picture of a shard. Its note has no `ok`.
+void narration_step(struct view *v, const char *shard, const char *text);
 
 #endif

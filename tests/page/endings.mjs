@@ -111,6 +111,17 @@ const demo = (name, conclusion, { during, after } = {}) => ({
   },
 });
 
+/** Checks that the length of each insert's bars is proportional to its printed time. */
+async function checkBulkScale() {
+  await counts('.bulk', 6);
+  const cells = await page.locator('.bulk').evaluateAll(all => all.map(e => [e.querySelector('small').textContent, e.querySelector('.waits').offsetWidth]));
+  const times = cells.map(([text]) => /([\d.]+) (m?)s$/.exec(text)).map(([, n, milli]) => n * (milli ? 1 : 1000));
+  const longest = Math.max(...cells.map(([, width]) => width));
+  assert.ok(cells.every(([, width], i) => Math.abs(width / longest - times[i] / Math.max(...times)) < 0.1), cells.join(' '));
+}
+
+const wasHeld = () => happened('including the time for which it was held');
+
 async function finishWalk() {
   await says('#why', 'Step 1 of');
   await snap('walk');
@@ -170,17 +181,18 @@ export const steps = {
   ...demo('Migrate a chunk', 'has migrated to', {
     after: async () => {
       const moved = (await chunks()).find(c => c.lastmod.t === 2 && c.lastmod.i === 0);
-      await card(/Recipient owns it with version 2\|0/, moved.shard);
+      await card(/Recipient owns it with chunk version 2\|0/, moved.shard);
     },
   }),
   ...demo('Use a stale router', 'The client saw no error', {
     after: async () => {
-      const [, donor] = await card(/Outdated row of the router: .* on (\w+)/), all = await chunks();
-      const [, sent, wanted] = await card(/StaleConfig sent shard version (\S+), \w+ has (\S+)/, donor);
+      const [, donor] = await card(/Outdated row of the router: .*? on (\w+)/), all = await chunks();
+      const [, sent, wanted] = await card(/1 \w+: StaleConfig The router sent shard version (\S+), but \w+ has (\S+)\./);
       assert.equal(wanted, all.find(c => c.shard === donor)?.version ?? '0|0');
       assert.notEqual(sent, wanted);
-      assert.deepEqual((await card(/refreshed (\S+) → (\S+)/, 'config')).slice(1), ['2|1', all[0].version]);
-      await checkReplies();
+      assert.deepEqual((await card(/2 Router refreshed Collection version (\S+) → (\S+),/)).slice(1), ['2|1', all[0].version]);
+      const [, customer, owner, returned] = await card(/customerId: (\d+).*3 Retried on (\w+) .* returned (\d+) doc/);
+      assert.deepEqual(await matches('orders', { customerId: Number(customer) }), { [owner]: Number(returned) });
     },
   }),
   ...demo('Kill a primary', 'won the election', {
@@ -199,10 +211,10 @@ export const steps = {
       await isHealthy();
     },
   }),
-  ...demo('Restart a secondary', 'has since repaired the shard', { after: () => card(/running secondary \S+ succeeded.*restarted secondary \S+ failed/, 'sh1') }),
+  ...demo('Restart a secondary', 'has since repaired the shard', { after: () => card(/1 .*paused.*2 .*running secondary \S+ succeeded.*3 .*4 .*restarted secondary \S+ failed with \w+/, 'sh1') }),
   ...demo('Split a chunk', 'The chunk was split', {
     during: () => counts('#as-text td:last-child:not(:empty)', 7), // the earlier pauses must not suspend the measurements
-    after: () => checkScale('live_view.orders').then(() => card(/Split at 580 500 – Max → 500 – 580 580 – Max/)),
+    after: () => card(/Split at 580 500 – Max → 500 – 580 580 – Max/),
   }),
   ...demo('Increasing key', 'belongs to the last chunk', {
     after: async () => {
@@ -213,9 +225,9 @@ export const steps = {
     },
   }),
   ...demo('Hashed key', 'The IDs still increase', { after: () => checkInserts('hashed').then(() => counts('.card.orange', 0)) }),
-  ...demo('Bulk inserts', 'an unordered one took 1', { after: () => counts('.bulk', 6) }),
-  ...demo('Step through a migration', 'The routing table assigns', { during: finishWalk, after: () => counts('.bulk', 0).then(() => card(/migrated from .* critical section/)) }),
-  ...demo('Step through a commit', 'The transaction committed', { during: finishWalk, after: () => card(/2 of 2 orders stored/) }),
+  ...demo('Bulk inserts', 'an unordered one took 1', { after: checkBulkScale }),
+  ...demo('Step through a migration', 'The routing table assigns', { during: finishWalk, after: () => counts('.bulk', 0).then(() => card(/migrated from .* critical section/)).then(wasHeld) }),
+  ...demo('Step through a commit', 'The transaction committed', { during: finishWalk, after: () => card(/2 of 2 orders stored/).then(wasHeld).then(() => checkScale('live_view.orders')) }),
   ...demo('Balance a collection', 'The collection is balanced', {
     during: () => sees('One shard has all the data').then(() => sees('More chunks migrate')),
     after: async () => {

@@ -122,7 +122,7 @@ test('a merge tells equal values apart by their documents', () => {
   const history = oneChunk(), replies = [{ shard: 'sh1', documents: 2, rows: [['a', '9'], ['b', '7']] }, { shard: 'sh2', documents: 2, rows: [['c', '7'], ['d', '1']] }];
   add(history, 2000, demo('all', 'begins'), { type: 'show' }, request('all', [['sh1'], ['sh2']], { replies }), { type: 'merged', options: '', rows: [['a', '9'], ['c', '7']] });
   const lesson = routeLesson(history.asks[0], Infinity, history.moment(2000), history.collection(2000, ns));
-  assert.match(cardsOf(lesson)[''], /merged 4 and kept 2: 9 from sh1 7 from sh2$/);
+  assert.match(cardsOf(lesson)[''], /kept 2 of 4: 9 from sh1 7 from sh2$/);
   assert.deepEqual(lesson.cards.slice(1).map(card => card.lines[0].slice(2).map(([, style]) => style)), [['kept', 'dropped'], ['kept', 'dropped']]);
 });
 
@@ -130,10 +130,10 @@ test('a stale request keeps the outdated row after the refresh', () => {
   const history = oneChunk(), replies = [{ shard: 'sh1', sent: '1|0', wanted: '2|1' }, { shard: 'sh2', sent: '2|0', documents: 1 }];
   add(history, 2000, demo('old', 'begins'), { type: 'show' }, { type: 'router_map', version: [1, 0] }, migration(0).map);
   add(history, 3000, request('old', [['sh1', 'stale'], ['sh2']], { replies, from: key(0), to: key(0) }), { type: 'router_map', version: [2, 1] });
-  const cardsAt = step => cardsOf(routeLesson(history.asks[0], step, history.moment(Infinity), history.collection(Infinity, ns)));
-  assert.deepEqual(Object.keys(cardsAt(1)), ['', 'sh1']);
-  const { '': router, sh1, config, sh2 } = cardsAt(Infinity);
-  assert.match([router, sh1, config, sh2].join(), /Min – 1 on sh1,1 Rejected.*version 1\|0, sh1 has 2\|1,2 .* 1\|0 → 2\|1,3 Retried with version 2\|0/);
+  const lessonAt = step => routeLesson(history.asks[0], step, history.moment(Infinity), history.collection(Infinity, ns));
+  assert.deepEqual([1, Infinity].map(step => lessonAt(step).steps.map(({ on }) => on)), [['sh1'], ['sh1', 'config', 'sh2']]);
+  const text = lessonAt(Infinity).cards.flatMap(card => card.lines.flat()).map(([part]) => part).join(' ');
+  assert.match(text, /Min – 1 on sh1 chunk version 1\|0 1 .*shard version 1\|0, but sh1 has 2\|1\. 2 .* 1\|0 → 2\|1.* 3 Retried on sh2 With shard version 2\|0/);
 });
 
 test('a failover is drawn from its detection on, and stays after the member has returned', () => {

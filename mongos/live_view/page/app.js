@@ -242,7 +242,7 @@ function showFigures(moment) {
   const waiting = Object.values(moment.rate).reduce((a, f) => a + f.waiting, 0);
   /** @type {[string, string, string][]} */
   const figures = [[count(second), 'total writes/s', 'large'], [count(waiting), 'waiting', waiting ? 'bad' : '']];
-  if (w && (w.on || w.acknowledged)) figures.push([count(w.acknowledged), 'acknowledged', ''], [count(w.lost), 'lost', w.lost ? 'bad' : '']);
+  if (w && (w.on || w.acknowledged)) figures.push([count(w.acknowledged), 'acknowledged to the writer', ''], [count(w.lost), 'lost', w.lost ? 'bad' : '']);
   renew($('figures'), figures, () => figures.flatMap(([n, name, kind]) => [element('dd', n, kind), element('dt', name)]));
   $('figures').title = `These figures cover all collections, but only this router.${w ? ` The page’s writer has read back ${count(w.checked)} of its acknowledged inserts.` : ''}`;
 }

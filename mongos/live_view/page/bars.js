@@ -54,7 +54,7 @@ function drawBar(s, row, text, share, colour) {
 
 /** @param {Space} s @param {NonNullable<Lesson['inserts']>} inserts */
 function drawInsertBars(s, { all, counts, hot }) {
-  if (s.barsWidth) drawLegend(s, 'Inserts of each shard', [], false);
+  if (s.barsWidth) drawLegend(s, 'Inserts per shard', [], false);
   for (const row of s.rows) {
     const n = counts[row.shard] ?? 0;
     drawBar(s, row, many(n, 'insert'), n / all.length, row.shard === hot ? s.colours.orange : s.colours.blue);
@@ -70,7 +70,7 @@ export function drawBars(s, p) {
   }
   const c = p.collection, threshold = c ? thresholdOf(p.moment, c) : { bytes: 0, lines: [] }, largest = Math.max(1, ...Object.values(c?.totals ?? {}));
   const offScale = threshold.bytes > farthestThreshold * largest, marked = threshold.bytes > 0 && !offScale, scale = Math.max(largest, marked ? threshold.bytes : 0);
-  if (c && s.barsWidth) drawLegend(s, 'Size of each shard', offScale ? [...threshold.lines.slice(0, 2), '(beyond this scale)'] : threshold.lines, marked);
+  if (c && s.barsWidth) drawLegend(s, 'Size per shard', offScale ? [...threshold.lines.slice(0, 2), '(beyond this scale)'] : threshold.lines, marked);
   for (const row of s.rows) {
     const total = c?.totals[row.shard], { x, y, w, h, high } = barOf(s, row);
     if (s.barsWidth) drawRate(s, p, row, x + w - 56, 56, high ? y + h + 19 : y - 4);

@@ -9,12 +9,14 @@ import { count, duration, isAway, keyText, many, primaryOf, rangeText, shardsOf,
 /** @import { Collection, History, Key, Moment, Range, Request } from './state.js' */
 /**
  * @typedef {[min: Key, max: Key | null]} Span A range of the shard key. Null stands for its end.
- * @typedef {[text: string, style?: 'strong' | 'large' | 'code' | 'chip' | 'kept' | 'dropped' | 'good' | 'bad' | 'old' | 'step']} Part
- * @typedef {{on?: string, beside?: Span, over?: Span, tone?: 'orange' | 'quiet', lines: Part[][]}} Card
- *   `on` is a shard or "config". Without it, the card lies between the router and the shards. A card on a row leaves `beside` visible, or starts `over` a range.
+ * @typedef {[text: string, style?: 'strong' | 'large' | 'code' | 'chip' | 'kept' | 'dropped' | 'good' | 'bad' | 'old' | 'step' | 'step failed' | 'aside']} Part
+ * @typedef {{on?: string, tall?: boolean, beside?: Span, over?: Span, tone?: 'orange' | 'quiet', lines: Part[][]}} Card
+ *   A card `on` a shard points at the range `beside` it, starts `over` a range, or else is the heading of the whole row.
+ *   A `tall` card lies beside its range across all rows. Any other card lies between the router and the shards.
  * @typedef {object} Lesson
  * @property {Card[]} cards
- * @property {string[]} [idle] the shards that a query has not reached
+ * @property {Span} [focus] the range that the lesson is about
+ * @property {{on: string, tone?: 'orange'}[]} [steps] the places of the numbered steps, each of which is a shard or "config"
  * @property {Span} [lookup] the part of the router's table that a query has used
  * @property {{span: Span, old?: Range, now: Range}} [refreshed] the row of the router's table that a refresh has replaced
  * @property {{shard: string, span: Span, tone?: 'orange'}[]} [outlines]
@@ -32,14 +34,14 @@ function insertsLesson({ at, moment, run, c }) {
   const all = run.evidence.inserts.filter(insert => insert.at <= at), shards = shardsOf(moment);
   if (!all.length) return null;
   const received = shards.map(shard => all.filter(insert => insert.shard === shard)), hashed = Object.values(c.key).includes('hashed');
-  const hot = hashed || shards.length < 2 ? undefined : shards.find((_, i) => received[i].length === all.length), last = spanOf(c, c.ranges.length - 1);
+  const hot = hashed || shards.length < 2 ? undefined : shards.find((_, i) => received[i].length === all.length);
   /** @type {Card[]} */
   const cards = shards.map((shard, i) => {
     /** @type {Part[]} */
     const figures = [[many(received[i].length, 'insert'), 'large']];
     if (shard === hot) figures.unshift(['Hot shard', 'bad']);
     if (received[i].length) figures.push([`IDs ${received[i].slice(0, listedCustomers).map(insert => insert.customer).join(', ')} …`]);
-    return { on: shard, beside: hashed ? undefined : last, tone: shard === hot ? 'orange' : received[i].length ? undefined : 'quiet', lines: [figures] };
+    return { on: shard, tone: shard === hot ? 'orange' : received[i].length ? undefined : 'quiet', lines: [figures] };
   });
   const ids = `${many(all.length, 'insert')} with the increasing IDs ${all[0].customer} to ${all[all.length - 1].customer}`;
   cards.push({ lines: [[[ids, 'strong'], [`placed by ${hashed ? 'the hash of the ID' : 'the ID itself'}`]]] });
@@ -53,11 +55,11 @@ function splitLesson({ run, c }) {
   const whole = rangeAt(before.ranges, c.ranges[i].min), beside = spanOf(before, whole), { shard, min: cut } = c.ranges[i];
   const parts = [i - 1, i].map(n => spanOf(c, n));
   return {
-    cut, outlines: parts.map(span => ({ shard, span })),
+    cut, focus: beside, outlines: parts.map(span => ({ shard, span })),
     cards: [
       { beside, lines: [[[`Split at ${keyText(cut)}`, 'strong'], [rangeText(...beside), 'old'], ['→'], [rangeText(...parts[0]), 'chip'], [rangeText(...parts[1]), 'chip']],
-        [[`The version rose from ${before.version.join('|')} to ${c.version.join('|')}.`]]] },
-      { on: shard, beside, lines: [[[`Both parts stay on ${shard}`, 'strong']], [['No document moved']]] },
+        [[`The collection version rose from ${before.version.join('|')} to ${c.version.join('|')}.`]]] },
+      { on: shard, beside, lines: [[['keeps both parts', 'strong']], [['No document moved']]] },
     ],
   };
 }
@@ -66,11 +68,11 @@ function splitLesson({ run, c }) {
 function migratedLesson(c, span, from, to, details) {
   const { major, minor } = c.ranges[rangeAt(c.ranges, span[0])], orphans = c.orphans.find(o => o.shard === from && o.min[0] === span[0][0]);
   return {
-    moves: [{ span, from, to }], outlines: [{ shard: to, span }],
+    focus: span, moves: [{ span, from, to }], outlines: [{ shard: to, span }],
     cards: [
       { beside: span, lines: [[[`${rangeText(...span)} migrated from ${from} to ${to}`, 'strong']], details] },
       { on: from, beside: span, lines: [[['Donor', 'strong']], orphans ? [[`keeps ${many(orphans.documents, 'orphan')} for now`]] : []] },
-      { on: to, beside: span, lines: [[['Recipient', 'strong']], [[`owns it with version ${major}|${minor}`]]] },
+      { on: to, beside: span, lines: [[['Recipient', 'strong']], [[`owns it with chunk version ${major}|${minor}`]]] },
     ],
   };
 }
@@ -89,12 +91,12 @@ function walkedMigrationLesson({ moment: { walk }, c }) {
   /** @type {Span} */
   const span = [walk.min, walk.max], owner = c.ranges[rangeAt(c.ranges, walk.min)].shard;
   if (owner === walk.to) return migratedLesson(c, span, walk.from, walk.to, [[walk.steps.map(step => step.name.replace('-', ' ')).join(' → ')]]);
-  return { outlines: [{ shard: owner, span, tone: 'orange' }], cards: [{ on: owner, beside: span, tone: 'orange', lines: [[[`${rangeText(...span)} is still on ${owner}`, 'strong']]] }] };
+  return { focus: span, outlines: [{ shard: owner, span, tone: 'orange' }], cards: [{ on: owner, beside: span, tone: 'orange', lines: [[[`still owns ${rangeText(...span)}`, 'strong']]] }] };
 }
 
 /** @param {Run} run @param {number} at @param {string} shard @returns {Part[][]} */
 const noteLines = (run, at, shard) => run.evidence.notes.filter(note => note.shard === shard && note.at <= at)
-  .map(note => [[note.ok ? '✓' : '✕', note.ok ? 'good' : 'bad'], [note.text]]);
+  .map(note => ('ok' in note ? [[note.ok ? '✓' : '✕', note.ok ? 'good' : 'bad'], [note.text]] : [[note.text]]));
 
 /** @param {Context} context @returns {Lesson | null} */
 function commitLesson({ at, moment: { walk }, run }) {
@@ -115,8 +117,11 @@ function commitLesson({ at, moment: { walk }, run }) {
 function secondaryLesson({ at, moment, run }) {
   const shard = run.evidence.notes.find(note => note.at <= at)?.shard;
   if (!shard) return null;
-  const title = moment.demo ? `While ${shard} has no primary` : `While ${shard} had no primary (now repaired)`;
-  return { cards: [{ on: shard, tone: 'orange', lines: [[[title, 'strong']], ...noteLines(run, at, shard)] }] };
+  /** @type {Part[][]} */
+  const lines = [[['Reads without a primary', 'strong'], ['readPreference: secondary', 'code']]];
+  noteLines(run, at, shard).forEach((line, i) => lines.push([[String(i + 1), 'step'], ...line]));
+  if (!moment.demo) lines.push([['The demonstration has since repaired the shard.', 'aside']]);
+  return { cards: [{ on: shard, lines }] };
 }
 
 /** @param {Context} context @returns {Lesson | null} */
@@ -132,8 +137,8 @@ function failoverLesson({ at, moment, run: { member = '', evidence: { failure, m
   /** @type {Card[]} */
   const cards = [{ on: m.set, lines: [steps, effects ? [[effects]] : []] }];
   for (const shard of shardsOf(moment))
-    if (shard !== m.set && (primaryOf(moment, shard)?.since ?? Infinity) < began) cards.push({ on: shard, tone: 'quiet', lines: [[[`${shard} kept its primary`]]] });
-  if (writer?.acknowledged) cards.push({ tone: writer.lost ? 'orange' : undefined, lines: [[[`${many(writer.acknowledged, 'write')} acknowledged,`], [`${count(writer.lost)} lost`, 'strong']]] });
+    if (shard !== m.set && (primaryOf(moment, shard)?.since ?? Infinity) < began) cards.push({ on: shard, tone: 'quiet', lines: [[['kept its primary']]] });
+  if (writer?.acknowledged) cards.push({ tone: writer.lost ? 'orange' : undefined, lines: [[[`${many(writer.acknowledged, 'write')} acknowledged to the writer,`], [`${count(writer.lost)} lost`, 'strong']]] });
   return { cards };
 }
 

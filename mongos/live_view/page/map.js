@@ -179,7 +179,8 @@ export class Space {
       g.clip();
       drawConfig(this, p, p.collection);
       for (const router of this.routers) drawRouter(this, p.collection, router);
-      this.drawOldCopies(p, p.collection);
+      this.drawOldCopies(p.collection);
+      this.labelOrphans(p, p.collection);
       this.drawRanges(p, p.collection);
       this.drawZones(p);
       drawMoves(this, p, p.collection);
@@ -191,6 +192,7 @@ export class Space {
       for (const { y, h } of [{ y: 0, h: this.configHeight }, ...this.routers]) this.box(1, y + 1, this.width - 2, h - 2, { stroke: k.line });
     }
     if (p.ask) drawAsk(this, p, p.ask);
+    if (p.ask && p.collection) this.labelOrphans(p, p.collection, true); // the request's lines pass behind these labels
     if (p.procedure) drawProcedure(this, p.procedure);
     for (const row of this.rows) this.drawOutage(p, row);
     drawBars(this, p);
@@ -288,20 +290,26 @@ export class Space {
     }
   }
 
-  /** @param {Picture} p @param {Collection} c */
-  drawOldCopies(p, c) {
-    const k = this.colours;
+  /** @param {Collection} c */
+  drawOldCopies(c) {
     for (const o of joinedOrphans(c.orphans)) {
-      const row = this.row(o.shard);
-      if (!row) continue;
-      const x = this.xOf(o.min), w = (o.max[1] === 'Max' ? this.x(1) : this.xOf(o.max)) - x;
-      this.box(x + 1.5, row.y + 1, w - 3, row.h - 2, { fill: this.hatch(k.line), stroke: k.full, dash: [4, 3] });
-      if (w < 74 && row.h >= 22) this.write('Orphans', x + w / 2, row.y + row.h - 11, { colour: k.quiet, px: 9, align: 'center', most: w - 4 });
-      if (row.h < 56 || w < 74) continue;
-      const left = o.until - p.at, goes = left > 0 ? `for ${Math.floor(left / 60000)}:${String(Math.floor(left / 1000) % 60).padStart(2, '0')}` : 'expiring';
-      this.box(x + 6, row.y + row.h - 42, 64, 36, { fill: k.row });
-      this.write('Orphans', x + 10, row.y + row.h - 27, { bold: true, colour: k.quiet });
-      this.write(goes, x + 10, row.y + row.h - 12, { colour: k.quiet });
+      const row = this.row(o.shard), [from, to] = this.edgesOf([o.min, o.max]);
+      if (row) this.box(from + 1.5, row.y + 1, to - from - 3, row.h - 2, { fill: this.hatch(this.colours.line), stroke: this.colours.full, dash: [4, 3] });
+    }
+  }
+
+  /** Labels the orphans, if possible inside the lesson's focus, where the label is not faded. @param {Picture} p @param {Collection} c */
+  labelOrphans(p, c, onlyFocused = false) {
+    const { row: fill, quiet: colour } = this.colours, [first, last] = p.lesson?.focus ? this.edgesOf(p.lesson.focus) : [0, this.width];
+    for (const o of joinedOrphans(c.orphans)) {
+      const row = this.row(o.shard), [from, to] = this.edgesOf([o.min, o.max]), focused = from < last && to > first;
+      const x = Math.max(0, from, focused ? first : 0), w = Math.min(this.width, to, focused ? last : to) - x;
+      if (!row || row.h < 22 || w < 44 || (onlyFocused && !focused)) continue;
+      const bottom = row.y + row.h, seconds = Math.ceil((o.until - p.at) / 1000), wide = w >= 82 && row.h >= (p.ask ? 88 : 56); // a request ends above the label
+      const countdown = seconds > 0 ? ['deleted in', seconds > 90 ? `${Math.round(seconds / 60)} min` : `${seconds} s`] : ['due for', 'deletion'];
+      const lines = wide ? ['Orphans', ...countdown] : ['Orphans'], left = wide ? x + 9 : x + w / 2 - 19, top = bottom - 8 - 14 * lines.length;
+      this.box(left - 2, top, wide ? 68 : 42, 14 * lines.length + 4, { fill });
+      lines.forEach((line, i) => this.write(line, left, top + 12 + 14 * i, { colour, bold: wide && !i, px: wide ? 12 : 9 }));
     }
   }
 

@@ -1,6 +1,6 @@
 // Draws the marks of a lesson on the map: outlines, arrows, and a dot for each counted insert.
 import { rangeAt } from './state.js';
-/** @import { Lesson } from './lessons.js' */
+/** @import { Lesson, Span } from './lessons.js' */
 /** @import { Space } from './map.js' */
 /** @import { Collection } from './state.js' */
 
@@ -62,12 +62,29 @@ function drawMoveArrows(s, moves) {
   }
 }
 
-/** @param {Space} s @param {Collection} c @param {Lesson} lesson */
-export function drawMarks(s, c, { idle = [], outlines = [], moves = [], lookup, refreshed, cut, inserts }) {
-  const { g, colours: k } = s, strip = s.routers.at(-1);
-  g.globalAlpha = 0.6;
-  for (const row of s.rows) if (idle.includes(row.shard)) s.box(0, row.y - 1, s.width, row.h + 2, { fill: k.ground });
+/** Fades the chunks that a lesson is not about. @param {Space} s @param {Span} focus */
+function drawVeil(s, focus) {
+  const { g } = s, [from, to] = s.edgesOf(focus);
+  g.globalAlpha = 0.7;
+  g.fillStyle = s.colours.row;
+  for (const { y, h } of s.rows) for (const [left, right] of [[s.x(0), from], [to, s.x(1)]]) g.fillRect(left, y, right - left, h);
   g.globalAlpha = 1;
+}
+
+/** Numbers the places of a lesson's steps. @param {Space} s @param {Span} focus @param {NonNullable<Lesson['steps']>} steps */
+function drawStepNumbers(s, focus, steps) {
+  const [from, to] = s.edgesOf(focus);
+  steps.forEach(({ on, tone }, i) => {
+    const row = s.row(on), [x, y] = row ? [from + 12, row.y + Math.min(22, row.h / 2)] : [Math.min(to - 2, s.x(1) - 8), s.configHeight - 10];
+    s.box(x - 8, y - 8, 16, 16, { fill: s.colours[tone ?? 'blue'], round: 8 });
+    s.write(String(i + 1), x, y + 4, { colour: s.colours.ground, bold: true, align: 'center' });
+  });
+}
+
+/** @param {Space} s @param {Collection} c @param {Lesson} lesson */
+export function drawMarks(s, c, { focus, steps, outlines = [], moves = [], lookup, refreshed, cut, inserts }) {
+  const k = s.colours, strip = s.routers.at(-1);
+  if (focus) drawVeil(s, focus);
   for (const { shard, span, tone } of outlines) {
     const row = s.row(shard), [from, to] = s.edgesOf(span);
     if (row) s.box(from + 1.5, row.y + 0.5, to - from - 3, row.h - 1, { stroke: k[tone ?? 'blue'], width: 3, round: 4 });
@@ -79,5 +96,6 @@ export function drawMarks(s, c, { idle = [], outlines = [], moves = [], lookup, 
   if (cut) for (let y = 0; y < s.height - 22; y += 9) s.box(s.xOf(cut) - 1, y, 2, 5, { fill: k.blue, round: 0 });
   drawMoveArrows(s, moves);
   if (refreshed) drawRefresh(s, refreshed);
+  if (focus && steps) drawStepNumbers(s, focus, steps);
   if (inserts) drawInserts(s, c, inserts);
 }

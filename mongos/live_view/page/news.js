@@ -1,6 +1,6 @@
 // The lines of the event list.
 import { cutsOf } from './cuts.js';
-import { isCountedInsert } from './evidence.js';
+import { isCountedInsert, settlingMs } from './evidence.js';
 import { holdText } from './holds.js';
 import { delayText, lagText, reportedFaults } from './injected.js';
 import { wasRetried, writersOf } from './operations.js';
@@ -28,8 +28,15 @@ function requestText(r, shards) {
   return `The ${r.op} ${r.text} on ${r.ns} reached ${asked.size} of ${shards} shards.`;
 }
 
-/** Describes a row of config.changelog. @param {Event} e @returns {[text: string, mark: string, bad?: boolean] | null} */
-function changeText(e) {
+/** Returns a remark for the duration of an operation if a step-through has held it. @param {Moment} moment @param {string} kind @param {Event} e */
+function heldText({ run, walk }, kind, e) {
+  const at = e.time ?? e.at, during = run?.name === `walk-${kind}` && at >= run.began && at < (run.ended ?? Infinity) + settlingMs;
+  const same = kind === 'commit' ? e.coordinator === walk?.from : e.ns === walk?.ns;
+  return during && same ? ', including the time for which it was held' : '';
+}
+
+/** Describes a row of config.changelog. @param {Event} e @param {Moment} moment @returns {[text: string, mark: string, bad?: boolean] | null} */
+function changeText(e, moment) {
   const d = e.details ?? {}, range = e.min ? rangeText(e.min, e.max) : '', ownZone = String(d.zone).startsWith('live view ');
   switch (e.what) {
     case 'shardCollection.start': return [`${e.ns} was sharded by ${shell(d.shardKey ?? {})}.`, 'sharded'];
@@ -43,7 +50,8 @@ function changeText(e) {
       if (/ChunkTooBig|Cannot move chunk: the maximum/.test(d.errmsg)) return [`The chunk ${range} of ${e.ns} is too large to migrate (ChunkTooBig).`, 'chunk too big', true];
       if (d.note !== 'success') return [`The migration of ${range} of ${e.ns} from ${d.from} to ${d.to} was aborted: ${d.errmsg ?? d.note}`, 'migration aborted', true];
       const steps = [1, 2, 3, 4, 5, 6].map(i => d[`step ${i} of 6`] ?? 0), all = steps.reduce((a, b) => a + b, 0);
-      return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to} in ${duration(all)}. Writes were blocked for ${duration(steps[4] + steps[5])}.`, 'migration'];
+      const took = duration(all) + heldText(moment, 'migration', e);
+      return [`The chunk ${range} of ${e.ns} migrated from ${d.from} to ${d.to} in ${took}. Writes were blocked for ${duration(steps[4] + steps[5])}.`, 'migration'];
     }
     case 'resharding.coordinator.transition': return d.newState in reshardingPhases ? [`The resharding of ${e.ns} ${reshardingPhases[d.newState]}.`, d.newState] : null;
     case 'reshardCollection.end': case 'refineCollectionShardKey.end':
@@ -161,7 +169,7 @@ export function newsOf(before, after, e) {
     case 'request': {
       const r = /** @type {Request} */ (/** @type {any} */ (e)), writers = writersOf(r).sort().join(' and ');
       if (writersOf(r).length < 2 || r.error) return r.demo && !wasRetried(r) && !r.demo.startsWith('bulk ') && !isCountedInsert(r) ? add(requestText(r, shardsOf(after).length), r.op) : after.news;
-      const text = `A transaction committed on ${writers} with a two-phase commit in ${duration(r.us / 1000)}. Its coordinator was ${r.coordinator}.`;
+      const text = `A transaction committed on ${writers} with a two-phase commit in ${duration(r.us / 1000)}${heldText(after, 'commit', e)}. Its coordinator was ${r.coordinator}.`;
       return withLine(after.news, { id: `commit ${writers}`, at: e.at, text, mark: 'commit', bad: false }); // only the latest one, because there can be many
     }
     case 'walk': return e.outcome ? add(`The step-through of a ${e.kind} has ended. ${e.outcome}`, e.kind) : after.news;
@@ -171,7 +179,7 @@ export function newsOf(before, after, e) {
       if (before.balancer === null || before.balancer === e.on) return after.news;
       return add(`The balancer was ${e.on ? 'started' : 'stopped'}.`, e.on ? 'balancer on' : 'balancer off');
     case 'change': {
-      const line = changeText(e);
+      const line = changeText(e, after);
       return line ? add(...line) : after.news;
     }
     default: return after.news;

@@ -9,15 +9,17 @@ import { count, duration, many, rangeText, shardsOf } from './words.js';
 export const callText = ask => `${ask.op}(${ask.text.replaceAll('{ ', '{').replaceAll(' }', '}')})`;
 /** @param {Collection} c @param {number} i @returns {Span} */
 export const spanOf = (c, i) => [c.ranges[i].min, c.ranges[i + 1]?.min ?? null];
+/** @param {Collection} c @param {number[]} chunks in ascending order @returns {Span} */
+const spanOfAll = (c, chunks) => [c.ranges[chunks[0]].min, spanOf(c, chunks[chunks.length - 1])[1]];
 /** @param {Reply} reply @returns {Part} */
 const returned = reply => [`returned ${many(reply.documents ?? 0, 'document')}`];
 
 /** @param {Reply} reply @param {Event | undefined} merged @returns {Part[]} */
-function sortedRows({ shard, rows = [] }, merged) {
+function sortedRows({ rows = [] }, merged) {
   const isKept = (/** @type {string} */ id) => merged?.rows?.some((/** @type {string[]} */ row) => row[0] === id);
   /** @type {Part[]} */
   const chips = rows.map(([id, value]) => [value, !merged ? 'chip' : isKept(id) ? 'kept' : 'dropped']);
-  return [[shard, 'strong'], [`returned its top ${rows.length}:`], ...chips];
+  return [[`returned its top ${rows.length} by`], ['total:', 'code'], ...chips];
 }
 
 /** @param {Reply[]} replies @param {Event} merged @returns {Part[]} */
@@ -26,26 +28,28 @@ function mergedRows(replies, merged) {
   const sourceOf = (/** @type {string} */ id) => replies.find(reply => reply.rows?.some(row => row[0] === id))?.shard;
   /** @type {Part[]} */
   const chips = merged.rows.map((/** @type {string[]} */ [id, value]) => [`${value} from ${sourceOf(id)}`, 'kept']);
-  return [[`The router merged ${count(all)} and kept ${chips.length}:`], ...chips];
+  return [[`The router kept ${chips.length} of ${count(all)}:`], ...chips];
 }
 
 /** @param {Request} ask @param {Reply[]} replies @param {number} step of `askTimes` @param {Moment} moment @param {Collection} c @returns {Lesson} */
 function plainRoute(ask, replies, step, moment, c) {
   const shards = shardsOf(moment), idle = shards.filter(shard => !replies.some(reply => reply.shard === shard));
   const merged = ask.demo === 'all' ? moment.run?.evidence.merged : undefined, done = step > 1 && merged?.rows ? merged : undefined;
-  /** @type {Span | undefined} */
-  const beside = ask.from ? (ask.from[0] === ask.to?.[0] ? spanOf(c, rangeAt(c.ranges, ask.from)) : [ask.from, ask.to]) : undefined;
-  const used = c.ranges.map((_, i) => spanOf(c, i)).filter((_, i) => overlaps(ask, c.ranges[i], c.ranges[i + 1]));
+  const used = c.ranges.flatMap((r, i) => (overlaps(ask, r, c.ranges[i + 1]) ? i : [])), focus = ask.from && used.length ? spanOfAll(c, used) : undefined;
   /** @type {Part[]} */
-  const call = [[callText(ask) + (merged?.options ?? ''), 'code']], reach = `${replies.length} of ${many(shards.length, 'shard')}`;
+  const call = [[callText(ask) + (merged?.options ?? ''), 'code']], reach = `on ${replies.length} of ${many(shards.length, 'shard')}`;
   /** @type {Part[][]} */
-  const lines = ask.from ? [call, [[`The shard key selects ${used.length} of ${many(c.ranges.length, 'chunk')}:`], [reach, 'strong']]] : [[...call, [`No shard key: ${reach}`, 'strong']]];
+  const lines = ask.from ? [call, [['The shard key limits the read to'], [`${used.length} of ${many(c.ranges.length, 'chunk')}`, 'strong'], [reach]]]
+    : [[...call, ['No shard key in filter', 'strong']]];
   /** @type {Card[]} */
-  const cards = [{ beside, lines: done ? [...lines, mergedRows(replies, done)] : lines }];
-  for (const reply of step ? replies : [])
-    cards.push({ on: reply.shard, beside, lines: [reply.rows ? sortedRows(reply, done) : [[reply.shard, 'strong'], returned(reply)]] });
-  for (const shard of idle) cards.push({ on: shard, beside, tone: 'quiet', lines: [[[`${shard} was not asked`]]] });
-  return { cards, idle, lookup: beside && used.length ? [used[0][0], used[used.length - 1][1]] : undefined };
+  const cards = [{ beside: focus, lines: done ? [...lines, mergedRows(replies, done)] : lines }];
+  for (const reply of step ? replies : []) {
+    const on = reply.shard, own = used.filter(i => c.ranges[i].shard === on), owned = c.ranges.filter(r => r.shard === on).length;
+    if (reply.rows) cards.push({ on, lines: [sortedRows(reply, done)] });
+    else cards.push({ on, beside: focus && own.length ? spanOfAll(c, own) : focus, lines: [[[`read ${own.length} of ${many(owned, 'chunk')}`, 'strong']], [returned(reply)]] });
+  }
+  for (const shard of idle) cards.push({ on: shard, tone: 'quiet', lines: [[['was not asked']]] });
+  return { cards, focus, lookup: focus };
 }
 
 /** @param {Request} ask @param {Reply[]} replies @param {number} step of `staleTimes` @param {Collection} c @returns {Lesson} */
@@ -55,16 +59,20 @@ function staleRoute(ask, replies, step, c) {
   /** @type {Part[][]} */
   const call = [[[callText(ask), 'code']]];
   if (step > 3 && retry) call[0].push([`no error, ${duration(ask.us / 1000)}`]);
-  if (old) call.push([['Outdated row of the router:'], [`${rangeText(...beside)} on ${old.shard}`, step > 2 ? 'old' : 'bad']]);
+  if (old) call.push([['Outdated row of the router:'], [`${rangeText(...beside)} on ${old.shard}`, step > 2 ? 'old' : 'bad'], [`chunk version ${old.major}|${old.minor}`]]);
+  /** @type {(NonNullable<Lesson['steps']>[number] & {title: string, text: string})[]} */
+  const steps = [];
+  const versions = `The router sent shard version ${rejection.sent}${rejection.wanted ? `, but ${rejection.shard} has ${rejection.wanted}` : ''}.`;
+  if (step > 0) steps.push({ on: rejection.shard, tone: 'orange', title: `${rejection.shard}: StaleConfig`, text: versions });
+  const refreshed = `Collection version ${table ? `${table.version.join('|')} → ` : ''}${c.version.join('|')}, from the config servers`;
+  if (step > 2) steps.push({ on: 'config', title: 'Router refreshed', text: refreshed });
+  if (step > 3 && retry) steps.push({ on: retry.shard, title: `Retried on ${retry.shard}`, text: `With shard version ${retry.sent}, it ${returned(retry)[0]}.` });
+  /** @type {Part[][]} */
+  const lines = steps.flatMap(({ tone, title, text }, n) => [[[String(n + 1), tone ? 'step failed' : 'step'], [title, 'strong']], [[text]]]);
   /** @type {Card[]} */
   const cards = [{ beside, lines: call }];
-  const versions = `sent shard version ${rejection.sent}${rejection.wanted ? `, ${rejection.shard} has ${rejection.wanted}` : ''}`;
-  if (step > 0) cards.push({ on: rejection.shard, beside, tone: 'orange', lines: [[['1', 'step'], ['Rejected: StaleConfig', 'strong']], [[versions]]] });
-  if (step < 3) return { cards };
-  const refreshed = `${table ? `${table.version.join('|')} → ` : ''}${c.version.join('|')}`;
-  cards.push({ on: 'config', beside, lines: [[['2', 'step'], ['Table refreshed', 'strong'], [refreshed]]] });
-  if (step > 3 && retry) cards.push({ on: retry.shard, beside, lines: [[['3', 'step'], [`Retried with version ${retry.sent}`, 'strong']], [[retry.shard], returned(retry)]] });
-  return { cards, refreshed: { span: beside, old, now: c.ranges[i] } };
+  if (lines.length) cards.push({ tall: true, beside, lines: [...lines, [['A shard or a collection has the highest version (v) of its chunks.', 'aside']]] });
+  return { cards, steps, focus: beside, refreshed: step > 2 ? { span: beside, old, now: c.ranges[i] } : undefined };
 }
 
 /** Returns null unless the router has described the replies. @param {Request} ask @param {number} step @param {Moment} moment @param {Collection} c */

@@ -440,8 +440,9 @@ export class History {
     const r = /** @type {Request} */ (/** @type {any} */ ({ ...e, id: this.requestsSeen++, begins: e.at, ends: e.at + 750 }));
     r.rounds = roundsOf(r.legs);
     if (e.demo?.startsWith('bulk ')) r.bulk = e.demo.slice('bulk '.length);
-    if (r.bulk) this.moment(Infinity).run?.evidence.bulks.push(r);
-    else this.operations.add(r);
+    const { run } = this.moment(Infinity);
+    if (!r.bulk) this.operations.add(r);
+    else if (run?.name === 'bulk' && !run.ended) run.evidence.bulks.push(r);
     if (r.participants || r.bulk) return;
     const explained = e.demo && !isCountedInsert(e);
     if (explained) {
