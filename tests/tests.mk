@@ -58,7 +58,10 @@ unit_layer = $(patsubst tests/unit/%/,%,$(dir $(1)))
 unit_link = $(if $(filter $(call unit_layer,$(1)),$(LAYERS)),$(call link_upto,$(call unit_layer,$(1))),$(call program_parts,$(call unit_layer,$(1))) $(LINK))
 # The program `shardlet` is linked as a library, because some of its functions have the same names as the harness's.
 program_parts = $(if $(filter deploy/cli,$(1)),$(call library,$(1)),$(filter-out %/main.o,$(call objects,$(1))))
-$(eval $(call layer_rule,deploy/cli))
+# Its print_error() would replace cmocka's, so the library has that function under another name.
+$(call library,deploy/cli): $(call objects,deploy/cli) | $(FETCHED_ARCHIVES)
+	$(archive)
+	$(Q)objcopy --redefine-sym print_error=cli_print_error $@
 
 define unit_rule
 $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(CASE_RUNNER) $(TEST_SUPPORT) $(call unit_support,$(call unit_layer,$(1))) $(call unit_link,$(1))
