@@ -208,12 +208,15 @@ const trials = [
   { name: 'a router and a shard die after the decisions', victims: ['router', 'sh2'], hold: DECIDED },
 ];
 
+// A merge of range files would wait behind the open transactions, and a further transaction would then get LockTimeout.
+const setParameter = { enableTestCommands: true, syncFiles: false, rangeFileMergeIntervalSecs: 0 };
+
 // The trials mostly wait for the routers to give up, so they run at the same time.
 for (const realistic of [false, true]) {
   describe(`F1, R1, T4: no reply contradicts the data${realistic ? ', with realisticFailures' : ''}`, { concurrency: 3 }, () => {
     for (const { name, quick, members = 1, ...trial } of trials) {
       test(name, longOnly(realistic || !quick), async t => {
-        const { cluster, stop } = await startForFaults({ shards: 2, members, routers: 2, realistic, setParameter: { enableTestCommands: true, syncFiles: false } });
+        const { cluster, stop } = await startForFaults({ shards: 2, members, routers: 2, realistic, setParameter });
         t.after(stop);
         await runTrial(cluster, trial);
       });
