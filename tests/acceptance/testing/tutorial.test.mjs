@@ -43,9 +43,10 @@ async function follow(section, file) {
 for (const section of sectionsOf('tutorial-testing.md').filter(text => text.includes('```')))
   test(section.split('\n')[0], () => follow(section, 'shop.js'));
 
-fs.copyFileSync(path.join(root, 'deploy/examples/unhandled-error/counter.test.js'), path.join(work, 'counter.test.js'));
 for (const [heading, file] of [['Errors that reach no handler', 'counter.js'], ['Work that does not return', 'mailer.mjs'], ['Code that a retry breaks', 'checkout.mjs']]) {
   test(`${heading}: the guide's program fails, and its fix passes`, () => {
+    // The tutorial's `npm test` would also run this file, so it is copied only now.
+    fs.copyFileSync(path.join(root, 'deploy/examples/unhandled-error/counter.test.js'), path.join(work, 'counter.test.js'));
     const section = sectionsOf('failover-bugs.md').find(text => text.startsWith(heading));
     return follow(section, write(file, /^```js\n(.*?)^```/ms.exec(section)[1]));
   });
