@@ -190,9 +190,9 @@ function notePipe() {
 
 /**
  * Returns the frames that have piped a stream which has failed with an error. Its listeners are all in the runtime.
- * @param {unknown} error
+ * @param {string} marker identifies the error, which Node.js wraps if it comes from another context, as under Jest
  */
-const pipersOf = error => framesOf(pipes.find(({ stream }) => stream.deref()?.errored === error)?.call);
+const pipersOf = marker => framesOf(pipes.find(({ stream }) => markerOf(stream.deref()?.errored) === marker)?.call);
 
 // --- escapes ---
 
@@ -233,7 +233,7 @@ function describeEscape(marker, error, promise) {
   const emit = throws.findIndex(each => each.emitter), caller = throwers[emit];
   if (emit >= 0) {
     // The project may have returned a dependency's stream to a test. The file with the first listener has then had the stream.
-    const { emitter, listeners } = throws[emit], [site] = projectPlaces(caller ? [caller] : []), [reader] = site ? [] : projectPlaces([...listeners, ...pipersOf(error)]);
+    const { emitter, listeners } = throws[emit], [site] = projectPlaces(caller ? [caller] : []), [reader] = site ? [] : projectPlaces([...listeners, ...pipersOf(marker)]);
     return { kind: 'event', emitter, site, dependency: dependencyPlace(caller), through: reader ? [...through, reader.file] : through };
   }
   if (promise && returned) through.push(...schedulersOf(promise, passed));
