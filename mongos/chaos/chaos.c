@@ -65,7 +65,7 @@ void chaos_free(struct chaos *c) {
 
 // The aimed kinds alone need no schedule, so their faults do not depend on the seed.
 static unsigned scheduled(unsigned kinds) {
-  return kinds == AIMED_FAULTS ? 0 : kinds & ((1u << FAULT_RETRY) - 1);
+  return kinds == fault_kinds_with(IN_GROUP_AIMED) ? 0 : kinds & ((1u << FAULT_RETRY) - 1);
 }
 
 // Restarts the schedule if the kinds or the seed have changed.

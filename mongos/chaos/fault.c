@@ -56,7 +56,7 @@ static struct replica_set *choose_set(struct operation *op, struct fault_runner 
 static void set_target(struct operation *op, struct fault_runner *f, const char *target) {
   f->event.target = target;
   (void)snprintf(f->text, sizeof f->text, "the %s of %s at %s",
-                 is_migration(f->event.kind) ? "migration" : fault_names[f->event.kind].action, target,
+                 is_migration(f->event.kind) ? "migration" : fault_kinds[f->event.kind].action, target,
                  time_of_day(op->arena, f->event.at_ms));
 }
 
@@ -133,7 +133,7 @@ static void run(struct operation *op, void *arg) {
       may_start ? inject(op, f, &err) : error_set(&err, ERR_ConflictingOperationInProgress, "another router was busy");
   if (f->succeeded) {
     fault_history_add(f->history, &f->event);
-    view_chaos_injected(f->rt, fault_names[kind].action, f->event.target, f->event.detail);
+    view_chaos_injected(f->rt, fault_kinds[kind].action, f->event.target, f->event.detail);
     f->backoff[kind] = 0;
     if (is_migration(kind)) confirm_migration(f, news);
   } else {

@@ -48,7 +48,7 @@ struct tracker *router_tracker_new(struct router *rt) {
                                           .message = "The shard's reply was lost. " INJECTED_BY_CHAOS};
   return tracker_new(&(struct tracker_host){.loop = rt->loop,
                                             .host_port = rt->host_port,
-                                            .fault_kinds = ROUTER_FAULTS,
+                                            .fault_kinds = fault_kinds_of_topology(false),
                                             .lost_reply = &lost_reply,
                                             .kill_cursor = kill_cursor,
                                             .transaction_is_open = is_open,

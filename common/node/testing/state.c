@@ -138,7 +138,7 @@ struct member_testing *member_testing_of(struct node *n) {
   if (n->own->testing) return n->own->testing;
   struct tracker_host host = {.loop = n->loop,
                               .host_port = n->host_port,
-                              .fault_kinds = MEMBER_FAULTS,
+                              .fault_kinds = fault_kinds_of_topology(true),
                               .lost_reply = &lost_reply,
                               .kill_cursor = kill_cursor,
                               .transaction_is_open = transaction_is_open_for,

@@ -11,23 +11,11 @@
 
 enum { EVENTS_BYTES = 2 * 1024 * 1024 };
 
-const struct fault_names fault_names[FAULT_KINDS] = {
-    [FAULT_MIGRATION] = {"migrations", "migration", "migrations", "an operation on a sharded collection"},
-    [FAULT_FAILOVER] = {"failovers", "failover", "failovers", "a replica set with three members"},
-    [FAULT_LOST_REPLY] = {"lost-replies", "lost-reply", "lostReplies", "a retryable write"},
-    [FAULT_STALE_ROUTER] = {"stale-routers", "stale-router", "staleRouters", "an operation on a sharded collection"},
-    [FAULT_PAUSE] = {"pauses", "pause", "pauses", "a replica set with three members"},
-    [FAULT_RETRY] = {"retries", "retry", "retries", NULL},
-    [FAULT_CONFLICT] = {"conflicts", "conflict", "conflicts", NULL},
-    [FAULT_STREAM] = {"streams", "stream", "streams", NULL},
-    [FAULT_CRASH] = {"crashes", "crash", "crashes", NULL},
-};
-
 static const char *const moment_names[MOMENTS] = {"before-operation", "between-batches", "in-transaction",
                                                   "before-reply"};
 
 int64_t fault_history_add(struct fault_history *h, const struct fault_event *e) {
-  const char *action = fault_names[e->kind].action;
+  const char *action = fault_kinds[e->kind].action;
   log_info("SHARDING", "Chaos injected a fault", "action:s target:s moment:s operation:l", action, e->target,
            moment_names[e->moment], e->operation);
   h->counts[e->kind]++;
@@ -81,7 +69,7 @@ void fault_history_export(const struct fault_history *h, bson_t *reply) {
   BSON_APPEND_INT64(reply, "unfinished", h->unfinished);
   BSON_APPEND_INT64(reply, "errors", h->errors);
   BSON_APPEND_INT64(reply, "enabled", h->enabled);
-  for (size_t k = 0; k < FAULT_KINDS; k++) BSON_APPEND_INT64(reply, fault_names[k].counter, h->counts[k]);
+  for (size_t k = 0; k < FAULT_KINDS; k++) BSON_APPEND_INT64(reply, fault_kinds[k].counter, h->counts[k]);
 }
 
 // --- merging ---
@@ -107,7 +95,7 @@ static void merge(struct arena *a, struct merged *m, const bson_t *exported) {
   m->test_crash_candidates = BSON_MAX(m->test_crash_candidates, doc_i64(exported, "testCrashCandidates", 0));
   m->unfinished += doc_i64(exported, "unfinished", 0);
   m->enabled |= doc_i64(exported, "enabled", 0);
-  for (size_t k = 0; k < FAULT_KINDS; k++) m->counts[k] += doc_i64(exported, fault_names[k].counter, 0);
+  for (size_t k = 0; k < FAULT_KINDS; k++) m->counts[k] += doc_i64(exported, fault_kinds[k].counter, 0);
   for (bool any = doc_doc(exported, "events", &events) && bson_iter_init(&it, &events); any && bson_iter_next(&it);) {
     iter_doc(&one, &it);
     m->events = array_grow(m->events, &m->cap, m->n + 1, sizeof *m->events);
@@ -141,7 +129,7 @@ static void append_notes(struct arena *a, const struct fault_history *h, const s
   const char *unmet = "";
   struct bson_array notes = BSON_ARRAY_BEGIN(chaos, "notes");
   for (size_t k = 0; k < FAULT_KINDS; k++) {
-    const struct fault_names *kind = &fault_names[k];
+    const struct fault_description *kind = &fault_kinds[k];
     if (!(m->enabled & 1 << k) || m->counts[k] || !kind->needs) continue;
     if (*h->failures[k])
       bson_array_add_str(&notes, arena_printf(a, "No fault of the kind '%s' was injected. The last attempt failed: %s.",
@@ -171,7 +159,7 @@ static void append_merged(struct arena *a, const struct fault_history *h, struct
   // A program may expect every counter of a run with --chaos=all to be positive, so later kinds appear only if enabled.
   int64_t listed = m->enabled | (process_tracker->host.fault_kinds & ((1u << FAULT_CONFLICT) - 1));
   for (size_t k = 0; k < FAULT_KINDS; k++)
-    if (listed & 1 << k) doc_append_num(&part, fault_names[k].counter, m->counts[k]);
+    if (listed & 1 << k) doc_append_num(&part, fault_kinds[k].counter, m->counts[k]);
   bson_append_document_end(&chaos, &part);
   doc_append_num(&chaos, "errors", m->errors);
   if (m->unfinished) doc_append_num(&chaos, "unfinished", m->unfinished);

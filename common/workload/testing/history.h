@@ -4,25 +4,8 @@
 
 #include "common/bson/doc_array.h"
 #include "common/service/requests/command.h"
+#include "common/workload/fault_kinds.h"
 
-enum fault_kind {
-  FAULT_MIGRATION,
-  FAULT_FAILOVER,
-  FAULT_LOST_REPLY,
-  FAULT_STALE_ROUTER,
-  FAULT_PAUSE,
-  FAULT_RETRY, // this kind and the following ones take no turns in a router's schedule
-  FAULT_CONFLICT,
-  FAULT_STREAM,
-  FAULT_CRASH,
-  FAULT_KINDS,
-};
-// Sets of kinds, with one bit for each.
-enum {
-  AIMED_FAULTS = 1 << FAULT_RETRY | 1 << FAULT_CONFLICT | 1 << FAULT_STREAM | 1 << FAULT_LOST_REPLY,
-  MEMBER_FAULTS = AIMED_FAULTS | 1 << FAULT_CRASH,
-  ROUTER_FAULTS = (1 << FAULT_CRASH) - 1,
-};
 // The application's reaction to a fault, as far as the daemon has seen it.
 enum fault_outcome {
   OUTCOME_UNKNOWN,
@@ -32,14 +15,6 @@ enum fault_outcome {
 };
 enum { MAX_FAULT_EVENTS = 10000 };
 enum moment { BEFORE_OPERATION, BETWEEN_BATCHES, IN_TRANSACTION, BEFORE_REPLY, MOMENTS };
-
-struct fault_names {
-  const char *setting; // in --chaos: "lost-replies"
-  const char *action;  // in an event: "lost-reply"
-  const char *counter; // in `counts`: "lostReplies"
-  const char *needs;   // the opportunity without which the fault cannot be injected; NULL if it misses none
-};
-extern const struct fault_names fault_names[FAULT_KINDS];
 
 struct fault_event {
   enum fault_kind kind;

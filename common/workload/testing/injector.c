@@ -53,7 +53,7 @@ bool injector_follow_settings(struct injector *in) {
   if (s->version == in->version) return false;
   unsigned kinds = 0;
   for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++)
-    if (testing_chaos_includes(s, fault_names[kind].setting)) kinds |= 1u << kind;
+    if (testing_chaos_includes(s, fault_kinds[kind].setting)) kinds |= 1u << kind;
   bool restarts = kinds && (kinds != in->kinds || s->seed != in->seed);
   if (restarts) {
     stop(in);
@@ -108,7 +108,7 @@ int64_t injector_note_fault(struct injector *in, const struct request *r, struct
     struct victim victim = injector_victim_of(in, r);
     e->subject = victim_describe(r->op->arena, &victim);
   }
-  if (host->show_fault) host->show_fault(r, fault_names[e->kind].action, e->target, e->detail);
+  if (host->show_fault) host->show_fault(r, fault_kinds[e->kind].action, e->target, e->detail);
   return fault_history_add(&in->history, e);
 }
 

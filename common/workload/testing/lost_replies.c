@@ -116,8 +116,9 @@ int32_t first_error_code(const bson_t *reply, const struct error *err) {
 // --- aimed losses ---
 
 bool losses_are_aimed(const struct injector *in) {
-  bool has_schedule = process_tracker->host.fault_kinds == ROUTER_FAULTS;
-  return has_schedule ? (in->kinds & AIMED_FAULTS) == AIMED_FAULTS : injector_has(in, FAULT_LOST_REPLY);
+  bool has_schedule = process_tracker->host.fault_kinds == fault_kinds_of_topology(false);
+  unsigned aimed = fault_kinds_with(IN_GROUP_AIMED);
+  return has_schedule ? (in->kinds & aimed) == aimed : injector_has(in, FAULT_LOST_REPLY);
 }
 
 void losses_admit(struct injector *in, const struct request *r) {

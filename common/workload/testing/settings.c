@@ -115,12 +115,13 @@ static bool check_fault_kind(struct arena *a, const bson_iter_t *element, struct
   const char *name = bson_iter_utf8(element, NULL), *known = "";
   for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++) {
     bool is_possible = process_tracker->host.fault_kinds & 1U << kind;
-    if (strcmp(name, fault_names[kind].setting) == 0)
+    if (strcmp(name, fault_kinds[kind].setting) == 0)
       return is_possible ||
              error_set(err, ERR_BadValue, "chaos: '%s' needs %s", name,
-                       kind == FAULT_CRASH ? "a plain replica set, because a router hides the crash of a primary"
-                                           : "a sharded cluster, because a router injects this kind");
-    if (is_possible) known = arena_printf(a, "%s%s%s", known, *known ? ", " : "", fault_names[kind].setting);
+                       fault_kinds[kind].not_sharded
+                           ? arena_printf(a, "a plain replica set, because %s", fault_kinds[kind].not_sharded)
+                           : "a sharded cluster, because a router injects this kind");
+    if (is_possible) known = arena_printf(a, "%s%s%s", known, *known ? ", " : "", fault_kinds[kind].setting);
   }
   return error_set(err, ERR_BadValue, "chaos: '%s' is not one of %s", name, known);
 }

@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/workload/fault_kinds.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/test/publish.h"
@@ -37,7 +38,8 @@ struct baseline_search *baseline_search_new(struct arena *a, const bson_t *confi
                                 .tokens = map_in_arena(a),
                                 .stage = SURVEY_COMMITS,
                                 .has_chaos = *faults != 0};
-  s->aborts_statements = strstr(faults, "migrations") || strstr(faults, "failovers") || strstr(faults, "stale-routers");
+  for (const struct fault_description *k = fault_kinds; k < fault_kinds + FAULT_KINDS; k++)
+    s->aborts_statements |= k->properties & ABORTS_BYSTANDERS && strstr(faults, k->setting);
   return s;
 }
 

@@ -9,6 +9,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/workload/fault_kinds.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/kinds.h"
@@ -19,27 +20,6 @@ enum { RANDOM_SEEDS = 999999, FAILOVER_MEMBERS = 3 };
 static const char *const rejectable_kinds[] = {
     "broadcast-read",  "broadcast-write",       "cross-shard-transaction", "shard-key-update",
     "unstable-paging", "unique-index-conflict", "not-shardable",           NULL};
-
-enum { IN_ALL = 1, IN_AIMED = 2 };
-
-// The group "all" must keep its released kinds, because a new fault could fail a run that has passed before.
-static const struct fault_kind {
-  const char *name;
-  int groups;
-  bool needs_election;
-  const char *not_plain; // the reason why a plain set lacks the kind, or NULL
-} fault_kinds[] = {
-    {"migrations", IN_ALL, false, "has no chunks to move"},
-    {"failovers", IN_ALL, true, "has no router to hide an election. Use --chaos=crashes, or 'shardlet step-down'"},
-    {"lost-replies", IN_ALL | IN_AIMED, false, NULL},
-    {"stale-routers", IN_ALL, false, "has no router"},
-    {"pauses", IN_ALL, false, "has no router to schedule them. Use 'shardlet pause'"},
-    {"retries", IN_ALL | IN_AIMED, false, NULL},
-    {"conflicts", IN_AIMED, false, NULL},
-    {"streams", IN_AIMED, false, NULL},
-    {"crashes", 0, true, NULL},
-};
-enum { FAULT_KINDS = sizeof fault_kinds / sizeof *fault_kinds };
 
 // --- lists of kinds ---
 
@@ -85,34 +65,32 @@ static const char *const *read_kinds(const struct command_line *line, const char
 }
 
 // A group runs the faults that the cluster allows, but a kind that the user has named must not be ignored.
-static bool check_named_fault(const struct options *o, const struct setting *s, const struct fault_kind *k,
+static bool check_named_fault(const struct options *o, const struct setting *s, const struct fault_description *k,
                               struct error *err) {
   long members = options_int(o, "members", FAILOVER_MEMBERS);
   if (topology_is_plain(o) && k->not_plain)
     return error_set(err, ERR_BadValue, "%s: the kind %s needs a sharded cluster. A plain replica set (--shards 0) %s.",
-                     s->place, k->name, k->not_plain);
-  if (!topology_is_plain(o) && !strcmp(k->name, "crashes"))
-    return error_set(
-        err, ERR_BadValue,
-        "%s: the kind crashes needs a plain replica set (--shards 0), because a router would hide most crashes.",
-        s->place);
-  return !k->needs_election || members >= FAILOVER_MEMBERS ||
+                     s->place, k->setting, k->not_plain);
+  if (!topology_is_plain(o) && k->not_sharded)
+    return error_set(err, ERR_BadValue, "%s: the kind %s needs a plain replica set (--shards 0), because %s.", s->place,
+                     k->setting, k->not_sharded);
+  return !(k->properties & NEEDS_ELECTION) || members >= FAILOVER_MEMBERS ||
          error_set(err, ERR_BadValue, "%s: %s need at least 3 members in each replica set, but --members is %ld.",
-                   s->place, k->name, members);
+                   s->place, k->setting, members);
 }
 
 // Adds the kinds for which one word of --chaos stands.
 static bool add_faults(const struct command_line *line, const struct setting *s, const char *word, const char **kinds,
                        struct error *err) {
   const char *valid[FAULT_KINDS + 2] = {[FAULT_KINDS] = "aimed"};
-  int group = !strcmp(word, "aimed") ? IN_AIMED : 0;
-  if (!strcmp(word, "all")) group = topology_is_plain(line->options) ? IN_AIMED : IN_ALL;
+  unsigned group = !strcmp(word, "aimed") ? IN_GROUP_AIMED : 0;
+  if (!strcmp(word, "all")) group = topology_is_plain(line->options) ? IN_GROUP_AIMED : IN_GROUP_ALL;
   for (size_t i = 0; i < FAULT_KINDS; i++) {
-    const struct fault_kind *k = &fault_kinds[i];
-    bool named = !strcmp(word, k->name);
+    const struct fault_description *k = &fault_kinds[i];
+    bool named = !strcmp(word, k->setting);
     if (named && !check_named_fault(line->options, s, k, err)) return false;
-    if (named || k->groups & group) add_once(kinds, k->name);
-    valid[i] = k->name;
+    if (named || k->properties & group) add_once(kinds, k->setting);
+    valid[i] = k->setting;
   }
   return group || contains(valid, word) || wrong_kind(line->arena, s, word, valid, err);
 }
