@@ -168,11 +168,11 @@ static const char target_help[] =
 // The README begins with the same goals.
 static const char goals_help[] =
     "\nWhere to begin:\n"
-    "  See a failover                    shardlet demo\n"
-    "  Find unhandled errors             shardlet test --errors -- npm test\n"
-    "  Test a service through an outage  shardlet test --outage -- npm start\n"
-    "  Find sharding and retry mistakes  shardlet test --chaos -- npm test\n"
-    "  Choose a shard key                shardlet plan --dump dump/ --queries mongod.log\n";
+    "  See a failover                             shardlet demo\n"
+    "  Find unhandled errors                      shardlet test --errors -- npm test\n"
+    "  Test a service through an outage           shardlet test --outage -- npm start\n"
+    "  Find sharding mistakes and unsafe retries  shardlet test --chaos -- npm test\n"
+    "  Choose a shard key                         shardlet plan --dump dump/ --queries mongod.log\n";
 
 static void print_commands(struct arena *a, FILE *to) {
   __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
