@@ -23,28 +23,35 @@ function options() {
     }
   }
   const flag = o => o.name.includes('.') ? '' : code(`--${o.name}${o.argument ? ` ${o.argument}` : ''}`);
+  const daemonsOf = ([first]) => first.daemons === 'all' ? 'all daemons' : first.daemons;
   const having = support => [...all.values()].filter(o => o.support === support && o.help);
-  const meaning = o => `${o.help}${o.harmless ? ` The value ${code(o.harmless)} is accepted.` : ''}`;
   const spellings = o => flag(o) && o.yaml ? `${code(`--${o.name}`)} (${code(o.yaml)})` : code(o.yaml || `--${o.name}`);
-  const names = same => groups(same, o => o.daemons)
-    .map(part => `${part[0].daemons === 'all' ? '' : `on ${part[0].daemons}, `}${part.map(spellings).join(', ')}`).join('; ');
-  const byReason = support => table(['Reason', 'Options and their settings in a file'],
-    groups(having(support), meaning).map(same => [meaning(same[0]), names(same).replace(/^on/, 'On')]));
+  // A daemon prints the reason if it ignores or rejects an option, so the page only names these options.
+  const named = o => `${spellings(o)}${o.harmless ? ` unless it is ${code(o.harmless)}` : ''}`;
+  const names = support => groups(having(support), o => o.daemons)
+    .map(same => item(`On ${daemonsOf(same)}: ${same.map(named).join(', ')}`)).join('');
   const implemented = groups(having('implemented'), o => o.daemons).map(same =>
-    `### Options of ${same[0].daemons === 'all' ? 'all daemons' : same[0].daemons}\n\n${
-      table(['Option', 'Setting in a file', 'Meaning'], same.map(o => [flag(o), code(o.yaml), meaning(o)]))}`);
-  const aliases = groups([...all.values()].filter(o => o.sameAs), o => o.sameAs)
-    .map(same => item(`${code(`--${same[0].sameAs}`)}: ${same.map(spellings).join(', ')}`));
+    `### Options of ${daemonsOf(same)}\n\n${
+      table(['Option', 'Setting in a file', 'Meaning'], same.map(o => [flag(o), code(o.yaml), o.help]))}`);
   return [
     '## Implemented options\n', ...implemented,
-    `## Other spellings\n\n${aliases.join('')}`,
-    `## Ignored options\n\n${byReason('ignored')}`,
-    `## Rejected options\n\n${byReason('rejected')}`,
+    `## Ignored options\n\n${names('ignored')}`,
+    `## Rejected options\n\n${names('rejected')}`,
   ].join('\n');
 }
 
 // These defaults depend on the machine, on the launcher or are too long for a table, so the description gives them.
 const DESCRIBED_DEFAULTS = /^(idleCursorMemoryLimitMB|commandMemoryLimitMB|transactionMemoryLimitMB|logComponentVerbosity|featureCompatibilityVersion|authenticationMechanisms)$/;
+
+// These parameters mean the same as in MongoDB, so the page gives only their defaults.
+const AS_IN_MONGODB = new Set([
+  'allowDiskUseByDefault', 'authSchemaVersion', 'autoMergerIntervalSecs', 'cursorTimeoutMillis',
+  'internalDocumentSourceGroupMaxMemoryBytes', 'internalDocumentSourceSetWindowFieldsMaxMemoryBytes',
+  'internalQueryMaxBlockingSortMemoryUsageBytes', 'internalQuerySpillingMinAvailableDiskSpaceBytes', 'logLevel',
+  'logicalSessionRefreshMillis', 'maxCatchUpPercentageBeforeBlockingWrites', 'periodicNoopIntervalSecs', 'rangeDeleterBatchDelayMS',
+  'rangeDeleterBatchSize', 'receiveChunkWaitForRangeDeleterTimeoutMS', 'transactionLifetimeLimitSeconds', 'ttlMonitorEnabled',
+  'writePeriodicNoops',
+]);
 
 async function parameters(before) {
   const cluster = await launchCluster({ shards: 1, setParameter: { syncFiles: true } }), all = new Map();
@@ -60,8 +67,15 @@ async function parameters(before) {
     await cluster.stop();
   }
   const description = name => before.match(new RegExp(`^\\| \`${name}\` \\|.*\\| (.*) \\|$`, 'm'))?.[1] ?? MISSING;
-  return `## Parameters\n\n${table(['Name', 'Daemons', 'Default', 'Meaning'], [...all].sort(([a], [b]) => a < b ? -1 : 1).map(([name, { value, roles }]) =>
-    [code(name), roles.length === 3 ? 'all' : roles.join(', '), DESCRIBED_DEFAULTS.test(name) ? '' : String(value), description(name)]))}`;
+  const rows = [...all].sort(([a], [b]) => a < b ? -1 : 1).map(([name, { value, roles }]) =>
+    ({ name, daemons: roles.length === 3 ? 'all' : roles.join(', '), value: DESCRIBED_DEFAULTS.test(name) ? '' : String(value) }));
+  const described = rows.filter(({ name }) => !AS_IN_MONGODB.has(name)).map(({ name, daemons, value }) => [code(name), daemons, value, description(name)]);
+  const named = groups(rows.filter(({ name }) => AS_IN_MONGODB.has(name)), row => row.daemons).map(same =>
+    item(`On ${same[0].daemons.replace(/^all$/, 'all daemons').replace(', ', ' and ')}: ${same.map(({ name, value }) => `${code(name)} (${value})`).join(', ')}`));
+  return [
+    `## Parameters\n\n${table(['Name', 'Daemons', 'Default', 'Meaning'], described)}`,
+    `## Further parameters\n\nThese parameters mean the same as in MongoDB. Their defaults are in parentheses.\n\n${named.join('')}`,
+  ].join('\n');
 }
 
 for (const [name, generate] of Object.entries({ cli, options, parameters })) {
