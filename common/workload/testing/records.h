@@ -44,7 +44,7 @@ enum finding_kind {
 
 // Returns whether a fault can turn a finding of this kind into a failed test.
 static inline bool kind_concerns_chaos(enum finding_kind kind) {
-  return kind >= FINDING_RETRY_DIFFERS && kind <= FINDING_NOT_RETRIED;
+  return kind >= FINDING_RETRY_DIFFERS && kind <= FINDING_DUPLICATED_INSERT;
 }
 
 struct names {
