@@ -12,6 +12,7 @@
 #include "common/workload/testing/tracker.h"
 
 enum { IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, NEWLY_COUNTED = 8, STARTS_TRANSACTION = 16, NEXT_TEST = 32 };
+enum { DIRECT_CALL = 64 };
 enum { REMEMBERED_MESSAGES = 16384, MAX_FILES = 20000, READ_BYTES = 16384 };
 
 struct source_file {
@@ -263,9 +264,11 @@ struct origin origin_of_transaction(const struct request *r) {
   if (m == NULL) return origin_of(r);
   // A test may start the transaction through a library or a decorator, so the statement decides who owns it.
   struct origin o = origin_of_message(t, m);
+  bool test_has_called = o.is_test && m->flags & DIRECT_CALL;
   if (o.file == NULL || o.is_test) o = origin_of(r);
   o.in_callback = m->flags & IN_CALLBACK;
   o.by_hand = !o.in_callback;
+  o.started_by_test = o.by_hand && test_has_called;
   o.in_next_test = m->flags & NEXT_TEST;
   return o;
 }

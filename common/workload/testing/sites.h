@@ -19,6 +19,7 @@
 //   8  Those hooks may have taken such a call for one of the tests.
 //  16  This additional line describes the call that has started the message's transaction. DETAIL names its function.
 //  32  With 16: another test has begun since the session started its previous transaction.
+//  64  With 16: the innermost position has called the driver itself, and not through a library.
 #ifndef SHARDLET_WORKLOAD_TESTING_SITES_H
 #define SHARDLET_WORKLOAD_TESTING_SITES_H
 
@@ -41,6 +42,7 @@ struct origin {
   const char *function; // only for the start of a transaction; may be NULL
   bool is_test, in_callback, concurrent;
   bool by_hand;                      // a hook has seen that the transaction was started without a callback
+  bool started_by_test;              // the call without a callback was made by a test file itself
   bool in_next_test;                 // the flag 32
   bool test_awaits;                  // `test` is the position of an `await`, which may differ from that of the call
   bool newly_located, newly_counted; // the flags 4 and 8

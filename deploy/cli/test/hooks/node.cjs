@@ -8,7 +8,7 @@ const path = require('node:path');
 const { onLoad, packageOf } = require('./loading.cjs');
 const { locate, memoized } = require('./positions.cjs');
 const { isInNextTest } = require('./runners.cjs');
-const { DRIVER_PACKAGES, callersOf, functionOf, libraryOf, positionsOf } = require('./stacks.cjs');
+const { DRIVER_PACKAGES, callersOf, functionOf, isDirectCall, libraryOf, positionsOf } = require('./stacks.cjs');
 
 /** @typedef {(...args: any[]) => any} Method */
 /**
@@ -23,7 +23,7 @@ const { DRIVER_PACKAGES, callersOf, functionOf, libraryOf, positionsOf } = requi
 
 const OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16;
 // The flags of a line; see common/workload/testing/sites.h.
-const IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, STARTS_TRANSACTION = 16, IN_NEXT_TEST = 32;
+const IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, STARTS_TRANSACTION = 16, IN_NEXT_TEST = 32, DIRECT_CALL = 64;
 const NEAR_FRAMES = 3, CALLER_FRAMES = 16, ALL_FRAMES = 80;
 const PROCESS_FLAGS = process.env.SHARDLET_RESTORED ? NEWLY_LOCATED : 0;
 
@@ -183,7 +183,8 @@ function noteStart(session, wrapper, flags) {
     const frames = callersOf(wrapper, ALL_FRAMES);
     if (packageOf(frames[0]?.getFileName() ?? '') === 'mongodb') return; // an attempt of withTransaction
     const ofTest = isInNextTest(session) && !(flags & IN_CALLBACK) ? IN_NEXT_TEST : 0;
-    starts.set(session, { site: functionOf(frames) + positionsOf(frames), flags: STARTS_TRANSACTION | flags | ofTest });
+    const direct = isDirectCall(frames) ? DIRECT_CALL : 0;
+    starts.set(session, { site: functionOf(frames) + positionsOf(frames), flags: STARTS_TRANSACTION | flags | ofTest | direct });
   } catch { /* The transaction then has the site of its first statement. */ }
 }
 

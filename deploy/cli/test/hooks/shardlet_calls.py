@@ -12,7 +12,7 @@ FOLDER = os.path.dirname(os.path.abspath(__file__))
 RUN = os.path.dirname(FOLDER)
 ROOT = os.environ.get("SHARDLET_SOURCES", ".")
 RUNTIME = os.path.dirname(os.__file__) + os.sep
-IN_CALLBACK, NEWLY_LOCATED, NEWLY_COUNTED, STARTS_TRANSACTION, IN_NEXT_TEST = 1, 4, 8, 16, 32
+IN_CALLBACK, NEWLY_LOCATED, NEWLY_COUNTED, STARTS_TRANSACTION, IN_NEXT_TEST, DIRECT_CALL = 1, 4, 8, 16, 32, 64
 PROCESS_FLAGS = NEWLY_LOCATED if os.environ.get("SHARDLET_RESTORED") else 0
 MAX_POSITIONS = 6
 # These packages build no queries of their own.
@@ -89,7 +89,7 @@ def find_call(frame):
         if earlier and earlier.positions:
             moved = NEWLY_COUNTED if positions and earlier is not creator and positions[0][:2] != earlier.positions[0][:2] else 0
             return earlier._replace(flags=earlier.flags | flags | moved | (0 if positions else NEWLY_LOCATED))
-    return Call(positions, library, function, flags)
+    return Call(positions, library, function, flags | (0 if outermost else DIRECT_CALL))
 
 
 def caller():

@@ -48,6 +48,18 @@ function libraryOf(frames, innermost) {
 }
 
 /**
+ * Returns whether the project's code has made a call itself. A spy or another utility may have passed the call on.
+ * @param {NodeJS.CallSite[]} frames
+ */
+function isDirectCall(frames) {
+  const caller = frames.find(frame => {
+    const file = frame.getFileName();
+    return file && !UTILITIES.test(packageOf(file));
+  });
+  return caller !== undefined && !caller.isAsync() && locate(caller, '') !== undefined;
+}
+
+/**
  * Returns the name of a frame's function, without the name of its object.
  * @param {Pick<NodeJS.CallSite, 'getFunctionName'> | undefined} frame
  */
@@ -75,4 +87,4 @@ function positionsOf(frames) {
  */
 const functionOf = frames => nameOf(frames.find(frame => locate(frame, '')));
 
-module.exports = { DRIVER_PACKAGES, UTILITIES, callersOf, functionOf, libraryOf, nameOf, positionsOf };
+module.exports = { DRIVER_PACKAGES, UTILITIES, callersOf, functionOf, isDirectCall, libraryOf, nameOf, positionsOf };
