@@ -236,6 +236,7 @@ static void judge_library(const struct tracker *t, struct source_file *library, 
 static struct origin origin_of_message(const struct tracker *t, const struct sent_message *m) {
   struct origin o = origin_in(t, m->files[0], m->lines[0]);
   add_callers(t, m, &o);
+  o.function_hash = m->functions[0];
   o.newly_counted = m->flags & NEWLY_COUNTED;
   if (m->detail == NULL) return o;
   if (m->flags & STARTS_TRANSACTION)

@@ -38,8 +38,9 @@ struct origin {
   int32_t line;                         // 0 if it is unknown
   struct position callers[MAX_CALLERS]; // in the application, the innermost first
   struct position test;                 // the innermost frame in a test file
-  const char *library;  // the file of a library that a test has called, and that counts as the application; or NULL
-  const char *function; // only for the start of a transaction; may be NULL
+  const char *library;    // the file of a library that a test has called, and that counts as the application; or NULL
+  const char *function;   // only for the start of a transaction; may be NULL
+  uint32_t function_hash; // of the name of the function at `line`; 0 if it is unknown
   bool is_test, in_callback, concurrent;
   bool by_hand;                      // a hook has seen that the transaction was started without a callback
   bool started_by_test;              // the call without a callback was made by a test file itself

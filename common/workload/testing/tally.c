@@ -1,5 +1,7 @@
 #include "common/workload/testing/tally.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +18,7 @@ static void add_site(struct arena *a, struct tally *t, const struct site *site) 
   }
   if (t->n_sites == MAX_SITES) return;
   t->sites = arena_grow(a, t->sites, t->n_sites, &t->capacity, sizeof *t->sites);
-  t->sites[t->n_sites++] = (struct site){arena_strdup(a, site->file), site->line, site->count};
+  t->sites[t->n_sites++] = (struct site){arena_strdup(a, site->file), site->line, site->count, site->function_hash};
 }
 
 static bool is_same_text(const char *left, const char *right) {
@@ -49,7 +51,7 @@ void tally_add(struct arena *a, struct tally *t, const struct origin *origin) {
   t->count++;
   t->newly_counted += origin->newly_counted;
   if (origin->file == NULL) return;
-  if (origin->line > 0) add_site(a, t, &(struct site){origin->file, origin->line, 1});
+  if (origin->line > 0) add_site(a, t, &(struct site){origin->file, origin->line, 1, origin->function_hash});
   if (origin->line > 0 && origin->callers[0].file == NULL && origin->library == NULL) return;
   struct call_stack stack = {.frames = {{origin->file, origin->line}}, .library = origin->library, .count = 1};
   memcpy(stack.frames + 1, origin->callers, sizeof origin->callers);
@@ -99,6 +101,19 @@ static void append_stacks(const struct tally *t, bson_t *out) {
   BSON_APPEND_ARRAY(out, "stacks", stacks.bson);
 }
 
+static void append_functions(const struct tally *t, bson_t *out) {
+  size_t known = 0;
+  for (size_t i = 0; i < t->n_sites; i++) known += t->sites[i].function_hash != 0;
+  if (known == 0) return;
+  struct bson_array list = BSON_ARRAY_BEGIN(out, "functions");
+  for (size_t i = 0; i < t->n_sites; i++) {
+    char text[sizeof "ffffffff"];
+    (void)snprintf(text, sizeof text, "%" PRIx32, t->sites[i].function_hash);
+    bson_array_add_str(&list, text);
+  }
+  bson_array_end(out, &list);
+}
+
 void tally_append(const struct tally *t, bson_t *out) {
   bson_t list;
   struct bson_array sites = {.bson = &list};
@@ -112,6 +127,7 @@ void tally_append(const struct tally *t, bson_t *out) {
     bson_destroy(site);
   }
   bson_append_array_end(out, &list);
+  append_functions(t, out);
   if (t->n_stacks > 0) append_stacks(t, out);
   if (t->newly_counted > 0) doc_append_num(out, "newlyCounted", t->newly_counted);
 }
@@ -134,14 +150,17 @@ static struct call_stack read_stack(const bson_t *doc) {
 }
 
 void tally_import(struct arena *a, struct tally *t, const bson_t *doc) {
-  bson_iter_t it;
+  bson_iter_t it, function;
   bson_t one;
+  bool has_function = open_array(doc, "functions", &function);
   t->count += doc_i64(doc, "count", 0);
   t->newly_counted += doc_i64(doc, "newlyCounted", 0);
   for (bool any = open_array(doc, "sites", &it); any && bson_iter_next(&it);) {
     iter_doc(&one, &it);
-    add_site(a, t,
-             &(struct site){doc_str(&one, "file", ""), (int32_t)doc_i64(&one, "line", 0), doc_i64(&one, "count", 0)});
+    struct site site = {doc_str(&one, "file", ""), (int32_t)doc_i64(&one, "line", 0), doc_i64(&one, "count", 0), 0};
+    has_function = has_function && bson_iter_next(&function) && BSON_ITER_HOLDS_UTF8(&function);
+    if (has_function) site.function_hash = (uint32_t)strtoul(bson_iter_utf8(&function, NULL), NULL, 16);
+    add_site(a, t, &site);
   }
   for (bool any = open_array(doc, "stacks", &it); any && bson_iter_next(&it);) {
     iter_doc(&one, &it);

@@ -9,6 +9,7 @@ struct site {
   const char *file;
   int32_t line;
   int64_t count;
+  uint32_t function_hash; // 0 if it is unknown
 };
 
 // An origin that says more than a site can, because it has callers, a library, or a file without a line.
@@ -31,6 +32,7 @@ struct tally { // all zero: empty
 void tally_add(struct arena *a, struct tally *t, const struct origin *origin); // Counts one occurrence.
 void tally_merge(struct arena *a, struct tally *to, const struct tally *from);
 // Writes `count` and `sites`, and `stacks` and `newlyCounted` if there are any. The most frequent entries come first.
+// If the function of any site is known, `functions` has the hash for each site.
 void tally_append(const struct tally *t, bson_t *out);
 void tally_import(struct arena *a, struct tally *t, const bson_t *doc); // Adds the output of tally_append().
 
