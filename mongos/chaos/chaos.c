@@ -11,6 +11,7 @@
 #include "common/workload/testing/attempts.h"
 #include "common/workload/testing/forced_retries.h"
 #include "common/workload/testing/lost_replies.h"
+#include "mongos/chaos/duplicated_inserts.h"
 #include "mongos/chaos/fault.h"
 #include "mongos/chaos/shelter.h"
 #include "mongos/testing/peers.h"
@@ -103,6 +104,11 @@ static bool is_operation(const struct chaos *c, const struct request *r, enum re
   return class != RETRY_NOT_NEEDED || is_get_more(r) || command_is(r->command, TRAIT_QUERIES);
 }
 
+static enum moment moment_of(const struct request *r) {
+  if (is_get_more(r)) return BETWEEN_BATCHES;
+  return r->autocommit_given && !r->starts_transaction ? IN_TRANSACTION : BEFORE_OPERATION;
+}
+
 static int64_t wait_for_kind(enum fault_kind kind, const struct request *r) {
   if (kind == FAULT_FAILOVER) return FAILOVER_WAIT_MS + failover_time_ms;
   if (kind == FAULT_PAUSE) return PAUSE_WAIT_MS;
@@ -112,7 +118,7 @@ static int64_t wait_for_kind(enum fault_kind kind, const struct request *r) {
 static bool count_operation(struct chaos *c, struct request *r, struct error *err) {
   struct fault_runner *f = &c->faults;
   bool continues = r->autocommit_given && !r->starts_transaction;
-  enum moment moment = is_get_more(r) ? BETWEEN_BATCHES : continues ? IN_TRANSACTION : BEFORE_OPERATION;
+  enum moment moment = moment_of(r);
   // Without this wait, a short suite with many connections would finish during its first fault.
   if (!continues && schedule_is_due(&f->schedule) && !fault_await(f, r->op, MIGRATION_WAIT_MS, err)) return false;
   c->injector->operations++;
@@ -170,6 +176,7 @@ static void fail_over_before_reply(struct chaos *c, struct request *r, bson_t *r
 }
 
 static bool reply_loss_is_due(struct chaos *c) {
+  fault_chances_note(&c->injector->history.chances, 1u << FAULT_LOST_REPLY, false);
   return schedule_take(&c->faults.schedule, BEFORE_REPLY, 1u << FAULT_LOST_REPLY) == FAULT_LOST_REPLY;
 }
 
@@ -240,27 +247,65 @@ static void attribute_error(struct chaos *c, const struct request *r, const bson
                         arena_printf(r->op->arena, "It failed during %s. The driver did not retry it.", f->text));
 }
 
+// The first request on a collection finds no routing table in the cache, so this waits until the request has ended.
+static void note_chances(struct chaos *c, const struct request *r, enum retry_class class) {
+  if (!scheduled(c->injector->kinds) || r->command->flags & CMD_ENDS_TRANSACTION || !is_operation(c, r, class)) return;
+  unsigned kinds = faults_applicable(&c->faults, namespace_of(r), moment_of(r));
+  fault_chances_note(&c->injector->history.chances, kinds, attempt_is_spared(r));
+}
+
+static void after_retryable_write(struct chaos *c, struct request *r, bson_t *reply, bool is_accepted) {
+  if (is_retried_write(c->injector, r, reply)) return;
+  if (is_accepted || (r->autocommit_given && injector_victim_of(c->injector, r).origin.started_by_test))
+    fault_chances_note(&c->injector->history.chances, 1u << FAULT_LOST_REPLY, true);
+  else if (reply_loss_is_due(c))
+    lose_retried_reply(c->injector, r, NULL, reply);
+}
+
 bool chaos_finish(struct request *r, bson_t *reply, const struct error *err) {
   struct chaos *c = router_of(r)->chaos;
   gate_leave(&c->faults.gate, r);
   if (r->has_lsid && r->command && r->command->flags & CMD_ENDS_TRANSACTION) gate_release(&c->faults.gate, r);
-  if (!c->injector->kinds || !r->command || !r->conn) return true;
+  if (!r->command || !r->conn) return true;
+  bool is_accepted =
+      process_tracker->settings.record && !err && testing_is_application(r) && duplicated_inserts_record(r, reply);
+  if (!c->injector->kinds) return true;
+  enum retry_class class = retry_class_of(r);
+  note_chances(c, r, class);
   int32_t code = first_error_code(reply, err);
   if (code && testing_is_application(r)) attribute_error(c, r, reply, code);
   if (aimed_finish(c->injector, r, reply, err) || code || !testing_is_application(r)) return true;
-  enum retry_class class = retry_class_of(r);
   if (class == RETRY_NEVER_WRITE) return after_unretried_write(c, r, reply);
-  if (class == RETRY_BY_DRIVER && !is_retried_write(c->injector, r, reply) && reply_loss_is_due(c))
-    lose_retried_reply(c->injector, r, reply);
+  if (class == RETRY_BY_DRIVER) after_retryable_write(c, r, reply, is_accepted);
   return true;
 }
 
 // --- the report ---
 
+static bool all_shards_are_small(struct operation *op, struct router *rt) {
+  struct shard_type *shards;
+  struct error ignored;
+  const char *name, **hosts;
+  size_t n, members;
+  if (!shard_registry_all(op, rt->shards, false, &shards, &n, &ignored)) return false;
+  for (size_t i = 0; i < n; i++)
+    if (!replica_set_parse(op->arena, shards[i].host, &name, &hosts, &members, &ignored) || members >= ELECTION_MEMBERS)
+      return false;
+  return n > 0;
+}
+
+static void explain_missed_faults(struct operation *op, struct chaos *c) {
+  struct fault_history *h = &c->injector->history;
+  unsigned need_election = h->enabled & h->chances.kinds[CHANCE_ELIGIBLE] & (1u << FAULT_FAILOVER | 1u << FAULT_PAUSE);
+  h->chances.kinds[CHANCE_POSTPONED] |= c->faults.schedule.owed;
+  if (need_election && all_shards_are_small(op, c->faults.rt)) h->chances.kinds[CHANCE_NO_ELECTION] |= need_election;
+}
+
 void chaos_settle(struct operation *op, struct router *rt) {
   struct chaos *c = rt->chaos;
   follow_settings(c);
   (void)fault_await(&c->faults, op, MIGRATION_WAIT_MS, NULL);
+  explain_missed_faults(op, c);
   c->injector->history.errors += aborted_settle(&c->injector->aborted, op->loop, !c->injector->kinds);
 }
 

@@ -26,13 +26,18 @@ static enum gate_state gate_state_of(enum fault_kind kind) {
   return is_migration(kind) ? GATE_MIGRATION : GATE_FAILOVER;
 }
 
-unsigned faults_possible(struct fault_runner *f, const char *ns, enum moment moment) {
-  if (f->running) return 0;
+unsigned faults_applicable(const struct fault_runner *f, const char *ns, enum moment moment) {
   const struct routing *routing = ns ? routing_cache_peek(f->rt->cache, ns) : NULL;
   bool sharded = routing && routing->tracked && !routing->collection.unsplittable;
   unsigned possible = 1u << FAULT_FAILOVER | 1u << FAULT_PAUSE;
   if (sharded) possible |= 1u << FAULT_MIGRATION;
   if (sharded && moment != BETWEEN_BATCHES) possible |= 1u << FAULT_STALE_ROUTER; // getMore is not routed
+  return possible;
+}
+
+unsigned faults_possible(struct fault_runner *f, const char *ns, enum moment moment) {
+  if (f->running) return 0;
+  unsigned possible = faults_applicable(f, ns, moment);
   for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++)
     if (f->schedule.operations < f->retry_from[kind] || !gate_can_close(&f->gate, f->rt->loop, gate_state_of(kind)))
       possible &= ~(1u << kind);
@@ -78,9 +83,9 @@ static bool inject(struct operation *op, struct fault_runner *f, struct error *e
 // A kind that cannot be injected, such as a failover in a set of one member, is tried less and less often.
 static void note_failure(struct fault_runner *f, const struct error *err) {
   enum fault_kind kind = f->event.kind;
-  bson_strncpy(f->history->failures[kind], err->message, sizeof f->history->failures[kind]);
-  if (!bson_utf8_validate(f->history->failures[kind], strlen(f->history->failures[kind]), false))
-    f->history->failures[kind][0] = 0; // it was cut inside a character
+  char *failure = f->history->chances.failures[kind];
+  bson_strncpy(failure, err->message, sizeof f->history->chances.failures[kind]);
+  if (!bson_utf8_validate(failure, strlen(failure), false)) failure[0] = 0; // it was cut inside a character
   f->backoff[kind] = BSON_MIN(2 * f->backoff[kind] + BACKOFF_MIN, BACKOFF_MAX);
   f->retry_from[kind] = f->schedule.operations + f->backoff[kind];
   schedule_owe(&f->schedule, kind);

@@ -38,7 +38,9 @@ struct fault_runner {
   char remote_ns[FAULT_TEXT_BYTES], remote_text[FAULT_TEXT_BYTES];
 };
 
-// Returns a bit for each kind that fault_start() can start now for a request on `ns`, which may be NULL.
+// Returns a bit for each kind that applies to a request on `ns`, which may be NULL.
+unsigned faults_applicable(const struct fault_runner *f, const char *ns, enum moment moment);
+// Returns those of these kinds that fault_start() can start now.
 unsigned faults_possible(struct fault_runner *f, const char *ns, enum moment moment);
 // Starts a fault of a kind that faults_possible() has just returned, aimed at the data of this request.
 void fault_start(struct fault_runner *f, const struct request *r, const char *ns, enum fault_kind kind,

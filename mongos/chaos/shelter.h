@@ -1,4 +1,4 @@
-// Keeps faults and their consequences away from the transactions that a baseline or a comment has accepted.
+// Keeps faults and their consequences away from the transactions that chaos spares.
 #ifndef SHARDLET_MONGOS_CHAOS_SHELTER_H
 #define SHARDLET_MONGOS_CHAOS_SHELTER_H
 

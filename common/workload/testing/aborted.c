@@ -18,6 +18,7 @@ struct aborted {
   const char *explanation;
   int64_t event;
   bool at_commit;
+  bool is_unshared;   // another router has not replied, so a retry could go unnoticed
   bool is_remote;     // another router follows the transaction, and has its victim and its statements
   int64_t txn_number; // only if it is remote
   int statement_faults;
@@ -38,6 +39,24 @@ static void unlink_and_free(struct aborted **link) {
 
 void aborted_free(struct aborted_transactions *all) {
   while (all->first) unlink_and_free(&all->first);
+  map_free(all->sessions, NULL);
+  all->sessions = NULL;
+}
+
+// A retry has the same session and the same starting function as the aborted attempt, and a higher number.
+static struct retry_mark mark_of(const struct request *r, const struct attempt *x, int64_t number) {
+  const char *scope = x->victim.finding.scope ? x->victim.finding.scope : "";
+  return (struct retry_mark){.key = hash_bytes(hash_bytes(0, r->lsid, sizeof r->lsid), scope, strlen(scope)),
+                             .position = number};
+}
+
+// The first transaction of a session on a new primary may retry one that the previous primary has aborted.
+static void see_transaction(struct aborted_transactions *all, const struct request *r) {
+  const struct attempt *x = r->starts_transaction && !tracker_is_router(process_tracker) ? current_attempt(r) : NULL;
+  if (!x) return;
+  if (!all->sessions) all->sessions = map_new();
+  if (map_count(all->sessions) == MAX_FAULT_EVENTS || map_put(all->sessions, r->lsid, sizeof r->lsid, all)) return;
+  if (!x->victim.origin.in_next_test) fault_history_see_retry(all->history, mark_of(r, x, r->txn_number));
 }
 
 static void note_retry(struct aborted_transactions *all, struct aborted **link) {
@@ -66,6 +85,9 @@ void aborted_add(struct aborted_transactions *all, const struct request *r, cons
   const struct attempt *attempt = current_attempt(r);
   if (*link || !attempt || !attempt->victim.finding.ns || !is_transient(reply) || is_command(r, "abortTransaction"))
     return;
+  if (attempt->victim.origin.started_by_test) return; // the finding would blame code that cannot retry the transaction
+  if (r->txn_number < INT64_MAX)
+    fault_history_expect_retry(all->history, event, mark_of(r, attempt, r->txn_number + 1));
   struct arena *a = arena_new();
   struct aborted *x = *link = arena_zalloc(a, sizeof *x);
   *x = (struct aborted){.arena = a,
@@ -104,7 +126,7 @@ static bool run_had_crash(struct arena *a) {
 // Returns the number of findings that it has recorded.
 static int record(struct aborted_transactions *all, struct aborted **link) {
   // The error of a crash can end a correct program between an abort and its retry.
-  if (run_had_crash((*link)->arena)) {
+  if ((*link)->is_unshared || run_had_crash((*link)->arena)) {
     unlink_and_free(link);
     return 0;
   }
@@ -135,11 +157,11 @@ static bool tell_others(const struct request *r, const bson_t *body) {
 }
 
 void aborted_share(struct aborted_transactions *all, const struct request *r) {
-  const struct aborted *x = *find(all, r->lsid);
+  struct aborted *x = *find(all, r->lsid);
   if (!x || x->is_remote) return;
   bson_t *body = message_about(r);
   BCON_APPEND(body, "number", BCON_INT64(r->txn_number), "statementFaults", BCON_INT32(x->statement_faults));
-  if (!tell_others(r, body)) aborted_forget(all, r->lsid); // the retry could go unnoticed
+  if (!tell_others(r, body) && (x = *find(all, r->lsid))) x->is_unshared = true;
 }
 
 static void announce_next(struct aborted **link, const struct request *r, struct attempt *next) {
@@ -218,6 +240,7 @@ static int end_sessions(struct aborted_transactions *all, const struct request *
 
 int aborted_see_request(struct aborted_transactions *all, const struct request *r) {
   if (is_command(r, "endSessions")) return end_sessions(all, r);
+  see_transaction(all, r);
   struct aborted **link = r->has_lsid ? find(all, r->lsid) : NULL;
   if (!link || !*link || (r->autocommit_given && !r->starts_transaction)) return 0;
   struct attempt *next = current_attempt(r);

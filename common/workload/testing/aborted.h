@@ -12,9 +12,12 @@
 struct aborted_transactions {
   struct fault_history *history; // receives the outcomes
   struct aborted *first;
+  struct map
+      *sessions; // on a member: the set of those that have started a transaction since aborted_free(); may be NULL
 };
 
 void aborted_note_retry(struct aborted_transactions *all, const uint8_t lsid[16]);
+// Forgets all transactions, and leaves their outcomes to the report. A member calls it whenever its role changes.
 void aborted_free(struct aborted_transactions *all);
 // Follows the request's transaction if its reply has the label TransientTransactionError. `fault` names the cause,
 // and `event` is its id in the history or 0.

@@ -10,7 +10,7 @@ bool aimed_admit(struct injector *in, struct request *r, struct error *err) {
   in->history.errors += abandoned;
   if (is_command(r, "commitTransaction")) injector_note_commit(in, r);
   if (attempt_is_spared(r))
-    attempt_note_spared(r);
+    attempt_note_spared(r, &in->history);
   else if (force_retry(in, r, err) || stream_faults_interrupt(in, r, err))
     return false;
   losses_admit(in, r);

@@ -181,10 +181,19 @@ bool attempt_is_spared(const struct request *r) {
   return x && x->victim.finding.ns && (x->victim.spared || request_is_exempt(r));
 }
 
-void attempt_note_spared(const struct request *r) {
+void attempt_note_spared(const struct request *r, struct fault_history *h) {
   struct victim *victim = &current_attempt(r)->victim;
-  if (r->starts_transaction || !victim->spared) victim_note_suspect(process_tracker, victim, "spared");
+  if (command_is(r->command, TRAIT_WRITES_DOCUMENTS))
+    fault_chances_note(&h->chances, fault_kinds_with(ABORTS_TRANSACTION), true);
+  if (!r->starts_transaction && victim->spared) return;
   victim->spared = true;
+  // A baseline that is made from a report accepts its list `spared`, so a test's transaction stays out of it.
+  if (victim->origin.started_by_test) {
+    h->spared_transactions[SPARED_FOR_TESTS]++;
+    return;
+  }
+  h->spared_transactions[request_is_exempt(r) ? SPARED_BY_COMMENT : SPARED_BY_BASELINE]++;
+  victim_note_suspect(process_tracker, victim, "spared");
 }
 
 uint64_t testing_transaction_shape(const struct request *r) {

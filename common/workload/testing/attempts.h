@@ -3,6 +3,7 @@
 #ifndef SHARDLET_WORKLOAD_TESTING_ATTEMPTS_H
 #define SHARDLET_WORKLOAD_TESTING_ATTEMPTS_H
 
+#include "common/workload/testing/history.h"
 #include "common/workload/testing/occurrences.h"
 #include "common/workload/testing/sparing.h"
 
@@ -46,9 +47,11 @@ void attempts_finish(struct request *r, const struct error *err);
 void attempts_arrive(const struct request *r);
 void attempts_note_statement(const struct request *r, const struct statement *s, const bson_t *shape, bool had_effect);
 void attempts_note_empty_retry(struct tracker *t, const uint8_t lsid[16]);
-// Returns whether a baseline or a comment has accepted the request's transaction.
+// Returns whether a baseline or a comment has accepted the request's transaction, or a test file has started it
+// without a retry callback.
 bool attempt_is_spared(const struct request *r);
-void attempt_note_spared(const struct request *r); // Counts such a transaction once for the report.
+// Counts such a transaction once for the report.
+void attempt_note_spared(const struct request *r, struct fault_history *h);
 // Returns a hash of the namespaces, methods, shapes and sites of the writes of the request's transaction. Returns 0 if
 // it has no writes, if it retries a failed commit, or if the chaos kind `retries` or recording is off. Never yields.
 uint64_t testing_transaction_shape(const struct request *r);

@@ -72,6 +72,8 @@ struct attempt *attempt_begin_now(const struct request *r) {
   struct attempt *x = attempts_begin(process_tracker, r->lsid, r->txn_number, wall_us());
   process_tracker->records->transactions++;
   x->victim = victim_copy(x->arena, &victim);
+  // Only the test could retry such a transaction, so an abort would show no mistake of the application.
+  x->victim.spared |= victim.origin.started_by_test;
   return x;
 }
 

@@ -17,6 +17,7 @@ void suspect_retry(const struct request *r) {
 static bool commit_is_due(struct injector *in, const struct request *r, const struct attempt *x) {
   if (!injector_has(in, FAULT_RETRY) || !is_command(r, "commitTransaction")) return false;
   if (x->victim.origin.by_hand && x->statement_faults) return false;
+  if (!process_tracker->settings.record) in->history.chances.kinds[CHANCE_UNRECORDED] |= 1U << FAULT_RETRY;
   // The retry of a failed commit has no shape, because it must commit to show whether it has lost a write.
   uint64_t shape = testing_transaction_shape(r);
   if (!shape || !injector_is_first(in, FAULT_RETRY, shape)) return false;
@@ -33,8 +34,10 @@ static bool conflict_is_due(struct injector *in, const struct request *r, struct
   x->first_write = victim_hash(victim_hash(0, &x->victim), &write);
   if (x->statement_faults || x->before) return false;
   if (x->victim.origin.by_hand && injector_has(in, FAULT_RETRY) &&
-      !map_get(in->committers, &x->first_write, sizeof x->first_write))
+      !map_get(in->committers, &x->first_write, sizeof x->first_write)) {
+    fault_chances_note(&in->history.chances, 1U << FAULT_CONFLICT, false);
     return false;
+  }
   return injector_is_first(in, FAULT_CONFLICT, x->first_write);
 }
 

@@ -44,6 +44,11 @@ void remember_loss(struct injector *in, const struct request *r) {
   if (!has_lost_reply(in, r)) store_loss(in, r->lsid, r->txn_number, 0);
 }
 
+static struct retry_mark mark_of(const struct request *r) {
+  return (struct retry_mark){
+      .key = hash_bytes(hash_bytes(0, r->lsid, sizeof r->lsid), &r->txn_number, sizeof r->txn_number)};
+}
+
 // If `subject` is NULL, the event describes the request.
 static int64_t add_lost_reply(struct injector *in, const struct request *r, const bson_t *subject) {
   struct fault_event e = {.kind = FAULT_LOST_REPLY,
@@ -62,9 +67,18 @@ void replace_lost_reply(bson_t *reply, bool retryable) {
 
 // Closing the connection would make the driver clear its pool, and that fails the application's other operations,
 // including some that drivers never retry. The request therefore gets an error on an open connection.
-void lose_retried_reply(struct injector *in, const struct request *r, bson_t *reply) {
-  store_loss(in, r->lsid, r->txn_number, add_lost_reply(in, r, NULL));
+void lose_retried_reply(struct injector *in, const struct request *r, const bson_t *subject, bson_t *reply) {
+  int64_t event = add_lost_reply(in, r, subject);
+  store_loss(in, r->lsid, r->txn_number, event);
+  fault_history_expect_retry(&in->history, event, mark_of(r));
   replace_lost_reply(reply, true);
+  // Another router cannot recognize the retry by itself, because the reply shows no retry if it has changed nothing.
+  bson_t *news = arena_bson(r->op->arena);
+  struct peer_reply *replies;
+  size_t n;
+  doc_append_uuid(news, "_shardletChaosLoss", r->lsid);
+  BSON_APPEND_INT64(news, "number", r->txn_number);
+  (void)tracker_call_routers(r, news, &replies, &n);
 }
 
 // The application gets an error in any case, so it gets the network error that its own retry code expects.
@@ -123,7 +137,10 @@ bool losses_are_aimed(const struct injector *in) {
 
 void losses_admit(struct injector *in, const struct request *r) {
   const struct loss *loss = loss_of(in, r);
-  if (loss) fault_history_resolve(&in->history, loss->event, OUTCOME_RETRIED);
+  if (loss && loss->event)
+    fault_history_resolve(&in->history, loss->event, OUTCOME_RETRIED);
+  else if (loss)
+    fault_history_see_retry(&in->history, mark_of(r));
 }
 
 bool lose_first_reply(struct injector *in, const struct request *r, bson_t *reply, const struct error *err) {
@@ -133,23 +150,19 @@ bool lose_first_reply(struct injector *in, const struct request *r, bson_t *repl
     remember_loss(in, r);
     return false;
   }
-  if (is_retried_write(in, r, reply) || process_tracker->settings.survey != SURVEY_OFF) return false;
+  if (is_retried_write(in, r, reply) || process_tracker->settings.survey != SURVEY_OFF) {
+    fault_chances_note(&in->history.chances, 1U << FAULT_LOST_REPLY, true);
+    return false;
+  }
   struct victim victim = injector_victim_of(in, r);
+  fault_chances_note(&in->history.chances, 1U << FAULT_LOST_REPLY, victim.spared);
   if (victim.spared && !r->autocommit_given) victim_note_suspect(process_tracker, &victim, "spared");
   if (victim.spared || !injector_is_first(in, FAULT_LOST_REPLY, victim_hash(0, &victim))) return false;
   // Nearly every write would be a suspect and displace the others, so the event has the token for a baseline.
   bson_t *subject = arena_bson(r->op->arena);
   bson_concat(subject, victim_describe(r->op->arena, &victim));
   BCON_APPEND(subject, "spares", "[", BCON_UTF8(victim.token), "]");
-  store_loss(in, r->lsid, r->txn_number, add_lost_reply(in, r, subject));
-  replace_lost_reply(reply, true);
-  // The retry may be the first of its shape on another router, and its reply shows no retry if it has changed nothing.
-  bson_t *news = arena_bson(r->op->arena);
-  struct peer_reply *replies;
-  size_t n;
-  doc_append_uuid(news, "_shardletChaosLoss", r->lsid);
-  BSON_APPEND_INT64(news, "number", r->txn_number);
-  (void)tracker_call_routers(r, news, &replies, &n);
+  lose_retried_reply(in, r, subject, reply);
   return true;
 }
 

@@ -1,4 +1,4 @@
-// The fault kind `lost-replies`, which fails a write after it was applied. Only two functions here yield.
+// The fault kind `lost-replies`, which fails a write after it was applied. Only three functions here yield.
 #ifndef SHARDLET_WORKLOAD_TESTING_LOST_REPLIES_H
 #define SHARDLET_WORKLOAD_TESTING_LOST_REPLIES_H
 
@@ -12,8 +12,9 @@ bool is_retried_write(const struct injector *in, const struct request *r, const 
 void remember_loss(struct injector *in, const struct request *r);
 // Replaces a reply with an error. If `retryable` is set, the error has the label RetryableWriteError.
 void replace_lost_reply(bson_t *reply, bool retryable);
-// Injects the fault into a request that the driver retries.
-void lose_retried_reply(struct injector *in, const struct request *r, bson_t *reply);
+// Injects the fault into a request that the driver retries, and notifies the other routers. If `subject` is NULL, the
+// event describes the request. May yield.
+void lose_retried_reply(struct injector *in, const struct request *r, const bson_t *subject, bson_t *reply);
 // Injects the fault into any other write, and records the finding. The caller must send no reply.
 void lose_connection(struct injector *in, const struct request *r);
 // Returns true for the 1st, 10th, 100th and so on non-idempotent write of a command on a collection. Such a write may
@@ -25,7 +26,7 @@ bool spare_write(struct injector *in, const struct request *r, const bson_t *rep
 int32_t first_error_code(const bson_t *reply, const struct error *err);
 
 // Returns whether the first retryable write and the first commit of each shape lose their replies. On a router, this
-// needs all of AIMED_FAULTS, so that runs without the later kinds keep their faults.
+// needs all aimed kinds, so that runs without the later kinds keep their faults.
 bool losses_are_aimed(const struct injector *in);
 // Notes the arrival of a retry in the history.
 void losses_admit(struct injector *in, const struct request *r);

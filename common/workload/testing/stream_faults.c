@@ -1,5 +1,6 @@
 #include "common/workload/testing/stream_faults.h"
 
+#include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/service/cursors/cursor_id.h"
@@ -39,6 +40,12 @@ static struct followed_stream *stream_of(const struct injector *in, const struct
   return map_get(in->open_streams, &id, sizeof id);
 }
 
+static struct retry_mark mark_of(uint64_t pipeline, const struct origin *origin, int64_t at_ms) {
+  uint64_t site = hash_bytes(0, &origin->line, sizeof origin->line);
+  if (origin->file) site = hash_bytes(site, origin->file, strlen(origin->file));
+  return (struct retry_mark){.key = pipeline, .site = site, .position = at_ms};
+}
+
 bool stream_faults_interrupt(struct injector *in, const struct request *r, struct error *err) {
   struct followed_stream *s = injector_has(in, FAULT_STREAM) ? stream_of(in, r) : NULL;
   if (!s || (s->failed_at_start && (!s->has_delivered || s->failed_after_event))) return false;
@@ -50,6 +57,7 @@ bool stream_faults_interrupt(struct injector *in, const struct request *r, struc
                           .detail = s->has_delivered ? "after an event" : "before its first event",
                           .subject = victim_describe(r->op->arena, &s->victim)};
   s->event = injector_note_fault(in, r, &e);
+  fault_history_expect_retry(&in->history, s->event, mark_of(s->pipeline, &s->victim.origin, e.at_ms));
   victim_note_suspect(process_tracker, &s->victim, "stream");
   process_tracker->host.kill_cursor(r, s->cursor_id);
   keep(&in->interrupted_streams, map_remove(in->open_streams, &s->cursor_id, sizeof s->cursor_id));
@@ -106,16 +114,27 @@ static int64_t count_stream(struct injector *in, uint64_t shape) {
   return ++*count;
 }
 
+static bool has_start(const bson_t *options) {
+  return doc_has(options, "resumeAfter") || doc_has(options, "startAfter") || doc_has(options, "startAtOperationTime");
+}
+
+// Notes a possible resumption of a stream that any daemon has interrupted. It may return no cursor, for example if the
+// collection has been dropped.
+static void see_resumption(struct injector *in, const struct request *r) {
+  struct victim victim = victim_of_request(r);
+  fault_history_see_retry(&in->history, mark_of(pipeline_hash(r, victim.finding.ns), &victim.origin, clock_wall_ms()));
+}
+
 // Returns the stream that an aggregate resumes or begins, or NULL if the stream gets no faults. The caller owns it.
 static struct followed_stream *stream_for(struct injector *in, const struct request *r, const bson_t *options) {
   struct victim victim = victim_of_request(r);
   if (victim.spared) {
+    fault_chances_note(&in->history.chances, 1U << FAULT_STREAM, true);
     victim_note_suspect(process_tracker, &victim, "spared");
     return NULL;
   }
   struct resumption x = {.pipeline = pipeline_hash(r, victim.finding.ns), .origin = &victim.origin};
-  bool continues =
-      doc_has(options, "resumeAfter") || doc_has(options, "startAfter") || doc_has(options, "startAtOperationTime");
+  bool continues = has_start(options);
   if (continues) map_each(in->interrupted_streams, match_resumption, &x);
   if (x.found) {
     fault_history_resolve(&in->history, x.found->event, OUTCOME_RETRIED);
@@ -134,9 +153,10 @@ static struct followed_stream *stream_for(struct injector *in, const struct requ
 static void see_aggregate(struct injector *in, const struct request *r, const bson_t *reply) {
   bson_t options;
   int64_t id = cursor_id_of_reply(reply);
-  if (!id || !is_from_application(r) ||
-      !doc_doc(part_at(r->op->arena, r->body, "pipeline.0"), "$changeStream", &options))
+  if (!is_from_application(r) || !doc_doc(part_at(r->op->arena, r->body, "pipeline.0"), "$changeStream", &options))
     return;
+  if (injector_has(in, FAULT_STREAM) && has_start(&options)) see_resumption(in, r);
+  if (!id) return;
   in->history.untouched_streams += !injector_has(in, FAULT_STREAM);
   if (!injector_has(in, FAULT_STREAM) || process_tracker->settings.survey != SURVEY_OFF) return;
   struct followed_stream *s = stream_for(in, r, &options);
