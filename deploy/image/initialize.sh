@@ -54,6 +54,9 @@ end_initialization() {
   trap - TERM INT
   # shellcheck disable=SC2034 # entrypoint.sh uses it
   ready_messages=2 # MongoDB's image writes a message for its temporary server too.
+  # Testcontainers for .NET sets an empty user name to turn off access control. It then reads the log once a second, until it
+  # finds exactly one message.
+  [[ ! -v MONGO_INITDB_ROOT_USERNAME || -n $root_name ]] || export SHARDLET_READY_PAUSE=5
   say "The initialization is complete."
 }
 

@@ -2,6 +2,7 @@
 //
 // MongoDB's container image writes it twice if it initializes the data, and some tools count the messages. shardlet's
 // image writes as many, but only when clients can be served. It passes their number in SHARDLET_READY_MESSAGES.
+// If SHARDLET_READY_PAUSE is set, the second message follows the first after that many seconds. Both values are digits.
 #ifndef SHARDLET_NET_READY_MESSAGE_H
 #define SHARDLET_NET_READY_MESSAGE_H
 

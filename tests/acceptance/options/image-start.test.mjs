@@ -62,6 +62,17 @@ for (const [name, words, env, script, expected] of [
   });
 }
 
+// Testcontainers for .NET polls the log until it has exactly one message. MongoDB's image passes through that state.
+for (const words of [['cluster', '--shards', 1], ['mongod']]) {
+  test(`with a script and an empty user name, ${words[0]} writes its second ready message later`, async t => {
+    const container = newVolume(t, 'true')(words, { MONGO_INITDB_ROOT_USERNAME: '', MONGO_INITDB_ROOT_PASSWORD: '' });
+    const logged = count => until(() => readyMessages(container.output.stdout) === count, `exactly ${count} ready messages`);
+    await logged(1);
+    assert.equal((await ask({ listDatabases: 1 })).ok, 1);
+    await logged(2);
+  });
+}
+
 test('the temporary server writes no ready message, and a log file gets one', async t => {
   t.after(() => write('continue', '')); // The entry point does not stop during a script.
   const container = newVolume(t, 'echo seeding; until [ -e continue ]; do sleep 0.05; done')(['mongod', '--logpath', `${work}/log`, '--logappend']);

@@ -99,6 +99,13 @@ for (const [name, env, messages, options] of [
   });
 }
 
+test('.NET: an empty user name and a script', async t => {
+  const env = { MONGO_INITDB_ROOT_USERNAME: '', MONGO_INITDB_ROOT_PASSWORD: '' };
+  const container = new Container(t, { env, files: { [seed[0].target]: seed[0].content } });
+  await container.until(() => container.count(READY) === 1);
+  await checkServed(container.port);
+});
+
 test('.NET: a replica set', async t => {
   const files = { '/docker-entrypoint-initdb.d/key.sh': 'openssl rand -base64 32 >/tmp/key\nchmod 600 /tmp/key\n' };
   const container = new Container(t, { env: rootUser, files, command: ['--replSet', 'rs0', '--keyFile', '/tmp/key', '--bind_ip_all'] });
