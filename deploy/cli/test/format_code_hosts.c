@@ -21,10 +21,17 @@ static enum level level_of(const struct issue *issue) {
   return issue->fails ? LEVEL_ERROR : issue_is_urgent(issue) ? LEVEL_WARNING : LEVEL_NOTE;
 }
 
-static const char *message_of(struct arena *a, const struct issue *issue) {
+// The callers belong to the issue's first line, so they must not appear at another line of the issue.
+static bool has_known_callers(const struct issue *issue, const struct site *site) {
+  for (size_t i = 1; site && i < issue->sites.n; i++)
+    if (issue->sites.all[i].line == site->line && !strcmp(issue->sites.all[i].file, site->file)) return false;
+  return *issue->first->callers;
+}
+
+static const char *message_of(struct arena *a, const struct issue *issue, const struct site *site) {
   const struct finding *f = issue->first;
-  return text_plain(a, arena_printf(a, "%s%s%s: %s %s", issue_text(a, issue), *f->callers ? ", " : "", f->callers,
-                                    f->explanation, f->remedy));
+  const char *callers = has_known_callers(issue, site) ? arena_printf(a, ", %s", f->callers) : "";
+  return text_plain(a, arena_printf(a, "%s%s: %s %s", issue_text(a, issue), callers, f->explanation, f->remedy));
 }
 
 // Returns the part of a path below a directory, or NULL.
@@ -67,7 +74,7 @@ static void add_annotation(struct arena *a, const struct issue *issue, const str
                (long long)site->line);
   buf_printf(out, "title=%s::%s\n",
              encoded(a, text_plain(a, arena_printf(a, "%s (%s)", kind->title, kind->name)), "%:,"),
-             encoded(a, message_of(a, issue), "%"));
+             encoded(a, message_of(a, issue, site), "%"));
 }
 
 // Sets *site to one of the issue's lines. Its caller in another file follows them, because a change that adds a query
@@ -139,10 +146,10 @@ static const bson_t *sarif_result(const struct report *r, const struct issue *is
     BCON_APPEND(location, "physicalLocation", "{", "artifactLocation", "{", "uri", ".", "}", "}");
   BCON_APPEND(location, "logicalLocations", "[", "{", "fullyQualifiedName", BCON_UTF8(issue->ns), "}", "]");
   BCON_APPEND(result, "ruleId", BCON_UTF8(issue->first->kind->name), "level", BCON_UTF8(levels[level_of(issue)]),
-              "message", "{", "text", BCON_UTF8(escaped_message(a, message_of(a, issue))), "}", "locations", "[",
+              "message", "{", "text", BCON_UTF8(escaped_message(a, message_of(a, issue, site))), "}", "locations", "[",
               BCON_DOCUMENT(location), "]", "occurrenceCount", BCON_INT64(site ? site->count : issue->count),
               "partialFingerprints", "{", "shardletGroup/v1", BCON_UTF8(issue->first->group), "}");
-  append_callers(a, issue->first, result);
+  if (has_known_callers(issue, site)) append_callers(a, issue->first, result);
   if (r->settings->baseline) BSON_APPEND_UTF8(result, "baselineState", issue->known ? "unchanged" : "new");
   return result;
 }

@@ -47,26 +47,20 @@ static void add_list(const struct report *r, struct buf *out, const char *const 
 // --- the summary ---
 
 static void add_tiles(const struct report *r, struct buf *out) {
-  int64_t keys = 0, of_probe = 0, others = 0;
+  int64_t keys = 0, others = 0;
   buf_printf(out, "<div class=\"tiles\">\n");
   for (size_t start = 0, end = 0; start < r->n_issues; start = end) {
     const struct kind *kind = r->issues[start].first->kind;
     size_t n = 0;
-    for (; end < r->n_issues && r->issues[end].first->kind == kind; end++)
-      n += issue_is_urgent(&r->issues[end]) ? (size_t)r->issues[end].findings : 0;
+    for (; end < r->n_issues && r->issues[end].first->kind == kind; end++) n += issue_is_urgent(&r->issues[end]);
     if (n)
       buf_printf(out, "<a class=\"tile\" href=\"#kind-%s\"><b>%zu</b>%s</a>\n", html(r, kind->name), n,
                  html(r, kind->title));
   }
-  for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
-    if (!issue_is_urgent(issue)) *(issue->of_probe ? &of_probe : &others) += issue->findings;
-  }
+  for (size_t i = 0; i < r->n_issues; i++) others += !issue_is_urgent(&r->issues[i]);
   if (others)
     buf_printf(out, "<a class=\"tile minor\" href=\"#findings\"><b>%lld</b>In the baseline, or clean-up</a>\n",
                (long long)others);
-  if (of_probe)
-    buf_printf(out, "<a class=\"tile minor\" href=\"#default\"><b>%lld</b>Only under the default key</a>\n",
-               (long long)of_probe);
   for (size_t i = 0; i < r->n_collections; i++) keys += r->collections[i].has_better_key;
   buf_printf(out, "</div>\n");
   if (r->advises_keys)
@@ -83,12 +77,12 @@ static void add_summary(const struct report *r, struct buf *out) {
   if (r->errors) buf_printf(out, "<p>%s</p>\n", html(r, r->errors));
   if (r->chaos) buf_printf(out, "<p>%s</p>\n", html(r, r->chaos));
   if (r->chaos_advice) buf_printf(out, "<p>%s</p>\n", html(r, r->chaos_advice));
+  if (r->untested) buf_printf(out, "<p>%s</p>\n", html(r, r->untested));
   if (r->failure) buf_printf(out, "<p class=\"failing\">%s</p>\n", html(r, r->failure));
-  for (const struct causes *c = r->causes; c < r->causes + CAUSE_LISTS; c++) {
-    if (!*c->items) continue;
-    buf_printf(out, "<p>%s</p>\n", c->heading);
-    add_list(r, out, c->items, "span");
-  }
+  if (r->n_causes) buf_printf(out, "<ol>\n");
+  for (const struct cause *c = r->causes; c < r->causes + r->n_causes; c++)
+    buf_printf(out, "<li>%s. %s</li>\n", html(r, cause_text(r->arena, c)), html(r, c->advice ? c->advice : ""));
+  if (r->n_causes) buf_printf(out, "</ol>\n");
   add_tiles(r, out);
   if (!n) return;
   buf_printf(out, "<h2>Fix first</h2>\n<ol>\n");
@@ -174,30 +168,21 @@ static void add_issue(const struct report *r, struct buf *out, const struct issu
   if (*issue_status(issue))
     buf_printf(out, "<p class=\"small %s\">%s</p>", issue->fails ? "failing" : "minor", issue_status(issue));
   buf_printf(out, "</td><td><code>%s</code><p class=\"small minor\">%s</p></td><td class=\"count\">%s</td></tr>\n",
-             html(r, sites_text(a, &issue->sites, SHOWN_SITES)), html(r, finding_origin(a, issue->first)),
+             html(r, sites_text(a, &issue->sites, SHOWN_SITES)), html(r, issue_origin(a, issue)),
              text_count(a, issue->count, NULL));
 }
 
-// Writes the issues that result from the default key, or the others.
-static void add_issues(const struct report *r, struct buf *out, bool of_probe) {
+static void add_issues(const struct report *r, struct buf *out) {
   const struct kind *kind = NULL;
   const char *explained = "";
   for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
-    if ((issue->of_probe && !issue->fails) != of_probe) continue;
-    if (!kind && of_probe)
-      buf_printf(
-          out,
-          "<h2 id=\"default\">Findings of the default key</h2>\n<p>These collections had no rule, so they got the key "
-          "{_id: \"hashed\"}. "
-          "Choose their keys before you change any of this code.</p>\n");
-    if (!kind && !of_probe) buf_printf(out, "<h2 id=\"findings\">Findings</h2>\n");
+    if (!kind) buf_printf(out, "<h2 id=\"findings\">Findings</h2>\n");
     if (issue->first->kind != kind) {
       if (kind) buf_printf(out, "</table>\n");
       kind = issue->first->kind;
       explained = issue_advice(r->arena, issue);
-      buf_printf(out, "<h3 id=\"%s-%s\">%s <code class=\"minor\">%s</code></h3>\n<p>%s</p>\n",
-                 of_probe ? "default" : "kind", html(r, kind->name), html(r, kind->title), html(r, kind->name),
-                 html(r, explained));
+      buf_printf(out, "<h3 id=\"kind-%s\">%s <code class=\"minor\">%s</code></h3>\n<p>%s</p>\n", html(r, kind->name),
+                 html(r, kind->title), html(r, kind->name), html(r, explained));
       buf_printf(out,
                  "<table>\n<tr><th>Operation</th><th class=\"wide\">Source</th><th class=\"count\">Count</th></tr>\n");
     }
@@ -216,8 +201,7 @@ void format_html(const struct report *r, struct buf *out) {
   buf_printf(out, "%s<title>%s</title>\n</head>\n<body>\n<h1>%s</h1>\n", head, r->title, r->title);
   add_summary(r, out);
   if (r->advises_keys) add_collections(r, out);
-  add_issues(r, out, false);
-  add_issues(r, out, true);
+  add_issues(r, out);
   add_section(r, out, "Notes", r->notes);
   add_section(r, out, r->errors ? "Spared by the baseline" : "Spared by chaos", r->spared);
   add_section(r, out, "Queries of the tests (not counted)", r->of_tests);

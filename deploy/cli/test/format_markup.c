@@ -23,8 +23,10 @@ static const char *paragraph(const struct report *r, const char *const *sentence
   return text;
 }
 
-const char *finding_origin(struct arena *a, const struct finding *f) {
-  const char *text = *f->callers ? arena_printf(a, " Source: %s.", f->callers) : "";
+const char *issue_origin(struct arena *a, const struct issue *issue) {
+  const struct finding *f = issue->first;
+  const char *text =
+      *f->callers ? arena_printf(a, " %s: %s.", issue->sites.n > 1 ? "The first line" : "Source", f->callers) : "";
   if (*f->labels) text = arena_printf(a, "%s Labels: %s.", text, f->labels);
   if (*f->app_names) text = arena_printf(a, "%s Applications: %s.", text, f->app_names);
   return *text ? text + 1 : text;
@@ -32,22 +34,23 @@ const char *finding_origin(struct arena *a, const struct finding *f) {
 
 // --- JUnit XML ---
 
-// Without --failOn, every new finding is a failure, so that a CI server shows it.
-static bool is_junit_failure(const struct report *r, const struct finding *f) {
-  return r->settings->fail_on[0] ? f->fails : !f->known;
+// Without --failOn, a new finding is a failure, so that a CI server shows it.
+static bool is_junit_failure(const struct report *r, const struct issue *issue) {
+  return r->settings->fail_on[0] ? issue->fails : !issue->known && !issue->first->opt_in;
 }
 
-static void junit_add_finding(const struct report *r, struct buf *out, const struct finding *f) {
+static void junit_add_issue(const struct report *r, struct buf *out, const struct issue *issue) {
   struct arena *a = r->arena;
+  const struct finding *f = issue->first;
   const char *name =
       finding_is_unhandled(f) ? f->group : arena_printf(a, "%s %s %s", f->kind->name, f->ns, f->operation);
-  const char *sites = f->sites.n && !finding_is_unhandled(f)
-                          ? arena_printf(a, "Sent by %s. ", sites_text(a, &f->sites, SHOWN_SITES))
+  const char *sites = issue->sites.n && !finding_is_unhandled(f)
+                          ? arena_printf(a, "Sent by %s. ", sites_text(a, &issue->sites, SHOWN_SITES))
                           : "";
   const char *details = xml(r, arena_printf(a, "%s %s Count: %lld. %s%s", f->explanation, f->remedy,
-                                            (long long)f->count, sites, finding_origin(a, f)));
+                                            (long long)issue->count, sites, issue_origin(a, issue)));
   buf_printf(out, "    <testcase classname=\"shardlet.%s\" name=\"%s\">\n", xml(r, f->kind->name), xml(r, name));
-  if (is_junit_failure(r, f))
+  if (is_junit_failure(r, issue))
     buf_printf(out, "      <failure type=\"%s\" message=\"%s\">%s</failure>\n", xml(r, f->kind->name),
                xml(r, f->explanation), details);
   else
@@ -58,18 +61,18 @@ static void junit_add_finding(const struct report *r, struct buf *out, const str
 
 void format_junit(const struct report *r, struct buf *out) {
   size_t failures = 0;
-  for (size_t i = 0; i < r->n_findings; i++) failures += is_junit_failure(r, &r->findings[i]);
+  for (size_t i = 0; i < r->n_issues; i++) failures += is_junit_failure(r, &r->issues[i]);
   const char *totals =
-      arena_printf(r->arena, "tests=\"%zu\" failures=\"%zu\" errors=\"0\"", r->n_findings + r->n_collections, failures);
+      arena_printf(r->arena, "tests=\"%zu\" failures=\"%zu\" errors=\"0\"", r->n_issues + r->n_collections, failures);
   buf_printf(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"shardlet\" %s>\n", totals);
-  buf_printf(out, "  <testsuite name=\"%s\" %s skipped=\"%zu\">\n", r->title, totals, r->n_findings - failures);
+  buf_printf(out, "  <testsuite name=\"%s\" %s skipped=\"%zu\">\n", r->title, totals, r->n_issues - failures);
   for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
     const char *summary =
         !r->advises_keys ? "" : arena_printf(r->arena, "%s. %s %s", c->sharding, c->advice, paragraph(r, c->details));
     buf_printf(out, "    <testcase classname=\"shardlet.collections\" name=\"%s\">\n", xml(r, c->ns));
     buf_printf(out, "      <system-out>%s</system-out>\n    </testcase>\n", xml(r, summary));
   }
-  for (size_t i = 0; i < r->n_findings; i++) junit_add_finding(r, out, &r->findings[i]);
+  for (size_t i = 0; i < r->n_issues; i++) junit_add_issue(r, out, &r->issues[i]);
   buf_printf(out, "    <system-out>");
   if (r->warning) buf_printf(out, "%s\n", xml(r, r->warning));
   buf_printf(out, "%s.\n", r->headline);
@@ -79,6 +82,7 @@ void format_junit(const struct report *r, struct buf *out) {
   if (r->errors) buf_printf(out, "%s\n", xml(r, r->errors));
   if (r->chaos) buf_printf(out, "%s\n", xml(r, r->chaos));
   if (r->chaos_advice) buf_printf(out, "%s\n", xml(r, r->chaos_advice));
+  if (r->untested) buf_printf(out, "%s\n", xml(r, r->untested));
   buf_printf(out, "%s</system-out>\n  </testsuite>\n</testsuites>\n", xml(r, r->verdict));
 }
 
@@ -98,28 +102,22 @@ static void markdown_add_summary(const struct report *r, struct buf *out) {
   if (r->errors) buf_printf(out, "\n%s\n", markdown(r, r->errors));
   if (r->chaos) buf_printf(out, "\n%s\n", markdown(r, r->chaos));
   if (r->chaos_advice) buf_printf(out, "\n%s\n", markdown(r, r->chaos_advice));
-  if (r->failure) buf_printf(out, "\n**%s**\n", r->failure);
-  for (const struct causes *c = r->causes; c < r->causes + CAUSE_LISTS; c++) {
-    if (*c->items) buf_printf(out, "\n%s\n\n", c->heading);
-    for (const char *const *item = c->items; *item; item++) buf_printf(out, "- %s\n", markdown(r, *item));
-  }
+  if (r->untested) buf_printf(out, "\n%s\n", markdown(r, r->untested));
+  if (r->failure) buf_printf(out, "\n**%s**\n%s", r->failure, r->n_causes ? "\n" : "");
+  for (const struct cause *c = r->causes; c < r->causes + r->n_causes; c++)
+    buf_printf(out, "- %s. %s\n", markdown(r, cause_text(r->arena, c)), markdown(r, c->advice ? c->advice : ""));
   if (n) buf_printf(out, "\n## Fix first\n\n| | Problem | Source | Operation |\n| ---: | --- | --- | --- |\n");
   for (size_t i = 0; i < n; i++)
     buf_printf(out, "| %zu | %s | %s | %s |\n", i + 1, markdown(r, urgent[i]->first->kind->title),
                markdown(r, issue_place(r->arena, urgent[i])), markdown(r, issue_text(r->arena, urgent[i])));
 }
 
-// Writes the issues that result from the default key, or the others.
-static void markdown_add_issues(const struct report *r, struct buf *out, bool of_probe) {
+static void markdown_add_issues(const struct report *r, struct buf *out) {
   struct arena *a = r->arena;
   const struct kind *kind = NULL;
   const char *explained = "";
   for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
-    if ((issue->of_probe && !issue->fails) != of_probe) continue;
-    if (!kind)
-      buf_printf(out, of_probe ? "\n## Findings of the default key\n\nChoose the keys of these collections before you "
-                                 "change any of this code.\n"
-                               : "\n## Findings\n");
+    if (!kind) buf_printf(out, "\n## Findings\n");
     if (issue->first->kind != kind) {
       kind = issue->first->kind;
       explained = kind->advice ? kind->advice : issue->first->remedy;
@@ -131,7 +129,7 @@ static void markdown_add_issues(const struct report *r, struct buf *out, bool of
     buf_printf(out, "| %s | %s | %lld | %s%s |\n", markdown(r, issue_text(a, issue)),
                markdown(r, sites_text(a, &issue->sites, SHOWN_SITES)), (long long)issue->count,
                *issue_status(issue) ? arena_printf(a, "**(%s)** ", issue_status(issue)) : "",
-               markdown(r, arena_printf(a, "%s %s", own, finding_origin(a, f))));
+               markdown(r, arena_printf(a, "%s %s", own, issue_origin(a, issue))));
   }
 }
 
@@ -153,10 +151,10 @@ static void markdown_add_collections(const struct report *r, struct buf *out) {
 void format_markdown(const struct report *r, struct buf *out) {
   markdown_add_summary(r, out);
   if (r->advises_keys) markdown_add_collections(r, out);
-  markdown_add_issues(r, out, false);
-  markdown_add_issues(r, out, true);
+  markdown_add_issues(r, out);
   markdown_add_section(r, out, r->errors ? "Spared by the baseline" : "Spared by chaos", r->spared);
   markdown_add_section(r, out, "Queries of the tests (not counted)", r->of_tests);
+  markdown_add_section(r, out, "Injected faults", r->faults);
   if (r->notes[0]) buf_printf(out, "\n## Notes\n\n");
   for (const char *const *note = r->notes; *note; note++) buf_printf(out, "- Note: %s\n", markdown(r, *note));
 }

@@ -1,24 +1,30 @@
-// Writes the short report. It shows as much as fits into MAX_LINES.
+// Writes the short report. It shows as much as fits into a fixed number of lines.
 #include <string.h>
 
-#include "common/bson/doc.h"
 #include "deploy/cli/test/errors/wording.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
 
-enum { WIDTH = 120, MAX_LINES = 40, MAX_ISSUES = 10, MAX_COLLECTIONS = 10, MAX_NOTES = 4, MAX_COLUMN = 44 };
-enum { MIN_ISSUES = 3, MIN_COLLECTIONS = 2, MAX_OPERATION = 100 };
-enum { MAX_CAUSES = 4, MAX_PLAIN_CAUSES = 6 }; // in each list; the report of a plain set needs no room for keys
+enum { WIDTH = 120, MAX_COLUMN = 44, MAX_OPERATION = 100 };
+enum { PASSED_LINES = 30, FAILED_LINES = 20 };
+enum { MAX_CAUSES = 6, MAX_ISSUES = 10, MAX_ADVICE = 6, MAX_DETAILS = 3, MAX_NOTES = 3, NAMED_COLLECTIONS = 3 };
 
+// The limit of each part.
 struct layout {
-  size_t issues, collections, notes;
+  size_t causes, issues, advice, notes;
   size_t details; // lines below the advice for a collection
+  bool brief;     // an issue has its remedy without the explanation
 };
 
 static void add_paragraph(const struct report *r, struct buf *out, size_t indent, const char *text) {
   buf_printf(out, "%*s", (int)indent, "");
   text_add_wrapped(out, text_plain(r->arena, text), indent, WIDTH);
+}
+
+static void add_item(const struct report *r, struct buf *out, const char *mark, const char *text) {
+  buf_printf(out, "%s", mark);
+  text_add_wrapped(out, text_plain(r->arena, text), strlen(mark), WIDTH);
 }
 
 static size_t widened(size_t column, const char *text) {
@@ -33,9 +39,36 @@ static const char *shortened(struct arena *a, const char *text, size_t limit) {
 
 // --- findings ---
 
+static const char *advice_of(struct arena *a, const struct layout *l, const struct issue *issue) {
+  const struct finding *f = issue->first;
+  bool is_whole =
+      f->kind->advice || !l->brief || f->kind == finding_kinds; // only the explanation tells rejections apart
+  return arena_printf(a, "%s: %s", f->kind->name, is_whole ? issue_advice(a, issue) : f->remedy);
+}
+
+// Returns the advice of an issue, or NULL if the next entry shares it. Entries with the same remedy share their advice,
+// unless they are different rejections. `previous` and `next` may be NULL.
+static const char *advice_between(struct arena *a, const struct layout *l, const struct issue *previous,
+                                  const struct issue *issue, const struct issue *next) {
+  const struct finding *f = issue->first;
+  bool is_rejection = f->kind == finding_kinds;
+  const char *advice = advice_of(a, l, issue);
+  if (next && next->first->kind == f->kind &&
+      (!strcmp(advice, advice_of(a, l, next)) || (!is_rejection && !strcmp(f->remedy, next->first->remedy))))
+    return NULL;
+  bool is_shared = previous && previous->first->kind == f->kind && !strcmp(f->remedy, previous->first->remedy) &&
+                   strcmp(advice, advice_of(a, l, previous)) != 0;
+  return is_shared ? advice_of(a, &(struct layout){.brief = true}, issue) : advice;
+}
+
 static const char *place_of(struct arena *a, const struct issue *issue) {
   const char *first = sites_text(a, &(struct sites){issue->sites.all, issue->sites.n > 0}, 1);
   return text_plain(a, issue->sites.n > 1 ? arena_printf(a, "%s (+%zu)", first, issue->sites.n - 1) : first);
+}
+
+static const char *labels_of(struct arena *a, const struct issue *issue) {
+  const struct finding *f = issue->first;
+  return issue->sites.n || !*f->labels ? "" : arena_printf(a, "   in: %s", shortened(a, f->few_labels, MAX_OPERATION));
 }
 
 static void add_issues(const struct report *r, const struct layout *l, struct buf *out) {
@@ -46,197 +79,191 @@ static void add_issues(const struct report *r, const struct layout *l, struct bu
     titles = widened(titles, shown[i]->first->kind->title);
     places = widened(places, place_of(a, shown[i]));
   }
-  if (n) buf_printf(out, "\nFix first\n");
+  if (n) buf_printf(out, "%s%s\n", r->failure ? "" : "\n", r->n_causes ? "Other findings" : "Fix first");
   for (size_t i = 0; i < n; i++) {
     const struct finding *f = shown[i]->first;
-    const char *place = place_of(a, shown[i]), *advice = issue_advice(a, shown[i]);
-    buf_printf(out, "%3zu. %-*s   %-*s%s%s", i + 1, (int)titles, text_plain(a, f->kind->title), (int)places, place,
-               places || *place ? "   " : "", shortened(a, issue_text(a, shown[i]), MAX_OPERATION));
-    if (!*place && *f->labels) buf_printf(out, "   in: %s", shortened(a, f->few_labels, MAX_OPERATION));
-    buf_add_byte(out, '\n');
+    const char *place = place_of(a, shown[i]);
+    buf_printf(out, "%3zu. %-*s   %-*s%s%s%s\n", i + 1, (int)titles, text_plain(a, f->kind->title), (int)places, place,
+               places || *place ? "   " : "", shortened(a, issue_text(a, shown[i]), MAX_OPERATION),
+               labels_of(a, shown[i]));
     if (*f->callers) buf_printf(out, "     %s\n", text_plain(a, f->callers));
-    // The entries of a kind share their advice, unless they have different remedies or are different rejections.
-    bool continues = i + 1 < n && shown[i + 1]->first->kind == f->kind &&
-                     (f->kind->advice || !strcmp(f->remedy, shown[i + 1]->first->remedy)) &&
-                     (f->kind != finding_kinds || !strcmp(advice, issue_advice(a, shown[i + 1])));
-    bool is_shared = i && shown[i - 1]->first->kind == f->kind && strcmp(advice, issue_advice(a, shown[i - 1])) != 0;
-    if (!continues)
-      add_paragraph(
-          r, out, 5,
-          arena_printf(a, "%s: %s", f->kind->name, is_shared && f->kind != finding_kinds ? f->remedy : advice));
+    const char *advice = advice_between(a, l, i ? shown[i - 1] : NULL, shown[i], i + 1 < n ? shown[i + 1] : NULL);
+    if (advice) add_paragraph(r, out, 5, advice);
   }
-  if (omitted) buf_printf(out, "     ... and %zu more. --report report.html lists all of them.\n", omitted);
+  if (n && omitted) buf_printf(out, "     ... and %zu more. --report report.html lists all of them.\n", omitted);
+  if (!n && omitted)
+    buf_printf(out, "--report report.html lists %s.\n", text_count(a, (int64_t)omitted, "other finding"));
+}
+
+// --- the causes of a failure ---
+
+static void add_causes(const struct report *r, const struct layout *l, struct buf *out) {
+  struct arena *a = r->arena;
+  size_t n = BSON_MIN(r->n_causes, l->causes);
+  add_paragraph(r, out, 0, r->failure);
+  for (const struct cause *c = r->causes; c < r->causes + n; c++) {
+    const char *advice = c->advice;
+    add_item(r, out, "  - ", shortened(a, cause_text(a, c), 3 * (size_t)MAX_OPERATION));
+    if (c->issue) {
+      const struct issue *previous = c > r->causes ? c[-1].issue : NULL,
+                         *next = c + 1 < r->causes + n ? c[1].issue : NULL;
+      advice = advice_between(a, l, previous, c->issue, next);
+      if (advice && c->advice) advice = arena_printf(a, "%s %s", advice, c->advice);
+    }
+    if (advice) add_paragraph(r, out, 4, advice);
+  }
+  if (n < r->n_causes)
+    buf_printf(out, "    ... and %zu more. --report report.html lists all of them.\n", r->n_causes - n);
 }
 
 // --- shard keys ---
 
-static bool has_advice(const struct collection_summary *c) {
-  if (c->has_better_key) return true;
-  return !c->keep_unsharded && !c->has_no_rule && !c->lacks_operations &&
-         (c->operations || c->is_probe || !c->is_sharded);
+// The collections that get the same advice.
+struct advice_row {
+  const struct collection_summary *first;
+  const char *names;
+  size_t n;
+};
+
+// The findings under a chosen key are listed themselves, so such a collection needs advice only for a better key.
+static bool needs_advice(const struct collection_summary *c) {
+  return c->has_better_key || (c->suffers_from_probe && (c->unsuitable || !c->lacks_operations));
 }
 
-// Keys to adopt get half of the room, and the rest goes to the busiest collections.
-static const bool *choose_collections(const struct report *r, size_t limit) {
-  bool *chosen = arena_zalloc(r->arena, r->n_collections + 1);
-  size_t n = 0;
-  for (size_t i = 0; i < r->n_collections && 2 * (n + 1) <= limit; i++)
-    n += chosen[i] = r->collections[i].has_better_key;
-  for (size_t i = 0; i < r->n_collections && n < limit; i++) {
-    if (!chosen[i]) n += chosen[i] = has_advice(&r->collections[i]);
-  }
-  return chosen;
-}
-
-static void add_rest(const struct report *r, const bool *chosen, struct buf *out) {
+// Returns the rows with the keys to adopt first, and then the busiest. Sets *n to their number.
+static const struct advice_row *advice_rows(const struct report *r, size_t *n) {
   struct arena *a = r->arena;
-  int64_t advised = 0, lacking = 0, unsharded = 0;
-  const char *text = "";
-  for (size_t i = 0; i < r->n_collections; i++) {
-    const struct collection_summary *c = &r->collections[i];
-    if (!chosen[i]) ++*(has_advice(c) ? &advised : c->keep_unsharded || c->has_no_rule ? &unsharded : &lacking);
+  struct advice_row *rows = arena_zalloc(a, (r->n_collections + 1) * sizeof *rows);
+  struct map *by_reason = map_in_arena(a);
+  *n = 0;
+  for (int better = 1; better >= 0; better--) {
+    for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
+      if (!needs_advice(c) || c->has_better_key != better) continue;
+      bool merges = c->unsuitable && !c->details[0];
+      struct advice_row *row = merges ? map_gets(by_reason, c->unsuitable) : NULL;
+      if (!row) *(row = &rows[(*n)++]) = (struct advice_row){.first = c, .names = c->ns};
+      if (merges) (void)map_puts(by_reason, c->unsuitable, row);
+      if (row->n && row->n < NAMED_COLLECTIONS) row->names = arena_printf(a, "%s, %s", row->names, c->ns);
+      row->n++;
+    }
   }
-  if (advised)
-    text = arena_printf(a, " --report report.html has advice on %s.", text_count(a, advised, "more collection"));
-  if (lacking)
-    text = arena_printf(a, "%s %s had too few operations for advice.", text, text_count(a, lacking, "collection"));
-  if (unsharded)
-    text = arena_printf(a, "%s The rules leave %s unsharded.", text, text_count(a, unsharded, "collection"));
-  if (*text) add_paragraph(r, out, 2, text + 1);
+  return rows;
 }
 
-static void add_collections(const struct report *r, const struct layout *l, struct buf *out) {
+static void add_advice_row(const struct report *r, const struct layout *l, const struct advice_row *row, size_t column,
+                           struct buf *out) {
   struct arena *a = r->arena;
-  const bool *chosen = choose_collections(r, l->collections);
-  size_t column = 0;
-  for (size_t i = 0; i < r->n_collections; i++) column = chosen[i] ? widened(column, r->collections[i].ns) : column;
-  if (r->n_collections) buf_printf(out, "\nShard keys\n");
-  for (size_t i = 0; i < r->n_collections; i++) {
-    const struct collection_summary *c = &r->collections[i];
-    if (!chosen[i]) continue;
-    buf_printf(out, "  %-*s   %s\n", (int)column, text_plain(a, c->ns), text_plain(a, c->advice));
-    size_t details = c == r->keyless ? SIZE_MAX : l->details; // keeps the next step
-    for (size_t k = 0; k < details && c->details[k]; k++)
-      buf_printf(out, "  %*s   %s\n", (int)column, "", shortened(a, c->details[k], 2 * (size_t)MAX_OPERATION));
+  const struct collection_summary *c = row->first;
+  if (row->n > 1) {
+    const char *more = row->n > NAMED_COLLECTIONS ? arena_printf(a, " and %zu more", row->n - NAMED_COLLECTIONS) : "";
+    add_paragraph(r, out, 2,
+                  arena_printf(a, "%s%s: Leave each unsharded, because %s.", row->names, more, c->unsuitable));
+    return;
   }
-  add_rest(r, chosen, out);
+  buf_printf(out, "  %-*s   %s\n", (int)column, text_plain(a, c->ns), text_plain(a, c->advice));
+  for (size_t k = 0; k < l->details && c->details[k]; k++)
+    buf_printf(out, "  %*s   %s\n", (int)column, "", shortened(a, c->details[k], 2 * (size_t)MAX_OPERATION));
+}
+
+static void add_advice(const struct report *r, const struct layout *l, struct buf *out) {
+  size_t n, column = 0;
+  const struct advice_row *rows = advice_rows(r, &n);
+  size_t shown = BSON_MIN(n, l->advice);
+  bool saves = false;
+  if (!shown) return;
+  for (size_t i = 0; i < shown; i++) column = rows[i].n == 1 ? widened(column, rows[i].names) : column;
+  buf_printf(out, "%sShard keys\n", r->failure ? "" : "\n");
+  for (size_t i = 0; i < shown; i++) add_advice_row(r, l, &rows[i], column, out);
+  if (shown < n)
+    buf_printf(out, "  ... and %zu more. --report report.html has advice on all collections.\n", n - shown);
+  for (size_t i = 0; i < n; i++) saves |= rows[i].first->has_better_key && rows[i].first->best_key;
+  if (saves && !r->settings->keys.path) buf_printf(out, "  Run with --saveKeys shardlet.yaml to keep these keys.\n");
 }
 
 // --- the whole ---
 
-static void add_notes(const struct report *r, const struct layout *l, struct buf *out) {
-  bool suggests = false, saves = false;
+static bool lacks_line(const struct report *r) {
+  for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++)
+    if (issue_is_urgent(issue) && !issue->sites.n) return true;
+  return false;
+}
+
+static void add_summary(const struct report *r, const struct layout *l, struct buf *out) {
+  if (!r->failure) buf_add_byte(out, '\n');
+  for (size_t i = 0; i < r->n_main_notes && i < l->notes; i++) add_item(r, out, "Note: ", r->notes[i]);
+  if (r->repairable_gap && l->notes && (r->failure || lacks_line(r))) add_item(r, out, "Note: ", r->repairable_gap);
+  if (r->chaos) add_paragraph(r, out, 0, r->chaos);
+  if (r->chaos_advice) add_paragraph(r, out, 0, r->chaos_advice);
+  if (r->untested) buf_printf(out, "%s\n", text_plain(r->arena, r->untested));
+  if (!r->errors && (!r->failure || r->n_failing)) buf_printf(out, "%s\n", r->verdict);
+}
+
+static size_t count_lines(const char *text) {
   size_t n = 0;
-  for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
-    suggests |= c->has_better_key;
-    saves |= c->has_better_key && c->best_key;
-  }
-  buf_add_byte(out, '\n');
-  if (r->uncounted) add_paragraph(r, out, 0, r->uncounted);
-  for (const char *const *gap = r->gaps; *gap; gap++) add_paragraph(r, out, 0, *gap);
-  if (r->unlisted) add_paragraph(r, out, 0, r->unlisted);
-  if (suggests)
-    buf_printf(
-        out,
-        "Test data cannot show whether a key's values are evenly spread. 'shardlet plan' checks that on a dump.\n");
-  if (saves && !r->settings->keys.path) buf_printf(out, "Run with --saveKeys shardlet.yaml to keep these keys.\n");
-  for (; r->notes[n]; n++) {
-    if (n >= l->notes) continue;
-    buf_printf(out, "Note: ");
-    text_add_wrapped(out, text_plain(r->arena, r->notes[n]), strlen("Note: "), WIDTH);
-  }
-  if (n > l->notes)
-    buf_printf(out, "The report files have %s.\n", text_count(r->arena, (int64_t)(n - l->notes), "more note"));
-}
-
-// Returns the source lines of the causes in a short form, such as ", at shop.js:9, 4; cart.js:7". Any cause may be the
-// true one, and a user can recognize the lines that the failed test has used.
-static const char *lines_of_causes(const struct report *r, const char *const *items) {
-  struct arena *a = r->arena;
-  struct map *seen = map_in_arena(a);
-  const char *text = "", *last_file = "";
-  for (; *items; items++) {
-    const bson_t *site = map_gets(r->site_of_cause, *items);
-    if (!site || bson_empty(site)) continue;
-    const char *file = doc_str(site, "file", "");
-    long long line = doc_i64(site, "line", 0);
-    if (map_puts(seen, arena_printf(a, "%s:%lld", file, line), seen)) continue;
-    if (strlen(text) > (size_t)(r->plain_set ? 3 : 1) * WIDTH) return arena_printf(a, "%s and elsewhere", text);
-    text = strcmp(file, last_file) != 0 ? arena_printf(a, "%s%s %s:%lld", text, *text ? ";" : ", at", file, line)
-                                        : arena_printf(a, "%s, %lld", text, line);
-    last_file = file;
-  }
-  return text;
-}
-
-static void add_causes(const struct report *r, const struct causes *causes, size_t limit, struct buf *out) {
-  size_t n = 0;
-  if (*causes->items) buf_printf(out, "%s\n", causes->heading);
-  for (; causes->items[n]; n++) {
-    if (n >= limit) continue;
-    buf_printf(out, "  - ");
-    text_add_wrapped(out, text_plain(r->arena, causes->items[n]), strlen("  - "), WIDTH);
-  }
-  if (n > limit)
-    add_paragraph(
-        r, out, 4,
-        arena_printf(r->arena,
-                     "... and %zu more%s. Run the failed test alone, or list all of them with --report report.html.",
-                     n - limit, lines_of_causes(r, causes->items + limit)));
-}
-
-void format_failure(const struct report *r, struct buf *out) {
-  if (r->failure) add_paragraph(r, out, 0, r->failure);
-  for (size_t i = 0; i < CAUSE_LISTS; i++)
-    add_causes(r, &r->causes[i], r->plain_set ? MAX_PLAIN_CAUSES : MAX_CAUSES, out);
-  if ((r->failure || r->n_failing) && r->settings->repetition) buf_printf(out, "%s", r->settings->repetition);
-}
-
-static size_t count_lines(const struct buf *text) {
-  size_t n = 0;
-  for (size_t i = 0; i < text->len; i++) n += text->data[i] == '\n';
+  for (; *text; text++) n += *text == '\n';
   return n;
 }
 
-// Returns false if the layout is already the smallest.
-static bool shrink(struct layout *l) {
-  if (l->notes > 1) return l->notes--;
-  if (l->details > 2) return l->details--;
-  if (l->collections > MIN_COLLECTIONS && (l->collections > l->issues / 2 || l->issues == MIN_ISSUES))
-    return l->collections--;
-  if (l->issues > MIN_ISSUES) return l->issues--;
-  return l->notes ? l->notes-- : false;
+// Lowers one limit towards its floor. Returns false if it is already there.
+static bool lower(size_t *limit, size_t floor) {
+  if (*limit <= floor) return false;
+  --*limit;
+  return true;
 }
 
+// Removes the least useful part. Returns false if the layout is already the smallest.
+static bool shrink(const struct report *r, struct layout *l) {
+  enum { FEW = 3 };
+  if (lower(&l->notes, 1) || lower(&l->details, 2)) return true;
+  // After a failure, the user looks for its reason, so the advice on keys can wait.
+  if ((r->failure || r->n_failing) && (lower(&l->details, 0) || lower(&l->advice, 0) || lower(&l->notes, 0)))
+    return true;
+  if (r->failure && lower(&l->issues, r->n_failing > 0)) return true;
+  if (l->advice > l->issues / 2 && lower(&l->advice, 2)) return true;
+  if (lower(&l->issues, FEW + 2) || lower(&l->causes, FEW + 1) || lower(&l->advice, 2)) return true;
+  if (!l->brief) return l->brief = true;
+  return lower(&l->issues, r->failure ? 1 : 2) || lower(&l->causes, 1) || lower(&l->details, 0) || lower(&l->notes, 0);
+}
+
+static const struct layout largest = {
+    .causes = MAX_CAUSES, .issues = MAX_ISSUES, .advice = MAX_ADVICE, .notes = MAX_NOTES, .details = MAX_DETAILS};
+
 static void add_overview(const struct report *r, struct buf *out) {
-  __attribute__((cleanup(buf_cleanup))) struct buf failure = {0}, text = {0};
-  struct layout l = {.issues = MAX_ISSUES, .collections = MAX_COLLECTIONS, .notes = MAX_NOTES, .details = 4};
-  format_failure(r, &failure);
-  // The other lines are the empty one before the report and those that name the files.
-  size_t other_lines = 1 + count_lines(&failure) + r->settings->n_files + (r->settings->keys.path != NULL);
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  const struct report_settings *s = r->settings;
+  struct layout l = largest;
+  size_t limit = r->failure || r->n_failing ? FAILED_LINES : PASSED_LINES;
+  // The other lines announce the run, precede the report, name its files, and repeat the run.
+  size_t other_lines = count_lines(report_repetition(r)) + 2 + (s->n_files > 0) + (s->keys.path != NULL);
   do {
     buf_clear(&text);
     if (r->warning) add_paragraph(r, &text, 0, r->warning);
     buf_printf(&text, "%s: %s\n", r->title, r->headline);
+    if (r->failure) add_causes(r, &l, &text);
     add_issues(r, &l, &text);
-    if (!r->plain_set) add_collections(r, &l, &text);
-    add_notes(r, &l, &text);
-    if (r->chaos) add_paragraph(r, &text, 0, r->chaos);
-    if (r->chaos_advice) add_paragraph(r, &text, 0, r->chaos_advice);
-    if (!r->errors) buf_printf(&text, "%s\n", r->verdict);
-  } while (count_lines(&text) + other_lines > MAX_LINES && shrink(&l));
+    if (r->advises_keys) add_advice(r, &l, &text);
+    add_summary(r, &l, &text);
+  } while (count_lines(buf_str(&text)) + other_lines > limit && shrink(r, &l));
   buf_add(out, text.data, text.len);
+}
+
+void format_failure(const struct report *r, struct buf *out) {
+  struct layout l = largest;
+  l.causes = MAX_CAUSES - 2;
+  if (r->failure) add_causes(r, &l, out);
 }
 
 // Under --errors, the overview appears only if the run without errors has findings of its own.
 static void add_errors(const struct report *r, struct buf *out) {
   struct report first_run = *r;
-  const char *no_notes[] = {NULL};
-  first_run.notes = no_notes;
+  first_run.n_main_notes = 0;
   while (first_run.n_issues && finding_is_unhandled(r->issues[first_run.n_issues - 1].first)) first_run.n_issues--;
   if (first_run.n_issues) add_overview(&first_run, out);
   format_errors(r, out);
-  if (first_run.n_issues) buf_printf(out, "%s\n", r->verdict);
+  if (first_run.n_issues)
+    buf_printf(out, "%s\n", r->verdict);
+  else
+    format_failure(r, out);
 }
 
 void format_terminal(const struct report *r, struct buf *out) {

@@ -6,7 +6,7 @@
 #include "deploy/cli/test/report.h"
 
 void format_terminal(const struct report *r, struct buf *out);    // shortens long lists
-void format_failure(const struct report *r, struct buf *out);     // the last lines, if the run has failed
+void format_failure(const struct report *r, struct buf *out);     // only the possible causes of a failed command
 void format_annotations(const struct report *r, struct buf *out); // workflow commands of GitHub Actions
 void format_sarif(const struct report *r, struct buf *out);
 void format_json(const struct report *r, struct buf *out);
@@ -15,8 +15,8 @@ void format_markdown(const struct report *r, struct buf *out);
 void format_html(const struct report *r, struct buf *out);
 
 const char *issue_status(const struct issue *issue); // Returns "" if there is nothing to remark.
-const char *finding_origin(struct arena *a,
-                           const struct finding *f); // Returns its callers, labels and application names as sentences.
+// Returns the callers, labels and application names of an issue's first finding as sentences.
+const char *issue_origin(struct arena *a, const struct issue *issue);
 
 // Appends a document as one line of plain JSON, in which dates are ISO 8601 strings.
 void json_add_document(struct arena *a, struct buf *out, const bson_t *doc);

@@ -16,6 +16,10 @@ const struct kind finding_kinds[] = {
     {"parallel-in-transaction", "A transaction runs operations in parallel", NULL, false, false,
      "Await each operation, and do not read a cursor as a stream."},
     {"not-retried", "A fault reaches the application", NULL, false, true, "Use a retryable write or withTransaction."},
+    {"duplicated-insert", "A retried insert is stored twice", NULL, false, false, "Let the driver generate _id.",
+     .opt_in = true},
+    {"stale-read", "A read from a secondary can miss the client's write", NULL, false, false,
+     "Read from the primary, or use one causal session for both.", .opt_in = true},
     {"duplicate-id", "Two documents have the same _id", NULL, false, true, "Generate globally unique values."},
     {"unique-index-conflict", "A unique index conflicts with the key", NULL, true, true,
      "Choose a key with which the index starts."},
@@ -40,8 +44,8 @@ const struct kind finding_kinds[] = {
 };
 
 bool kind_occurs_on_plain_set(const struct kind *k) {
-  static const char *const names[] = {"retry-differs", "outside-transaction", "parallel-in-transaction", "not-retried",
-                                      UNHANDLED_ERROR};
+  static const char *const names[] = {"retry-differs", "outside-transaction", "parallel-in-transaction",
+                                      "not-retried",   "stale-read",          UNHANDLED_ERROR};
   for (size_t i = 0; i < sizeof names / sizeof *names; i++)
     if (!strcmp(k->name, names[i])) return true;
   return false;

@@ -5,6 +5,8 @@
 #include "common/base/error.h"
 
 #define UNHANDLED_ERROR "unhandled-error" // the kind that only --errors reports; such findings come last
+// The word of --failOn for the rejections that 0.7.0 did not report. Such a finding has it in its field `check`.
+#define REJECTED_REQUEST "rejected-request"
 
 struct kind {
   const char *name, *title;
@@ -12,6 +14,7 @@ struct kind {
   bool depends_on_key;
   bool in_first_baselines; // baselines without the field `kinds` could contain it
   const char *help;        // the usual remedy
+  bool opt_in;             // "--failOn all" omits it, because it could fail a run that an earlier release has passed
 };
 
 extern const struct kind finding_kinds[]; // ends with an entry whose name is NULL

@@ -57,7 +57,9 @@ static const struct option report_options[] = {
     LIST("report", "FILE",
          "Write the report to FILE as JSON (.json), JUnit XML (.xml), Markdown (.md), HTML (.html) or SARIF (.sarif). "
          "May be repeated."),
-    LIST("failOn", "KINDS", "Exit with 1 if the report has a finding of these kinds, separated by commas, or \"all\"."),
+    LIST("failOn", "KINDS",
+         "Exit with 1 if the report has a finding of these kinds, separated by commas. \"all\" stands for every kind "
+         "except duplicated-insert, stale-read and rejected-request."),
     STRING("baseline", "FILE",
            "Do not fail for the findings that this earlier JSON report contains. Chaos and --errors spare their "
            "operations."),

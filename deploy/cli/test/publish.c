@@ -65,13 +65,15 @@ static bool write_files(const struct report *r, bool announce) {
   struct arena *a = r->arena;
   struct error err;
   bool all = true;
+  const char *names = "";
   for (size_t i = 0; i < s->n_files; i++, buf_clear(&text)) {
     formatters[s->files[i].format](r, &text);
     bool written = publish_file(a, &s->files[i], &text, &err);
     if (!written) (void)print_error(&err);
-    if (written && announce) (void)printf("The report was written to %s.\n", text_plain(a, s->files[i].shown));
+    if (written) names = arena_printf(a, "%s%s%s", names, *names ? ", " : "", s->files[i].shown);
     all &= written;
   }
+  if (*names && announce) (void)printf("The report was written to %s.\n", text_plain(a, names));
   if (!s->keys.path) return all;
   if (!keys_file_format(a, &s->keys, r->collections, r->n_collections, &text, &err) ||
       !publish_file(a, &s->keys, &text, &err)) {
@@ -96,8 +98,17 @@ int publish_report(struct arena *a, const bson_t *reply, const struct report_set
   const char *in_actions = getenv("GITHUB_ACTIONS");
   buf_clear(&text);
   if (in_actions && !strcmp(in_actions, "true") && printing != PRINT_FAILURE) format_annotations(&r, &text);
-  if (printing != PRINT_FAILURE) format_failure(&r, &text);
+  if (printing == PRINT_JSON) format_failure(&r, &text);
+  if (printing != PRINT_FAILURE) buf_printf(&text, "%s", report_repetition(&r));
   (void)fputs(buf_str(&text), printing == PRINT_TEXT ? stdout : stderr);
   (void)fflush(stdout);
   return !written || r.n_failing;
+}
+
+void publish_causes(struct arena *a, const bson_t *reply, const struct report_settings *s) {
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  struct report r;
+  report_read(a, reply, s, &r);
+  if (r.n_causes) format_failure(&r, &text);
+  (void)fputs(buf_str(&text), stderr);
 }

@@ -24,5 +24,7 @@ bool publish_check(struct arena *a, const struct report_settings *s, struct erro
 // Publishes the reply of shardletReport. Returns 1 if a finding fails the run or a file cannot be written, otherwise 0.
 int publish_report(struct arena *a, const bson_t *reply, const struct report_settings *s,
                    enum report_printing printing);
+// Prints only the possible causes of a failed command, on standard error. Prints nothing if there are none.
+void publish_causes(struct arena *a, const bson_t *reply, const struct report_settings *s);
 
 #endif

@@ -2,6 +2,7 @@
 #ifndef SHARDLET_LAUNCHER_READING_H
 #define SHARDLET_LAUNCHER_READING_H
 
+#include "common/workload/fault_kinds.h"
 #include "deploy/cli/test/report.h"
 
 struct sentences {
@@ -27,12 +28,32 @@ const char *callers_text(struct arena *a, const bson_t *doc);
 const char *all_callers_text(struct arena *a, const bson_t *doc);
 struct map *map_in_arena(struct arena *a);
 
-void read_collections(struct report *r);                    // report_collections.c
-void read_findings(struct report *r);                       // report_findings.c; needs the collections
-void read_omissions(struct report *r);                      // report_omissions.c; needs the collections
-void read_chaos(struct report *r, struct sentences *notes); // report_faults.c; needs the collections
-void read_failure(struct report *r);                        // the same
+void read_collections(struct report *r); // report_collections.c
+void read_findings(struct report *r);    // report_findings.c; needs the collections
+void read_omissions(struct report *r);   // report_omissions.c; needs the findings
 bool finding_is_unhandled(const struct finding *f);
-bool finding_is_of_probe(const struct report *r, const struct finding *f);
+
+// report_faults.c; these functions need the collections
+
+// The effect of a fault on the application, as far as a daemon has seen it.
+enum fault_effect {
+  EFFECT_ERROR,      // the request failed, and no retry arrived
+  EFFECT_REPETITION, // a transaction ran again
+  EFFECT_UNKNOWN,    // the request failed, and the daemons have not seen the outcome
+  EFFECT_NONE,       // the driver or the router has absorbed the fault
+};
+enum fault_effect effect_of_fault(const bson_t *event);
+void read_chaos(struct report *r);
+int64_t faults_counted(const struct report *r, unsigned kinds); // Returns the number of the faults of a set of kinds.
+// The next functions describe the request of an event, a suspect or a finding.
+const char *namespace_text(const struct report *r, const bson_t *doc); // Returns a pattern for generated names.
+const char *request_label(struct arena *a, const bson_t *doc);         // Returns NULL if it has none.
+// Returns a text such as "shop.js:9, shop.orders insert (called from shop.test.js:4)".
+const char *request_text(const struct report *r, const bson_t *doc);
+
+// report_causes.c
+void read_causes(struct report *r); // Needs the findings.
+// Returns the note about the application's counts without a filter, or NULL. Needs the causes.
+const char *count_note(const struct report *r);
 
 #endif

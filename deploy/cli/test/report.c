@@ -1,81 +1,80 @@
 #include "deploy/cli/test/report.h"
 
 #include "common/bson/doc.h"
+#include "common/workload/statements.h"
 #include "deploy/cli/test/errors/wording.h"
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
 
+struct totals {
+  int64_t fresh, known, failing; // issues; `failing` omits unhandled errors
+  const char *opt_in;            // a word that --failOn would need for a new issue, or NULL
+};
+
+static struct totals count_issues(const struct report *r) {
+  struct totals t = {0};
+  for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
+    t.fresh += issue_is_urgent(issue);
+    t.known += issue->known;
+    t.failing += issue->fails && !finding_is_unhandled(issue->first);
+    if (!t.opt_in && !issue->known && !issue->fails) t.opt_in = issue->first->opt_in;
+  }
+  return t;
+}
+
 static const char *verdict(const struct report *r) {
   struct arena *a = r->arena;
-  if (!r->n_findings) return "No findings.";
-  const char *text = arena_printf(a, "%s.", text_count(a, (int64_t)r->n_findings, "finding"));
-  if (r->settings->baseline)
-    text = arena_printf(a, "%s The baseline has %s of them.", text, text_count(a, (int64_t)r->n_known, NULL));
+  struct totals t = count_issues(r);
+  const char *noun = r->settings->baseline ? "new finding" : "finding";
+  const char *text = t.fresh ? arena_printf(a, "%s.", text_count(a, t.fresh, noun)) : arena_printf(a, "No %ss.", noun);
+  if (t.known) text = arena_printf(a, "%s The baseline accepts %s.", text, text_count(a, t.known, "finding"));
   if (r->n_new_unhandled)
     text =
         arena_printf(a, "%s Failed: %s reached no handler.", text, text_count(a, (int64_t)r->n_new_unhandled, "error"));
-  if (r->n_failing > r->n_new_unhandled)
-    return arena_printf(
-        a, "%s Failed: --failOn matches %s.", text,
-        text_count(a, (int64_t)(r->n_failing - r->n_new_unhandled), r->settings->baseline ? "new finding" : "finding"));
-  return r->settings->fail_on[0] && !r->failure && !r->n_failing
-             ? arena_printf(a, "%s None of them fails the run.", text)
-             : text;
-}
-
-static const char *probe_text(const struct report *r) {
-  int64_t n = 0;
-  for (const struct finding *f = r->findings; f < r->findings + r->n_findings; f++)
-    n += finding_is_of_probe(r, f) && !f->fails;
-  if (!n) return NULL;
-  return arena_printf(r->arena, "The default key {_id: \"hashed\"} is only a probe. The report files list its %s.",
-                      text_count(r->arena, n, "finding"));
+  if (t.failing) return arena_printf(a, "%s Failed: --failOn matches %s.", text, text_count(a, t.failing, noun));
+  if (!t.fresh || !r->settings->fail_on[0] || r->failure || r->n_failing) return text;
+  return t.opt_in ? arena_printf(a, "%s None fails the run, unless you add %s to --failOn.", text, t.opt_in)
+                  : arena_printf(a, "%s None fails the run.", text);
 }
 
 static void note_clean_ups(const struct report *r, struct sentences *notes) {
   int64_t n = 0;
   for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++)
-    n += issue->is_clean_up && !issue->known && !issue->of_probe && !issue->fails;
+    if (issue->is_clean_up && !issue->known && !issue->fails) n += issue->collections;
   if (n)
     sentences_add(r->arena, notes,
                   arena_printf(r->arena, "The application empties %s with deleteMany({}), which no key can target.",
                                text_count(r->arena, n, "collection")));
 }
 
-static void note_newer_kinds(const struct report *r, struct sentences *notes) {
-  int64_t n = 0;
-  for (const struct finding *f = r->findings; f < r->findings + r->n_findings; f++)
-    n += !f->known && !f->fails && report_settings_fails_on(r->settings, f->kind->name);
-  if (n && !r->settings->baseline)
-    sentences_add(r->arena, notes,
-                  arena_printf(r->arena, "%s can fail the run only with --baseline. Write one with --saveBaseline.",
-                               text_count(r->arena, n, "finding")));
-  else if (n)
-    sentences_add(
-        r->arena, notes,
-        arena_printf(
-            r->arena,
-            "The version that wrote the baseline could not report %s. Write it again to make such findings fail.",
-            text_count(r->arena, n, "finding")));
+static void read_notes(struct report *r) {
+  struct arena *a = r->arena;
+  struct sentences notes = {0};
+  const char *counts = count_note(r);
+  if (counts) sentences_add(a, &notes, counts);
+  sentences_add_array(a, &notes, r->source, "notes");
+  r->n_main_notes = notes.n;
+  note_clean_ups(r, &notes);
+  sentences_add_array(a, &notes, part_at(a, r->source, "chaos"), "notes");
+  read_errors(r, &notes);
+  r->notes = sentences_finish(a, &notes);
 }
 
 void report_read(struct arena *a, const bson_t *reply, const struct report_settings *settings, struct report *r) {
-  struct sentences notes = {0};
   *r = (struct report){.arena = a, .source = reply, .settings = settings, .plain_set = report_is_of_plain_set(reply)};
   r->advises_keys = !r->plain_set && !doc_has(reply, "errors");
   r->title = r->advises_keys ? "Sharding report" : "Failover report";
   read_collections(r);
   read_findings(r);
-  read_failure(r);
-  note_newer_kinds(r, &notes);
-  note_clean_ups(r, &notes);
-  sentences_add_array(a, &notes, reply, "notes");
-  read_chaos(r, &notes);
-  read_errors(r, &notes);
-  r->notes = sentences_finish(a, &notes);
+  read_chaos(r);
+  read_causes(r);
+  read_notes(r);
   r->verdict = verdict(r);
-  r->unlisted = probe_text(r);
   read_omissions(r);
   r->headline = arena_printf(a, "%s on %s", text_count(a, doc_i64(reply, "operations", 0), "operation"),
                              text_count(a, (int64_t)r->n_collections, "collection"));
+}
+
+const char *report_repetition(const struct report *r) {
+  return (r->failure || r->n_failing) && r->settings->repetition ? r->settings->repetition : "";
 }

@@ -110,27 +110,20 @@ static void advise_key(struct reader *x, bool is_blocked) {
   if (!is_blocked) sentences_add_array(a, &x->details, x->best, "warnings");
 }
 
-static void read_candidate(struct reader *x) {
+// A candidate deserves a mention only if the unique indexes are its sole obstacle.
+static void read_blocked_candidate(struct reader *x) {
   struct arena *a = x->arena;
   const bson_t *candidate = part_at(a, x->doc, "candidate");
-  const char *doubt = doc_str(candidate, "doubt", NULL), *indexes = "";
+  const char *indexes = "";
   size_t n;
-  if (bson_empty(candidate)) {
-    sentences_add(a, &x->details, "Its filters and documents show no candidate for a key.");
-    return;
-  }
-  sentences_add(a, &x->details,
-                arena_printf(a, "The best candidate is %s (%d%% of the operations)%s%s.",
-                             shape_text(a, part_at(a, candidate, "key")),
-                             percent(doc_double(candidate, "targetedShare", 0)), doubt ? ", but " : "",
-                             doubt ? doubt : ""));
   for (const bson_t **index = array_docs(a, candidate, "blockingIndexes", &n); *index; index++)
     indexes = arena_printf(a, "%s%s%s", indexes, *indexes ? " and " : "", shape_text(a, *index));
-  if (n)
-    sentences_add(
-        a, &x->details,
-        arena_printf(a, "That key is blocked by the unique %s %s, because a unique index must start with the key.",
-                     n == 1 ? "index" : "indexes", indexes));
+  if (!n || doc_has(candidate, "doubt")) return;
+  sentences_add(a, &x->details,
+                arena_printf(a, "%s would target %d%% of the operations, but the unique %s %s must start with the key.",
+                             shape_text(a, part_at(a, candidate, "key")),
+                             percent(doc_double(candidate, "targetedShare", 0)), n == 1 ? "index" : "indexes",
+                             indexes));
 }
 
 static void withhold_key(struct reader *x) {
@@ -142,7 +135,7 @@ static void withhold_key(struct reader *x) {
 static void read_advice(struct reader *x) {
   struct arena *a = x->arena;
   struct collection_summary *c = x->c;
-  const char *advice = doc_str(x->doc, "advice", "keep"), *operations = text_count(a, c->operations, "operation");
+  const char *advice = doc_str(x->doc, "advice", "keep");
   bool keeps = !strcmp(advice, "keep"), is_blocked = !strcmp(advice, "shard-after-change");
   if (c->is_sharded && (keeps || !c->is_probe)) c->best_key = part_at(a, x->doc, "key");
   c->lacks_operations = !strcmp(advice, "too-few-operations");
@@ -152,15 +145,17 @@ static void read_advice(struct reader *x) {
     c->advice = c->is_sharded ? targeting_text(x) : "It stays unsharded.";
     read_broadcasts(x, x->doc);
     if (doc_has(x->doc, "adviceReason")) withhold_key(x);
-  } else if (!strcmp(advice, "leave-unsharded")) {
-    c->advice = arena_printf(a, "Leave it unsharded, because %s.", doc_str(x->doc, "adviceReason", ""));
+  } else if (!strcmp(advice, "leave-unsharded") || (c->lacks_operations && doc_has(x->doc, "reason"))) {
+    c->unsuitable = doc_str(x->doc, "adviceReason", doc_str(x->doc, "reason", ""));
+    c->advice = arena_printf(a, "Leave it unsharded, because %s.", c->unsuitable);
   } else if (c->lacks_operations) {
-    c->advice = arena_printf(a, "It had %s, which is too few for advice.", operations);
+    c->advice = arena_printf(a, "It had %s besides inserts, which is too few for advice.",
+                             text_count(a, c->operations, "operation"));
   } else {
-    c->advice = arena_printf(a, "Its %s support no key. Leave it unsharded unless it grows large.", operations);
+    c->unsuitable = "its operations support no key. If it grows large, compare keys with 'shardlet plan'";
+    c->advice = arena_printf(a, "Leave it unsharded, because %s.", c->unsuitable);
   }
-  c->needs_plan = doc_has(x->doc, "candidate") || !strcmp(advice, "no-clear-key");
-  if (c->needs_plan) read_candidate(x);
+  read_blocked_candidate(x);
   if (c->best_key || c->keep_unsharded) return;
   c->evidence =
       x->best ? arena_printf(a, "%s, but %s.", benefit_text(x),
@@ -191,10 +186,6 @@ static void read_collection(struct report *r, const bson_t *doc, struct collecti
                 : c->has_no_rule ? "not sharded: no rule matches it"
                                  : "not sharded";
   read_advice(&x);
-  if (c->needs_plan && !r->keyless) {
-    r->keyless = c;
-    sentences_add(a, &x.details, "If it is large, compare keys on production data with 'shardlet plan'.");
-  }
   c->details = sentences_finish(a, &x.details);
   c->remaining = sentences_finish(a, &x.remaining);
 }

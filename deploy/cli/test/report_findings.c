@@ -1,6 +1,7 @@
 // Compares the findings with the baseline, and groups them into issues.
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/workload/statements.h"
@@ -33,8 +34,10 @@ static void read_finding(const struct report *r, const bson_t *doc, struct findi
   // Without a baseline, newer checks are lenient only in the kinds of run that existed before those checks.
   bool all_checks = !baseline && (r->plain_set || doc_has(part_at(a, r->source, "chaos.counts"), "conflicts"));
   const struct collection_summary *c = map_gets(r->collection_of, f->ns);
-  f->fails = !f->known && report_settings_fails_on(r->settings, f->kind->name) &&
-             (all_checks || !baseline_predates(baseline, doc, c ? c->key : NULL));
+  f->opt_in = doc_str(doc, "check", f->kind->opt_in ? f->kind->name : NULL);
+  bool is_selected = !f->known && report_settings_fails_on(r->settings, f->opt_in ? f->opt_in : f->kind->name);
+  f->excused = is_selected && !f->opt_in && !all_checks && baseline_predates(baseline, doc, c ? c->key : NULL);
+  f->fails = is_selected && !f->excused;
   f->fails |= !f->known && finding_is_unhandled(f); // --errors is itself the request to fail
 }
 
@@ -53,43 +56,70 @@ static void put_new_findings_first(struct report *r) {
 
 // --- issues ---
 
-bool finding_is_of_probe(const struct report *r, const struct finding *f) {
-  const struct collection_summary *c = map_gets(r->collection_of, f->ns);
-  return c && c->is_probe && f->kind->depends_on_key;
-}
+struct grouping {
+  struct map *issues; // a key of related findings -> struct issue
+  struct map *parts;  // the set of each issue's variants and collections
+};
 
 static struct issue *begin_issue(struct report *r, const struct finding *f, const struct collection_summary *c) {
   struct issue *issue = &r->issues[r->n_issues++];
   *issue = (struct issue){.first = f, .collection = c, .ns = c ? c->ns : f->ns, .known = f->known, .fails = f->fails};
-  issue->of_probe = finding_is_of_probe(r, f);
   issue->is_clean_up = !strcmp(f->kind->name, "broadcast-write"); // until a variant with a filter joins it
   return issue;
 }
 
-// Findings belong together if they have the same identity, or if the same line and callers send them most often.
+// Findings of one collection belong together if they have the same identity, or the same line and callers. Findings of
+// different collections belong together if one line sends the same operation, and the remedy is the same.
+static struct issue *issue_for(struct report *r, struct grouping *g, const struct finding *f,
+                               const struct collection_summary *c) {
+  struct arena *a = r->arena;
+  const char *problem =
+      arena_printf(a, "%d%d %s %s", f->known, f->fails, f->kind->name, doc_str(f->source, "cause", ""));
+  const char *line = f->sites.n ? sites_text(a, &(struct sites){f->sites.all, 1}, 1) : NULL;
+  const char *keys[] = {
+      line ? arena_printf(a, "%s %p %s %s", problem, (const void *)c, line, callers_text(a, f->source)) : NULL,
+      arena_printf(a, "%s %p %s", problem, (const void *)c, f->group),
+      line && !finding_is_unhandled(f) ? arena_printf(a, "%s %s %s %s", problem, line, f->operation, f->remedy) : NULL};
+  struct issue *issue = NULL;
+  for (size_t i = 0; i < sizeof keys / sizeof *keys && !issue; i++)
+    issue = keys[i] ? map_gets(g->issues, keys[i]) : NULL;
+  if (!issue) issue = begin_issue(r, f, c);
+  for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+    if (keys[i]) (void)map_puts(g->issues, keys[i], issue);
+  return issue;
+}
+
+// Every format shows the first site beside the operation and the callers of the first finding, so they must match.
+static void start_with_own_site(struct issue *issue) {
+  if (!issue->first->sites.n) return;
+  const struct site *own = issue->first->sites.all;
+  struct site *all = issue->sites.all;
+  size_t at = 0;
+  while (at < issue->sites.n && (all[at].line != own->line || strcmp(all[at].file, own->file) != 0)) at++;
+  INVARIANT(at < issue->sites.n);
+  struct site site = all[at];
+  memmove(all + 1, all, at * sizeof *all);
+  all[0] = site;
+}
+
 static void group_findings(struct report *r) {
   struct arena *a = r->arena;
-  struct map *issues = map_in_arena(a), *variants = map_in_arena(a);
+  struct grouping g = {map_in_arena(a), map_in_arena(a)};
   r->issues = arena_zalloc(a, r->n_findings * sizeof *r->issues);
   for (const struct finding *f = r->findings; f < r->findings + r->n_findings; f++) {
-    const struct collection_summary *c = map_gets(r->collection_of, f->ns);
-    const char *scope = arena_printf(a, "%d%d %p %s %s", f->known, f->fails, (const void *)c, f->kind->name,
-                                     doc_str(f->source, "cause", ""));
-    const char *group = arena_printf(a, "%s %s", scope, f->group);
-    const char *line = f->sites.n ? arena_printf(a, "%s %s:%lld %s", scope, f->sites.all->file,
-                                                 (long long)f->sites.all->line, callers_text(a, f->source))
-                                  : group;
-    struct issue *issue = map_gets(issues, line);
-    if (!issue) issue = map_gets(issues, group);
-    if (!issue) issue = begin_issue(r, f, c);
-    (void)map_puts(issues, line, issue);
-    (void)map_puts(issues, group, issue);
+    struct collection_summary *c = map_gets(r->collection_of, f->ns);
+    if (c && c->is_probe && f->kind->depends_on_key && !f->fails) {
+      c->suffers_from_probe = true;
+      continue;
+    }
+    struct issue *issue = issue_for(r, &g, f, c);
     issue->is_clean_up &= !strcmp(f->operation, "deleteMany {}");
     issue->count += f->count;
-    issue->findings++;
-    issue->variants += !map_puts(variants, arena_printf(a, "%p %s", (void *)issue, f->operation), issue);
+    issue->variants += !map_puts(g.parts, arena_printf(a, "%p variant %s", (void *)issue, f->operation), issue);
+    issue->collections += !map_puts(g.parts, arena_printf(a, "%p in %s", (void *)issue, c ? c->ns : f->ns), issue);
     sites_add(a, &issue->sites, f->source);
   }
+  for (size_t i = 0; i < r->n_issues; i++) start_with_own_site(&r->issues[i]);
 }
 
 void read_findings(struct report *r) {
@@ -97,7 +127,6 @@ void read_findings(struct report *r) {
   r->findings = arena_zalloc(r->arena, r->n_findings * sizeof *r->findings);
   for (size_t i = 0; i < r->n_findings; i++) {
     read_finding(r, all[i], &r->findings[i]);
-    r->n_known += r->findings[i].known;
     r->n_failing += r->findings[i].fails;
     r->n_unhandled += finding_is_unhandled(&r->findings[i]);
     r->n_new_unhandled += finding_is_unhandled(&r->findings[i]) && !r->findings[i].known;
@@ -107,7 +136,11 @@ void read_findings(struct report *r) {
 }
 
 bool issue_is_urgent(const struct issue *issue) {
-  return issue->fails || !(issue->known || issue->of_probe || issue->is_clean_up);
+  return issue->fails || !(issue->known || issue->is_clean_up);
+}
+
+static bool needs_own_entry(const struct issue *issue) {
+  return issue_is_urgent(issue) && !issue->is_cause;
 }
 
 size_t report_most_urgent(const struct report *r, size_t limit, const struct issue **out, size_t *omitted) {
@@ -120,7 +153,7 @@ size_t report_most_urgent(const struct report *r, size_t limit, const struct iss
       before = n;
       for (size_t i = 0; i < r->n_issues && n < limit; i++) {
         const struct issue *issue = &r->issues[i];
-        if (chosen[i] || !issue_is_urgent(issue) || issue->fails != failing || issue->first->kind == taken) continue;
+        if (chosen[i] || !needs_own_entry(issue) || issue->fails != failing || issue->first->kind == taken) continue;
         taken = issue->first->kind;
         chosen[i] = true;
         n++;
@@ -132,7 +165,7 @@ size_t report_most_urgent(const struct report *r, size_t limit, const struct iss
     for (size_t i = 0; i < r->n_issues; i++) {
       if (r->issues[i].fails != failing) continue;
       if (chosen[i]) *out++ = &r->issues[i];
-      *omitted += !chosen[i] && issue_is_urgent(&r->issues[i]);
+      *omitted += !chosen[i] && needs_own_entry(&r->issues[i]);
     }
   }
   return n;
@@ -141,12 +174,17 @@ size_t report_most_urgent(const struct report *r, size_t limit, const struct iss
 const char *issue_text(struct arena *a, const struct issue *issue) {
   const char *more =
       issue->variants > 1 ? arena_printf(a, " and %s", text_count(a, issue->variants - 1, "variant")) : "";
+  if (issue->collections > 1)
+    more = arena_printf(a, "%s, also in %s", more, text_count(a, issue->collections - 1, "other collection"));
   return arena_printf(a, "%s %s%s", issue->ns, issue->first->operation, more);
 }
 
 const char *issue_place(struct arena *a, const struct issue *issue) {
-  const char *site = sites_text(a, &issue->sites, 1), *callers = issue->first->callers;
-  return arena_printf(a, "%s%s%s", site, *site && *callers ? ", " : "", callers);
+  const char *text = sites_text(a, &(struct sites){issue->sites.all, issue->sites.n > 0}, 1);
+  const char *callers = issue->first->callers;
+  if (*callers) text = *text ? arena_printf(a, "%s (%s)", text, callers) : callers;
+  if (issue->sites.n < 2) return text;
+  return arena_printf(a, "%s and %s", text, text_count(a, (int64_t)issue->sites.n - 1, "more line"));
 }
 
 const char *issue_advice(struct arena *a, const struct issue *issue) {

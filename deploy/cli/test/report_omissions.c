@@ -1,4 +1,4 @@
-// Puts into words what the report does not cover: operations without a line, those of the tests, and spared ones.
+// Puts into words the limits of a run: untested features, and operations that lack a line, are spared or belong to tests.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -7,7 +7,7 @@
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
 
-enum { NAMED_FILES = 2 };
+enum { NAMED_FILES = 2, REPAIRABLE_REASONS = 3 }; // the user can remove the first reasons
 
 static const char *const reasons[][2] = {
     {"nodeHookMissing", "Node.js ran without the hook. Remove --sites=false if you use it, and start that process with "
@@ -24,7 +24,7 @@ static const char *const reasons[][2] = {
      "only 'shardlet test' loads hooks. Add comments of the form FILE:LINE, or the tests' own queries count too."},
 };
 
-static const char **list_gaps(const struct report *r) {
+static const char **list_gaps(struct report *r) {
   struct arena *a = r->arena;
   struct sentences gaps = {0};
   for (size_t i = 0; i < sizeof reasons / sizeof *reasons; i++) {
@@ -32,6 +32,7 @@ static const char **list_gaps(const struct report *r) {
     if (n)
       sentences_add(a, &gaps,
                     arena_printf(a, "%s had no source line, because %s", text_count(a, n, "operation"), reasons[i][1]));
+    if (i < REPAIRABLE_REASONS && gaps.n) r->repairable_gap = gaps.all[0];
   }
   return sentences_finish(a, &gaps);
 }
@@ -69,20 +70,81 @@ static const char *test_files_text(const struct report *r) {
   return *text ? arena_printf(a, " The report files list their queries, from %s.", text) : "";
 }
 
+// --- untested features ---
+
+static void note_unsharded(const struct report *r, struct sentences *out) {
+  for (size_t i = 0; i < r->n_collections; i++)
+    if (r->collections[i].is_sharded) return;
+  if (r->advises_keys && r->n_collections && !r->warning) sentences_add(r->arena, out, "No collection stayed sharded.");
+}
+
+// The report files also name the minor kinds that did not occur.
+static void note_missed_faults(const struct report *r, struct sentences *out) {
+  static const enum fault_kind kinds[] = {FAULT_FAILOVER, FAULT_CRASH};
+  for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+    const struct fault_description *k = &fault_kinds[kinds[i]];
+    const char *reason = doc_str(part_at(r->arena, r->source, "chaos.missed"), k->setting, NULL);
+    if (reason) sentences_add(r->arena, out, arena_printf(r->arena, "No %s occurred, because %s.", k->one, reason));
+  }
+}
+
+static void note_spared_transactions(const struct report *r, struct sentences *out) {
+  static const char *const sources[][2] = {{"baseline", "the baseline spared them"},
+                                           {"comment", "the comment shardlet:allow spared them"},
+                                           {"tests", "test files started them without withTransaction"}};
+  const char *why = "";
+  if (faults_counted(r, fault_kinds_with(ABORTS_TRANSACTION))) return;
+  for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)
+    if (doc_i64(part_at(r->arena, r->source, "chaos.sparedTransactions"), sources[i][0], 0))
+      why = arena_printf(r->arena, "%s%s%s", why, *why ? " or " : "", sources[i][1]);
+  if (*why) sentences_add(r->arena, out, arena_printf(r->arena, "Chaos aborted no transactions, because %s.", why));
+}
+
+static void note_excused_findings(const struct report *r, struct sentences *out) {
+  struct arena *a = r->arena;
+  struct map *groups = map_in_arena(a);
+  for (const struct finding *f = r->findings; f < r->findings + r->n_findings; f++)
+    if (f->excused) (void)map_puts(groups, f->group, groups);
+  if (!map_count(groups)) return;
+  const char *findings = text_count(a, (int64_t)map_count(groups), "finding");
+  sentences_add(
+      a, out,
+      r->settings->baseline
+          ? arena_printf(a, "%s passed only because the baseline is older than the check. Save it again.", findings)
+          : arena_printf(a, "%s can fail the run only with --baseline. Write one with --saveBaseline.", findings));
+}
+
+static const char *untested_text(const struct report *r) {
+  struct sentences parts = {0};
+  const char *text = "Incomplete test:";
+  note_unsharded(r, &parts);
+  note_missed_faults(r, &parts);
+  note_spared_transactions(r, &parts);
+  note_excused_findings(r, &parts);
+  for (size_t i = 0; i < parts.n; i++) text = arena_printf(r->arena, "%s %s", text, parts.all[i]);
+  return parts.n ? text : NULL;
+}
+
+static const char *unmatched_rules_text(const struct report *r) {
+  struct arena *a = r->arena;
+  const char *rules = doc_str(r->source, "unmatchedRules", NULL);
+  if (!rules) return NULL;
+  const char *example = r->n_collections ? arena_printf(a, " The busiest collection was %s.", r->collections->ns) : "";
+  return arena_printf(a,
+                      "No rule matches any collection, so your shard keys were not tested. The rules name %s.%s "
+                      "A pattern such as *.orders matches every database.",
+                      rules, example);
+}
+
 void read_omissions(struct report *r) {
   struct arena *a = r->arena;
   int64_t of_tests = doc_i64(r->source, "testOperations", 0);
-  const char *rules = doc_str(r->source, "unmatchedRules", NULL);
   r->gaps = list_gaps(r);
   r->of_tests = list_operations(r, "testShapes");
   r->spared = list_operations(r, "spared");
   if (of_tests)
     r->uncounted = arena_printf(a, "Not counted: %s of the tests themselves.%s", text_count(a, of_tests, "operation"),
                                 test_files_text(r));
-  if (!rules) return;
-  const char *example = r->n_collections ? arena_printf(a, " The busiest collection was %s.", r->collections->ns) : "";
-  r->warning = arena_printf(a,
-                            "No rule matches any collection, so your shard keys were not tested. The rules name %s.%s "
-                            "A pattern such as *.orders matches every database.",
-                            rules, example);
+  r->warning = unmatched_rules_text(r);
+  r->untested = untested_text(r);
 }

@@ -33,6 +33,7 @@ struct test_run {
   struct test_cluster cluster;
   const char *run;             // the directory of the hooks and of the files that they share with the routers
   struct error_search *errors; // NULL without --errors
+  bool only_explains;          // the run has no report, and it records only to explain a failed command
 };
 
 // --- the options ---
@@ -53,7 +54,10 @@ static bool read_options(struct test_run *t, struct error *err) {
     return false;
   command_line_default(line, "port", "0");
   command_line_default(line, "strict", "true");
-  if (!wants_report(line)) return true;
+  // A suite that has only met a single server may fail because it reads from a secondary.
+  t->only_explains = !wants_report(line);
+  if (t->only_explains && (options_int(line->options, "members", 0) == 1 || command_line_next(line, "record", NULL)))
+    return true;
   if (!topology_is_plain(line->options) && !rules_have_key(&line->rules) && !methods_fail_operations(line->options))
     command_line_default(line, "shardAll", "true");
   command_line_default(line, "sites", "true");
@@ -110,9 +114,12 @@ static void warn_of_exited_daemons(const struct test_run *t) {
   }
 }
 
-// Returns NULL after it has printed an error.
+// Returns NULL after it has printed an error. A run that only explains failures has a report only after a failure, and
+// it ignores errors, because the command may have stopped the members.
 static const bson_t *fetch_report(const struct test_run *t) {
   struct error err = {0};
+  if (t->only_explains)
+    return t->report.exit_code && !child_caught_signal() ? test_cluster_report(&t->cluster, &err) : NULL;
   size_t lost = own_servers_unreported(t->run);
   if (lost)
     (void)fprintf(stderr, "Warning: the report lacks the operations of %s that the command started and killed.\n",
@@ -125,10 +132,11 @@ static const bson_t *fetch_report(const struct test_run *t) {
   return report;
 }
 
-// A fault can end the command before any of its operations is recorded.
+// A fault or a rejection can end the command before any of its operations is recorded.
 static bool was_used(struct arena *a, const bson_t *report) {
   return doc_i64(report, "operations", 0) > 0 || doc_has(report, "errors") ||
-         !bson_empty(part_at(a, report, "chaos.events"));
+         !bson_empty(part_at(a, report, "chaos.events")) || !bson_empty(part_at(a, report, "findings")) ||
+         !bson_empty(part_at(a, report, "suspects"));
 }
 
 // Returns the exit code that the report asks for.
@@ -218,7 +226,8 @@ static bool select_missed_crash(struct test_run *t, const bson_t *report) {
 
 static int run_and_report(struct test_run *t) {
   const bson_t *report = run_once(t);
-  if (!t->cluster.configure) return 0;
+  if (t->only_explains && report) publish_causes(t->arena, report, &t->report);
+  if (t->only_explains) return 0;
   if (report && !t->report.exit_code && !child_caught_signal() && select_missed_crash(t, report)) report = run_once(t);
   return report ? conclude(t, report) : 1;
 }

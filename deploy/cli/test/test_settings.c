@@ -12,7 +12,7 @@
 #include "common/workload/fault_kinds.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/cluster/topology.h"
-#include "deploy/cli/test/kinds.h"
+#include "deploy/cli/test/reading.h"
 
 enum { RANDOM_SEEDS = 999999, FAILOVER_MEMBERS = 3 };
 
@@ -45,9 +45,10 @@ static bool wrong_kind(struct arena *a, const struct setting *s, const char *wor
                    word, list);
 }
 
-// Returns the kinds that an option names, as a list that ends with NULL. Returns NULL after an error.
+// Returns the kinds that an option names, as a list that ends with NULL. Returns NULL after an error. The word "all"
+// stands for the first `in_all` valid kinds.
 static const char *const *read_kinds(const struct command_line *line, const char *name, const char *const *valid,
-                                     struct error *err) {
+                                     size_t in_all, struct error *err) {
   struct arena *a = line->arena;
   const char **kinds = arena_zalloc(a, (position_in(valid, "") + 1) * sizeof *kinds);
   for (const struct setting *s = NULL; (s = command_line_next(line, name, s));) {
@@ -58,7 +59,7 @@ static const char *const *read_kinds(const struct command_line *line, const char
       bool all = !strcmp(word, "all");
       if (!all && !contains(valid, word) && !wrong_kind(a, s, word, valid, err)) return NULL;
       for (size_t i = 0; valid[i]; i++)
-        if (all || !strcmp(word, valid[i])) add_once(kinds, valid[i]);
+        if ((all && i < in_all) || !strcmp(word, valid[i])) add_once(kinds, valid[i]);
     }
   }
   return kinds;
@@ -142,12 +143,15 @@ static bool read_format(const struct setting *s, enum report_format *format, str
                    s->text);
 }
 
-static const char *const *names_of_kinds(struct arena *a) {
-  size_t n = 0;
-  while (finding_kinds[n].name) n++;
-  const char **names = arena_zalloc(a, (n + 1) * sizeof *names);
-  while (n--) names[n] = finding_kinds[n].name;
-  return names;
+static const char *const *read_fail_on(const struct command_line *line, struct error *err) {
+  struct sentences names = {0};
+  for (const struct kind *k = finding_kinds; k->name; k++)
+    if (!k->opt_in) sentences_add(line->arena, &names, k->name);
+  size_t in_all = names.n;
+  for (const struct kind *k = finding_kinds; k->name; k++)
+    if (k->opt_in) sentences_add(line->arena, &names, k->name);
+  sentences_add(line->arena, &names, REJECTED_REQUEST);
+  return read_kinds(line, "failOn", sentences_finish(line->arena, &names), in_all, err);
 }
 
 bool report_settings_read(const struct command_line *line, struct report_settings *r, struct error *err) {
@@ -165,7 +169,7 @@ bool report_settings_read(const struct command_line *line, struct report_setting
     if (!output_file_read(a, s, &r->new_baseline, err)) return false;
   while (!r->new_baseline.path && (s = command_line_next(line, "baseline", s)))
     if (!(r->baseline = baseline_read(a, s, err))) return false;
-  r->fail_on = read_kinds(line, "failOn", names_of_kinds(a), err);
+  r->fail_on = read_fail_on(line, err);
   return r->fail_on != NULL;
 }
 
@@ -259,7 +263,7 @@ bool configure_command_read(struct command_line *line, const struct baseline *ba
   struct arena *a = line->arena;
   const struct options *o = line->options;
   const char *const *faults = read_faults(line, err);
-  const char *const *rejected = faults ? read_kinds(line, "reject", rejectable_kinds, err) : NULL;
+  const char *const *rejected = faults ? read_kinds(line, "reject", rejectable_kinds, SIZE_MAX, err) : NULL;
   struct bson_array test_files = {.bson = arena_bson(a)};
   *command = NULL;
   if (!rejected) return false;

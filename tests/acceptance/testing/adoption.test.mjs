@@ -80,9 +80,10 @@ test('the report names callers, libraries, the queries of the tests, and the ope
     await require('./billing.cjs')(c); await require('./shipping.cjs')(c);
     const typed = new (require('vm').SourceTextModule)(require('fs').readFileSync('typed.out', 'utf8'), { identifier: __dirname + '/typed.ts' });
     await typed.link(() => {}); await typed.evaluate(); await typed.namespace.default(c);`,
-  ['--shardKey', 'shop.c={_id: 1}'], { command: `export NODE_OPTIONS=--experimental-vm-modules; node all.test.cjs; "${process.execPath}" bare.cjs` });
-  for (const part of ['called from billing.cjs:1', 'called from shipping.cjs:1', 'through lib/node_modules/framework', 'typed.ts:2', '$SHARDLET_NODE_OPTIONS'])
+  ['--shardKey', 'shop.c={_id: 1}', '--report', 'r.html'], { command: `export NODE_OPTIONS=--experimental-vm-modules; node all.test.cjs; "${process.execPath}" bare.cjs` });
+  for (const part of ['called from billing.cjs:1', 'called from shipping.cjs:1', 'through lib/node_modules/framework', 'typed.ts:2'])
     assert.ok(text.includes(part), `${part}\n${text}`);
+  assert.match(read('r.html'), /\$SHARDLET_NODE_OPTIONS/);
   assert.deepEqual([withoutLine, testShapes.map(s => [s.shape, s.sites[0].file])], [{ nodeHookMissing: 1 }, [[{ assertion: '?' }, 'all.test.cjs']]]);
 });
 

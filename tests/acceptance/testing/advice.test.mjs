@@ -66,10 +66,11 @@ test('a chosen key is kept although it has few values or only its prefix is used
     await db.collection('few').findOne({ owner: n % 3, title: `t${n}` });
     await db.collection('prefix').findOne(n % 3 ? { owner: 1 } : { owner: 1, title: 't1' });
   }
-  const r = await report();
+  const r = await report(0, ['--report', 'r.html']);
   assert.deepEqual([r.findings, r.collections.flatMap(c => c.suggestions)], [[], []]);
   assert.match(r.notes.join(), /chosen\.few has at most 10 values/);
-  assert.match(r.text, /\{owner: 1, _id: 1\} targets 100% of 12 operations/);
+  assert.doesNotMatch(r.text, /Shard keys/);
+  assert.match(read('r.html'), /\{owner: 1, _id: 1\} targets 100% of 12 operations/);
 });
 
 test('GridFS keeps _id, an unused collection gets no key, and emptying a collection is not urgent', async () => {
@@ -82,11 +83,11 @@ test('GridFS keeps _id, an unused collection gets no key, and emptying a collect
   }
   await db.collection('cache').deleteMany({}, at('src/cache.go:1'));
   for (const name of ['storage.files', 'storage']) await db.collection(name).indexes();
-  const r = await report();
+  const r = await report(0, ['--report', 'r.html']);
   assert.deepEqual(r.saved, ['"mail.cache": {"user": 1}', '"mail.storage": {"user": 1}', '"mail.storage.files": {"_id": "hashed"}']);
   assert.deepEqual(r.suspects.map(s => s.ns), ['mail.storage']);
   assert.doesNotMatch(r.text, /Fix first/);
-  assert.match(r.text, /empties 1 collection with deleteMany/);
+  assert.match(read('r.html'), /empties 1 collection with deleteMany/);
 });
 
 test('the owner beats free text, and the operations of tests do not count', async () => {
@@ -102,7 +103,8 @@ test('the owner beats free text, and the operations of tests do not count', asyn
   const [best] = r.collection('app.events').suggestions;
   assert.deepEqual([best.key, best.supported, best.targetedShare], [{ user: 1 }, true, 0.917]);
   assert.deepEqual(r.findings.flatMap(f => f.sites), [{ file: 'src/events.go', line: 5, count: 11 }, { file: 'src/events.go', line: 9, count: 1 }]);
-  assert.match(r.text, /1 place would still query every shard: src\/events\.go:9\n[^]*Not counted: 24 operations/);
+  assert.match(r.text, /1 place would still query every shard: src\/events\.go:9\n[^]*\nNo findings\./);
+  assert.equal(r.testOperations, 24);
   assert.doesNotMatch(r.text, /Fix first/);
   assert.deepEqual(r.saved, ['"app.events": {"user": 1}']);
 
@@ -172,7 +174,7 @@ test('baselines and saved keys survive generated names and new variants of a que
   await report(1, strict);
 });
 
-test('a long report fits into 40 lines, and the files for code hosts have its lines', async () => {
+test('a long report fits into 20 lines if it fails the run, and the files for code hosts have its lines', async () => {
   await rules({ 'big.*': { k: 'hashed' } });
   for (const n of range(12)) {
     const c = client.db('big').collection(`c${n}`);
@@ -183,8 +185,8 @@ test('a long report fits into 40 lines, and the files for code hosts have its li
   const files = ['--report', 'r.sarif', '--report', 'r.html', '--failOn', 'unstable-paging'];
   const { text } = await report(1, files, { GITHUB_ACTIONS: 'true' });
   const lines = text.trimEnd().split('\n'), annotations = lines.filter(line => line.startsWith('::'));
-  assert.ok(lines.length - annotations.length <= 40, text);
-  assert.match(text, /Fix first\n +1\. Paging[^]*Shard keys\n +big\.c11 /);
+  assert.ok(lines.length - annotations.length <= 20, text);
+  assert.match(text, /Fix first\n +1\. Paging/);
   assert.equal(text.match(/unstable-paging: /g).length, 1);
   assert.deepEqual(['::error file=src/pages.go,', '::warning file=src/a%25.go,'].map(start => annotations.filter(line => line.startsWith(start)).length), [10, 10]);
 
@@ -233,7 +235,7 @@ test('a collection without a key gets a next step, and a trivial one gets no rul
   }
   const r = await report();
   assert.deepEqual(r.saved, ['"next.blocks": {"_id": "hashed"}', '"next.samples": {"takenAt": "hashed"}']);
-  assert.match(r.text, /best candidate is \{tenant: 1\}.*\n.*blocked by the unique index \{number: 1\}.*\n.*shardlet plan/);
+  assert.match(r.text, /next\.orders +Leave it unsharded.*\n +\{tenant: 1\} would target 100%.*unique index \{number: 1\}/);
   assert.deepEqual([r.collection('next.readings').suggestions, r.collection('next.readings').candidate], [[], undefined]);
 });
 
@@ -247,7 +249,7 @@ test('the report begins with unmatched rules, forgets a resolved conflict, and e
   const r = await report(0, ['--report', 'r.sarif', '--report', 'r.html']);
   assert.match(r.text, /^No rule matches any collection/);
   assert.deepEqual(r.findings.map(f => f.cause ?? f.kind), ['profiler', 'broadcast-read', 'broadcast-read']);
-  assert.deepEqual([...read('r.html').matchAll(/class="tile[ "].*?<b>(\d+)/g)].map(match => match[1]), ['1', '2']);
+  assert.deepEqual([...read('r.html').matchAll(/class="tile[ "].*?<b>(\d+)/g)].map(match => match[1]), ['1', '1']);
   const { tool, results } = JSON.parse(read('r.sarif')).runs[0];
   assert.ok(tool.driver.rules.every(rule => rule.fullDescription.text && rule.help.text));
   assert.equal(results[1].locations[0].physicalLocation.artifactLocation.uri, 'src/Orders.php');

@@ -37,7 +37,9 @@ test('a failed run on a plain set explains itself, and no format mentions shards
   const files = ['json', 'xml', 'md', 'html', 'sarif'].map(extension => `r.${extension}`);
   const words = [...SINGLE, ...files.map(name => `--report=${name}`), ...node('careless.mjs', "it's $HOME", 'a\nb', '-p', '4', '--password=secret')];
   const output = await expectExit(1, words, { SHARDLET_CHAOS: 'true' });
-  assert.match(output, /are known:\n[^]*driver cannot retry this write: careless\.mjs:4, app\.c updateMany[^]*possible causes:\n.*careless\.mjs:3, app\.c insert/);
+  assert.match(output, /possible causes:\n {2}- A fault reaches the application: careless\.mjs:4, app\.c updateMany/);
+  assert.doesNotMatch(output, /careless\.mjs:3/);
+  assert.match(read('r.html'), /A reply was lost: careless\.mjs:3/);
   const [report, command] = output.split(/^To repeat the run.*\n/m);
   for (const text of [report, ...files.map(read)]) {
     assert.match(text, /careless\.mjs/);
@@ -55,12 +57,12 @@ test('a retry without statements is not mistaken for a missing retry', async () 
     process.exit(1);`);
   const run = (option, env) => expectExit(1, [...SINGLE, '--chaos', option, ...node('cart.mjs')], env);
   const withHook = await run('--auth', { MONGO_INITDB_ROOT_USERNAME: 'root', MONGO_INITDB_ROOT_PASSWORD: 'secret' });
-  assert.match(withHook, /lost a write: cart\.mjs:3/);
+  assert.match(withHook, /loses its write: cart\.mjs:3/);
   assert.doesNotMatch(withHook, /not-retried|No error reached/);
   assert.match((await run('--sites=false')).replace(/\s+/g, ' '), /or a callback ran again.* 1 write conflict\. 1 transaction remained unfinished/);
 });
 
-test('the last lines name the mistakes, an abandoned stream, and the lines of the other faults', async () => {
+test('the last lines name the mistakes and an abandoned stream, but no absorbed fault', async () => {
   write('many.mjs', `import { MongoClient } from 'mongodb';
     const client = new MongoClient(process.env.MONGODB_URI), db = client.db('app'), c = db.collection('c'), session = client.startSession();
     const { cursor } = await db.command({ aggregate: 'c', pipeline: [{ $changeStream: {} }], cursor: {} }, { session });
@@ -69,7 +71,8 @@ test('the last lines name the mistakes, an abandoned stream, and the lines of th
     ${'await c.insertOne({});\n'.repeat(7)} process.exit(1);`);
   const output = await expectExit(1, [...SINGLE, '--chaos', '--report=r.html', ...node('many.mjs')]);
   assert.match(output, /interruption\. The outcome of 1 fault is unknown\.\n/);
-  assert.match(output, /outside its transaction: many\.mjs:5\.\n.*\n.*may not have resumed: many\.mjs:3[^]*more, at many\.mjs:7, 6, 5\./);
+  assert.match(output, /causes:\n.*outside its transaction: many\.mjs:5,[^]*may not have resumed: many\.mjs:3/);
+  assert.doesNotMatch(output, /reply was lost/);
   assert.match(read('r.html'), /Z A reply was lost: many\.mjs:5, commit of the transaction that begins with app\.c find/);
 });
 

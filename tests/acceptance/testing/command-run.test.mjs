@@ -44,7 +44,7 @@ test('the command gets the address and the credentials, and its exit code wins',
 test('a finding fails the run unless the baseline has it', async () => {
   const options = [...small, '--failOn', 'broadcast-read'], command = ['--', node, 'app.mjs'];
   assert.match(await expectExit(1, [...options, ...command]), /Failed: --failOn matches 1 finding/);
-  assert.match(await expectExit(0, [...options, '--baseline', 'first.json', ...command]), /The baseline has 1 of them/);
+  assert.match(await expectExit(0, [...options, '--baseline', 'first.json', ...command]), /No new findings/);
 });
 
 test('a command that never uses the cluster fails, and unused credentials cause a warning', async () => {

@@ -65,7 +65,7 @@ test('Node.js: each finding has the line of its call, and a failed command gets 
   assert.deepEqual(findings, ['broadcast-read awaited store.cjs:1', 'broadcast-read cursor store.cjs:3', 'broadcast-read left store.cjs:4',
     'broadcast-read library', 'broadcast-read right store.cjs:5', 'broadcast-read typed typed.ts:4', 'broadcast-read unmapped', 'broadcast-write returned store.cjs:2']);
   assert.equal(code, 3);
-  assert.match(stdout, /The command failed with exit code 3\.[^]*order[^]*store\.cjs:7[^]*_id_hashed: store\.test\.cjs:\d+\.\n$/);
+  assert.match(stdout, /The command failed with exit code 3\.[^]*order[^]*store\.cjs:7[^]*_id_hashed: store\.test\.cjs:\d+,/);
 });
 
 test('tests without an application are reported, and --sites=false loads no hook', async () => {

@@ -1,0 +1,256 @@
+// Selects the possible causes of a failed command, and orders them by their likelihood.
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/workload/statements.h"
+#include "deploy/cli/test/plain_members.h"
+#include "deploy/cli/test/reading.h"
+
+#define COUNT_REMEDY "If it must be exact, use countDocuments."
+
+enum { PLACES_LENGTH = 150 };
+
+struct requests { // suspects, or the events of faults
+  const bson_t **all;
+  size_t n, cap;
+};
+
+static void add_request(struct arena *a, struct requests *list, const bson_t *doc) {
+  list->all = arena_grow(a, list->all, list->n, &list->cap, sizeof(const bson_t *));
+  list->all[list->n++] = doc;
+}
+
+static void add_cause(struct report *r, size_t *cap, struct cause cause) {
+  r->causes = arena_grow(r->arena, r->causes, r->n_causes, cap, sizeof *r->causes);
+  r->causes[r->n_causes++] = cause;
+}
+
+// --- places ---
+
+// Returns the request if all have the same place. Otherwise it returns the places in a short form, such as
+// "shop.js:9, 4; cart.js:7", because a user can recognize the lines that the failed test has used.
+static const char *places_text(const struct report *r, const struct requests *list) {
+  struct arena *a = r->arena;
+  struct map *seen = map_in_arena(a);
+  const char *text = "", *last_file = "";
+  size_t omitted = 0;
+  for (size_t i = 0; i < list->n; i++) {
+    const bson_t *doc = list->all[i], *site = part_at(a, doc, "sites.0");
+    const char *file = doc_str(site, "file", ""), *label = request_label(a, doc);
+    const char *place =
+        *file ? position_text(a, site) : arena_printf(a, "%s %s", namespace_text(r, doc), doc_str(doc, "method", ""));
+    if (map_puts(seen, place, seen)) continue;
+    if (strlen(text) > PLACES_LENGTH)
+      omitted++;
+    else if (*file && !strcmp(file, last_file))
+      text = arena_printf(a, "%s, %lld", text, (long long)doc_i64(site, "line", 0));
+    else
+      text = arena_printf(a, "%s%s%s%s", text, *text ? "; " : "", place,
+                          label && !*file ? arena_printf(a, " (%s)", label) : "");
+    last_file = file;
+  }
+  if (map_count(seen) == 1) return request_text(r, list->all[0]);
+  return omitted ? arena_printf(a, "%s and %zu more", text, omitted) : text;
+}
+
+// --- the requests that a cause names ---
+
+// Returns whether a finding's statement ran inside a transaction. The finding has the transaction's start among its
+// callers. Without source lines, only the collection can tell.
+static bool belongs_to(const struct report *r, const bson_t *finding, const bson_t *transaction) {
+  struct arena *a = r->arena;
+  const char *start = position_text(a, part_at(a, transaction, "sites.0"));
+  if (!*start) return !strcmp(namespace_text(r, finding), namespace_text(r, transaction));
+  for (const bson_t **frame = array_docs(a, main_stack(a, finding), "frames", NULL); *frame; frame++)
+    if (!strcmp(start, position_text(a, *frame))) return true;
+  return !strcmp(start, position_text(a, part_at(a, finding, "sites.0")));
+}
+
+static bool is_explained(const struct report *r, const struct requests *findings, const bson_t *transaction) {
+  for (size_t i = 0; i < findings->n; i++)
+    if (belongs_to(r, findings->all[i], transaction)) return true;
+  return false;
+}
+
+static void add_suspects(const struct report *r, const char *cause, struct requests *list) {
+  for (const bson_t **x = array_docs(r->arena, r->source, "suspects", NULL); *x; x++)
+    if (!strcmp(doc_str(*x, "cause", ""), cause)) add_request(r->arena, list, *x);
+}
+
+// The latest fault comes first, because a program often ends at its first error.
+static void add_events(const struct report *r, unsigned kinds, enum fault_effect effect, struct requests *list) {
+  size_t n;
+  const bson_t **events = array_docs(r->arena, part_at(r->arena, r->source, "chaos"), "events", &n);
+  while (n--) {
+    const struct fault_description *fault = fault_with_action(doc_str(events[n], "action", ""));
+    if (fault && kinds & 1U << (fault - fault_kinds) && effect_of_fault(events[n]) == effect)
+      add_request(r->arena, list, events[n]);
+  }
+}
+
+// --- the causes ---
+
+struct ranking {
+  struct report *report;
+  size_t cap;
+  struct requests of_faults; // the findings and suspects that are already listed as effects of faults
+};
+
+static void add_requests(struct ranking *x, const struct requests *list, const char *text, const char *advice) {
+  struct report *r = x->report;
+  if (list->n)
+    add_cause(r, &x->cap,
+              (struct cause){.text = arena_printf(r->arena, "%s: %s", text, places_text(r, list)), .advice = advice});
+}
+
+static void add_issues(struct ranking *x, const char *kind, bool known, const char *advice) {
+  struct report *r = x->report;
+  for (struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
+    if (issue->known != known || strcmp(issue->first->kind->name, kind) != 0) continue;
+    issue->is_cause = true;
+    add_cause(r, &x->cap, (struct cause){.text = issue->first->kind->title, .advice = advice, .issue = issue});
+  }
+}
+
+// Adds the new findings of a kind, and the operations of the tests that have the same problem.
+static void add_kind(struct ranking *x, const char *kind, const char *advice) {
+  struct report *r = x->report;
+  struct requests of_tests = {0};
+  add_issues(x, kind, false, advice);
+  add_suspects(r, kind, &of_tests);
+  const struct kind *k = kind_named(r->arena, kind);
+  add_requests(x, &of_tests, arena_printf(r->arena, "%s, in a test's own code", k->title), advice ? advice : k->help);
+}
+
+static void add_effect_of_faults(struct ranking *x, const char *kind, const char *advice) {
+  struct report *r = x->report;
+  size_t start = r->n_causes;
+  add_kind(x, kind, advice);
+  for (size_t i = start; i < r->n_causes; i++)
+    if (r->causes[i].issue) add_request(r->arena, &x->of_faults, r->causes[i].issue->first->source);
+  add_suspects(r, kind, &x->of_faults);
+}
+
+// Under a key that the user has chosen, a conflicting index is rejected. The default key gives way to it.
+static void add_rejected_indexes(struct ranking *x) {
+  struct report *r = x->report;
+  for (struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
+    if (issue->known || strcmp(issue->first->kind->name, "unique-index-conflict") != 0) continue;
+    if (issue->collection && !issue->collection->is_sharded) continue;
+    issue->is_cause = true;
+    add_cause(r, &x->cap, (struct cause){.text = issue->first->kind->title, .issue = issue});
+  }
+}
+
+static void add_errors_of_faults(struct ranking *x) {
+  struct report *r = x->report;
+  struct requests crashes = {0}, failed = {0};
+  add_events(r, 1U << FAULT_CRASH, EFFECT_UNKNOWN, &crashes);
+  add_requests(x, &crashes, fault_kinds[FAULT_CRASH].sentence, CRASH_ADVICE);
+  add_effect_of_faults(x, "retry-differs", NULL);
+  size_t before = r->n_causes;
+  add_effect_of_faults(x, "not-retried", "--saveBaseline FILE accepts it.");
+  if (r->n_causes == before) add_events(r, ~0U, EFFECT_ERROR, &failed);
+  add_requests(x, &failed, "A fault failed a request that was not retried", NULL);
+  add_effect_of_faults(x, "duplicated-insert", NULL);
+}
+
+static void add_order(struct ranking *x) {
+  struct report *r = x->report;
+  struct requests queries = {0};
+  const char *advice = "Add a unique sort, or try --strict=false.";
+  add_suspects(r, "order", &queries);
+  for (size_t i = queries.n; i--;) {
+    const struct collection_summary *c = map_gets(r->collection_of, doc_str(queries.all[i], "ns", ""));
+    if (c && c->is_probe && c->unsuitable)
+      advice = arena_printf(r->arena, "Add a unique sort. If you will not shard %s, pass --unsharded '%s' instead.",
+                            c->ns, c->pattern ? c->pattern : c->ns);
+  }
+  add_requests(x, &queries, "The order of unsorted or tied results was varied", advice);
+}
+
+static void add_aborted_transactions(struct ranking *x) {
+  struct report *r = x->report;
+  struct requests all = {0}, unexplained = {0};
+  add_events(r, fault_kinds_with(ABORTS_TRANSACTION), EFFECT_REPETITION, &all);
+  add_events(r, fault_kinds_with(ABORTS_TRANSACTION), EFFECT_UNKNOWN, &all);
+  add_suspects(r, "retry", &all); // a failover or a migration also aborts transactions
+  for (size_t i = 0; i < all.n; i++)
+    if (!is_explained(r, &x->of_faults, all.all[i])) add_request(r->arena, &unexplained, all.all[i]);
+  add_requests(x, &unexplained, "A transaction was aborted", "Its callback runs again, so it must be safe to repeat.");
+}
+
+static void add_unknown_outcomes(struct ranking *x) {
+  struct report *r = x->report;
+  struct requests streams = {0}, replies = {0};
+  add_events(r, 1U << FAULT_STREAM, EFFECT_UNKNOWN, &streams);
+  add_requests(x, &streams, "A change stream was interrupted, and may not have resumed", NULL);
+  add_events(r, 1U << FAULT_LOST_REPLY, EFFECT_UNKNOWN, &replies);
+  add_requests(x, &replies, "A reply was lost, and no retry was seen", NULL);
+}
+
+static void add_traces_of_sharding(struct ranking *x) {
+  struct report *r = x->report;
+  struct requests counts = {0}, listings = {0};
+  if (faults_counted(r, 1U << FAULT_MIGRATION | 1U << FAULT_STALE_ROUTER)) {
+    add_suspects(r, "count", &counts);
+    add_suspects(r, "test-count", &counts);
+  }
+  add_requests(x, &counts, "A count without a filter may have included orphans", COUNT_REMEDY);
+  r->count_is_cause = counts.n > 0;
+  add_suspects(r, "index", &listings);
+  add_requests(x, &listings, "Listed indexes included the added index of the shard key, such as _id_hashed", NULL);
+}
+
+// A test can fail although the driver has hidden a fault, for example if it counts commands or has a short timeout.
+static const char *conclusion_of(const struct report *r) {
+  const char *kinds = "";
+  if (r->n_causes) return " These are the possible causes:";
+  if (!doc_has(r->source, "chaos")) return "";
+  for (enum fault_kind k = 0; k < FAULT_KINDS; k++)
+    if (faults_counted(r, 1U << k))
+      kinds = arena_printf(r->arena, "%s%s%s", kinds, *kinds ? ", " : "", fault_kinds[k].setting);
+  if (!*kinds) return " The report has no injected fault that could explain this.";
+  return arena_printf(r->arena,
+                      " No fault is known to have reached it. If it passes without chaos, try each kind alone with "
+                      "--chaos=KIND: %s.",
+                      kinds);
+}
+
+void read_causes(struct report *r) {
+  if (!r->settings->exit_code) return;
+  struct ranking x = {.report = r};
+  add_issues(&x, "rejected", false, NULL); // those of the tests are findings too
+  add_rejected_indexes(&x);
+  add_errors_of_faults(&x);
+  add_kind(&x, "stale-read", r->plain_set ? "If the suite expects a single server, pass --members 1." : NULL);
+  add_effect_of_faults(&x, "outside-transaction", NULL);
+  add_kind(&x, "parallel-in-transaction", NULL);
+  add_order(&x);
+  add_aborted_transactions(&x);
+  add_unknown_outcomes(&x);
+  add_traces_of_sharding(&x);
+  if (!r->n_causes) add_issues(&x, "rejected", true, NULL);
+  r->failure =
+      arena_printf(r->arena, "The command failed with exit code %d.%s", r->settings->exit_code, conclusion_of(r));
+}
+
+const char *cause_text(struct arena *a, const struct cause *cause) {
+  if (!cause->issue) return cause->text;
+  const char *place = issue_place(a, cause->issue);
+  return arena_printf(a, "%s: %s%s%s", cause->text, place, *place ? ", " : "", issue_text(a, cause->issue));
+}
+
+const char *count_note(const struct report *r) {
+  struct requests counts = {0}, of_sharded = {0};
+  add_suspects(r, "count", &counts);
+  for (size_t i = 0; i < counts.n; i++) {
+    const struct collection_summary *c = map_gets(r->collection_of, doc_str(counts.all[i], "ns", ""));
+    if (c && c->is_sharded) add_request(r->arena, &of_sharded, counts.all[i]);
+  }
+  if (!of_sharded.n || r->count_is_cause) return NULL;
+  return arena_printf(r->arena,
+                      "A count without a filter is too high while a migration has left orphans: %s. " COUNT_REMEDY,
+                      places_text(r, &of_sharded));
+}
