@@ -35,7 +35,6 @@ struct fault_description {
   const char *one, *many;  // after a number: "lost reply", "lost replies"
   const char *sentence;    // for an event: "A reply was lost"
   unsigned properties;     // enum fault_property
-  const char *needs;       // the opportunity without which the fault cannot be injected; NULL if it misses none
   const char *no_target;   // the reason in `chaos.missed` if no request was eligible for the fault
   const char *not_plain;   // completes "A plain replica set ..."; NULL if a plain set has the kind
   const char *not_sharded; // the reason why a sharded cluster lacks the kind, or NULL

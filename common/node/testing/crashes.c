@@ -12,8 +12,6 @@
 #include "common/workload/testing/attempts.h"
 #include "common/workload/testing/retries.h"
 
-enum { MIN_MEMBERS = 3 };
-
 // Returns the position of the selected operation among the distinct ones, from 1 on. The length of the suite is unknown,
 // so any ten consecutive seeds select the first six operations, and one from each of four growing ranges.
 static uint64_t selected_position(uint64_t seed) {
@@ -32,10 +30,9 @@ static bool is_operation(const struct request *r) {
          command_counter(r->command) == COUNTER_GETMORE;
 }
 
-static bool is_replaceable_primary(const struct request *r) {
-  const struct repl *repl = request_node(r)->repl;
-  return repl_in_office(repl) && repl_config(repl) &&
-         bson_count_keys(part_at(r->op->arena, repl_config(repl), "members")) >= MIN_MEMBERS;
+static bool has_enough_members(const struct request *r) {
+  const bson_t *config = repl_config(request_node(r)->repl);
+  return config && bson_count_keys(part_at(r->op->arena, config, "members")) >= ELECTION_MEMBERS;
 }
 
 // Returns false if a member has already crashed in this run, or if the launcher cannot be told.
@@ -64,7 +61,7 @@ static int64_t count_candidate(struct injector *in, const struct victim *v) {
   struct map *seen = v->origin.is_test ? in->test_operations : in->shapes[FAULT_CRASH];
   int64_t *count = v->origin.is_test ? &in->history.test_crash_candidates : &in->history.crash_candidates;
   uint64_t shape = victim_hash(0, v);
-  if (v->spared || map_count(seen) == MAX_SHAPES || map_put(seen, &shape, sizeof shape, in)) return 0;
+  if (map_count(seen) == MAX_SHAPES || map_put(seen, &shape, sizeof shape, in)) return 0;
   *count = (int64_t)map_count(seen);
   return *count;
 }
@@ -73,10 +70,17 @@ void crash_if_selected(struct member_testing *m, const struct request *r) {
   struct injector *in = m->tracker->injector;
   struct arena *a = r->op->arena;
   const struct testing_settings *s = &m->tracker->settings;
-  if (s->survey != SURVEY_OFF || !is_operation(r) || !is_replaceable_primary(r) || attempt_is_spared(r)) return;
+  if (s->survey != SURVEY_OFF || !is_operation(r) || !repl_in_office(request_node(r)->repl)) return;
+  if (!has_enough_members(r)) {
+    in->history.chances.kinds[CHANCE_NO_ELECTION] |= 1U << FAULT_CRASH;
+    return;
+  }
   // All commits look alike, so the transaction identifies a commit.
   const struct attempt *committed = is_command(r, "commitTransaction") ? current_attempt(r) : NULL;
   struct victim victim = committed ? committed->victim : injector_victim_of(in, r);
+  bool is_spared = victim.spared || attempt_is_spared(r);
+  fault_chances_note(&in->history.chances, 1U << FAULT_CRASH, is_spared);
+  if (is_spared) return;
   int64_t position = count_candidate(in, &victim);
   int64_t selected = s->crash_at ? s->crash_at : (int64_t)selected_position((uint64_t)in->seed);
   if (position != selected || victim.origin.is_test != s->crash_in_tests || !claim_crash(a)) return;
