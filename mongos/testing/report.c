@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/workload/names.h"
+#include "common/workload/testing/history.h"
 #include "common/workload/testing/report_parts.h"
 #include "common/workload/testing/saved_records.h"
 #include "mongos/chaos/chaos.h"
@@ -34,42 +35,9 @@ bool run_export_records(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-enum { MAX_EVENTS = 1000 };
-
-static void append_events(struct bson_array *to, const bson_t *events) {
-  bson_iter_t it;
-  bson_t event;
-  for (bson_iter_init(&it, events); to->n < MAX_EVENTS && bson_iter_next(&it);) {
-    iter_doc(&event, &it);
-    bson_array_add(to, &event);
-  }
-}
-
-// The notes name the faults that one cluster has not met, so they do not hold for the sum.
-static const bson_t *add_chaos(struct arena *a, const bson_t *own, const bson_t *saved) {
-  const bson_t *left = part_at(a, own, "chaos"), *right = part_at(a, saved, "chaos");
-  if (bson_empty(right)) return own;
-  bson_t *sum = arena_bson(a), *counts = arena_bson(a);
-  struct bson_array events = {.bson = arena_bson(a)};
-  bson_iter_t it;
-  for (bson_iter_init(&it, part_at(a, right, "counts")); bson_iter_next(&it);)
-    doc_append_num(counts, bson_iter_key(&it),
-                   iter_i64(&it) + doc_i64(part_at(a, left, "counts"), bson_iter_key(&it), 0));
-  append_events(&events, part_at(a, left, "events"));
-  append_events(&events, part_at(a, right, "events"));
-  bson_t *chaos = arena_bson(a);
-  int64_t streams = doc_i64(left, "streamsWithoutFaults", 0) + doc_i64(right, "streamsWithoutFaults", 0);
-  BCON_APPEND(chaos, "seed", BCON_INT64(doc_i64(right, "seed", 0)), "events", BCON_ARRAY(events.bson), "counts",
-              BCON_DOCUMENT(counts), "errors", BCON_INT64(doc_i64(left, "errors", 0) + doc_i64(right, "errors", 0)),
-              "notes", "[", "]");
-  if (streams > 0) doc_append_num(chaos, "streamsWithoutFaults", streams);
-  BSON_APPEND_DOCUMENT(sum, "chaos", chaos);
-  return sum;
-}
-
 static bool take_saved_chaos(void *ctx, struct arena *a, const bson_t *saved) {
   const bson_t **chaos = ctx;
-  *chaos = add_chaos(a, *chaos, saved);
+  *chaos = fault_history_add_report(a, *chaos, saved);
   return true;
 }
 
@@ -297,8 +265,14 @@ static bool conflict_is_resolved(const struct collection_record *c, const struct
          c->obstacle == NULL && shard_key_allows_unique(c->key, f->shape);
 }
 
+// A collection may have had the default key only until a unique index or the application replaced that key.
+static bool lost_key_with_id(const struct collection_record *c) {
+  return gave_up_its_key(c) || (c != NULL && c->sharded && !doc_has(c->key->pattern, "_id"));
+}
+
 static bool is_obsolete(const void *report, const struct finding *f) {
   const struct report *x = report;
+  if (f->kind == FINDING_DUPLICATED_INSERT) return lost_key_with_id(map_gets(x->draft.all->collections, f->ns));
   if (f->kind == FINDING_SUSPECT || kind_concerns_chaos(f->kind)) return false;
   bool is_broadcast = f->kind == FINDING_BROADCAST_READ || f->kind == FINDING_BROADCAST_WRITE;
   const struct collection_record *c = map_gets(x->draft.all->collections, f->ns);

@@ -88,3 +88,13 @@ test('the insert of a test file is only a suspect', async () => {
   });
   assert.deepEqual([findings, suspects.map(s => s.cause)], [[], ['duplicated-insert']]);
 });
+
+test('the finding disappears with the default key', async () => {
+  const { findings, collections } = await run(undefined, async () => {
+    const c = client.db('probe').collection('users');
+    await c.insertOne({ email: 1 });
+    assert.equal((await admin.command({ shardletReport: 1 })).findings[0].kind, 'duplicated-insert');
+    await c.createIndex({ email: 1 }, { unique: true });
+  }, { shardAll: true });
+  assert.deepEqual([findings, collections.find(c => c.ns === 'probe.users').key], [[], null]);
+});

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { reservePorts } from '../../support/ports.mjs';
 import { read, shardlet, work, write } from '../../support/program.mjs';
 
 async function run(options, ...command) {
@@ -47,6 +48,22 @@ test("no scheduled fault and no survey reaches a test's transaction", async () =
   assert.deepEqual(report.chaos.sparedTransactions, { tests: 15 });
   assert.ok(report.chaos.events.length > 0);
   assert.deepEqual(report.chaos.events.filter(e => e.method !== 'find'), []);
+});
+
+test('the report adds the reasons and the spared transactions of a server that the suite starts', async () => {
+  const file = testFile(`
+    const server = require('node:child_process').spawn(process.env.MONGOMS_SYSTEM_BINARY,
+      ['--port', '${await reservePorts(1)}', '--dbpath', require('node:fs').mkdtempSync('own')], { stdio: 'ignore' });
+    const own = new MongoClient('mongodb://127.0.0.1:' + server.spawnargs[2]);
+    await transact(own, 'test');
+    await own.db('shop').collection('test').insertOne({});
+    await transact(client, 'test');
+    await own.close();
+    server.kill('SIGINT');`);
+  const { servers, chaos } = await run(['--members=1', '--chaos=aimed'], process.execPath, file);
+  const spared = 'chaos spared all eligible operations';
+  assert.deepEqual([servers, chaos.sparedTransactions], [1, { tests: 2 }]);
+  assert.deepEqual(chaos.missed, { retries: spared, conflicts: spared, streams: 'the run read no change stream' });
 });
 
 const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'import pymongo']).status === 0);
