@@ -153,7 +153,8 @@ static void add_errors_of_faults(struct ranking *x) {
   add_effect_of_faults(x, "not-retried", "--saveBaseline FILE accepts it.");
   if (r->n_causes == before) add_events(r, ~0U, EFFECT_ERROR, &failed);
   add_requests(x, &failed, "A fault failed a request that was not retried", NULL);
-  add_effect_of_faults(x, "duplicated-insert", NULL);
+  // This finding also appears in a run in which nothing was retried.
+  if (faults_counted(r, 1U << FAULT_LOST_REPLY | 1U << FAULT_FAILOVER)) add_kind(x, "duplicated-insert", NULL);
 }
 
 static void add_order(struct ranking *x) {
