@@ -1,5 +1,6 @@
 #include "common/workload/finding_group.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,8 +36,7 @@ static void add_all_fields(struct fields *f, const bson_t *shape) {
 }
 
 static const char *collection_of(struct arena *a, const char *ns) {
-  const char *dot = strchr(ns, '.');
-  return dot ? collection_name_pattern(a, dot + 1) : "";
+  return collection_name_pattern(a, namespace_collection(ns));
 }
 
 static void add_written_collections(struct fields *f, const bson_t *shape) {
@@ -72,4 +72,20 @@ const char *finding_group_of(struct arena *a, const struct finding_subject *subj
   add_identifying_fields(a, subject, &out);
   if (subject->scope) buf_printf(&out, " in %s", subject->scope);
   return arena_strdup(a, buf_str(&out));
+}
+
+// --- aliases ---
+
+static const char alias_prefix[] = "collection ";
+
+const char *alias_text(struct arena *a, struct alias alias) {
+  return arena_printf(a, "%s%" PRIx32 " %s", alias_prefix, alias.function_hash, alias.collection);
+}
+
+bool alias_parse(const char *text, struct alias *alias) {
+  char *end;
+  if (strncmp(text, alias_prefix, strlen(alias_prefix)) != 0) return false;
+  alias->function_hash = (uint32_t)strtoul(text + strlen(alias_prefix), &end, 16);
+  alias->collection = end + (*end == ' ');
+  return true;
 }

@@ -15,4 +15,15 @@ struct finding_subject {
 // generated part of a collection's name, or on line numbers. Baselines store it, so it must not change.
 const char *finding_group_of(struct arena *a, const struct finding_subject *subject);
 
+// A token of `spares` is a hash of a group, so it fits only the name that its collection had in that run. An alias is
+// another element of `spares`. It supplies that name, so that a daemon can compute the token of a variant of the name.
+struct alias {
+  const char *collection;
+  uint32_t function_hash; // of the function that has sent the operation; 0 if it is unknown
+};
+
+const char *alias_text(struct arena *a, struct alias alias);
+// Returns false if the element is a token or a group. The result points into the text.
+bool alias_parse(const char *text, struct alias *alias);
+
 #endif

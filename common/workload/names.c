@@ -3,6 +3,8 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "common/workload/name_families.h"
+
 enum { GENERATED_DIGITS = 6, GENERATED_LENGTH = 8, UNPRONOUNCEABLE = 4, MAX_WORD = 32 };
 
 // --- generated names ---
@@ -32,9 +34,9 @@ const char *collection_name_pattern(struct arena *a, const char *name) {
 }
 
 // A pattern that is too wide does little harm, so any digit counts, such as that of a worker's number.
-static bool database_may_be_generated(const char *name, size_t len) {
+static bool database_may_be_generated(const char *name) {
   size_t consonants = 0;
-  for (size_t i = 0; i < len; i++) {
+  for (size_t i = 0; name[i] != '\0'; i++) {
     unsigned char c = (unsigned char)name[i];
     consonants = isalpha(c) && strchr("aeiou", tolower(c)) == NULL ? consonants + 1 : 0;
     if (isdigit(c) || consonants == UNPRONOUNCEABLE) return true;
@@ -42,11 +44,28 @@ static bool database_may_be_generated(const char *name, size_t len) {
   return false;
 }
 
+const char *namespace_collection(const char *ns) {
+  const char *dot = strchr(ns, '.');
+  return dot != NULL ? dot + 1 : "";
+}
+
+const char **namespace_patterns(struct arena *a, const char *const *namespaces, size_t n) {
+  const char **databases = arena_zalloc(a, n * sizeof *databases), **names = arena_zalloc(a, n * sizeof *names);
+  for (size_t i = 0; i < n; i++) {
+    databases[i] = arena_strndup(a, namespaces[i], strcspn(namespaces[i], "."));
+    names[i] = namespace_collection(namespaces[i]);
+  }
+  const char **of_databases = family_patterns(a, databases, n), **patterns = family_patterns(a, names, n);
+  for (size_t i = 0; i < n; i++) {
+    const char *database = of_databases[i] != NULL || database_may_be_generated(databases[i]) ? "*" : databases[i];
+    const char *name = patterns[i] != NULL ? patterns[i] : collection_name_pattern(a, names[i]);
+    patterns[i] = *name != '\0' ? arena_printf(a, "%s.%s", database, name) : namespaces[i];
+  }
+  return patterns;
+}
+
 const char *namespace_pattern(struct arena *a, const char *ns) {
-  size_t len = strcspn(ns, ".");
-  if (ns[len] == '\0') return ns;
-  const char *database = database_may_be_generated(ns, len) ? "*" : arena_strndup(a, ns, len);
-  return arena_printf(a, "%s.%s", database, collection_name_pattern(a, ns + len + 1));
+  return *namespace_patterns(a, &ns, 1);
 }
 
 bool namespace_suggests_small(const char *ns) {

@@ -6,11 +6,14 @@
 
 #include "common/base/arena.h"
 
-// Returns a collection's name. If a part looks like a time or a random id, "*" replaces that part and the rest.
+// Returns a collection's name. If a part is a time or a long random id, "*" replaces that part and the rest. Baselines
+// store the result, so it must not change. generated_names.h recognizes more names.
 const char *collection_name_pattern(struct arena *a, const char *name);
-// Returns a rule's pattern that also matches the namespace in the next run of a test suite. The database is "*" if its
-// name may have been generated.
-const char *namespace_pattern(struct arena *a, const char *ns);
+// Returns a rule's pattern for each namespace of a run, which also matches the namespace in the next run. Namespaces
+// that differ only in generated parts get the same pattern. The database is "*" if its name may have been generated.
+const char **namespace_patterns(struct arena *a, const char *const *namespaces, size_t n);
+const char *namespace_pattern(struct arena *a, const char *ns); // Returns the pattern if a run has no other namespace.
+const char *namespace_collection(const char *ns);               // Returns the part after the first dot, or "".
 
 // Returns whether a collection has the name of a table that usually stays small, such as settings or roles.
 bool namespace_suggests_small(const char *ns);

@@ -21,6 +21,7 @@ struct report {
   size_t n_unjudged;
   struct advisor advisor;
   struct map *families;      // the pattern and the key -> struct family
+  struct map *patterns;      // namespace -> its result of namespace_patterns()
   struct map *family_of;     // namespace -> struct family
   const bson_t *rules;       // a copy of the explicit rules
   struct map *used_patterns; // the patterns of those rules that apply to a recorded collection
@@ -171,13 +172,23 @@ static enum key_source key_source_of(const struct report *x, const struct collec
   return is_probe ? KEY_PROBE : KEY_CHOSEN;
 }
 
+static void find_patterns(struct report *x) {
+  struct arena *a = x->draft.arena;
+  struct pointers all = draft_collections(&x->draft);
+  const char **namespaces = arena_zalloc(a, all.n * sizeof *namespaces);
+  for (size_t i = 0; i < all.n; i++) namespaces[i] = ((struct collection_record *)all.list[i])->ns;
+  const char **patterns = namespace_patterns(a, namespaces, all.n);
+  x->patterns = map_owned_by(a);
+  for (size_t i = 0; i < all.n; i++) map_puts(x->patterns, namespaces[i], (void *)patterns[i]);
+}
+
 static void join_family(struct report *x, struct collection_record *c) {
   struct arena *a = x->r->op->arena;
   if (!c->exists && c->key == NULL && c->n_unique == 0 && c->reason == NULL && c->most_documents == 0)
     return; // never created
   if (c->sharded) judge_distribution(x, c);
   enum key_source source = key_source_of(x, c);
-  const char *pattern = namespace_pattern(a, c->ns);
+  const char *pattern = map_gets(x->patterns, c->ns);
   const char *name = arena_printf(a, "%s %d %s", pattern, source, c->sharded ? pattern_text(a, c->key->pattern) : "");
   struct collection_record *sum = records_combine(x->advisor.families, name, c);
   struct family *f = map_gets(x->families, name);
@@ -247,6 +258,7 @@ static bool each_collection(struct report *x, void (*fn)(struct report *x, struc
 
 static bool append_collections(struct report *x, bson_t *reply, struct error *err) {
   map_each(x->draft.all->findings, note_obstacle, x->draft.all);
+  find_patterns(x);
   if (!each_collection(x, join_family, err)) return false;
   map_each(x->families, count_fields, &x->advisor);
   if (!each_collection(x, append_collection, err)) return false;

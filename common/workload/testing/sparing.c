@@ -6,6 +6,8 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/workload/finding_group.h"
+#include "common/workload/generated_names.h"
+#include "common/workload/names.h"
 #include "common/workload/testing/occurrences.h"
 
 enum { RETRY_MS = 5000 }; // an application may back off before a retry
@@ -20,14 +22,61 @@ static const char *retry_remedy(const struct request *r, const struct finding *f
   return "Enable retryReads, or retry the operation in the application.";
 }
 
-static void identify(const struct request *r, struct victim *v, uint64_t callers) {
+// Sets the group and the token that the victim has in a namespace. Returns the group's text.
+static const char *identify_in(struct arena *a, struct victim *v, const char *ns) {
   const struct finding *f = &v->finding;
-  const struct map *spares = process_tracker->settings.spares;
-  struct finding_subject subject = {finding_kind_name(f->kind), f->ns, f->method, f->cause, f->scope, f->shape};
-  const char *group = finding_group_of(r->op->arena, &subject);
+  struct finding_subject subject = {finding_kind_name(f->kind), ns, f->method, f->cause, f->scope, f->shape};
+  const char *group = finding_group_of(a, &subject);
   v->group = hash_bytes(hash_bytes(0, group, strlen(group)), v->origin.is_test ? "t" : "a", 1);
-  (void)snprintf(v->token, sizeof v->token, "%016" PRIx64, v->group ^ callers);
-  v->spared = map_gets(spares, group) != NULL || map_gets(spares, v->token) != NULL || request_is_exempt(r);
+  (void)snprintf(v->token, sizeof v->token, "%016" PRIx64, v->group ^ v->callers);
+  return group;
+}
+
+struct alias_search {
+  struct arena *scratch;
+  struct victim candidate;
+  bool (*is_accepted)(void *ctx, const struct victim *v);
+  void *ctx;
+};
+
+// The token of a single operation does not depend on its function, so the alias must come from the same function.
+static bool try_alias(void *search, const void *key, size_t len, void *value) {
+  struct alias_search *x = search;
+  struct victim *v = &x->candidate;
+  struct alias alias;
+  arena_reset(x->scratch);
+  if (!alias_parse(arena_strndup(x->scratch, key, len), &alias)) return true;
+  bool compares_functions = v->finding.scope == NULL && alias.function_hash != 0 && v->origin.function_hash != 0;
+  if (compares_functions && alias.function_hash != v->origin.function_hash) return true;
+  if (!names_are_variants(alias.collection, namespace_collection(v->finding.ns))) return true;
+  (void)identify_in(x->scratch, v, arena_printf(x->scratch, ".%s", alias.collection));
+  v->alias = x->is_accepted(x->ctx, v) ? alias.collection : NULL;
+  return v->alias == NULL;
+}
+
+bool victim_try_aliases(struct arena *a, struct victim *v, bool (*is_accepted)(void *ctx, const struct victim *v),
+                        void *ctx) {
+  struct map *spares = process_tracker->settings.spares;
+  if (map_count(spares) == 0) return false;
+  __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
+  struct alias_search x = {scratch, *v, is_accepted, ctx};
+  x.candidate.alias = NULL;
+  map_each(spares, try_alias, &x);
+  if (x.candidate.alias == NULL) return false;
+  *v = x.candidate;
+  v->alias = arena_strdup(a, v->alias);
+  return true;
+}
+
+static bool has_accepted_token(void *unused, const struct victim *v) {
+  return map_gets(process_tracker->settings.spares, v->token) != NULL;
+}
+
+static void identify(const struct request *r, struct victim *v, uint64_t callers) {
+  v->callers = callers;
+  const char *group = identify_in(r->op->arena, v, v->finding.ns);
+  v->spared = map_gets(process_tracker->settings.spares, group) != NULL || has_accepted_token(NULL, v) ||
+              request_is_exempt(r) || victim_try_aliases(r->op->arena, v, has_accepted_token, NULL);
 }
 
 struct victim victim_of_request(const struct request *r) {
@@ -61,6 +110,7 @@ struct victim victim_copy(struct arena *a, const struct victim *v) {
   copy.finding.ns = arena_strdup(a, v->finding.ns);
   copy.finding.shape = doc_copy(a, v->finding.shape);
   if (v->finding.scope != NULL) copy.finding.scope = arena_strdup(a, v->finding.scope);
+  if (v->alias != NULL) copy.alias = arena_strdup(a, v->alias);
   return copy;
 }
 
@@ -93,8 +143,16 @@ void victim_expect_retry(struct tracker *t, const struct victim *v) {
   free(map_put(t->retry_until, &v->group, sizeof v->group, until));
 }
 
+// The launcher derives an alias from the finding's namespace, so the finding needs one only if the token rests on
+// another name.
 void victim_attach(struct tracker *t, const struct victim *v, struct finding *f) {
-  if (f != NULL) records_add_name(t->records, &f->spares, v->token);
+  if (f == NULL) return;
+  records_add_name(t->records, &f->spares, v->token);
+  if (v->finding.ns == NULL) return;
+  const char *name = v->alias != NULL ? v->alias : namespace_collection(v->finding.ns);
+  if (v->alias == NULL && (strcmp(name, namespace_collection(f->ns)) == 0 || !name_looks_generated(name))) return;
+  __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
+  records_add_name(t->records, &f->spares, alias_text(scratch, (struct alias){name, v->origin.function_hash}));
 }
 
 static void note(struct tracker *t, const struct victim *v, const struct finding *description) {

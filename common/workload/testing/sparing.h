@@ -3,6 +3,9 @@
 // A token is a hash of the group of a `not-retried` finding. The report lists the tokens of each finding, and the
 // setting `spares` brings those of a baseline back. The operations of the tests have tokens of their own, so that an
 // accepted fixture cannot hide the same write in the application. A baseline without a version brings groups instead.
+//
+// If a suite generates the name of a collection, an operation takes the token that it had under the baseline's name for
+// that collection (see the aliases in finding_group.h).
 #ifndef SHARDLET_WORKLOAD_TESTING_SPARING_H
 #define SHARDLET_WORKLOAD_TESTING_SPARING_H
 
@@ -17,13 +20,19 @@ struct victim {
   struct finding finding; // of the kind `not-retried`, without an explanation
   struct origin origin;
   char token[TOKEN_BYTES];
-  uint64_t group; // the part of the token that does not depend on the callers
+  uint64_t group;    // the part of the token that does not depend on the callers
+  uint64_t callers;  // the other part
+  const char *alias; // the baseline's name of the collection, if the token rests on it; otherwise NULL
   bool spared;
 };
 
 // Both results are allocated from the arena of the request's operation.
 struct victim victim_of_request(const struct request *r);
 struct victim victim_of_transaction(const struct request *first_statement);
+// Gives the victim each group that it has under an alias, until `is_accepted` returns true. Otherwise returns false and
+// leaves the victim unchanged.
+bool victim_try_aliases(struct arena *a, struct victim *v, bool (*is_accepted)(void *ctx, const struct victim *v),
+                        void *ctx);
 struct victim victim_copy(struct arena *a, const struct victim *v);
 // Continues a hash with the victim's token and source line.
 uint64_t victim_hash(uint64_t hash, const struct victim *v);

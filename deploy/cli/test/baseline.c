@@ -1,23 +1,29 @@
 #include "deploy/cli/test/baseline.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/workload/finding_group.h"
+#include "common/workload/names.h"
 #include "common/workload/shape.h"
 #include "common/workload/statements.h"
+#include "deploy/cli/test/baseline_variants.h"
 #include "deploy/cli/test/reading.h"
 
 // libbson would read a shape such as {"$regex": "?"} as Extended JSON, so this character replaces dollar signs during
 // parsing. A report contains the character itself only in its escaped form.
 enum { HIDDEN_DOLLAR = 0x7f };
+enum { MAX_SPARES = 10000 }; // the limit of shardletConfigure
 
 struct baseline {
   struct map *findings; // ids and groups
   struct map *kinds;    // empty if the report does not list them
   struct map *tokens;   // the set of the elements of `spares`
   struct map *parallel; // the set of the tokens of the transactions with parallel statements
+  struct variants *variants;
   struct bson_array spares;
   int64_t version;      // 0 if the report has none
   bool has_transaction; // it accepts a transaction that is not retried
@@ -79,13 +85,45 @@ bool suspect_is_guess(const bson_t *suspect) {
   return !strcmp(cause, "retry") || !strcmp(cause, "stream");
 }
 
-static void add_spares(struct arena *a, struct baseline *b, const bson_t *report, const char *array) {
-  struct sentences tokens = {0};
-  for (const bson_t **entry = array_docs(a, report, array, NULL); *entry; entry++) {
-    bool is_accepted = strcmp(array, "suspects") != 0 || !suspect_is_guess(*entry);
-    if (is_accepted) sentences_add_array(a, &tokens, *entry, "spares");
+static void add_alias(struct arena *a, struct baseline *b, struct alias alias) {
+  if (b->spares.n < MAX_SPARES) add_spare(b, alias_text(a, alias));
+}
+
+// Adds the aliases that an entry lists, and one for its own collection in each of its functions.
+static void add_aliases(struct arena *a, struct baseline *b, const bson_t *entry) {
+  struct sentences spares = {0}, functions = {0};
+  struct alias alias;
+  sentences_add_array(a, &spares, entry, "spares");
+  sentences_add_array(a, &functions, entry, "functions");
+  for (size_t i = 0; i < spares.n; i++)
+    if (alias_parse(spares.all[i], &alias)) add_alias(a, b, alias);
+  if (!functions.n) sentences_add(a, &functions, "0");
+  for (size_t i = 0; spares.n && i < functions.n; i++)
+    add_alias(
+        a, b,
+        (struct alias){namespace_collection(doc_str(entry, "ns", "")), (uint32_t)strtoul(functions.all[i], NULL, 16)});
+}
+
+const char **entry_tokens(struct arena *a, const bson_t *entry) {
+  struct sentences spares = {0}, tokens = {0};
+  struct alias ignored;
+  sentences_add_array(a, &spares, entry, "spares");
+  for (size_t i = 0; i < spares.n; i++)
+    if (!alias_parse(spares.all[i], &ignored)) sentences_add(a, &tokens, spares.all[i]);
+  return sentences_finish(a, &tokens);
+}
+
+static void add_tokens(struct arena *a, struct baseline *b, const bson_t *entry) {
+  for (const char **token = entry_tokens(a, entry); *token; token++) add_spare(b, *token);
+}
+
+static void each_accepted_entry(struct arena *a, struct baseline *b, const bson_t *report,
+                                void (*add)(struct arena *a, struct baseline *b, const bson_t *entry)) {
+  static const char *const arrays[] = {"findings", "suspects", "spared"};
+  for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++) {
+    for (const bson_t **entry = array_docs(a, report, arrays[i], NULL); *entry; entry++)
+      if (strcmp(arrays[i], "suspects") != 0 || !suspect_is_guess(*entry)) add(a, b, *entry);
   }
-  for (size_t i = 0; i < tokens.n; i++) add_spare(b, tokens.all[i]);
 }
 
 static bool is_parallel(const bson_t *finding) {
@@ -93,14 +131,14 @@ static bool is_parallel(const bson_t *finding) {
 }
 
 static void add_parallel(struct arena *a, struct baseline *b, const bson_t *finding) {
-  struct sentences tokens = {0};
-  sentences_add_array(a, &tokens, finding, "spares");
-  for (size_t i = 0; i < tokens.n; i++) (void)map_puts(b->parallel, tokens.all[i], b);
+  for (const char **token = entry_tokens(a, finding); *token; token++) (void)map_puts(b->parallel, *token, b);
 }
 
 static void add_finding(struct baseline *b, const bson_t *finding) {
   __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
-  const char *group = finding_group(scratch, with_dollars(scratch, finding));
+  const bson_t *restored = with_dollars(scratch, finding);
+  const char *group = finding_group(scratch, restored);
+  variants_add(b->variants, restored);
   (void)map_puts(b->findings, doc_str(finding, "id", ""), b);
   (void)map_puts(b->findings, group, b);
   if (is_parallel(finding)) add_parallel(scratch, b, finding);
@@ -117,12 +155,12 @@ const struct baseline *baseline_of(struct arena *a, const bson_t *report) {
                          .kinds = map_in_arena(a),
                          .tokens = map_in_arena(a),
                          .parallel = map_in_arena(a),
+                         .variants = variants_new(a),
                          .spares = {.bson = arena_bson(a)},
                          .version = doc_i64(report, "baselineVersion", 0)};
   for (const bson_t **f = array_docs(a, report, "findings", NULL); *f; f++) add_finding(b, *f);
-  add_spares(a, b, report, "findings");
-  add_spares(a, b, report, "suspects");
-  add_spares(a, b, report, "spared");
+  each_accepted_entry(a, b, report, add_tokens);
+  each_accepted_entry(a, b, report, add_aliases);
   sentences_add_array(a, &kinds, report, "kinds");
   for (size_t i = 0; i < kinds.n; i++) (void)map_puts(b->kinds, kinds.all[i], b);
   return b;
@@ -157,10 +195,8 @@ void baseline_append_version(bson_t *report, bool plain_set) {
 
 static bool has_all_tokens(const struct map *set, const bson_t *finding) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  struct sentences tokens = {0};
-  sentences_add_array(a, &tokens, finding, "spares");
-  for (size_t i = 0; i < tokens.n; i++)
-    if (!map_gets(set, tokens.all[i])) return false;
+  for (const char **token = entry_tokens(a, finding); *token; token++)
+    if (!map_gets(set, *token)) return false;
   return true;
 }
 
@@ -170,7 +206,8 @@ bool baseline_has(const struct baseline *b, const bson_t *finding, const char *g
   if (b->version && is_transaction && !has_all_tokens(b->tokens, finding)) return false;
   // Timing decides which statements of a transaction overlap.
   if (is_parallel(finding) && doc_has(finding, "spares") && has_all_tokens(b->parallel, finding)) return true;
-  return map_gets(b->findings, doc_str(finding, "id", "")) || map_gets(b->findings, group);
+  return map_gets(b->findings, doc_str(finding, "id", "")) || map_gets(b->findings, group) ||
+         variants_cover(b->variants, finding);
 }
 
 // The first baselines have no finding at all for a findAndModify that failed because of $where.

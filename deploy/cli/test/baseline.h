@@ -15,6 +15,8 @@ const bson_t *baseline_spares(const struct baseline *b);      // Returns the arr
 void baseline_append_version(bson_t *report, bool plain_set); // Appends `baselineVersion` and `kinds`.
 // Returns true if an entry of `suspects` is only a transaction or a stream that chaos has interrupted.
 bool suspect_is_guess(const bson_t *suspect);
+// Returns the tokens in an entry's `spares`, without the aliases. The list ends with NULL.
+const char **entry_tokens(struct arena *a, const bson_t *entry);
 bool baseline_has_version(const struct baseline *b);
 bool baseline_has(const struct baseline *b, const bson_t *finding, const char *group);
 // Returns whether the version that wrote the baseline was unable to report such a finding. If `b` is NULL, returns

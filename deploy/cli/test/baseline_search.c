@@ -73,18 +73,19 @@ const bson_t *baseline_search_next(struct baseline_search *s) {
 
 // Adds the tokens of an entry to a set. Returns whether any was new.
 static bool add_tokens(struct arena *a, struct map *set, const bson_t *entry) {
-  struct sentences tokens = {0};
   size_t before = map_count(set);
-  sentences_add_array(a, &tokens, entry, "spares");
-  for (size_t i = 0; i < tokens.n; i++) (void)map_puts(set, tokens.all[i], set);
+  for (const char **token = entry_tokens(a, entry); *token; token++) (void)map_puts(set, *token, set);
   return map_count(set) > before;
 }
 
+// A later run repeats the findings of the earlier ones, possibly under other generated names.
 static void add_findings(struct baseline_search *s, const bson_t *report) {
+  const struct baseline *earlier = baseline_search_result(s);
   for (const bson_t **f = array_docs(s->arena, report, "findings", NULL); *f; f++) {
     const char *group = finding_group(s->arena, *f);
-    bool is_new = !map_puts(s->groups, group, s);
-    if (add_tokens(s->arena, s->tokens, *f) || is_new) bson_array_add(&s->findings, *f);
+    bool has_new_token = add_tokens(s->arena, s->tokens, *f);
+    if (!has_new_token && baseline_has(earlier, *f, group)) continue;
+    if (!map_puts(s->groups, group, s) || has_new_token) bson_array_add(&s->findings, *f);
   }
 }
 

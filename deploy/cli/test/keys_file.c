@@ -6,6 +6,8 @@
 #include <sys/stat.h>
 
 #include "common/bson/doc.h"
+#include "common/workload/key_traits.h"
+#include "common/workload/names.h"
 #include "deploy/cli/test/reading.h"
 #include "deploy/cli/text.h"
 
@@ -115,6 +117,21 @@ static int specific_first(const void *left, const void *right) {
   return strcmp(x->pattern, y->pattern);
 }
 
+static const struct shard_rule *first_match(const struct shard_rule *rules, size_t n, const char *pattern) {
+  for (const struct shard_rule *rule = rules; rule < rules + n; rule++) {
+    if (namespace_matches(rule->pattern, pattern)) return rule;
+  }
+  return NULL;
+}
+
+// Returns whether a rule for generated names would also apply to another collection, as jobs_* does to jobs_archive.
+static bool is_captured(const struct shard_rule *rules, size_t n, const char *pattern) {
+  for (const struct shard_rule *rule = rules; rule < rules + n; rule++) {
+    if (strchr(namespace_collection(rule->pattern), '*') && namespace_matches(rule->pattern, pattern)) return true;
+  }
+  return false;
+}
+
 // The comments precede the rules, so that the next update of the file replaces them. The new rules name single
 // collections, so they come before the existing patterns.
 static void add_rules(struct arena *a, struct buf *out, const struct collection_summary *collections, size_t n,
@@ -128,6 +145,14 @@ static void add_rules(struct arena *a, struct buf *out, const struct collection_
     if (c->evidence) buf_printf(out, "  # %s\n", text_plain(a, arena_printf(a, "%s: %s", pattern, c->evidence)));
     if ((c->best_key || c->keep_unsharded) && rules_pattern_is_valid(pattern) && !map_puts(written, pattern, written))
       rules[n_rules++] = (struct shard_rule){pattern, c->best_key};
+  }
+  for (size_t i = 0, advised = n_rules; i < n; i++) {
+    const char *pattern = collections[i].pattern ? collections[i].pattern : collections[i].ns;
+    if (!is_captured(rules, advised, pattern) || !rules_pattern_is_valid(pattern) ||
+        map_puts(written, pattern, written))
+      continue;
+    const struct shard_rule *current = first_match(existing->all, existing->n, pattern);
+    rules[n_rules++] = (struct shard_rule){pattern, current ? current->key : NULL};
   }
   for (size_t i = 0; i < existing->n && is_exact(&existing->all[i]); i++) {
     if (!map_puts(written, existing->all[i].pattern, written)) rules[n_rules++] = existing->all[i];

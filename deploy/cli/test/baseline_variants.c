@@ -1,0 +1,95 @@
+#include "deploy/cli/test/baseline_variants.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/workload/generated_names.h"
+#include "common/workload/names.h"
+#include "deploy/cli/test/reading.h"
+
+struct variant {
+  struct sentences collections; // its own, or those that a transaction writes
+  struct sentences files;       // of its sites
+  struct sentences functions;   // the hashes for these sites; may be shorter
+  const struct variant *next;
+};
+
+struct variants {
+  struct arena *arena;
+  struct map *lists; // the result of nameless_group() -> struct variant
+};
+
+static bool is_transaction(const bson_t *finding) {
+  return !strcmp(doc_str(finding, "method", ""), "transaction");
+}
+
+static const char *nameless_group(struct arena *a, const bson_t *finding) {
+  bson_t *nameless = arena_bson(a);
+  bson_copy_to_excluding_noinit(finding, nameless, "ns", is_transaction(finding) ? "shape" : NULL, NULL);
+  return finding_group(a, nameless);
+}
+
+// The result points into the finding.
+static struct variant variant_of(struct arena *a, const bson_t *finding) {
+  struct variant v = {0};
+  bson_t shape;
+  sentences_add(a, &v.collections, doc_str(finding, "ns", ""));
+  if (is_transaction(finding) && doc_doc(finding, "shape", &shape))
+    sentences_add_array(a, &v.collections, &shape, "writes");
+  for (size_t i = 0; i < v.collections.n; i++) v.collections.all[i] = namespace_collection(v.collections.all[i]);
+  for (const bson_t **site = array_docs(a, finding, "sites", NULL); *site; site++)
+    sentences_add(a, &v.files, doc_str(*site, "file", ""));
+  sentences_add_array(a, &v.functions, finding, "functions");
+  return v;
+}
+
+struct variants *variants_new(struct arena *a) {
+  return arena_memdup(a, &(struct variants){a, map_in_arena(a)}, sizeof(struct variants));
+}
+
+void variants_add(struct variants *all, const bson_t *finding) {
+  struct arena *a = all->arena;
+  struct variant *v = arena_alloc(a, sizeof *v);
+  *v = variant_of(a, doc_copy(a, finding));
+  v->next = map_puts(all->lists, nameless_group(a, finding), v);
+}
+
+static bool has_variant_of_each(const struct sentences *names, const struct sentences *wanted) {
+  for (size_t i = 0; i < wanted->n; i++) {
+    size_t j = 0;
+    while (j < names->n && !names_are_variants(names->all[j], wanted->all[i])) j++;
+    if (j == names->n) return false;
+  }
+  return true;
+}
+
+static const char *function_at(const struct variant *v, size_t site) {
+  return site < v->functions.n && strcmp(v->functions.all[site], "0") != 0 ? v->functions.all[site] : NULL;
+}
+
+static bool covers_site(const struct variant *accepted, const struct variant *found, size_t site) {
+  if (!accepted->files.n || !found->files.n) return true;
+  for (size_t i = 0; i < accepted->files.n; i++) {
+    const char *left = function_at(accepted, i), *right = function_at(found, site);
+    if (!strcmp(accepted->files.all[i], found->files.all[site]) && (!left || !right || !strcmp(left, right)))
+      return true;
+  }
+  return false;
+}
+
+static bool covers(const struct variant *accepted, const struct variant *found, size_t site) {
+  return covers_site(accepted, found, site) && has_variant_of_each(&accepted->collections, &found->collections) &&
+         has_variant_of_each(&found->collections, &accepted->collections);
+}
+
+bool variants_cover(const struct variants *all, const bson_t *finding) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const struct variant found = variant_of(a, finding), *first = map_gets(all->lists, nameless_group(a, finding));
+  for (size_t site = 0; site == 0 || site < found.files.n; site++) {
+    const struct variant *accepted = first;
+    while (accepted && !covers(accepted, &found, site)) accepted = accepted->next;
+    if (!accepted) return false;
+  }
+  return true;
+}
