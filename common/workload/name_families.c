@@ -22,10 +22,11 @@ struct kin {
 };
 
 // A pattern such as "*" or "c*" matches most collections, so it needs more evidence than one unusual name.
+// Names as short as c1 are more often typed than generated.
 static bool is_credible(const struct kin *k) {
   size_t literal = 0;
   for (const char *c = k->pattern; *c != '\0'; c++) literal += isalnum((unsigned char)*c) || (unsigned char)*c > '~';
-  if (strcmp(k->pattern, k->samples[0]) == 0) return false;
+  if (strcmp(k->pattern, k->samples[0]) == 0 || strlen(k->samples[0]) <= MIN_LITERAL) return false;
   return literal >= MIN_LITERAL || k->n > 2 || (k->n == 2 && strlen(k->samples[0]) == strlen(k->samples[1]));
 }
 

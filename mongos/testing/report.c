@@ -182,13 +182,22 @@ static void find_patterns(struct report *x) {
   for (size_t i = 0; i < all.n; i++) map_puts(x->patterns, namespaces[i], (void *)patterns[i]);
 }
 
+// If a rule spells out a collection's name, then that name is not generated, although it may contain a number.
+static const char *pattern_of(const struct report *x, const char *ns) {
+  struct arena *a = x->r->op->arena;
+  const char *pattern = map_gets(x->patterns, ns), *rule = first_matching_pattern(x->rules, ns);
+  const char *name = namespace_collection(ns);
+  if (rule == NULL || strcmp(namespace_collection(rule), name) != 0) return pattern;
+  return arena_printf(a, "%.*s.%s", (int)strcspn(pattern, "."), pattern, collection_name_pattern(a, name));
+}
+
 static void join_family(struct report *x, struct collection_record *c) {
   struct arena *a = x->r->op->arena;
   if (!c->exists && c->key == NULL && c->n_unique == 0 && c->reason == NULL && c->most_documents == 0)
     return; // never created
   if (c->sharded) judge_distribution(x, c);
   enum key_source source = key_source_of(x, c);
-  const char *pattern = map_gets(x->patterns, c->ns);
+  const char *pattern = pattern_of(x, c->ns);
   const char *name = arena_printf(a, "%s %d %s", pattern, source, c->sharded ? pattern_text(a, c->key->pattern) : "");
   struct collection_record *sum = records_combine(x->advisor.families, name, c);
   struct family *f = map_gets(x->families, name);
