@@ -7,6 +7,7 @@
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/control.h"
+#include "common/service/requests/rejection.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
@@ -17,8 +18,9 @@ static bool check_write_concern(const struct request *r, struct error *err) {
   bson_t concern;
   if (!strict_mode() || !doc_doc(r->sent, "writeConcern", &concern)) return true;
   const char *mode = doc_str(&concern, "w", NULL);
-  return (mode ? !strcmp(mode, "majority") : doc_i64(&concern, "w", 1) <= 1) ||
-         error_set(err, ERR_InvalidOptions, "User management write commands may only use w:1 or w:'majority', got: %s",
+  if (mode ? !strcmp(mode, "majority") : doc_i64(&concern, "w", 1) <= 1) return true;
+  rejections_note(r->op, REJECTION_USER_WRITE_CONCERN);
+  return error_set(err, ERR_InvalidOptions, "User management write commands may only use w:1 or w:'majority', got: %s",
                    doc_text(r->op->arena, &concern));
 }
 

@@ -7,6 +7,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/service/profiling/profiler.h"
 #include "common/service/requests/collection_uuid.h"
+#include "common/service/requests/rejection.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/reads/read_find.h"
@@ -57,8 +58,10 @@ static bool run_create(struct request *r, bson_t *reply, struct error *err) {
 static bool run_drop(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"drop", "writeConcern", "lsid", "txnNumber", NULL};
   if (!request_needs_collection(r, err)) return false;
-  if (strict_mode() && !strcmp(r->db, "admin"))
+  if (strict_mode() && !strcmp(r->db, "admin")) {
+    rejections_note(r->op, REJECTION_SYSTEM_DATABASE);
     return error_set(err, ERR_IllegalOperation, "Cannot drop collection in 'admin' database in sharded cluster");
+  }
   if (database_is_on_config(r->db)) {
     struct shard_call call = {.target = target_config(), .body = forward_body(r, NULL)};
     shard_call_run(r, r->op, &call, CALL_DDL);

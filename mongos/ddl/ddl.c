@@ -9,6 +9,7 @@
 #include "common/net/loop/wait_reason.h"
 #include "common/service/requests/collection_uuid.h"
 #include "common/service/requests/concern_error.h"
+#include "common/service/requests/rejection.h"
 #include "mongos/ddl/departed_drops.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
@@ -91,6 +92,9 @@ static bool primary_attempt(struct operation *op, struct router *rt, const struc
   j->reply = NULL;
   if (p->kind == PLACE_NOWHERE) return true;
   if (p->kind == PLACE_CONFIG) {
+    // The other admin commands that come here exist only on a router.
+    if (!(j->r->command->flags & CMD_ADMIN_ONLY) || !strcmp(j->r->name, "renameCollection"))
+      rejections_note(j->r->op, REJECTION_SYSTEM_DATABASE);
     return error_set(err, ERR_InvalidOptions, "'%s' is not possible in the database %s, which the config servers keep",
                      j->r->name, p->db);
   }

@@ -4,6 +4,7 @@
 
 #include "common/bson/doc.h"
 #include "common/service/requests/known_fields.h"
+#include "common/service/requests/rejection.h"
 #include "mongos/diagnostics/server_status.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
@@ -232,8 +233,10 @@ static bool run_db_stats(struct request *r, bson_t *reply, struct error *err) {
 static bool check_range(const struct request *r, const struct shard_key *k, struct error *err) {
   bson_t given;
   if (!doc_doc(r->body, "keyPattern", &given) || bson_empty(&given)) return true;
-  if (!shard_key_equal_patterns(&given, k->pattern))
+  if (!shard_key_equal_patterns(&given, k->pattern)) {
+    rejections_note(r->op, REJECTION_RANGE_OF_OTHER_KEY);
     return error_set(err, ERR_BadValue, "keyPattern must be empty or must be an object that equals the shard key");
+  }
   for (int i = 0; i < 2; i++) {
     const char *end = i ? "max" : "min";
     if (doc_doc(r->body, end, &given) && !bson_empty(&given) && !shard_key_is_bound(k, &given))

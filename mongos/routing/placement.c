@@ -8,6 +8,7 @@
 #include "common/bson/path.h"
 #include "common/net/loop/work.h"
 #include "common/query/match/implied.h"
+#include "common/service/requests/rejection.h"
 #include "common/sharding/targeting.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/routing_cache.h"
@@ -38,8 +39,8 @@ bool placement_get_database(struct operation *op, struct router *rt, const char 
     return true;
   }
   if (strcmp(db, "local") == 0) {
-    return error_set(err, ERR_IllegalOperation,
-                     "every member has a database 'local' of its own: connect to that member directly");
+    rejections_note(op, REJECTION_LOCAL_DATABASE);
+    return error_set(err, ERR_IllegalOperation, "Can't use 'local' database through mongos");
   }
   struct database_type found;
   bool exists;

@@ -85,16 +85,30 @@ struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bso
 bool finding_enforce(const struct request *r, const struct finding *description, struct error *err);
 
 // rejections.c
+// The cause, the explanation and the remedy of a rejection that router_limits.c also finds.
+#define KEY_INDEX_REJECTION                                                                                            \
+  "drop-key-index", "The index that supports the shard key cannot be dropped or hidden.",                              \
+      "Declare the index of the shard key in the application's schema, so that it is kept."
 // Describes an error that occurs only on sharded collections. `noted` is the result of rejections_take(). Returns false
 // for any other error. The caller fills in the namespace, the command, the method and the shape.
 bool describe_rejection(const struct request *r, int32_t code, unsigned noted, struct finding *out);
 
+// router_limits.c
+// Records a finished request if only a router rejects it. The request may have no command. `is_recorded` is the result
+// of recorder_record(), or false if that was not called. Recording must be on. May yield.
+void router_limits_observe(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections,
+                           bool is_recorded);
+
 // recorder.c
-void recorder_record(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections);
+// Returns false if it has recorded nothing, and the request repeats no recorded one. May yield.
+bool recorder_record(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections);
 bool recorder_enforce(struct request *r, struct error *err); // applies the setting `reject`
 // Searches collections for duplicate _id values before they are emptied, and starts their next generation. `scope` is a
 // namespace, a database, or NULL for all collections. May yield.
 void recorder_before_emptying(struct request *r, const char *scope);
+
+// secondaries.c
+void secondaries_observe(struct request *r, const bson_t *reply); // Logs a successful request. May yield.
 
 // field_samples.c
 void sample_document(struct records *all, struct collection_record *c, const bson_t *doc);
@@ -166,6 +180,9 @@ bool unshard(struct request *r, const struct placement *p, enum unshard_way way,
 
 // rules.c
 bool rules_admit(struct request *r, struct error *err);
+// Records a failed command if it has requested a unique index that the collection's key forbids. Does nothing if
+// rules_admit() has examined the command. May yield.
+void rules_note_rejected_index(struct request *r);
 void rules_finish(struct request *r, bool succeeded);
 void rules_shard_existing(struct request *r, const char *ns); // records a finding if the collection prevents it
 

@@ -102,7 +102,7 @@ static void note_rejection(const struct observation *o, const struct statement *
   f->command = method_command(s->method);
   f->method = method_name(s->method);
   f->shape = shape;
-  finding_note(o->r, f);
+  finding_note_rejection(o->r, f);
 }
 
 static bool adds_document(struct observation *o, const struct statement *s) {
@@ -226,6 +226,18 @@ static void note_listed_indexes(const struct request *r, const bson_t *reply) {
   if (c != NULL && c->sharded && doc_has(reply, "cursor") && !is_from_driver) suspect_note(r, "index");
 }
 
+// The shards answer from their metadata, which includes orphans.
+static void note_estimated_count(const struct request *r) {
+  const struct routing *routing = routing_cache_peek(router_of(r)->cache, r->ns);
+  if (routing == NULL || !routing->tracked || routing->collection.unsplittable || request_is_exempt(r)) return;
+  if (routing->collection.time_series != NULL) return; // a pipeline counts its measurements
+  struct origin origin = origin_of_any_call(r);
+  struct finding f = describe_request(r, FINDING_SUSPECT);
+  f.cause = origin.is_test ? "test-count" : "count";
+  f.explanation = f.remedy = "";
+  finding_count_request(r, &origin, records_finding(process_tracker->records, &f));
+}
+
 // A command that went to several shards reports its failure in the reply.
 static void record_other_command(struct request *r, const bson_t *reply, unsigned rejections) {
   struct records *all = process_tracker->records;
@@ -236,25 +248,28 @@ static void record_other_command(struct request *r, const bson_t *reply, unsigne
   if (code == 0 && is_command(r, "create") && doc_has(r->body, "timeseries"))
     records_note_options(all, records_collection(all, r->ns), r->body);
   if (code == 0 && is_command(r, "listIndexes")) note_listed_indexes(r, reply);
+  if (code == 0 && is_estimated_count(r)) note_estimated_count(r);
   if (code == 0 || !describe_rejection(r, code, rejections, &f)) return;
   f.ns = is_command(r, "renameCollection") ? r->coll : r->ns;
   if (f.ns == NULL) f.ns = r->db;
   f.command = f.method = r->command->name;
   f.shape = arena_bson(r->op->arena);
-  finding_note(r, &f);
+  finding_note_rejection(r, &f);
 }
 
-void recorder_record(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections) {
+bool recorder_record(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections) {
   struct observation o;
   struct finding ignored;
   // Any other failure is either retried, and recorded then, or has nothing to do with sharding.
-  if (err != NULL && !describe_rejection(r, err->code, rejections, &ignored)) return;
-  if (!observation_begin(&o, r, reply)) return;
+  if (err != NULL && !describe_rejection(r, err->code, rejections, &ignored)) return false;
+  if (!observation_begin(&o, r, reply)) return true;
   o.err = err;
   o.rejections = rejections;
   (void)statements_each(r, record_statement, &o);
-  if (o.statements == 0 && (r->ns != NULL || (err != NULL && is_command(r, "profile"))))
-    record_other_command(r, reply, rejections);
+  if (o.statements > 0) return true;
+  if (r->ns == NULL && (err == NULL || !is_command(r, "profile"))) return false;
+  record_other_command(r, reply, rejections);
+  return true;
 }
 
 // --- rejecting ---

@@ -8,9 +8,6 @@
 #define ARRAY_IN_KEY                                                                                                   \
   "array-in-key", "The shard key of a document cannot be an array, so the write failed.",                              \
       "Choose a shard key whose fields are never arrays."
-#define KEY_INDEX                                                                                                      \
-  "drop-key-index", "The index that supports the shard key cannot be dropped or hidden.",                              \
-      "Declare the index of the shard key in the application's schema, so that it is kept."
 
 static bool converts_to_capped(const struct request *r) {
   return is_command(r, "convertToCapped");
@@ -70,8 +67,8 @@ static const struct restriction {
      "Copy the documents with $merge, and drop the source."},
     {ERR_BadValue, 0, enables_profiler, "profiler", "A router has no profiler, so it accepts only the level 0.",
      "Use the command monitoring of the driver, or enable the profiler on each shard."},
-    {ERR_CannotDropShardKeyIndex, 0, NULL, KEY_INDEX},
-    {ERR_InvalidOptions, 0, hides_key_index, KEY_INDEX},
+    {ERR_CannotDropShardKeyIndex, 0, NULL, KEY_INDEX_REJECTION},
+    {ERR_InvalidOptions, 0, hides_key_index, KEY_INDEX_REJECTION},
 };
 
 bool describe_rejection(const struct request *r, int32_t code, unsigned noted, struct finding *out) {

@@ -314,7 +314,7 @@ static bool admit_indexes(struct request *r, const bson_t *indexes, const bson_t
   if (t->tracker->settings.record) note_unique_indexes(t->tracker->records, r->ns, indexes);
   if (!finding_enforce(r, &f, err)) return false;
   if (!gives_way) {
-    finding_note(r, &f);
+    finding_note_rejection(r, &f);
     return true;
   }
   if (sharded && !unshard(r, &p, UNSHARD_UNNOTICED, err)) return false;
@@ -410,6 +410,21 @@ static const bson_t *requested_indexes(struct request *r) {
   BSON_APPEND_BOOL(spec, "unique", true);
   BSON_APPEND_DOCUMENT(indexes, "0", spec);
   return indexes;
+}
+
+void rules_note_rejected_index(struct request *r) {
+  struct arena *a = r->op->arena;
+  struct placement p;
+  struct error ignored;
+  if (testing_of(r)->has_rules || r->ns == NULL || !(is_command(r, "createIndexes") || is_command(r, "collMod")))
+    return;
+  if (!namespace_valid(r->ns, NULL) || !current_placement(r, r->ns, &p, &ignored) || !placement_sharded(&p)) return;
+  const bson_t *key = p.routing->collection.key;
+  const bson_t *conflict = conflicting_index(a, requested_indexes(r), key, p.routing->collection.default_collation);
+  if (conflict == NULL) return;
+  struct finding f = describe_unique_conflict(a, r->ns, conflict, key, true);
+  struct origin origin = origin_of(r);
+  finding_note_optional(r, &origin, &f);
 }
 
 // Claims hold on one router only, so another router may have sharded the collection since the request was admitted.

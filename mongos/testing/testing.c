@@ -34,7 +34,8 @@ static void free_document(void *doc) {
 
 // A router of a run may be restarted. A router that stands in for a server saves its records at each report instead.
 static void save_records(const struct tracker *tracker) {
-  if (tracker->records->operations == 0 || getenv(STAND_IN_VARIABLE) != NULL) return;
+  bool is_empty = tracker->records->operations == 0 && map_count(tracker->records->findings) == 0;
+  if (is_empty || getenv(STAND_IN_VARIABLE) != NULL) return;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct error err;
   bson_t *fields = arena_bson(a);
@@ -120,19 +121,29 @@ static void resume_deferred(struct request *r, const char *ns, bool created) {
     spread_after_write(r, ns, 0);
 }
 
+static void record(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections) {
+  bool is_recorded = false;
+  if (is_from_application(r)) {
+    if (err == NULL) secondaries_observe(r, reply);
+    if (testing_is_application(r) || is_command(r, "renameCollection"))
+      is_recorded = recorder_record(r, reply, err, rejections);
+  }
+  router_limits_observe(r, reply, err, rejections, is_recorded);
+}
+
 void testing_finish(struct request *r, bson_t *reply, const struct error *err) {
   struct testing *t = testing_of(r);
   if (t->tracker->settings.version == 0)
     return; // a request may hold a claim although the settings were turned off since
   unsigned rejections = r->conn != NULL ? rejections_take(r->op) : 0;
-  if (r->command == NULL || (err != NULL && err->code == ERR_Unauthorized)) return;
-  bool application = (t->tracker->settings.record || t->tracker->settings.strict) && testing_is_application(r);
-  if (t->tracker->settings.record && (application || (is_command(r, "renameCollection") && is_from_application(r))))
-    recorder_record(r, reply, err, rejections);
+  if (err != NULL && err->code == ERR_Unauthorized) return;
+  if (t->tracker->settings.record) record(r, reply, err, rejections);
+  if (r->command == NULL) return;
+  bool application = t->tracker->settings.strict && testing_is_application(r);
   if (r->conn != NULL) attempts_finish(r, err);
   if (r->command->flags & CMD_WRITE) rules_finish(r, err == NULL);
   if (r->command->flags & CMD_ENDS_TRANSACTION && r->has_lsid) transaction_note_end(r, err, resume_deferred);
-  if (t->tracker->settings.strict && application && err == NULL) order_finish(r, reply);
+  if (application && err == NULL) order_finish(r, reply);
 }
 
 enum { ADMIN = CMD_ADMIN_ONLY };

@@ -13,6 +13,7 @@
 #include "common/bson/doc_array.h"
 #include "common/net/remote/realistic.h"
 #include "common/service/logical_sessions.h"
+#include "common/service/requests/rejection.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/placement.h"
 #include "mongos/routing/shard_errors.h"
@@ -153,6 +154,7 @@ void transactions_abort_pinned(struct transactions *all, uint64_t connection) {
 // Checks that a transaction may use the request's read preference and database.
 static bool check_target(const struct request *r, struct error *err) {
   if (r->read_mode != READ_PRIMARY && !(r->command->flags & CMD_ENDS_TRANSACTION)) {
+    rejections_note(r->op, REJECTION_TRANSACTION_READ_PREFERENCE);
     return error_set(err, ERR_InvalidOptions, "Read preference in a transaction must be primary");
   }
   if (strcmp(r->db, "admin") == 0 && (r->coll != NULL || strcmp(r->name, "getMore") == 0)) return true;

@@ -3,6 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "common/service/aggregation/writer.h"
+#include "common/service/requests/rejection.h"
 #include "common/sharding/shard_key.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/placement.h"
@@ -26,7 +27,9 @@ static bool shard_key(struct request *r, const char *ns, const bson_t **pattern,
 static bool check_database(struct request *r, const char *db, struct error *err) {
   struct placement p;
   if (!placement_get_database(r->op, router_of(r), db, false, &p, err)) return false;
-  return p.kind != PLACE_NOWHERE || error_set(err, ERR_NamespaceNotFound, "database %s not found", db);
+  if (p.kind != PLACE_NOWHERE) return true;
+  rejections_note(r->op, REJECTION_TARGET_DATABASE);
+  return error_set(err, ERR_NamespaceNotFound, "database %s not found", db);
 }
 
 static void background(void *daemon, const char *what, void (*fn)(struct operation *op, void *arg), void *arg) {

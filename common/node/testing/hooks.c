@@ -1,5 +1,6 @@
 // The hooks around a member's requests.
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/testing/internal.h"
 #include "common/workload/testing/aimed.h"
 #include "common/workload/testing/attempts.h"
@@ -7,6 +8,7 @@
 #include "common/workload/testing/lost_replies.h"
 #include "common/workload/testing/observation.h"
 #include "common/workload/testing/outage.h"
+#include "common/workload/testing/stale_reads.h"
 
 enum {
   FIRST_TERM = 2, // of the first primary of a new set
@@ -63,6 +65,34 @@ static void record(struct request *r, const bson_t *reply) {
   o.t->records->operations += !o.statements && r->ns;
 }
 
+static int64_t members_with_data(const struct request *r) {
+  int64_t n = 0;
+  for (const bson_t **m = array_docs(r->op->arena, repl_config(request_node(r)->repl), "members", NULL); *m; m++)
+    n += !doc_bool(*m, "arbiterOnly", false);
+  return n;
+}
+
+// A set of one member stands for a set with secondaries in production. It cannot recognize a direct connection.
+static enum read_source source_of(const struct request *r) {
+  if (r->read_mode == READ_PRIMARY) return SOURCE_PRIMARY;
+  if (repl_state(request_node(r)->repl) == MEMBER_SECONDARY) return SOURCE_SECONDARY;
+  if (!read_mode_allows_lag(r->read_mode)) return SOURCE_PRIMARY;
+  return members_with_data(r) > 1 ? SOURCE_SELECTED : SOURCE_SECONDARY;
+}
+
+static void observe_for_stale_reads(const struct request *r, const bson_t *reply) {
+  const struct node *n = request_node(r);
+  if (n->own->standalone || !repl_config(n->repl)) return;
+  if (r->command->flags & CMD_OP_QUERY && client_is_application(r)) stale_reads_note_handshake(r);
+  if (!is_from_application(r)) return;
+  int64_t acknowledged = acknowledging_members(r->has_write_concern ? &r->write_concern : NULL, reply);
+  struct served_request served = {.source = source_of(r),
+                                  .operation_time =
+                                      r->operation_time ? r->operation_time : repl_last_applied(n->repl).ts,
+                                  .is_on_all_members = acknowledged && acknowledged >= members_with_data(r)};
+  stale_reads_observe(r, reply, &served);
+}
+
 // A standalone server has no retryable writes and no transactions, so an application could not protect any write.
 static bool may_lose_connection(const struct injector *in, const struct request *r, const bson_t *reply) {
   return injector_has(in, FAULT_LOST_REPLY) && !request_node(r)->own->standalone && testing_is_application(r) &&
@@ -73,6 +103,7 @@ bool member_testing_finish(struct request *r, bson_t *reply, const struct error 
   struct member_testing *m = request_node(r)->own->testing;
   struct injector *in = m->tracker->injector;
   if (!r->conn || !r->command) return true;
+  if (!*err && m->tracker->settings.record) observe_for_stale_reads(r, reply);
   if (!*err && m->tracker->settings.record && testing_is_application(r)) record(r, reply);
   bool is_open = !m->tracker->outage || outage_finish(m->tracker->outage, r, reply, err);
   if (*err && (*err)->code == ERR_Unauthorized) return true;

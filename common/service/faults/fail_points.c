@@ -6,6 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/service/faults/holds.h"
+#include "common/service/requests/rejection.h"
 
 struct definition {
   const char *name, *alias;
@@ -93,8 +94,9 @@ static bool find_point(const struct request *r, enum fail_point *point, struct e
   for (*point = 0; *point < FAIL_POINTS; ++*point) {
     const struct definition *d = &definitions[*point];
     if (strcmp(d->name, r->coll) != 0 && (!d->alias || strcmp(d->alias, r->coll) != 0)) continue;
-    return d->roles & own_role ||
-           error_set(err, ERR_FailPointSetFailed, "%s has no effect on a %s. Set it on a member of a shard", r->coll,
+    if (d->roles & own_role) return true;
+    if (own_role == ON_ROUTER) rejections_note(r->op, REJECTION_MEMBER_FAIL_POINT);
+    return error_set(err, ERR_FailPointSetFailed, "%s has no effect on a %s. Set it on a member of a shard", r->coll,
                      own_role == ON_ROUTER ? "router" : "config server");
   }
   return error_set(err, ERR_FailPointSetFailed, "%s not found", r->coll);

@@ -1,4 +1,4 @@
-// The reasons for which a command fails only because its collection is sharded. The code that rejects the command notes
+// The reasons for which a command fails only because the cluster is sharded. The code that rejects the command notes
 // the reason here if the error code is ambiguous, and the router's sharding report reads it. No function here yields.
 #ifndef SHARDLET_SERVICE_REQUESTS_REJECTION_H
 #define SHARDLET_SERVICE_REQUESTS_REJECTION_H
@@ -15,6 +15,14 @@ enum rejection {
   REJECTION_ARRAY_IN_KEY = 1 << 5,
   REJECTION_DISTINCT_IN_TRANSACTION = 1 << 6,
   REJECTION_WHERE = 1 << 7,
+  // Only a router notes the following reasons.
+  REJECTION_LOCAL_DATABASE = 1 << 8,
+  REJECTION_SYSTEM_DATABASE = 1 << 9,
+  REJECTION_TRANSACTION_READ_PREFERENCE = 1 << 10,
+  REJECTION_TARGET_DATABASE = 1 << 11,
+  REJECTION_USER_WRITE_CONCERN = 1 << 12,
+  REJECTION_RANGE_OF_OTHER_KEY = 1 << 13,
+  REJECTION_MEMBER_FAIL_POINT = 1 << 14,
 };
 
 #define REJECTIONS_FIELD "$_rejections"

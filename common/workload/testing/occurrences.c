@@ -28,12 +28,15 @@ void finding_count_from(struct tracker *t, const struct origin *origin, struct f
   records_add_name(t->records, &f->labels, t->settings.label);
 }
 
+static void add_request_names(const struct request *r, struct finding *f) {
+  struct records *all = process_tracker->records;
+  records_add_name(all, &f->app_names, app_name_of(r));
+  if (r->comment != NULL) records_add_name(all, &f->labels, doc_str(r->comment, "comment", NULL));
+}
+
 void finding_count_request(const struct request *r, const struct origin *origin, struct finding *f) {
-  struct tracker *t = process_tracker;
-  finding_count_from(t, origin, f);
-  if (f == NULL) return;
-  records_add_name(t->records, &f->app_names, app_name_of(r));
-  if (r->comment != NULL) records_add_name(t->records, &f->labels, doc_str(r->comment, "comment", NULL));
+  finding_count_from(process_tracker, origin, f);
+  if (f != NULL) add_request_names(r, f);
 }
 
 void finding_count(const struct request *r, struct finding *f) {
@@ -47,6 +50,20 @@ struct finding *finding_note(const struct request *r, const struct finding *desc
   struct finding *f = records_finding(t->records, description);
   finding_count(r, f);
   return f;
+}
+
+void finding_note_optional(const struct request *r, const struct origin *origin, const struct finding *description) {
+  struct tracker *t = process_tracker;
+  struct finding *f = t->settings.record && !request_is_exempt(r) ? records_finding(t->records, description) : NULL;
+  if (f == NULL) return;
+  tally_add(t->records->arena, &f->optional, origin);
+  records_add_name(t->records, &f->labels, t->settings.label);
+  add_request_names(r, f);
+}
+
+void finding_note_rejection(const struct request *r, const struct finding *description) {
+  struct origin origin = origin_of(r);
+  if (finding_note(r, description) != NULL) finding_note_optional(r, &origin, description);
 }
 
 struct subject_search {

@@ -13,6 +13,10 @@ void suspect_note(const struct request *r, const char *cause); // notes a reques
 void finding_count(const struct request *r, struct finding *f);
 // Counts one occurrence unless the request is exempt. Returns the record or NULL.
 struct finding *finding_note(const struct request *r, const struct finding *description);
+// Works like finding_note() for a request that has failed, which is also a finding if a test file has sent it.
+void finding_note_rejection(const struct request *r, const struct finding *description);
+// Counts one occurrence only in the tally `optional`, unless the request is exempt. The request may have no command.
+void finding_note_optional(const struct request *r, const struct origin *origin, const struct finding *description);
 // Works like finding_count(), but with another origin than the request's own.
 void finding_count_request(const struct request *r, const struct origin *origin, struct finding *f);
 

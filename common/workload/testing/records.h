@@ -62,6 +62,9 @@ struct finding {
   const char *explanation, *remedy;
   uint64_t id; // a hash of all fields before the explanation
   struct tally application, tests;
+  // All rejected requests, including those of the other two tallies. If the report omits `application`, it shows these
+  // occurrences instead, and they fail a run only under `--failOn rejected-request`.
+  struct tally optional;
   struct names app_names, labels;
   struct names spares; // the tokens with which chaos avoids the finding (sparing.h)
 };
@@ -118,9 +121,10 @@ struct collection_record {
 };
 
 struct records {
-  struct arena *arena;     // holds all records
-  struct map *collections; // namespace -> struct collection_record
-  struct map *findings;    // id -> struct finding
+  struct arena *arena;         // holds all records
+  struct map *collections;     // namespace -> struct collection_record
+  struct map *findings;        // id -> struct finding
+  struct access_log *accesses; // stale_reads.c; NULL until its first entry
   size_t n_shapes;
   int64_t operations, transactions;
   // Statements by their origin. Those without a site include neither inserts nor clean-up.

@@ -4,6 +4,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/workload/testing/records.h"
+#include "common/workload/testing/stale_reads.h"
 
 enum { EXPORT_BYTES = 15 * 1024 * 1024 };
 
@@ -128,6 +129,7 @@ static bool export_finding(void *ctx, const void *key, size_t len, void *value) 
   bson_t *doc = arena_bson(x->scratch);
   finding_append(f, doc);
   append_tally(&f->tests, "tests", doc);
+  if (f->optional.count > 0) append_tally(&f->optional, "optional", doc);
   return add_if_it_fits(x, doc);
 }
 
@@ -143,6 +145,7 @@ void records_export(struct records *all, bson_t *out) {
   map_each(all->collections, export_collection, &x);
   bson_append_array_end(out, &list);
   append_counters(all, total_counters, out);
+  stale_reads_export(all, out);
   BCON_APPEND(out, "operations", BCON_INT64(all->operations), "transactions", BCON_INT64(all->transactions), "overflow",
               BCON_INT64(all->overflow), "truncated", BCON_BOOL(x.truncated));
 }
@@ -260,6 +263,7 @@ static void import_finding(struct import *x, const bson_t *doc) {
   if (f == NULL) return;
   import_tally(x, &f->application, doc, NULL);
   import_tally(x, &f->tests, doc, "tests");
+  import_tally(x, &f->optional, doc, "optional");
   add_names(x->all, &f->app_names, doc, "appNames");
   add_names(x->all, &f->labels, doc, "labels");
   add_names(x->all, &f->spares, doc, "spares");
@@ -273,6 +277,7 @@ void records_import(struct records *all, const bson_t *exported, bool other_clus
   all->overflow += doc_i64(exported, "overflow", 0);
   import_each(&x, exported, "collections", import_collection);
   import_each(&x, exported, "findings", import_finding);
+  stale_reads_import(all, exported);
 }
 
 struct collection_record *records_combine(struct records *all, const char *ns, struct collection_record *c) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/workload/testing/stale_reads.h"
 
 enum { FINDINGS_BYTES = 9 * 1024 * 1024, MAX_SUSPECTS = 200, SUSPECTS_BYTES = 512 * 1024 };
 
@@ -52,6 +53,7 @@ void draft_append_totals(struct report_draft *x, bson_t *reply) {
   struct records *all = x->all;
   bool adopt =
       all->from_application == 0 && all->from_tests > 0 && 100 * all->without_site <= FEW_PERCENT * all->from_tests;
+  stale_reads_judge(all);
   if (adopt) records_adopt_tests(all);
   doc_append_num(reply, "operations", all->operations);
   doc_append_num(reply, "transactions", all->transactions);
@@ -70,8 +72,9 @@ static int compare_findings(const void *first, const void *second) {
 
 // An error that a test's own operation has met is no finding, but it may explain why the test has failed.
 static void add_suspect(struct report_draft *x, const struct finding *f, struct bson_array *list) {
-  bool is_error = f->kind == FINDING_REJECTED || kind_concerns_chaos(f->kind);
+  bool is_error = f->kind == FINDING_REJECTED || f->kind == FINDING_STALE_READ || kind_concerns_chaos(f->kind);
   struct tally t = {0};
+  if (f->kind == FINDING_STALE_READ && f->application.count > 0) return; // it is a finding
   if (list->n >= MAX_SUSPECTS && f->spares.n == 0) return;
   if (f->kind != FINDING_SUSPECT && (!is_error || f->tests.count == 0)) return;
   if (!is_error) tally_merge(x->all->arena, &t, &f->application);
@@ -85,6 +88,16 @@ static void add_suspect(struct report_draft *x, const struct finding *f, struct 
   if (list->bytes < SUSPECTS_BYTES) bson_array_add(list, doc);
 }
 
+// Writes the occurrences that are a finding, and returns false if there are none.
+static bool append_finding(const struct finding *f, bool is_obsolete, bson_t *out) {
+  struct finding shown = *f;
+  bool is_optional = is_obsolete || f->application.count == 0;
+  if (is_optional) shown.application = f->optional;
+  if (f->kind == FINDING_SUSPECT || shown.application.count == 0) return false;
+  finding_append(&shown, out);
+  return !is_optional || BSON_APPEND_UTF8(out, "check", "rejected-request");
+}
+
 void draft_append_findings(struct report_draft *x, bool (*is_obsolete)(const void *ctx, const struct finding *f),
                            const void *ctx, bson_t *reply) {
   struct pointers all = sorted_values(x->arena, x->all->findings, compare_findings);
@@ -93,12 +106,11 @@ void draft_append_findings(struct report_draft *x, bool (*is_obsolete)(const voi
   size_t omitted = 0;
   for (size_t i = 0; i < all.n; i++) {
     const struct finding *f = all.list[i];
-    if (is_obsolete != NULL && is_obsolete(ctx, f)) continue;
+    bool obsolete = is_obsolete != NULL && f->kind != FINDING_STALE_READ && is_obsolete(ctx, f);
     bool is_spared = f->kind == FINDING_SUSPECT && f->cause != NULL && strcmp(f->cause, "spared") == 0;
-    add_suspect(x, f, is_spared ? &spared : &suspects);
-    if (f->kind == FINDING_SUSPECT || f->application.count == 0) continue;
+    if (!obsolete) add_suspect(x, f, is_spared ? &spared : &suspects);
     bson_t doc = BSON_INITIALIZER;
-    finding_append(f, &doc);
+    if (!append_finding(f, obsolete, &doc)) continue;
     if (list.bytes < FINDINGS_BYTES)
       bson_array_add(&list, &doc);
     else

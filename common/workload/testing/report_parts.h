@@ -25,6 +25,7 @@ void draft_merge(struct report_draft *x, const char *role, const char *name, con
 // Appends the totals. Call it before the functions below, because it decides whether the tests are the application.
 void draft_append_totals(struct report_draft *x, bson_t *reply);
 // Appends `findings`, `suspects` and `spared`. Omits the findings that is_obsolete() selects, unless it is NULL.
+// A stale read and an optional rejection do not depend on the shard key, so they are never omitted.
 void draft_append_findings(struct report_draft *x, bool (*is_obsolete)(const void *ctx, const struct finding *f),
                            const void *ctx, bson_t *reply);
 // Appends `withoutLine` and `testShapes`.

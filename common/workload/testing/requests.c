@@ -45,6 +45,10 @@ bool request_is_exempt(const struct request *r) {
   return r->comment != NULL && memmem(bson_get_data(r->comment), r->comment->len, mark, strlen(mark)) != NULL;
 }
 
+bool is_estimated_count(const struct request *r) {
+  return is_command(r, "count") && r->ns != NULL && bson_empty(part_at(r->op->arena, r->body, "query"));
+}
+
 bool statements_each(const struct request *r, statement_fn fn, void *ctx) {
   return statements_of_request(r, process_tracker->host.find_view, fn, ctx);
 }

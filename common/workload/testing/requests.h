@@ -19,6 +19,7 @@ const char *app_name_of(const struct request *r);    // NULL if the client has n
 bool is_from_application(const struct request *r);   // like testing_is_application(), but on any database
 bool client_is_application(const struct request *r); // also for a handshake, after it has named its client
 bool request_is_exempt(const struct request *r);     // its comment contains shardlet:allow
+bool is_estimated_count(const struct request *r);    // a count without a filter, which has no statement
 // Works like statements_of_request(), and resolves the known views.
 bool statements_each(const struct request *r, statement_fn fn, void *ctx);
 

@@ -12,7 +12,7 @@
 #include "common/workload/testing/tracker.h"
 
 enum { IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, NEWLY_COUNTED = 8, STARTS_TRANSACTION = 16, NEXT_TEST = 32 };
-enum { DIRECT_CALL = 64 };
+enum { DIRECT_CALL = 64, OTHER_CALL = 128 };
 enum { REMEMBERED_MESSAGES = 16384, MAX_FILES = 20000, READ_BYTES = 16384 };
 
 struct source_file {
@@ -82,8 +82,9 @@ static struct source_file *file_named(struct site_reader *s, const char *path, s
 
 // --- the hooks' lines ---
 
-static uint64_t key_of(long connection, long request_id, bool of_start) {
-  return (uint64_t)connection << 33 | (uint64_t)of_start << 32 | (uint32_t)request_id;
+// A message has at most one additional line.
+static uint64_t key_of(long connection, long request_id, bool is_additional) {
+  return (uint64_t)connection << 33 | (uint64_t)is_additional << 32 | (uint32_t)request_id;
 }
 
 static void read_frames(struct site_reader *s, char *text, struct sent_message *m) {
@@ -119,8 +120,9 @@ static void read_message(struct site_reader *s, char *line) {
   }
   struct sent_message *m = &s->messages[s->n_messages++ % REMEMBERED_MESSAGES];
   if (map_get(s->by_key, &m->key, sizeof m->key) == m) map_remove(s->by_key, &m->key, sizeof m->key);
-  *m = (struct sent_message){.key = key_of(numbers[CONNECTION], numbers[ID], numbers[FLAGS] & STARTS_TRANSACTION),
-                             .flags = (int32_t)numbers[FLAGS]};
+  *m = (struct sent_message){
+      .key = key_of(numbers[CONNECTION], numbers[ID], numbers[FLAGS] & (STARTS_TRANSACTION | OTHER_CALL)),
+      .flags = (int32_t)numbers[FLAGS]};
   read_frames(s, line, m);
   map_put(s->by_key, &m->key, sizeof m->key, m);
 }
@@ -143,11 +145,11 @@ void sites_read(struct site_reader *s) {
   }
 }
 
-static const struct sent_message *message_of(struct site_reader *s, const struct request *r, bool of_start) {
+static const struct sent_message *message_of(struct site_reader *s, const struct request *r, bool is_additional) {
   const char *port = s->n_messages > 0 && r->conn != NULL ? strrchr(connection_remote(r->conn), ':') : NULL;
   if (port == NULL) return NULL;
-  const uint64_t keys[] = {key_of(strtol(port + 1, NULL, 10), r->message->request_id, of_start),
-                           key_of(-(long)connection_id(r->conn), r->message->request_id, of_start)};
+  const uint64_t keys[] = {key_of(strtol(port + 1, NULL, 10), r->message->request_id, is_additional),
+                           key_of(-(long)connection_id(r->conn), r->message->request_id, is_additional)};
   for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
     struct sent_message *m = map_get(s->by_key, &keys[i], sizeof *keys);
     if (m != NULL && m->connection == 0) {
@@ -257,6 +259,12 @@ struct origin origin_of(const struct request *r) {
   o.concurrent = m != NULL && m->flags & CONCURRENT;
   o.newly_located = m != NULL && m->flags & NEWLY_LOCATED;
   return o;
+}
+
+struct origin origin_of_any_call(const struct request *r) {
+  struct origin o = origin_of(r);
+  const struct sent_message *m = o.file == NULL ? message_of(process_tracker->sites, r, true) : NULL;
+  return m != NULL && m->flags & OTHER_CALL ? origin_of_message(process_tracker, m) : o;
 }
 
 struct origin origin_of_transaction(const struct request *r) {

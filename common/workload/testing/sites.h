@@ -20,6 +20,8 @@
 //  16  This additional line describes the call that has started the message's transaction. DETAIL names its function.
 //  32  With 16: another test has begun since the session started its previous transaction.
 //  64  With 16: the innermost position has called the driver itself, and not through a library.
+// 128  This additional line describes a call of estimatedDocumentCount() or of an admin command. The message's own line
+//      lacks the position, because a position changes the tokens that baselines store for the operation.
 #ifndef SHARDLET_WORKLOAD_TESTING_SITES_H
 #define SHARDLET_WORKLOAD_TESTING_SITES_H
 
@@ -75,6 +77,8 @@ void sites_read(struct site_reader *s); // reads the new lines of the file
 struct origin origin_at(const struct tracker *t, const char *path, int32_t line);
 // Returns the position in the request's comment, or else the one that a hook has reported.
 struct origin origin_of(const struct request *r);
+// Works like origin_of(), but also finds the calls that have the flag 128.
+struct origin origin_of_any_call(const struct request *r);
 // Returns the call that has started the transaction of a first statement, or else the origin of the statement.
 struct origin origin_of_transaction(const struct request *r);
 // Returns a hash of the application's functions that have started the transaction of a first statement and that have

@@ -18,12 +18,14 @@ const { DRIVER_PACKAGES, callersOf, functionOf, isDirectCall, libraryOf, positio
  * @property {boolean} inCallback whether the call was made inside the callback of a transaction
  * @property {any} [session] the session in its options
  * @property {any} [cursorSession] the session with which its cursor was created
+ * @property {string} [otherSite] a site that is reported only in an additional line
  * @property {number} [after] the number of messages that the process had sent before the call
  */
 
 const OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16;
 // The flags of a line; see common/workload/testing/sites.h.
 const IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, STARTS_TRANSACTION = 16, IN_NEXT_TEST = 32, DIRECT_CALL = 64;
+const OTHER_CALL = 128;
 const NEAR_FRAMES = 3, CALLER_FRAMES = 16, ALL_FRAMES = 80;
 const PROCESS_FLAGS = process.env.SHARDLET_RESTORED ? NEWLY_LOCATED : 0;
 
@@ -145,6 +147,20 @@ function track(object, names, { lazy = false, driver = false } = {}) {
     });
   }
 }
+
+/**
+ * Adds the site to the caller's context and changes nothing else in it; see the flag 128 in sites.h.
+ * @param {Method} original
+ */
+const watchOtherCall = original => /** @this {any} */ function calling(/** @type {any[]} */ ...args) {
+  const outer = current.getStore();
+  let call = outer;
+  try {
+    call = { site: undefined, inCallback: false, ...outer, otherSite: findCall(calling, original.name, CALLER_FRAMES).site ?? outer?.otherSite };
+    bindCallback(args, outer);
+  } catch { /* The command then has no site. */ }
+  return current.run(call, Reflect.apply, original, this, args);
+};
 
 /**
  * Before version 6, the driver queues callbacks, and would run them in the context of another operation.
@@ -269,11 +285,15 @@ onLoad({
       insert insertOne insertMany update updateOne updateMany replaceOne remove deleteOne deleteMany bulkWrite mapReduce rename
       createIndex createIndexes ensureIndex dropIndex dropIndexes indexes indexExists indexInformation stats`, { driver: true });
     track(prototype, 'find aggregate listIndexes watch', { driver: true, lazy: true });
+    replace(prototype, 'estimatedDocumentCount', watchOtherCall);
     driverIsWrapped = true;
   },
   'mongodb/lib/db.js'(exports) {
     track(prototypeOf(exports, 'Db'), 'command createCollection createIndex renameCollection setProfilingLevel', { driver: true });
     track(prototypeOf(exports, 'Db'), 'watch', { driver: true, lazy: true });
+  },
+  'mongodb/lib/admin.js'(exports) {
+    for (const name of ['command', 'replSetGetStatus']) replace(prototypeOf(exports, 'Admin'), name, watchOtherCall);
   },
   'mongodb/lib/mongo_client.js'(exports) {
     track(prototypeOf(exports, 'MongoClient'), 'bulkWrite', { driver: true });
@@ -396,6 +416,7 @@ function reportMessage(socket, data, write) {
   const flags = call ? (call.inCallback ? IN_CALLBACK : 0) | (isConcurrent(call, fd, message) ? CONCURRENT : 0) : 0;
   const start = session?.inTransaction() ? starts.get(session) : undefined;
   if (start) writeSync(fd, `${message} ${start.flags} ${start.site}\n`);
+  else if (call?.otherSite) writeSync(fd, `${message} ${OTHER_CALL} ${call.otherSite}\n`);
   writeSync(fd, `${message} ${flags | PROCESS_FLAGS} ${call?.site ?? ''}\n`);
 }
 

@@ -1,0 +1,28 @@
+// The router's side of the finding `stale-read`.
+#include "common/workload/testing/stale_reads.h"
+#include "mongos/rw_defaults.h"
+#include "mongos/testing/internal.h"
+
+// Returns whether no shard has more members. May yield.
+static bool covers_every_shard(struct request *r, int64_t members) {
+  struct shard_type *shards;
+  size_t n_shards, n;
+  const char *name, **hosts;
+  struct error ignored;
+  if (!shard_registry_all(r->op, router_of(r)->shards, false, &shards, &n_shards, &ignored)) return false;
+  for (size_t i = 0; i < n_shards; i++) {
+    if (!replica_set_parse(r->op->arena, shards[i].host, &name, &hosts, &n, &ignored) || (int64_t)n > members)
+      return false;
+  }
+  return true;
+}
+
+// The shards of a test often have one member, so the read preference decides, and not the member that has answered.
+void secondaries_observe(struct request *r, const bson_t *reply) {
+  bool writes = r->command->flags & (CMD_WRITE | CMD_ENDS_TRANSACTION);
+  int64_t acknowledged = writes ? acknowledging_members(router_write_concern(r), reply) : 0;
+  struct served_request served = {.source = read_mode_allows_lag(r->read_mode) ? SOURCE_SECONDARY : SOURCE_PRIMARY,
+                                  .operation_time = r->operation_time,
+                                  .is_on_all_members = acknowledged > 0 && covers_every_shard(r, acknowledged)};
+  stale_reads_observe(r, reply, &served);
+}
