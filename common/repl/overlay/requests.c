@@ -69,16 +69,18 @@ static bool await_published(struct operation *op, struct repl *r, uint64_t term,
                             struct error *err) {
   const struct published *last = r->publisher->last;
   uint64_t index = last ? last->index : r->apply.index;
-  // Arbiters cannot help to satisfy "majority", so the entries stay at risk, as they do in MongoDB.
-  if (!concern || !concern_is_majority(concern)) overlay_release(r);
+  if (r->role.leading != term) return stepped_down(err);
+  // This wait comes first, because it decides whether the arbiters receive the entries.
+  if (concern && !repl_wait_write_concern(op, r, index, concern, err)) return false;
   for (;;) {
     if (r->role.leading != term || !repl_in_office(r)) return stepped_down(err);
     if (r->apply.index >= index) break;
+    overlay_release(r);
     if (!event_wait(op, &r->progressed, err))
       return wait_failed(op, err, "a majority of the replica set to store the pending writes");
   }
   INVARIANT(!overlay_has_lost(r, term)); // rule U5
-  return !concern || repl_wait_write_concern(op, r, index, concern, err);
+  return true;
 }
 
 static bool confirm_primary(struct operation *op, struct repl *r, struct error *err) {

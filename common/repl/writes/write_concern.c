@@ -26,13 +26,17 @@ struct wanted {
   const char *name;   // for messages
 };
 
-// Whether this member has what is at `index`; index 0: as if every member had everything.
+#define IF_HEALTHY UINT64_MAX
+
+// Returns true if the member has applied the entry at `index`. Every member counts if `index` is 0, and every healthy
+// member counts if it is IF_HEALTHY.
 static bool member_has(const struct repl *r, const char *host, uint64_t index) {
   if (!index) return true;
-  if (!strcmp(host, r->self)) return r->apply.index >= index;
+  if (!strcmp(host, r->self)) return index == IF_HEALTHY || r->apply.index >= index;
   const struct members *m = consensus_members(r->consensus);
   for (size_t i = 0; i < m->n; i++) {
     if (strcmp(m->list[i].address, host) != 0) continue;
+    if (index == IF_HEALTHY) return status_is_healthy(r, m->list[i].id);
     const struct report *told = transport_report(r->transport, m->list[i].id);
     return told && told->applied >= index;
   }
@@ -128,9 +132,10 @@ static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, 
 static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const struct wanted *w, int64_t timeout_ms,
                      struct error *err) {
   int64_t begun = loop_now_ms(op->loop), end = timeout_ms > 0 ? begun + timeout_ms : OPERATION_NO_DEADLINE;
-  if (!w->majority && index > r->apply.index) overlay_release(r);
   if (!reached(r, w, index)) consensus_announce_commit(r->consensus, drive_now());
   while (!reached(r, w, index)) {
+    // If the healthy members cannot satisfy the write concern, the entries stay at risk, as they do in MongoDB.
+    if (index > r->apply.index && reached(r, w, IF_HEALTHY)) overlay_release(r);
     bool timed_out = false;
     int64_t now = loop_now_ms(op->loop), wait = HEARTBEAT_MS;
     if (end != OPERATION_NO_DEADLINE && now >= end)

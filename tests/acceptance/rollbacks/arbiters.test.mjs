@@ -31,6 +31,14 @@ scenario('An arbiter does not commit the writes of clients', async ({ db, c }) =
   assert.deepEqual([await ids(c), await ids(c, COMMITTED)], [[1, 2], []]);
 });
 
+scenario('A write concern that the healthy members cannot satisfy leaves the writes pending', async ({ db, c }) => {
+  await insertPending(c, 1);
+  const writeConcern = { w: 2, wtimeout: 100 };
+  assert.equal(await codeOf(db.command({ insert: 'c', documents: [{ _id: 2 }], writeConcern })), 64);
+  assert.equal(await codeOf(db.command({ delete: 'c', deletes: [{ q: { _id: 3 }, limit: 1 }], writeConcern })), 64);
+  assert.deepEqual([await ids(c), await ids(c, COMMITTED)], [[1, 2], []]);
+});
+
 // Otherwise a failover could remove these documents, and the next primary would replace the target with the rest.
 scenario('The documents that $out collects are never pending', async ({ db, c }) => {
   await insertPending(c, 1);
@@ -89,4 +97,16 @@ scenario('The writes commit when the secondary returns', async ({ c }) => {
 test('A primary whose only other member is an arbiter satisfies "majority"', async () => {
   const { client } = await startSet(cluster, { name: 'pair', members: [{}, ARBITER] });
   for (const _id of [1, 2]) await client.db('d').collection('c').insertOne({ _id }, { writeConcern: { w: 'majority' } });
+});
+
+test('U8: A write with w: 2 succeeds when one of two secondaries returns, although "majority" needs both', async () => {
+  const { primary, others, client } = await startSet(cluster, { name: 'four', members: [{}, {}, {}, ARBITER] });
+  const c = await client.db('d').createCollection('c', W1);
+  await kill(others[0], others[1]);
+  await until(async () => (await ask(primary, { replSetGetStatus: 1 })).members.filter(member => !member.health).length === 2);
+  const insert = c.insertOne({ _id: 1 }, { writeConcern: { w: 2 } });
+  await until(async () => (await statusOf(primary)).pendingEntries);
+  await start(others[0]);
+  await insert;
+  assert.deepEqual(await ids(c, COMMITTED), [1]);
 });
