@@ -379,6 +379,8 @@ static void start(struct operation *op, void *arg) {
     if (f->stopping) return;
     f->up = true;
     warn_of_damaged_sets(op, f);
+    if (f->settings.rollbacks && f->settings.members == 1)
+      (void)fprintf(stderr, "Warning: A replica set with one member cannot roll back writes. Add --members 3.\n");
     repeat_startup_warnings(op, f);
     if (f->settings.json)
       describe_as_json(op, f);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { bin } from '../../support/environment.mjs';
-import { expectExit, read, write } from '../../support/program.mjs';
+import { expectExit, read, shardlet, write } from '../../support/program.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { status, watch } from '../../support/watching.mjs';
@@ -96,4 +96,10 @@ test('--rollbacks reaches every daemon, and it implies --realistic', async () =>
     await client.db('app').collection('c').insertOne({}).finally(() => client.close());`);
   await expectExit(0, ['test', '--shards=1', '--rollbacks', '--', process.execPath, suite]);
   await expectExit(0, ['test', '--shards=0', '--members=1', '--', process.execPath, suite], { SHARDLET_ROLLBACKS: '1' });
+});
+
+test('--rollbacks warns if the replica sets have one member', async () => {
+  const warns = async members =>
+    /cannot roll back writes/.test((await shardlet(['test', '--shards=0', `--members=${members}`, '--rollbacks', '--', 'true'])).stderr);
+  assert.deepEqual([await warns(1), await warns(3)], [true, false]);
 });
