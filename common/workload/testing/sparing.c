@@ -144,11 +144,12 @@ void victim_expect_retry(struct tracker *t, const struct victim *v) {
 }
 
 // The launcher derives an alias from the finding's namespace, so the finding needs one only if the token rests on
-// another name.
+// another name. Aliases must not displace the tokens, whose number is limited.
 void victim_attach(struct tracker *t, const struct victim *v, struct finding *f) {
   if (f == NULL) return;
+  size_t before = f->spares.n;
   records_add_name(t->records, &f->spares, v->token);
-  if (v->finding.ns == NULL) return;
+  if (f->spares.n == before || f->spares.n > MAX_NAMES / 2 || v->finding.ns == NULL) return;
   const char *name = v->alias != NULL ? v->alias : namespace_collection(v->finding.ns);
   if (v->alias == NULL && (strcmp(name, namespace_collection(f->ns)) == 0 || !name_looks_generated(name))) return;
   __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
