@@ -22,6 +22,9 @@ enum { MIGRATION_EVENTS = 31123, MERGE_FIELD_MISSING = 51132, MERGE_FIELD_IS_ARR
   "system-database",                                                                                                   \
       "The config servers store the databases 'admin' and 'config', so a router forbids this command there.",          \
       "Keep the collection in an ordinary database."
+#define SINGLE_MEMBER                                                                                                  \
+  "single-member", "The request needs a secondary, but each shard of this cluster has only one member.",               \
+      "Start the cluster with --members 3."
 #define MERGE_WITHOUT_KEY                                                                                              \
   "merge-without-key", "$merge into a sharded collection needs a single value of the shard key in each document.",     \
       "Add the shard key to the documents before $merge, or leave the target collection unsharded."
@@ -65,6 +68,17 @@ static bool hides_index_of_sharded(const struct request *r, const bson_t *reply)
   return routing != NULL && routing->tracked && doc_bool(part_at(r->op->arena, r->body, "index"), "hidden", false);
 }
 
+// Like the next function, this one may yield.
+static bool lacks_secondary(const struct request *r, const bson_t *reply) {
+  return r->read_mode == READ_SECONDARY && shards_have_at_most(r, 1);
+}
+
+static bool lacks_acknowledgers(const struct request *r, const bson_t *reply) {
+  enum { USUAL_MEMBERS = 3 };
+  int64_t w = r->has_write_concern ? doc_i64(&r->write_concern, "w", 0) : 0;
+  return w > 1 && w <= USUAL_MEMBERS && shards_have_at_most(r, 1);
+}
+
 // The first entry that matches applies.
 static const struct limit {
   int32_t code;
@@ -102,6 +116,8 @@ static const struct limit {
      "Use the shard key as keyPattern, or sum $bsonSize in an aggregation."},
     {ERR_FailPointSetFailed, REJECTION_MEMBER_FAIL_POINT, NULL, "member-fail-point",
      "Only a member of a replica set has this fail point.", ON_A_MEMBER},
+    {ERR_FailedToSatisfyReadPreference, 0, lacks_secondary, SINGLE_MEMBER},
+    {ERR_UnsatisfiableWriteConcern, 0, lacks_acknowledgers, SINGLE_MEMBER},
     {ERR_CommandNotSupported, 0, is_compact, MEMBER_COMMAND},
     {ERR_InvalidOptions, 0, hides_index_of_sharded, KEY_INDEX_REJECTION},
 };

@@ -3,8 +3,7 @@
 #include "mongos/rw_defaults.h"
 #include "mongos/testing/internal.h"
 
-// Returns whether no shard has more members. May yield.
-static bool covers_every_shard(struct request *r, int64_t members) {
+bool shards_have_at_most(const struct request *r, int64_t members) {
   struct shard_type *shards;
   size_t n_shards, n;
   const char *name, **hosts;
@@ -23,6 +22,6 @@ void secondaries_observe(struct request *r, const bson_t *reply) {
   int64_t acknowledged = writes ? acknowledging_members(router_write_concern(r), reply) : 0;
   struct served_request served = {.source = read_mode_allows_lag(r->read_mode) ? SOURCE_SECONDARY : SOURCE_PRIMARY,
                                   .operation_time = r->operation_time,
-                                  .is_on_all_members = acknowledged > 0 && covers_every_shard(r, acknowledged)};
+                                  .is_on_all_members = acknowledged > 0 && shards_have_at_most(r, acknowledged)};
   stale_reads_observe(r, reply, &served);
 }

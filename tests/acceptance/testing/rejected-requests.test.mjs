@@ -33,6 +33,7 @@ before(async () => {
 });
 
 // A replica set of MongoDB 8.0.23 accepts each request. Its router rejects all of them except `admin-in-transaction`.
+// The requests with w: 2 need a set with a secondary.
 const REJECTED = [
   ['local-database', command('local', { find: 'oplog.rs' })],
   ['local-database', command('local', { insert: 'notes', documents: [{}] })],
@@ -59,6 +60,7 @@ const REJECTED = [
   ['unique-index-conflict', command('shop', { createIndexes: 'c', indexes: [{ key: { a: 1 }, name: 'a', unique: true }] })],
   ['unique-index-conflict', command('shop', { collMod: 'c', index: { name: 'z_1', prepareUnique: true } })],
   ['drop-key-index', command('shop', { collMod: 'c', index: { name: 'k_1', hidden: true } })],
+  ['single-member', command('shop', { insert: 'plain', documents: [{}], writeConcern: { w: 2 } })],
   ['create-in-transaction', transaction(shop.collection('fresh'))],
   ['admin-in-transaction', transaction(admin.collection('own'))],
 ];

@@ -33,6 +33,8 @@ const PROCESS_FLAGS = process.env.SHARDLET_RESTORED ? NEWLY_LOCATED : 0;
 const current = new AsyncLocalStorage();
 /** @type {WeakMap<object, Call>} the call that created a cursor or a Mongoose query, which is sent later */
 const creators = new WeakMap();
+/** @type {WeakMap<object, string | undefined>} the `otherSite` of a Mongoose query, which is sent later */
+const otherSites = new WeakMap();
 /** @type {WeakMap<object, {call: Call, message: number, transaction: string, fd: number, name: string}>} the last message of a session */
 const lastSent = new WeakMap();
 /** @type {WeakMap<object, {site: string, flags: number}>} the call that has started the transaction of a session */
@@ -132,6 +134,7 @@ function track(object, names, { lazy = false, driver = false } = {}) {
         const outer = current.getStore(), known = creators.get(this) ?? (outer === driverCall ? outer : undefined);
         call = known ? { ...known } : findCall(tracked, name, transacting.size ? ALL_FRAMES : outer ? NEAR_FRAMES : CALLER_FRAMES);
         if (driver) describeDriverCall(call, this, args);
+        else if (otherSites.has(this)) call.otherSite = otherSites.get(this);
         // A callback continues its caller. In Mongoose, a function argument can also be a $where condition or a model.
         if (driver) bindCallback(args, outer);
       } catch { /* The command then has no site. */ }
@@ -159,7 +162,9 @@ const watchOtherCall = original => /** @this {any} */ function calling(/** @type
     call = { site: undefined, inCallback: false, ...outer, otherSite: findCall(calling, original.name, CALLER_FRAMES).site ?? outer?.otherSite };
     bindCallback(args, outer);
   } catch { /* The command then has no site. */ }
-  return current.run(call, Reflect.apply, original, this, args);
+  const result = current.run(call, Reflect.apply, original, this, args);
+  if (typeof result === 'object' && result) otherSites.set(result, call?.otherSite);
+  return result;
 };
 
 /**
@@ -326,6 +331,7 @@ onLoad({
     rememberDefinitions(Model);
     track(Model, `${QUERIES} aggregate watch`, { lazy: true });
     track(Model, 'create insertOne insertMany bulkWrite bulkSave populate init syncIndexes createIndexes ensureIndexes');
+    replace(Model, 'estimatedDocumentCount', watchOtherCall);
     track(Model.prototype, 'save $save remove');
     track(Model.prototype, 'deleteOne', { lazy: true });
   },
@@ -336,7 +342,10 @@ onLoad({
   'mongoose/lib/connection.js': Connection => track(Connection.prototype, 'watch'),
   // Until it has connected, an older Mongoose keeps watch() as a function in this queue.
   'mongoose/lib/collection.js': Collection => keepContext(Collection.prototype, 'addQueue'),
-  'mongoose/lib/query.js': Query => track(Query.prototype, 'exec cursor'),
+  'mongoose/lib/query.js'(Query) {
+    track(Query.prototype, 'exec cursor');
+    replace(Query.prototype, 'estimatedDocumentCount', watchOtherCall);
+  },
   'mongoose/lib/aggregate.js': Aggregate => track(Aggregate.prototype, 'exec cursor'),
 });
 
