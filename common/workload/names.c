@@ -64,10 +64,6 @@ const char **namespace_patterns(struct arena *a, const char *const *namespaces, 
   return patterns;
 }
 
-const char *namespace_pattern(struct arena *a, const char *ns) {
-  return *namespace_patterns(a, &ns, 1);
-}
-
 bool namespace_suggests_small(const char *ns) {
   static const char *const names[] = {"settings", "config",       "configs",      "configuration", "configurations",
                                       "roles",    "migrations",   "countries",    "currencies",    "languages",

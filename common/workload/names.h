@@ -12,8 +12,7 @@ const char *collection_name_pattern(struct arena *a, const char *name);
 // Returns a rule's pattern for each namespace of a run, which also matches the namespace in the next run. Namespaces
 // that differ only in generated parts get the same pattern. The database is "*" if its name may have been generated.
 const char **namespace_patterns(struct arena *a, const char *const *namespaces, size_t n);
-const char *namespace_pattern(struct arena *a, const char *ns); // Returns the pattern if a run has no other namespace.
-const char *namespace_collection(const char *ns);               // Returns the part after the first dot, or "".
+const char *namespace_collection(const char *ns); // Returns the part after the first dot, or "".
 
 // Returns whether a collection has the name of a table that usually stays small, such as settings or roles.
 bool namespace_suggests_small(const char *ns);

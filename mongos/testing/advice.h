@@ -12,7 +12,7 @@ enum key_source {
   KEY_CHOSEN,    // a rule or the application has chosen its key, or it holds the chunks of GridFS
 };
 
-// The collections that have the same namespace_pattern() and the same key.
+// The collections that have the same result of namespace_patterns() and the same key.
 struct family {
   const char *pattern;
   struct collection_record *c; // the sum of their records

@@ -131,11 +131,14 @@ static size_t gather(struct request *r, struct report_draft *x, struct sources *
 
 static void append_collections(const struct report_draft *x, bson_t *reply) {
   struct pointers all = draft_collections(x);
+  const char **namespaces = arena_zalloc(x->arena, all.n * sizeof *namespaces);
+  for (size_t i = 0; i < all.n; i++) namespaces[i] = ((const struct collection_record *)all.list[i])->ns;
+  const char **patterns = namespace_patterns(x->arena, namespaces, all.n);
   struct bson_array list = BSON_ARRAY_BEGIN(reply, "collections");
   for (size_t i = 0; i < all.n && list.bytes < COLLECTIONS_BYTES; i++) {
     const struct collection_record *c = all.list[i];
     bson_t *doc = arena_bson(x->arena);
-    BCON_APPEND(doc, "ns", BCON_UTF8(c->ns), "pattern", BCON_UTF8(namespace_pattern(x->arena, c->ns)));
+    BCON_APPEND(doc, "ns", BCON_UTF8(c->ns), "pattern", BCON_UTF8(patterns[i]));
     doc_append_num(doc, "inserts", c->inserts);
     bson_array_add(&list, doc);
   }

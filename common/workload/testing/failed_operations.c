@@ -9,6 +9,7 @@
 #include "common/bson/doc_array.h"
 #include "common/service/cursors/cursor_id.h"
 #include "common/workload/error_journal.h"
+#include "common/workload/generated_names.h"
 #include "common/workload/names.h"
 #include "common/workload/testing/injector.h"
 #include "common/workload/testing/lasting_errors.h"
@@ -164,8 +165,8 @@ static uint64_t token_of(struct arena *a, const struct candidate *c, bool is_str
     hash = hash_bytes(hash_text(hash, p->file), &p->line, sizeof p->line);
   if (c->path.n) return hash;
   // Suites generate the names of collections, and each name would otherwise be a new operation.
-  const char *dot = strchr(c->ns, '.');
-  for (const char *name = collection_name_pattern(a, dot ? dot + 1 : ""); *name; name++)
+  for (const char *name = name_with_wildcards(a, collection_name_pattern(a, namespace_collection(c->ns))); *name;
+       name++)
     if (!isdigit((unsigned char)*name)) hash = hash_bytes(hash, name, 1);
   return hash_text(hash, c->library ? c->library : "");
 }
@@ -178,6 +179,22 @@ static uint64_t stream_key(const struct request *r) {
   return hash;
 }
 
+static uint64_t spare_of(const struct candidate *c, const struct victim *v) {
+  return hash_bytes(hash_text(v->group, "errors"), &c->path.functions, sizeof c->path.functions);
+}
+
+// Returns whether the baseline accepts the victim's operation or a command that continues it.
+static bool is_in_baseline(void *candidate, const struct victim *v) {
+  uint64_t first = spare_of(candidate, v);
+  const uint64_t spares[] = {first, hash_text(first, "getMore"), hash_text(first, "commitTransaction")};
+  for (size_t i = 0; i < sizeof spares / sizeof *spares; i++) {
+    char token[TOKEN_BYTES];
+    (void)snprintf(token, sizeof token, "%016" PRIx64, spares[i]);
+    if (map_gets(process_tracker->settings.spares, token)) return true;
+  }
+  return false;
+}
+
 // Describes a request, or the transaction that it starts. Returns false if that must not fail.
 static bool describe(const struct request *r, bool of_transaction, struct candidate *c) {
   struct victim v = of_transaction ? victim_of_transaction(r) : victim_of_request(r);
@@ -188,7 +205,11 @@ static bool describe(const struct request *r, bool of_transaction, struct candid
                           .path = call_path_of(r, of_transaction),
                           .stream = stream_options(r) ? stream_key(r) : 0};
   c->token = token_of(r->op->arena, c, c->stream != 0);
-  c->spare = hash_bytes(hash_text(v.group, "errors"), &c->path.functions, sizeof c->path.functions);
+  v.origin.function_hash = 0; // the token covers all functions, and a finding's line may be that of a caller
+  // The report lists an accepted operation under the name on which its token rests, so it can be the next baseline.
+  if (!is_in_baseline(c, &v) && victim_try_aliases(r->op->arena, &v, is_in_baseline, c))
+    c->ns = arena_printf(r->op->arena, "%s.%s", r->db, v.alias);
+  c->spare = spare_of(c, &v);
   return c->path.has_hook && !v.origin.is_test && !request_is_exempt(r);
 }
 
