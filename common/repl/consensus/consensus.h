@@ -16,7 +16,7 @@
 // - Entries are applied in order up to consensus_commit(), and each is reported with consensus_applied().
 // - If a write fails, the process exits instead of reporting it.
 //
-// libraft 0.22.1 is not safe without this wrapper. The comments "Fault 1" to "Fault 11" in consensus*.c mark the
+// libraft 0.22.1 is not safe without this wrapper. The comments "Fault 1" to "Fault 12" in consensus*.c mark the
 // workarounds for its bugs, and consensus_members.c enforces the membership rules that it omits.
 #ifndef SHARDLET_REPL_CONSENSUS_H
 #define SHARDLET_REPL_CONSENSUS_H
@@ -184,7 +184,8 @@ bool consensus_can_change(const struct consensus *c); // Returns true if the rul
 // Starts the catch-up of a member. The member must be a non-voter of this set that has not caught up yet.
 bool consensus_catch_up(struct consensus *c, uint64_t now, uint64_t id);
 bool consensus_caught_up(const struct consensus *c, uint64_t id);
-// Starts a leadership transfer, which is abandoned after an election timeout.
+// Starts a leadership transfer, which is abandoned after an election timeout. If the log has no entry of this term, it
+// first appends a barrier.
 bool consensus_transfer(struct consensus *c, uint64_t now, uint64_t id);
 // Forces a reconfiguration after the permanent loss of a majority. It makes this member the only voter, by appending an
 // entry with `term` that no leader has written. The member is soon elected and commits its whole log. Fails if there is

@@ -160,11 +160,22 @@ bool consensus_caught_up(const struct consensus *c, uint64_t id) {
   return !raft_catch_up(&c->raft, id, &status) && status == RAFT_CATCH_UP_FINISHED;
 }
 
+// Fault 12, a transfer never succeeds: a successor ignores the request to stand if its log is longer than the leader's.
+// Only an entry of the leader's term removes such a tail of an earlier term. libraft appends none if the new leader's
+// whole log is committed, and a caretaker proposes nothing else.
+static void ensure_entry_of_term(struct consensus *c) {
+  if (c->raft.state != RAFT_LEADER || trail_term(&c->trail, c->trail.last) == consensus_term(c)) return;
+  struct entry *barrier = entry_new(ENTRY_BARRIER, 0, "", 1);
+  (void)consensus_propose(c, c->now, barrier);
+  entry_unref(barrier);
+}
+
 bool consensus_transfer(struct consensus *c, uint64_t now, uint64_t id) {
   if (now > c->now) c->now = now;
   const struct member *m = members_find(consensus_members(c), id);
   if (!m || m->role != ROLE_VOTER || id == c->raft.id)
     return false; // 0 would let libraft choose, maybe one of priority 0
+  ensure_entry_of_term(c);
   struct raft_event e = {.type = RAFT_TRANSFER};
   e.transfer.server_id = id;
   return consensus_step(c, &e) == 0;

@@ -201,6 +201,30 @@ static void restarted_script(struct simulation *s) {
   if (sim_leader(s) != successor) sim_break(s, "the restarted member has not taken over");
 }
 
+static void set_isolated(struct simulation *s, const struct node *n, bool isolated) {
+  for (int i = 1; i <= s->plan.nodes; i++) s->cut[n->id][i] = s->cut[i][n->id] = isolated;
+}
+
+// The caretaker's whole log is committed. Its only possible successor is the former leader, whose log is longer.
+static void longer_log_script(struct simulation *s) {
+  struct node *former = elected(s), *lagging = &s->nodes[3 - former->id], *caretaker = &s->nodes[3];
+  set_isolated(s, lagging, true);
+  sim_propose(s, former, 1);
+  sim_run(s, s->now + 2 * ELECTION_MS);
+  if (caretaker->applied != former->memory.last) sim_break(s, "the caretaker's log is not committed");
+  set_isolated(s, lagging, false);
+  set_isolated(s, former, true);
+  sim_propose(s, former, 2);
+  uint64_t end = s->now + 100 * ELECTION_MS;
+  while (sim_leader(s) != caretaker && s->now < end) sim_run(s, s->now + 1);
+  if (sim_leader(s) != caretaker) sim_break(s, "the caretaker is not elected");
+  node_crash(s, lagging);
+  set_isolated(s, former, false);
+  consensus_note_candidate(caretaker->c, (uint64_t)former->id);
+  sim_run(s, s->now + 50 * ELECTION_MS);
+  if (sim_leader(s) != former) sim_break(s, "the member with the longer log has not taken over");
+}
+
 // Members whose logs lack the required term elect no leader. They stand again once their logs have that term.
 static void required_term_script(struct simulation *s) {
   struct node *leader = elected(s);
@@ -498,6 +522,7 @@ static void test_caretaker(void **state) {
   p.drop = p.duplicate = 0;
   p.ineligible = 3;
   run_plan("priority 0 as caretaker", &p, 200, caretaker_script);
+  run_plan("a caretaker's successor with a longer log", &p, 50, longer_log_script);
 }
 
 static void test_hand_over(void **state) {
