@@ -132,10 +132,15 @@ static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, 
 static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const struct wanted *w, int64_t timeout_ms,
                      struct error *err) {
   int64_t begun = loop_now_ms(op->loop), end = timeout_ms > 0 ? begun + timeout_ms : OPERATION_NO_DEADLINE;
-  if (!reached(r, w, index)) consensus_announce_commit(r->consensus, drive_now());
+  bool announced = false;
   while (!reached(r, w, index)) {
-    // If the healthy members cannot satisfy the write concern, the entries stay at risk, as they do in MongoDB.
-    if (index > r->apply.index && reached(r, w, IF_HEALTHY)) overlay_release(r);
+    if (index > r->apply.index) {
+      // If the healthy members cannot satisfy the write concern, the entries stay at risk, as they do in MongoDB.
+      if (reached(r, w, IF_HEALTHY)) overlay_release(r);
+    } else if (!announced) { // The secondaries would otherwise apply the entry only after the next heartbeat.
+      consensus_announce_commit(r->consensus, drive_now());
+      announced = true;
+    }
     bool timed_out = false;
     int64_t now = loop_now_ms(op->loop), wait = HEARTBEAT_MS;
     if (end != OPERATION_NO_DEADLINE && now >= end)
