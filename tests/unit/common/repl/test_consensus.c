@@ -579,7 +579,7 @@ static void expect_commit(struct simulation *s, const struct node *leader, uint6
 // Rule U8 of common/repl/overlay/overlay.h.
 static void withholding_script(struct simulation *s) {
   struct node *leader = elected(s), *secondary = &s->nodes[leader->id % s->plan.nodes + 1];
-  uint64_t arbiter = (uint64_t)(secondary->id % s->plan.nodes + 1), last = consensus_last(leader->c);
+  uint64_t arbiter = (uint64_t)(secondary->id % s->plan.nodes) + 1, last = consensus_last(leader->c);
   node_crash(s, secondary);
   propose_withheld(s, leader, arbiter);
   expect_commit(s, leader, last);
