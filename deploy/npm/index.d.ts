@@ -14,7 +14,10 @@ export type RejectableKind = 'broadcast-read' | 'broadcast-write' | 'cross-shard
   | 'unique-index-conflict' | 'not-shardable';
 
 export type FindingKind = RejectableKind | 'rejected' | 'duplicate-id' | 'monotonic-key' | 'low-cardinality-key' | 'not-retried'
-  | 'retry-differs' | 'outside-transaction' | 'parallel-in-transaction';
+  | 'retry-differs' | 'outside-transaction' | 'parallel-in-transaction' | 'duplicated-insert' | 'stale-read';
+
+/** A name in `failOn`. 'all' omits 'duplicated-insert', 'stale-read' and 'rejected-request'. */
+export type Check = FindingKind | 'rejected-request' | 'all';
 
 export interface ReportFileOptions {
   /** A YAML file with options and shard key rules. The options in this object take precedence. */
@@ -22,7 +25,7 @@ export interface ReportFileOptions {
   /** Files for the report. The extension selects the format: .json, .xml (JUnit), .md, .html or .sarif. */
   report?: string | string[];
   /** The kinds of findings that count as a failure. */
-  failOn?: FindingKind | FindingKind[] | 'all';
+  failOn?: Check | Check[];
   /** An earlier JSON report. Its findings do not count as a failure. */
   baseline?: string;
   /** A YAML file to which the suggested shard keys are written. */
@@ -257,6 +260,8 @@ export interface Finding {
   sort?: Record<string, number>;
   /** Names the restriction behind a `rejected` or `not-shardable` finding. */
   cause?: string;
+  /** The name that `failOn` needs for this finding, if that is not its kind. */
+  check?: 'rejected-request';
   count: number;
   /** The source lines that sent the operations, the most frequent first. */
   sites: { file: string; line: number; count: number }[];

@@ -9,14 +9,14 @@
 #include "deploy/cli/test/reading.h"
 
 const struct kind finding_kinds[] = {
-    {"rejected", "An operation fails when sharded", NULL, false, true, "Follow the finding's remedy."},
+    {"rejected", "A router rejects an operation", NULL, false, true, "Follow the finding's remedy."},
     {"retry-differs", "A retried transaction loses its write", NULL, false, false,
      "Load documents inside the callback."},
     {"outside-transaction", "A write is outside its transaction", NULL, false, false, "Pass the session."},
     {"parallel-in-transaction", "A transaction runs operations in parallel", NULL, false, false,
      "Await each operation, and do not read a cursor as a stream."},
     {"not-retried", "A fault reaches the application", NULL, false, true, "Use a retryable write or withTransaction."},
-    {"duplicated-insert", "A retried insert is stored twice", NULL, false, false, "Let the driver generate _id.",
+    {"duplicated-insert", "A retry can store an insert twice", NULL, false, false, "Let the driver generate _id.",
      .opt_in = true},
     {"stale-read", "A read from a secondary can miss the client's write", NULL, false, false,
      "Read from the primary, or use one causal session for both.", .opt_in = true},

@@ -225,7 +225,8 @@ void read_causes(struct report *r) {
   add_issues(&x, "rejected", false, NULL); // those of the tests are findings too
   add_rejected_indexes(&x);
   add_errors_of_faults(&x);
-  add_kind(&x, "stale-read", r->plain_set ? "If the suite expects a single server, pass --members 1." : NULL);
+  if (!r->settings->lacks_secondaries)
+    add_kind(&x, "stale-read", r->plain_set ? "If the suite expects a single server, pass --members 1." : NULL);
   add_effect_of_faults(&x, "outside-transaction", NULL);
   add_kind(&x, "parallel-in-transaction", NULL);
   add_order(&x);

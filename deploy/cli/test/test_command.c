@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/net/security/security.h"
 #include "common/workload/error_journal.h"
 #include "common/workload/outage_files.h"
@@ -45,6 +46,11 @@ static bool wants_report(const struct command_line *line) {
   return !topology_is_plain(line->options) || options_imply_recording(line);
 }
 
+static bool has_single_members(const struct options *o) {
+  return options_has(o, "members") ? options_int(o, "members", 0) == 1
+                                   : !topology_is_plain(o) && !options_has(o, "chaos");
+}
+
 static bool read_options(struct test_run *t, struct error *err) {
   struct command_line *line = t->line;
   if (line->n_before_dashes || !line->n_words)
@@ -56,13 +62,14 @@ static bool read_options(struct test_run *t, struct error *err) {
   command_line_default(line, "strict", "true");
   // A suite that has only met a single server may fail because it reads from a secondary.
   t->only_explains = !wants_report(line);
-  if (t->only_explains && (options_int(line->options, "members", 0) == 1 || command_line_next(line, "record", NULL)))
-    return true;
+  if (t->only_explains && (has_single_members(line->options) || command_line_next(line, "record", NULL))) return true;
   if (!topology_is_plain(line->options) && !rules_have_key(&line->rules) && !methods_fail_operations(line->options))
     command_line_default(line, "shardAll", "true");
   command_line_default(line, "sites", "true");
   options_set(line->options, "record", "true");
-  return report_settings_read(line, &t->report, err) && publish_check(t->arena, &t->report, err) &&
+  if (!report_settings_read(line, &t->report, err)) return false;
+  t->report.lacks_secondaries = has_single_members(line->options);
+  return publish_check(t->arena, &t->report, err) &&
          configure_command_read(line, t->report.baseline, &t->cluster.configure, err);
 }
 
@@ -96,8 +103,17 @@ static void announce(const struct test_run *t) {
     (void)fputs("shardlet: chaos kills the primary at one operation. " CRASH_ADVICE "\n", stderr);
 }
 
-// A daemon that exits by itself can make tests fail for reasons that have nothing to do with the application.
-static void warn_of_exited_daemons(const struct test_run *t) {
+static void warn_of_rollbacks(const struct test_run *t, const bson_t *member) {
+  int64_t writes = 0;
+  for (const bson_t **rollback = array_docs(t->arena, member, "rollbacks", NULL); *rollback; rollback++)
+    writes += doc_i64(*rollback, "writes", 0);
+  if (writes)
+    (void)fprintf(stderr, "Warning: %s rolled back %s. Use --data DIR to keep its rollback files.\n",
+                  doc_str(member, "name", ""), text_count(t->arena, writes, "write"));
+}
+
+// A rollback, or a daemon that exits by itself, can make tests fail without any error that names the reason.
+static void warn_of_incidents(const struct test_run *t) {
   struct error ignored; // the request for the report prints the error
   const bson_t *status;
   bson_t *request = arena_bson(t->arena), members, member;
@@ -108,6 +124,7 @@ static void warn_of_exited_daemons(const struct test_run *t) {
     return;
   while (bson_iter_next(&it)) {
     iter_doc(&member, &it);
+    warn_of_rollbacks(t, &member);
     if (!strcmp(doc_str(&member, "state", ""), "ended"))
       (void)fprintf(stderr, "Warning: %s exited while the command ran. Use --data DIR to keep its log.\n",
                     doc_str(&member, "name", ""));
@@ -182,7 +199,7 @@ static const bson_t *run_once(struct test_run *t) {
   announce(t);
   t->report.exit_code =
       t->errors ? error_search_run(t->errors, t->line->words, &t->cluster, t->run) : child_run(t->line->words);
-  warn_of_exited_daemons(t);
+  warn_of_incidents(t);
   const bson_t *report = t->cluster.configure ? fetch_report(t) : NULL;
   test_cluster_stop(&t->cluster);
   environment_restore(original);
@@ -239,7 +256,7 @@ static int repeat_with_errors(struct test_run *t) {
     int code = begin_run(t);
     if (code) return code;
     (void)error_search_run(t->errors, t->line->words, &t->cluster, t->run); // tests are expected to fail
-    warn_of_exited_daemons(t);
+    warn_of_incidents(t);
     test_cluster_stop(&t->cluster);
     environment_restore(original);
   }
@@ -278,7 +295,7 @@ static int run_with_outages(struct test_run *t) {
   if (code) return code;
   announce(t);
   code = outage_run(t->line, &t->cluster, t->run);
-  warn_of_exited_daemons(t);
+  warn_of_incidents(t);
   test_cluster_stop(&t->cluster);
   return code;
 }

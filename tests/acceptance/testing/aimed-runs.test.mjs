@@ -75,5 +75,5 @@ test('a second run crashes a short suite, and one that has only test files', asy
 
 test('a command that fails before its crash does not run again', async () => {
   const file = program('failing.mjs', `${readThrice} process.exitCode = 1;`);
-  assert.match(await expectExit(1, ['test', '--shards=0', '--chaos=crashes', '--seed=2', '--', process.execPath, file]), /did not reach the selected/);
+  assert.match(await expectExit(1, ['test', '--shards=0', '--chaos=crashes', '--seed=2', '--', process.execPath, file]), /the run was too short/);
 });

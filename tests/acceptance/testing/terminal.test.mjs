@@ -66,7 +66,7 @@ test('a failed run has at most 20 lines, and starts with its likeliest cause', a
     await app.list(db);
     for (let n = 0; n < 8; n++) await app.page(db, n);
     await app.rename(db).catch(() => { process.exitCode = 1; });`);
-  assert.deepEqual(causesOf(text), ['An operation fails when sharded', 'The order of unsorted or tied results was varied', 'A transaction was aborted'], text);
+  assert.deepEqual(causesOf(text), ['A router rejects an operation', 'The order of unsorted or tied results was varied', 'A transaction was aborted'], text);
   assert.ok(text.trimEnd().split('\n').length <= 20, text);
   assert.equal(text.match(/src\/app\.cjs:4/g).length, 1, text);
   assert.match(read('r.md'), /A reply was lost/);
@@ -83,4 +83,49 @@ test('a rejected index is the cause, although no other operation has run', async
     'await app.open(db).catch(() => { process.exitCode = 1; });');
   assert.deepEqual(causesOf(text), ['A unique index conflicts with the key'], text);
   assert.doesNotMatch(text, /no operation reached/);
+});
+
+test('a rollback during the run is named', async () => {
+  const { text } = await run([...PLAIN, '--rollbacks', '--failoverTime', '10m'], '', `
+    const shardlet = (...words) => require('node:child_process').execFileSync(process.env.SHARDLET, words, { encoding: 'utf8' });
+    await db.collection('c').insertOne({}, { writeConcern: { w: 3 } });
+    shardlet('cut', 'rs0-1', '--from', 'rs0', '--for', '9m');
+    await db.collection('c').insertOne({}, { writeConcern: { w: 1 } });
+    const successor = new client.constructor('mongodb://' + client.options.hosts[1] + '/?directConnection=true');
+    await successor.db('admin').command({ replSetStepUp: 1 }).finally(() => successor.close());
+    shardlet('join');
+    for (let i = 0; i < 300 && !/rolled back \\d/.test(shardlet('status')); i++) await new Promise(resolve => setTimeout(resolve, 200));`);
+  assert.match(text, /Warning: rs0-1 rolled back 1 write\./);
+});
+
+test('a read from a secondary explains a failure, unless no secondary exists', async () => {
+  const application = `exports.add = db => db.collection('stock').insertOne({});
+    exports.count = db => db.collection('stock').countDocuments({}, { readPreference: 'secondaryPreferred' });`;
+  const body = code => `await app.add(db); await app.count(db); process.exitCode = ${code};`;
+  const failed = await run(PLAIN, application, body(3));
+  assert.deepEqual([failed.code, failed.stdout], [3, '']);
+  assert.match(failed.stderr, /causes:\n {2}- A read from a secondary.*src\/app\.cjs:2[^]*--members 1/);
+  assert.match((await run(PLAIN, application, body(0))).text, /^shardlet: running.*\n$/);
+  const single = await run([...PLAIN, ...ONE, '--failOn', 'all'], application, body(3));
+  assert.deepEqual(causesOf(single.text), []);
+  assert.match(single.text, /Fix first\n +1\. A read from a secondary/);
+  for (const [kinds, code] of [['all', 0], ['all,stale-read', 1]])
+    assert.equal((await run([...PLAIN, ...ONE, '--failOn', kinds], application, body(0))).code, code, kinds);
+});
+
+test('one line says what a passed run has not tested', async () => {
+  const application = "exports.open = db => db.collection('c').createIndex({ a: 1 }, { unique: true });";
+  const { text } = await run([...ONE, '--chaos'], application, `await app.open(db);
+    const session = client.startSession();
+    session.startTransaction();
+    await db.collection('c').insertOne({}, { session });
+    await session.commitTransaction();`);
+  assert.match(text, /^Incomplete test: No collection stayed sharded\. No failover occurred, because .*\. Chaos aborted no transactions, because test files/m);
+});
+
+test('a count without a filter is only a note', async () => {
+  const { code, text } = await run([...ONE, '--failOn', 'all'], "exports.count = db => db.collection('c').estimatedDocumentCount();",
+    "await db.collection('c').insertOne({}); await app.count(db);");
+  assert.match(text.replace(/\s+/g, ' '), /Note: A count without a filter.*src\/app\.cjs:1.*countDocuments\..* No findings\./);
+  assert.equal(code, 0);
 });
