@@ -34,12 +34,12 @@ static bool touches_uuid(void *ctx, const struct change *c) {
 }
 
 // Publishes the cluster's id, and whether the catalog has a shard. The last shard cannot be removed, so both are final
-// once a shard exists.
+// once a shard exists. A member without a configuration may still discard its id to join another member's set.
 static void publish_cluster(void *ctx) {
   static bool has_shard;
   struct config_server *cs = ctx;
   bson_oid_t id;
-  if (has_shard || !cs->started || !setup_cluster_id(cs, &id)) return;
+  if (has_shard || !cs->started || !repl_config(cs->node.repl) || !setup_cluster_id(cs, &id)) return;
   bson_t all = BSON_INITIALIZER;
   has_shard = local_count(&cs->node, "config.shards", &all) > 0;
   cluster_id_set(&id);

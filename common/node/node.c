@@ -337,7 +337,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   size_t members;
   const char *const *hosts = node_initiate_hosts(n->own->arena, o->options, &members);
   if (members) n->own->initiation = initiation_start(n, hosts, members);
-  provisional_start(n);
+  provisional_start(op, n);
   log_info("CONTROL", "Ready to serve", "program:s address:s replSet:s", n->program, n->host_port,
            repl_set_name(n->repl));
   return true;

@@ -17,18 +17,16 @@ static bool check_role(const char *program, const struct options *o, struct erro
                    !strcmp(other, "shardsvr") ? "shardd" : other);
 }
 
-// The container image runs its initialization scripts on a standalone server, although a configuration file may name a
-// set.
-static bool ignores_repl_set(void) {
+bool node_runs_init_scripts(void) {
   return getenv("SHARDLET_IGNORE_REPL_SET") != NULL;
 }
 
 bool node_is_standalone(const struct options *o) {
-  return ignores_repl_set() || (options_has(o, "standalone") && !options_has(o, "replSet"));
+  return node_runs_init_scripts() || (options_has(o, "standalone") && !options_has(o, "replSet"));
 }
 
 const char *node_set_name(const struct options *o) {
-  return ignores_repl_set() ? STANDALONE_SET : options_string(o, "replSet", STANDALONE_SET);
+  return node_runs_init_scripts() ? STANDALONE_SET : options_string(o, "replSet", STANDALONE_SET);
 }
 
 bool node_options_check(const char *program, const struct options *o, struct error *err) {

@@ -8,6 +8,8 @@
 // What a member cannot do without, or cannot be.
 bool node_options_check(const char *program, const struct options *o, struct error *err);
 
+// Returns true on the server of the container image's initialization scripts, which ignores --replSet and its setting.
+bool node_runs_init_scripts(void);
 // As MongoDB's mongod without --replSet: a member that is alone for ever and says nothing of a set.
 bool node_is_standalone(const struct options *o);
 const char *node_set_name(const struct options *o);

@@ -12,6 +12,7 @@
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/discard.h"
 #include "common/repl/members/initial_sync.h"
+#include "common/repl/members/script_data.h"
 #include "common/repl/members/standalone.h"
 #include "common/repl/overlay/hooks.h"
 #include "common/repl/repl_internal.h"
@@ -32,7 +33,7 @@ struct opening {
   const char *dbpath;
   struct log_file *file;
   struct log_found found;
-  bson_t *identity, *config, *position, *generation, *former, *left_behind, *log_size, *rollbacks;
+  bson_t *identity, *config, *position, *generation, *former, *left_behind, *log_size, *rollbacks, *script_data;
   struct error err;
   bool ok;
 };
@@ -50,6 +51,7 @@ static void open_job(void *arg) {
   (void)log_file_note(o->file, "position", &o->position);
   (void)log_file_note(o->file, GENERATION_NOTE, &o->generation);
   (void)log_file_note(o->file, ROLLBACKS_NOTE, &o->rollbacks);
+  (void)log_file_note(o->file, SCRIPT_DATA_NOTE, &o->script_data);
   o->ok = true;
 }
 
@@ -67,6 +69,7 @@ static void opening_free(struct opening *o) {
   bson_destroy(o->left_behind);
   bson_destroy(o->log_size);
   bson_destroy(o->rollbacks);
+  bson_destroy(o->script_data);
 }
 
 static const char *stored_set(const struct opening *o) {
@@ -196,7 +199,10 @@ bool repl_join(struct operation *op, struct repl *r, const struct consensus_stat
   if (consensus_lone_voter(&s, r->id)) {
     s.term++;
     s.voted_for = r->id;
+    raft_log_cork(r->log, true);
     raft_log_vote(r->log, s.term, s.voted_for);
+    if (r->script_data) script_data_renew(r, s.term);
+    raft_log_cork(r->log, false);
     raft_log_sync(op, r->log);
   }
   r->election.timeout_ms = (uint64_t)config_election_timeout(r->config);
@@ -260,8 +266,8 @@ struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_
   pair_with_store(op, r);
   take_identity(r, &opening);
   if (o->rollbacks) overlay_start(r, opening.rollbacks);
-  r->sync = initial_sync_new(opening.generation ? (uint64_t)doc_i64(opening.generation, "n", 0) : 0,
-                             opening.identity && doc_bool(opening.identity, "joining", false));
+  uint64_t generation = opening.generation ? (uint64_t)doc_i64(opening.generation, "n", 0) : 0;
+  r->sync = initial_sync_new(generation, opening.identity && doc_bool(opening.identity, "joining", false));
   r->retention.kept_bytes = opening.log_size ? (uint64_t)doc_i64(opening.log_size, "bytes", 0) : 0;
   bool member = r->id != 0, ok = true;
   if (member) {
@@ -269,7 +275,10 @@ struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_
     take_position(r, &opening);
     continue_clock(op, r);
     if (consensus_stored_members(&opening.found.state) > 1) addresses_find_original(op, r, o->self);
-    ok = repl_join(op, r, &opening.found.state, err);
+    if (awaits_initiation(&opening, r->set_name) && script_data_is_marked(opening.script_data, &opening.found))
+      script_data_hold(r, &opening.found, generation);
+    else
+      ok = repl_join(op, r, &opening.found.state, err);
   } else {
     store_replay_done(r->store);
     r->apply.replay_target = 0;
@@ -301,6 +310,7 @@ static void close_timer(struct operation *op, struct repl *r) {
 }
 
 static void repl_free(struct repl *r) {
+  script_data_free(r);
   initial_sync_free(r->sync);
   copy_source_free(r->copies);
   transport_free(r->transport);

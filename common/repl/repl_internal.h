@@ -33,6 +33,7 @@ enum {
 struct transport;
 struct initial_sync;
 struct copy_source;
+struct script_data;
 
 // Small documents in the log's notes.
 #define GENERATION_NOTE "generation"  // {n}: of the data directory
@@ -188,7 +189,8 @@ struct repl {
   struct initial_sync *sync;
   struct copy_source *copies;
   struct proposals proposals;
-  struct publisher *publisher; // NULL without the parameter rollbacks
+  struct publisher *publisher;     // NULL without the parameter rollbacks
+  struct script_data *script_data; // NULL unless the member may still discard its data (members/script_data.h)
   uv_timer_t timer;
   struct event progressed; // an entry was applied, or a role changed
 
@@ -248,7 +250,8 @@ struct identity { // who answers at an address
   uint64_t instance;
   bool initiated, self;
 };
-// err: it does not answer, is in another set, or in this one under another name.
+// Queries a host that a configuration of this set names. Fails if it does not reply, is in another set, or is in this
+// set under another name.
 bool identity_ask(struct operation *op, struct repl *r, const char *host, struct identity *out, struct error *err);
 // Whether what another member told {replicaSetId} is of the same set, or of none. Two sets may have one name, and their
 // logs entries of one term and index: a log is only ever continued by its own set.
@@ -264,6 +267,12 @@ void membership_start(struct repl *r);
 bool membership_in_force(const struct repl *r);
 // Returns true if one of these running members is not a secondary of the set yet, and is not known to be far behind.
 bool membership_expects_soon(const struct repl *r, const struct members *joining);
+
+// --- reconfig.c ---
+// Waits until Raft counts the votes as the configuration does, and for a limited time for the members in `joining`. Fails
+// if this member no longer leads in `term`. May yield.
+bool reconfig_await_votes(struct operation *op, struct repl *r, uint64_t term, const struct members *joining,
+                          struct error *err);
 
 // --- removal.c ---
 void removal_start(struct repl *r);

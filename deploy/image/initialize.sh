@@ -8,8 +8,9 @@ PENDING=initialization-pending
 # This file replaces it, and stays if a script fails or is interrupted.
 UNFINISHED=initialization-unfinished
 # This file marks a replica set that the scripts have left uninitiated. The server initiates it if the user does not.
+# The server deletes the file if a configuration of several members names it.
 AUTOMATIC=initiation-automatic
-# The server then creates this file, and deletes it when the user configures the set.
+# The automatic initiation creates this file. The server deletes it when the user configures the set.
 PROVISIONAL=initiation-provisional
 
 init_scripts() {
@@ -166,7 +167,7 @@ initialize_server() {
 # of that time, a health check that runs every 10 seconds must still be able to initiate the set.
 allow_provisional_initiation() {
   export SHARDLET_PROVISIONAL_SET=$1/$PROVISIONAL SHARDLET_PROVISIONAL_HOLD=$INITIATOR
-  [[ ! -e $1/$AUTOMATIC ]] || export SHARDLET_PROVISIONAL_WAIT=$((SECONDS < 10 ? 25 - SECONDS : 15))
+  [[ ! -e $1/$AUTOMATIC ]] || export SHARDLET_PROVISIONAL_DUE=$1/$AUTOMATIC SHARDLET_PROVISIONAL_WAIT=$((SECONDS < 10 ? 25 - SECONDS : 15))
 }
 
 initialize_cluster() {

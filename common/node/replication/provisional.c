@@ -9,8 +9,10 @@
 #include "common/node/node_options.h"
 #include "common/repl/members/config.h"
 #include "common/repl/members/initiate.h"
+#include "common/repl/members/script_data.h"
 
 #define FILE_VARIABLE "SHARDLET_PROVISIONAL_SET"
+#define DUE_VARIABLE "SHARDLET_PROVISIONAL_DUE"
 #define WAIT_VARIABLE "SHARDLET_PROVISIONAL_WAIT"
 #define HOLD_VARIABLE "SHARDLET_PROVISIONAL_HOLD"
 
@@ -23,6 +25,16 @@ bool provisional_is_in_force(const struct repl *repl) {
 
 void provisional_end(void) {
   const char *file = getenv(FILE_VARIABLE);
+  if (file) (void)unlink(file);
+}
+
+static bool is_due(void) {
+  const char *file = getenv(DUE_VARIABLE);
+  return file && access(file, F_OK) == 0;
+}
+
+void provisional_cancel(void) {
+  const char *file = getenv(DUE_VARIABLE);
   if (file) (void)unlink(file);
 }
 
@@ -52,13 +64,18 @@ static void initiate_later(struct operation *op, void *arg) {
   log_info("REPL", "Waiting for rs.initiate() before initiating the replica set automatically", "seconds:d", seconds);
   int64_t ms = (int64_t)seconds * 1000, hold_until_ms = loop_now_ms(op->loop) + ms + LONGEST_HOLD_MS;
   for (; op_sleep(op, ms, NULL) && !repl_config(n->repl); ms = RETRY_MS) {
+    if (!is_due()) {
+      log_info("REPL", "Canceled the automatic initiation, because a configuration names this member", NULL);
+      return;
+    }
     if (hold && access(hold, F_OK) == 0 && loop_now_ms(op->loop) < hold_until_ms) continue;
     initiate(op, n);
     arena_reset(op->arena);
   }
 }
 
-void provisional_start(struct node *n) {
+void provisional_start(struct operation *op, struct node *n) {
+  if (node_runs_init_scripts()) script_data_mark(op, n->repl);
   if (!getenv(WAIT_VARIABLE) || n->own->standalone || repl_config(n->repl)) return;
   provisional_end(); // An earlier process may have ended between creating the file and initiating the set.
   node_background(n, "provisional initiation", initiate_later, n);

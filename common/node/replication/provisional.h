@@ -3,8 +3,10 @@
 // The image runs its initialization scripts on a standalone server, and then leaves the set uninitiated, as MongoDB's
 // image does. Containers of earlier releases may rely on an automatic initiation, however. If nobody initiates the set in
 // time, the member therefore initiates it alone. The user's first replSetInitiate may replace that configuration.
+// A member never initiates the set alone after a configuration of several members has named it.
 //
 //   SHARDLET_PROVISIONAL_SET    the path of a file that exists while the configuration is provisional
+//   SHARDLET_PROVISIONAL_DUE    the path of a file that exists while the member may initiate the set alone
 //   SHARDLET_PROVISIONAL_WAIT   the seconds after which a member without a configuration initiates the set
 //   SHARDLET_PROVISIONAL_HOLD   a path that exists while a shell that calls rs.initiate() runs; the member then waits longer
 #ifndef SHARDLET_NODE_PROVISIONAL_H
@@ -12,8 +14,12 @@
 
 #include "common/node/node.h"
 
-// Starts the wait in the background, if the variables ask for it and the member has no configuration.
-void provisional_start(struct node *n);
+// Starts the wait in the background, if the variables ask for it and the member has no configuration. On the server of
+// the scripts, marks the data instead (common/repl/members/script_data.h). May yield.
+void provisional_start(struct operation *op, struct node *n);
+
+// Prevents the automatic initiation, also after a restart.
+void provisional_cancel(void);
 
 bool provisional_is_in_force(const struct repl *repl);
 

@@ -39,6 +39,7 @@ static bool initiate_run(struct request *r, bson_t *reply, struct error *err) {
   const bson_t *config = iter_child(r->op->arena, &it);
   if (!config || bson_empty(config)) return initiate_alone(r, reply, err);
   struct repl *repl = request_node(r)->repl;
+  if (config_members(config) > 1) provisional_cancel();
   if (!provisional_is_in_force(repl)) return repl_initiate(r->op, repl, config, err);
   if (!repl_reconfig(r->op, repl, config, true, err)) return false;
   provisional_end();
@@ -204,6 +205,7 @@ static bool oplog_note_run(struct request *r, bson_t *reply, struct error *err) 
 
 static bool is_self_run(struct request *r, bson_t *reply, struct error *err) {
   if (doc_bool(r->body, "suspend", false)) repl_suspend(request_node(r)->repl);
+  if (!strcmp(doc_str(r->body, WANTED_IN_FIELD, ""), repl_set_name(request_node(r)->repl))) provisional_cancel();
   repl_identity(request_node(r)->repl, reply);
   initiation_describe(request_node(r)->own->initiation, reply);
   return true;

@@ -331,7 +331,7 @@ void raft_log_replace(struct raft_log *log, uint64_t first, struct entry *const 
 
 static struct snapshot_mark mark_ref(const struct snapshot_mark *mark) {
   struct snapshot_mark m = *mark;
-  m.configuration = entry_ref(mark->configuration);
+  if (m.configuration) (void)entry_ref(m.configuration);
   return m;
 }
 

@@ -31,7 +31,7 @@ void raft_log_append(struct raft_log *log, uint64_t first, struct entry *const *
 // Works like raft_log_append(), and passes the replaced entries to `t` unless that is NULL.
 void raft_log_replace(struct raft_log *log, uint64_t first, struct entry *const *entries, size_t n,
                       struct log_truncation *t);
-// Replaces the whole log; the note (NULL = none) changes in the same write.
+// Replaces the whole log. The note (NULL = none) changes in the same write. A mark of all zeros gives the log of a new member.
 void raft_log_install(struct raft_log *log, const struct snapshot_mark *mark, const char *note, const bson_t *doc);
 // Remembers a snapshot; the log begins with `first` from now on. Entries before it are removed in the background, but
 // for what raft_log_keep() leaves to readers.

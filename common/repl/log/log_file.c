@@ -339,7 +339,10 @@ static void write_mark(struct log_file *f, const struct log_op *o) {
   const struct entry *members = o->mark.configuration;
   bind_u64(f, SET_MARK, 1, o->mark.index);
   bind_u64(f, SET_MARK, 2, o->mark.term);
-  (void)sqlite3_bind_blob(f->statements[SET_MARK], 3, members->data, (int)members->len, SQLITE_STATIC);
+  if (members)
+    (void)sqlite3_bind_blob(f->statements[SET_MARK], 3, members->data, (int)members->len, SQLITE_STATIC);
+  else
+    (void)sqlite3_bind_null(f->statements[SET_MARK], 3);
   bind_u64(f, SET_MARK, 4, o->mark.configuration_index);
   step(f, SET_MARK);
 }

@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/repl/consensus/log_format.h"
 #include "common/repl/members/addresses.h"
+#include "common/repl/members/initiate.h"
 #include "common/repl/members/standalone.h"
 #include "common/repl/repl_internal.h"
 
@@ -56,6 +57,7 @@ bool identity_ask_id(struct operation *op, struct repl *r, const char *host, str
   if (!r->remotes) return error_set(err, ERR_NodeNotFound, "%s is not %s", host, r->self);
   bson_t body = BSON_INITIALIZER;
   BSON_APPEND_INT32(&body, "_isSelf", 1);
+  BSON_APPEND_UTF8(&body, WANTED_IN_FIELD, r->set_name);
   struct remote_command cmd = {.db = "admin", .body = &body, .timeout_ms = ASK_MS};
   const bson_t *reply;
   bool ok = remote_call(op, r->remotes, host, &cmd, &reply, err);

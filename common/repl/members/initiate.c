@@ -14,6 +14,7 @@
 #include "common/bson/doc.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/initial_sync.h"
+#include "common/repl/members/script_data.h"
 #include "common/repl/repl_internal.h"
 
 static void default_config(const struct repl *r, bson_t *out) {
@@ -29,6 +30,14 @@ static void default_config(const struct repl *r, bson_t *out) {
   bson_append_array_end(out, &members);
 }
 
+// Queries the remaining members of a failed initiation, so that they do not initiate sets of their own before the retry.
+static void notify_rest(struct operation *op, struct repl *r, const bson_t *config, struct config_walk *walk) {
+  struct config_member m;
+  struct identity who;
+  struct error ignored;
+  while (config_next_member(config, walk, &m)) (void)identity_ask(op, r, m.host, &who, &ignored);
+}
+
 // Asks every member who it is: all have to answer, none may be in a set. Fills in the members and the host that is this
 // one. Of two that found a set at the same moment the later one to begin hears of the other: `initiating` is said too.
 static bool ask_all(struct operation *op, struct repl *r, const bson_t *config, struct members *members,
@@ -38,9 +47,11 @@ static bool ask_all(struct operation *op, struct repl *r, const bson_t *config, 
   *self = NULL;
   while (config_next_member(config, &walk, &m)) {
     struct identity who;
-    if (!identity_ask(op, r, m.host, &who, err))
+    if (!identity_ask(op, r, m.host, &who, err)) {
+      notify_rest(op, r, config, &walk);
       return error_prefix(
           err, "replSetInitiate quorum check failed because not all proposed set members responded affirmatively");
+    }
     if (who.initiated && !who.self)
       return error_set(err, ERR_AlreadyInitialized, "%s is in a replica set already", m.host);
     if (!identity_is_another(members, m.host, who.instance, err)) return false;
@@ -92,14 +103,25 @@ static bool found_set(struct operation *op, struct repl *r, const bson_t *config
   return ok;
 }
 
+// Waits until the other members vote, because the user may stop this one after the reply. The set is initiated even if
+// the wait fails, as it does when a member of higher priority takes over.
+static void await_others(struct operation *op, struct repl *r, const struct members *members, const char *self) {
+  struct members others = {0};
+  struct error ignored;
+  for (const struct member *m = members->list; m < members->list + members->n; m++)
+    if (strcmp(m->address, self) != 0) members_add(&others, m->id, m->address, m->role);
+  if (others.n && r->role.leading) (void)reconfig_await_votes(op, r, r->role.leading, &others, &ignored);
+  members_free(&others);
+}
+
 // Turns the Raft group of a former standalone server into the set (standalone.h). The other members are then added to
 // it like any new member.
 static bool convert_standalone(struct operation *op, struct repl *r, bson_t *config, struct error *err) {
-  struct members members = {0}, moves = {0};
+  struct members members __attribute__((cleanup(members_free))) = {0}, moves = {0};
   const char *self;
-  bool ok = ask_all(op, r, config, &members, &self, err) && repl_wait_primary(op, r, err), timed_out = false;
-  members_free(&members);
-  if (!ok) return false;
+  bool timed_out = false;
+  if (!ask_all(op, r, config, &members, &self, err)) return false;
+  if ((r->script_data && !script_data_keep(op, r, err)) || !repl_wait_primary(op, r, err)) return false;
   members_add(&moves, r->id, self, ROLE_VOTER);
   addresses_append(r, &moves, config);
   members_free(&moves);
@@ -110,6 +132,7 @@ static bool convert_standalone(struct operation *op, struct repl *r, bson_t *con
   raft_log_sync(op, r->log);
   while (r->role.leading && !config_load(r, op->arena))
     if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) && !timed_out) return false;
+  await_others(op, r, &members, self);
   return true;
 }
 
@@ -121,8 +144,8 @@ bool repl_initiate(struct operation *op, struct repl *r, const bson_t *given, st
     return error_set(err, ERR_InvalidReplicaSetConfig,
                      "replica set configuration cannot contain 'replicaSetId' field when called from replSetInitiate");
   if (!given || bson_empty(given)) default_config(r, &own);
-  bool ok =
-      config_normalize(r, op->arena, bson_empty(&own) ? given : &own, r->consensus ? repl_term(r) : 1, config, err);
+  int64_t term = r->consensus ? repl_term(r) : r->script_data ? script_data_next_term(r) : 1;
+  bool ok = config_normalize(r, op->arena, bson_empty(&own) ? given : &own, term, config, err);
   bson_destroy(&own);
   if (!ok) return false;
   if (doc_i64(config, "version", 1) != 1)
@@ -130,7 +153,7 @@ bool repl_initiate(struct operation *op, struct repl *r, const bson_t *given, st
                      "Configuration used to initiate a replica set must  have version 1, but found %lld",
                      (long long)doc_i64(config, "version", 1));
   r->members.initiating = true; // asking others yields
-  ok = r->consensus ? convert_standalone(op, r, config, err) : found_set(op, r, config, err);
+  ok = r->consensus || r->script_data ? convert_standalone(op, r, config, err) : found_set(op, r, config, err);
   r->members.initiating = false;
   if (ok) log_info("REPL", "New replica set initiated", "config:b", config);
   return ok;
@@ -175,7 +198,7 @@ bool repl_bootstrap(struct operation *op, struct repl *r, const bson_t *body, st
     e = entry_new(ENTRY_CHANGE, 1, first.value.v_binary.data, first.value.v_binary.data_len);
   }
   r->members.initiating = true;
-  bool ok = begin_set(op, r, self, &config, e, err);
+  bool ok = (!r->script_data || script_data_discard(op, r, err)) && begin_set(op, r, self, &config, e, err);
   r->members.initiating = false;
   entry_unref(e);
   if (ok) log_info("REPL", "Joined a replica set", "set:s self:s", set, self);

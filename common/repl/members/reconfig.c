@@ -81,8 +81,8 @@ static bool ask_new(struct operation *op, struct repl *r, const bson_t *config, 
 
 // Waits until Raft counts the votes as the configuration does, because the user may stop any member after the reply.
 // A member gets its vote only when it has caught up, so the members in `joining` get up to JOIN_MS to do that.
-static bool await_force(struct operation *op, struct repl *r, uint64_t term, const struct members *joining,
-                        struct error *err) {
+bool reconfig_await_votes(struct operation *op, struct repl *r, uint64_t term, const struct members *joining,
+                          struct error *err) {
   int64_t until = loop_now_ms(r->loop) + JOIN_MS;
   while (!membership_in_force(r) || (loop_now_ms(r->loop) < until && membership_expects_soon(r, joining))) {
     bool timed_out = false;
@@ -210,7 +210,8 @@ static bool reconfigure(struct operation *op, struct repl *r, const bson_t *give
   struct members joining __attribute__((cleanup(members_free))) = {0};
   if (is_primary && moved == MOVE_NONE && !ask_new(op, r, config, &moves, force, &joining, err))
     return error_prefix(err, "a new member cannot be added");
-  return (!is_primary || config_write(op, r, config, err)) && (!term || await_force(op, r, term, &joining, err));
+  return (!is_primary || config_write(op, r, config, err)) &&
+         (!term || reconfig_await_votes(op, r, term, &joining, err));
 }
 
 bool repl_reconfig(struct operation *op, struct repl *r, const bson_t *given, bool force, struct error *err) {

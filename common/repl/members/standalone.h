@@ -2,6 +2,7 @@
 //
 // A standalone server is the only member of a hidden set named STANDALONE_SET. If it is started with --replSet, it
 // continues to lead that Raft group without a configuration, and replSetInitiate gives the group its name and members.
+// script_data.h describes an exception for the container image.
 //
 // If a member of a named set is started without --replSet, it keeps its set's name and contacts no other member. It can
 // write only if it is the only voter, so its data cannot diverge from the set's.

@@ -157,9 +157,9 @@ test('a script can initiate the set after another script has written', async t =
 
 test('a config server with scripts starts its balancer', async t => {
   const container = newVolume(t, 'true')(['--configsvr', '--replSet', 'cfg', '--dbpath', `${work}/db`]);
-  await container.logs(/Waiting for rs.initiate[^]*"PRIMARY"/);
+  await container.logs(/Waiting for rs.initiate/);
   assert.equal((await ask({ replSetInitiate: {} })).ok, 1);
-  await container.logs(/New replica set initiated.*"cfg"[^]*CSRS balancer is starting/);
+  await container.logs(/Waiting for rs.initiate[^]*CSRS balancer is starting[^]*Found the primary of a replica set.*"cfg"/);
 });
 
 test('a failed script that initiates the set gets advice', async t => {
