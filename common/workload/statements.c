@@ -312,16 +312,17 @@ static bool walk_read(struct walk *w, struct statement *s) {
   return walk_pipeline(w, *s, stages.bson, NULL);
 }
 
-static bool is_gridfs_files(const struct walk *w) {
+static bool is_of_bucket(const struct walk *w, const char *part) {
   const char *suffix = strrchr(w->command->ns, '.');
-  return suffix != strchr(w->command->ns, '.') && strcmp(suffix, ".files") == 0;
+  return suffix != strchr(w->command->ns, '.') && strcmp(suffix, part) == 0;
 }
 
-// Before its first upload, a driver looks for any file to learn whether it must create the GridFS indexes.
+// Before its first upload, a driver looks for any file to learn whether it must create the GridFS indexes. PyMongo
+// also looks for any chunk.
 static bool is_gridfs_probe(const struct walk *w) {
   bson_t projection;
-  return is_gridfs_files(w) && doc_doc(w->body, "projection", &projection) && bson_count_keys(&projection) == 1 &&
-         doc_has(&projection, "_id");
+  return (is_of_bucket(w, ".files") || is_of_bucket(w, ".chunks")) && doc_doc(w->body, "projection", &projection) &&
+         bson_count_keys(&projection) == 1 && doc_has(&projection, "_id");
 }
 
 static bool walk_find(struct walk *w) {
@@ -338,7 +339,8 @@ static bool walk_find(struct walk *w) {
   if (s.pages) {
     view_of(&given[SORT], &sort);
     s.sort = bson_empty(&sort) ? NULL : &sort;
-    s.pages = !(is_gridfs_files(w) && doc_has(&filter, "filename")); // a driver selects a revision of a file this way
+    s.pages =
+        !(is_of_bucket(w, ".files") && doc_has(&filter, "filename")); // a driver selects a revision of a file this way
   }
   return walk_read(w, &s);
 }

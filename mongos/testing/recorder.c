@@ -219,11 +219,13 @@ static void note_new_indexes(const struct request *r) {
   }
 }
 
-// A test that counts indexes fails at the index of the shard key. Drivers list the indexes of GridFS themselves.
+// A test that counts indexes fails at the index of the shard key. Drivers list the indexes of GridFS themselves, and
+// applications list them to find missing ones.
 static void note_listed_indexes(const struct request *r, const bson_t *reply) {
   const struct collection_record *c = map_gets(process_tracker->records->collections, r->ns);
-  bool is_from_driver = (is_gridfs(r->ns, ".files") || is_gridfs(r->ns, ".chunks")) && !origin_of(r).is_test;
-  if (c != NULL && c->sharded && doc_has(reply, "cursor") && !is_from_driver) suspect_note(r, "index");
+  struct origin origin = origin_of(r);
+  bool may_be_test = origin.is_test || !(origin.line || is_gridfs(r->ns, ".files") || is_gridfs(r->ns, ".chunks"));
+  if (c != NULL && c->sharded && doc_has(reply, "cursor") && may_be_test) suspect_note(r, "index");
 }
 
 // The shards answer from their metadata, which includes orphans.

@@ -33,6 +33,8 @@ static size_t widened(size_t column, const char *text) {
 
 static const char *shortened(struct arena *a, const char *text, size_t limit) {
   if (strlen(text) <= limit) return text_plain(a, text);
+  const char *space = memrchr(text + limit / 2, ' ', limit - limit / 2);
+  if (space) limit = (size_t)(space + 1 - text);
   while ((text[limit] & 0xC0) == 0x80) limit--;
   return text_plain(a, arena_printf(a, "%.*s...", (int)limit, text));
 }
@@ -71,6 +73,12 @@ static const char *labels_of(struct arena *a, const struct issue *issue) {
   return issue->sites.n || !*f->labels ? "" : arena_printf(a, "   in: %s", shortened(a, f->few_labels, MAX_OPERATION));
 }
 
+static const char *operation_of(struct arena *a, const struct issue *issue) {
+  const char *operation = arena_printf(a, "%s %s", issue->ns, issue->first->operation);
+  return arena_printf(a, "%s%s%s", shortened(a, operation, MAX_OPERATION), issue_repetitions(a, issue),
+                      labels_of(a, issue));
+}
+
 static void add_issues(const struct report *r, const struct layout *l, struct buf *out) {
   struct arena *a = r->arena;
   const struct issue *shown[MAX_ISSUES];
@@ -83,9 +91,12 @@ static void add_issues(const struct report *r, const struct layout *l, struct bu
   for (size_t i = 0; i < n; i++) {
     const struct finding *f = shown[i]->first;
     const char *place = place_of(a, shown[i]);
-    buf_printf(out, "%3zu. %-*s   %-*s%s%s%s\n", i + 1, (int)titles, text_plain(a, f->kind->title), (int)places, place,
-               places || *place ? "   " : "", shortened(a, issue_text(a, shown[i]), MAX_OPERATION),
-               labels_of(a, shown[i]));
+    const char *operation = operation_of(a, shown[i]);
+    size_t start = out->len;
+    buf_printf(out, "%3zu. %-*s   %-*s", i + 1, (int)titles, text_plain(a, f->kind->title), (int)places, place);
+    bool fits = out->len - start + strlen("   ") + strlen(operation) <= WIDTH;
+    while (!fits && out->data[out->len - 1] == ' ') out->len--;
+    buf_printf(out, "%s%s\n", !fits ? "\n     " : places || *place ? "   " : "", operation);
     if (*f->callers) buf_printf(out, "     %s\n", text_plain(a, f->callers));
     const char *advice = advice_between(a, l, i ? shown[i - 1] : NULL, shown[i], i + 1 < n ? shown[i + 1] : NULL);
     if (advice) add_paragraph(r, out, 5, advice);
@@ -125,9 +136,14 @@ struct advice_row {
   size_t n;
 };
 
-// The findings under a chosen key are listed themselves, so such a collection needs advice only for a better key.
+static void join_row(struct arena *a, struct advice_row *row, const struct collection_summary *c) {
+  if (!row->n) *row = (struct advice_row){.first = c, .names = c->ns};
+  if (row->n && row->n < NAMED_COLLECTIONS) row->names = arena_printf(a, "%s, %s", row->names, c->ns);
+  row->n++;
+}
+
 static bool needs_advice(const struct collection_summary *c) {
-  return c->has_better_key || (c->suffers_from_probe && (c->unsuitable || !c->lacks_operations));
+  return c->has_better_key || (c->suffers_from_probe && c->unsuitable);
 }
 
 // Returns the rows with the keys to adopt first, and then the busiest. Sets *n to their number.
@@ -141,43 +157,54 @@ static const struct advice_row *advice_rows(const struct report *r, size_t *n) {
       if (!needs_advice(c) || c->has_better_key != better) continue;
       bool merges = c->unsuitable && !c->details[0];
       struct advice_row *row = merges ? map_gets(by_reason, c->unsuitable) : NULL;
-      if (!row) *(row = &rows[(*n)++]) = (struct advice_row){.first = c, .names = c->ns};
+      if (!row) row = &rows[(*n)++];
       if (merges) (void)map_puts(by_reason, c->unsuitable, row);
-      if (row->n && row->n < NAMED_COLLECTIONS) row->names = arena_printf(a, "%s, %s", row->names, c->ns);
-      row->n++;
+      join_row(a, row, c);
     }
   }
   return rows;
 }
 
-static void add_advice_row(const struct report *r, const struct layout *l, const struct advice_row *row, size_t column,
+static const char *names_of(struct arena *a, const struct advice_row *row) {
+  return row->n > NAMED_COLLECTIONS ? arena_printf(a, "%s and %zu more", row->names, row->n - NAMED_COLLECTIONS)
+                                    : row->names;
+}
+
+static void add_advice_row(const struct report *r, const struct layout *l, const struct advice_row *row,
                            struct buf *out) {
   struct arena *a = r->arena;
   const struct collection_summary *c = row->first;
-  if (row->n > 1) {
-    const char *more = row->n > NAMED_COLLECTIONS ? arena_printf(a, " and %zu more", row->n - NAMED_COLLECTIONS) : "";
-    add_paragraph(r, out, 2,
-                  arena_printf(a, "%s%s: Leave each unsharded, because %s.", row->names, more, c->unsuitable));
-    return;
-  }
-  buf_printf(out, "  %-*s   %s\n", (int)column, text_plain(a, c->ns), text_plain(a, c->advice));
+  const char *advice = row->n > 1 ? arena_printf(a, "Leave each unsharded, because %s.", c->unsuitable) : c->advice;
+  buf_printf(out, "  ");
+  text_add_wrapped(out, text_plain(a, arena_printf(a, "%s: %s", names_of(a, row), advice)), 4, WIDTH);
   for (size_t k = 0; k < l->details && c->details[k]; k++)
-    buf_printf(out, "  %*s   %s\n", (int)column, "", shortened(a, c->details[k], 2 * (size_t)MAX_OPERATION));
+    add_paragraph(r, out, 4, shortened(a, c->details[k], 3 * (size_t)MAX_OPERATION));
+}
+
+// Returns the collections that have findings under the default key, but too little evidence for any advice.
+static struct advice_row undecided_row(const struct report *r) {
+  struct advice_row row = {0};
+  for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++)
+    if (c->suffers_from_probe && !needs_advice(c)) join_row(r->arena, &row, c);
+  return row;
 }
 
 static void add_advice(const struct report *r, const struct layout *l, struct buf *out) {
-  size_t n, column = 0;
-  const struct advice_row *rows = advice_rows(r, &n);
+  size_t n;
+  const struct advice_row *rows = advice_rows(r, &n), undecided = undecided_row(r);
   size_t shown = BSON_MIN(n, l->advice);
-  bool saves = false;
-  if (!shown) return;
-  for (size_t i = 0; i < shown; i++) column = rows[i].n == 1 ? widened(column, rows[i].names) : column;
+  bool saves = false, names_undecided = undecided.n && !r->failure;
+  if (!l->advice || (!n && !names_undecided)) return;
   buf_printf(out, "%sShard keys\n", r->failure ? "" : "\n");
-  for (size_t i = 0; i < shown; i++) add_advice_row(r, l, &rows[i], column, out);
+  for (size_t i = 0; i < shown; i++) add_advice_row(r, l, &rows[i], out);
   if (shown < n)
     buf_printf(out, "  ... and %zu more. --report report.html has advice on all collections.\n", n - shown);
   for (size_t i = 0; i < n; i++) saves |= rows[i].first->has_better_key && rows[i].first->best_key;
   if (saves && !r->settings->keys.path) buf_printf(out, "  Run with --saveKeys shardlet.yaml to keep these keys.\n");
+  if (names_undecided)
+    add_paragraph(r, out, 2,
+                  arena_printf(r->arena, "The run suggests no new key for %s. --report report.html gives the reasons.",
+                               names_of(r->arena, &undecided)));
 }
 
 // --- the whole ---

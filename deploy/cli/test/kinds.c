@@ -18,7 +18,7 @@ const struct kind finding_kinds[] = {
     {"not-retried", "A fault reaches the application", NULL, false, true, "Use a retryable write or withTransaction."},
     {"duplicated-insert", "A retry can store an insert twice", NULL, false, false, "Let the driver generate _id.",
      .opt_in = true},
-    {"stale-read", "A read from a secondary can miss the client's write", NULL, false, false,
+    {"stale-read", "A secondary can miss the client's write", NULL, false, false,
      "Read from the primary, or use one causal session for both.", .opt_in = true},
     {"duplicate-id", "Two documents have the same _id", NULL, false, true, "Generate globally unique values."},
     {"unique-index-conflict", "A unique index conflicts with the key", NULL, true, true,

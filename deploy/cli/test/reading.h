@@ -48,6 +48,7 @@ int64_t faults_counted(const struct report *r, unsigned kinds); // Returns the n
 // The next functions describe the request of an event, a suspect or a finding.
 const char *namespace_text(const struct report *r, const bson_t *doc); // Returns a pattern for generated names.
 const char *request_label(struct arena *a, const bson_t *doc);         // Returns NULL if it has none.
+const bson_t *statement_of(struct arena *a, const bson_t *doc);        // Returns a commit's first statement.
 // Returns a text such as "shop.js:9, shop.orders insert (called from shop.test.js:4)".
 const char *request_text(const struct report *r, const bson_t *doc);
 

@@ -123,10 +123,11 @@ bool issue_is_urgent(const struct issue *issue);
 // Selects at most `limit` urgent issues that are no causes, so that each kind is represented. Returns their number, and sets *omitted to
 // the number of the others. `out` has room for `limit` elements.
 size_t report_most_urgent(const struct report *r, size_t limit, const struct issue **out, size_t *omitted);
-const char *issue_text(struct arena *a, const struct issue *issue);   // "shop.orders find {a: ?} and 3 variants"
-const char *issue_place(struct arena *a, const struct issue *issue);  // the first site and its callers
-const char *issue_advice(struct arena *a, const struct issue *issue); // the explanation and the remedy
-const char *cause_text(struct arena *a, const struct cause *cause);   // the problem and its places
+const char *issue_text(struct arena *a, const struct issue *issue);        // "shop.orders find {a: ?} and 3 variants"
+const char *issue_repetitions(struct arena *a, const struct issue *issue); // " and 3 variants", or ""
+const char *issue_place(struct arena *a, const struct issue *issue);       // the first site and its callers
+const char *issue_advice(struct arena *a, const struct issue *issue);      // the explanation and the remedy
+const char *cause_text(struct arena *a, const struct cause *cause);        // the problem and its places
 // Returns "a.js:1, b.js:2 and 3 more", with at most `limit` sites, or "" if there are none.
 const char *sites_text(struct arena *a, const struct sites *sites, size_t limit);
 

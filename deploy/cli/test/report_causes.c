@@ -38,8 +38,9 @@ static const char *places_text(const struct report *r, const struct requests *li
   for (size_t i = 0; i < list->n; i++) {
     const bson_t *doc = list->all[i], *site = part_at(a, doc, "sites.0");
     const char *file = doc_str(site, "file", ""), *label = request_label(a, doc);
-    const char *place =
-        *file ? position_text(a, site) : arena_printf(a, "%s %s", namespace_text(r, doc), doc_str(doc, "method", ""));
+    const char *place = *file
+                            ? position_text(a, site)
+                            : arena_printf(a, "%s %s", namespace_text(r, doc), operation_text(a, statement_of(a, doc)));
     if (map_puts(seen, place, seen)) continue;
     if (strlen(text) > PLACES_LENGTH)
       omitted++;
@@ -160,15 +161,9 @@ static void add_errors_of_faults(struct ranking *x) {
 static void add_order(struct ranking *x) {
   struct report *r = x->report;
   struct requests queries = {0};
-  const char *advice = "Add a unique sort, or try --strict=false.";
   add_suspects(r, "order", &queries);
-  for (size_t i = queries.n; i--;) {
-    const struct collection_summary *c = map_gets(r->collection_of, doc_str(queries.all[i], "ns", ""));
-    if (c && c->is_probe && c->unsuitable)
-      advice = arena_printf(r->arena, "Add a unique sort. If you will not shard %s, pass --unsharded '%s' instead.",
-                            c->ns, c->pattern ? c->pattern : c->ns);
-  }
-  add_requests(x, &queries, "The order of unsorted or tied results was varied", advice);
+  add_requests(x, &queries, "The order of unsorted or tied results was varied",
+               "Add a unique sort, or try --strict=false. If the collection will not be sharded, pass --unsharded NS.");
 }
 
 static void add_aborted_transactions(struct ranking *x) {

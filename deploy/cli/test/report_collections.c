@@ -26,17 +26,24 @@ struct reader {
 
 // --- the operations that a key does not serve ---
 
-// A place is a source line, or a query if its line is unknown.
+static bool shares_line(struct arena *a, const bson_t *const *operations, const bson_t *operation) {
+  const char *line = position_text(a, part_at(a, operation, "sites.0"));
+  for (; *operations; operations++)
+    if (*operations != operation && !strcmp(line, position_text(a, part_at(a, *operations, "sites.0")))) return true;
+  return false;
+}
+
+// A place is a source line, or a query if its line is unknown. A wrapper's line is shown with its callers.
 static const char *places_text(struct reader *x, const bson_t *const *operations, size_t *n) {
   struct arena *a = x->arena;
   struct sentences names = {0};
   struct map *seen = map_in_arena(a);
-  for (; *operations; operations++) {
+  for (const bson_t *const *all = operations; *operations; operations++) {
     struct sites sites = {0};
     sites_add(a, &sites, *operations);
     for (size_t i = 0; i < (sites.n ? sites.n : 1); i++) {
       const char *name = sites.n ? sites_text(a, &(struct sites){&sites.all[i], 1}, 1) : operation_text(a, *operations);
-      const char *callers = sites.n && !i ? callers_text(a, *operations) : "";
+      const char *callers = sites.n && !i && shares_line(a, all, *operations) ? callers_text(a, *operations) : "";
       if (*callers) name = arena_printf(a, "%s (%s)", name, callers);
       const char *identity = sites.n ? name : finding_group(a, *operations);
       if (!map_puts(seen, identity, seen)) sentences_add(a, &names, name);
@@ -145,15 +152,15 @@ static void read_advice(struct reader *x) {
     c->advice = c->is_sharded ? targeting_text(x) : "It stays unsharded.";
     read_broadcasts(x, x->doc);
     if (doc_has(x->doc, "adviceReason")) withhold_key(x);
-  } else if (!strcmp(advice, "leave-unsharded") || (c->lacks_operations && doc_has(x->doc, "reason"))) {
-    c->unsuitable = doc_str(x->doc, "adviceReason", doc_str(x->doc, "reason", ""));
+  } else if (!strcmp(advice, "leave-unsharded")) {
+    c->unsuitable = doc_str(x->doc, "adviceReason", "");
     c->advice = arena_printf(a, "Leave it unsharded, because %s.", c->unsuitable);
   } else if (c->lacks_operations) {
     c->advice = arena_printf(a, "It had %s besides inserts, which is too few for advice.",
                              text_count(a, c->operations, "operation"));
   } else {
-    c->unsuitable = "its operations support no key. If it grows large, compare keys with 'shardlet plan'";
-    c->advice = arena_printf(a, "Leave it unsharded, because %s.", c->unsuitable);
+    c->advice = arena_printf(a, "Its %s give no clear evidence for a key. If it grows large, use 'shardlet plan'.",
+                             text_count(a, c->operations, "operation"));
   }
   read_blocked_candidate(x);
   if (c->best_key || c->keep_unsharded) return;

@@ -25,13 +25,17 @@ const char *request_label(struct arena *a, const bson_t *doc) {
 }
 
 // The event of a commit has the fields of its transaction's first statement.
-const char *request_text(const struct report *r, const bson_t *doc) {
-  struct arena *a = r->arena;
+const bson_t *statement_of(struct arena *a, const bson_t *doc) {
   bson_t *statement = arena_bson(a);
   bson_copy_to_excluding_noinit(doc, statement, "cause", NULL);
+  return statement;
+}
+
+const char *request_text(const struct report *r, const bson_t *doc) {
+  struct arena *a = r->arena;
   const char *site = position_text(a, part_at(a, doc, "sites.0")), *label = request_label(a, doc);
   const char *words = has_value(doc, "cause", "transaction") ? "commit of the transaction that begins with " : "";
-  const char *operation = operation_text(a, statement), *origin = label ? label : callers_text(a, doc);
+  const char *operation = operation_text(a, statement_of(a, doc)), *origin = label ? label : callers_text(a, doc);
   return arena_printf(a, "%s%s%s%s%s%s%s", site, *site ? ", " : "", words, namespace_text(r, doc),
                       *operation ? " " : "", operation, *origin ? arena_printf(a, " (%s)", origin) : "");
 }

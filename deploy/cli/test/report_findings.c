@@ -171,12 +171,16 @@ size_t report_most_urgent(const struct report *r, size_t limit, const struct iss
   return n;
 }
 
-const char *issue_text(struct arena *a, const struct issue *issue) {
+const char *issue_repetitions(struct arena *a, const struct issue *issue) {
   const char *more =
       issue->variants > 1 ? arena_printf(a, " and %s", text_count(a, issue->variants - 1, "variant")) : "";
   if (issue->collections > 1)
     more = arena_printf(a, "%s, also in %s", more, text_count(a, issue->collections - 1, "other collection"));
-  return arena_printf(a, "%s %s%s", issue->ns, issue->first->operation, more);
+  return more;
+}
+
+const char *issue_text(struct arena *a, const struct issue *issue) {
+  return arena_printf(a, "%s %s%s", issue->ns, issue->first->operation, issue_repetitions(a, issue));
 }
 
 const char *issue_place(struct arena *a, const struct issue *issue) {

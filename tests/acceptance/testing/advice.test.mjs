@@ -52,8 +52,8 @@ test('weak evidence gives no advice and no rule', async () => {
   assert.deepEqual(r.saved, []);
   assert.doesNotMatch(r.text, /would target/);
   assert.deepEqual(['log', 'lists'].map(name => r.collection(`weak.${name}`).suggestions), [[], []]);
-  assert.match(r.text, /weak\.users +Leave it unsharded/);
-  assert.match(r.text, /weak\.log +Leave it unsharded, because it is capped/);
+  assert.match(r.text, /weak\.users: Leave it unsharded/);
+  assert.match(r.text, /weak\.log: Leave it unsharded, because it is capped/);
   assert.match(r.comments, /weak\.single: \{status: 1\} .* only 1 operation uses it/);
   assert.match(r.comments, /weak\.jobs: .* looks like a status or a type/);
 });
@@ -83,9 +83,12 @@ test('GridFS keeps _id, an unused collection gets no key, and emptying a collect
   }
   await db.collection('cache').deleteMany({}, at('src/cache.go:1'));
   for (const name of ['storage.files', 'storage']) await db.collection(name).indexes();
+  await db.command({ listIndexes: 'cache', ...at('src/cache.go:2') });
+  await db.collection('storage.chunks').findOne({}, { projection: { _id: 1 } });
   const r = await report(0, ['--report', 'r.html']);
   assert.deepEqual(r.saved, ['"mail.cache": {"user": 1}', '"mail.storage": {"user": 1}', '"mail.storage.files": {"_id": "hashed"}']);
   assert.deepEqual(r.suspects.map(s => s.ns), ['mail.storage']);
+  assert.deepEqual(r.findings.filter(f => f.ns === 'mail.storage.chunks'), []);
   assert.doesNotMatch(r.text, /Fix first/);
   assert.match(read('r.html'), /empties 1 collection with deleteMany/);
 });
@@ -235,7 +238,7 @@ test('a collection without a key gets a next step, and a trivial one gets no rul
   }
   const r = await report();
   assert.deepEqual(r.saved, ['"next.blocks": {"_id": "hashed"}', '"next.samples": {"takenAt": "hashed"}']);
-  assert.match(r.text, /next\.orders +Leave it unsharded.*\n +\{tenant: 1\} would target 100%.*unique index \{number: 1\}/);
+  assert.match(r.text, /next\.orders: Leave it unsharded.*\n +\{tenant: 1\} would target 100%.*unique index \{number: 1\}/);
   assert.deepEqual([r.collection('next.readings').suggestions, r.collection('next.readings').candidate], [[], undefined]);
 });
 

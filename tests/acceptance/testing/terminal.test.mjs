@@ -30,14 +30,14 @@ test('the findings of the default key are one piece of advice, unless they fail 
   const files = ['r.xml', 'r.md', 'r.html', 'r.sarif'], words = [...ONE, '--report=r.json', ...files.map(file => `--report=${file}`)];
   const { code, text } = await run(words, application, body, { GITHUB_ACTIONS: 'true' });
   assert.equal(code, 0, text);
-  assert.match(text, /Shard keys\n {2}shop\.orders +\{customerId: 1\} would target.*\n {2}shop\.mails, shop\.prints: Leave each unsharded[^]*\nNo findings\.\n/);
+  assert.match(text, /Shard keys\n {2}shop\.orders: \{customerId: 1\} would target[^]*no new key for shop\.mails, shop\.prints\.[^]*\nNo findings\.\n/);
   assert.doesNotMatch(text, /^::|Fix first|best candidate|Not counted/m);
   assert.ok(JSON.parse(read('r.json')).findings.length > 12);
   assert.deepEqual(JSON.parse(read('r.sarif')).runs[0].results, []);
   for (const file of files.slice(0, -1)) assert.doesNotMatch(read(file), /broadcast-read|unique-index-conflict/, file);
 
   const failing = await run([...ONE, '--failOn', 'unique-index-conflict'], application, body);
-  assert.match(failing.text, /1\. A unique index.*src\/app\.cjs:3.*also in 1 other collection\n[^]*1 finding\. Failed: --failOn matches 1 finding\./);
+  assert.match(failing.text, /1\. A unique index.*src\/app\.cjs:3\s.*also in 1 other collection\n[^]*1 finding\. Failed: --failOn matches 1 finding\./);
   assert.equal(failing.code, 1);
 });
 
@@ -104,11 +104,11 @@ test('a read from a secondary explains a failure, unless no secondary exists', a
   const body = code => `await app.add(db); await app.count(db); process.exitCode = ${code};`;
   const failed = await run(PLAIN, application, body(3));
   assert.deepEqual([failed.code, failed.stdout], [3, '']);
-  assert.match(failed.stderr, /causes:\n {2}- A read from a secondary.*src\/app\.cjs:2[^]*--members 1/);
+  assert.match(failed.stderr, /causes:\n {2}- A secondary can miss.*src\/app\.cjs:2[^]*--members 1/);
   assert.match((await run(PLAIN, application, body(0))).text, /^shardlet: running.*\n$/);
   const single = await run([...PLAIN, ...ONE, '--failOn', 'all'], application, body(3));
   assert.deepEqual(causesOf(single.text), []);
-  assert.match(single.text, /Fix first\n +1\. A read from a secondary/);
+  assert.match(single.text, /Fix first\n +1\. A secondary can miss/);
   for (const [kinds, code] of [['all', 0], ['all,stale-read', 1]])
     assert.equal((await run([...PLAIN, ...ONE, '--failOn', kinds], application, body(0))).code, code, kinds);
 });
