@@ -50,9 +50,8 @@ RUN ["/bin/bash", "-c", "/usr/local/bin/busybox --install -s /usr/bin && ln -s b
 ENV SHARDLET_RUN_PREFIX=/dev/shm/shardlet-daemon-
 # VOLUME names /data and not /data/db. An anonymous volume on /data/db would hide that part of a volume mounted on /data.
 VOLUME /data
-WORKDIR /data
 EXPOSE 27017 27018 27019
-HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["/usr/lib/shardlet/image/health.sh"]
+HEALTHCHECK --interval=5s --start-period=60s CMD ["/usr/lib/shardlet/image/health.sh"]
 ENTRYPOINT ["/usr/lib/shardlet/image/entrypoint.sh"]
 CMD ["cluster"]
 
@@ -129,8 +128,7 @@ RUN /usr/lib/shardlet/image/setup.sh \
   && ln -s /usr/local/bin/mongosh /usr/local/bin/mongo /opt/database-tools/mongo* /usr/bin/ && mongodump --version >/dev/null
 ENV SHARDLET_RUN_PREFIX=/dev/shm/shardlet-daemon-
 VOLUME /data
-WORKDIR /data
 EXPOSE 27017 27018 27019
-HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["/usr/lib/shardlet/image/health.sh"]
+HEALTHCHECK --interval=5s --start-period=60s CMD ["/usr/lib/shardlet/image/health.sh"]
 ENTRYPOINT ["/usr/lib/shardlet/image/entrypoint.sh"]
 CMD ["cluster"]

@@ -80,6 +80,8 @@ check_writable() {
 become_shardlet() {
   local folder=$1
   shift
+  # The images before 0.8 had the working directory /data, so their volumes may have a relative --dbpath there.
+  [[ $PWD != / || $folder != [!/]* || ! -d /data/$folder ]] || cd /data
   [[ -d $folder ]] || [[ $folder != /data/db && $folder != /data/configdb ]] || mkdir "$folder" 2>/dev/null || check_writable /data
   if [[ $EUID -ne 0 ]]; then
     [[ ! -d $folder ]] || check_writable "$folder"

@@ -43,4 +43,20 @@ legacy_input='
     return shell;
   };'
 [[ ${0##*/} != mongo || -t 0 ]] || node+=(--import "data:text/javascript,$legacy_input")
+# Scripts for the legacy shell expect the same of those functions. mongosh runs each --eval before the first file. It
+# would not catch the error of a call in a `return` statement.
+replies="for (const name of ['initiate', 'status']) {
+  const call = rs[name].bind(rs);
+  const value = (...given) => {
+    let reply;
+    try { reply = call(...given); } catch (error) { if (!error.errorResponse) throw error; reply = error.errorResponse; }
+    return reply;
+  };
+  Object.defineProperty(rs, name, { value });
+} undefined"
+if [[ ${0##*/} == mongo ]]; then
+  code=
+  for word in "${arguments[@]}"; do [[ $word == *.js && -f $word ]] && code+=$(<"$word") || code+=" $word"; done
+  [[ $code != *rs.@(initiate|status)* || $code == *catch* ]] || arguments=(--eval "$replies" "${arguments[@]}")
+fi
 exec "${node[@]}" /opt/mongosh/node_modules/mongosh/bin/mongosh.js "${arguments[@]}"

@@ -5,6 +5,8 @@
 . /usr/lib/shardlet/image/common.sh
 # The temporary server of the initialization listens on the address that the probe checks.
 if [[ ${1:-} == ready && -z ${SHARDLET_INITIALIZING:-} ]] && is_initializing; then fail "The initialization scripts are running."; fi
+# The working directory is /, as in MongoDB's image, but the cluster's user cannot write reports there.
+[[ $PWD != / ]] || cd /data || exit
 read_switch REALISTIC
 [[ -z $switch ]] || export SHARDLET_REALISTIC=${SHARDLET_REALISTIC:-$switch}
 read_switch ROLLBACKS

@@ -151,6 +151,9 @@ case_legacy_shell() {
   piped 0 'rs.status().ok'
   piped NotYetInitialized $'try {\n  rs.status()\n} catch (e) { e.codeName }'
   for _ in 1 2; do piped 1 'rs.initiate().ok || rs.status().ok'; done
+  local got script='print(rs.initiate().codeName)'
+  got=$(docker exec "$name" bash -c "echo '$script' >/tmp/a.js; mongo --quiet /tmp/a.js && mongo admin --quiet --eval '$script'" 2>&1) || true
+  [[ $got == $'AlreadyInitialized\nAlreadyInitialized' ]] || fail "a script of the legacy shell printed '$got'"
 }
 
 # The set follows its container's random name until the user chooses a name.
@@ -255,7 +258,7 @@ case_small_container() {
 
 case_tools() {
   echo '[{"_id": 1}, {"_id": 2}]' >"$work/init/data.json"
-  echo 'mongoimport --db app --collection items --jsonArray --file /docker-entrypoint-initdb.d/data.json' >"$work/init/1.sh"
+  echo 'mongoimport --db app --collection items --jsonArray --file docker-entrypoint-initdb.d/data.json' >"$work/init/1.sh"
   echo 'db.items.insertOne({})' >"$work/init/2.js"
   start --read-only "${scripts[@]}" "$full" mongod
   docker exec "$name" bash -c 'set -eo pipefail; type openssl gosu jq ps pgrep >/dev/null
