@@ -207,7 +207,8 @@ static bool describe(const struct request *r, bool of_transaction, struct candid
   c->token = token_of(r->op->arena, c, c->stream != 0);
   v.origin.function_hash = 0; // the token covers all functions, and a finding's line may be that of a caller
   // The report lists an accepted operation under the name on which its token rests, so it can be the next baseline.
-  if (!is_in_baseline(c, &v) && victim_try_aliases(r->op->arena, &v, is_in_baseline, c))
+  if (!is_in_baseline(c, &v) &&
+      victim_try_aliases(r->op->arena, &v, is_in_baseline, c, hash_text(c->path.functions, "errors")))
     c->ns = arena_printf(r->op->arena, "%s.%s", r->db, v.alias);
   c->spare = spare_of(c, &v);
   return c->path.has_hook && !v.origin.is_test && !request_is_exempt(r);

@@ -48,6 +48,7 @@ void testing_settings_apply(struct tracker *t, const bson_t *doc) {
                                  .test_files = array_or_empty(a, doc, "testFiles"),
                                  .chaos = array_or_empty(a, doc, "chaos"),
                                  .spares = set_of(a, part_at(a, doc, "spares")),
+                                 .found_aliases = map_owned_by(a),
                                  .survey = (enum survey)doc_i64(doc, "survey", SURVEY_OFF),
                                  .crash_at = doc_i64(doc, "crashAt", 0),
                                  .crash_in_tests = doc_bool(doc, "crashInTests", false),

@@ -13,13 +13,14 @@ struct testing_settings {
   int64_t version; // increases with every change; 0 if nothing was ever configured
   bool shard_all, record, strict;
   int64_t seed;
-  unsigned reject;          // one bit for each enum finding_kind
-  const bson_t *shard_keys; // an array of {pattern, key}; the key `false` leaves a collection unsharded
-  const bson_t *test_files; // an array of patterns; empty for the default patterns
-  const bson_t *chaos;      // an array of the names of the fault kinds; empty if chaos is off
-  const char *label;        // "" if there is none
-  const char *repl_set;     // the replica set as whose primary the router presents itself, or ""
-  struct map *spares;       // the set of the tokens that sparing.h describes
+  unsigned reject;           // one bit for each enum finding_kind
+  const bson_t *shard_keys;  // an array of {pattern, key}; the key `false` leaves a collection unsharded
+  const bson_t *test_files;  // an array of patterns; empty for the default patterns
+  const bson_t *chaos;       // an array of the names of the fault kinds; empty if chaos is off
+  const char *label;         // "" if there is none
+  const char *repl_set;      // the replica set as whose primary the router presents itself, or ""
+  struct map *spares;        // the set of the tokens that sparing.h describes
+  struct map *found_aliases; // a cache of the searches in `spares` (sparing.c)
   enum survey survey;
   int64_t crash_at;    // the position of the crash among the distinct operations, from 1 on; 0 if the seed selects it
   bool crash_in_tests; // the position counts the operations of the test files instead of the others

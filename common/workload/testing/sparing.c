@@ -11,6 +11,7 @@
 #include "common/workload/testing/occurrences.h"
 
 enum { RETRY_MS = 5000 }; // an application may back off before a retry
+enum { MAX_CACHED_SEARCHES = 20000 };
 
 static const char *retry_remedy(const struct request *r, const struct finding *f) {
   if (strcmp(f->method, "updateMany") == 0 || strcmp(f->method, "deleteMany") == 0)
@@ -37,6 +38,7 @@ struct alias_search {
   struct victim candidate;
   bool (*is_accepted)(void *ctx, const struct victim *v);
   void *ctx;
+  const char *element; // the last one that was tried; it belongs to `scratch`
 };
 
 // The token of a single operation does not depend on its function, so the alias must come from the same function.
@@ -45,7 +47,8 @@ static bool try_alias(void *search, const void *key, size_t len, void *value) {
   struct victim *v = &x->candidate;
   struct alias alias;
   arena_reset(x->scratch);
-  if (!alias_parse(arena_strndup(x->scratch, key, len), &alias)) return true;
+  x->element = arena_strndup(x->scratch, key, len);
+  if (!alias_parse(x->element, &alias)) return true;
   bool compares_functions = v->finding.scope == NULL && alias.function_hash != 0 && v->origin.function_hash != 0;
   if (compares_functions && alias.function_hash != v->origin.function_hash) return true;
   if (!names_are_variants(alias.collection, namespace_collection(v->finding.ns))) return true;
@@ -54,14 +57,35 @@ static bool try_alias(void *search, const void *key, size_t len, void *value) {
   return v->alias == NULL;
 }
 
+// Returns a hash of the properties on which the result of a search depends. Names with the same pattern and length
+// have practically the same variants, so a suite with thousands of generated names needs only a few searches.
+static uint64_t search_key(struct arena *a, const struct victim *v, uint64_t question) {
+  const char *name = namespace_collection(v->finding.ns);
+  struct finding nameless = v->finding;
+  nameless.ns = name_with_wildcards(a, name);
+  const uint64_t parts[] = {finding_id(&nameless),   strlen(name),      v->callers,
+                            v->origin.function_hash, v->origin.is_test, question};
+  return hash_bytes(0, parts, sizeof parts);
+}
+
+// A baseline can have thousands of aliases, so only the first operation of each kind may try all of them.
+static void search_aliases(struct alias_search *x, uint64_t key) {
+  struct tracker *t = process_tracker;
+  struct map *cache = t->settings.found_aliases;
+  const char *known = map_get(cache, &key, sizeof key); // an element of `spares`, or "" if none has fitted
+  if (known != NULL && (*known == '\0' || !try_alias(x, known, strlen(known), NULL))) return;
+  map_each(t->settings.spares, try_alias, x);
+  if (known != NULL || map_count(cache) == MAX_CACHED_SEARCHES) return;
+  map_put(cache, &key, sizeof key, arena_strdup(t->settings_memory, x->candidate.alias != NULL ? x->element : ""));
+}
+
 bool victim_try_aliases(struct arena *a, struct victim *v, bool (*is_accepted)(void *ctx, const struct victim *v),
-                        void *ctx) {
-  struct map *spares = process_tracker->settings.spares;
-  if (map_count(spares) == 0) return false;
+                        void *ctx, uint64_t question) {
+  if (map_count(process_tracker->settings.spares) == 0) return false;
   __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
-  struct alias_search x = {scratch, *v, is_accepted, ctx};
+  struct alias_search x = {.scratch = scratch, .candidate = *v, .is_accepted = is_accepted, .ctx = ctx};
   x.candidate.alias = NULL;
-  map_each(spares, try_alias, &x);
+  search_aliases(&x, search_key(scratch, v, question));
   if (x.candidate.alias == NULL) return false;
   *v = x.candidate;
   v->alias = arena_strdup(a, v->alias);
@@ -76,7 +100,7 @@ static void identify(const struct request *r, struct victim *v, uint64_t callers
   v->callers = callers;
   const char *group = identify_in(r->op->arena, v, v->finding.ns);
   v->spared = map_gets(process_tracker->settings.spares, group) != NULL || has_accepted_token(NULL, v) ||
-              request_is_exempt(r) || victim_try_aliases(r->op->arena, v, has_accepted_token, NULL);
+              request_is_exempt(r) || victim_try_aliases(r->op->arena, v, has_accepted_token, NULL, 0);
 }
 
 struct victim victim_of_request(const struct request *r) {

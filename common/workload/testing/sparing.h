@@ -30,9 +30,9 @@ struct victim {
 struct victim victim_of_request(const struct request *r);
 struct victim victim_of_transaction(const struct request *first_statement);
 // Gives the victim each group that it has under an alias, until `is_accepted` returns true. Otherwise returns false and
-// leaves the victim unchanged.
+// leaves the victim unchanged. The result is cached, so `question` must be a hash of the function and of its context.
 bool victim_try_aliases(struct arena *a, struct victim *v, bool (*is_accepted)(void *ctx, const struct victim *v),
-                        void *ctx);
+                        void *ctx, uint64_t question);
 struct victim victim_copy(struct arena *a, const struct victim *v);
 // Continues a hash with the victim's token and source line.
 uint64_t victim_hash(uint64_t hash, const struct victim *v);

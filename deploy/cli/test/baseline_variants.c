@@ -8,6 +8,9 @@
 #include "common/workload/names.h"
 #include "deploy/cli/test/reading.h"
 
+// So many names practically always include a variant of any other name with their pattern.
+enum { MAX_SAMPLES = 16 };
+
 struct variant {
   struct sentences collections; // its own, or those that a transaction writes
   struct sentences files;       // of its sites
@@ -17,7 +20,8 @@ struct variant {
 
 struct variants {
   struct arena *arena;
-  struct map *lists; // the result of nameless_group() -> struct variant
+  struct map *lists;   // the result of nameless_group() -> struct variant
+  struct map *samples; // that group with the text of append_family() -> size_t, the number of such variants in the list
 };
 
 static bool is_transaction(const bson_t *finding) {
@@ -45,14 +49,29 @@ static struct variant variant_of(struct arena *a, const bson_t *finding) {
 }
 
 struct variants *variants_new(struct arena *a) {
-  return arena_memdup(a, &(struct variants){a, map_in_arena(a)}, sizeof(struct variants));
+  return arena_memdup(a, &(struct variants){a, map_in_arena(a), map_in_arena(a)}, sizeof(struct variants));
 }
 
+// Appends a text that is equal for the variants that differ only in generated parts of their names.
+static void append_family(struct arena *a, const struct variant *v, struct buf *out) {
+  for (size_t i = 0; i < v->collections.n; i++) buf_printf(out, "\n%s", name_with_wildcards(a, v->collections.all[i]));
+  for (size_t i = 0; i < v->files.n; i++) buf_printf(out, "\n%s", v->files.all[i]);
+  for (size_t i = 0; i < v->functions.n; i++) buf_printf(out, "\n%s", v->functions.all[i]);
+}
+
+// A search reads a whole list, so the list keeps only samples of the thousands of names that a suite can generate.
 void variants_add(struct variants *all, const bson_t *finding) {
+  __attribute__((cleanup(buf_cleanup))) struct buf family = {0};
   struct arena *a = all->arena;
-  struct variant *v = arena_alloc(a, sizeof *v);
-  *v = variant_of(a, doc_copy(a, finding));
-  v->next = map_puts(all->lists, nameless_group(a, finding), v);
+  struct variant v = variant_of(a, doc_copy(a, finding));
+  const char *group = nameless_group(a, finding);
+  buf_printf(&family, "%s", group);
+  append_family(a, &v, &family);
+  size_t *samples = map_gets(all->samples, buf_str(&family));
+  if (!samples) (void)map_puts(all->samples, buf_str(&family), samples = arena_zalloc(a, sizeof *samples));
+  if (++*samples > MAX_SAMPLES) return;
+  v.next = map_gets(all->lists, group);
+  (void)map_puts(all->lists, group, arena_memdup(a, &v, sizeof v));
 }
 
 static bool has_variant_of_each(const struct sentences *names, const struct sentences *wanted) {
