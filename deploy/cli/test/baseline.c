@@ -18,12 +18,17 @@
 enum { HIDDEN_DOLLAR = 0x7f };
 enum { MAX_SPARES = 10000 }; // the limit of shardletConfigure
 
-struct baseline {
+struct accepted {
   struct map *findings; // ids and groups
-  struct map *kinds;    // empty if the report does not list them
-  struct map *tokens;   // the set of the elements of `spares`
-  struct map *parallel; // the set of the tokens of the transactions with parallel statements
   struct variants *variants;
+};
+
+struct baseline {
+  struct accepted ordinary;
+  struct accepted optional; // the findings with a `check`, such as the rejected requests of test files
+  struct map *kinds;        // empty if the report does not list them
+  struct map *tokens;       // the set of the elements of `spares`
+  struct map *parallel;     // the set of the tokens of the transactions with parallel statements
   struct bson_array spares;
   int64_t version;      // 0 if the report has none
   bool has_transaction; // it accepts a transaction that is not retried
@@ -138,9 +143,10 @@ static void add_finding(struct baseline *b, const bson_t *finding) {
   __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
   const bson_t *restored = with_dollars(scratch, finding);
   const char *group = finding_group(scratch, restored);
-  variants_add(b->variants, restored);
-  (void)map_puts(b->findings, doc_str(finding, "id", ""), b);
-  (void)map_puts(b->findings, group, b);
+  const struct accepted *set = doc_has(finding, "check") ? &b->optional : &b->ordinary;
+  variants_add(set->variants, restored);
+  (void)map_puts(set->findings, doc_str(finding, "id", ""), b);
+  (void)map_puts(set->findings, group, b);
   if (is_parallel(finding)) add_parallel(scratch, b, finding);
   if (strcmp(doc_str(finding, "kind", ""), "not-retried") != 0) return;
   b->has_transaction |= !strcmp(doc_str(finding, "method", ""), "commitTransaction") ||
@@ -151,11 +157,11 @@ static void add_finding(struct baseline *b, const bson_t *finding) {
 const struct baseline *baseline_of(struct arena *a, const bson_t *report) {
   struct baseline *b = arena_alloc(a, sizeof *b);
   struct sentences kinds = {0};
-  *b = (struct baseline){.findings = map_in_arena(a),
+  *b = (struct baseline){.ordinary = {map_in_arena(a), variants_new(a)},
+                         .optional = {map_in_arena(a), variants_new(a)},
                          .kinds = map_in_arena(a),
                          .tokens = map_in_arena(a),
                          .parallel = map_in_arena(a),
-                         .variants = variants_new(a),
                          .spares = {.bson = arena_bson(a)},
                          .version = doc_i64(report, "baselineVersion", 0)};
   for (const bson_t **f = array_docs(a, report, "findings", NULL); *f; f++) add_finding(b, *f);
@@ -200,14 +206,19 @@ static bool has_all_tokens(const struct map *set, const bson_t *finding) {
   return true;
 }
 
+static bool is_in(const struct accepted *set, const bson_t *finding, const char *group) {
+  return map_gets(set->findings, doc_str(finding, "id", "")) || map_gets(set->findings, group) ||
+         variants_cover(set->variants, finding);
+}
+
 bool baseline_has(const struct baseline *b, const bson_t *finding, const char *group) {
   // The transactions that share a helper and a first statement have one finding, with a token for each caller.
   bool is_transaction = !strcmp(doc_str(finding, "cause", ""), "transaction");
   if (b->version && is_transaction && !has_all_tokens(b->tokens, finding)) return false;
   // Timing decides which statements of a transaction overlap.
   if (is_parallel(finding) && doc_has(finding, "spares") && has_all_tokens(b->parallel, finding)) return true;
-  return map_gets(b->findings, doc_str(finding, "id", "")) || map_gets(b->findings, group) ||
-         variants_cover(b->variants, finding);
+  // A test's rejected request must not hide the same mistake in the application.
+  return is_in(&b->ordinary, finding, group) || (doc_has(finding, "check") && is_in(&b->optional, finding, group));
 }
 
 // The first baselines have no finding at all for a findAndModify that failed because of $where.

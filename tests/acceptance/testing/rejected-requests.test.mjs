@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { before, test } from 'node:test';
+import { Long } from 'mongodb';
 import { expectExit, read, work, write } from '../../support/program.mjs';
 import { start } from '../../support/suite-cluster.mjs';
 
-const { router, admin, member } = await start();
+const { router, admin, member } = await start({ setParameter: { enableTestCommands: true } });
 const shop = router.db('shop'), IN_TEST = 'test/setup.js:7', IN_APPLICATION = 'src/shop.js:3';
 const report = () => admin.command({ shardletReport: 1, clear: true });
 const failures = ({ findings }) => findings.filter(f => f.kind === 'rejected' || f.kind === 'unique-index-conflict');
@@ -21,6 +22,11 @@ const transaction = collection => () => router.withSession(async session => {
   await session.commitTransaction();
 });
 
+// The driver refuses this read preference in a transaction, but only if it has started the transaction itself.
+const secondaryInTransaction = () => shop.command(
+  { find: 'c', txnNumber: Long.fromInt(1000), startTransaction: true, autocommit: false, comment: IN_APPLICATION },
+  { readPreference: 'secondaryPreferred' });
+
 before(async () => {
   await admin.command({ enableSharding: 'shop', primaryShard: 'sh1' });
   await admin.command({ shardCollection: 'shop.c', key: { k: 1 } });
@@ -28,11 +34,13 @@ before(async () => {
   await admin.command({ moveChunk: 'shop.c', find: { k: 5 }, to: 'sh2' });
   await shop.collection('c').createIndex({ z: 1 });
   await shop.collection('plain').insertOne({ _id: 1 });
+  await shop.collection('c').insertOne({ _id: 1, k: 1 });
   await admin.collection('own').insertOne({});
   await admin.command({ shardletConfigure: 1, record: true, strict: true });
 });
 
-// A replica set of MongoDB 8.0.23 accepts each request. Its router rejects all of them except `admin-in-transaction`.
+// A replica set of MongoDB 8.0.23 accepts each request. Its router rejects all of them except `admin-in-transaction` and
+// `read-preference-in-transaction`.
 // The requests with w: 2 need a set with a secondary.
 const REJECTED = [
   ['local-database', command('local', { find: 'oplog.rs' })],
@@ -56,6 +64,9 @@ const REJECTED = [
   ['merge-without-database', pipeline({ $merge: { into: { db: 'missing', coll: 'c' } } })],
   ['merge-without-key', pipeline({ $merge: 'c' })],
   ['merge-without-key', pipeline({ $set: { k: [1, 2] } }, { $merge: 'c' })],
+  ['map-reduce-target', command('shop', { mapReduce: 'plain', map: 'function () { emit(1, 1); }', reduce: 'function () { return 1; }', out: { merge: 'c' } })],
+  ['member-fail-point', command('admin', { configureFailPoint: 'moveChunkHangAtStep3', mode: 'off' })],
+  ['read-preference-in-transaction', secondaryInTransaction],
   ['out-to-sharded', command('shop', { aggregate: 1, pipeline: [{ $documents: [{}] }, { $out: 'c' }], cursor: {} })],
   ['unique-index-conflict', command('shop', { createIndexes: 'c', indexes: [{ key: { a: 1 }, name: 'a', unique: true }] })],
   ['unique-index-conflict', command('shop', { collMod: 'c', index: { name: 'z_1', prepareUnique: true } })],
@@ -113,6 +124,16 @@ test('a rejection in a test file is optional, unless the application has it too'
   assert.deepEqual(summary(result), ['upsert-without-key x 1 undefined']);
   await upsert(IN_TEST); // the tests are now the whole application
   assert.deepEqual(summary(await report()), ['upsert-without-key x 1 undefined']);
+});
+
+test('the baseline of a rejection in a test file does not accept it in the application', async () => {
+  write('upsert.cjs', `const client = new (require('mongodb').MongoClient)(process.env.MONGODB_URI), c = client.db('shop').collection('c');
+    c.insertOne({ k: 1 }, { comment: '${IN_APPLICATION}' })
+      .then(() => c.updateMany({ a: 1 }, { $set: { b: 1 } }, { upsert: true, comment: process.argv[2] })).catch(() => client.close());`);
+  const run = (code, option, place) => expectExit(code, ['test', '--shards', 1, '--shardKey', 'shop.c={k: 1}',
+    '--failOn', 'rejected,rejected-request', option, 'accepted.json', '--', process.execPath, 'upsert.cjs', place]);
+  await run(0, '--saveBaseline', IN_TEST);
+  await run(1, '--baseline', IN_APPLICATION);
 });
 
 test('the hook finds the lines of a count and of an admin command, and the count is only a suspect', async () => {
