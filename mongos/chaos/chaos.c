@@ -15,6 +15,7 @@
 #include "mongos/chaos/fault.h"
 #include "mongos/chaos/shelter.h"
 #include "mongos/testing/peers.h"
+#include "mongos/testing/testing.h"
 #include "mongos/transactions/transaction.h"
 
 // How long a request waits for a fault, in milliseconds from the fault's start.
@@ -282,23 +283,12 @@ bool chaos_finish(struct request *r, bson_t *reply, const struct error *err) {
 
 // --- the report ---
 
-static bool all_shards_are_small(struct operation *op, struct router *rt) {
-  struct shard_type *shards;
-  struct error ignored;
-  const char *name, **hosts;
-  size_t n, members;
-  if (!shard_registry_all(op, rt->shards, false, &shards, &n, &ignored)) return false;
-  for (size_t i = 0; i < n; i++)
-    if (!replica_set_parse(op->arena, shards[i].host, &name, &hosts, &members, &ignored) || members >= ELECTION_MEMBERS)
-      return false;
-  return n > 0;
-}
-
 static void explain_missed_faults(struct operation *op, struct chaos *c) {
   struct fault_history *h = &c->injector->history;
   unsigned need_election = h->enabled & h->chances.kinds[CHANCE_ELIGIBLE] & (1u << FAULT_FAILOVER | 1u << FAULT_PAUSE);
   h->chances.kinds[CHANCE_POSTPONED] |= c->faults.schedule.owed;
-  if (need_election && all_shards_are_small(op, c->faults.rt)) h->chances.kinds[CHANCE_NO_ELECTION] |= need_election;
+  if (need_election && shards_have_at_most(op, c->faults.rt, ELECTION_MEMBERS - 1))
+    h->chances.kinds[CHANCE_NO_ELECTION] |= need_election;
 }
 
 void chaos_settle(struct operation *op, struct router *rt) {

@@ -108,8 +108,7 @@ bool recorder_enforce(struct request *r, struct error *err); // applies the sett
 void recorder_before_emptying(struct request *r, const char *scope);
 
 // secondaries.c
-bool shards_have_at_most(const struct request *r, int64_t members); // Returns false on failure. May yield.
-void secondaries_observe(struct request *r, const bson_t *reply);   // Logs a successful request. May yield.
+void secondaries_observe(struct request *r, const bson_t *reply); // Logs a successful request. May yield.
 
 // field_samples.c
 void sample_document(struct records *all, struct collection_record *c, const bson_t *doc);

@@ -28,9 +28,6 @@ enum { MIGRATION_EVENTS = 31123, MERGE_FIELD_MISSING = 51132, MERGE_FIELD_IS_ARR
 #define MERGE_WITHOUT_KEY                                                                                              \
   "merge-without-key", "$merge into a sharded collection needs a single value of the shard key in each document.",     \
       "Add the shard key to the documents before $merge, or leave the target collection unsharded."
-#define MAP_REDUCE_TARGET                                                                                              \
-  "map-reduce-target", "mapReduce can write to a sharded collection only if its key is _id.",                          \
-      "Leave the target collection unsharded, or shard it by _id."
 
 static bool is_compact(const struct request *r, const bson_t *reply) {
   return is_command(r, "compact");
@@ -70,13 +67,13 @@ static bool hides_index_of_sharded(const struct request *r, const bson_t *reply)
 
 // Like the next function, this one may yield.
 static bool lacks_secondary(const struct request *r, const bson_t *reply) {
-  return r->read_mode == READ_SECONDARY && shards_have_at_most(r, 1);
+  return r->read_mode == READ_SECONDARY && shards_have_at_most(r->op, router_of(r), 1);
 }
 
 static bool lacks_acknowledgers(const struct request *r, const bson_t *reply) {
   enum { USUAL_MEMBERS = 3 };
   int64_t w = r->has_write_concern ? doc_i64(&r->write_concern, "w", 0) : 0;
-  return w > 1 && w <= USUAL_MEMBERS && shards_have_at_most(r, 1);
+  return w > 1 && w <= USUAL_MEMBERS && shards_have_at_most(r->op, router_of(r), 1);
 }
 
 // The first entry that matches applies.
@@ -105,8 +102,9 @@ static const struct limit {
      "Create the target collection before the aggregation."},
     {MERGE_FIELD_MISSING, 0, merges_by_key, MERGE_WITHOUT_KEY},
     {MERGE_FIELD_IS_ARRAY, 0, merges_by_key, MERGE_WITHOUT_KEY},
-    {MERGE_FIELD_MISSING, 0, reduces_into_collection, MAP_REDUCE_TARGET},
-    {ERR_ImmutableField, 0, reduces_into_collection, MAP_REDUCE_TARGET},
+    {ERR_ImmutableField, 0, reduces_into_collection, "map-reduce-target",
+     "mapReduce can write to a sharded collection only if its key is _id.",
+     "Leave the target collection unsharded, or shard it by _id."},
     {MIGRATION_EVENTS, 0, NULL, "migration-events", "A change stream on a router cannot show the events of migrations.",
      "Remove the option showMigrationEvents."},
     {ERR_InvalidOptions, REJECTION_USER_WRITE_CONCERN, NULL, "user-write-concern",

@@ -3,25 +3,28 @@
 #include "mongos/rw_defaults.h"
 #include "mongos/testing/internal.h"
 
-bool shards_have_at_most(const struct request *r, int64_t members) {
+bool shards_have_at_most(struct operation *op, struct router *rt, int64_t members) {
   struct shard_type *shards;
   size_t n_shards, n;
   const char *name, **hosts;
   struct error ignored;
-  if (!shard_registry_all(r->op, router_of(r)->shards, false, &shards, &n_shards, &ignored)) return false;
+  if (!shard_registry_all(op, rt->shards, false, &shards, &n_shards, &ignored)) return false;
   for (size_t i = 0; i < n_shards; i++) {
-    if (!replica_set_parse(r->op->arena, shards[i].host, &name, &hosts, &n, &ignored) || (int64_t)n > members)
+    if (!replica_set_parse(op->arena, shards[i].host, &name, &hosts, &n, &ignored) || (int64_t)n > members)
       return false;
   }
-  return true;
+  return n_shards > 0;
 }
 
 // The shards of a test often have one member, so the read preference decides, and not the member that has answered.
 void secondaries_observe(struct request *r, const bson_t *reply) {
   bool writes = r->command->flags & (CMD_WRITE | CMD_ENDS_TRANSACTION);
   int64_t acknowledged = writes ? acknowledging_members(router_write_concern(r), reply) : 0;
-  struct served_request served = {.source = read_mode_allows_lag(r->read_mode) ? SOURCE_SECONDARY : SOURCE_PRIMARY,
+  bool allows_lag = read_mode_allows_lag(r->read_mode);
+  struct served_request served = {.source = allows_lag ? SOURCE_SECONDARY : SOURCE_PRIMARY,
+                                  .on_secondary = allows_lag && !shards_have_at_most(r->op, router_of(r), 1),
                                   .operation_time = r->operation_time,
-                                  .is_on_all_members = acknowledged > 0 && shards_have_at_most(r, acknowledged)};
+                                  .is_on_all_members =
+                                      acknowledged > 0 && shards_have_at_most(r->op, router_of(r), acknowledged)};
   stale_reads_observe(r, reply, &served);
 }

@@ -18,6 +18,8 @@ bool testing_load(struct operation *op, struct router *rt, struct error *err);
 void testing_announce_strict(struct operation *op, struct router *rt);
 
 const struct testing_settings *testing_settings(const struct router *rt);
+// Returns whether the cluster has shards, and none has more members than this. Returns false on failure. May yield.
+bool shards_have_at_most(struct operation *op, struct router *rt, int64_t members);
 
 // --- Hooks in the router. Each returns at once if the feature that it serves is off. ---
 

@@ -87,6 +87,7 @@ static void observe_for_stale_reads(const struct request *r, const bson_t *reply
   if (!is_from_application(r)) return;
   int64_t acknowledged = acknowledging_members(r->has_write_concern ? &r->write_concern : NULL, reply);
   struct served_request served = {.source = source_of(r),
+                                  .on_secondary = repl_state(n->repl) == MEMBER_SECONDARY,
                                   .operation_time =
                                       r->operation_time ? r->operation_time : repl_last_applied(n->repl).ts,
                                   .is_on_all_members = acknowledged && acknowledged >= members_with_data(r)};

@@ -12,8 +12,8 @@
 struct aborted_transactions {
   struct fault_history *history; // receives the outcomes
   struct aborted *first;
-  struct map
-      *sessions; // on a member: the set of those that have started a transaction since aborted_free(); may be NULL
+  // On a member, the set of the sessions that have started a transaction since aborted_free(). It may be NULL.
+  struct map *sessions;
 };
 
 void aborted_note_retry(struct aborted_transactions *all, const uint8_t lsid[16]);

@@ -15,12 +15,6 @@ struct last_change {
   int64_t by_session_us, by_others_us;
 };
 
-static int64_t wall_us(void) {
-  struct timeval now;
-  (void)bson_gettimeofday(&now);
-  return (int64_t)now.tv_sec * 1000000 + now.tv_usec;
-}
-
 // --- attempts ---
 
 struct finding describe_step(const struct step *s) {
@@ -69,7 +63,7 @@ struct attempt *attempts_begin(struct tracker *t, const uint8_t lsid[16], int64_
 
 struct attempt *attempt_begin_now(const struct request *r) {
   struct victim victim = victim_of_transaction(r);
-  struct attempt *x = attempts_begin(process_tracker, r->lsid, r->txn_number, wall_us());
+  struct attempt *x = attempts_begin(process_tracker, r->lsid, r->txn_number, tracker_wall_us());
   process_tracker->records->transactions++;
   x->victim = victim_copy(x->arena, &victim);
   // Only the test could retry such a transaction, so an abort would show no mistake of the application.
@@ -110,7 +104,7 @@ void note_change(const struct request *r, const char *name) {
   if (!r->autocommit_given || memcmp(c->session, r->lsid, sizeof c->session) != 0) c->by_others_us = c->by_session_us;
   memset(c->session, 0, sizeof c->session);
   if (r->autocommit_given) memcpy(c->session, r->lsid, sizeof c->session);
-  c->by_session_us = wall_us();
+  c->by_session_us = tracker_wall_us();
 }
 
 struct search {

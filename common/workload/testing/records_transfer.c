@@ -145,7 +145,10 @@ void records_export(struct records *all, bson_t *out) {
   map_each(all->collections, export_collection, &x);
   bson_append_array_end(out, &list);
   append_counters(all, total_counters, out);
-  stale_reads_export(all, out);
+  bson_t *accesses = arena_bson(scratch);
+  stale_reads_export(all, accesses);
+  x.truncated |= x.bytes + accesses->len > EXPORT_BYTES;
+  if (!x.truncated) bson_concat(out, accesses);
   BCON_APPEND(out, "operations", BCON_INT64(all->operations), "transactions", BCON_INT64(all->transactions), "overflow",
               BCON_INT64(all->overflow), "truncated", BCON_BOOL(x.truncated));
 }

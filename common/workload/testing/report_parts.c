@@ -53,10 +53,11 @@ void draft_append_totals(struct report_draft *x, bson_t *reply) {
   struct records *all = x->all;
   bool adopt =
       all->from_application == 0 && all->from_tests > 0 && 100 * all->without_site <= FEW_PERCENT * all->from_tests;
-  stale_reads_judge(all);
+  bool may_have_lagged = stale_reads_judge(all);
   if (adopt) records_adopt_tests(all);
   doc_append_num(reply, "operations", all->operations);
   doc_append_num(reply, "transactions", all->transactions);
+  if (may_have_lagged) BSON_APPEND_BOOL(reply, "staleReadsOnSecondaries", true);
   doc_append_num(reply, "testOperations", all->from_tests + all->clean_ups);
   BSON_APPEND_BOOL(reply, "testsAreApplication", adopt);
   if (adopt)

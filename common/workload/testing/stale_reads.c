@@ -1,4 +1,3 @@
-// Times are microseconds of the wall clock, so that a report can compare those of several daemons.
 #include "common/workload/testing/stale_reads.h"
 
 #include <stdlib.h>
@@ -48,6 +47,7 @@ struct read_sample {
 struct reader {
   struct finding finding; // has the tally `application` of a single read
   bool is_test;
+  bool on_secondary; // holds for any of its reads
   struct read_sample *samples;
   size_t n, capacity;
 };
@@ -86,12 +86,6 @@ static struct access_log *log_of(struct records *all) {
   return all->accesses;
 }
 
-static int64_t wall_us(void) {
-  struct timeval now;
-  (void)bson_gettimeofday(&now);
-  return (int64_t)now.tv_sec * 1000000 + now.tv_usec;
-}
-
 static uint64_t hash_name(const char *name) {
   return hash_bytes(0, name, strlen(name));
 }
@@ -116,7 +110,7 @@ static void log_write(const struct access *x, uint64_t name, enum writer writer)
   struct access_log *log = x->log;
   struct arena *a = x->all->arena;
   const uint64_t key[] = {x->sender, name}, time = x->served->operation_time;
-  int64_t now_us = wall_us();
+  int64_t now_us = tracker_wall_us();
   if (log->full_us != INT64_MAX) return;
   if (x->served->is_on_all_members) writer = SETTLED;
   if (log->n_runs > 0 && log->runs[log->n_runs - 1].writer != writer) log->writer_since = log->n_runs;
@@ -228,6 +222,7 @@ static bool log_read(void *access, const struct statement *s) {
                          shape.len > MAX_SHAPE_BYTES ? overflow_shape(a) : arena_bson_view(a, shape.data, shape.len));
   struct reader *reader = reader_of(x, &subject);
   if (reader == NULL) return true;
+  reader->on_secondary |= x->served->on_secondary;
   if (reader->n == 0 || (reader->n < MAX_READER_SAMPLES && x->log->n_samples < MAX_SAMPLES)) {
     reader->samples = arena_grow(x->all->arena, reader->samples, reader->n, &reader->capacity, sizeof *reader->samples);
     reader->samples[reader->n++].count = 0;
@@ -237,7 +232,7 @@ static bool log_read(void *access, const struct statement *s) {
   *last = (struct read_sample){.sender = x->sender,
                                .program = x->served->source == SOURCE_SELECTED ? client_program(r) : 0,
                                .after_cluster_time = r->after_cluster_time,
-                               .began_us = wall_us() - (clock_mono_us() - operation_started_us(r->op)),
+                               .began_us = tracker_wall_us() - (clock_mono_us() - operation_started_us(r->op)),
                                .count = last->count + 1};
   return true;
 }
@@ -281,6 +276,7 @@ static void export_reader(const struct reader *reader, struct bson_array *list) 
   const struct finding *f = &reader->finding;
   bson_t *doc = BCON_NEW("ns", BCON_UTF8(f->ns), "command", BCON_UTF8(f->command), "method", BCON_UTF8(f->method),
                          "shape", BCON_DOCUMENT((bson_t *)f->shape), "isTest", BCON_BOOL(reader->is_test));
+  BSON_APPEND_BOOL(doc, "onSecondary", reader->on_secondary);
   tally_append(&f->application, doc);
   if (f->app_names.n > 0) BSON_APPEND_UTF8(doc, "appName", f->app_names.list[0]);
   if (f->labels.n > 0) BSON_APPEND_UTF8(doc, "label", f->labels.list[0]);
@@ -309,6 +305,7 @@ static void import_reader(struct records *all, const bson_t *doc) {
                             .method = doc_str(doc, "method", ""),
                             .shape = part_at(all->arena, doc, "shape")};
   struct reader *reader = add_reader(all, &subject, doc_bool(doc, "isTest", false));
+  reader->on_secondary = doc_bool(doc, "onSecondary", false);
   tally_import(all->arena, &reader->finding.application, doc);
   records_add_name(all, &reader->finding.app_names, doc_str(doc, "appName", NULL));
   records_add_name(all, &reader->finding.labels, doc_str(doc, "label", NULL));
@@ -406,9 +403,10 @@ static void add_occurrences(struct records *all, struct reader *reader, bool of_
   if (subject->labels.n > 0) records_add_name(all, &f->labels, subject->labels.list[0]);
 }
 
-void stale_reads_judge(struct records *all) {
+bool stale_reads_judge(struct records *all) {
   struct access_log *log = all->accesses;
-  if (log == NULL || log->n_readers == 0 || log->n_runs == 0) return;
+  if (log == NULL || log->n_readers == 0 || log->n_runs == 0) return false;
+  bool may_have_lagged = false;
   struct judge j = {log, arena_alloc(all->arena, log->n_runs * sizeof *j.runs), map_owned_by(all->arena)};
   for (size_t i = 0; i < log->n_runs; i++) {
     struct write_run *run = &log->runs[i];
@@ -423,5 +421,7 @@ void stale_reads_judge(struct records *all) {
       counts[missed_writer(&j, reader->finding.ns, &reader->samples[i])] += reader->samples[i].count;
     add_occurrences(all, reader, reader->is_test, counts[BY_APPLICATION]);
     add_occurrences(all, reader, true, counts[BY_TEST]);
+    may_have_lagged |= reader->on_secondary && counts[BY_APPLICATION] + counts[BY_TEST] > 0;
   }
+  return may_have_lagged;
 }

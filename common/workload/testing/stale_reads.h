@@ -1,5 +1,5 @@
 // The finding `stale-read`. A write and the read that follows it may reach different daemons, so each daemon only logs
-// them, and the report compares the logs. README.md in this folder states the rules. No function here yields.
+// them, and the report compares the logs. common/node/testing/README.md states the rules. No function here yields.
 #ifndef SHARDLET_WORKLOAD_TESTING_STALE_READS_H
 #define SHARDLET_WORKLOAD_TESTING_STALE_READS_H
 
@@ -14,6 +14,7 @@ enum read_source {
 // The facts about a successful request that depend on the kind of daemon.
 struct served_request {
   enum read_source source;
+  bool on_secondary;       // a secondary has served the read, or the router may have selected one
   uint64_t operation_time; // not later than the operationTime of the reply
   bool is_on_all_members;  // every member with data has acknowledged the write
 };
@@ -32,7 +33,8 @@ void stale_reads_note_handshake(const struct request *r);
 
 void stale_reads_export(struct records *all, bson_t *out);
 void stale_reads_import(struct records *all, const bson_t *exported);
-// Adds the findings to the merged records of a report. Call it only once for those records.
-void stale_reads_judge(struct records *all);
+// Adds the findings to the merged records of a report. Call it only once for those records. Returns whether any
+// of the reads may have returned old data in this run, which needs a secondary.
+bool stale_reads_judge(struct records *all);
 
 #endif

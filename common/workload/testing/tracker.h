@@ -25,7 +25,7 @@ struct peer_reply {
 struct tracker_host {
   struct loop *loop;
   const char *host_port;
-  unsigned fault_kinds;                                     // ROUTER_FAULTS or MEMBER_FAULTS
+  unsigned fault_kinds;                                     // the result of fault_kinds_of_topology()
   const struct error *lost_reply;                           // the error of a write that was applied
   void (*kill_cursor)(const struct request *r, int64_t id); // Does not yield.
   // Returns whether the request's transaction is open. Does not yield.
@@ -73,6 +73,13 @@ struct tracker *tracker_new(const struct tracker_host *host); // The process mus
 void tracker_free(struct tracker *t);                         // The daemon's requests must have ended.
 // Notes a request before it waits for the other statements of its transaction. Does not yield.
 void tracker_arrive(const struct request *r);
+
+// Returns microseconds since 1970. The report compares the times of several daemons, so they cannot be monotonic.
+static inline int64_t tracker_wall_us(void) {
+  struct timeval now;
+  (void)bson_gettimeofday(&now);
+  return (int64_t)now.tv_sec * 1000000 + now.tv_usec;
+}
 
 static inline bool tracker_is_router(const struct tracker *t) {
   return t->host.call_routers != NULL;

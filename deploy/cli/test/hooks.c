@@ -1,6 +1,7 @@
 #include "deploy/cli/test/hooks.h"
 
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,6 +11,8 @@
 #include "deploy/cli/cluster/folder.h"
 #include "common/workload/test_run.h"
 #include "deploy/cli/test/child.h"
+
+#define HOOK_VARIABLE "SHARDLET_OPTIONAL_HOOK" // also read by shim.sh and children.cjs
 
 #define EMBED(name, path)                                                                                              \
   __asm__(".section .rodata\n" #name "_text: .incbin \"deploy/cli/test/hooks/" path "\"\n.byte 0\n.text\n");           \
@@ -76,7 +79,19 @@ static bool write_files(struct arena *a, const char *run, const char *const file
   return true;
 }
 
-bool hooks_install(struct arena *a, const char *run) {
+const char *hooks_write_loader(struct arena *a) {
+  static const char suffix[] = ".cjs", text[] = "try { require(process.env." HOOK_VARIABLE "); } catch (error) {}\n";
+  const char *folder = getenv("TMPDIR");
+  char *path = arena_printf(a, "%s/shardlet-hook-XXXXXX%s", folder && *folder == '/' ? folder : P_tmpdir, suffix);
+  int fd = mkstemps(path, sizeof suffix - 1);
+  if (fd < 0) return NULL;
+  bool written = write(fd, text, sizeof text - 1) == sizeof text - 1 && fchmod(fd, 0644) == 0;
+  if (close(fd) == 0 && written) return path;
+  (void)unlink(path);
+  return NULL;
+}
+
+bool hooks_install(struct arena *a, const char *run, const char *loader) {
   const char *const files[][2] = {{"preload.cjs", hook_preload_text},
                                   {"node.cjs", hook_node_text},
                                   {"loading.cjs", hook_loading_text},
@@ -89,7 +104,9 @@ bool hooks_install(struct arena *a, const char *run) {
                                   {"python/sitecustomize.py", hook_python_text}};
   const char *python = arena_printf(a, "%s/python", run);
   if (!folder_make(python) || !write_files(a, run, files, sizeof files / sizeof *files)) return false;
-  const char *option = arena_printf(a, "--require=%s", node_word(a, arena_printf(a, "%s/preload.cjs", run)));
+  const char *preload = arena_printf(a, "%s/preload.cjs", run);
+  const char *option = arena_printf(a, "--require=%s", node_word(a, loader ? loader : preload));
+  if (loader) (void)setenv(HOOK_VARIABLE, preload, 1);
   (void)setenv("SHARDLET_NODE_OPTIONS", option, 1);
   prepend(a, "NODE_OPTIONS", option, " ");
   if (strchr(run, ':')) return true;

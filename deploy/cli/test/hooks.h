@@ -6,9 +6,14 @@
 
 // Names the working directory as the root of the source files. The routers must inherit that variable.
 void hooks_name_sources(void);
+// Node.js exits if it cannot read a file in NODE_OPTIONS, and only its owner can read the run's directory. Writes a
+// temporary file that every user can read, and that loads the hook if possible. Returns its path, or NULL on failure.
+// The caller deletes the file.
+const char *hooks_write_loader(struct arena *a);
 // Writes the hooks for Node.js and Python into the run's directory, and names them in the environment of this process.
-// Returns false and sets errno if a file cannot be written.
-bool hooks_install(struct arena *a, const char *run);
+// If `loader` is not NULL, a process that cannot load the hook runs without it. Returns false and sets errno if a file
+// cannot be written.
+bool hooks_install(struct arena *a, const char *run, const char *loader);
 // Adds the hooks that report unhandled errors to those that are installed. Returns false and sets errno if that fails.
 bool hooks_install_escapes(struct arena *a, const char *run);
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
@@ -35,6 +36,7 @@ struct test_run {
   const char *run;             // the directory of the hooks and of the files that they share with the routers
   struct error_search *errors; // NULL without --errors
   bool only_explains;          // the run has no report, and it records only to explain a failed command
+  const char *loader;          // the result of hooks_write_loader() in such a run, or NULL
 };
 
 // --- the options ---
@@ -44,11 +46,6 @@ static bool wants_report(const struct command_line *line) {
   for (size_t i = 0; i < sizeof names / sizeof *names; i++)
     if (options_has(line->options, names[i])) return true;
   return !topology_is_plain(line->options) || options_imply_recording(line);
-}
-
-static bool has_single_members(const struct options *o) {
-  return options_has(o, "members") ? options_int(o, "members", 0) == 1
-                                   : !topology_is_plain(o) && !options_has(o, "chaos");
 }
 
 static bool read_options(struct test_run *t, struct error *err) {
@@ -62,14 +59,13 @@ static bool read_options(struct test_run *t, struct error *err) {
   command_line_default(line, "strict", "true");
   // A suite that has only met a single server may fail because it reads from a secondary.
   t->only_explains = !wants_report(line);
-  if (t->only_explains && (has_single_members(line->options) || command_line_next(line, "record", NULL))) return true;
+  if (t->only_explains && (options_int(line->options, "members", 0) == 1 || command_line_next(line, "record", NULL)))
+    return true;
   if (!topology_is_plain(line->options) && !rules_have_key(&line->rules) && !methods_fail_operations(line->options))
     command_line_default(line, "shardAll", "true");
   command_line_default(line, "sites", "true");
   options_set(line->options, "record", "true");
-  if (!report_settings_read(line, &t->report, err)) return false;
-  t->report.lacks_secondaries = has_single_members(line->options);
-  return publish_check(t->arena, &t->report, err) &&
+  return report_settings_read(line, &t->report, err) && publish_check(t->arena, &t->report, err) &&
          configure_command_read(line, t->report.baseline, &t->cluster.configure, err);
 }
 
@@ -83,7 +79,9 @@ static void clear_earlier_run(const struct test_run *t) {
 
 static void install_helpers(struct test_run *t) {
   t->run = arena_printf(t->arena, "%s/%s", t->cluster.data, t->cluster.run);
-  if (options_has(t->line->options, "sites") && !hooks_install(t->arena, t->run))
+  bool has_hooks = options_has(t->line->options, "sites");
+  if (has_hooks && t->only_explains) t->loader = hooks_write_loader(t->arena);
+  if (has_hooks && !hooks_install(t->arena, t->run, t->loader))
     (void)fprintf(stderr, "Warning: findings will have no source lines, because %s cannot be written: %s.\n", t->run,
                   strerror(errno));
   if (!own_servers_offer(t->line, t->cluster.configure, t->run))
@@ -201,7 +199,9 @@ static const bson_t *run_once(struct test_run *t) {
       t->errors ? error_search_run(t->errors, t->line->words, &t->cluster, t->run) : child_run(t->line->words);
   warn_of_incidents(t);
   const bson_t *report = t->cluster.configure ? fetch_report(t) : NULL;
+  t->report.lacks_secondaries = !report || !doc_has(report, "staleReadsOnSecondaries");
   test_cluster_stop(&t->cluster);
+  if (t->loader) (void)unlink(t->loader);
   environment_restore(original);
   return report;
 }

@@ -7,6 +7,8 @@ const shims = path.join(__dirname, 'bin');
 // With this option, Node.js would exit because it may not read the hook.
 const PERMISSION_MODEL = /--(experimental-)?permission(\s|$)/;
 const option = process.env.SHARDLET_NODE_OPTIONS;
+// A run without a report loads the hook only to explain a failure, so the hook must never cause one.
+const isOptional = 'SHARDLET_OPTIONAL_HOOK' in process.env;
 
 /** @param {string} list the value of PATH */
 const withShimsFirst = list => [shims, ...list.split(':').filter(folder => folder !== shims)].join(':');
@@ -22,9 +24,9 @@ function withHooks(pairs, args) {
   return pairs.flatMap(pair => {
     const value = pair.slice(pair.indexOf('=') + 1);
     if (pair.startsWith('PATH=') && value.includes(shims)) return `PATH=${withShimsFirst(value)}`;
-    if (!pair.startsWith('NODE_OPTIONS=') || value.includes(option)) return pair;
-    if ([value, ...args].some(text => PERMISSION_MODEL.test(text))) return pair;
-    return [`NODE_OPTIONS=${option} ${value}`, 'SHARDLET_RESTORED=1'];
+    if (!pair.startsWith('NODE_OPTIONS=')) return pair;
+    if ([value, ...args].some(text => PERMISSION_MODEL.test(text))) return isOptional ? pair.replace(option, '') : pair;
+    return value.includes(option) ? pair : [`NODE_OPTIONS=${option} ${value}`, 'SHARDLET_RESTORED=1'];
   });
 }
 

@@ -1,7 +1,11 @@
 # shellcheck shell=sh
 # Restores the hooks that a script has removed by setting NODE_OPTIONS or PYTHONPATH, and runs the real program.
 case "${NODE_OPTIONS-} $* " in
-*"--permission "* | *"--experimental-permission "*) ;; # Node.js would exit, because it may not read the hook.
+*"--permission "* | *"--experimental-permission "*) # Node.js would exit, because it may not read the hook.
+  case ${SHARDLET_OPTIONAL_HOOK:+${NODE_OPTIONS-}} in
+  *"$SHARDLET_NODE_OPTIONS"*) NODE_OPTIONS=${NODE_OPTIONS%%"$SHARDLET_NODE_OPTIONS"*}${NODE_OPTIONS#*"$SHARDLET_NODE_OPTIONS"} ;;
+  esac
+  ;;
 *"${SHARDLET_NODE_OPTIONS-}"*) ;;
 *) export NODE_OPTIONS="$SHARDLET_NODE_OPTIONS${NODE_OPTIONS:+ $NODE_OPTIONS}" SHARDLET_RESTORED=1 ;;
 esac
