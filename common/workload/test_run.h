@@ -15,6 +15,8 @@
 // The file in the run's directory that a primary creates before the chaos kind `crashes` kills it. It holds the id of
 // the process as decimal text. No member crashes while the file exists.
 #define CRASH_FILE "crashed"
+// The beginning of a report's note that most suites get in every run, so that the terminal omits it.
+#define NOTE_ON_FEW_DOCUMENTS "There is too little data to judge"
 
 // The values of the setting `survey`, with which --saveBaseline searches for the findings that any seed could cause.
 // During a survey, chaos follows no schedule, and it reports each write that it could fail instead of failing it.

@@ -161,7 +161,8 @@ static const char *decide(struct arena *a, const struct family *f, const struct 
     *reason = "a collection with this name usually stays small";
     return "leave-unsharded";
   }
-  if (!c->sharded && c->n_unique > 0) {
+  // A collection has the default key again if a test has dropped it together with a conflicting unique index.
+  if (c->n_unique > 0 && (!c->sharded || !keeps_unique_indexes(c, c->key))) {
     *reason = c->n_unique > 1 && best == NULL
                   ? "no key that the operations use is compatible with all of its unique indexes"
                   : arena_printf(a, "the unique index %s allows no key that serves its operations well",

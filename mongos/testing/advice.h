@@ -56,6 +56,7 @@ void advisor_count_fields(struct advisor *x, const struct family *f); // Call it
 // `key` is NULL for {_id: "hashed"}.
 struct coverage coverage_of(struct arena *a, const struct collection_record *c, const struct shard_key *key);
 int64_t reach_sum(const int64_t by_reach[REACHES]);
+bool keeps_unique_indexes(const struct collection_record *c, const struct shard_key *key);
 bool key_has_few_values(const struct collection_record *c, const struct shard_key *key);
 // Returns whether the few values of a key are probably a property of the test data, as with a handful of tenants.
 bool key_may_have_more_values(struct arena *a, const struct collection_record *c, const struct shard_key *key);

@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/workload/names.h"
+#include "common/workload/test_run.h"
 #include "common/workload/testing/history.h"
 #include "common/workload/testing/report_parts.h"
 #include "common/workload/testing/saved_records.h"
@@ -351,8 +352,8 @@ static void append_notes(struct report *x, bson_t *reply) {
         x->n_unjudged > NAMED_IN_NOTE ? arena_printf(a, " and %zu more", x->n_unjudged - NAMED_IN_NOTE) : "";
     bson_array_add_str(&x->draft.notes,
                        arena_printf(a,
-                                    "There is too little data to judge how the keys of %s%s distribute inserts. A "
-                                    "collection needs at least %d documents.",
+                                    NOTE_ON_FEW_DOCUMENTS " how the keys of %s%s distribute inserts. A "
+                                                          "collection needs at least %d documents.",
                                     buf_str(&x->unjudged), more, ENOUGH_SAMPLES));
   }
   draft_append_notes(&x->draft, reply);

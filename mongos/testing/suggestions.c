@@ -270,7 +270,7 @@ static bool collect_traits(void *ctx, const void *key, size_t len, void *value) 
   return true;
 }
 
-static bool keeps_unique_indexes(const struct collection_record *c, const struct shard_key *key) {
+bool keeps_unique_indexes(const struct collection_record *c, const struct shard_key *key) {
   for (size_t i = 0; i < c->n_unique; i++) {
     if (!shard_key_allows_unique(key, c->unique[i])) return false;
   }

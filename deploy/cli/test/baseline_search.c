@@ -144,8 +144,8 @@ bool baseline_search_save(const struct baseline_search *s, const struct output_f
     (void)print_error(&err);
     return false;
   }
-  (void)fprintf(stderr, "The baseline was written to %s. It has %s from %s.\n", text_plain(a, file->shown),
-                text_count(a, (int64_t)map_count(s->groups), "finding"), text_count(a, s->runs, "run"));
+  (void)fprintf(stderr, "The baseline was written to %s. It results from %s.\n", text_plain(a, file->shown),
+                text_count(a, s->runs, "run"));
   if (keeps_guesses(s))
     (void)fprintf(stderr,
                   "The command failed without a finding until chaos spared %s. The file lists them under \"spared\".\n",

@@ -1,6 +1,9 @@
 #include "deploy/cli/test/report.h"
 
+#include <string.h>
+
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/test/errors/wording.h"
 #include "deploy/cli/test/reading.h"
@@ -52,8 +55,15 @@ static void read_notes(struct report *r) {
   struct sentences notes = {0};
   const char *counts = count_note(r);
   if (counts) sentences_add(a, &notes, counts);
-  sentences_add_array(a, &notes, r->source, "notes");
+  const char *note, *routine = NULL;
+  for (struct array_reader given = array_at(r->source, "notes"); array_next_str(&given, &note);) {
+    if (!strncmp(note, NOTE_ON_FEW_DOCUMENTS, strlen(NOTE_ON_FEW_DOCUMENTS)))
+      routine = note;
+    else
+      sentences_add(a, &notes, note);
+  }
   r->n_main_notes = notes.n;
+  if (routine) sentences_add(a, &notes, routine);
   note_clean_ups(r, &notes);
   sentences_add_array(a, &notes, part_at(a, r->source, "chaos"), "notes");
   read_errors(r, &notes);

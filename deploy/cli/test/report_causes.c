@@ -134,10 +134,11 @@ static void add_effect_of_faults(struct ranking *x, const char *kind, const char
 }
 
 // Under a key that the user has chosen, a conflicting index is rejected. The default key gives way to it.
-static void add_rejected_indexes(struct ranking *x) {
+static void add_rejections(struct ranking *x, bool known) {
+  add_issues(x, "rejected", known, NULL); // those of the tests are findings too
   struct report *r = x->report;
   for (struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
-    if (issue->known || strcmp(issue->first->kind->name, "unique-index-conflict") != 0) continue;
+    if (issue->known != known || strcmp(issue->first->kind->name, "unique-index-conflict") != 0) continue;
     if (issue->collection && !issue->collection->is_sharded) continue;
     issue->is_cause = true;
     add_cause(r, &x->cap, (struct cause){.text = issue->first->kind->title, .issue = issue});
@@ -217,18 +218,19 @@ static const char *conclusion_of(const struct report *r) {
 void read_causes(struct report *r) {
   if (!r->settings->exit_code) return;
   struct ranking x = {.report = r};
-  add_issues(&x, "rejected", false, NULL); // those of the tests are findings too
-  add_rejected_indexes(&x);
+  add_rejections(&x, false);
   add_errors_of_faults(&x);
   if (!r->settings->lacks_secondaries)
     add_kind(&x, "stale-read", r->plain_set ? "If the suite expects a single server, pass --members 1." : NULL);
   add_effect_of_faults(&x, "outside-transaction", NULL);
   add_kind(&x, "parallel-in-transaction", NULL);
+  // The baseline accepts these findings, but it cannot keep them from failing a test.
+  add_rejections(&x, true);
+  if (!r->settings->lacks_secondaries) add_issues(&x, "stale-read", true, NULL);
   add_order(&x);
   add_aborted_transactions(&x);
   add_unknown_outcomes(&x);
   add_traces_of_sharding(&x);
-  if (!r->n_causes) add_issues(&x, "rejected", true, NULL);
   r->failure =
       arena_printf(r->arena, "The command failed with exit code %d.%s", r->settings->exit_code, conclusion_of(r));
 }

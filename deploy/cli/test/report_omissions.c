@@ -67,7 +67,7 @@ static const char *test_files_text(const struct report *r) {
     }
   }
   if (map_count(seen) > NAMED_FILES) text = arena_printf(a, "%s and %zu more", text, map_count(seen) - NAMED_FILES);
-  return *text ? arena_printf(a, " The report files list their queries, from %s.", text) : "";
+  return *text ? arena_printf(a, " They come from %s.", text) : "";
 }
 
 // --- untested features ---

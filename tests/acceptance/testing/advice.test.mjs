@@ -131,7 +131,7 @@ test('a key is not saved if it would add findings or errors', async () => {
   for (const n of range(14)) await db.collection('unique').findOne(n < 2 ? { [`f${n}`]: 1 } : { tenant: n });
   const r = await report();
   assert.deepEqual(r.saved, []);
-  assert.match(r.text, /worse\.unique +\{tenant: 1\} would target 86%/);
+  assert.match(r.text, /worse\.unique: \{tenant: 1\} would target 86%/);
   assert.match(r.comments, /upserts: .* would fail[^]*writes: .* would lack the key/);
 });
 

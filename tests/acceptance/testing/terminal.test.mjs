@@ -50,6 +50,7 @@ test('a merged finding shows the caller of its own line', async () => {
   const { text } = await run([...ONE, '--shardKey', 'shop.c={k: 1}', '--report=r.sarif'], application, `const callers = require('./src/callers.cjs');
     for (let n = 0; n < 2; n++) await callers.first(db);
     for (const field of 'xyz') await callers.second(db, field);`);
+  assert.doesNotMatch(text, /too little data/);
   assert.match(text, /src\/app\.cjs:1 \(\+1\) .*\n +called from src\/callers\.cjs:2\n/);
   const messages = JSON.parse(read('r.sarif')).runs[0].results.map(r => [r.locations[0].physicalLocation.region.startLine, /callers\.cjs/.test(r.message.text)]);
   assert.deepEqual(messages, [[1, true], [2, false]]);
@@ -78,11 +79,23 @@ test('a failure without a known cause blames no absorbed fault', async () => {
   assert.deepEqual(causesOf(text), []);
 });
 
-test('a rejected index is the cause, although no other operation has run', async () => {
-  const { text } = await run([...ONE, '--shardKey', 'shop.c={k: 1}'], "exports.open = db => db.collection('c').createIndex({ a: 1 }, { unique: true });",
-    'await app.open(db).catch(() => { process.exitCode = 1; });');
-  assert.deepEqual(causesOf(text), ['A unique index conflicts with the key'], text);
-  assert.doesNotMatch(text, /no operation reached/);
+test('a rejected index is the cause, although no other operation has run or the baseline accepts it', async () => {
+  for (const option of ['--report=b.json', '--baseline=b.json']) {
+    const { text } = await run([...ONE, '--shardKey', 'shop.c={k: 1}', option], "exports.open = db => db.collection('c').createIndex({ a: 1 }, { unique: true });",
+      'await app.open(db).catch(() => { process.exitCode = 1; });');
+    assert.deepEqual(causesOf(text), ['A unique index conflicts with the key'], text);
+    assert.doesNotMatch(text, /no operation reached/);
+  }
+});
+
+test('the default key is not saved if a unique index has conflicted with it before a drop', async () => {
+  await run([...ONE, '--saveKeys=keys.yaml'], "exports.get = (db, _id) => db.collection('c').findOne({ _id });", `
+    await db.collection('c').createIndex({ x: 1 }, { unique: true });
+    await db.dropDatabase();
+    await db.collection('c').insertMany(Array.from({ length: 12 }, (_, _id) => ({ _id })));
+    for (let n = 0; n < 12; n++) await app.get(db, n);`);
+  assert.match(read('keys.yaml'), /# shop\.c: .*unique index \{x: 1\}/);
+  assert.doesNotMatch(read('keys.yaml'), /"shop\.c"/);
 });
 
 test('a rollback during the run is named', async () => {

@@ -124,7 +124,7 @@ test('a server that the suite starts and kills gets errors', async () => {
 test('a baseline accepts a finding after its line has moved, and every format has a new one', async t => {
   const original = read('app.cjs');
   t.after(() => write('app.cjs', original));
-  assert.match((await search(0, ['--saveBaseline', 'b.json'], node('test/plain.cjs', 'dropped'))).stderr, /It has 1 finding from 2 runs/);
+  assert.match((await search(0, ['--saveBaseline', 'b.json'], node('test/plain.cjs', 'dropped'))).stderr, /It results from 2 runs/);
   write('app.cjs', `\n${original}`);
   const formats = ['xml', 'md', 'html', 'sarif'], options = ['--baseline', 'b.json', ...formats.flatMap(format => ['--report', `r.${format}`])];
   const { findings, report, stdout } = await search(1, options, node('test/plain.cjs', 'dropped,thrown'), { GITHUB_ACTIONS: 'true' });
