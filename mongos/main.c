@@ -317,6 +317,8 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   fail_points_init(&rt->parameters, ON_ROUTER);
   rt->spill_files = spill_files_new(rt->arena, rt->loop, NULL, &rt->parameters);
   rt->ordered_together = true;
+  static bool no_table_scans; // has no effect, as on MongoDB's router
+  parameters_add_bool(&rt->parameters, "notablescan", &no_table_scans, true);
   parameters_add_bool(&rt->parameters, "orderedWritesTogether", &rt->ordered_together, true);
   parameters_add_int(&rt->parameters, "loadBalancerPort", &rt->load_balancer_port, 0, UINT16_MAX, false);
   rt->sessions = logical_sessions_new(&rt->parameters);

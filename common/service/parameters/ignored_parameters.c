@@ -70,7 +70,6 @@ bool parameter_belongs_to_one_role(const char *name) {
                                          "transactionLifetimeLimitSeconds",
                                          "ttlMonitorEnabled",
                                          "ttlMonitorSleepSecs",
-                                         "notablescan",
                                          "loadBalancerPort",
                                          NULL};
   return matches(patterns, name);

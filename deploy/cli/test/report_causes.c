@@ -57,21 +57,24 @@ static const char *places_text(const struct report *r, const struct requests *li
 
 // --- the requests that a cause names ---
 
-// Returns whether a finding's statement ran inside a transaction. The finding has the transaction's start among its
-// callers. Without source lines, only the collection can tell.
-static bool belongs_to(const struct report *r, const bson_t *finding, const bson_t *transaction) {
+// A transaction is explained if a finding's statement ran inside it. The finding then has the transaction's start among
+// its callers. Without source lines, only the collection can tell. Returns the set of these positions and collections.
+static struct map *explained_places(const struct report *r, const struct requests *findings) {
   struct arena *a = r->arena;
-  const char *start = position_text(a, part_at(a, transaction, "sites.0"));
-  if (!*start) return !strcmp(namespace_text(r, finding), namespace_text(r, transaction));
-  for (const bson_t **frame = array_docs(a, main_stack(a, finding), "frames", NULL); *frame; frame++)
-    if (!strcmp(start, position_text(a, *frame))) return true;
-  return !strcmp(start, position_text(a, part_at(a, finding, "sites.0")));
+  struct map *places = map_in_arena(a);
+  for (size_t i = 0; i < findings->n; i++) {
+    const bson_t *finding = findings->all[i];
+    (void)map_puts(places, namespace_text(r, finding), places);
+    (void)map_puts(places, position_text(a, part_at(a, finding, "sites.0")), places);
+    for (const bson_t **frame = array_docs(a, main_stack(a, finding), "frames", NULL); *frame; frame++)
+      (void)map_puts(places, position_text(a, *frame), places);
+  }
+  return places;
 }
 
-static bool is_explained(const struct report *r, const struct requests *findings, const bson_t *transaction) {
-  for (size_t i = 0; i < findings->n; i++)
-    if (belongs_to(r, findings->all[i], transaction)) return true;
-  return false;
+static bool is_explained(const struct report *r, const struct map *places, const bson_t *transaction) {
+  const char *start = position_text(r->arena, part_at(r->arena, transaction, "sites.0"));
+  return map_gets(places, *start ? start : namespace_text(r, transaction)) != NULL;
 }
 
 static void add_suspects(const struct report *r, const char *cause, struct requests *list) {
@@ -170,11 +173,12 @@ static void add_order(struct ranking *x) {
 static void add_aborted_transactions(struct ranking *x) {
   struct report *r = x->report;
   struct requests all = {0}, unexplained = {0};
+  const struct map *explained = explained_places(r, &x->of_faults);
   add_events(r, fault_kinds_with(ABORTS_TRANSACTION), EFFECT_REPETITION, &all);
   add_events(r, fault_kinds_with(ABORTS_TRANSACTION), EFFECT_UNKNOWN, &all);
   add_suspects(r, "retry", &all); // a failover or a migration also aborts transactions
   for (size_t i = 0; i < all.n; i++)
-    if (!is_explained(r, &x->of_faults, all.all[i])) add_request(r->arena, &unexplained, all.all[i]);
+    if (!is_explained(r, explained, all.all[i])) add_request(r->arena, &unexplained, all.all[i]);
   add_requests(x, &unexplained, "A transaction was aborted", "Its callback runs again, so it must be safe to repeat.");
 }
 
@@ -218,15 +222,16 @@ static const char *conclusion_of(const struct report *r) {
 void read_causes(struct report *r) {
   if (!r->settings->exit_code) return;
   struct ranking x = {.report = r};
+  bool has_secondaries = doc_has(r->source, "staleReadsOnSecondaries");
   add_rejections(&x, false);
   add_errors_of_faults(&x);
-  if (!r->settings->lacks_secondaries)
+  if (has_secondaries)
     add_kind(&x, "stale-read", r->plain_set ? "If the suite expects a single server, pass --members 1." : NULL);
   add_effect_of_faults(&x, "outside-transaction", NULL);
   add_kind(&x, "parallel-in-transaction", NULL);
   // The baseline accepts these findings, but it cannot keep them from failing a test.
   add_rejections(&x, true);
-  if (!r->settings->lacks_secondaries) add_issues(&x, "stale-read", true, NULL);
+  if (has_secondaries) add_issues(&x, "stale-read", true, NULL);
   add_order(&x);
   add_aborted_transactions(&x);
   add_unknown_outcomes(&x);

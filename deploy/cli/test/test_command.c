@@ -199,7 +199,6 @@ static const bson_t *run_once(struct test_run *t) {
       t->errors ? error_search_run(t->errors, t->line->words, &t->cluster, t->run) : child_run(t->line->words);
   warn_of_incidents(t);
   const bson_t *report = t->cluster.configure ? fetch_report(t) : NULL;
-  t->report.lacks_secondaries = !report || !doc_has(report, "staleReadsOnSecondaries");
   test_cluster_stop(&t->cluster);
   if (t->loader) (void)unlink(t->loader);
   environment_restore(original);

@@ -23,7 +23,6 @@ struct report_settings {
   const char *const *fail_on;      // kinds of findings; ends with NULL
   const struct baseline *baseline; // NULL without --baseline
   int exit_code;                   // of the command of `shardlet test`
-  bool lacks_secondaries;          // no secondary has served a stale read of that run
   const char *repetition;          // lines that say how to repeat that run, for the terminal; may be NULL
 };
 

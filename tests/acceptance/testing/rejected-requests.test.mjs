@@ -106,6 +106,7 @@ test('a request that a replica set also rejects is no finding, and neither is an
     pipeline({ $set: { _id: [1] } }, { $merge: 'other' }),
     () => router.db('local').command({ find: 'oplog.rs', comment: 'shardlet:allow' }),
   ]) await assert.rejects(send);
+  await admin.command({ setParameter: 1, notablescan: false });
   assert.deepEqual(summary(await report()), []);
 });
 
