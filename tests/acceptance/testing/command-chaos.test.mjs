@@ -116,7 +116,8 @@ test('the report of a running set survives a failover and the loss of its majori
   await assert.rejects(c.updateMany({}, { $inc: { n: 1 } }));
   await client.close();
   await cluster.stepDown('rs0');
-  assert.match(await expectExit(1, ['report', '--uri', cluster.uri, '--failOn=all']), /only 'shardlet test' loads hooks/);
+  await expectExit(1, ['report', '--uri', cluster.uri, '--failOn=all', '--report=running.html']);
+  assert.match(read('running.html'), /shardlet test.* loads hooks/);
   for (const name of ['rs0-1', 'rs0-2']) await cluster.kill(name);
   assert.deepEqual((await cluster.report()).findings.map(finding => [finding.kind, finding.labels]), [['not-retried', ['counting']]]);
   await expectExit(2, ['report', '--data', cluster.data, '--saveKeys=k.yaml']);
