@@ -25,7 +25,10 @@ struct session_scan {
   // The remaining fields describe a scan of a range.
   const uint8_t *collection; // NULL in a scan by name
   const uint8_t *omitted;    // may be NULL
+  const char *ns;
   struct key min, max;
+  int64_t selected_txn; // of the last selected record of the session `at`, or -1
+  uint64_t last_time;   // of the last record that was read
 };
 
 // --- choosing the sessions ---
@@ -64,16 +67,22 @@ static void sort_sessions(struct session_scan *x) {
   x->n = kept;
 }
 
+static bool add_any_session(void *scan, const void *lsid, size_t len, void *session) {
+  add_session(scan, session);
+  return true;
+}
+
 struct session_scan *session_scan_range(struct arena *a, struct store *s, const struct collection *c, struct key min,
                                         struct key max) {
   struct session_scan *x = new_scan(a, s);
   shard_key_normalize_range(c->shard_key, &min, &max);
   x->collection = arena_memdup(a, c->uuid, sizeof c->uuid);
+  x->selected_txn = -1;
   x->min = min;
   x->max = max;
   add_name(x, c->ns, 0);
-  const struct session_group *g = session_index_collection(sessions_index(s), c->uuid);
-  for (const struct group_member *m = g ? g->newest : NULL; m; m = m->older) add_session(x, m->session);
+  x->ns = arena_strdup(a, c->ns);
+  map_each(sessions_index(s)->by_lsid, add_any_session, x);
   sort_sessions(x);
   return x;
 }
@@ -179,31 +188,60 @@ static void append_record(const struct session_scan *x, const struct row *r, boo
   bson_destroy(&record);
 }
 
+// Returns 0 if the record has no time.
+static uint64_t time_of(const struct row *r) {
+  bson_t reply;
+  uint64_t time;
+  doc_view(&reply, r->reply.data, r->reply.len);
+  return doc_timestamp(&reply, RECORD_TIME_FIELD, &time) ? time : 0;
+}
+
+static bool is_recent(const struct session_scan *x, uint64_t time) {
+  return time && (int64_t)(time >> 32) * 1000 >= x->store->entry_wall - SESSION_IDLE_MS;
+}
+
 // A copy renews a record's session, so an old record counts as nameless. Otherwise the shards could pass it to each
 // other forever.
 static bool has_selected_name(const struct session_scan *x, const struct row *r) {
   bson_t reply;
-  uint64_t time;
   doc_view(&reply, r->reply.data, r->reply.len);
-  if (!doc_timestamp(&reply, RECORD_TIME_FIELD, &time)) return false;
-  bool recent = (int64_t)(time >> 32) * 1000 >= x->store->entry_wall - SESSION_IDLE_MS;
-  return recent && map_gets(x->names, doc_str(&reply, RECORD_NAME_FIELD, ""));
+  return is_recent(x, time_of(r)) && map_gets(x->names, doc_str(&reply, RECORD_NAME_FIELD, ""));
 }
 
 static bool is_of(const struct row *r, const uint8_t *collection) {
   return collection && r->uuid.len == 16 && !memcmp(r->uuid.data, collection, 16);
 }
 
-static void select_by_range(const struct session_scan *x, const struct row *r, struct bson_array *out) {
-  if (is_of(r, x->omitted)) return;
-  if (r->has_key && is_of(r, x->collection)) {
-    if (key_compare(r->key, x->min) >= 0 && (!x->max.len || key_compare(r->key, x->max) < 0))
-      append_record(x, r, true, out);
-    return;
-  }
+// Returns false if the session's other records cannot be selected.
+static bool select_by_range(struct session_scan *x, const struct row *r, struct bson_array *out) {
+  const struct session_group *g = session_index_collection(sessions_index(x->store), x->collection);
+  x->last_time = time_of(r);
+  if (!g || !session_membership(r->session, g)) return false;
+  if (is_of(r, x->omitted)) return true;
+  bool keyed = r->has_key && is_of(r, x->collection);
   // If the collection had another shard key or none, or the name had another collection, a retry can reach any range.
   bool related = !r->has_key && r->uuid.len == 16 && successor_related(r->uuid.data, x->collection);
-  if (related || has_selected_name(x, r)) append_record(x, r, false, out);
+  bool selected = keyed ? key_compare(r->key, x->min) >= 0 && (!x->max.len || key_compare(r->key, x->max) < 0)
+                        : related || has_selected_name(x, r);
+  if (!selected) return true;
+  append_record(x, r, keyed, out);
+  x->selected_txn = r->session->txn;
+  return true;
+}
+
+// The session's earlier writes have lost their records, so any of them may have been in the range. The marker has the
+// previous transaction number, because statements of the latest one may still be on their way to the range.
+static void mark_earlier_writes(const struct session_scan *x, struct bson_array *out) {
+  const struct session *session = map_get(sessions_index(x->store)->by_lsid, x->lsids[x->at], sizeof *x->lsids);
+  if (!session || session->txn <= 0 || session->txn == x->selected_txn || !is_recent(x, x->last_time)) return;
+  bson_t reply = BSON_INITIALIZER, marker = BSON_INITIALIZER;
+  BSON_APPEND_UTF8(&reply, RECORD_NAME_FIELD, x->ns);
+  doc_append_ts(&reply, RECORD_TIME_FIELD, x->last_time);
+  session_make_marker(session->lsid, session->txn - 1, &reply, &marker);
+  BSON_APPEND_BOOL(&marker, "marker", true);
+  bson_array_add(out, &marker);
+  bson_destroy(&marker);
+  bson_destroy(&reply);
 }
 
 // Returns false if a marker stands for the session's other records too. That keeps a drop cheap after a bulk load.
@@ -255,10 +293,7 @@ static bool read_session(struct session_scan *x, sqlite3_stmt *q, size_t *bytes,
     r.key = column_key(q, 2);
     r.uuid = column_key(q, 3);
     *bytes += BSON_MAX(r.reply.len + r.key.len, ROW_BYTES);
-    if (x->collection)
-      select_by_range(x, &r, out);
-    else if (!select_by_name(x, &r, out))
-      return true;
+    if (!(x->collection ? select_by_range(x, &r, out) : select_by_name(x, &r, out))) return true;
   }
   return false;
 }
@@ -270,7 +305,11 @@ bool session_scan_next(struct session_scan *x, bson_t *array) {
   sqlite3_stmt *q = db_prepare(
       d, "SELECT stmt, reply, key, uuid FROM statements WHERE lsid = ? AND stmt > ? AND txn = ? ORDER BY stmt");
   struct bson_array out = {.bson = array, .n = bson_count_keys(array)};
-  for (size_t bytes = 0; x->at < x->n && read_session(x, q, &bytes, &out); x->at++) x->last_stmt = INT64_MIN;
+  for (size_t bytes = 0; x->at < x->n && read_session(x, q, &bytes, &out); x->at++) {
+    if (x->collection) mark_earlier_writes(x, &out);
+    x->last_stmt = INT64_MIN;
+    x->selected_txn = -1;
+  }
   sqlite3_finalize(q);
   return x->at < x->n;
 }

@@ -9,6 +9,8 @@ struct session_scan;
 
 // Selects the records of statements that wrote in [min, max) of the collection. An empty `max` is no limit. The keys must
 // outlive the scan. The records of earlier collections with the same name need a scan by name with `except`.
+// Every other recent session gets a marker (session_names.h) for its previous transaction number, so that the recipient
+// rejects a delayed attempt of an earlier write. Such a marker has the field `marker`, and it belongs to no collection.
 struct session_scan *session_scan_range(struct arena *a, struct store *s, const struct collection *c, struct key min,
                                         struct key max);
 // Makes a scan of a range omit the records that were last stored for this successor of the collection.
@@ -18,7 +20,7 @@ struct name_selection {
   // A namespace, or a database for those of its namespaces that have no collection in this store. The empty name stands
   // for all databases.
   const char *name;
-  // If it is not NULL, the scan omits the sessions that session_scan_range() reads for the collection with this UUID.
+  // If it is not NULL, the scan omits the sessions that have a record of the collection with this UUID.
   const uint8_t *except;
   // The scan omits records that were delivered to all of these. A string must never stand for another replica set's data
   // later, and it must outlive the scan. Without recipients, the scan omits nothing.

@@ -347,6 +347,11 @@ bool store_session_wrote_to(struct store *s, const uint8_t lsid[16], int64_t txn
   return same;
 }
 
+bool store_session_ends_in(struct store *s, const uint8_t lsid[16], const uint8_t collection[16]) {
+  const struct session *session = map_get(s->sessions->index.by_lsid, lsid, 16);
+  return session && store_session_wrote_to(s, lsid, session->txn, session->highest, collection);
+}
+
 // --- markers ---
 
 // A batch has far fewer statements, so the ids of markers are free. They are stored, so the hash must not change.

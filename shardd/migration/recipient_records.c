@@ -6,6 +6,8 @@
 
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/store/catalog/description.h"
+#include "common/store/session_time.h"
 #include "shardd/migration/recipient.h"
 #include "shardd/peer.h"
 
@@ -20,10 +22,16 @@ static void add_record(struct write *w, const struct collection *c, const bson_t
   bson_value_t sk;
   struct key key = {0};
   if (!doc_uuid(record, "l", lsid) || !doc_doc(record, "r", &reply)) return;
+  int64_t txn = doc_i64(record, "t", 0);
+  int32_t stmt = (int32_t)doc_i64(record, "s", 0);
+  // Each migration brings a marker for most sessions of its donor, so this shard often has the marker already.
+  // A marker is stored without the collection, so that migrations stop passing it on when it is old.
+  bool is_marker = doc_has(record, "marker");
+  if (is_marker && (txn < store_session_txn_number(c->store, lsid) || store_session_time(c->store, lsid, txn, stmt)))
+    return;
   bool has_key = doc_value(record, "sk", &sk) && sk.value_type == BSON_TYPE_BINARY;
   if (has_key) key = (struct key){.data = sk.value.v_binary.data, .len = sk.value.v_binary.data_len};
-  change_session(write_changes(w), lsid, doc_i64(record, "t", 0), (int32_t)doc_i64(record, "s", 0), &reply, c,
-                 has_key ? &key : NULL);
+  change_session(write_changes(w), lsid, txn, stmt, &reply, is_marker ? NULL : c, has_key ? &key : NULL);
 }
 
 void records_add(struct write *w, const struct collection *c, const struct record_list *l) {

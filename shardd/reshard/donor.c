@@ -177,10 +177,12 @@ bool donor_append_checksum(const struct donor *d, bson_t *reply, struct error *e
   return true;
 }
 
-// Returns true if the record's session has a newer transaction number. This shard does not keep such a record either.
+// Returns true if the record's session has since written to this collection with a newer transaction number. The capture
+// has that write's record, which makes the recipients reject the older number.
 static bool is_outdated(const struct donor *d, const bson_t *record) {
   uint8_t lsid[16];
-  return doc_uuid(record, "l", lsid) && doc_i64(record, "t", 0) < store_session_txn_number(d->store, lsid);
+  return doc_uuid(record, "l", lsid) && doc_i64(record, "t", 0) < store_session_txn_number(d->store, lsid) &&
+         store_session_ends_in(d->store, lsid, d->clone.routing->collection.uuid);
 }
 
 static bool send_record(struct operation *op, struct donor *d, const bson_t *record, struct error *err) {

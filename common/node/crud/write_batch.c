@@ -44,8 +44,8 @@ static bool enter(struct batch *b, struct error *err) {
   // A marker can arrive while the command waits for a critical section.
   return !b->retryable || !store_session_has_marker(b->n->store, b->client->lsid, b->client->txn_number, b->ns) ||
          error_set(err, INCOMPLETE_TRANSACTION_HISTORY,
-                   "Some or all statements of this write were executed before %s was dropped, renamed or sharded, and "
-                   "their results are no longer available",
+                   "Statements of this write may have been executed before %s was dropped, renamed, sharded or moved, "
+                   "and their results are no longer available",
                    b->ns);
 }
 

@@ -89,10 +89,12 @@ export const reshard = c => admin.command({
   reshardCollection: c.namespace, key: { k: 'hashed' }, shardDistribution: [{ shard: 'sh2' }], numInitialChunks: 1,
 });
 
-/** Returns a function that sends the same retryable increment each time. */
+/** Returns a function that sends a retryable increment in one session. By default, it sends the same write each time. */
 export function retryableIncrement(c, k) {
   const session = router.startSession();
   session.serverSession.id = { id: new UUID() }; // a pooled session may have used the transaction number
-  const updates = [{ q: { k }, u: { $inc: { n: 1 } }, upsert: true }];
-  return (txnNumber = 2) => router.db(c.dbName).command({ update: 'c', updates, txnNumber: Long.fromInt(txnNumber) }, { session });
+  return (txnNumber = 2, key = k, target = c) => {
+    const updates = [{ q: { k: key }, u: { $inc: { n: 1 } }, upsert: true }];
+    return router.db(target.dbName).command({ update: 'c', updates, txnNumber: Long.fromInt(txnNumber) }, { session });
+  };
 }
