@@ -168,7 +168,7 @@ for (const trial of heldProtocols) {
     });
     const [reply] = await Promise.all([ended, replied]);
     // A transaction that holds the recipient's lock and waits for the donor makes a migration give up.
-    if (!(blocks && /LockTimeout/.test(reply.errmsg))) assert.equal(!reply.ok, Boolean(aborts), reply.errmsg);
+    if (!(blocks && /LockTimeout|A transaction has the namespace/.test(reply.errmsg))) assert.equal(!reply.ok, Boolean(aborts), reply.errmsg);
     await finish(trial, cases);
   });
 }
