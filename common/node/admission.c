@@ -8,6 +8,7 @@
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/final_reply.h"
 #include "common/node/internal.h"
+#include "common/node/operation_time.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/status.h"
@@ -174,8 +175,7 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   if (!repl_config(n->repl) || n->own->standalone) return; // no clock before the set is initiated, or without one
   if (!err && reports_write_position(r)) repl_append_write_position(n->repl, reply);
   cluster_clock_append(&n->clock, reply);
-  uint64_t ts = r->conn && !err ? operation_event_time(r->op) : 0;
-  if (ts && is_from_daemon(r)) doc_append_ts(reply, EVENT_TIME_FIELD, ts);
-  if (!ts) ts = r->operation_time ? r->operation_time : repl_last_applied(n->repl).ts;
+  uint64_t ts = request_operation_time(r, !err);
+  if (r->conn && !err && operation_event_time(r->op) && is_from_daemon(r)) doc_append_ts(reply, EVENT_TIME_FIELD, ts);
   if (ts) doc_append_ts(reply, "operationTime", ts);
 }

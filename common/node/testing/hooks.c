@@ -1,6 +1,7 @@
 // The hooks around a member's requests.
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/node/operation_time.h"
 #include "common/node/testing/internal.h"
 #include "common/workload/testing/aimed.h"
 #include "common/workload/testing/attempts.h"
@@ -88,8 +89,7 @@ static void observe_for_stale_reads(const struct request *r, const bson_t *reply
   int64_t acknowledged = acknowledging_members(r->has_write_concern ? &r->write_concern : NULL, reply);
   struct served_request served = {.source = source_of(r),
                                   .on_secondary = repl_state(n->repl) == MEMBER_SECONDARY,
-                                  .operation_time =
-                                      r->operation_time ? r->operation_time : repl_last_applied(n->repl).ts,
+                                  .operation_time = request_operation_time(r, true),
                                   .is_on_all_members = acknowledged && acknowledged >= members_with_data(r)};
   stale_reads_observe(r, reply, &served);
 }

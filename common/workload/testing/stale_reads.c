@@ -228,11 +228,13 @@ static bool log_read(void *access, const struct statement *s) {
     reader->samples[reader->n++].count = 0;
     x->log->n_samples++;
   }
+  // If the process is preempted between the two clocks, the read must not seem to precede the client's earlier write.
+  int64_t elapsed_us = clock_mono_us() - operation_started_us(r->op);
   struct read_sample *last = &reader->samples[reader->n - 1];
   *last = (struct read_sample){.sender = x->sender,
                                .program = x->served->source == SOURCE_SELECTED ? client_program(r) : 0,
                                .after_cluster_time = r->after_cluster_time,
-                               .began_us = tracker_wall_us() - (clock_mono_us() - operation_started_us(r->op)),
+                               .began_us = tracker_wall_us() - elapsed_us,
                                .count = last->count + 1};
   return true;
 }

@@ -88,6 +88,16 @@ function commonCases(options) {
     }));
   });
 
+  // The member applies the other writes together with the session's write, so its own time is later than that of the reply.
+  test('a causal session is no finding while other collections are written', () => expect([], [], async (c, client, db) => {
+    for (let i = 0; i < 60; i++) {
+      await client.withSession(async session => {
+        await Promise.all([0, 1, 2, 3, 4, 5, 6, 7].map(k => k === i % 8 ? c.insertOne({}, { session }) : db.collection('other').insertOne({})));
+        await c.findOne({}, { ...LAGGING, session });
+      });
+    }
+  }));
+
   test('correct reads are no finding', () => expect([], [], async (c, client, db) => {
     const other = new MongoClient(cluster.uri, { appName: client.options.appName });
     await other.db(db.databaseName).collection('foreign').insertOne({}).finally(() => other.close());
