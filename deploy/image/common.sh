@@ -13,6 +13,10 @@ INITIATOR=$INITIALIZING-shell
 # initiates_set [FILE...]: succeeds if one of the files, or else the input, initiates a replica set outside a line comment.
 initiates_set() { grep -qsE '^[[:space:]]*((/[^/]|[^/#[:space:]]).*)?(rs\.initiate|replSetInitiate)' "$@"; }
 
+# Matches a command that starts a server.
+# shellcheck disable=SC2034 # the other scripts use it
+STARTS_SERVER='(^|[^[:alnum:]_-])(mongo[ds]|shardd|configsvr|shardlet (up|test))([[:space:];&]|$)'
+
 # The user that servers run as. It is also the id of that user's group.
 server_uid=10001
 

@@ -262,8 +262,7 @@ run_daemon() {
 
 # A client or a shell that runs with the service's variables gets no warning.
 run_other() {
-  local starts_server='(^|[^[:alnum:]_-])(mongo[ds]|shardd|configsvr|shardlet (up|test))([[:space:];&]|$)'
-  if [[ $* =~ $starts_server && $* != *entrypoint.sh* ]]; then
+  if [[ $* =~ $STARTS_SERVER && $* != *entrypoint.sh* ]]; then
     [[ ${BASH_REMATCH[2]} == shardlet* ]] ||
       warn_of_ignored "the container's own command starts the server. Run it through docker-entrypoint.sh." FAULTS REALISTIC ROLLBACKS
     warn_of_ignored "the container has a command of its own. Only the default command and 'cluster' read it." SHARDS MEMBERS

@@ -1,14 +1,32 @@
 #!/bin/bash
 # The image's health check. It succeeds if a daemon is ready and no daemon has died without being told to.
+# Without --needsDaemon, it also succeeds in a container that only runs clients, as MongoDB's image has no check.
 # A daemon writes its pid to a file when it is ready, and deletes that file when it shuts down.
 # shellcheck source=deploy/image/common.sh
 . /usr/lib/shardlet/image/common.sh
+
+# Succeeds if the command line of a process, or a script that it names, mentions a server.
+may_start_daemon() {
+  local process words word
+  for process in /proc/[0-9]*; do
+    mapfile -d '' words 2>/dev/null <"$process/cmdline" || continue
+    # The arguments of `docker run --init` remain those of the entry point, whatever it has become.
+    [[ ${words[0]:-} != */docker-init && ${words[*]} != *health.sh* ]] || continue
+    [[ ! ${words[*]} =~ $STARTS_SERVER ]] || return 0
+    for word in "${words[@]:1}"; do
+      [[ $word == /* ]] || word=$process/cwd/$word
+      [[ ! -f $word ]] || ! head -c 1000000 "$word" 2>/dev/null | grep -qE "$STARTS_SERVER" || return 0
+    done
+  done
+  return 1
+}
+
 ! is_initializing || fail "The initialization scripts are running."
 # Only the launcher knows which daemons were killed on request.
 [[ -z $(launcher_pid) ]] || exec shardlet status
 shopt -s nullglob
 files=("${SHARDLET_RUN_PREFIX:-/dev/shm/shardlet-daemon-}"*)
-((${#files[@]})) || fail "No daemon is ready."
+if ((${#files[@]} == 0)) && { [[ ${1:-} == --needsDaemon ]] || may_start_daemon; }; then fail "No daemon is ready."; fi
 for file in "${files[@]}"; do
   pid=$(<"$file")
   grep -qsE '^State:\s+[^ZX[:space:]]' "/proc/$pid/status" || fail "The daemon with the process id $pid has died."

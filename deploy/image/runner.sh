@@ -3,4 +3,4 @@
 # shellcheck source=deploy/image/common.sh
 . /usr/lib/shardlet/image/common.sh
 [[ $* == healthcheck ]] || fail "This image supports only 'runner healthcheck'."
-exec /usr/lib/shardlet/image/health.sh
+exec /usr/lib/shardlet/image/health.sh --needsDaemon

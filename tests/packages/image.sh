@@ -220,6 +220,7 @@ healthy() { docker exec "$name" /usr/lib/shardlet/image/health.sh >/dev/null 2>&
 kill_daemon() { docker exec "$name" sh -c "kill -9 \$(cat $1)" && sleep 0.3; }
 
 case_health() {
+  local command
   start --init "$slim" cluster --restart=false
   docker exec "$name" shardlet kill sh1 >/dev/null
   healthy || fail "a daemon that was killed on request made the cluster unhealthy"
@@ -231,8 +232,15 @@ case_health() {
   await_server
   [[ $(docker exec "$name" shardlet status) != *killed* ]] || fail "the dead shard was not restarted"
   remove
-  docker run -d --name "$name" --entrypoint sleep "$slim" 600 >/dev/null
-  ! healthy || fail "a container without a daemon is healthy"
+  for command in 'sleep 600; mongod' "echo 'sleep 600; mongo''d' >/tmp/start; cd /tmp; exec sh start"; do
+    docker run -d --name "$name" --entrypoint sh "$slim" -c "$command" >/dev/null
+    sleep 1
+    ! healthy || fail "the container is healthy before its daemon starts: $command"
+    remove
+  done
+  docker run -d --init --name "$name" "$slim" sleep 600 >/dev/null
+  sleep 1
+  healthy || fail "a container that runs no daemon is unhealthy"
   docker exec -d "$name" mongod --bind_ip_all --dbpath /data/db
   docker exec "$name" mongod --port 27020 --dbpath /data/configdb --fork --logpath /tmp/log --pidfilepath /tmp/pid >/dev/null
   await_server
