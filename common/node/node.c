@@ -24,6 +24,7 @@
 #include "common/node/concern_limit.h"
 #include "common/node/diagnostics/between_tests.h"
 #include "common/repl/members/addresses.h"
+#include "common/repl/members/script_data.h"
 #include "common/repl/members/standalone.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/observer/member_command.h"
@@ -277,7 +278,7 @@ static bool take_role(struct operation *op, struct node *n, const struct options
     return error_set(err, ERR_InvalidReplicaSetConfig,
                      "%s belongs to a member of the replica set \"%s\": start it with --replSet %s", n->own->dbpath,
                      set, set);
-  return addresses_check(op, n->repl, n->host_port, err);
+  return script_data_complete_leaving(op, n->repl, err) && addresses_check(op, n->repl, n->host_port, err);
 }
 
 bool node_start(struct operation *op, struct node *n, struct loop *l, const struct node_options *o, struct error *err) {

@@ -145,6 +145,15 @@ void daemon_shutdown(struct loop *l) {
   (void)kill(getpid(), SIGTERM);
 }
 
+static bool restarts;
+
+void daemon_restart(const char *reason) {
+  if (restarts) return;
+  restarts = true;
+  log_info("CONTROL", reason, NULL);
+  (void)kill(getpid(), SIGTERM);
+}
+
 enum { EXIT_BAD_OPTIONS = 2, EXIT_NET_ERROR = 48, EXIT_UNCAUGHT = 100 }; // as MongoDB's daemons end
 
 static int exit_code_of(const struct error *err) {
@@ -305,7 +314,8 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   struct error err = {0};
   struct process p = {.daemon = d, .ready_fd = -1};
   const struct option *table = options_join(a, d->own_options, option_table(a, !strcmp(d->program, "mongos")));
-  p.options = options_parse(a, table, argc, arguments_hide_passwords(a, argc, argv), &err);
+  char **arguments = arguments_hide_passwords(a, argc, argv);
+  p.options = options_parse(a, table, argc, arguments, &err);
   if (!p.options) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (print_information(a, d, table, p.options)) return 0;
   if (!options_normalize(a, p.options, &err)) return refuse(d, err.message, EXIT_BAD_OPTIONS);
@@ -326,5 +336,9 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
     p.ready_fd = go_to_background();
     if (p.ready_fd < 0) return refuse(d, "cannot go to the background", EXIT_FAILURE);
   }
-  return run(&p);
+  int code = run(&p);
+  if (code != 0 || !restarts) return code;
+  (void)fflush(NULL);
+  (void)execv("/proc/self/exe", arguments);
+  return refuse(d, arena_printf(a, "cannot restart: %s", strerror(errno)), EXIT_FAILURE);
 }

@@ -175,7 +175,7 @@ initialize_cluster() {
   local description primary='"host" : "127.0.0.1:([0-9]+)"[^{}]*"state" : "primary"'
   port=$(option_value --port)
   begin_initialization "$data"
-  without_options --bind= --advertise=
+  without_options --auth --keyFile= --bind= --advertise=
   if has_option --advertise || [[ -n ${SHARDLET_ADVERTISE:-} ]]; then temporary+=(--advertise 127.0.0.1); fi
   [[ $(option_value --shards) != 0 ]] || temporary+=(--chaos=false) # A fault must not interrupt the scripts.
   description=$("${temporary[@]}" --bind 127.0.0.1 --detach --json)

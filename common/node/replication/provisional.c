@@ -10,6 +10,7 @@
 #include "common/repl/members/config.h"
 #include "common/repl/members/initiate.h"
 #include "common/repl/members/script_data.h"
+#include "common/service/daemon.h"
 
 #define FILE_VARIABLE "SHARDLET_PROVISIONAL_SET"
 #define DUE_VARIABLE "SHARDLET_PROVISIONAL_DUE"
@@ -28,6 +29,27 @@ void provisional_end(void) {
   if (file) (void)unlink(file);
 }
 
+static bool shell_initiates(void) {
+  const char *hold = getenv(HOLD_VARIABLE);
+  return hold && access(hold, F_OK) == 0;
+}
+
+bool provisional_hides_status(const struct repl *repl) {
+  static bool has_hidden;
+  if (has_hidden || !provisional_is_in_force(repl) || !shell_initiates()) return false;
+  has_hidden = true;
+  return true;
+}
+
+bool provisional_may_leave(const struct repl *repl) {
+  return script_data_is_unused(repl) && provisional_is_in_force(repl);
+}
+
+void provisional_leave(struct node *n) {
+  script_data_leave(n->repl);
+  daemon_restart("Restarting to join another member's replica set");
+}
+
 static bool is_due(void) {
   const char *file = getenv(DUE_VARIABLE);
   return file && access(file, F_OK) == 0;
@@ -44,6 +66,7 @@ static void initiate(struct operation *op, struct node *n) {
   int fd = file ? open(file, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
   if (fd >= 0) (void)close(fd);
   struct error err = {0};
+  script_data_begin_unused(n->repl);
   if (repl_initiate_alone(op, n->repl, host, &err)) {
     log_warn("REPL",
              "Initiated the replica set automatically, because nobody initiated it after the initialization scripts. "
@@ -59,7 +82,7 @@ static void initiate(struct operation *op, struct node *n) {
 
 static void initiate_later(struct operation *op, void *arg) {
   struct node *n = arg;
-  const char *text = getenv(WAIT_VARIABLE), *hold = getenv(HOLD_VARIABLE);
+  const char *text = getenv(WAIT_VARIABLE);
   int32_t seconds = text ? (int32_t)strtol(text, NULL, 10) : 0;
   log_info("REPL", "Waiting for rs.initiate() before initiating the replica set automatically", "seconds:d", seconds);
   int64_t ms = (int64_t)seconds * 1000, hold_until_ms = loop_now_ms(op->loop) + ms + LONGEST_HOLD_MS;
@@ -68,7 +91,7 @@ static void initiate_later(struct operation *op, void *arg) {
       log_info("REPL", "Canceled the automatic initiation, because a configuration names this member", NULL);
       return;
     }
-    if (hold && access(hold, F_OK) == 0 && loop_now_ms(op->loop) < hold_until_ms) continue;
+    if (shell_initiates() && loop_now_ms(op->loop) < hold_until_ms) continue;
     initiate(op, n);
     arena_reset(op->arena);
   }
@@ -76,7 +99,7 @@ static void initiate_later(struct operation *op, void *arg) {
 
 void provisional_start(struct operation *op, struct node *n) {
   if (node_runs_init_scripts()) script_data_mark(op, n->repl);
-  if (!getenv(WAIT_VARIABLE) || n->own->standalone || repl_config(n->repl)) return;
-  provisional_end(); // An earlier process may have ended between creating the file and initiating the set.
-  node_background(n, "provisional initiation", initiate_later, n);
+  if (n->own->standalone || repl_config(n->repl)) return;
+  provisional_end(); // An earlier process may have left the set, or ended before it had initiated it.
+  if (getenv(WAIT_VARIABLE) && is_due()) node_background(n, "provisional initiation", initiate_later, n);
 }

@@ -52,6 +52,8 @@ static bool needs_config(struct request *r, struct error *err) {
 }
 
 static bool status_run(struct request *r, bson_t *reply, struct error *err) {
+  if (provisional_hides_status(request_node(r)->repl))
+    return error_set(err, ERR_NotYetInitialized, "no replset config has been received");
   if (!needs_config(r, err)) return false;
   if (repl_state(request_node(r)->repl) == MEMBER_REMOVED) // what it knows of the others is of the past
     return error_set(err, ERR_InvalidReplicaSetConfig,
@@ -205,14 +207,23 @@ static bool oplog_note_run(struct request *r, bson_t *reply, struct error *err) 
 
 static bool is_self_run(struct request *r, bson_t *reply, struct error *err) {
   if (doc_bool(r->body, "suspend", false)) repl_suspend(request_node(r)->repl);
-  if (!strcmp(doc_str(r->body, WANTED_IN_FIELD, ""), repl_set_name(request_node(r)->repl))) provisional_cancel();
-  repl_identity(request_node(r)->repl, reply);
+  const struct repl *repl = request_node(r)->repl;
+  bool is_wanted = !strcmp(doc_str(r->body, WANTED_IN_FIELD, ""), repl_set_name(repl));
+  if (is_wanted) provisional_cancel();
+  if (is_wanted && provisional_may_leave(repl))
+    repl_identity_without_set(repl, reply);
+  else
+    repl_identity(repl, reply);
   initiation_describe(request_node(r)->own->initiation, reply);
   return true;
 }
 
 static bool bootstrap_run(struct request *r, bson_t *reply, struct error *err) {
-  return repl_bootstrap(r->op, request_node(r)->repl, r->body, err);
+  struct node *n = request_node(r);
+  if (!provisional_may_leave(n->repl) || strcmp(doc_str(r->body, "set", ""), repl_set_name(n->repl)) != 0)
+    return repl_bootstrap(r->op, n->repl, r->body, err);
+  provisional_leave(n);
+  return error_set(err, ERR_ConflictingOperationInProgress, "this member restarts before it joins the set");
 }
 
 static bool hand_over_run(struct request *r, bson_t *reply, struct error *err) {

@@ -11,12 +11,16 @@
 
 enum { ASK_MS = 5000 };
 
-void repl_identity(const struct repl *r, bson_t *reply) {
+void repl_identity_without_set(const struct repl *r, bson_t *reply) {
   BSON_APPEND_INT64(reply, "instance", (int64_t)r->instance);
   BSON_APPEND_UTF8(reply, "set", r->set_name);
   BSON_APPEND_UTF8(reply, "role", r->program);
   BSON_APPEND_INT32(reply, LOG_FORMAT_FIELD, LOG_FORMAT);
   BSON_APPEND_BOOL(reply, READS_STARTS_FIELD, true);
+}
+
+void repl_identity(const struct repl *r, bson_t *reply) {
+  repl_identity_without_set(r, reply);
   BSON_APPEND_BOOL(reply, "initiated", r->consensus || r->members.initiating);
   if (!r->consensus) return;
   bson_oid_t set;

@@ -10,4 +10,7 @@
 // Initiates a set whose only member is this one, under the name `host`. Does not contact that address. May yield.
 bool repl_initiate_alone(struct operation *op, struct repl *r, const char *host, struct error *err);
 
+// Appends the part of repl_identity() that a new member reports too.
+void repl_identity_without_set(const struct repl *r, bson_t *reply);
+
 #endif

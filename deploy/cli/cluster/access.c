@@ -137,6 +137,9 @@ bool access_read(struct arena *a, struct options *o, const char *folder, struct 
     if (!access_root_credentials(a, &s->root_name, &s->root_password, err) || !make_key(key, err) ||
         !(s->security = security_from_options(a, o, err)))
       return false;
+  } else if (getenv("SHARDLET_INITIALIZING")) {
+    // The image's initialization scripts run without access control, but they may log in as the root user.
+    if (!access_root_credentials(a, &s->root_name, &s->root_password, err)) return false;
   } else {
     warn_of_unused_credentials(a);
   }

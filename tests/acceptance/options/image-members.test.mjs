@@ -132,11 +132,58 @@ test('a member keeps its data if clients could have written to it', async t => {
   await standalone.start();
   automatic.allowAutomaticInitiation();
   await isPrimary(automatic);
+  await automatic.insert('own');
   await assert.rejects(initiate(first, standalone), /has collections or users of a standalone server/);
   await assert.rejects(initiate(first, automatic), /is in a replica set already/);
   await initiate(first);
   for (const other of [standalone, automatic])
     await assert.rejects(first.run({ replSetReconfig: configOf([first, other], 2) }), { codeName: 'NewReplicaSetConfigurationIncompatible' });
   await initiate(standalone);
-  await Promise.all([first.has(0), standalone.has(1, 'own'), automatic.has(2)]);
+  await Promise.all([first.has(0), standalone.has(1, 'own'), automatic.has(2, 'own')]);
 });
+
+async function initiateThemselves(members) {
+  for (const member of members) member.allowAutomaticInitiation();
+  for (const member of members) await isPrimary(member);
+  return members;
+}
+
+test('members that have initiated themselves still form a set', async t => {
+  const members = await startAll([0, 1, 2].map(n => new Member(t, n, [...REPL_SET, '--keyFile', `${work}/key`], rootUser)));
+  for (const member of await initiateThemselves(members)) await member.has(member.number);
+  await initiate(...members);
+  await members[0].insert('new');
+  for (const member of members.slice(1)) await isSecondary(member).then(() => member.has(0, 'new'));
+  await members[2].stop('SIGKILL');
+  await members[2].start();
+  await members[0].run({ insert: 'seeds', documents: [{ _id: 'last' }], writeConcern: { w: 3, wtimeout: 60000 } }, 'app');
+  await members[2].has(0, 'new', 'last');
+});
+
+test('a member that has initiated itself keeps its data after a failed initiation, and joins on the retry', async t => {
+  const [first, automatic, late] = [0, 1, 2].map(n => new Member(t, n));
+  fs.renameSync(`${work}/init/1.sh`, `${work}/1.sh`);
+  await first.start().finally(() => fs.renameSync(`${work}/1.sh`, `${work}/init/1.sh`));
+  await initiateThemselves([await automatic.start()]);
+  await assert.rejects(initiate(first, automatic, late), { codeName: 'NodeNotFound' });
+  await automatic.has(1);
+  await initiate(first, automatic);
+  await isPrimary(first);
+  await first.insert('new');
+  await isSecondary(automatic).then(() => automatic.has('new'));
+});
+
+const writes = [
+  { aggregate: 'seeds', pipeline: [{ $out: 'copy' }], cursor: {} },
+  { createIndexes: 'seeds', indexes: [{ key: { a: 1 }, name: 'a' }] },
+  { createUser: 'app', pwd: 'secret', roles: [] },
+  { drop: 'seeds' },
+];
+for (const command of writes) {
+  test(`a member that has initiated itself joins no other set after ${Object.keys(command)[0]}`, async t => {
+    const [first, automatic] = await startAll([0, 1].map(n => new Member(t, n)));
+    await initiateThemselves([automatic]);
+    await automatic.run(command, 'app');
+    await assert.rejects(initiate(first, automatic), /is in a replica set already/);
+  });
+}

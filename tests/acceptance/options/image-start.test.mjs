@@ -145,6 +145,33 @@ test('the member waits for a slow shell that initiates the set', async t => {
   await container.logs(/Initiated the replica set automatically/);
 });
 
+test('a late health check that initiates the set only after an error of rs.status() gets that error', async t => {
+  const container = newVolume(t, seedScript)(['--replSet', 'rs0'], { WAIT: 0 });
+  await container.logs(/Initiated the replica set automatically/);
+  assert.equal((await ask({ replSetGetStatus: 1 })).ok, 1);
+  write('mongosh.cjs', 'console.log("started"); setInterval(() => {}, 1000)');
+  const shell = start(`${work}/image/mongosh.sh`, ['--eval', 'try { rs.status() } catch { rs.initiate() }']);
+  t.after(() => shell.child.kill());
+  await until(() => shell.output.stdout);
+  assert.equal((await ask({ replSetGetStatus: 1 })).codeName, 'NotYetInitialized');
+  assert.equal((await ask({ replSetGetStatus: 1 })).ok, 1);
+});
+
+for (const shards of [0, 1]) {
+  test(`the scripts of a cluster of ${shards} shards need no credentials, but may use them`, async t => {
+    write('login.mjs', `import { MongoClient } from 'mongodb';
+      const client = new MongoClient('mongodb://root:secret@127.0.0.1:${port}/');
+      await client.db('app').collection('seeds').insertOne({}).finally(() => client.close());`);
+    const run = newVolume(t, `${seedScript}\n"${process.execPath}" login.mjs`);
+    await run(['cluster', '--shards', shards, '--members', 1], rootUser).ready();
+    assert.equal((await send(port, { find: 'seeds', $db: 'app' })).codeName, 'Unauthorized');
+    for (const login of ['app:secret@HOST/app', 'root:secret@HOST/']) {
+      const client = new MongoClient(`mongodb://${login.replace('HOST', `127.0.0.1:${port}`)}`);
+      assert.equal(await client.db('app').collection('seeds').countDocuments().finally(() => client.close()), 2);
+    }
+  });
+}
+
 test('a script can initiate the set after another script has written', async t => {
   const run = newVolume(t, seedScript);
   write('init/2.sh', `"${process.execPath}" --input-type=module -e "import { MongoClient } from 'mongodb';
