@@ -74,7 +74,7 @@ void client_pass_on(const struct request *r, bson_t *body) {
 }
 
 void client_append_mark(bson_t *body, const struct request *r) {
-  const bson_t empty = BSON_INITIALIZER, *client = r && r->conn ? connection_client(r->conn) : NULL;
+  const bson_t empty = BSON_INITIALIZER, *client = r->conn ? connection_client(r->conn) : NULL;
   if (!client) client = &empty;
   if (!doc_has(body, "$client"))
     BSON_APPEND_BINARY(body, "$client", BSON_SUBTYPE_USER, bson_get_data(client), client->len);
@@ -82,6 +82,6 @@ void client_append_mark(bson_t *body, const struct request *r) {
 
 bool client_has_mark(const struct request *r) {
   bson_value_t v;
-  return doc_value(r->body, "$client", &v) && v.value_type == BSON_TYPE_BINARY &&
-         v.value.v_binary.subtype == BSON_SUBTYPE_USER;
+  if (!doc_value(r->body, "$client", &v)) return !strcmp(doc_str(r->body, "comment", ""), CLIENT_MARK_COMMENT);
+  return v.value_type == BSON_TYPE_BINARY && v.value.v_binary.subtype == BSON_SUBTYPE_USER;
 }

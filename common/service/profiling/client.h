@@ -12,9 +12,11 @@ const char *client_application(const struct request *r);     // the appName of i
 bool client_is_daemon(const struct request *r);              // another one of the cluster, or this one itself
 void client_pass_on(const struct request *r, bson_t *body);  // to a command for a shard
 // Marks a command that a daemon sends to a member on behalf of a client (rule U6 in common/repl/overlay/overlay.h). The
-// mark is the binary subtype of $client, because earlier releases reject unknown fields. `r` is the client's request, or
-// NULL. It makes a later client_pass_on() do nothing.
+// mark is the binary subtype of $client, because earlier releases reject unknown fields. `r` is the client's request.
+// It makes a later client_pass_on() do nothing.
 void client_append_mark(bson_t *body, const struct request *r);
+// The program `shardlet` marks its commands with this comment instead, because access control denies it $client.
+#define CLIENT_MARK_COMMENT "shardlet as a client"
 bool client_has_mark(const struct request *r);
 // Append a command, or one of its fields, for people to read: $client as a document, and no secrets (secrets.h).
 void client_show_command(bson_t *to, const char *name, const bson_t *command);

@@ -22,7 +22,7 @@ static const bson_t *insert_command(struct arena *a, const struct insert *x) {
   else
     BCON_APPEND(body, "writeConcern", "{", "w", "majority", "}");
   // A member takes this program for a daemon, and it would not make a daemon's write pending.
-  if (x->writer->feed->plain) client_append_mark(body, NULL);
+  if (x->writer->feed->plain) BSON_APPEND_UTF8(body, "comment", CLIENT_MARK_COMMENT);
   return body;
 }
 
