@@ -32,6 +32,7 @@
 #include "common/service/options/option_effects.h"
 #include "common/service/options/option_table.h"
 #include "common/service/profiling/report.h"
+#include "common/service/start_note.h"
 
 struct process {
   const struct daemon *daemon;
@@ -47,6 +48,8 @@ struct process {
   char reason[1200];
   char run_file[256]; // empty if there is none
 };
+
+static bool restarts; // see daemon_restart()
 
 static bool write_pid_file(struct process *p, struct error *err) {
   const char *path = options_string(p->options, "pidfilepath", NULL);
@@ -118,6 +121,10 @@ static void on_signal(uv_signal_t *handle, int number) {
     log_reopen();
     return;
   }
+  if (restarts && p->stopping) { // The shutdown that is under way now ends the process.
+    restarts = false;
+    return;
+  }
   if (p->quiescing) {
     operation_kill(p->quiescing, ERR_InterruptedAtShutdown);
     return;
@@ -144,8 +151,6 @@ void daemon_shutdown(struct loop *l) {
   (void)l; // the way a signal takes, so that there is one way to end
   (void)kill(getpid(), SIGTERM);
 }
-
-static bool restarts;
 
 void daemon_restart(const char *reason) {
   if (restarts) return;
@@ -306,6 +311,17 @@ static bool print_information(struct arena *a, const struct daemon *d, const str
   return true;
 }
 
+// Returns only after a failure.
+static int execute_again(struct arena *a, const struct process *p, int argc, char **arguments) {
+  char **words = arena_zalloc(a, ((size_t)argc + 2) * sizeof *words);
+  memcpy((void *)words, (const void *)arguments, (size_t)argc * sizeof *words);
+  if (options_has(p->options, "logpath") && !options_has(p->options, "logappend"))
+    words[argc] = arena_strdup(a, "--logappend");
+  (void)fflush(NULL);
+  (void)execv("/proc/self/exe", words);
+  return refuse(p->daemon, arena_printf(a, "cannot restart: %s", strerror(errno)), EXIT_FAILURE);
+}
+
 int daemon_main(const struct daemon *d, int argc, char **argv) {
   if (argc == 2 && !strcmp(argv[1], ENGINE_ARGUMENT)) engine_main();
   memory_count_bson();
@@ -318,6 +334,7 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   p.options = options_parse(a, table, argc, arguments, &err);
   if (!p.options) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (print_information(a, d, table, p.options)) return 0;
+  start_note_mark_container(a);
   if (!options_normalize(a, p.options, &err)) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (options_has(p.options, "shutdown"))
     return options_shut_down_owner(a, p.options, &err) ? 0 : refuse(d, err.message, EXIT_FAILURE);
@@ -337,8 +354,5 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
     if (p.ready_fd < 0) return refuse(d, "cannot go to the background", EXIT_FAILURE);
   }
   int code = run(&p);
-  if (code != 0 || !restarts) return code;
-  (void)fflush(NULL);
-  (void)execv("/proc/self/exe", arguments);
-  return refuse(d, arena_printf(a, "cannot restart: %s", strerror(errno)), EXIT_FAILURE);
+  return code == 0 && restarts ? execute_again(a, &p, argc, arguments) : code;
 }

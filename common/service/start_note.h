@@ -12,4 +12,7 @@ void start_note_write(struct arena *a, const char *awaited);
 // Returns the phrase, or NULL if there is none or if its process has exited.
 const char *start_note_read(struct arena *a);
 
+// Creates a second file, which stays. The health check then expects a daemon, even if this one fails to start.
+void start_note_mark_container(struct arena *a);
+
 #endif

@@ -232,13 +232,14 @@ case_health() {
   await_server
   [[ $(docker exec "$name" shardlet status) != *killed* ]] || fail "the dead shard was not restarted"
   remove
-  for command in 'sleep 600; mongod' "echo 'sleep 600; mongo''d' >/tmp/start; cd /tmp; exec sh start"; do
+  for command in 'sleep 600; mongod' 'sleep 600; docker-entrypoint.sh' 'mongod --dbpath /absent; exec sleep 600' \
+    "echo 'sleep 600; mongo''d' >/tmp/start; cd /tmp; exec sh start"; do
     docker run -d --name "$name" --entrypoint sh "$slim" -c "$command" >/dev/null
     sleep 1
     ! healthy || fail "the container is healthy before its daemon starts: $command"
     remove
   done
-  docker run -d --init --name "$name" "$slim" sleep 600 >/dev/null
+  docker run -d --init --name "$name" "$slim" sh -c 'sleep 600; mongosh --host mongos' >/dev/null
   sleep 1
   healthy || fail "a container that runs no daemon is unhealthy"
   docker exec -d "$name" mongod --bind_ip_all --dbpath /data/db

@@ -24,8 +24,8 @@ void provisional_cancel(void);
 
 bool provisional_is_in_force(const struct repl *repl);
 
-// Returns true once, if the configuration is provisional and a shell that calls rs.initiate() runs. A health check often
-// makes that call only if replSetGetStatus fails.
+// Returns true once, if the configuration is provisional and a shell that calls rs.initiate() runs. A health check
+// often makes that call only if replSetGetStatus fails.
 bool provisional_hides_status(const struct repl *repl);
 
 // Returns true if the member would give up its provisional set and its data for another member's set.

@@ -12,8 +12,9 @@
 //   _raftBootstrap    The member switches to an empty store and an empty log, and joins the other member's set.
 //
 // If neither arrives in time, the image initiates a set of this member alone. Until a client writes to that set or the
-// process ends, the member still has only the scripts' data, and it is called unused. It answers another member's
-// initiation like a new member. A running Raft group cannot be replaced, so it restarts before it discards the data.
+// process ends, the member still has only the scripts' data. Such a member is called unused. It answers another
+// member's initiation like a new member. It restarts before it discards the data, because a running Raft group cannot be
+// replaced.
 #ifndef SHARDLET_REPL_SCRIPT_DATA_H
 #define SHARDLET_REPL_SCRIPT_DATA_H
 

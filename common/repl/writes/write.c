@@ -111,6 +111,7 @@ static void open_proposal(struct write *w) {
 }
 
 struct write *write_begin_held(struct arena *a, struct repl *r) {
+  r->members.unused = false; // A transaction always belongs to a client.
   struct write *w = new_write(a, r);
   w->held = w->atomic = true;
   open_proposal(w); // which says in what term

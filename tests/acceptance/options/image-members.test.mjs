@@ -173,17 +173,18 @@ test('a member that has initiated itself keeps its data after a failed initiatio
   await isSecondary(automatic).then(() => automatic.has('new'));
 });
 
-const writes = [
-  { aggregate: 'seeds', pipeline: [{ $out: 'copy' }], cursor: {} },
-  { createIndexes: 'seeds', indexes: [{ key: { a: 1 }, name: 'a' }] },
-  { createUser: 'app', pwd: 'secret', roles: [] },
-  { drop: 'seeds' },
-];
-for (const command of writes) {
-  test(`a member that has initiated itself joins no other set after ${Object.keys(command)[0]}`, async t => {
+const writes = {
+  $out: db => db.collection('seeds').aggregate([{ $out: 'copy' }]).toArray(),
+  'an index build': db => db.collection('seeds').createIndex({ a: 1 }),
+  'a new user': db => db.command({ createUser: 'app', pwd: 'secret', roles: [] }),
+  'a transaction': db => db.client.withSession(session => session.withTransaction(() => db.collection('seeds').insertOne({}, { session }))),
+};
+for (const [name, change] of Object.entries(writes)) {
+  test(`a member that has initiated itself joins no other set after ${name}`, async t => {
     const [first, automatic] = await startAll([0, 1].map(n => new Member(t, n)));
     await initiateThemselves([automatic]);
-    await automatic.run(command, 'app');
+    const client = new MongoClient(`mongodb://${automatic.host}/?directConnection=true`);
+    await change(client.db('app')).finally(() => client.close());
     await assert.rejects(initiate(first, automatic), /is in a replica set already/);
   });
 }
