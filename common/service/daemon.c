@@ -334,10 +334,10 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   p.options = options_parse(a, table, argc, arguments, &err);
   if (!p.options) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (print_information(a, d, table, p.options)) return 0;
-  start_note_mark_container(a);
   if (!options_normalize(a, p.options, &err)) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (options_has(p.options, "shutdown"))
     return options_shut_down_owner(a, p.options, &err) ? 0 : refuse(d, err.message, EXIT_FAILURE);
+  start_note_expect_daemon(a, true);
   // Tools that start MongoDB look for processes of this name.
   if (options_has(p.options, "mongod")) (void)prctl(PR_SET_NAME, "mongod");
   p.security = security_from_options(a, p.options, &err);
@@ -354,5 +354,7 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
     if (p.ready_fd < 0) return refuse(d, "cannot go to the background", EXIT_FAILURE);
   }
   int code = run(&p);
-  return code == 0 && restarts ? execute_again(a, &p, argc, arguments) : code;
+  if (code == 0 && restarts) return execute_again(a, &p, argc, arguments);
+  if (code == 0) start_note_expect_daemon(a, false);
+  return code;
 }

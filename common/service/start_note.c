@@ -17,9 +17,11 @@ static const char *note_path(struct arena *a, const char *suffix) {
   return arena_printf(a, "%.*s.%s%s", (int)(name - prefix), prefix, name, suffix);
 }
 
-void start_note_mark_container(struct arena *a) {
-  const char *path = note_path(a, "started");
-  int fd = path ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
+void start_note_expect_daemon(struct arena *a, bool is_expected) {
+  const char *path = note_path(a, "expected");
+  if (!path) return;
+  (void)unlink(path);
+  int fd = is_expected ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
   if (fd >= 0) (void)close(fd);
 }
 

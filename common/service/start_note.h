@@ -5,6 +5,8 @@
 #ifndef SHARDLET_SERVICE_START_NOTE_H
 #define SHARDLET_SERVICE_START_NOTE_H
 
+#include <stdbool.h>
+
 #include "common/base/arena.h"
 
 // Stores a phrase such as "the config servers cfg/host:port", or removes the file if it is NULL. Ignores errors.
@@ -12,7 +14,7 @@ void start_note_write(struct arena *a, const char *awaited);
 // Returns the phrase, or NULL if there is none or if its process has exited.
 const char *start_note_read(struct arena *a);
 
-// Creates a second file, which stays. The health check then expects a daemon, even if this one fails to start.
-void start_note_mark_container(struct arena *a);
+// Creates or removes a second file. While it exists, the health check fails unless a daemon is ready. Ignores errors.
+void start_note_expect_daemon(struct arena *a, bool is_expected);
 
 #endif

@@ -9,14 +9,14 @@ prefix=${SHARDLET_RUN_PREFIX:-/dev/shm/shardlet-daemon-}
 # Succeeds if the input names a server program or the entry point. A host may have the name of a program.
 names_server() { sed -E 's/--host[ =]+[^ ]+//g' | grep -qE "$STARTS_SERVER|(docker-|image/)entrypoint\.sh"; }
 
-# Succeeds if a daemon has started, or if a command line or a script that it names could start one.
+# Succeeds if a daemon has not exited cleanly, or if a command line or a script that it names could start one.
 expects_daemon() {
   local process words word
-  [[ ! -e ${prefix%/*}/.${prefix##*/}started ]] || return 0 # common/service/start_note.h
+  [[ ! -e ${prefix%/*}/.${prefix##*/}expected ]] || return 0 # common/service/start_note.h
   for process in /proc/[0-9]*; do
     mapfile -d '' words 2>/dev/null <"$process/cmdline" || continue
-    # The arguments of `docker run --init` remain those of the entry point, whatever it has become.
-    [[ ${words[0]:-} != */docker-init && ${words[*]} != *health.sh* ]] || continue
+    # The arguments of an init process remain those of the entry point, whatever it has become.
+    [[ ${words[0]:-} != *@(-init|tini) && ${words[*]} != *health.sh* ]] || continue
     ! names_server <<<"${words[*]}" || return 0
     for word in "${words[@]:1}"; do
       [[ $word == /* ]] || word=$process/cwd/$word
