@@ -245,19 +245,19 @@ test('the cut of an application spares similar applications and the other router
   await read;
 });
 
-test('a fault of one router spares the routers with similar names', async t => {
-  const large = await startForFaults({ shards: 1, routers: 10 });
+test('a fault of one router or shard spares those with similar names', async t => {
+  const large = await startForFaults({ shards: 10, routers: 10 });
   t.after(large.stop);
-  const routers = (await large.cluster.status()).filter(daemon => daemon.state === 'router').map(clientOf);
-  const [first, tenth] = ['mongos-1', 'mongos-10'].map(name => routers.find(daemon => daemon.name === name));
+  const daemons = await large.cluster.status(), named = name => clientOf(daemons.find(daemon => daemon.name === name));
+  const [first, tenth, firstShard, tenthShard] = ['mongos-1', 'mongos-10', 'sh1', 'sh10'].map(named);
   const faults = [[['delay', '1m'], ['delay', '0']], [['cut', '--from', 'clients'], ['join']], [['pause'], ['continue']], [['kill'], ['revive']]];
-  const run = async ([command, ...words], { name }) => assert.equal((await large.shardlet(command, name, ...words)).code, 0);
+  const run = async ([command, ...words], name) => assert.equal((await large.shardlet(command, name, ...words)).code, 0);
   const replies = (daemon, ms) => within(ms, daemon.send({ ping: 1 }).then(reply => Boolean(reply.ok)), false);
-  for (const [target, other] of [[first, tenth], [tenth, first]]) {
+  for (const [target, other, name = target.name] of [[first, tenth], [tenth, first], [firstShard, tenthShard, 'sh1-primary'], [tenthShard, firstShard]]) {
     for (const [fault, repair] of faults) {
-      await run(fault, target);
+      await run(fault, name);
       assert.deepEqual([await replies(other, LIMIT.maxTimeMS), await replies(target, 50)], [true, false], `${fault[0]} ${target.name}`);
-      await run(repair, target);
+      await run(repair, target.name);
     }
   }
 });

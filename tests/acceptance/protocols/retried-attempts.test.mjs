@@ -81,10 +81,7 @@ const routes = [
 ];
 const variants = [BEFORE_ENDING, AFTER_ENDING, AFTER_REPAIR].flatMap(moment => routes.map(route => ({ moment, ...route })));
 
-let rotation = 0;
-
-function newCases() {
-  rotation++;
+function newCases(rotation) {
   return forms.filter(form => form.envelopes.includes(RETRYABLE)).flatMap((form, i) => {
     const stride = form.unprotected ? 1 : process.env.LONG ? 2 : variants.length, chosen = variants.filter((_, v) => (v + i + rotation) % stride === 0);
     return chosen.map(variant => newCase(form, RETRYABLE, variant.ns, { ...variant, label: `from ${variant.first} to ${variant.retry} ${variant.moment}` }));
@@ -93,8 +90,8 @@ function newCases() {
 
 const isDecided = reply => !failedWith(reply, UNDECIDED) && !reply.writeConcernError;
 
-async function runTrial(fault, { fields, interrupt, endsFault }) {
-  const cases = newCases(), connections = new AbortController();
+async function runTrial(fault, { fields, interrupt, endsFault }, rotation) {
+  const cases = newCases(rotation), connections = new AbortController();
   const retry = moment => Promise.all(cases.filter(x => x.moment === moment).map(x => attempt(clients[x.retry], x, fields)));
   setMaxListeners(cases.length, connections.signal);
   for (const ns of [SHARDED, UNSHARDED]) await insertDocuments(router, cases.filter(x => x.ns === ns));
@@ -131,6 +128,11 @@ const trials = {
   'the primary is stalled': { quick: ['a step-down'], all: Object.keys(endings) },
 };
 
+// A trial's rotation is its position among the quick or the long trials, so that it sends the same cases if it runs alone.
+const counts = { quick: 0, long: 0 };
 for (const [fault, { quick, all }] of Object.entries(trials)) {
-  for (const ending of all) test(`R1, R2: retries follow ${ending} while ${fault}`, longOnly(!quick.includes(ending)), () => runTrial(fault, endings[ending]));
+  for (const ending of all) {
+    const isLong = !quick.includes(ending), rotation = ++counts[isLong ? 'long' : 'quick'];
+    test(`R1, R2: retries follow ${ending} while ${fault}`, longOnly(isLong), () => runTrial(fault, endings[ending], rotation));
+  }
 }

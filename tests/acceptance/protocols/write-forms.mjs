@@ -47,12 +47,14 @@ const singles = [
   ['a change of the shard key to the second range', ([a, b]) => changeKey(a, b), WITH_SESSION],
   ['a change of the shard key to the third range', ([a, , c]) => changeKey(a, c), WITH_SESSION],
   ['a change of the shard key from the last range', ([a, , , d]) => changeKey(d, a), WITH_SESSION],
+  ['a replacement that changes the shard key', ([a, , c], tag) => update({ k: a, n: 0 }, { k: c, tag, n: 7 }), WITH_SESSION],
   ['a delete', ([a]) => remove({ k: a })],
   ['a delete by _id', ([a]) => remove({ _id: a })],
   ['a delete without the shard key', ([a]) => remove({ copy: a })],
   ['a delete of many on all shards', (keys, tag) => remove({ tag }, { limit: 0 }), NOT_RETRYABLE],
   ['findAndModify', ([a]) => update({ k: a }), FIND_AND_MODIFY],
   ['findAndModify with an upsert', ([a], tag) => upsert(a, tag), FIND_AND_MODIFY],
+  ['findAndModify without the shard key', ([a]) => update({ copy: a }), FIND_AND_MODIFY],
   ['findAndModify that removes without the shard key', ([a]) => remove({ copy: a }), FIND_AND_MODIFY],
   ['findAndModify that changes the shard key', ([a, , , d]) => changeKey(a, d), { ...FIND_AND_MODIFY, ...WITH_SESSION }],
   ['$merge', (keys, tag) => update({ tag }, PIPELINE, { multi: true }), { command: 'aggregate', envelopes: [PLAIN] }],
@@ -84,10 +86,20 @@ const batches = Object.entries(batchKinds).flatMap(([command, [succeeding, faili
   })));
 }));
 
+// The router targets each statement of these batches differently. The statements of one range all select their documents in the same way.
+const mixedBatches = [
+  ['update', ([a, b, c, d], tag) => [update({ k: d }), update({ copy: a, n: 0 }), upsert(c, tag), update({ _id: b }), update({ copy: a, n: 0 })]],
+  ['delete', ([a, b, , d]) => [remove({ k: d }), remove({ copy: a }), remove({ _id: b }), remove({ copy: a })]],
+  ['update', ([a, , c], tag) => [upsert(c, tag), update({ k: a }, INCREMENT, { multi: true }), update({ tag }, INCREMENT, { multi: true })], NOT_RETRYABLE],
+].flatMap(([command, statements, more]) => [true, false].filter(ordered => ordered || !more).map(ordered => ({
+  name: `an ${ordered ? 'ordered' : 'unordered'} ${command} ${more ? 'of one and of many documents' : 'with and without the shard key'}`,
+  command, ordered, statements, ...more,
+})));
+
 const withDefaults = form => ({ envelopes: [PLAIN, RETRYABLE, TRANSACTION], ordered: true, ...form });
 
 /** `twoPhase` marks the forms for which a router may start a transaction. Only the session keeps an `unprotected` form from being repeated. */
-export const forms = [...singles, ...batches].map(withDefaults);
+export const forms = [...singles, ...batches, ...mixedBatches].map(withDefaults);
 
 /** These batches pause in their second statement, after they have changed a document. */
 export const slowForms = ['update', 'delete'].flatMap(command => [true, false].map(ordered => withDefaults({

@@ -108,11 +108,9 @@ const heldWrites = [
     .map(([name, protocol]) => ({ name, protocol, at: shards, point: AFTER_CHECK })),
 ];
 
-let rotation = 0;
-
 /** Returns the cases of a trial. An `early` case has its first attempt before the protocol, so that its retry meets the fail point. */
-function newCases({ allEnvelopes }) {
-  rotation++;
+function newCases(trial) {
+  const { allEnvelopes } = trial, rotation = [...heldProtocols, ...heldWrites].indexOf(trial) + 1;
   return forms.flatMap((form, i) => {
     const variants = form.envelopes.flatMap(envelope => envelope === RETRYABLE ? [{ envelope }, { envelope, early: true }] : [{ envelope }]);
     const turn = i + rotation, routes = ['router', 'otherRouter'];

@@ -41,6 +41,13 @@ test('the command gets the address and the credentials, and its exit code wins',
   assert.deepEqual(fs.readdirSync(temporary), []);
 });
 
+test('--testFiles selects the test files', async () => {
+  for (const pattern of ['app.*', 'other.*']) {
+    const stdout = await expectExit(0, [...small, '--testFiles', pattern, '--', node, 'app.mjs']);
+    assert.equal(stdout.includes('All operations came from test files'), pattern === 'app.*');
+  }
+});
+
 test('a finding fails the run unless the baseline has it', async () => {
   const options = [...small, '--failOn', 'broadcast-read'], command = ['--', node, 'app.mjs'];
   assert.match(await expectExit(1, [...options, ...command]), /Failed: --failOn matches 1 finding/);
