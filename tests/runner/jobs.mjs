@@ -73,7 +73,7 @@ export function allJobs(build) {
     ...['bulk-round-trips', 'secondary-metadata', 'sharding-transcript', 'versions'].map(name => scriptJob(build, `tests/acceptance/scenarios/${name}.mjs`)),
     scriptJob(ordinary, 'tests/circles.sh', ordinary.folder),
     { ...scriptJob(ordinary, 'tests/simulation/check.sh'), targets: [`${ordinary.folder}/simulation/simulate`] },
-    { ...scriptJob(ordinary, 'tests/simulator/check.sh'), targets: [`${ordinary.folder}/simulator/simulate-cluster`] },
+    ...['check', 'repeats'].map(name => ({ ...scriptJob(ordinary, `tests/simulator/${name}.sh`), targets: [`${ordinary.folder}/simulator/simulate-cluster`] })),
     {
       ...scriptJob(build, 'tests/acceptance/conformance.sh', conformance, build.folder),
       absent: conformance ? undefined : "CONFORMANCE does not name a directory with the drivers' conformance data",

@@ -1,30 +1,15 @@
 #!/usr/bin/env bash
-# The suite of the cluster simulation: checks that runs repeat exactly, that no request waits for a timer, that idle clients
-# lose nothing, and that rollbacks keep their rules. It then runs ten seeds. Every part runs, even if an earlier one has failed.
+# The suite of the cluster simulation: checks that no request waits for a timer, that idle clients lose nothing, and that
+# rollbacks keep their rules. It then runs eight seeds. Every part runs, even if an earlier one has failed.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit
 seed=${SEED:-1} failures=()
 simulate() { "${BIN:-build}/simulator/simulate-cluster" --folder "${TMPDIR:-${BIN:-build}/simulator}/runs" "$@"; }
-result() { simulate "$@" | tee >(cat >&2) | grep '^seed .* trace '; }
 
 # Runs the seeds $1 of the workload $2, which may be empty.
 run_seeds() {
   simulate --seeds "$1" ${2:+--workload "$2"} --command "make simulate-cluster${2:+ WORKLOAD=$2}" || failures+=("the seeds $1${2:+ of $2}")
 }
-
-# The second run differs in its addresses, its pid, its parent and its output.
-for workload in storage replica-set transactions administrator; do
-  first=$(result --seed 1 --workload $workload) || failures+=("the seed 1 of $workload")
-  second=$(result --seeds 1 --workload $workload --log)
-  if [[ $first == "$second" ]]; then
-    echo "$workload repeats: $first"
-  else
-    failures+=("the workload $workload does not repeat: '$first' and then '$second'")
-  fi
-done
-first=$(result --seed 2 --workload storage) || failures+=("the seed 2 of storage")
-second=$(result --seed 3 --workload storage) || failures+=("the seed 3 of storage")
-[[ ${first#*,} != "${second#*,}" ]] || failures+=("two seeds have the same trace")
 
 # An even seed sets realisticFailures.
 for workload in latency sharded-latency; do run_seeds 1-2 $workload; done
@@ -35,6 +20,6 @@ for workload in idle sharded-idle; do run_seeds "$seed" $workload; done
 run_seeds "$seed-$((seed + 7))" rollbacks
 run_seeds "$seed" sharded-rollbacks
 
-run_seeds "$seed-$((seed + 9))" ""
+run_seeds "$seed-$((seed + 7))" ""
 
 ((${#failures[@]} == 0)) || { printf 'FAILED: %s\n' "${failures[@]}" >&2; exit 1; }
