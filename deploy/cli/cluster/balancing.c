@@ -14,6 +14,7 @@ enum {
   DEFAULT_CHUNK_MB = 128,
   THRESHOLD_CHUNKS = 3, // the balancer acts if two shards differ by this many chunk sizes
   MAX_LISTED = 10,
+  MAX_ATTEMPTS = 3,
 };
 
 static const char ROWS[] = "cursor.firstBatch";
@@ -25,8 +26,10 @@ bool balancing_set_chunk_size(struct operation *op, struct fleet *f, struct erro
               "{", "value", BCON_INT32(f->settings.chunk_mb), "}", "}", "upsert", BCON_BOOL(true), "}", "]");
   struct remote_command command = {.db = "config", .body = update, .timeout_ms = CALL_MS};
   const bson_t *reply;
-  if (!remote_call(op, f->remotes, fleet_router(f)->host, &command, &reply, err))
-    return error_prefix(err, "Cannot set the chunk size");
+  // A config server of higher priority can take over just after the start, and the update may safely be repeated.
+  for (int attempt = 1; !remote_call(op, f->remotes, fleet_router(f)->host, &command, &reply, err); attempt++)
+    if (attempt == MAX_ATTEMPTS || !error_is_retriable(err->code))
+      return error_prefix(err, "Cannot set the chunk size");
   return doc_i64(reply, "n", 0) == 1 ||
          error_set(err, ERR_OperationFailed, "The config servers did not store the chunk size.");
 }
