@@ -27,7 +27,7 @@ test('the tutorial on planning prints what it shows', async () => {
     const wasPrinted = line => printed.includes(line) || (command.includes('--try') && printed.some(other => isSimilar(other, line)));
     for (const line of shown) assert.ok(line === '...' || wasPrinted(line), `'${command}' did not print:\n${line}\n\n${last.stdout}${last.stderr}`);
   }
-  assert.match(tested, /shop.orders .*\{customerId: 1, _id: 1\}/);
+  assert.match(tested, /A router rejects an operation: shop.js:\d+, shop.orders updateMany \{customerId: \?\}/);
   assert.match(tested, /fail 1\b/);
   assert.doesNotMatch(tested, /Check the spelling/);
 });
