@@ -21,7 +21,8 @@ test('holds, lags, delays and cuts are visible while they last', async t => {
   const watches = [early, await watch(t, '--uri', uri)], expect = (...args) => Promise.all(watches.map(w => w.event(...args)));
   await expect('lag', { names: ['sh1-2'], lagMs: 3000 });
   await expect('delay', { names: ['sh1-3'], delayMs: 5000 });
-  await expect('network', { name: 'sh1-2', peers: ['cfg'], cut: true });
+  // The line names the end of the link that a watch has seen first.
+  for (const { name, peers } of await expect('network', { cut: true })) assert.deepEqual([name, ...peers].sort(), ['cfg', 'sh1-2']);
   await expect('hold', { state: 'waiting', step: 'cloning' });
   const { byName, hold } = await status(t, ['--uri', uri]);
   has(byName['sh1-2'], { lagMs: 3000, cutFrom: ['cfg'] });
