@@ -338,9 +338,9 @@ test('a shard that is opened without --replSet does not contact its cluster', as
 
 test('replSetInitiate replaces the provisional configuration of the container image once', async t => {
   const cluster = newCluster(t), marker = path.join(cluster.dir, 'provisional');
-  fs.writeFileSync(marker, '');
   process.env.SHARDLET_PROVISIONAL_SET = marker;
   const [member] = (await cluster.replicaSet('shardd', 'rs0', 1).finally(() => delete process.env.SHARDLET_PROVISIONAL_SET)).members;
+  fs.writeFileSync(marker, ''); // A member that starts without a configuration removes this file.
   const added = await cluster.daemon('shardd', 'added', ['--replSet', 'rs0']), hosts = [`localhost:${member.port}`, added.hostPort];
   const initiate = list => run(member, { replSetInitiate: { _id: 'rs0', members: list.map((host, i) => ({ _id: i + 1, host })) } });
   await insert(member);
