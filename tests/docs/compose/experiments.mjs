@@ -49,6 +49,10 @@ export async function checkExperiments() {
       if (/^shardlet up(?!.*--shards 0)/.test(lines[0])) assert.match(await (await fetch(`http://127.0.0.1:${port + 2}/`)).text(), /<html/);
       console.log(`ok  ${lines[0]}`);
     }
+    // If Docker removed the container at the same time as the test, the network could keep its endpoint.
+    if (inMongosh) await terminal.enter('exit', BASH);
+    terminal.child.stdin.write('exit\r');
+    await terminal.closed;
   } finally {
     terminal.close();
   }
