@@ -136,10 +136,22 @@ static void add_effect_of_faults(struct ranking *x, const char *kind, const char
   add_suspects(r, kind, &x->of_faults);
 }
 
+// The rejection of an update that changes the shard key already describes that change.
+static void merge_key_updates(struct report *r) {
+  for (const struct cause *c = r->causes; c < r->causes + r->n_causes; c++) {
+    if (!c->issue || strcmp(c->issue->first->kind->name, "rejected") != 0) continue;
+    for (struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++)
+      if (!issue->fails && !strcmp(issue->first->kind->name, "shard-key-update") && !strcmp(issue->ns, c->issue->ns) &&
+          !strcmp(issue->first->operation, c->issue->first->operation))
+        issue->is_cause = true;
+  }
+}
+
 // Under a key that the user has chosen, a conflicting index is rejected. The default key gives way to it.
 static void add_rejections(struct ranking *x, bool known) {
   add_issues(x, "rejected", known, NULL); // those of the tests are findings too
   struct report *r = x->report;
+  merge_key_updates(r);
   for (struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
     if (issue->known != known || strcmp(issue->first->kind->name, "unique-index-conflict") != 0) continue;
     if (issue->collection && !issue->collection->is_sharded) continue;

@@ -28,6 +28,7 @@ test('the tutorial on planning prints what it shows', async () => {
     for (const line of shown) assert.ok(line === '...' || wasPrinted(line), `'${command}' did not print:\n${line}\n\n${last.stdout}${last.stderr}`);
   }
   assert.match(tested, /A router rejects an operation: shop.js:\d+, shop.orders updateMany \{customerId: \?\}/);
+  assert.doesNotMatch(tested, /An update changes the shard key/);
   assert.match(tested, /fail 1\b/);
   assert.doesNotMatch(tested, /Check the spelling/);
 });
