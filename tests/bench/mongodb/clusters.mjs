@@ -108,6 +108,17 @@ export async function startMongoDB(programs, { shards, members, fastFailover }) 
   return { port: await (shards ? startSharded() : startSet('rs0').then(() => primaryPort(daemons))), folder, daemons, stop };
 }
 
+/**
+ * Returns the version and the kind of build of the mongod in `programs`. Starts it, because `mongod --version` does not reveal a debug build.
+ * @param {string} programs
+ * @returns {Promise<import('./table.mjs').Build>}
+ */
+export async function readBuild(programs) {
+  const server = await startMongoDB(programs, { shards: 0, members: 1 });
+  const { version, debug } = await command(server.port, { buildInfo: 1 }).finally(server.stop);
+  return { version, debug };
+}
+
 /** Returns the daemons' processor time and bytes written so far, and their resident memory. */
 export function resources(cluster) {
   const total = { processorMs: 0, writtenBytes: 0, residentBytes: 0 };

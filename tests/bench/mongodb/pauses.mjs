@@ -3,6 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { range, scaled } from './data.mjs';
+import { detectRejection } from './rejections.mjs';
+import { skipIfRejected } from './table.mjs';
 
 /**
  * @typedef {object} Target A prepared cluster.
@@ -59,7 +61,7 @@ export const operations = [
     id: 'pause-event', name: 'From an insert to its change event', turns: Math.min(3, TURNS),
     before: target => (target.stream = target.orders.watch()).tryNext(),
     run: ({ orders, stream }, k) => Promise.all([stream.next(), orders.insertOne({ k })]),
-    after: ({ stream }) => stream.close(),
+    after: ({ stream }) => stream?.close(),
   },
   { id: 'pause-create', name: 'First insert into a collection', run: ({ db }, turn) => db.collection(`new${turn}`).insertOne({}) },
   { id: 'pause-index', name: '`createIndex`', before: createCollections('indexed'), run: ({ db }, turn) => db.collection(`indexed${turn}`).createIndex({ a: 1 }) },
@@ -90,21 +92,21 @@ async function prepare(client) {
 /**
  * @param {Target[]} targets
  * @param {Operation} operation
+ * @param {number} [mongodb]
  */
-async function measure(targets, { name, before, run, after, turns = TURNS }) {
+async function measure(targets, { name, before, run, turns = TURNS }, mongodb) {
   const times = targets.map(() => []);
-  for (const target of targets) await before?.(target);
+  for (const [i, target] of targets.entries()) await detectRejection(i === mongodb, async () => before?.(target));
   for (let turn = 0; turn <= turns; turn++) {
     for (const [i, target] of targets.entries()) {
       // A client that has just woken up is slower, so a part of the pause precedes each cluster's operation.
       await sleep(pauseMs(turn) / targets.length);
       const begin = performance.now();
-      if (!await run(target, turn)) throw new Error(`${name}: cluster ${i + 1} returned a wrong result.`);
+      if (!await detectRejection(i === mongodb, () => run(target, turn))) throw new Error(`${name}: cluster ${i + 1} returned a wrong result.`);
       // The first turn loads metadata and opens connections.
       if (turn > 0) times[i].push(performance.now() - begin);
     }
   }
-  for (const target of targets) await after?.(target);
   return times;
 }
 
@@ -112,13 +114,19 @@ async function measure(targets, { name, before, run, after, turns = TURNS }) {
  * Runs each operation on the clusters in turn. Yields its name and, for each cluster, the milliseconds of each turn.
  * @param {number[]} ports The routers of new clusters on loopback.
  * @param {Operation[]} chosen
+ * @param {number} [mongodb] The index of MongoDB's router in `ports`. If it rejects an operation, that row is skipped.
  * @returns {AsyncGenerator<{name: string, times: number[][]}>}
  */
-export async function* measureWithPauses(ports, chosen) {
+export async function* measureWithPauses(ports, chosen, mongodb) {
   const clients = ports.map(port => new MongoClient(`mongodb://127.0.0.1:${port}/`));
   try {
-    const targets = await Promise.all(clients.map(prepare));
-    for (const operation of chosen) yield { name: operation.name, times: await measure(targets, operation) };
+    const targets = await skipIfRejected(chosen, () => Promise.all(clients.map((client, i) => detectRejection(i === mongodb, () => prepare(client)))));
+    if (!targets) return;
+    for (const operation of chosen) {
+      const times = await skipIfRejected([operation], () => measure(targets, operation, mongodb));
+      for (const target of targets) await operation.after?.(target);
+      if (times) yield { name: operation.name, times };
+    }
   } finally {
     await Promise.all(clients.map(client => client.close()));
   }

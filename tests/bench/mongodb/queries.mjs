@@ -1,5 +1,7 @@
 // Everyday requests of applications on a plain replica set. They reveal a request whose cost is out of proportion.
 import { concurrently, load, range, scaled } from './data.mjs';
+import { detectRejection } from './rejections.mjs';
+import { MONGODB } from './table.mjs';
 
 /** @typedef {import('mongodb').Db} Db */
 
@@ -103,14 +105,14 @@ export const queries = Object.entries(requests).map(([text, run]) => ({
 
 /**
  * Runs a request on two databases in turn, and returns the milliseconds of each one's turns. Fails if their results differ.
- * @param {Db[]} dbs
+ * @param {Db[]} dbs In the order of SYSTEMS.
  * @param {typeof queries[number]} query
  */
 export async function measureQuery(dbs, { name, run }) {
   const times = dbs.map(() => []), results = [];
   for (let turn = 0; turn < TURNS; turn++) {
     for (const system of turn % 2 ? [1, 0] : [0, 1]) {
-      const begin = performance.now(), result = await run(dbs[system]);
+      const begin = performance.now(), result = await detectRejection(system === MONGODB, () => run(dbs[system]));
       times[system].push(performance.now() - begin);
       results[system] = JSON.stringify(result);
     }

@@ -7,15 +7,17 @@ import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
-import { ELECTION_TIMEOUT_MS, command, connect, diskBytes, eventually, flush, resources, startMongoDB, startShardlet } from './clusters.mjs';
+import { ELECTION_TIMEOUT_MS, command, connect, diskBytes, eventually, flush, readBuild, resources, startMongoDB, startShardlet } from './clusters.mjs';
 import { SIZE, figure } from './data.mjs';
 import { measureWithPauses, operations } from './pauses.mjs';
 import { measureQuery, prepareQueries, queries } from './queries.mjs';
-import { SYSTEMS, median, printTables, record } from './table.mjs';
+import { detectRejection } from './rejections.mjs';
+import { MONGODB, SYSTEMS, describeBuild, median, printTables, record, skip, skipIfRejected } from './table.mjs';
 import { groups as applications } from './workloads.mjs';
 import { ycsb } from './ycsb.mjs';
 
 const MB = 2 ** 20, SETTLING_MS = 2000, programs = process.env.MONGODB, runs = Number(process.env.RUNS || 3);
+const UNEQUAL_DATA = 'The clusters may hold different data, because MongoDB rejected an earlier write.';
 const groups = { ...applications, ycsb };
 const loadedRows = [...Object.entries(groups).flatMap(([group, workloads]) => [group, ...workloads.map(({ id }) => id)]), 'footprint'];
 const shapes = {
@@ -65,13 +67,13 @@ const runTurn = (cluster, sample, action) => charge(cluster, sample, async () =>
 /** Runs a workload on both clusters, and returns their samples. Fails if the clusters' results differ. */
 async function measure(clusters, order, group, { name, before, run, turns = 1, writes }) {
   const dbs = clusters.map(cluster => cluster.client.db(group));
-  for (const system of before ? order : []) await before(dbs[system]).then(() => flush(clusters[system]));
+  for (const system of before ? order : []) await detectRejection(system === MONGODB, () => before(dbs[system])).then(() => flush(clusters[system]));
   const written = () => clusters.map(cluster => resources(cluster).writtenBytes / MB), writtenBefore = written();
   const samples = clusters.map(() => ({ elapsed: 0, daemons: 0, client: 0 }));
   for (let turn = 0; turn < turns; turn++) {
     const results = [];
     for (const system of order) {
-      results[system] = await runTurn(clusters[system], samples[system], () => run(dbs[system], turn));
+      results[system] = await runTurn(clusters[system], samples[system], () => detectRejection(system === MONGODB, () => run(dbs[system], turn)));
       if (writes && turn === turns - 1) await charge(clusters[system], samples[system], () => flush(clusters[system]));
     }
     if (!(results[0] > 0 && results[0] === results[1])) throw new Error(`${name}: the results are ${results.join(' and ')}.`);
@@ -92,6 +94,26 @@ async function stopAll(clusters) {
   }
 }
 
+/**
+ * Runs the chosen workloads of a group. Returns false if MongoDB has rejected a workload that writes.
+ * @param {object[]} clusters
+ * @param {number[]} order
+ * @param {string} group
+ */
+async function runGroup(clusters, order, group) {
+  const isChosen = ({ id }) => chosen.includes(group) || chosen.includes(id);
+  const workloads = groups[group].slice(0, groups[group].findLastIndex(isChosen) + 1).filter(each => each.needed || isChosen(each));
+  for (const [i, workload] of workloads.entries()) {
+    const samples = await skipIfRejected([workload], () => measure(clusters, order, group, workload));
+    if (isChosen(workload)) samples?.forEach((sample, system) => record(workload.name, system, sample));
+    if (!samples && workload.writes) {
+      for (const { name } of workloads.slice(i + 1).filter(isChosen)) skip(name, UNEQUAL_DATA);
+      return false;
+    }
+  }
+  return true;
+}
+
 async function runWorkloads(order, members, shards = 2) {
   const clusters = [], footprint = (name, system, value) => chosen.includes('footprint') && record(name, system, { figure: value });
   try {
@@ -104,17 +126,14 @@ async function runWorkloads(order, members, shards = 2) {
       await sleep(SETTLING_MS);
       footprint('Resident memory of the new cluster (MB)', system, resources(cluster).residentBytes / MB);
     }
-    for (const [group, workloads] of Object.entries(groups)) {
-      const isChosen = ({ id }) => chosen.includes(group) || chosen.includes(id);
-      for (const workload of workloads.slice(0, workloads.findLastIndex(isChosen) + 1).filter(each => each.needed || isChosen(each))) {
-        const samples = await measure(clusters, order, group, workload);
-        if (isChosen(workload)) samples.forEach((sample, system) => record(workload.name, system, sample));
-      }
-    }
+    let hasEqualData = true;
+    for (const group of Object.keys(groups)) if (!await runGroup(clusters, order, group)) hasEqualData = false;
+    const memory = 'Resident memory after the workloads (MB)', disk = 'Disk space after the workloads (MB)';
     for (const system of order) {
-      footprint('Resident memory after the workloads (MB)', system, resources(clusters[system]).residentBytes / MB);
-      footprint('Disk space after the workloads (MB)', system, diskBytes(clusters[system]) / MB);
+      footprint(memory, system, resources(clusters[system]).residentBytes / MB);
+      footprint(disk, system, diskBytes(clusters[system]) / MB);
     }
+    if (!hasEqualData && chosen.includes('footprint')) for (const row of [memory, disk]) skip(row, UNEQUAL_DATA);
   } finally {
     await stopAll(clusters);
   }
@@ -155,7 +174,7 @@ async function runWithPauses(order) {
   try {
     for (const system of order) clusters.push(await starters[system]({ shards: 2, members: 3 }));
     await sleep(SETTLING_MS);
-    for await (const { name, times } of measureWithPauses(clusters.map(({ port }) => port), chosenOperations))
+    for await (const { name, times } of measureWithPauses(clusters.map(({ port }) => port), chosenOperations, order.indexOf(MONGODB)))
       order.forEach((system, i) => record(name, system, { latency: median(times[i]), slowest: Math.max(...times[i]) }));
   } finally {
     for (const cluster of clusters) await cluster.stop();
@@ -172,28 +191,33 @@ async function runPlainSet(order) {
       const cluster = clusters[system] = await starters[system]({ shards: 0, members: 3 });
       cluster.client = await new MongoClient(`mongodb://127.0.0.1:${cluster.port}/?replicaSet=rs0`).connect();
       cluster.shards = await connectMembers(cluster);
-      await prepareQueries(cluster.client.db('queries'));
+      const prepare = () => prepareQueries(cluster.client.db('queries')).then(() => true);
+      if (!await skipIfRejected(chosenQueries, () => detectRejection(system === MONGODB, prepare))) return;
       await flush(cluster);
     }
     for (const query of chosenQueries) {
-      const times = await measureQuery(clusters.map(({ client }) => client.db('queries')), query);
-      times.forEach((own, system) => record(query.name, system, { latency: median(own), slowest: Math.max(...own) }));
+      const times = await skipIfRejected([query], () => measureQuery(clusters.map(({ client }) => client.db('queries')), query));
+      times?.forEach((own, system) => record(query.name, system, { latency: median(own), slowest: Math.max(...own) }));
     }
   } finally {
     await stopAll(clusters);
   }
 }
 
-function printConditions() {
-  const version = program => /\d+\.\d+\.\d+/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))[0];
+/** @param {import('./table.mjs').Build} build */
+function printConditions(build) {
+  const version = /\d+\.\d+\.\d+/.exec(execFileSync(process.env.SHARDLET, ['--version'], { encoding: 'utf8' }))[0];
   const driver = createRequire(import.meta.url)('mongodb/package.json').version;
-  console.log(`The figures are ${runs > 1 ? `the medians of ${runs} runs` : 'from one run'} of shardlet ${version(process.env.SHARDLET)}, MongoDB`
-    + ` ${version(path.join(programs, 'mongod'))} and the driver ${driver}, on ${os.availableParallelism()} cores with ${Math.round(os.totalmem() / 2 ** 30)} GB of memory.`);
+  console.log(`The figures are ${runs > 1 ? `the medians of ${runs} runs` : 'from one run'} of shardlet ${version}, ${describeBuild(build)}`
+    + ` and the driver ${driver}, on ${os.availableParallelism()} cores with ${Math.round(os.totalmem() / 2 ** 30)} GB of memory.`);
 }
 
+const build = await readBuild(programs);
+console.log(`shardlet is compared with ${describeBuild(build)}.`);
+if (build.debug) console.log('A debug build is slower than a release build, so these figures favour shardlet.');
 for (const shape of chosenShapes.map(name => shapes[name]).filter(({ rows }) => rows.some(row => chosen.includes(row)))) {
   console.log(`\n### ${shape.title}\n`);
   for (let run = 0; run < runs; run++) await shape.run(run % 2 ? [1, 0] : [0, 1]);
-  printTables();
-  printConditions();
+  printTables(build);
+  printConditions(build);
 }

@@ -1,9 +1,19 @@
 // Collects the samples of all runs, and prints their medians as the tables of deploy/docs/performance.md.
-export const SYSTEMS = ['shardlet', 'MongoDB'];
+import { Rejection } from './rejections.mjs';
+
+/** @typedef {{version: string, debug: boolean}} Build The fields of MongoDB's reply to `buildInfo`. */
+
+export const SYSTEMS = ['shardlet', 'MongoDB'], MONGODB = SYSTEMS.indexOf('MongoDB');
 
 // For each row, the samples of each system. A workload's sample is {elapsed, daemons, client, written}.
 // An operation with pauses has {latency, slowest}. Other rows have {figure}.
 const samples = new Map();
+
+/** @type {Map<string, string>} The reason for each skipped row. */
+const skipped = new Map();
+
+/** @param {Build} build */
+export const describeBuild = ({ version, debug }) => `MongoDB ${version} (a ${debug ? 'debug' : 'release'} build)`;
 
 export const format = value => value.toLocaleString('en', { maximumSignificantDigits: value < 100 ? 2 : 3 });
 export const printRow = cells => console.log(`| ${cells.join(' | ')} |`);
@@ -26,26 +36,67 @@ export function record(row, system, sample) {
   console.error(`${SYSTEMS[system]}: ${row}: ${Object.entries(sample).map(([name, value]) => `${name} ${format(value)}`).join(', ')}`);
 }
 
+/**
+ * Excludes a row from the tables and their medians, even if another run has measured it.
+ * @param {string} row
+ * @param {string} reason
+ */
+export function skip(row, reason) {
+  skipped.set(row, reason);
+  console.error(`Skipped: ${row}: ${reason}`);
+}
+
+/**
+ * Returns the result of `action`. If it throws a Rejection, skips the rows and returns undefined.
+ * @template T
+ * @param {{name: string}[]} rows
+ * @param {() => Promise<T>} action
+ * @returns {Promise<T | undefined>}
+ */
+export async function skipIfRejected(rows, action) {
+  try {
+    return await action();
+  } catch (error) {
+    if (!(error instanceof Rejection)) throw error;
+    for (const { name } of rows) skip(name, error.message);
+    return undefined;
+  }
+}
+
 const ratio = ([ours, theirs], column) => median(ours.map((sample, run) => theirs[run][column] / sample[column]));
 const pair = (both, column) => both.map(list => format(median(list.map(sample => sample[column])))).join(' / ');
 
-function printTable(rows, headings, cells) {
+// The kernel counts processor time in ticks, so a short workload can have none.
+const hasProcessorTime = both => both.flat().every(({ daemons }) => daemons > 0);
+
+function printTable(build, rows, [subject, ...headings], cells) {
   if (!rows.length) return;
-  printHeadings(headings);
+  // The mark is inside the table, so that a copy of the table keeps it.
+  printHeadings([build.debug ? `${subject} (**debug build of MongoDB**)` : subject, ...headings]);
   for (const [name, both] of rows) printRow([name, ...cells(both)]);
   console.log();
 }
 
-/** Prints the tables of the samples that were recorded since the last call. */
-export function printTables() {
+/**
+ * Prints the tables of the samples that were recorded since the last call, and names the skipped rows.
+ * @param {Build} build
+ */
+export function printTables(build) {
+  for (const row of skipped.keys()) samples.delete(row);
   const rowsWith = column => [...samples].filter(([, [ours]]) => column in ours[0]), workloads = rowsWith('elapsed'), operations = rowsWith('latency');
-  printTable(workloads, ['Workload', 'Speed ratio', 'Processor ratio', 'Elapsed (ms)'],
-    both => [format(ratio(both, 'elapsed')), format(ratio(both, 'daemons')), pair(both, 'elapsed')]);
-  printTable(rowsWith('figure'), ['Measurement', 'Ratio', 'Figure'], both => [format(ratio(both, 'figure')), pair(both, 'figure')]);
-  printTable(operations, ['Operation', 'Speed ratio', 'Median (ms)', 'Slowest (ms)'], both => [format(ratio(both, 'latency')), pair(both, 'latency'), pair(both, 'slowest')]);
+  printTable(build, workloads, ['Workload', 'Speed ratio', 'Processor ratio', 'Elapsed (ms)'],
+    both => [format(ratio(both, 'elapsed')), hasProcessorTime(both) ? format(ratio(both, 'daemons')) : 'Too short to measure', pair(both, 'elapsed')]);
+  printTable(build, rowsWith('figure'), ['Measurement', 'Ratio', 'Figure'], both => [format(ratio(both, 'figure')), pair(both, 'figure')]);
+  printTable(build, operations, ['Operation', 'Speed ratio', 'Median (ms)', 'Slowest (ms)'],
+    both => [format(ratio(both, 'latency')), pair(both, 'latency'), pair(both, 'slowest')]);
   const overall = (rows, column) => format(median(rows.map(([, both]) => ratio(both, column))));
-  if (workloads.length)
-    console.log(`In the median of these ${workloads.length} workloads, the speed ratio is ${overall(workloads, 'elapsed')} and the processor ratio is ${overall(workloads, 'daemons')}.`);
+  const timed = workloads.filter(([, both]) => hasProcessorTime(both));
+  if (workloads.length) {
+    console.log(`In the median of these ${workloads.length} workloads, the speed ratio is ${overall(workloads, 'elapsed')}`
+      + `${timed.length ? ` and the processor ratio is ${overall(timed, 'daemons')}` : ''}.`);
+  }
   if (operations.length) console.log(`In the median of these ${operations.length} operations, the speed ratio is ${overall(operations, 'latency')}.`);
+  for (const [row, reason] of skipped) console.log(`The row "${row}" was skipped. ${reason}`);
   samples.clear();
+  skipped.clear();
 }
