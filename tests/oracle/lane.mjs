@@ -19,7 +19,7 @@ const passing = [117, 24];
 const batchSize = 10000;
 /** How often a write to many documents is tried on a moving collection: a move may stop it halfway, or it skips what moves. */
 const tries = 20;
-/** Answers count, not data: not waiting for the disk makes MongoDB ten times as quick. */
+/** The oracle compares only answers, so its writes need not wait for the disk. */
 export const writeConcern = { w: 1 };
 /** How the names of this run's databases begin. */
 export const databases = process.env.DATABASES ?? 'oracle';
