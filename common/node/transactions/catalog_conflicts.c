@@ -11,7 +11,7 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
 
-enum { CREATION_MS = 20 }; // about the time that MongoDB needs on a local disk
+enum { CREATION_MS = 20 }; // MongoDB needs about 10 ms on one member, and about 30 ms through a router
 
 struct name_list {
   struct name_list *next;

@@ -95,6 +95,7 @@ export function printTables(build) {
     console.log(`In the median of these ${workloads.length} workloads, the speed ratio is ${overall(workloads, 'elapsed')}`
       + `${timed.length ? ` and the processor ratio is ${overall(timed, 'daemons')}` : ''}.`);
   }
+  if (timed.length < workloads.length) console.log(`Only ${timed.length} of them ran long enough for a processor ratio.`);
   if (operations.length) console.log(`In the median of these ${operations.length} operations, the speed ratio is ${overall(operations, 'latency')}.`);
   for (const [row, reason] of skipped) console.log(`The row "${row}" was skipped. ${reason}`);
   samples.clear();
