@@ -12,38 +12,6 @@
 
 enum { MAX_LABEL_BYTES = 200, MAX_UNIQUE_INDEXES = 64 };
 
-static const char *const kind_names[] = {
-    [FINDING_REJECTED] = "rejected",
-    [FINDING_RETRY_DIFFERS] = "retry-differs",
-    [FINDING_OUTSIDE_TRANSACTION] = "outside-transaction",
-    [FINDING_PARALLEL_IN_TRANSACTION] = "parallel-in-transaction",
-    [FINDING_NOT_RETRIED] = "not-retried",
-    [FINDING_DUPLICATED_INSERT] = "duplicated-insert",
-    [FINDING_STALE_READ] = "stale-read",
-    [FINDING_DUPLICATE_ID] = "duplicate-id",
-    [FINDING_UNIQUE_INDEX_CONFLICT] = "unique-index-conflict",
-    [FINDING_NOT_SHARDABLE] = "not-shardable",
-    [FINDING_SHARD_KEY_UPDATE] = "shard-key-update",
-    [FINDING_UNSTABLE_PAGING] = "unstable-paging",
-    [FINDING_BROADCAST_WRITE] = "broadcast-write",
-    [FINDING_CROSS_SHARD_TRANSACTION] = "cross-shard-transaction",
-    [FINDING_BROADCAST_READ] = "broadcast-read",
-    [FINDING_MONOTONIC_KEY] = "monotonic-key",
-    [FINDING_LOW_CARDINALITY_KEY] = "low-cardinality-key",
-    [FINDING_SUSPECT] = "suspect",
-};
-
-const char *finding_kind_name(enum finding_kind kind) {
-  return kind_names[kind];
-}
-
-bool finding_kind_parse(const char *name, enum finding_kind *out) {
-  for (*out = 0; *out < FINDING_KINDS; ++*out) {
-    if (strcmp(name, kind_names[*out]) == 0) return true;
-  }
-  return false;
-}
-
 size_t label_length(const char *label) {
   size_t n = strnlen(label, MAX_LABEL_BYTES);
   while (n > 0 && (label[n] & 0xC0) == 0x80) n--;
@@ -112,7 +80,7 @@ static uint64_t hash_text(uint64_t hash, const char *text) {
 }
 
 uint64_t finding_id(const struct finding *f) {
-  uint64_t hash = hash_text(hash_text(hash_text(hash_text(0, kind_names[f->kind]), f->ns), f->method), f->cause);
+  uint64_t hash = hash_text(hash_text(hash_text(hash_text(0, finding_kind_name(f->kind)), f->ns), f->method), f->cause);
   hash = hash_bytes(hash_text(hash, f->scope), bson_get_data(f->shape), f->shape->len);
   return f->sort != NULL ? hash_bytes(hash, bson_get_data(f->sort), f->sort->len) : hash;
 }
@@ -211,8 +179,8 @@ void names_append(const struct names *names, const char *field, bson_t *out) {
 void finding_append(const struct finding *f, bson_t *out) {
   char id[17];
   (void)snprintf(id, sizeof id, "%016" PRIx64, f->id);
-  BCON_APPEND(out, "id", BCON_UTF8(id), "kind", BCON_UTF8(kind_names[f->kind]), "ns", BCON_UTF8(f->ns), "command",
-              BCON_UTF8(f->command), "method", BCON_UTF8(f->method));
+  BCON_APPEND(out, "id", BCON_UTF8(id), "kind", BCON_UTF8(finding_kind_name(f->kind)), "ns", BCON_UTF8(f->ns),
+              "command", BCON_UTF8(f->command), "method", BCON_UTF8(f->method));
   BSON_APPEND_DOCUMENT(out, "shape", f->shape);
   if (f->sort != NULL) BSON_APPEND_DOCUMENT(out, "sort", f->sort);
   if (f->cause != NULL) BSON_APPEND_UTF8(out, "cause", f->cause);

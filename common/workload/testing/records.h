@@ -4,6 +4,7 @@
 #define SHARDLET_WORKLOAD_TESTING_RECORDS_H
 
 #include "common/base/map.h"
+#include "common/workload/finding_kinds.h"
 #include "common/workload/key_traits.h"
 #include "common/workload/shape.h"
 #include "common/workload/statements.h"
@@ -18,34 +19,6 @@ enum {
   MAX_NAMES = 50,     // appNames or labels of one finding
   EXTREME_BYTES = 40, // the encoded values of a field are compared up to this length
 };
-
-// The report lists findings in this order.
-enum finding_kind {
-  FINDING_REJECTED,
-  FINDING_RETRY_DIFFERS,
-  FINDING_OUTSIDE_TRANSACTION,
-  FINDING_PARALLEL_IN_TRANSACTION,
-  FINDING_NOT_RETRIED,
-  FINDING_DUPLICATED_INSERT,
-  FINDING_STALE_READ,
-  FINDING_DUPLICATE_ID,
-  FINDING_UNIQUE_INDEX_CONFLICT,
-  FINDING_NOT_SHARDABLE,
-  FINDING_SHARD_KEY_UPDATE,
-  FINDING_UNSTABLE_PAGING,
-  FINDING_BROADCAST_WRITE,
-  FINDING_CROSS_SHARD_TRANSACTION,
-  FINDING_BROADCAST_READ,
-  FINDING_MONOTONIC_KEY,
-  FINDING_LOW_CARDINALITY_KEY,
-  FINDING_KINDS,
-  FINDING_SUSPECT = FINDING_KINDS, // no finding, but an operation that may explain why a test has failed
-};
-
-// Returns whether a fault can turn a finding of this kind into a failed test.
-static inline bool kind_concerns_chaos(enum finding_kind kind) {
-  return kind >= FINDING_RETRY_DIFFERS && kind <= FINDING_DUPLICATED_INSERT;
-}
 
 struct names {
   const char **list;
@@ -163,8 +136,6 @@ void names_append(const struct names *names, const char *field, bson_t *out);
 // Writes a finding as the report shows it.
 void finding_append(const struct finding *f, bson_t *out);
 
-const char *finding_kind_name(enum finding_kind kind);
-bool finding_kind_parse(const char *name, enum finding_kind *out);
 // Returns the length in bytes to which a label is cut. The cut never divides a UTF-8 sequence.
 size_t label_length(const char *label);
 struct map *map_owned_by(struct arena *a);                        // Returns an empty map that is freed with the arena.

@@ -96,7 +96,7 @@ static bool append_finding(const struct finding *f, bool is_obsolete, bson_t *ou
   if (is_optional) shown.application = f->optional;
   if (f->kind == FINDING_SUSPECT || shown.application.count == 0) return false;
   finding_append(&shown, out);
-  return !is_optional || BSON_APPEND_UTF8(out, "check", "rejected-request");
+  return !is_optional || BSON_APPEND_UTF8(out, "check", REJECTED_REQUEST);
 }
 
 void draft_append_findings(struct report_draft *x, bool (*is_obsolete)(const void *ctx, const struct finding *f),

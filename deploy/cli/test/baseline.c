@@ -132,7 +132,7 @@ static void each_accepted_entry(struct arena *a, struct baseline *b, const bson_
 }
 
 static bool is_parallel(const bson_t *finding) {
-  return !strcmp(doc_str(finding, "kind", ""), "parallel-in-transaction");
+  return finding_has_kind(finding, FINDING_PARALLEL_IN_TRANSACTION);
 }
 
 static void add_parallel(struct arena *a, struct baseline *b, const bson_t *finding) {
@@ -148,7 +148,7 @@ static void add_finding(struct baseline *b, const bson_t *finding) {
   (void)map_puts(set->findings, doc_str(finding, "id", ""), b);
   (void)map_puts(set->findings, group, b);
   if (is_parallel(finding)) add_parallel(scratch, b, finding);
-  if (strcmp(doc_str(finding, "kind", ""), "not-retried") != 0) return;
+  if (!finding_has_kind(finding, FINDING_NOT_RETRIED)) return;
   b->has_transaction |= !strcmp(doc_str(finding, "method", ""), "commitTransaction") ||
                         strstr(doc_str(finding, "explanation", ""), "transaction was aborted");
   if (!doc_has(finding, "spares")) add_spare(b, group);
@@ -194,8 +194,8 @@ bool baseline_has_version(const struct baseline *b) {
 void baseline_append_version(bson_t *report, bool plain_set) {
   BSON_APPEND_INT32(report, "baselineVersion", BASELINE_VERSION);
   struct bson_array kinds = BSON_ARRAY_BEGIN(report, "kinds");
-  for (const struct kind *k = finding_kinds; k->name; k++)
-    if (!plain_set || kind_occurs_on_plain_set(k)) bson_array_add_str(&kinds, k->name);
+  for (const struct kind_description *k = finding_kinds; k < finding_kinds + FINDING_KINDS; k++)
+    if (!plain_set || (k->properties & KIND_ON_PLAIN_SET)) bson_array_add_str(&kinds, k->name);
   bson_array_end(report, &kinds);
 }
 
@@ -243,20 +243,21 @@ static bool needs_version(const struct baseline *b, const bson_t *finding) {
 // Returns whether a finding comes from a check that only a baseline turns on. The queries of libraries need none,
 // because a report that omitted them was wrong.
 static bool needs_baseline(const bson_t *finding) {
-  const char *kind = doc_str(finding, "kind", ""), *cause = doc_str(finding, "cause", "");
+  const char *cause = doc_str(finding, "cause", "");
   bson_t shape;
   if (!strcmp(cause, "profiler")) return true;
   if (!is_newly_counted(finding)) return false;
   if (!strcmp(doc_str(finding, "method", ""), "deleteMany") && doc_doc(finding, "shape", &shape) && bson_empty(&shape))
     return true; // without a source line, it counts as clean-up
-  return !strcmp(cause, "transaction") || !strcmp(kind, "retry-differs") || !strcmp(kind, "outside-transaction") ||
-         !strcmp(kind, "parallel-in-transaction");
+  return !strcmp(cause, "transaction") || finding_has_kind(finding, FINDING_RETRY_DIFFERS) ||
+         finding_has_kind(finding, FINDING_OUTSIDE_TRANSACTION) || is_parallel(finding);
 }
 
 // Before the baseline version 3, the report took some comparisons in $expr for conditions on the shard key. It also
 // accepted conditions on the key beside $text or an empty list, and after stages that they cannot pass.
 static bool is_formerly_hidden_broadcast(const bson_t *finding, const bson_t *key) {
-  if (strncmp(doc_str(finding, "kind", ""), "broadcast-", strlen("broadcast-")) != 0) return false;
+  if (!finding_has_kind(finding, FINDING_BROADCAST_READ) && !finding_has_kind(finding, FINDING_BROADCAST_WRITE))
+    return false;
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const bson_t *shape = part_at(a, finding, "shape");
   struct shard_key parsed;
@@ -271,7 +272,6 @@ bool baseline_predates(const struct baseline *b, const bson_t *finding, const bs
   if (!b->version && needs_version(b, finding)) return true;
   if (b->version < 3 && is_formerly_hidden_broadcast(finding, key)) return true;
   if (map_count(b->kinds)) return !map_gets(b->kinds, name);
-  const struct kind *k = finding_kinds;
-  while (k->name && strcmp(k->name, name) != 0) k++;
-  return !k->in_first_baselines || is_about_rejected_where(finding);
+  const struct kind_description *k = finding_kind_named(name);
+  return !k || !(k->properties & KIND_IN_FIRST_BASELINES) || is_about_rejected_where(finding);
 }

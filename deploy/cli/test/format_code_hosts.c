@@ -67,7 +67,7 @@ static const char *encoded(struct arena *a, const char *text, const char *specia
 
 static void add_annotation(struct arena *a, const struct issue *issue, const struct site *site, struct buf *out) {
   static const char *const commands[LEVELS] = {"error", "warning", "notice"};
-  const struct kind *kind = issue->first->kind;
+  const struct kind_description *kind = issue->first->kind;
   buf_printf(out, "::%s ", commands[level_of(issue)]);
   if (site)
     buf_printf(out, "file=%s,line=%lld,", encoded(a, text_plain(a, path_in_repository(a, site->file)), "%:,"),
@@ -157,8 +157,8 @@ static const bson_t *sarif_result(const struct report *r, const struct issue *is
 void format_sarif(const struct report *r, struct buf *out) {
   struct arena *a = r->arena;
   struct bson_array rules = {.bson = arena_bson(a)}, results = {.bson = arena_bson(a)};
-  for (const struct kind *k = finding_kinds; k->name; k++) {
-    if (r->plain_set && !kind_occurs_on_plain_set(k)) continue;
+  for (const struct kind_description *k = finding_kinds; k < finding_kinds + FINDING_KINDS; k++) {
+    if (r->plain_set && !(k->properties & KIND_ON_PLAIN_SET)) continue;
     bson_t *rule = arena_bson(a);
     BCON_APPEND(rule, "id", BCON_UTF8(k->name), "shortDescription", "{", "text", BCON_UTF8(k->title), "}");
     BCON_APPEND(rule, "fullDescription", "{", "text", BCON_UTF8(arena_printf(a, "%s. %s", k->title, k->help)), "}",

@@ -50,7 +50,7 @@ static void add_tiles(const struct report *r, struct buf *out) {
   int64_t keys = 0, others = 0;
   buf_printf(out, "<div class=\"tiles\">\n");
   for (size_t start = 0, end = 0; start < r->n_issues; start = end) {
-    const struct kind *kind = r->issues[start].first->kind;
+    const struct kind_description *kind = r->issues[start].first->kind;
     size_t n = 0;
     for (; end < r->n_issues && r->issues[end].first->kind == kind; end++) n += issue_is_urgent(&r->issues[end]);
     if (n)
@@ -173,7 +173,7 @@ static void add_issue(const struct report *r, struct buf *out, const struct issu
 }
 
 static void add_issues(const struct report *r, struct buf *out) {
-  const struct kind *kind = NULL;
+  const struct kind_description *kind = NULL;
   const char *explained = "";
   for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
     if (!kind) buf_printf(out, "<h2 id=\"findings\">Findings</h2>\n");

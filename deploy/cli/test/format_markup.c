@@ -114,7 +114,7 @@ static void markdown_add_summary(const struct report *r, struct buf *out) {
 
 static void markdown_add_issues(const struct report *r, struct buf *out) {
   struct arena *a = r->arena;
-  const struct kind *kind = NULL;
+  const struct kind_description *kind = NULL;
   const char *explained = "";
   for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
     if (!kind) buf_printf(out, "\n## Findings\n");

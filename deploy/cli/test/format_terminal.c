@@ -43,8 +43,8 @@ static const char *shortened(struct arena *a, const char *text, size_t limit) {
 
 static const char *advice_of(struct arena *a, const struct layout *l, const struct issue *issue) {
   const struct finding *f = issue->first;
-  bool is_whole =
-      f->kind->advice || !l->brief || f->kind == finding_kinds; // only the explanation tells rejections apart
+  // Only the explanation tells rejections apart.
+  bool is_whole = f->kind->advice || !l->brief || kind_is(f->kind, FINDING_REJECTED);
   return arena_printf(a, "%s: %s", f->kind->name, is_whole ? issue_advice(a, issue) : f->remedy);
 }
 
@@ -53,7 +53,7 @@ static const char *advice_of(struct arena *a, const struct layout *l, const stru
 static const char *advice_between(struct arena *a, const struct layout *l, const struct issue *previous,
                                   const struct issue *issue, const struct issue *next) {
   const struct finding *f = issue->first;
-  bool is_rejection = f->kind == finding_kinds;
+  bool is_rejection = kind_is(f->kind, FINDING_REJECTED);
   const char *advice = advice_of(a, l, issue);
   if (next && next->first->kind == f->kind &&
       (!strcmp(advice, advice_of(a, l, next)) || (!is_rejection && !strcmp(f->remedy, next->first->remedy))))

@@ -18,7 +18,7 @@ struct sites { // the most frequent first
 
 struct finding {
   const bson_t *source; // the router's document
-  const struct kind *kind;
+  const struct kind_description *kind;
   const char *ns, *explanation, *remedy;
   const char *group;              // the result of finding_group()
   const char *operation;          // the command and its shape: "update {_id: ?}"

@@ -108,40 +108,40 @@ static void add_requests(struct ranking *x, const struct requests *list, const c
               (struct cause){.text = arena_printf(r->arena, "%s: %s", text, places_text(r, list)), .advice = advice});
 }
 
-static void add_issues(struct ranking *x, const char *kind, bool known, const char *advice) {
+static void add_issues(struct ranking *x, enum finding_kind kind, bool known, const char *advice) {
   struct report *r = x->report;
   for (struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
-    if (issue->known != known || strcmp(issue->first->kind->name, kind) != 0) continue;
+    if (issue->known != known || !kind_is(issue->first->kind, kind)) continue;
     issue->is_cause = true;
     add_cause(r, &x->cap, (struct cause){.text = issue->first->kind->title, .advice = advice, .issue = issue});
   }
 }
 
 // Adds the new findings of a kind, and the operations of the tests that have the same problem.
-static void add_kind(struct ranking *x, const char *kind, const char *advice) {
+static void add_kind(struct ranking *x, enum finding_kind kind, const char *advice) {
   struct report *r = x->report;
   struct requests of_tests = {0};
   add_issues(x, kind, false, advice);
-  add_suspects(r, kind, &of_tests);
-  const struct kind *k = kind_named(r->arena, kind);
+  add_suspects(r, finding_kind_name(kind), &of_tests);
+  const struct kind_description *k = &finding_kinds[kind];
   add_requests(x, &of_tests, arena_printf(r->arena, "%s, in a test's own code", k->title), advice ? advice : k->help);
 }
 
-static void add_effect_of_faults(struct ranking *x, const char *kind, const char *advice) {
+static void add_effect_of_faults(struct ranking *x, enum finding_kind kind, const char *advice) {
   struct report *r = x->report;
   size_t start = r->n_causes;
   add_kind(x, kind, advice);
   for (size_t i = start; i < r->n_causes; i++)
     if (r->causes[i].issue) add_request(r->arena, &x->of_faults, r->causes[i].issue->first->source);
-  add_suspects(r, kind, &x->of_faults);
+  add_suspects(r, finding_kind_name(kind), &x->of_faults);
 }
 
 // The rejection of an update that changes the shard key already describes that change.
 static void merge_key_updates(struct report *r) {
   for (const struct cause *c = r->causes; c < r->causes + r->n_causes; c++) {
-    if (!c->issue || strcmp(c->issue->first->kind->name, "rejected") != 0) continue;
+    if (!c->issue || !kind_is(c->issue->first->kind, FINDING_REJECTED)) continue;
     for (struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++)
-      if (!issue->fails && !strcmp(issue->first->kind->name, "shard-key-update") && !strcmp(issue->ns, c->issue->ns) &&
+      if (!issue->fails && kind_is(issue->first->kind, FINDING_SHARD_KEY_UPDATE) && !strcmp(issue->ns, c->issue->ns) &&
           !strcmp(issue->first->operation, c->issue->first->operation))
         issue->is_cause = true;
   }
@@ -149,11 +149,11 @@ static void merge_key_updates(struct report *r) {
 
 // Under a key that the user has chosen, a conflicting index is rejected. The default key gives way to it.
 static void add_rejections(struct ranking *x, bool known) {
-  add_issues(x, "rejected", known, NULL); // those of the tests are findings too
+  add_issues(x, FINDING_REJECTED, known, NULL); // those of the tests are findings too
   struct report *r = x->report;
   merge_key_updates(r);
   for (struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
-    if (issue->known != known || strcmp(issue->first->kind->name, "unique-index-conflict") != 0) continue;
+    if (issue->known != known || !kind_is(issue->first->kind, FINDING_UNIQUE_INDEX_CONFLICT)) continue;
     if (issue->collection && !issue->collection->is_sharded) continue;
     issue->is_cause = true;
     add_cause(r, &x->cap, (struct cause){.text = issue->first->kind->title, .issue = issue});
@@ -165,13 +165,13 @@ static void add_errors_of_faults(struct ranking *x) {
   struct requests crashes = {0}, failed = {0};
   add_events(r, 1U << FAULT_CRASH, EFFECT_UNKNOWN, &crashes);
   add_requests(x, &crashes, fault_kinds[FAULT_CRASH].sentence, CRASH_ADVICE);
-  add_effect_of_faults(x, "retry-differs", NULL);
+  add_effect_of_faults(x, FINDING_RETRY_DIFFERS, NULL);
   size_t before = r->n_causes;
-  add_effect_of_faults(x, "not-retried", "--saveBaseline FILE accepts it.");
+  add_effect_of_faults(x, FINDING_NOT_RETRIED, "--saveBaseline FILE accepts it.");
   if (r->n_causes == before) add_events(r, ~0U, EFFECT_ERROR, &failed);
   add_requests(x, &failed, "A fault failed a request that was not retried", NULL);
   // This finding also appears in a run in which nothing was retried.
-  if (faults_counted(r, 1U << FAULT_LOST_REPLY | 1U << FAULT_FAILOVER)) add_kind(x, "duplicated-insert", NULL);
+  if (faults_counted(r, 1U << FAULT_LOST_REPLY | 1U << FAULT_FAILOVER)) add_kind(x, FINDING_DUPLICATED_INSERT, NULL);
 }
 
 static void add_order(struct ranking *x) {
@@ -238,12 +238,12 @@ void read_causes(struct report *r) {
   add_rejections(&x, false);
   add_errors_of_faults(&x);
   if (has_secondaries)
-    add_kind(&x, "stale-read", r->plain_set ? "If the suite expects a single server, pass --members 1." : NULL);
-  add_effect_of_faults(&x, "outside-transaction", NULL);
-  add_kind(&x, "parallel-in-transaction", NULL);
+    add_kind(&x, FINDING_STALE_READ, r->plain_set ? "If the suite expects a single server, pass --members 1." : NULL);
+  add_effect_of_faults(&x, FINDING_OUTSIDE_TRANSACTION, NULL);
+  add_kind(&x, FINDING_PARALLEL_IN_TRANSACTION, NULL);
   // The baseline accepts these findings, but it cannot keep them from failing a test.
   add_rejections(&x, true);
-  if (has_secondaries) add_issues(&x, "stale-read", true, NULL);
+  if (has_secondaries) add_issues(&x, FINDING_STALE_READ, true, NULL);
   add_order(&x);
   add_aborted_transactions(&x);
   add_unknown_outcomes(&x);

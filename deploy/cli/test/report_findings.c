@@ -11,7 +11,17 @@
 enum { FEW_LABELS = 3 };
 
 bool finding_is_unhandled(const struct finding *f) {
-  return !strcmp(f->kind->name, UNHANDLED_ERROR);
+  return kind_is(f->kind, FINDING_UNHANDLED_ERROR);
+}
+
+// Returns whether a finding that --failOn selects must pass, because an earlier release has passed the same run.
+static bool is_excused(const struct report *r, const struct finding *f) {
+  const struct baseline *baseline = r->settings->baseline;
+  if (f->opt_in) return false;
+  // Without a baseline, newer checks are lenient only in the kinds of run that existed before those checks.
+  if (!baseline && (r->plain_set || doc_has(part_at(r->arena, r->source, "chaos.counts"), "conflicts"))) return false;
+  const struct collection_summary *c = map_gets(r->collection_of, f->ns);
+  return baseline_predates(baseline, f->source, c ? c->key : NULL);
 }
 
 static void read_finding(const struct report *r, const bson_t *doc, struct finding *f) {
@@ -31,14 +41,11 @@ static void read_finding(const struct report *r, const bson_t *doc, struct findi
   sites_add(a, &f->sites, doc);
   const struct baseline *baseline = r->settings->baseline;
   f->known = baseline && baseline_has(baseline, doc, f->group);
-  // Without a baseline, newer checks are lenient only in the kinds of run that existed before those checks.
-  bool all_checks = !baseline && (r->plain_set || doc_has(part_at(a, r->source, "chaos.counts"), "conflicts"));
-  const struct collection_summary *c = map_gets(r->collection_of, f->ns);
-  f->opt_in = doc_str(doc, "check", f->kind->opt_in ? f->kind->name : NULL);
-  bool is_selected = !f->known && report_settings_fails_on(r->settings, f->opt_in ? f->opt_in : f->kind->name);
-  f->excused = is_selected && !f->opt_in && !all_checks && baseline_predates(baseline, doc, c ? c->key : NULL);
-  f->fails = is_selected && !f->excused;
-  f->fails |= !f->known && finding_is_unhandled(f); // --errors is itself the request to fail
+  f->opt_in = doc_str(doc, "check", f->kind->fails == FAILS_IF_NAMED ? f->kind->name : NULL);
+  if (f->known) return;
+  bool is_selected = report_settings_fails_on(r->settings, f->opt_in ? f->opt_in : f->kind->name);
+  f->excused = is_selected && is_excused(r, f);
+  f->fails = f->kind->fails == FAILS_ALWAYS || (is_selected && !f->excused);
 }
 
 // The router orders the findings by kind and then by count. This keeps that order otherwise.
@@ -64,7 +71,7 @@ struct grouping {
 static struct issue *begin_issue(struct report *r, const struct finding *f, const struct collection_summary *c) {
   struct issue *issue = &r->issues[r->n_issues++];
   *issue = (struct issue){.first = f, .collection = c, .ns = c ? c->ns : f->ns, .known = f->known, .fails = f->fails};
-  issue->is_clean_up = !strcmp(f->kind->name, "broadcast-write"); // until a variant with a filter joins it
+  issue->is_clean_up = kind_is(f->kind, FINDING_BROADCAST_WRITE); // until a variant with a filter joins it
   return issue;
 }
 
@@ -108,7 +115,7 @@ static void group_findings(struct report *r) {
   r->issues = arena_zalloc(a, r->n_findings * sizeof *r->issues);
   for (const struct finding *f = r->findings; f < r->findings + r->n_findings; f++) {
     struct collection_summary *c = map_gets(r->collection_of, f->ns);
-    if (c && c->is_probe && f->kind->depends_on_key && !f->fails) {
+    if (c && c->is_probe && (f->kind->properties & KIND_DEPENDS_ON_KEY) && !f->fails) {
       c->suffers_from_probe = true;
       continue;
     }
@@ -149,7 +156,7 @@ size_t report_most_urgent(const struct report *r, size_t limit, const struct iss
   for (int failing = 1; failing >= 0; failing--) {
     // Each round takes the next issue of each kind.
     for (size_t before = SIZE_MAX; n < limit && n != before;) {
-      const struct kind *taken = NULL;
+      const struct kind_description *taken = NULL;
       before = n;
       for (size_t i = 0; i < r->n_issues && n < limit; i++) {
         const struct issue *issue = &r->issues[i];

@@ -16,11 +16,6 @@
 
 enum { RANDOM_SEEDS = 999999, FAILOVER_MEMBERS = 3 };
 
-// The router can recognize these kinds while an operation can still be failed.
-static const char *const rejectable_kinds[] = {
-    "broadcast-read",  "broadcast-write",       "cross-shard-transaction", "shard-key-update",
-    "unstable-paging", "unique-index-conflict", "not-shardable",           NULL};
-
 // --- lists of kinds ---
 
 static size_t position_in(const char *const *list, const char *word) {
@@ -63,6 +58,13 @@ static const char *const *read_kinds(const struct command_line *line, const char
     }
   }
   return kinds;
+}
+
+static const char *const *read_rejected(const struct command_line *line, struct error *err) {
+  struct sentences names = {0};
+  for (const struct kind_description *k = finding_kinds; k < finding_kinds + FINDING_KINDS; k++)
+    if (k->properties & KIND_REJECTABLE) sentences_add(line->arena, &names, k->name);
+  return read_kinds(line, "reject", sentences_finish(line->arena, &names), SIZE_MAX, err);
 }
 
 // A group runs the faults that the cluster allows, but a kind that the user has named must not be ignored.
@@ -145,11 +147,11 @@ static bool read_format(const struct setting *s, enum report_format *format, str
 
 static const char *const *read_fail_on(const struct command_line *line, struct error *err) {
   struct sentences names = {0};
-  for (const struct kind *k = finding_kinds; k->name; k++)
-    if (!k->opt_in) sentences_add(line->arena, &names, k->name);
+  for (const struct kind_description *k = finding_kinds; k < finding_kinds + FINDING_KINDS; k++)
+    if (k->fails != FAILS_IF_NAMED) sentences_add(line->arena, &names, k->name);
   size_t in_all = names.n;
-  for (const struct kind *k = finding_kinds; k->name; k++)
-    if (k->opt_in) sentences_add(line->arena, &names, k->name);
+  for (const struct kind_description *k = finding_kinds; k < finding_kinds + FINDING_KINDS; k++)
+    if (k->fails == FAILS_IF_NAMED) sentences_add(line->arena, &names, k->name);
   sentences_add(line->arena, &names, REJECTED_REQUEST);
   return read_kinds(line, "failOn", sentences_finish(line->arena, &names), in_all, err);
 }
@@ -263,7 +265,7 @@ bool configure_command_read(struct command_line *line, const struct baseline *ba
   struct arena *a = line->arena;
   const struct options *o = line->options;
   const char *const *faults = read_faults(line, err);
-  const char *const *rejected = faults ? read_kinds(line, "reject", rejectable_kinds, SIZE_MAX, err) : NULL;
+  const char *const *rejected = faults ? read_rejected(line, err) : NULL;
   struct bson_array test_files = {.bson = arena_bson(a)};
   *command = NULL;
   if (!rejected) return false;
