@@ -32,6 +32,16 @@ test('the verdict alone decides what the page says about an election', () => {
   ]) assert.match(pageAfter(probe('sh1', 'a', 'unreachable'), leaderless('sh1', condition, { missing: ['shardlet-sh1a'], ...more })).text, expected);
 });
 
+test('lost links and full disks are named with their effect', () => {
+  const lostLinks = [{ name: 'a', peers: ['b'] }, { name: 'c', peers: ['a', 'b'], oneWay: true }];
+  for (const [event, expected] of [
+    [leaderless('sh1', 'partitioned', { lostLinks }), /cannot elect.*a and b cannot reach each other. c cannot reach a and b\..*Writes to sh1 wait.*Check the network/],
+    [verdict('sh1', { lostLinks, detached: ['b'] }), /^a and b cannot reach each other.*accepts majority writes. Reads from b return old data/],
+    [verdict('sh1', { condition: 'disk full', lowDiskSpace: ['shardlet-sh1a', 'b'] }), /14031.*Writes to sh1 fail.*b has too little disk space/],
+    [verdict('config', { lowDiskSpace: ['b'] }), /^b has too little disk space/],
+  ]) assert.match(pageAfter(event).text, expected);
+});
+
 test('a failure that precedes its verdict promises nothing', () => {
   assert.match(pageAfter(probe('sh1', 'a', 'unreachable')).text, /^shardlet-sh1a is unreachable. The router is checking/);
 });

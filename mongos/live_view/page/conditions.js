@@ -2,7 +2,7 @@
 import { shardletCommand, shellWord } from './advice.js';
 import { cutFrom, cutsOf } from './cuts.js';
 import { delayText, injectedFaults, lagText } from './injected.js';
-import { awaitedMembers, isHiddenFromRouter, notableLagSeconds, outageOf } from './outages.js';
+import { awaitedMembers, isHiddenFromRouter, lostLinkTexts, notableLagSeconds, outageOf } from './outages.js';
 import { daemonsOf, faultText, isAway, listText, outageText, ownRouter, primaryOf, shardsOf } from './words.js';
 /** @import { Outage } from './outages.js' */
 /** @import { Daemon, Member, Moment } from './state.js' */
@@ -19,7 +19,7 @@ const toRun = (moment, purpose, words) => `To ${purpose}, run \`${shardletComman
 const namesOf = daemons => listText(daemons.map(d => d.name));
 
 /** @param {Daemon[]} frozen */
-const hangText = frozen => ` A request that has reached ${namesOf(frozen)} waits until that member resumes or the request’s time limit ends.`;
+const hangText = frozen => ` A request that has reached ${namesOf(frozen)} waits until that member responds, the connection breaks or the request’s time limit ends.`;
 
 /** Says which requests wait for these daemons of one replica set. Returns '' if none do. @param {Moment} moment @param {Daemon[]} daemons */
 function waitText(moment, daemons) {
@@ -53,9 +53,10 @@ function unaffectedText(moment) {
 
 /** Says which requests an outage affects. @param {string} set @param {Outage['kind']} kind */
 function effectText(set, kind) {
-  const hasPrimary = ['stalled', 'locked', 'no write majority'].includes(kind);
+  const hasPrimary = ['stalled', 'locked', 'disk full', 'no write majority'].includes(kind);
   if (set === 'config') return hasPrimary ? 'Changes of metadata, such as a migration or a split, need their writes.' : withoutConfig;
   if (kind === 'no write majority') return 'Writes with w: 1 do not need the missing member.';
+  if (kind === 'disk full') return `Writes to ${set} fail, but reads continue.`;
   if (kind === 'no metadata') return 'Until then, the affected reads and writes wait, and fail with FailedToSatisfyReadPreference (133).';
   if (hasPrimary) return `Writes to ${set} wait, but reads continue.`;
   return `${kind === 'no route' ? 'This router’s writes' : 'Writes'} to ${set} wait, and fail if this lasts.`;
@@ -70,6 +71,8 @@ function blockingFault(moment, set) {
 /** @param {Moment} moment @param {string} set @param {Outage['kind']} kind */
 function repairText(moment, set, kind) {
   if (kind === 'no metadata') return 'Repair the config servers.';
+  if (kind === 'disk full') return 'Free some space on its disk.';
+  if (moment.health[set]?.lostLinks) return 'Check the network between the members.';
   if (moment.health[set]?.ineligible && !moment.health[set].missing.length) return '';
   if (['no majority', 'no candidate', 'partitioned'].includes(kind)) return 'Select an orange member to repair it.';
   return blockingFault(moment, set)?.repair ?? '';
@@ -89,7 +92,8 @@ export function outageSentences(moment) {
     if (!outage || (isolated && outage.kind === 'no route')) continue;
     const effect = effectText(set, outage.kind) + unaffectedText(moment);
     const { frozen } = awaitedMembers(moment, set), hangs = frozen.length ? hangText(frozen) : '';
-    all.push([outage.headline, `${outage.cause} ${effect}${hangs} ${repairText(moment, set, outage.kind)}`.trim()]);
+    const links = lostLinkTexts(moment.health[set]).map(text => `${text}. `).join('');
+    all.push([outage.headline, `${links}${outage.cause} ${effect}${hangs} ${repairText(moment, set, outage.kind)}`.trim()]);
   }
   if (!moment.config && !outageOf(moment, 'config'))
     all.push(['This router is waiting for the config servers',
@@ -154,9 +158,22 @@ function injectedSentences(moment) {
     .map(f => /** @type {Sentence} */ ([f.headline, `${f.effect}${f.kind === 'locked' ? waitText(moment, [d]) : ''} ${f.repair}`])));
 }
 
+/** Describes a set's lost links and full disks, unless its outage does. @param {Moment} moment @param {string} set @returns {Sentence[]} */
+function reportedSentences(moment, set) {
+  const verdict = moment.health[set], outage = outageOf(moment, set);
+  if (!verdict || moment.reachesNobody) return [];
+  const { primary, detached, lowDiskSpace = [] } = verdict, full = lowDiskSpace.filter(name => name !== primary);
+  const stale = detached ? ` Reads from ${listText(detached)} return old data, and a write concern that needs ${detached.length > 1 ? 'them' : 'it'} waits.` : '';
+  /** @type {Sentence[]} */
+  const all = outage ? [] : lostLinkTexts(verdict).map(text => [text, `The primary ${primary} reaches a majority, so it accepts majority writes.${stale}`]);
+  if (full.length) all.push([`${listText(full)} ${full.length > 1 ? 'have' : 'has'} too little disk space`, 'A secondary stops replicating when its disk is full.']);
+  return all;
+}
+
 /** Returns the other faults. Their explanations assume that there is no outage. @param {Moment} moment @returns {Sentence[]} */
 export function faultSentences(moment) {
   const all = failureSentences(moment), { hold } = moment;
+  for (const set of [...shardsOf(moment), 'config']) all.push(...reportedSentences(moment, set));
   for (const [name, peers] of cutsOf(moment.cuts))
     all.push([`${name} is cut from ${peers}`, `The messages between these daemons are lost. ${toRun(moment, 'repair the links', 'join')}`]);
   for (const m of Object.values(moment.members).filter(isHiddenFromRouter))

@@ -14,12 +14,18 @@ export const notableLagSeconds = 2;
 /** Returns true if other members reach a member, but the page's router does not. @param {Member} m */
 export const isHiddenFromRouter = m => m.role === m.peersSee;
 
+/** Returns a clause for each group of links that the members report as lost. @param {Verdict} [verdict] */
+export const lostLinkTexts = verdict => (verdict?.lostLinks ?? []).map(({ name, peers, oneWay }) => {
+  if (oneWay) return `${name} cannot reach ${listText(peers)}`;
+  return peers.length > 1 ? `${name} cannot reach ${listText(peers)}, and they cannot reach it` : `${name} and ${peers[0]} cannot reach each other`;
+});
+
 /** @param {Verdict} verdict */
 function electionText({ condition, members, voters, missing, ineligible }) {
   if (condition === 'electing') return 'Enough members are running for an election.';
   if (ineligible) return `A freeze, fsyncLock, maintenance mode, a full disk or a shutdown keeps ${listText(ineligible)} from being elected.`;
   if (condition === 'no candidate') return 'No remaining member can become primary, because each has priority 0 or is an arbiter.';
-  if (condition === 'partitioned') return 'An election needs a majority, but no electable member can reach one.';
+  if (condition === 'partitioned') return 'An election needs a majority, but no electable member can reach one that would elect it.';
   if (members === 1) return 'No other member can replace it.';
   return `An election needs a majority, but ${voters > missing.length ? `only ${voters - missing.length}` : 'none'} of ${voters} members can vote.`;
 }
@@ -36,7 +42,7 @@ function withoutPrimary(moment, set, verdict) {
     return { kind: 'no route', label: 'Out of reach', headline: `This router cannot reach ${setText(set)}`, cause: failed.trim() };
   if (minorityPrimary) {
     const headline = `The primary of ${setText(set)} has lost its majority`;
-    return { kind, label: 'No majority', headline, cause: `${minorityPrimary} will step down. ${cause}` };
+    return { kind, label: 'No majority', headline, cause: `${minorityPrimary} will step down if this lasts. ${cause}` };
   }
   const [subject, has] = set === 'config' ? ['The config servers', 'have'] : [set, 'has'];
   return { kind, headline: kind === 'electing' ? `${subject} ${has} no primary` : `${subject} cannot elect a primary`, cause };
@@ -52,6 +58,10 @@ function blockedWrites(set, { condition: kind, primary }) {
     case 'locked': return {
       kind, label: 'Locked by fsyncLock', headline: `The primary of ${setText(set)} is locked`,
       cause: `fsyncLock blocks the writes of ${primary}. It still answers heartbeats, so no election replaces it.`,
+    };
+    case 'disk full': return {
+      kind, label: 'Disk full', headline: `The primary of ${setText(set)} has too little disk space`,
+      cause: `${primary} rejects writes with OutOfDiskSpace (14031).`,
     };
     case 'no write majority': return {
       kind, label: 'No write majority', headline: `Majority writes to ${setText(set)} must wait`,

@@ -13,9 +13,10 @@
  * @typedef {{commands?: string[], all?: boolean, appName?: string, namespace?: string, errorCode?: number, closeConnection?: boolean,
  *   blockTimeMS?: number, activationProbability?: number}} FailCommand
  * @typedef {{fault: string, from?: string, endsAtMs: number}} Timer
- * @typedef {{condition: 'mismatched' | 'no majority' | 'no candidate' | 'partitioned' | 'electing' | 'stalled' | 'locked' | 'no write majority' | 'writable',
+ * @typedef {{condition: 'mismatched' | 'no majority' | 'no candidate' | 'partitioned' | 'electing' | 'stalled' | 'locked' | 'disk full' | 'no write majority' | 'writable',
  *   canElect: boolean, members: number, voters: number, missing: string[], majorityAwaits: string[], indexAwaits: string[], primary?: string,
- *   minorityPrimary?: string, mismatch?: string, ineligible?: string[]}} Verdict common/service/control/health.h defines the fields.
+ *   minorityPrimary?: string, mismatch?: string, ineligible?: string[], detached?: string[], lowDiskSpace?: string[],
+ *   lostLinks?: {name: string, peers: string[], oneWay?: boolean}[]}} Verdict common/service/control/health.h defines the fields.
  * @typedef {{name: string, host: string, role: string, found: string, set?: string, router?: string, own?: boolean, local?: boolean,
  *   cutFrom?: string[], delayMs?: number, jitterMs?: number, lagMs?: number, stalled?: boolean, fsyncLocked?: boolean,
  *   failCommand?: FailCommand, clientCuts?: ClientCut[], timers?: Timer[]}} Daemon `found` is the role that the router's own probe found.
