@@ -241,6 +241,11 @@ static bool read_pair(struct reader *r, const struct yaml_text *y, const yaml_no
                      "%s: unknown option '%s'. A shard key rule must be indented below 'shardKeys:'.", place, name);
   if (!known && is_similar("shardKeys", name))
     return error_set(err, ERR_BadValue, "%s: unknown option '%s'. Did you mean shardKeys?", place, name);
+  if (!known && option_find(r->groups, name))
+    return error_set(err, ERR_BadValue, "%s: %s. Give --%s on the command line.", place,
+                     r->line->rules.allows_alternatives ? "plan reads only the shard keys from this file"
+                                                        : "a configuration file cannot set this option",
+                     name);
   if (!known || !known->help) return unknown_option(y->arena, file_groups, place, "", name, err);
   return !x || read_value(r, y, x, value, err);
 }

@@ -134,6 +134,7 @@ test('an output replaces neither another output nor the configuration', async ()
   for (const [first, second] of [['script', 'report'], ['script', 'saveKeys'], ['saveKeys', 'report']])
     await expectFailure(2, [queries, `--${first}=same.json`, `--${second}=./same.json`], /same.json is also another output/);
   await expectFailure(2, [queries, '--config', write('own.yaml', 'shards: 2\n'), '--script=own.yaml'], /own.yaml is also an input/);
+  await expectFailure(2, [queries, '--config', write('growth.yaml', 'growth: 10\n')], /line 1: plan reads only the shard keys from this file. Give --growth on/);
 });
 
 test('a report that cannot be written is an error', () => {

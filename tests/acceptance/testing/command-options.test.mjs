@@ -54,6 +54,7 @@ test('mistakes on the command line', async () => {
 test('mistakes in the configuration file', async () => {
   for (const [text, message] of [
     ['shards: 2\nshardkeys: {}\n', /c.yaml, line 2: unknown option 'shardkeys'. Did you mean shardKeys\?/],
+    ['config: other.yaml\n', /line 1: a configuration file cannot set this option. Give --config on the command line/],
     ['shards: 2\nshards: 3\n', /line 2: the option shards appears twice/],
     ['\n\nmembers: 8\n', /line 3: members: 8 is out of range/],
     ['seed:\n', /line 1: seed: the value is missing/],
