@@ -1,4 +1,4 @@
-// Standing for election: priority, replSetFreeze, replSetStepDown, and handing over to a member of higher priority.
+// Standing for election: priority, replSetFreeze, replSetStepDown, and handing over to a member with a higher priority or with free space.
 //
 // A member that may not stand is a full voter all the same; raft keeps its requests for votes back, but for the
 // caretaker's exception (consensus_filter.c). A primary that may not stay one hands over first.
@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/period.h"
 #include "common/net/remote/failover_time.h"
+#include "common/repl/full_disk.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/repl_internal.h"
 #include "common/service/faults/write_stall.h"
@@ -19,7 +20,7 @@ enum {
   CHECK_MS = 200,
   DELAYED_RANK_MS = 200,  // separates the candidates after failoverTimeMillis, so that they do not split the vote
   MINORITY_CHECKS = 5,    // lets a member hear from the others after its start or a pause
-  TAKEOVER_CHECKS = 5,    // a member of higher priority has to be caught up that many times in a row
+  TAKEOVER_CHECKS = 5,    // a better primary must be available in this many consecutive checks
   RETIRE_MS = 1500,       // for a transfer at shutdown, besides the time that a failed transfer takes
   RETIRE_LIMIT_MS = 6500, // Docker kills a container ten seconds after SIGTERM
   NOTICE_MS = 500,        // lets the clients switch to the successor before their connections close
@@ -94,9 +95,11 @@ static bool would_take_over(const struct repl *r, uint64_t id) {
          transport_report(r->transport, id)->state == MEMBER_SECONDARY;
 }
 
+enum space { ANY_SPACE, ENOUGH_SPACE };
+
 // The voter to hand over to: of the highest priority among those that would take over and have at least `least` of the
 // log. NULL: none. Of several it is another one each time: what a member told may be out of date.
-static const struct member *best_successor(const struct repl *r, uint64_t least, double above) {
+static const struct member *best_successor(const struct repl *r, uint64_t least, double above, enum space space) {
   const struct members *m = consensus_members(r->consensus);
   const struct member *best = NULL;
   double best_priority = above;
@@ -105,6 +108,7 @@ static const struct member *best_successor(const struct repl *r, uint64_t least,
     if (c->id == r->id || c->role != ROLE_VOTER || consensus_match(r->consensus, c->id) < least ||
         !would_take_over(r, c->id))
       continue;
+    if (space == ENOUGH_SPACE && transport_report(r->transport, c->id)->lacks_space) continue;
     double priority = priority_of(r, c->address);
     if (priority > best_priority) {
       best = c;
@@ -127,21 +131,29 @@ size_t standing_rank(const struct repl *r, uint64_t excluded) {
   return rank;
 }
 
-// A member of higher priority takes over once it has kept up for a while. Not in a pause: writes would go on there.
+// Transfers the leadership to a member that has space and has kept up for a while. That member needs a higher priority,
+// unless this primary lacks space. A paused primary keeps its role, because a successor would accept writes.
 static void consider_takeover(struct repl *r) {
   uint64_t last = consensus_last(r->consensus), least = last > MAX_INFLIGHT ? last - MAX_INFLIGHT : 0;
+  bool rejects_writes = full_disk_rejects_writes(r);
+  double above = rejects_writes ? 0 : priority_of(r, r->self);
   const struct member *m =
-      repl_is_primary(r) && !r->pause.requested ? best_successor(r, least, priority_of(r, r->self)) : NULL;
+      repl_is_primary(r) && !r->pause.requested ? best_successor(r, least, above, ENOUGH_SPACE) : NULL;
   r->election.takeover_checks = m ? r->election.takeover_checks + 1 : 0;
   if (r->election.takeover_checks < TAKEOVER_CHECKS) return;
   r->election.takeover_checks = 0;
-  log_info("REPL", "Transferring leadership to a member with a higher priority", "to:s", m->address);
+  if (rejects_writes)
+    log_warn("REPL", "Transferring leadership to a member with free disk space", "to:s", m->address);
+  else
+    log_info("REPL", "Transferring leadership to a member with a higher priority", "to:s", m->address);
   (void)consensus_transfer(r->consensus, drive_now(), m->id);
   drive_settle(r);
 }
 
 void standing_hand_over(struct repl *r) {
-  const struct member *m = consensus_transferring(r->consensus) ? NULL : best_successor(r, r->apply.index, 0);
+  if (consensus_transferring(r->consensus)) return;
+  const struct member *m = best_successor(r, r->apply.index, 0, ENOUGH_SPACE);
+  if (!m) m = best_successor(r, r->apply.index, 0, ANY_SPACE);
   if (!m) return;
   r->election.handovers++;
   (void)consensus_transfer(r->consensus, drive_now(), m->id);
@@ -194,6 +206,7 @@ static void check_majority(struct repl *r) {
 static void standing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep_periodic(op, CHECK_MS, NULL)) {
+    r->election.lacks_space = full_disk_bars_takeover(r);
     standing_update(r);
     check_majority(r);
     if (!r->election.electable) note_candidates(r);
@@ -320,7 +333,7 @@ void repl_retire(struct operation *op, struct repl *r) {
   if (!r->consensus || consensus_role(r->consensus) != CONSENSUS_LEADER) return;
   int64_t end = loop_now_ms(op->loop) + BSON_MIN(RETIRE_MS + (int64_t)r->election.timeout_ms / 2, RETIRE_LIMIT_MS);
   // The election can need this member's vote, so the end of its leadership is not enough.
-  while (!has_other_leader(r) && best_successor(r, 0, 0) && loop_now_ms(op->loop) < end) {
+  while (!has_other_leader(r) && best_successor(r, 0, 0, ANY_SPACE) && loop_now_ms(op->loop) < end) {
     if (consensus_role(r->consensus) == CONSENSUS_LEADER) standing_hand_over(r);
     bool timed_out = false;
     if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, NULL) && !timed_out) return;

@@ -9,6 +9,7 @@
 #include "common/repl/members/arbiter.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/overlay/overlay.h"
+#include "common/repl/full_disk.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 
@@ -338,5 +339,6 @@ void repl_status(const struct repl *r, bson_t *reply) {
   if (r->role.state == MEMBER_PRIMARY) append_won_election(r, reply);
   initial_sync_status(r, reply);
   rollback_append_status(r, reply);
+  full_disk_append_status(r, reply);
   append_members(r, reply);
 }

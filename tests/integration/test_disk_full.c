@@ -392,6 +392,69 @@ static void a_set_goes_on_without_a_member(void **state) {
   disk_remove(&r);
 }
 
+static void leave_little_space(const struct run *r) {
+  ballast_add(r, "ballast", disk_free(r) - (40 << 20));
+}
+
+// Checks that the member stays primary in one term for longer than two takeovers would need.
+static void assert_keeps_role(struct process *primary, bool lacks_space) {
+  struct raw c = raw_dial(primary);
+  bson_t before, after;
+  assert_true(raw_command(&c, "admin", &before, "{'replSetGetStatus':1}"));
+  wait_ms(2500);
+  assert_true(raw_command(&c, "admin", &after, "{'replSetGetStatus':1}"));
+  assert_int_equal(doc_i64(&after, "myState", 0), 1);
+  assert_int_equal(doc_i64(&after, "term", 0), doc_i64(&before, "term", -1));
+  assert_int_equal(doc_has(&after, "lowDiskSpace"), lacks_space);
+  bson_destroy(&before);
+  bson_destroy(&after);
+  raw_close(&c);
+}
+
+static void the_role_follows_the_space(void **state) {
+  static const char insert[] = "{'insert':'c','documents':[{}]}";
+  struct run own = {0}, shared = {0};
+  struct set s;
+  if (!disk_make(&own) || !disk_make(&shared)) skip();
+  struct process *preferred = start_set_with_small_disk(&s, &own);
+  const struct process first = s.members[0];
+  for (int i = 0; i < 2; i++) {
+    move_to_disk(&s.members[i], &shared, process_launch);
+    set_await_all(&s);
+  }
+  struct raw c = raw_dial(set_primary(&s));
+  assert_int_equal(
+      raw_code(&c, "admin",
+               "{'replSetReconfig':{'_id':'rs','version':1,'members':[{'_id':0,'host':'127.0.0.1:%d'},"
+               "{'_id':1,'host':'127.0.0.1:%d'},{'_id':2,'host':'127.0.0.1:%d','priority':2}]},'force':true}",
+               s.members[0].port, s.members[1].port, preferred->port),
+      0);
+  raw_close(&c);
+  WAIT_UNTIL(set_primary(&s) == preferred);
+
+  leave_little_space(&own);
+  WAIT_UNTIL(set_primary(&s) != preferred);
+  struct process *successor = set_primary(&s);
+  c = raw_dial(successor);
+  assert_int_equal(raw_code(&c, "test", insert), 0);
+  assert_keeps_role(successor, false);
+
+  leave_little_space(&shared);
+  assert_keeps_role(successor, true);
+  assert_int_equal(raw_code(&c, "test", insert), OUT_OF_DISK_SPACE);
+  assert_int_equal(raw_code(&c, "test", "{'delete':'c','deletes':[{'q':{},'limit':0}]}"), 0);
+  assert_int_equal(raw_count(&c, "test", "c", "{}"), 0);
+  assert_int_equal(raw_code(&c, "test", "{'drop':'c'}"), 0);
+  raw_close(&c);
+
+  ballast_remove(&own, "ballast");
+  WAIT_UNTIL(set_primary(&s) == preferred);
+  memcpy(s.members[0].folder, first.folder, sizeof first.folder); // set_stop() removes this folder
+  set_stop(&s);
+  disk_remove(&own);
+  disk_remove(&shared);
+}
+
 // Forces a configuration of the first `n` members, in which the third member has `votes` and no priority.
 static void reconfigure(struct set *s, struct raw *primary, int n, int votes) {
   char third[100] = "";
@@ -467,6 +530,7 @@ int main(void) {
       cmocka_unit_test(a_config_servers_disk_fills),
       cmocka_unit_test(the_rest_of_a_cluster_goes_on),
       cmocka_unit_test(a_set_goes_on_without_a_member),
+      cmocka_unit_test(the_role_follows_the_space),
       cmocka_unit_test(a_routers_log_has_no_room),
       cmocka_unit_test(a_full_member_is_read_and_goes_on),
       cmocka_unit_test(a_write_waits_for_room),

@@ -71,6 +71,11 @@ static struct write *begin_write(const struct batch *b) {
   return w;
 }
 
+static bool admit(struct batch *b, bool is_bulk, struct error *err) {
+  bool only_deletes = !b->transaction && !strcmp(b->r->command->name, "delete");
+  return write_admit_batch(b->op, b->n->repl, (struct batch_kind){is_bulk, only_deletes}, err);
+}
+
 bool batch_begin(struct batch *b, struct request *r, const char *ns, struct error *err) {
   struct arena *a = r->op->arena;
   *b = (struct batch){.r = r, .n = request_node(r), .op = r->op, .ns = ns, .started_us = clock_mono_us()};
@@ -93,7 +98,7 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   if (r->has_shard_version && doc_has(r->body, "matchedOf")) b->matched = arena_zalloc(a, b->matched_bytes);
   if (b->retryable && !session_txn_is_current(b->client, err)) return false;
   b->w = r->transaction ? transaction_write(r->transaction) : begin_write(b);
-  return operation_may_write(b->op, err) && write_admit(b->op, b->n->repl, err) && enter(b, err);
+  return operation_may_write(b->op, err) && admit(b, false, err) && enter(b, err);
 }
 
 // --- locks ---
@@ -280,8 +285,7 @@ void batch_record(struct batch *b, struct change_list *l, const bson_t *answer, 
 
 bool batch_pause(struct batch *b, struct error *err) {
   // Proposing frees the locks of a statement that failed.
-  return write_propose(b->w, err) && await_reservation(b, err) && op_yield(b->op, err) &&
-         write_admit_bulk(b->op, b->n->repl, err);
+  return write_propose(b->w, err) && await_reservation(b, err) && op_yield(b->op, err) && admit(b, true, err);
 }
 
 bool batch_work(struct batch *b, struct error *err) {

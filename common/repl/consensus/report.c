@@ -1,7 +1,7 @@
 #include "common/repl/consensus/report.h"
 
 enum { REPORT_BYTES = 3 + 4 * 8 };
-enum { FLAG_ELECTABLE = 1, FLAG_DISK_FULL = 2, FLAG_PING = 4, FLAG_PONG = 8 };
+enum { FLAG_ELECTABLE = 1, FLAG_DISK_FULL = 2, FLAG_PING = 4, FLAG_PONG = 8, FLAG_LACKS_SPACE = 16 };
 
 static void put_u64(struct buf *to, uint64_t v) {
   buf_add_u32le(to, (uint32_t)v);
@@ -19,7 +19,8 @@ void report_encode(struct buf *out, const struct report *report) {
   buf_add_byte(out, REPORT_KIND);
   buf_add_byte(out, (uint8_t)report->state);
   buf_add_byte(out, (uint8_t)((report->electable ? FLAG_ELECTABLE : 0) | (report->disk_full ? FLAG_DISK_FULL : 0) |
-                              (report->ping ? FLAG_PING : 0) | (report->pong ? FLAG_PONG : 0)));
+                              (report->ping ? FLAG_PING : 0) | (report->pong ? FLAG_PONG : 0) |
+                              (report->lacks_space ? FLAG_LACKS_SPACE : 0)));
   put_u64(out, report->applied);
   put_u64(out, report->last.ts);
   put_u64(out, (uint64_t)report->last.term);
@@ -32,6 +33,7 @@ bool report_decode(const uint8_t *data, size_t len, struct report *out) {
       .state = (enum member_state)data[1],
       .electable = data[2] & FLAG_ELECTABLE,
       .disk_full = data[2] & FLAG_DISK_FULL,
+      .lacks_space = data[2] & FLAG_LACKS_SPACE,
       .ping = data[2] & FLAG_PING,
       .pong = data[2] & FLAG_PONG,
       .applied = get_u64(data + 3),

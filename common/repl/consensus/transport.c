@@ -434,6 +434,7 @@ static void tell_one(struct peer *p, bool pong) {
                        .electable = r->election.electable};
   if (p->reads_flags) {
     own.disk_full = r->pause.disk_full;
+    own.lacks_space = r->election.lacks_space;
     own.ping = !pong && begin_ping(p);
     own.pong = pong;
   }

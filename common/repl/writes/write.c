@@ -554,15 +554,15 @@ uint64_t write_last_index(const struct write *w) {
   return w->last_index;
 }
 
-static bool admit(struct operation *op, struct repl *r, enum store_work work, struct error *err) {
+static bool admit(struct operation *op, struct repl *r, enum store_work work, unsigned least_bytes, struct error *err) {
   struct proposals *ps = &r->proposals;
   for (int64_t since = clock_mono_ms();;) {
     enum store_wait why = store_why_wait(r->store, work, since);
-    if (why != WAIT_WAL_RELEASE && store_free_bytes(r->store) < LEAST_FREE_BYTES)
+    if (why != WAIT_WAL_RELEASE && store_free_bytes(r->store) < least_bytes)
       return error_set(
           err, ERR_OutOfDiskSpace,
-          "less than %d MiB or %d inodes are free in the file system of the data directory: writes are refused",
-          LEAST_FREE_BYTES >> 20, LEAST_FREE_BYTES >> 20);
+          "less than %u MiB or %u inodes are free in the file system of the data directory: writes are refused",
+          least_bytes >> 20, least_bytes >> 20);
     if (why == WAIT_NONE && ps->bytes < (size_t)tunables.in_flight_bytes) break;
     if (why == WAIT_NONE) overlay_release(r);
     if (why == WAIT_NONE ? !event_wait(op, &ps->room, err) : !op_sleep(op, BEHIND_MS, err))
@@ -572,9 +572,10 @@ static bool admit(struct operation *op, struct repl *r, enum store_work work, st
 }
 
 bool write_admit(struct operation *op, struct repl *r, struct error *err) {
-  return admit(op, r, WORK_PROPOSING, err);
+  return admit(op, r, WORK_PROPOSING, LEAST_FREE_BYTES, err);
 }
 
-bool write_admit_bulk(struct operation *op, struct repl *r, struct error *err) {
-  return admit(op, r, WORK_BULK_PROPOSING, err);
+bool write_admit_batch(struct operation *op, struct repl *r, struct batch_kind kind, struct error *err) {
+  return admit(op, r, kind.is_bulk ? WORK_BULK_PROPOSING : WORK_PROPOSING,
+               kind.only_deletes ? DELETE_FREE_BYTES : LEAST_FREE_BYTES, err);
 }

@@ -120,7 +120,11 @@ uint64_t write_last_index(const struct write *w);
 // Applies backpressure before a statement is evaluated. Waits while 32 MiB of entries are proposed but not applied,
 // while checkpoints are behind, and while writes are paused. Fails with OutOfDiskSpace if the disk is nearly full.
 bool write_admit(struct operation *op, struct repl *r, struct error *err);
-// Like write_admit(), for a command that has already worked for a time slice. It also waits during a large checkpoint.
-bool write_admit_bulk(struct operation *op, struct repl *r, struct error *err);
+struct batch_kind {
+  bool is_bulk;      // the command has already worked for a time slice, so it also waits during a large checkpoint
+  bool only_deletes; // the command is admitted with less free space
+};
+// Works like write_admit(), for a client's batch of statements.
+bool write_admit_batch(struct operation *op, struct repl *r, struct batch_kind kind, struct error *err);
 
 #endif

@@ -18,7 +18,8 @@ int room_await(const char *path, int (*attempt)(void *arg), void *arg);
 
 // Of maintenance.c.
 struct store;
-enum { LEAST_FREE_BYTES = 64 << 20 }; // with less free space, a primary rejects writes
+enum { LEAST_FREE_BYTES = 64 << 20 };  // with less free space, a primary rejects writes
+enum { DELETE_FREE_BYTES = 16 << 20 }; // the same limit for deletes, which leaves room for a drop
 enum { FULL_BYTES = 8 << 20 };
 bool store_is_full(struct store *s);    // less than that would be left after its commits; as of 10 ms ago
 bool store_may_commit(struct store *s); // as of now
