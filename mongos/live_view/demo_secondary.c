@@ -85,7 +85,9 @@ static bool await_restart(struct operation *op, const struct trial *t, struct me
     for (size_t i = 0; i < members.n; i++)
       if (!strcmp(members.items[i]->id, m.target) && members.items[i]->responds) return true;
   }
-  return error_set(err, ERR_ExceededTimeLimit, "%s has not restarted. Its container needs a restart policy.", m.name);
+  return error_set(err, ERR_ExceededTimeLimit,
+                   "%s has not restarted. Check its container's restart policy. Under Docker, run 'docker start %s'.",
+                   m.name, m.name);
 }
 
 static bool restart(struct operation *op, const struct trial *t, struct member m, struct error *err) {
