@@ -92,26 +92,34 @@ static const struct {
     {ROLE_TIME, " at created date day expires hour modified month on time timestamp updated week year "},
 };
 
-// Removes the last word from the first *len bytes of a name in camelCase or snake_case, and returns the word's role.
-static enum field_role take_last_word(const char *name, size_t *len) {
+struct word {
+  char text[MAX_WORD + 3]; // in lower case, between two spaces
+};
+
+// Removes the last word from the first *len bytes of a name in camelCase or snake_case, and returns it.
+static struct word take_last_word(const char *name, size_t *len) {
   while (*len > 0 && !isalpha((unsigned char)name[*len - 1])) --*len;
   size_t end = *len, n = 0;
   while (*len > 0 && isalpha((unsigned char)name[*len - 1])) {
     --*len;
     if (*len > 0 && isupper((unsigned char)name[*len]) && islower((unsigned char)name[*len - 1])) break;
   }
-  char word[MAX_WORD + 3] = " ";
-  for (; *len + n < end && n < MAX_WORD; n++) word[n + 1] = (char)tolower((unsigned char)name[*len + n]);
-  word[n + 1] = ' ';
+  struct word word = {" "};
+  for (; *len + n < end && n < MAX_WORD; n++) word.text[n + 1] = (char)tolower((unsigned char)name[*len + n]);
+  word.text[n + 1] = ' ';
+  return word;
+}
+
+static enum field_role role_of_word(struct word word) {
   for (size_t i = 0; i < sizeof vocabulary / sizeof *vocabulary; i++) {
-    if (strstr(vocabulary[i].words, word) != NULL) return vocabulary[i].role;
+    if (strstr(vocabulary[i].words, word.text) != NULL) return vocabulary[i].role;
   }
   return ROLE_UNKNOWN;
 }
 
 enum field_role field_role_of(const char *path) {
   size_t len = strlen(path);
-  enum field_role last = take_last_word(path, &len), before = take_last_word(path, &len);
+  enum field_role last = role_of_word(take_last_word(path, &len)), before = role_of_word(take_last_word(path, &len));
   if (last == ROLE_IDENTIFIER) {
     bool is_entity = strcasestr(path, "event") != NULL || strcasestr(path, "source") != NULL;
     return before == ROLE_OWNER || (before == ROLE_CATEGORY && !is_entity) ? before : ROLE_IDENTIFIER;
@@ -122,6 +130,19 @@ enum field_role field_role_of(const char *path) {
 
 bool role_identifies(enum field_role role) {
   return role == ROLE_OWNER || role == ROLE_IDENTIFIER;
+}
+
+bool field_is_counter(const char *path) {
+  static const char counters[] =
+      " attempt attempts clock count counter depth generation idx index iteration offset ordinal "
+      "pos position rank retries rev revision round seq seqno sequence step ver version ";
+  size_t len = strlen(path);
+  struct word word = take_last_word(path, &len);
+  if (strstr(" no nr num number ", word.text) != NULL) {
+    word = take_last_word(path, &len);
+    if (strstr(" chunk line page part row ", word.text) != NULL) return true;
+  }
+  return strstr(counters, word.text) != NULL;
 }
 
 bool field_is_creation_time(const char *path) {

@@ -29,6 +29,8 @@ enum field_role {
 // Guesses the role of a field from the English words in the last part of its path.
 enum field_role field_role_of(const char *path);
 bool role_identifies(enum field_role role); // Returns whether the role is an owner or an identifier.
+// Returns whether a name suggests a number that restarts for each parent, such as step or revisionNumber.
+bool field_is_counter(const char *path);
 // Returns whether a name suggests the time at which a document was inserted, such as createdAt or ts.
 bool field_is_creation_time(const char *path);
 

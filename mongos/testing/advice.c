@@ -145,7 +145,7 @@ static void append_candidate(const struct advisor *x, const struct family *f, bs
 // --- the advice ---
 
 // Returns the report's name of the advice, and may set *reason. `best` may be NULL.
-static const char *decide(struct arena *a, const struct family *f, const struct coverage *current,
+static const char *decide(const struct advisor *x, const struct family *f, const struct coverage *current,
                           const struct suggestion *best, const char **reason) {
   const struct collection_record *c = f->c;
   if (f->source == KEY_UNSHARDED) return "keep";
@@ -163,10 +163,11 @@ static const char *decide(struct arena *a, const struct family *f, const struct 
   }
   // A collection has the default key again if a test has dropped it together with a conflicting unique index.
   if (c->n_unique > 0 && (!c->sharded || !keeps_unique_indexes(c, c->key))) {
-    *reason = c->n_unique > 1 && best == NULL
-                  ? "no key that the operations use is compatible with all of its unique indexes"
-                  : arena_printf(a, "the unique index %s allows no key that serves its operations well",
-                                 pattern_text(a, c->unique[0]));
+    struct arena *a = x->r->op->arena;
+    if (unique_indexes_allow_good_key(x, f)) return "no-clear-key";
+    *reason = c->n_unique > 1 ? "no key that serves its operations well is compatible with all of its unique indexes"
+                              : arena_printf(a, "the unique index %s allows no key that serves its operations well",
+                                             pattern_text(a, c->unique[0]));
     return "leave-unsharded";
   }
   bool id_serves = current->operations[REACH_ONE_KEY] >= ENOUGH_OPERATIONS &&
@@ -182,7 +183,7 @@ const bson_t *advise(const struct advisor *x, const struct family *f, struct are
   struct bson_array list = {.bson = arena_bson(a)};
   size_t n = f->source == KEY_UNSHARDED || f->c->obstacle != NULL ? 0 : suggestions_find(x, f, suggestions);
   struct coverage current = coverage_of(a, f->c, f->c->sharded ? f->c->key : NULL);
-  const char *reason = NULL, *advice = decide(a, f, &current, n > 0 ? suggestions : NULL, &reason);
+  const char *reason = NULL, *advice = decide(x, f, &current, n > 0 ? suggestions : NULL, &reason);
   bson_t *out = arena_bson(keep), counts;
   BSON_APPEND_DOCUMENT_BEGIN(out, "applicationOperations", &counts);
   doc_append_num(&counts, "all", reach_sum(current.operations));

@@ -65,6 +65,8 @@ size_t suggestions_find(const struct advisor *x, const struct family *f, struct 
 // Finds the key that would serve the operations best, however serious its drawback. Returns false if no field is
 // compared for equality. `doubt` is NULL if only unique indexes may prevent the key.
 bool suggestions_find_candidate(const struct advisor *x, const struct family *f, struct suggestion *out);
+// Returns whether most operations restrict a key that is compatible with all unique indexes, even an unsupported key.
+bool unique_indexes_allow_good_key(const struct advisor *x, const struct family *f);
 // Returns why nothing shows that a collection is worth sharding by the field, or NULL.
 const char *triviality_of(const struct family *f, const char *path);
 

@@ -23,6 +23,7 @@ enum {
 
 // These are added to a score between 0 and 1. They decide between keys that target about equally well.
 static const double SHARED_BONUS = 0.15, OWNER_BONUS = 0.15, DISTRUST_PENALTY = 0.5;
+static const double FAR_BETTER = 0.2; // the difference between the shares that two keys target
 
 struct search {
   const struct advisor *advisor;
@@ -173,6 +174,8 @@ static const char *distrust(const struct search *x, const struct suggestion *s) 
   if (role == ROLE_CATEGORY) return "looks like a status or a type, which has few values";
   if (role == ROLE_TEXT) return "looks like a name or free text, whose values may be few or skewed";
   if (role == ROLE_TIME && !hash_spreads(s, f)) return "looks like a time, so current work would go to one shard";
+  if (field_is_counter(s->key.paths[0]) && !hash_spreads(s, f))
+    return "looks like a counter, whose low values many documents share";
   bool repeats = f != NULL && f->samples >= REPEATING_SAMPLES && f->distinct <= FEW_VALUES;
   return repeats && s->shared_by < WIDELY_SHARED ? "has few values in the test data" : NULL;
 }
@@ -182,6 +185,11 @@ static const char *distrust(const struct search *x, const struct suggestion *s) 
 static double reach_share(const int64_t by_reach[REACHES]) {
   int64_t all = reach_sum(by_reach);
   return all > 0 ? ((double)by_reach[REACH_ONE_KEY] + (double)by_reach[REACH_SEVERAL_KEYS] / 2) / (double)all : 0;
+}
+
+// A loop in one test can dominate the operations, so the number of places in the code counts as much.
+static double targeting(const struct suggestion *s) {
+  return (reach_share(s->coverage.operations) + reach_share(s->coverage.places)) / 2;
 }
 
 // MongoDB also allows the time field, but that would send all inserts to one shard.
@@ -199,8 +207,7 @@ static void add_candidate(struct search *x, const bson_t *pattern) {
   const struct field_use *users = map_gets(x->advisor->field_users, s.key.paths[0]);
   s.shared_by = users != NULL && strcmp(s.key.paths[0], "_id") != 0 ? users->count : 0;
   s.coverage = coverage_of(x->arena, x->c, &s.key);
-  // A loop in one test can dominate the operations, so the number of places in the code counts as much.
-  s.score = (reach_share(s.coverage.operations) + reach_share(s.coverage.places)) / 2;
+  s.score = targeting(&s);
   if (distrust(x, &s) != NULL)
     s.score -= DISTRUST_PENALTY;
   else
@@ -345,6 +352,46 @@ const char *triviality_of(const struct family *f, const char *path) {
   return (names_rows && has_few) || repeats_ids ? "the run stored only a few different documents in it" : NULL;
 }
 
+// A key that would make an updateMany fail is worth the rewrite only if it targets most operations.
+static bool is_mutable(const struct search *x, const struct suggestion *s) {
+  int64_t targeted = x->operations - s->coverage.operations[REACH_NO_KEY];
+  return key_is_mutable(s->updates, targeted) || (s->multi_updated != NULL && 2 * targeted < x->operations);
+}
+
+// Returns whether anything besides this collection's filters suggests that the key has many values in production.
+static bool is_corroborated(const struct search *x, const struct suggestion *s) {
+  return role_identifies(role_of(x->c, s->key.paths[0])) || is_unique(x->c, &s->key) || s->shared_by >= WIDELY_SHARED;
+}
+
+// Returns whether `rival` may be the right key instead of `s`. Distrust is a guess from a name or from test data, so it
+// suffices to withhold the rival, but it is no evidence for the next candidate.
+static bool is_overshadowed_by(const struct search *x, const struct suggestion *s, struct suggestion rival) {
+  const char *path = rival.key.paths[0];
+  double lead = targeting(&rival) - targeting(s);
+  if (lead <= 0 || distrust(x, &rival) == NULL || field_is_counter(path)) return false;
+  struct traits t = {.s = &rival};
+  rival.updates = 0; // judge() may have counted them already
+  map_each(x->c->fields, collect_traits, &t);
+  if (t.arrays || is_mutable(x, &rival) || !keeps_unique_indexes(x->c, &rival.key)) return false;
+  enum field_role role = role_of(x->c, path);
+  const struct field_record *f = map_gets(x->c->fields, path);
+  // Many applications add a flag or a status to every filter, such as {deletedAt: null}.
+  if (role != ROLE_TEXT && (f == NULL || f->distinct <= 2)) return false;
+  // If a collection has few queries, a single rare one decides the share of the places.
+  bool is_far_better =
+      lead >= FAR_BETTER && reach_share(rival.coverage.operations) - reach_share(s->coverage.operations) >= FAR_BETTER;
+  if (role == ROLE_CATEGORY || role == ROLE_TIME) return is_far_better && !is_corroborated(x, s);
+  return is_far_better || !is_corroborated(x, s);
+}
+
+static const char *doubt_about_rivals(const struct search *x, const struct suggestion *s) {
+  for (const struct suggestion *rival = x->candidates; rival < x->candidates + x->n; rival++) {
+    if (is_overshadowed_by(x, s, *rival))
+      return arena_printf(x->arena, "more queries use %s, which %s", rival->key.paths[0], distrust(x, rival));
+  }
+  return NULL;
+}
+
 // Saved keys must not make the next report worse, so a key may not add more to the findings than it removes.
 static const char *doubt_about_benefit(const struct search *x, const struct suggestion *s) {
   const struct coverage *v = &s->coverage;
@@ -353,6 +400,8 @@ static const char *doubt_about_benefit(const struct search *x, const struct sugg
   if (!is_percent_of_operations(x, restricted, x->c->sharded ? SUPPORTING_REACH_PERCENT : CLEAR_REACH_PERCENT) ||
       !is_percent_of_operations(x, 2 * v->operations[REACH_ONE_KEY], SUPPORTING_REACH_PERCENT))
     return "too many operations would still go to every shard";
+  if (!is_corroborated(x, s) && !is_percent_of_operations(x, v->operations[REACH_ONE_KEY], SUPPORTING_REACH_PERCENT))
+    return "most operations could still go to several shards";
   if (x->family->source == KEY_NONE && v->broadcast_weight > 0)
     return "no rule shards the collection, and some operations would go to every shard";
   if (x->c->sharded && shard_key_equal_patterns(s->key.pattern, x->c->key->pattern))
@@ -387,13 +436,8 @@ static const char *doubt_about(const struct search *x, const struct suggestion *
   if (is_sampled && 2 * (f != NULL ? f->samples : 0) < documents)
     return arena_printf(x->arena, "most documents lack %s", path);
   const char *doubt = doubt_about_benefit(x, s);
+  if (doubt == NULL) doubt = doubt_about_rivals(x, s);
   return doubt != NULL ? doubt : triviality_of(x->family, path);
-}
-
-// A key that would make an updateMany fail is worth the rewrite only if it targets most operations.
-static bool is_mutable(const struct search *x, const struct suggestion *s) {
-  int64_t targeted = x->operations - s->coverage.operations[REACH_NO_KEY];
-  return key_is_mutable(s->updates, targeted) || (s->multi_updated != NULL && 2 * targeted < x->operations);
 }
 
 // Returns false if the candidate is not worth listing.
@@ -434,6 +478,16 @@ bool suggestions_find_candidate(const struct advisor *x, const struct family *f,
     else
       out->doubt = doubt_about(&search, out, t.documents);
     return true;
+  }
+  return false;
+}
+
+bool unique_indexes_allow_good_key(const struct advisor *advisor, const struct family *f) {
+  struct search x = search_candidates(advisor, f);
+  for (const struct suggestion *s = x.candidates; s < x.candidates + x.n; s++) {
+    int64_t restricted = x.operations - s->coverage.operations[REACH_NO_KEY];
+    if (keeps_unique_indexes(x.c, &s->key) && is_percent_of_operations(&x, restricted, CLEAR_REACH_PERCENT))
+      return true;
   }
   return false;
 }

@@ -129,82 +129,48 @@ static void add_causes(const struct report *r, const struct layout *l, struct bu
 
 // --- shard keys ---
 
-// The collections that get the same advice.
-struct advice_row {
-  const struct collection_summary *first;
-  const char *names;
-  size_t n;
-};
-
-static void join_row(struct arena *a, struct advice_row *row, const struct collection_summary *c) {
-  if (!row->n) *row = (struct advice_row){.first = c, .names = c->ns};
-  if (row->n && row->n < NAMED_COLLECTIONS) row->names = arena_printf(a, "%s, %s", row->names, c->ns);
-  row->n++;
-}
-
-static bool needs_advice(const struct collection_summary *c) {
-  return c->has_better_key || (c->suffers_from_probe && c->unsuitable);
-}
-
-// Returns the rows with the keys to adopt first, and then the busiest. Sets *n to their number.
-static const struct advice_row *advice_rows(const struct report *r, size_t *n) {
+static void add_key(const struct report *r, const struct layout *l, const struct collection_summary *c,
+                    struct buf *out) {
   struct arena *a = r->arena;
-  struct advice_row *rows = arena_zalloc(a, (r->n_collections + 1) * sizeof *rows);
-  struct map *by_reason = map_in_arena(a);
-  *n = 0;
-  for (int better = 1; better >= 0; better--) {
-    for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
-      if (!needs_advice(c) || c->has_better_key != better) continue;
-      bool merges = c->unsuitable && !c->details[0];
-      struct advice_row *row = merges ? map_gets(by_reason, c->unsuitable) : NULL;
-      if (!row) row = &rows[(*n)++];
-      if (merges) (void)map_puts(by_reason, c->unsuitable, row);
-      join_row(a, row, c);
-    }
-  }
-  return rows;
-}
-
-static const char *names_of(struct arena *a, const struct advice_row *row) {
-  return row->n > NAMED_COLLECTIONS ? arena_printf(a, "%s and %zu more", row->names, row->n - NAMED_COLLECTIONS)
-                                    : row->names;
-}
-
-static void add_advice_row(const struct report *r, const struct layout *l, const struct advice_row *row,
-                           struct buf *out) {
-  struct arena *a = r->arena;
-  const struct collection_summary *c = row->first;
-  const char *advice = row->n > 1 ? arena_printf(a, "Leave each unsharded, because %s.", c->unsuitable) : c->advice;
   buf_printf(out, "  ");
-  text_add_wrapped(out, text_plain(a, arena_printf(a, "%s: %s", names_of(a, row), advice)), 4, WIDTH);
+  text_add_wrapped(out, text_plain(a, arena_printf(a, "%s: %s", c->ns, c->advice)), 4, WIDTH);
   for (size_t k = 0; k < l->details && c->details[k]; k++)
     add_paragraph(r, out, 4, shortened(a, c->details[k], 3 * (size_t)MAX_OPERATION));
 }
 
-// Returns the collections that have findings under the default key, but too little evidence for any advice.
-static struct advice_row undecided_row(const struct report *r) {
-  struct advice_row row = {0};
-  for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++)
-    if (c->suffers_from_probe && !needs_advice(c)) join_row(r->arena, &row, c);
-  return row;
+// Names the collections that have findings under the default key, but no better key. Returns NULL if there are none.
+static const char *names_without_key(const struct report *r) {
+  const char *names = NULL;
+  size_t n = 0;
+  for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
+    if (!c->suffers_from_probe || c->has_better_key) continue;
+    if (n++ < NAMED_COLLECTIONS) names = names ? arena_printf(r->arena, "%s, %s", names, c->ns) : c->ns;
+  }
+  return n > NAMED_COLLECTIONS ? arena_printf(r->arena, "%s and %zu more", names, n - NAMED_COLLECTIONS) : names;
 }
 
+// Shows only the supported keys. Other advice asks for no action, so it appears only in the report files.
 static void add_advice(const struct report *r, const struct layout *l, struct buf *out) {
-  size_t n;
-  const struct advice_row *rows = advice_rows(r, &n), undecided = undecided_row(r);
-  size_t shown = BSON_MIN(n, l->advice);
-  bool saves = false, names_undecided = undecided.n && !r->failure;
-  if (!l->advice || (!n && !names_undecided)) return;
+  const char *without_key = r->failure ? NULL : names_without_key(r);
+  size_t n = 0, shown = 0;
+  bool saves = false;
+  for (size_t i = 0; i < r->n_collections; i++) n += r->collections[i].has_better_key;
+  if (!l->advice || (!n && !without_key)) return;
   buf_printf(out, "%sShard keys\n", r->failure ? "" : "\n");
-  for (size_t i = 0; i < shown; i++) add_advice_row(r, l, &rows[i], out);
+  for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
+    if (!c->has_better_key) continue;
+    saves |= c->best_key != NULL;
+    if (shown == l->advice) continue;
+    add_key(r, l, c, out);
+    shown++;
+  }
   if (shown < n)
     buf_printf(out, "  ... and %zu more. --report report.html has advice on all collections.\n", n - shown);
-  for (size_t i = 0; i < n; i++) saves |= rows[i].first->has_better_key && rows[i].first->best_key;
   if (saves && !r->settings->keys.path) buf_printf(out, "  Run with --saveKeys shardlet.yaml to keep these keys.\n");
-  if (names_undecided)
+  if (without_key)
     add_paragraph(r, out, 2,
                   arena_printf(r->arena, "The run suggests no new key for %s. --report report.html gives the reasons.",
-                               names_of(r->arena, &undecided)));
+                               without_key));
 }
 
 // --- the whole ---

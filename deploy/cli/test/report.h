@@ -57,7 +57,6 @@ struct collection_summary {
   bool is_probe;           // its key, if it has one, is the default key
   bool has_no_rule;        // it is unsharded because no rule matches it
   bool suffers_from_probe; // it has findings that only the default key causes; they form no issues
-  const char *unsuitable;  // the reason to leave it unsharded, or NULL
   bool lacks_operations;   // it has too few operations for advice
   const char *sharding;    // "sharded by {_id: \"hashed\"}" or "not sharded"
   const char *advice;      // one or two sentences

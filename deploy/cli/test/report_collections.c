@@ -117,7 +117,7 @@ static void advise_key(struct reader *x, bool is_blocked) {
   if (!is_blocked) sentences_add_array(a, &x->details, x->best, "warnings");
 }
 
-// A candidate deserves a mention only if the unique indexes are its sole obstacle.
+// Mentions the unique indexes only if they are the sole obstacle to the candidate.
 static void read_blocked_candidate(struct reader *x) {
   struct arena *a = x->arena;
   const bson_t *candidate = part_at(a, x->doc, "candidate");
@@ -131,6 +131,16 @@ static void read_blocked_candidate(struct reader *x) {
                              shape_text(a, part_at(a, candidate, "key")),
                              percent(doc_double(candidate, "targetedShare", 0)), n == 1 ? "index" : "indexes",
                              indexes));
+}
+
+static void read_doubted_candidate(struct reader *x) {
+  struct arena *a = x->arena;
+  const bson_t *candidate = part_at(a, x->doc, "candidate");
+  if (!doc_has(candidate, "doubt")) return;
+  sentences_add(a, &x->details,
+                arena_printf(a, "%s would target %d%% of the operations, but %s.",
+                             shape_text(a, part_at(a, candidate, "key")),
+                             percent(doc_double(candidate, "targetedShare", 0)), doc_str(candidate, "doubt", "")));
 }
 
 static void withhold_key(struct reader *x) {
@@ -153,14 +163,14 @@ static void read_advice(struct reader *x) {
     read_broadcasts(x, x->doc);
     if (doc_has(x->doc, "adviceReason")) withhold_key(x);
   } else if (!strcmp(advice, "leave-unsharded")) {
-    c->unsuitable = doc_str(x->doc, "adviceReason", "");
-    c->advice = arena_printf(a, "Leave it unsharded, because %s.", c->unsuitable);
+    c->advice = arena_printf(a, "Leave it unsharded, because %s.", doc_str(x->doc, "adviceReason", ""));
   } else if (c->lacks_operations) {
     c->advice = arena_printf(a, "It had %s besides inserts, which is too few for advice.",
                              text_count(a, c->operations, "operation"));
   } else {
     c->advice = arena_printf(a, "Its %s give no clear evidence for a key. If it grows large, use 'shardlet plan'.",
                              text_count(a, c->operations, "operation"));
+    read_doubted_candidate(x);
   }
   read_blocked_candidate(x);
   if (c->best_key || c->keep_unsharded) return;

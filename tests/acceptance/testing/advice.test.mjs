@@ -22,7 +22,7 @@ const at = place => ({ comment: place });
 /** Returns the report in JSON, the terminal's text, and the rules and comments of --saveKeys. */
 async function report(exitCode = 0, words = [], env = {}) {
   write('keys.yaml', '');
-  const text = await expectExit(exitCode, ['report', '--data', cluster.data, '--report', 'r.json', '--saveKeys', 'keys.yaml', ...words], env);
+  const text = await expectExit(exitCode, ['report', '--data', cluster.data, '--report=r.json', '--report=r.md', '--saveKeys', 'keys.yaml', ...words], env);
   const json = JSON.parse(read('r.json')), lines = read('keys.yaml').split('\n').map(line => line.trim());
   const collection = ns => json.collections.find(c => c.ns === ns);
   return { ...json, text, collection, saved: lines.filter(line => line.startsWith('"')), comments: lines.filter(line => line.startsWith('#')).join('\n') };
@@ -50,12 +50,70 @@ test('weak evidence gives no advice and no rule', async () => {
   const r = await report();
   assert.deepEqual(r.collections.flatMap(c => c.suggestions).filter(s => s.supported), []);
   assert.deepEqual(r.saved, []);
-  assert.doesNotMatch(r.text, /would target/);
+  assert.doesNotMatch(r.text, /would target|unsharded/);
   assert.deepEqual(['log', 'lists'].map(name => r.collection(`weak.${name}`).suggestions), [[], []]);
-  assert.match(r.text, /weak\.users: Leave it unsharded/);
-  assert.match(r.text, /weak\.log: Leave it unsharded, because it is capped/);
+  assert.match(read('r.md'), /users.*Leave it unsharded/);
+  assert.match(read('r.md'), /log.*Leave it unsharded, because it is capped/);
   assert.match(r.comments, /weak\.single: \{status: 1\} .* only 1 operation uses it/);
   assert.match(r.comments, /weak\.jobs: .* looks like a status or a type/);
+});
+
+/** Stores `count` documents, and sends twelve queries for each list of fields, each list from its own line. */
+async function exercise(collection, documentOf, queries, count = 24) {
+  if (count) await collection.insertMany(range(count).map(documentOf));
+  for (const [line, fields] of queries.entries()) {
+    const filterOf = n => Object.fromEntries(fields.split(' ').map(field => [field, documentOf(n)[field]]));
+    for (const n of range(12)) await collection.findOne(filterOf(n), at(`src/store.go:${line + 1}`));
+  }
+}
+
+test('neither a counter nor the runner-up of a distrusted field is advised', async () => {
+  const half = (all, some) => [all, all, `${all} ${some}`, `${all} ${some}`], both = fields => [fields, fields];
+  const cases = [ // the collection, its documents, its queries, the advised field, and the number of documents
+    ['pages', n => ({ pageName: `p${n % 4}`, step: n >> 2 }), half('pageName', 'step'), null],
+    ['drafts', n => ({ title: `p${n % 4}`, edition: n >> 2 }), half('title', 'edition'), null, 120],
+    ['edits', n => ({ docName: `p${n % 4}`, editId: n }), half('docName', 'editId'), null],
+    ['turns', n => ({ room: `r${n % 4}`, turn: n >> 2 }), half('room', 'turn'), null, 60],
+    ['feeds', n => ({ source: `s${n % 4}`, slot: n >> 2 }), half('source', 'slot'), null],
+    ['close', n => ({ fileName: `f${n % 4}`, piece: n >> 2 }), ['fileName', ...Array(6).fill('fileName piece')], null],
+    ['tied', n => ({ name: `p${n % 4}`, revision_number: n >> 2 }), both('name revision_number'), null],
+    ['streams', n => ({ seq: n >> 2, streamId: n % 4 }), ['seq', ...both('seq streamId')], 'streamId'],
+    ['ledger', n => ({ sequence: n }), both('sequence'), 'sequence', 120],
+    ['invoices', n => ({ invoiceNumber: n }), both('invoiceNumber'), 'invoiceNumber'],
+    ['tasks', n => ({ status: `s${n % 4}`, userId: n }), half('status', 'userId'), 'userId'],
+    ['items', n => ({ deletedAt: null, live: true, sku: n }), half('deletedAt live', 'sku'), 'sku'],
+    ['posts', n => ({ label: [`l${n}`], slug: n }), half('label', 'slug'), 'slug'],
+    ['notes', n => ({ trashed: 0, authorId: n }), half('trashed', 'authorId'), 'authorId', 60],
+  ];
+  const db = client.db('rivals'), ranges = db.collection('ranges');
+  for (const [name, documentOf, queries, , count] of cases) await exercise(db.collection(name), documentOf, queries, count);
+  await exercise(ranges, n => ({ height: n }), both('height'));
+  for (const n of range(40)) await ranges.findOne({ height: { $gt: n } });
+  const r = await report(), advised = c => (c.advice === 'shard' ? Object.keys(c.suggestions[0].key).join() : null);
+  assert.deepEqual(cases.map(([name]) => [name, advised(r.collection(`rivals.${name}`))]), cases.map(([name, , , key]) => [name, key]));
+  assert.equal(advised(r.collection('rivals.ranges')), null);
+  assert.equal(r.saved.length, cases.filter(([, , , key]) => key).length);
+  assert.match(r.comments, /rivals\.drafts: .* more queries use title/);
+});
+
+test('a unique index is blamed only if it excludes the keys that the queries use', async () => {
+  const cases = [ // the collection, its unique indexes, its queries, the number of documents, and the advice
+    ['wallets', [{ userId: 1 }], ['userId'], 0, 'no-clear-key'],
+    ['flags', [{ name: 1 }], ['name'], 2, 'no-clear-key'],
+    ['pages', [{ name: 1, step: 1 }, { name: 1, userId: 1 }], ['name', 'name step'], 24, 'no-clear-key'],
+    ['other', [{ name: 1 }], ['userId'], 24, 'leave-unsharded'],
+    ['both', [{ userId: 1 }, { name: 1 }], ['userId'], 24, 'leave-unsharded'],
+    ['fitting', [{ userId: 1 }], ['userId'], 24, 'shard'],
+  ];
+  for (const [name, indexes, queries, count] of cases) {
+    const collection = client.db('unique').collection(name);
+    for (const index of indexes) await collection.createIndex(index, { unique: true });
+    await exercise(collection, n => ({ userId: n, name: `n${n}`, step: 0 }), queries, count);
+  }
+  const r = await report();
+  for (const [name, , , , advice] of cases) assert.equal(r.collection(`unique.${name}`).advice, advice, name);
+  assert.match(read('r.md'), /wallets.*would target 100%.*only one query and no documents/);
+  assert.deepEqual(r.text.match(/unique\.\w+:/g), ['unique.fitting:']);
 });
 
 test('a chosen key is kept although it has few values or only its prefix is used', async () => {
@@ -238,7 +296,7 @@ test('a collection without a key gets a next step, and a trivial one gets no rul
   }
   const r = await report();
   assert.deepEqual(r.saved, ['"next.blocks": {"_id": "hashed"}', '"next.samples": {"takenAt": "hashed"}']);
-  assert.match(r.text, /next\.orders: Leave it unsharded.*\n +\{tenant: 1\} would target 100%.*unique index \{number: 1\}/);
+  assert.match(read('r.md'), /orders.*Leave it unsharded.*tenant.* would target 100%.*unique index .*number/);
   assert.deepEqual([r.collection('next.readings').suggestions, r.collection('next.readings').candidate], [[], undefined]);
 });
 
