@@ -9,6 +9,7 @@
 #include "common/bson/doc.h"
 #include "common/query/index/index_form.h"
 #include "common/query/index/regex_filter.h"
+#include "common/repl/writes/redirects.h"
 #include "common/store/reads/scan.h"
 #include "common/service/faults/fail_points.h"
 #include "shardd/migration/migrations.h"
@@ -22,6 +23,11 @@ enum {
   REST_DOCUMENTS = 50, // copied while writes wait
   REST_BYTES = 64 * 1024,
   MAX_SWITCHES = 100, // tries, each after catching up
+  // The first attempts only look for a moment at which no transaction is committing. Each later attempt may wait this
+  // much longer for the running commits. The longest wait must stay far below a transaction's lock timeout.
+  PASSIVE_SWITCHES = 20,
+  COMMIT_WAIT_STEP_MS = 4,
+  RETRY_MS = 20, // after an attempt that has met a commit
 };
 
 static bool give_up(struct error *err, const char *why) {
@@ -281,17 +287,23 @@ static bool write_switch(struct operation *op, struct file_merge *m, struct writ
 
 static bool switch_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct file_merge *m = ctx;
-  bool ready;
+  bool no_commits, ready = false;
+  int64_t limit_ms = (int64_t)BSON_MAX(m->switches - PASSIVE_SWITCHES, 0) * COMMIT_WAIT_STEP_MS;
   *more = false;
   if (!wait_quiet(op, m, err)) return false;
   int64_t began = clock_mono_us();
   struct write *w = write_begin(op, m->sh->node.repl);
-  write_yields_to_transactions(w);
-  if (!write_await_namespace(op, w, m->ns, true, err) || !write_switch(op, m, w, &ready, err)) return false;
-  if (ready) m->done = write_commit(op, w, err);
+  write_is_patient(w);
+  if (!write_await_namespace(op, w, m->ns, true, err) || !write_await_sealed(op, w, limit_ms, &no_commits, err))
+    return false;
+  if (no_commits && !write_switch(op, m, w, &ready, err)) return false;
+  if (ready && write_propose(w, err)) {
+    write_note_merge(w, m->run.files, m->run.n, m->target);
+    m->done = write_commit(op, w, err);
+  }
   write_abandon(w);
   m->blocked_us += clock_mono_us() - began;
-  return m->done || (!ready && op_sleep(op, PAUSE_MIN_MS, err));
+  return m->done || (!ready && op_sleep(op, no_commits ? PAUSE_MIN_MS : RETRY_MS + limit_ms, err));
 }
 
 // --- the whole ---
@@ -299,9 +311,9 @@ static bool switch_step(struct operation *op, void *ctx, bool *more, struct erro
 static bool steps(struct operation *op, struct file_merge *m, struct error *err) {
   if (!op_in_batches(op, copy_step, m, err) || !fail_point_pause(op, FAIL_hangRangeFileMergeAfterCopy, err))
     return false;
-  for (int n = 0; !m->done && n < MAX_SWITCHES; n++)
+  for (; !m->done && m->switches < MAX_SWITCHES; m->switches++)
     if (!op_in_batches(op, catch_up_step, m, err) || !op_in_batches(op, switch_step, m, err)) return false;
-  return m->done || give_up(err, "the files change faster than they are copied");
+  return m->done || give_up(err, "the files change faster than they are copied, or a transaction stays prepared");
 }
 
 static bool unstage(struct operation *op, struct file_merge *m, struct error *err) {

@@ -6,8 +6,10 @@
 //   4. Under the exclusive namespace lock, log the remaining documents and the merge in one entry.
 //
 // Invariants
-// - In step 4, the namespace has no unapplied proposals and no write can start. The tracked changes are therefore all
-//   that the copy lacks. If the copy's document count or size differs from that of the files, the merge is abandoned.
+// - In step 4, the namespace has no unapplied proposals and no prepared transactions. The tracked changes are therefore
+//   all that the copy lacks. If the copy's document count or size differs from that of the files, the merge is abandoned.
+// - Open transactions continue during step 4, and their changes go to the new file (common/repl/writes/redirects.h).
+//   Other writes wait until the entry is applied.
 // - A write that has waited for the namespace lock, or has yielded at all, locates its documents again, with
 //   collection_file_now() (write_targets.c) or from the start. Every member would skip a change that names a removed
 //   file, and the write would be lost.
@@ -38,6 +40,7 @@ struct file_merge {
   size_t at;  // the file that is being copied
   size_t few; // the maximum number of changed documents that may remain for step 4
   struct scan *scan;
+  int switches; // the number of earlier attempts at step 4
   bool done;
   int64_t batch_began_ms;
   int64_t documents, bytes; // the amount copied

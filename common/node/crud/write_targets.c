@@ -52,8 +52,8 @@ static bool open_targets(struct batch *b, struct collection **c, const struct qu
 }
 
 // Reads a row again after others ran. *there false: it is gone, does not match any more or is not this shard's.
-// invariant: what is written names the file that the document is in now. Files are merged only while nobody has the
-// namespace's lock, so only over a wait.
+// invariant: what is written names the file that the document is in now. Files are merged only during a wait. A
+// transaction's own version can still name a merged file, which write_seal() corrects.
 static bool reread(struct batch *b, struct executor *e, struct collection **c, struct exec_row *row, bool *there,
                    struct error *err) {
   struct view *v = b->access->view;

@@ -8,6 +8,7 @@
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
 #include "common/node/transactions/prepared_parts.h"
+#include "common/repl/writes/redirects.h"
 
 static bool delete_prepare_record(struct operation *op, struct transaction *t, struct write *w, struct error *err) {
   bson_t *doc = arena_bson(op->arena);
@@ -24,6 +25,7 @@ static bool write_prepare_record(struct request *r, struct transaction *t, const
   struct write *w = write_begin(r->op, t->node->repl);
   bson_t *doc = arena_bson(r->op->arena);
   *proposed = false;
+  write_seal(t->write);
   write_atomic(w);
   if (write_has_parts(t->write)) {
     transaction_drop_view(t); // frees memory for the copy of the changes

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/breath.h"
+#include "common/base/clock.h"
 #include "common/base/fast_hash.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"
@@ -33,6 +34,7 @@ struct lock {
   struct hold *holds;
   struct hold first; // room for one of them
   bool first_used;
+  bool intent_is_patient;
   uint64_t intent; // the writer that waits to have it alone, 0 = none
   uint32_t waiters;
   uint32_t published; // the number of holds of published owners, which are not in `holds`
@@ -172,23 +174,29 @@ static bool compatible(const struct hold *h, uint64_t writer, enum lock_mode mod
 }
 
 static bool is_superseded(const struct hold *h, const struct lock_owner *by) {
-  return by && h->owner->given_up && h->owner->given_up < by->supersedes;
+  return h->owner->given_up && h->owner->given_up < by->supersedes;
+}
+
+// Returns true if one side is a transaction's shared lock and the other side is background work.
+static bool coexists(const struct hold *h, const struct lock_owner *o, enum lock_mode mode) {
+  return (o->patient && h->owner->held && h->mode == LOCK_SHARED) ||
+         (h->owner->patient && o->held && mode == LOCK_SHARED);
 }
 
 // *own: the hold that this owner has already.
-static bool grantable(const struct lock *l, const struct lock_owner *o, uint64_t writer, enum lock_mode mode,
-                      struct hold **own) {
+static bool grantable(const struct lock *l, const struct lock_owner *o, enum lock_mode mode, struct hold **own) {
+  uint64_t writer = o->writer;
   bool by_writer = false;
   *own = NULL;
-  if (l->published && !(l->kind == LOCK_NAMESPACE ? mode == LOCK_SHARED : o && o->passes)) return false; // rule U2
+  if (l->published && !(l->kind == LOCK_NAMESPACE ? mode == LOCK_SHARED : o->passes)) return false; // rule U2
   for (struct hold *h = l->holds; h; h = h->next_of_lock) {
     by_writer = by_writer || h->owner->writer == writer;
     if (h->owner == o)
       *own = h;
-    else if (!compatible(h, writer, mode) && !is_superseded(h, o))
+    else if (!compatible(h, writer, mode) && !is_superseded(h, o) && !coexists(h, o, mode))
       return false;
   }
-  return !l->intent || l->intent == writer || by_writer;
+  return !l->intent || l->intent == writer || by_writer || (l->intent_is_patient && o->held);
 }
 
 bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, const void *key, size_t len,
@@ -196,8 +204,11 @@ bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, 
   struct lock *l = find_or_make(t, kind, key, len);
   struct hold *own;
   *lock = l;
-  if (!grantable(l, o, o->writer, mode, &own) || (own && mode == LOCK_EXCLUSIVE && own->number < o->mark)) {
-    if (kind == LOCK_NAMESPACE && mode == LOCK_EXCLUSIVE && !l->intent) l->intent = o->writer;
+  if (!grantable(l, o, mode, &own) || (own && mode == LOCK_EXCLUSIVE && own->number < o->mark)) {
+    if (kind == LOCK_NAMESPACE && mode == LOCK_EXCLUSIVE && !l->intent) {
+      l->intent = o->writer;
+      l->intent_is_patient = o->patient;
+    }
     return false;
   }
   if (l->intent == o->writer) l->intent = 0;
@@ -286,11 +297,11 @@ static bool not_granted(struct operation *op, const struct lock *l, struct error
   return wait_failed(op, err, "the lock on %s, which %s holds", what, holder);
 }
 
-static bool wait_as(struct operation *op, struct lock *l, const struct lock_owner *o, uint64_t writer,
-                    enum lock_mode mode, int64_t ms, bool *timed_out, struct error *err) {
+bool lock_wait_as(struct operation *op, struct lock *l, const struct lock_owner *o, enum lock_mode mode, int64_t ms,
+                  bool *timed_out, struct error *err) {
   struct hold *own;
   int64_t until = loop_now_ms(op->loop) + ms;
-  while (!grantable(l, o, writer, mode, &own)) {
+  while (!grantable(l, o, mode, &own)) {
     int64_t left = until - loop_now_ms(op->loop);
     operation_waits_for_lock(op, true);
     bool freed =
@@ -303,11 +314,7 @@ static bool wait_as(struct operation *op, struct lock *l, const struct lock_owne
 
 bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, int64_t ms, bool *timed_out,
                struct error *err) {
-  return wait_as(op, l, NULL, writer, mode, ms, timed_out, err);
-}
-
-bool lock_wait_passing(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, struct error *err) {
-  return wait_as(op, l, &(struct lock_owner){.passes = true}, writer, mode, -1, NULL, err);
+  return lock_wait_as(op, l, &(struct lock_owner){.writer = writer}, mode, ms, timed_out, err);
 }
 
 bool lock_is_namespace(const struct lock *l) {
@@ -347,7 +354,38 @@ void lock_step_back(struct lock *l, uint64_t writer) {
 }
 
 void lock_intend(struct lock *l, uint64_t writer) {
-  if (!l->intent) l->intent = writer;
+  if (l->intent) return;
+  l->intent = writer;
+  l->intent_is_patient = false;
+}
+
+void lock_seal(struct lock_owner *o) {
+  INVARIANT(o->held);
+  o->sealed = true;
+  o->sealed_ms = clock_mono_ms();
+}
+
+static const struct lock_owner *oldest_sealed(const struct lock *l) {
+  const struct lock_owner *oldest = NULL;
+  for (const struct hold *h = l->holds; h; h = h->next_of_lock)
+    if (h->owner->sealed && !h->owner->ended && (!oldest || h->owner->sealed_ms < oldest->sealed_ms)) oldest = h->owner;
+  return oldest;
+}
+
+bool lock_await_sealed(struct operation *op, struct lock_owner *o, int64_t limit_ms, bool *none_left,
+                       struct error *err) {
+  INVARIANT(o->patient && o->holds && !o->holds->next_of_owner && o->holds->mode == LOCK_EXCLUSIVE);
+  struct lock *l = o->holds->lock;
+  const struct lock_owner *oldest = oldest_sealed(l);
+  int64_t until = oldest ? oldest->sealed_ms + limit_ms : 0;
+  bool ok = true, timed_out = false;
+  o->patient = false;
+  for (int64_t left; ok && oldest_sealed(l) && (left = until - clock_mono_ms()) > 0;)
+    ok = event_wait_for(op, &l->freed, left, &timed_out, err);
+  o->patient = true;
+  event_signal(&l->freed);
+  *none_left = !oldest_sealed(l);
+  return ok || timed_out;
 }
 
 // --- lockInfo ---

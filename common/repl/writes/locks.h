@@ -34,6 +34,9 @@ struct lock_owner {
   bool ended;     // its term has ended, and its remaining holds keep nobody out
   bool published; // see lock_publish()
   bool passes;    // it ignores the holds of published owners, except on namespaces
+  bool patient; // its exclusive namespace locks, and its waits for them, are compatible with transactions' shared locks
+  bool sealed;  // see lock_seal()
+  int64_t sealed_ms; // monotonic
 };
 
 struct lock; // one thing that is locked or waited for
@@ -71,8 +74,9 @@ bool lock_intended(const struct lock *l, uint64_t writer); // whether this write
 // (*timed_out).
 bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, int64_t ms, bool *timed_out,
                struct error *err);
-// Works like lock_wait() without a time limit, for an owner that passes the published ones.
-bool lock_wait_passing(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, struct error *err);
+// Works like lock_wait() for an owner with the writer and the flags of `o`.
+bool lock_wait_as(struct operation *op, struct lock *l, const struct lock_owner *o, enum lock_mode mode, int64_t ms,
+                  bool *timed_out, struct error *err);
 bool lock_is_namespace(const struct lock *l);
 
 // --- transactions ---
@@ -85,6 +89,14 @@ void lock_unwanted(struct lock *l);      // those that have it are to end
 // Who keeps others out of a namespace lets them in for a while, and keeps them out again.
 void lock_step_back(struct lock *l, uint64_t writer);
 void lock_intend(struct lock *l, uint64_t writer);
+// Marks a transaction that is preparing or committing (redirects.h).
+void lock_seal(struct lock_owner *o);
+// Waits until no sealed transaction has the namespace that is the only lock of the patient owner `o`, and sets *none_left
+// accordingly. The writes of other transactions wait meanwhile. The wait ends when the oldest of the sealed transactions
+// that it finds at first has been sealed for `limit_ms`, so a stuck transaction causes no further waits. Fails only if the
+// operation is interrupted.
+bool lock_await_sealed(struct operation *op, struct lock_owner *o, int64_t limit_ms, bool *none_left,
+                       struct error *err);
 
 size_t lock_count(const struct lock_table *t);
 // Appends {resourceId, granted: [{mode, inTransaction}], numPending} for each namespace that is locked.

@@ -20,6 +20,7 @@ void proposals_init(struct proposals *ps, struct cluster_clock *clock, uint64_t 
 
 void proposals_free(struct proposals *ps) {
   lock_table_free(&ps->locks);
+  free(ps->redirects.list);
 }
 
 struct proposal *proposal_new(uint64_t writer) {

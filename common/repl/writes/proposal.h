@@ -34,6 +34,12 @@ struct proposal {
   struct proposal *next; // in the queue, or among the ended proposals
 };
 
+struct redirects { // the files that were merged in one term, in log order (redirects.h)
+  struct redirect *list;
+  size_t n, cap;
+  uint64_t term;
+};
+
 struct proposals {
   struct proposal *first, **end;             // sent, by index
   struct proposal *deferred, **deferred_end; // in the order of their timestamps
@@ -46,6 +52,7 @@ struct proposals {
   struct proposal **unexamined;
   uint64_t examined_ts;
   struct lock_table locks;
+  struct redirects redirects;
   uint64_t writers, entries; // numbers for writes, and for what they fill
   int64_t patience_ms;       // then transactions have to end that keep somebody from a namespace
   uint64_t term;             // in which statements are evaluated and entries proposed; 0 = not here, not now

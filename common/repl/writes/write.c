@@ -24,6 +24,7 @@
 #include "common/repl/repl_internal.h"
 #include "common/repl/stall.h"
 #include "common/repl/writes/limited.h"
+#include "common/repl/writes/redirects.h"
 #include "common/repl/writes/write_internal.h"
 #include "common/store/entry_events.h"
 #include "common/store/backpressure.h"
@@ -114,6 +115,7 @@ struct write *write_begin_held(struct arena *a, struct repl *r) {
   r->members.unused = false; // A transaction always belongs to a client.
   struct write *w = new_write(a, r);
   w->held = w->atomic = true;
+  w->begun_at = r->apply.index;
   open_proposal(w); // which says in what term
   return w;
 }
@@ -153,6 +155,7 @@ bool write_take_lock(struct write *w, enum lock_kind kind, const void *key, size
   if (w->failed) return false;                                                             // write_wait() says why
   open_proposal(w);
   w->open->owner.passes = w->sees_overlay;
+  w->open->owner.patient = w->patient;
   const struct hold *newest = w->open->owner.holds;
   if (lock_take(&w->ps->locks, &w->open->owner, kind, key, len, mode, &lock)) {
     if (w->open->owner.holds != newest) w->lock_bytes += LOCK_BYTES + len;
@@ -281,6 +284,7 @@ static void send_open(struct write *w) {
     fail_open(w, ps->term ? ERR_NotWritablePrimary : ps->refusal);
     return;
   }
+  if (w->open->owner.held) write_seal(w);
   uint64_t ts = 0;
   int32_t refusal = w->parts.n ? send_group(w, &ts) : send_entry(w, &ts);
   if (refusal) {
@@ -480,6 +484,11 @@ bool write_commit(struct operation *op, struct write *w, struct error *err) {
   return write_commit_within(op, w, 0, &proposed, err);
 }
 
+static bool await_lock(struct operation *op, const struct write *w, int64_t ms, bool *timed_out, struct error *err) {
+  const struct lock_owner o = {.writer = w->writer, .held = w->held, .passes = w->sees_overlay, .patient = w->patient};
+  return lock_wait_as(op, w->refused, &o, w->refused_mode, ms, timed_out, err);
+}
+
 // A transaction waits for nobody's lock, but for a short time for a namespace.
 static bool wait_held(struct operation *op, struct write *w, struct error *err) {
   if (!lock_is_namespace(w->refused))
@@ -487,7 +496,7 @@ static bool wait_held(struct operation *op, struct write *w, struct error *err) 
                      "Caused by :: Write conflict during plan execution and yielding is disabled. :: Please retry your "
                      "operation or multi-document transaction.");
   bool timed_out = false;
-  if (lock_wait(op, w->refused, w->writer, w->refused_mode, HELD_WAIT_MS, &timed_out, err)) return true;
+  if (await_lock(op, w, HELD_WAIT_MS, &timed_out, err)) return true;
   return !timed_out
              ? false
              : error_set(err, ERR_LockTimeout, "Unable to acquire the lock of a namespace within %d ms", HELD_WAIT_MS);
@@ -504,12 +513,12 @@ static bool wait_alone(struct operation *op, struct write *w, struct error *err)
     if (!lock_is_held(w->refused)) continue; // by a transaction
     if (w->yields)
       return error_set(err, ERR_LockTimeout, "A transaction has the namespace, and did not end within %d ms", ALONE_MS);
-    if (!w->patient && (waited += 2 * ALONE_MS) > patience) {
+    if ((waited += 2 * ALONE_MS) > patience) {
       lock_unwanted(w->refused);
       continue;
     }
     lock_step_back(w->refused, w->writer);
-    if (!op_sleep(op, w->patient ? patience : ALONE_MS, err))
+    if (!op_sleep(op, ALONE_MS, err))
       return wait_failed(op, err, "the lock on a collection, which an open or prepared transaction holds");
     lock_intend(w->refused, w->writer);
   }
@@ -517,13 +526,12 @@ static bool wait_alone(struct operation *op, struct write *w, struct error *err)
 
 static bool wait_for_release(struct operation *op, struct write *w, struct error *err) {
   if (w->held) return wait_held(op, w, err);
-  if (w->refused_mode == LOCK_EXCLUSIVE && lock_is_namespace(w->refused)) return wait_alone(op, w, err);
-  return lock_wait(op, w->refused, w->writer, w->refused_mode, -1, NULL, err);
+  if (!w->patient && w->refused_mode == LOCK_EXCLUSIVE && lock_is_namespace(w->refused)) return wait_alone(op, w, err);
+  return await_lock(op, w, -1, NULL, err);
 }
 
 static bool wait_refused(struct operation *op, struct write *w, struct error *err) {
-  if (w->sees_overlay && !lock_is_namespace(w->refused))
-    return lock_wait_passing(op, w->refused, w->writer, w->refused_mode, err);
+  if (w->sees_overlay && !lock_is_namespace(w->refused)) return await_lock(op, w, -1, NULL, err);
   overlay_begin_wait(w->repl);
   bool ok = wait_for_release(op, w, err);
   overlay_end_wait(w->repl);

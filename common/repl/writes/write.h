@@ -68,8 +68,8 @@ bool write_await_namespace(struct operation *op, struct write *w, const char *ns
 // Makes write_wait() fail with LockTimeout after half a second, instead of aborting the transactions that block an
 // exclusive namespace lock.
 void write_yields_to_transactions(struct write *w);
-// Marks background work that is not urgent. Its wait for a namespace aborts no transaction and rarely blocks other
-// writes.
+// Marks background work on range files. Its exclusive namespace lock excludes only writes outside transactions, so it
+// neither waits for a transaction nor delays one. If it replaces files with owned documents, it must use redirects.h.
 void write_is_patient(struct write *w);
 
 // Marks a client's write that evaluates its statements on the overlay (overlay/overlay.h). It passes the locks of published

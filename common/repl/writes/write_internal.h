@@ -1,4 +1,4 @@
-// The state of a write, which write.c and write_save.c share.
+// The state of a write, which the files of this directory share.
 #ifndef SHARDLET_REPL_WRITE_INTERNAL_H
 #define SHARDLET_REPL_WRITE_INTERNAL_H
 
@@ -27,6 +27,7 @@ struct write {
   struct lock *refused; // what write_wait() waits for
   enum lock_mode refused_mode;
   uint64_t session_rank; // the txnNumber of write_lock_retryable() plus 1, or 0
+  uint64_t begun_at;     // the applied index when a held write began
   uint64_t last_index, last_ts;
   uint64_t awaited_index; // last_index before the first proposal in `sent`
 };

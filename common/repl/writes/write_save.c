@@ -2,6 +2,7 @@
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/repl/writes/redirects.h"
 #include "common/repl/writes/write_internal.h"
 
 static void save_lock(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
@@ -97,5 +98,6 @@ bool write_restore(struct write *w, const bson_t *saved) {
   }
   changes_each(saved, again, &w->list); // not split, because a change can depend on the names in the preceding ones
   restore_operations(&w->list, saved);
+  write_seal(w);
   return true;
 }

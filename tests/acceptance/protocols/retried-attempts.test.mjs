@@ -18,7 +18,7 @@ const LIMIT_MS = 400, ARRIVAL_MS = 200, REPLIES_MS = 1000;
 const UNDECIDED = [6, 50, 64, 91, 133, 189, 262, 10107, 11600, 11601, 11602];
 const SHARDED = 'app.sharded', UNSHARDED = 'app.unsharded';
 
-const { cluster, stop } = await startForFaults({ shards: 2, members: 3, routers: 2, setParameter: { enableTestCommands: true, syncFiles: false, rangeFileMergeIntervalSecs: 0 } });
+const { cluster, stop } = await startForFaults({ shards: 2, members: 3, routers: 2, setParameter: { enableTestCommands: true, syncFiles: false } });
 after(stop);
 let clients = await clientsOf(cluster);
 const { router } = clients;

@@ -208,8 +208,7 @@ const trials = [
   { name: 'a router and a shard die after the decisions', victims: ['router', 'sh2'], hold: DECIDED },
 ];
 
-// A merge of range files would wait behind the open transactions, and a further transaction would then get LockTimeout.
-const setParameter = { enableTestCommands: true, syncFiles: false, rangeFileMergeIntervalSecs: 0 };
+const setParameter = { enableTestCommands: true, syncFiles: false };
 
 // The trials mostly wait for the routers to give up, so they run at the same time.
 for (const realistic of [false, true]) {

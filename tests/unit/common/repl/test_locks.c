@@ -13,6 +13,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
+#include "common/repl/writes/redirects.h"
 #include "common/repl/writes/write.h"
 #include "common/store/change.h"
 #include "common/store/internal.h"
@@ -382,7 +383,7 @@ static void patience(struct operation *op, struct world *w) {
     assert_true(write_lock_namespace(held, "x.y", false));
     if (patient) write_is_patient(alone);
     op_deadline_in(op, 700, ERR_MaxTimeMSExpired);
-    assert_false(write_await_namespace(op, alone, "x.y", true, &err));
+    assert_int_equal(write_await_namespace(op, alone, "x.y", true, &err), patient);
     op->deadline_ms = OPERATION_NO_DEADLINE;
     assert_int_equal(write_is_unwanted(held), !patient);
     write_abandon(alone);
@@ -390,8 +391,38 @@ static void patience(struct operation *op, struct world *w) {
   }
 }
 
+static bool has_no_sealed(struct operation *op, struct write *merge, int64_t limit_ms) {
+  bool none_left;
+  struct error err;
+  assert_true(write_await_sealed(op, merge, limit_ms, &none_left, &err));
+  return none_left;
+}
+
+// Background work excludes ordinary writes but no transaction, both while it waits and while it has the lock.
+static void background_work(struct operation *op, struct world *w) {
+  struct write *plain = write_begin(op, w->r), *merge = write_begin(op, w->r);
+  struct write *first = write_begin_held(op->arena, w->r), *second = write_begin_held(op->arena, w->r);
+  write_is_patient(merge);
+  assert_true(write_lock_namespace(plain, "x.y", false));
+  assert_false(write_lock_namespace(merge, "x.y", true));
+  assert_true(write_lock_namespace(first, "x.y", false));
+  write_abandon(plain);
+  assert_true(write_lock_namespace(merge, "x.y", true));
+  assert_false(write_lock_namespace(plain, "x.y", false));
+  assert_true(has_no_sealed(op, merge, 0));
+  write_seal(first);
+  assert_false(has_no_sealed(op, merge, 5));
+  assert_true(write_lock_namespace(second, "x.y", false));
+  write_abandon(first);
+  assert_true(has_no_sealed(op, merge, 0));
+  write_abandon(second);
+  write_abandon(merge);
+  write_abandon(plain);
+}
+
 static void test_patience(void **state) {
   in_world(patience);
+  in_world(background_work);
 }
 
 static uint64_t submit_in_term_one(void *last, struct entry *e) {
