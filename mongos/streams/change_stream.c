@@ -217,8 +217,8 @@ static void tell_reach(struct operation *op, struct change_stream *s, const stru
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT64(body, "_reachTime", f->stream->id);
   doc_append_ts(body, "time", time);
-  if (s->cursor->session.read_preference != NULL)
-    bson_append_document(body, "$readPreference", -1, s->cursor->session.read_preference);
+  // A cursor stays on its member after a step-down, whatever the client's read preference is.
+  BCON_APPEND(body, "$readPreference", "{", "mode", "primaryPreferred", "}");
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = REACH_TIMEOUT_MS};
   const bson_t *reply;
   struct error ignored; // its getMore ends by itself, later

@@ -12,6 +12,9 @@
 #include "common/node/streams/log_stream.h"
 #include "common/store/catalog/description.h"
 
+// The longest waits of _reachTime for a cursor. A primary proposes its entry at once, but a secondary must ask for it.
+enum { PRIMARY_REACH_MS = 50, SECONDARY_REACH_MS = 1000 };
+
 struct change_stream {
   struct cursor *cursor;
   struct stream_spec spec;
@@ -28,6 +31,8 @@ static bool next_event(struct operation *op, struct change_stream *s, const bson
 static bool next_document(struct operation *op, void *ctx, const bson_t **doc, struct error *err) {
   struct change_stream *s = ctx;
   if (!next_event(op, s, doc, err)) return stream_label_error(err, op->arena);
+  // A lookup's listCollections holds the overlay without reading it. A rollback must not kill the cursor for that reason.
+  operation_concern(op)->pending_term = 0;
   s->dry = !*doc;
   if (s->output && stream_output_ended(s->output)) s->cursor->tailable = false;
   return true;
@@ -71,8 +76,10 @@ static bool set_up(struct change_stream *s, struct request *r, struct arena *a, 
 
 bool change_stream_run(struct request *r, const char *ns, const bson_t *stages, bson_t *reply, struct error *err) {
   int64_t batch_size;
-  operation_concern(r->op)->sees_pending = false; // rule U1 in common/repl/overlay/overlay.h
-  if (!cursor_batch_size(r->body, true, &batch_size, err) || !node_read_concern(r, err)) return false;
+  // The stream keeps its client's mark (rule U6 in common/repl/overlay/overlay.h), so its majority reads need no barrier.
+  // It reads only committed data (rule U1), so the overlay cannot replace the wait for afterClusterTime.
+  if (!cursor_batch_size(r->body, true, &batch_size, err) || !node_await_times(r, err) || !node_read_concern(r, err))
+    return false;
   struct cursor *c = cursor_new(r, ns);
   struct change_stream *s = arena_zalloc(c->arena, sizeof *s);
   s->cursor = c;
@@ -128,6 +135,10 @@ static bool reach_time_run(struct request *r, bson_t *reply, struct error *err) 
   int64_t id = iter_i64(&r->first);
   struct cursor *c = cursor_find(n, id);
   if (c && c->tells == tells) ((struct change_stream *)c->ctx)->wanted = time;
+  // If the set has no majority, a long wait would keep the router from fetching the events that have committed. The
+  // getMore still reports the time if the entry commits later.
+  if (id)
+    op_deadline_in(r->op, repl_is_primary(n->repl) ? PRIMARY_REACH_MS : SECONDARY_REACH_MS, ERR_ExceededTimeLimit);
   if (!repl_wait_applied(r->op, n->repl, time, err)) return false;
   repl_tell_news(n->repl);
   return true;

@@ -105,3 +105,24 @@ test('A write starts again if the history of its overlay overflows', async t => 
   assert.equal((await update).code, undefined);
   assert.deepEqual(await contents(c), [{ _id: 1, n: 1 }, { _id: 2, n: 1 }]);
 });
+
+test('U1: A stream looks up committed documents without a majority, and its cursor survives the rollback', async t => {
+  const { primary, others, client } = await startSet(newCluster(t)), c = client.db('d').collection('c');
+  await c.insertMany([{ _id: 1 }, { _id: 2 }]);
+  const options = { fullDocument: 'updateLookup', maxAwaitTimeMS: 50, ...ANY_MEMBER }, stream = c.watch([], options);
+  await stream.tryNext();
+  const resumeAfter = stream.resumeToken;
+  await c.updateMany({}, { $set: { n: 1 } });
+  await c.deleteOne({ _id: 2 }, { writeConcern: { w: 3 } });
+  await kill(...others);
+  await c.updateOne({ _id: 1 }, { $set: { n: 2 } }, W1);
+  await c.insertOne({ _id: 2 }, W1);
+  for (const each of [stream, c.watch([], { ...options, resumeAfter, readConcern: { level: 'majority' } })]) {
+    for (const expected of [{ _id: 1, n: 1 }, null, undefined]) assert.deepEqual((await each.next()).fullDocument, expected);
+    assert.equal(await each.tryNext(), null);
+  }
+  const successor = await clientOf(await replacePrimary(primary, others));
+  await awaitRollback(primary);
+  await successor.db('d').collection('c').insertOne({ _id: 3 });
+  assert.deepEqual((await stream.next()).fullDocument, { _id: 3 });
+});
