@@ -9,6 +9,7 @@
 #include "common/net/remote/realistic.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
+#include "common/service/requests/default_concern.h"
 #include "mongos/routing/forward.h"
 
 static bson_t *find_command(struct arena *a) {
@@ -58,7 +59,19 @@ const bson_t *router_write_concern(const struct request *r) {
   return custom || !realistic_failures || !operation_concern(r->op)->for_client ? custom : concern_implicit_default();
 }
 
-void router_concern_admit(const struct request *r) {
+// Shards do not know the cluster's default, so the body that is forwarded to them needs the complete write concern.
+static void complete_concern(struct request *r) {
+  const bson_t *custom = router_of(r)->defaults.write;
+  if (!custom && !realistic_failures) return;
+  request_complete_concern(r, custom ? custom : concern_implicit_default());
+  bson_t *body = arena_bson(r->op->arena);
+  bson_copy_to_excluding_noinit(r->body, body, "writeConcern", NULL);
+  BSON_APPEND_DOCUMENT(body, "writeConcern", &r->write_concern);
+  r->body = body;
+}
+
+void router_concern_admit(struct request *r) {
+  if (request_concern_is_partial(r)) complete_concern(r);
   int64_t limit_ms = concern_commit_limit_ms(router_write_concern(r));
   if (!(limit_ms || realistic_failures) || client_is_daemon(r)) return;
   struct concern_state *state = operation_concern(r->op);

@@ -9,8 +9,8 @@ void router_rw_defaults_load(struct operation *op, struct router *rt);
 void rw_defaults_free(struct router *rt);
 // Adds to a body on its way to a shard what the client's command did not say.
 void router_rw_defaults_append(const struct request *r, enum call_kind kind, bson_t *body);
-// Sets the operation's concern_state for a client's command. Does not yield.
-void router_concern_admit(const struct request *r);
+// Completes a write concern without `w`, and sets the operation's concern_state for a client's command. Does not yield.
+void router_concern_admit(struct request *r);
 // Returns the request's write concern or the default. Returns NULL for the implicit default, unless the shards must wait
 // for it. The document is valid until the next yield.
 const bson_t *router_write_concern(const struct request *r);

@@ -13,6 +13,7 @@
 #include "common/repl/overlay/overlay.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
+#include "common/service/requests/default_concern.h"
 #include "proto/reply.h"
 
 static const bson_t *concern_of(const struct request *r) {
@@ -27,8 +28,7 @@ static bool has_client_concern(const struct request *r) {
 
 static void apply_implicit_default(struct request *r) {
   if (arbiter_lowers_default(repl_config(request_node(r)->repl))) return;
-  const bson_t *concern = concern_implicit_default();
-  r->has_write_concern = bson_init_static(&r->write_concern, bson_get_data(concern), concern->len);
+  request_complete_concern(r, concern_implicit_default());
 }
 
 // Returns the limit of a request that is a part of a router's write but cannot have a write concern, or 0.
@@ -59,7 +59,7 @@ void concern_limit_admit(struct request *r) {
   if (!state->for_client || !(flags & CMD_WRITE)) return;
   // If the outermost command has set no limit, the nested write's own write concern supplies it.
   if (!state->limit_ms) state->limit_ms = limit_ms;
-  if (realistic_failures && !r->has_write_concern) apply_implicit_default(r);
+  if (realistic_failures && (!r->has_write_concern || request_concern_is_partial(r))) apply_implicit_default(r);
 }
 
 void concern_limit_finish(struct request *r, bson_t *reply, const struct error *err) {

@@ -11,6 +11,7 @@
 #include "common/node/internal.h"
 #include "common/node/local.h"
 #include "common/repl/members/arbiter.h"
+#include "common/service/requests/default_concern.h"
 
 #define SETTINGS_NS "config.settings"
 #define DEFAULTS_ID "ReadWriteConcernDefaults"
@@ -172,10 +173,8 @@ void rw_defaults_load(struct node *n) {
 
 void rw_defaults_apply(const struct node *n, struct request *r) {
   const struct rw_defaults *d = &n->own->defaults;
-  if (d->write && !r->has_write_concern && r->command->flags & CMD_WRITE && !(r->command->flags & CMD_INTERNAL)) {
-    r->has_write_concern = true;
-    const bson_t *own = doc_copy(r->op->arena, d->write);
-    (void)bson_init_static(&r->write_concern, bson_get_data(own), own->len);
-  }
+  unsigned flags = r->command->flags;
+  if (d->write && (flags & CMD_WRITE || r->has_write_concern) && !(flags & CMD_INTERNAL))
+    request_complete_concern(r, d->write);
   if (d->has_read && !r->has_read_level && r->command->flags & CMD_READ) r->read_level = d->read;
 }

@@ -53,6 +53,17 @@ test('U6: A router marks the reads and writes of its clients, including nested r
   assert.equal(await codeOf(reader.insertOne({ _id: 5 }, W1)), 13);
 }));
 
+test('A stream delivers the committed events of a shard without a majority', async () => {
+  const stream = c.watch([{ $match: { 'updateDescription.updatedFields.n': 3 } }], { fullDocument: 'updateLookup', maxAwaitTimeMS: 50 });
+  await stream.tryNext();
+  await c.updateOne({ _id: 1 }, { $set: { n: 3 } });
+  await whilePaused(shard.others, async () => {
+    await c.updateMany({}, { $set: { n: 4 } }, W1);
+    assert.deepEqual((await stream.next()).fullDocument, { _id: 1, n: 3 });
+  });
+  await stream.close();
+});
+
 test('U7: A migration waits for the pending writes, and carries them after their commit', async () => {
   let migration;
   await whilePaused(shard.others, async () => {
@@ -64,6 +75,17 @@ test('U7: A migration waits for the pending writes, and carries them after their
   await migration;
   assert.deepEqual(await ids(c, COMMITTED), [1, 2, 3, 4, 5, 6, 101, 102]);
   await admin.command({ moveChunk: 'd.c', find: { _id: 1 }, to: 'sh1', _waitForDelete: true });
+});
+
+test('A router completes a write concern without w from the default of the cluster', async () => {
+  const write = options => codeOf(db.command({ update: 'c', updates: [{ q: { _id: 1 }, u: { $inc: { n: 1 } } }], writeConcern: { j: true }, ...options }));
+  await c.countDocuments();
+  await whilePaused(shard.others, async () => {
+    assert.equal(await write(LIMIT), 50);
+    await admin.command({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 1 } });
+    assert.equal(await write({ maxTimeMS: 60000 }), 0);
+  });
+  await admin.command({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 'majority' } });
 });
 
 test('U1: A failover loses only the writes of that shard', async () => {

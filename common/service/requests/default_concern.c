@@ -1,0 +1,26 @@
+// See default_concern.h.
+#include "common/service/requests/default_concern.h"
+
+#include "common/bson/doc.h"
+
+bool request_concern_is_partial(const struct request *r) {
+  return r->has_write_concern && !doc_has(&r->write_concern, "w");
+}
+
+static void copy_field(bson_t *to, const bson_t *from, const char *name) {
+  bson_iter_t it;
+  if (doc_get(from, name, &it)) doc_append_iter(to, NULL, &it);
+}
+
+void request_complete_concern(struct request *r, const bson_t *defaults) {
+  if (r->has_write_concern && !request_concern_is_partial(r)) return;
+  const bson_t *given = r->has_write_concern ? &r->write_concern : defaults;
+  bool has_journal = doc_has(given, "j") || doc_has(given, "fsync");
+  bson_t *all = arena_bson(r->op->arena);
+  copy_field(all, defaults, "w");
+  copy_field(all, has_journal ? given : defaults, "j");
+  copy_field(all, has_journal || doc_i64(given, "wtimeout", 0) ? given : defaults, "wtimeout");
+  copy_field(all, has_journal ? given : defaults, "fsync");
+  copy_field(all, defaults, "provenance");
+  r->has_write_concern = bson_init_static(&r->write_concern, bson_get_data(all), all->len);
+}
