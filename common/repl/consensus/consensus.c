@@ -433,6 +433,7 @@ bool consensus_snapshot(struct consensus *c, uint64_t now, uint64_t index, uint6
 uint64_t consensus_propose(struct consensus *c, uint64_t now, struct entry *e) {
   consensus_set_now(c, now);
   if (c->raft.state != RAFT_LEADER) return 0;
+  filter_send_withheld(c); // does nothing after consensus_withhold_next()
   e->term = raft_current_term(&c->raft);
   void *token = consensus_token();
   struct raft_entry re = {

@@ -221,7 +221,7 @@ void consensus_set_eager(struct consensus *c, bool eager);
 // Keeps the next proposed entry from these members, and also the entries that are already kept from them. They still get
 // heartbeats. Any entry that is proposed without this call releases all of them, and so does the end of the term.
 void consensus_withhold_next(struct consensus *c, const uint64_t *ids, size_t n);
-void consensus_release(struct consensus *c); // The members get the entries after their next heartbeat.
+void consensus_release(struct consensus *c); // Sends the withheld entries to the members at once.
 
 // --- State ---
 enum consensus_role consensus_role(const struct consensus *c);

@@ -118,17 +118,42 @@ void consensus_withhold_next(struct consensus *c, const uint64_t *ids, size_t n)
   memcpy(c->withheld.ids, ids, n * sizeof *ids);
 }
 
+static uint64_t last_released(const struct consensus *c) {
+  return BSON_MAX(c->commit, c->withheld.first - 1);
+}
+
+// libraft would send the entries again only after a member has rejected its next heartbeat.
+void filter_send_withheld(struct consensus *c) {
+  if (c->raft.state != RAFT_LEADER || !withholds(c)) return;
+  uint64_t previous = last_released(c);
+  for (size_t i = 0; i < c->withheld.n && previous < c->trail.last; i++) {
+    const struct member *to = members_find(consensus_members(c), c->withheld.ids[i]);
+    if (!to) continue;
+    struct consensus_message append = {.kind = RAFT_MSG_APPEND,
+                                       .peer = to->id,
+                                       .address = to->address,
+                                       .term = consensus_term(c),
+                                       .index = previous,
+                                       .index_term = trail_term(&c->trail, previous),
+                                       .commit = c->commit,
+                                       .n_entries =
+                                           (uint32_t)BSON_MIN(c->trail.last - previous, c->raft.max_inflight_entries)};
+    c->out.send(c->out.ctx, &append);
+  }
+}
+
 void consensus_release(struct consensus *c) {
+  filter_send_withheld(c);
   c->withheld.term = 0;
 }
 
 // libraft assumes that the member has received the entries. A heartbeat therefore has to name an earlier entry, or the
-// member would reject it. After the release, that rejection makes libraft send the entries again.
+// member would reject it.
 static void keep_withheld(const struct consensus *c, struct raft_message *m) {
   struct raft_append_entries *a = &m->append_entries;
   if (!withholds(c)) return;
   INVARIANT(c->raft.configuration_uncommitted_index < c->withheld.first); // rule U8
-  uint64_t limit = BSON_MAX(c->commit, c->withheld.first - 1);
+  uint64_t limit = last_released(c);
   for (size_t i = 0; i < c->withheld.n; i++) {
     if (c->withheld.ids[i] != m->server_id || a->prev_log_index + a->n_entries <= limit) continue;
     if (a->prev_log_index > limit) {

@@ -90,6 +90,8 @@ bool filter_incoming(struct consensus *c, const struct consensus_message *m); //
 bool filter_outgoing(struct consensus *c, struct raft_message *m);            // may change it; false: to be dropped
 // Whether the sender has lost entries that this leader counts as its own: it was restored from a backup.
 bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m);
+// Sends the entries that are withheld, if any. Call it before an entry is appended or the withholding ends.
+void filter_send_withheld(struct consensus *c);
 bool filter_delays_failover(const struct consensus *c);
 // Returns true if no majority has answered this leader for too long.
 bool filter_must_step_down(const struct consensus *c);

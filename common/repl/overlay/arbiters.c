@@ -22,14 +22,15 @@ static bool may_withhold(const struct repl *r) {
          lacks_write_majority(r);
 }
 
-void arbiters_withhold_next(struct repl *r) {
-  if (!may_withhold(r)) return;
+bool arbiters_withhold_next(struct repl *r) {
+  if (!may_withhold(r)) return false;
   const struct members *m = consensus_members(r->consensus);
   uint64_t ids[CONSENSUS_MAX_MEMBERS];
   size_t n = 0;
   for (const struct member *c = m->list; c < m->list + m->n; c++)
     if (arbiter_is_at(r, c->address)) ids[n++] = c->id;
   consensus_withhold_next(r->consensus, ids, n);
+  return true;
 }
 
 void arbiters_review(struct repl *r) {

@@ -23,6 +23,9 @@ struct publisher {
   struct overlay *overlay;            // NULL if it has not been built
   uint64_t stalled_at, stalled_term;  // the first uncommitted index and the term of the last stall
   uint64_t lost_term;                 // the term of the last published entries that were removed from the log
+  bool withheld;                      // the newest publishable proposal was withheld from the arbiters
+  bool logged;                        // the server log has the start of the current episode
+  int64_t quiet_until_ms;             // see log_episode()
   bool watching;                      // a fiber is looking for a stall
   uint32_t waiters;                   // see overlay_begin_wait()
   struct rollback_history *rollbacks; // rollback.c
@@ -36,8 +39,9 @@ void overlay_cache_applied(struct publisher *s, const struct published *p);
 void overlay_cache_discard(struct publisher *s);
 
 // --- arbiters.c ---
-// Withholds the next proposal from the arbiters if the healthy members could not satisfy w: "majority".
-void arbiters_withhold_next(struct repl *r);
+// Withholds the next proposal from the arbiters if the healthy members could not satisfy w: "majority". Returns
+// true in that case.
+bool arbiters_withhold_next(struct repl *r);
 void arbiters_review(struct repl *r); // Releases the entries if that condition has ended.
 
 // --- rollback.c ---

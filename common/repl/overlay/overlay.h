@@ -2,8 +2,9 @@
 //
 // The store holds only committed entries, and Raft alone decides which entries survive. A client's write outside a
 // transaction proposes its entries as usual. If the set commits nothing for 200 ms, the primary *publishes* these
-// proposals, whatever their write concern. It publishes later ones at once, until the set commits again. All other
-// proposals, such as DDL, commits of transactions and internal writes, stay *hidden*.
+// proposals, whatever their write concern. It publishes later ones at once, until the set commits again. It also
+// publishes a proposal at once if it withholds that proposal from an arbiter. All other proposals, such as DDL, commits of
+// transactions and internal writes, stay *hidden*.
 //
 // The *overlay* is a shared MVCC view whose own writes are the published changes, and a map of their retry records. It is
 // a cache of the published entries. It is built on demand and discarded as a whole. A reader that holds a discarded

@@ -12,6 +12,7 @@
 
 enum {
   CHECKS_PER_STALL = 4,
+  QUIET_MS = 10000,
   // A published write counts this much more toward tunables.in_flight_bytes. Its locks and its version would otherwise
   // need many times the limit if the documents are small.
   WRITE_OVERHEAD_BYTES = 256,
@@ -95,6 +96,15 @@ static void publish(struct repl *r, struct proposal *p, struct entry *e) {
   event_signal(&p->done);
 }
 
+// If an arbiter supplies the majority, every transaction ends an episode. The server log gets only some of these.
+static void log_episode(struct repl *r) {
+  struct publisher *s = r->publisher;
+  s->logged = !s->withheld || loop_now_ms(r->loop) >= s->quiet_until_ms;
+  if (!s->logged) return;
+  s->quiet_until_ms = loop_now_ms(r->loop) + QUIET_MS;
+  log_warn("REPL", "Started to show writes that no majority has stored", "entries:l writes:l", s->entries, s->writes);
+}
+
 // Publishes the sent proposals that have not been examined, as far as they are publishable.
 static void publish_sent(struct repl *r) {
   ATOMIC_SECTION();
@@ -114,8 +124,7 @@ static void publish_sent(struct repl *r) {
     }
   }
   event_signal(&ps->room);
-  if (was_empty && s->first)
-    log_warn("REPL", "Started to show writes that no majority has stored", "entries:l writes:l", s->entries, s->writes);
+  if (was_empty && s->first) log_episode(r);
 }
 
 static bool is_stalled(const struct repl *r) {
@@ -155,14 +164,14 @@ void overlay_proposing(struct repl *r, struct proposal *p, const bson_t *entry) 
   changes_each(entry, examine_change, &x); // rule U3
   p->publishable = x.publishable;
   p->writes = x.writes;
-  if (p->publishable) arbiters_withhold_next(r);
+  if (p->publishable) r->publisher->withheld = arbiters_withhold_next(r);
 }
 
 void overlay_proposed(struct repl *r, struct proposal *p) {
   if (!p->publishable) return;
   if (p->state != PROPOSAL_SENT) overlay_release(r); // the next entry of the log may be another one (rule U8)
   start_watching(r);
-  if (is_stalled(r)) publish_sent(r);
+  if (r->publisher->withheld || is_stalled(r)) publish_sent(r);
 }
 
 // --- the fate of the entries ---
@@ -194,7 +203,7 @@ void overlay_applying(struct repl *r, uint64_t index, const struct entry *e) {
   remove_after(r, NULL);
   if (s->first) return;
   overlay_cache_discard(s); // rule U4
-  log_info("REPL", "The pending writes have committed", NULL);
+  if (s->logged) log_info("REPL", "The pending writes have committed", NULL);
 }
 
 struct log_truncation *overlay_truncating(struct repl *r, uint64_t first) {

@@ -7,10 +7,15 @@ import { W1, ask, codeOf, ids, kill, start, startSet, statusOf, whilePaused } fr
 
 const cluster = new Cluster(), ARBITER = { arbiterOnly: true }, COMMITTED = { readConcern: { level: 'majority' } };
 let set, databases = 0;
+
+async function startDegraded(name, settings) {
+  const started = await startSet(cluster, { name, members: [{}, {}, ARBITER], settings });
+  await kill(started.others[0]);
+  await until(async () => !(await ask(started.primary, { replSetGetStatus: 1 })).members[1].health);
+  return started;
+}
 before(async () => {
-  set = await startSet(cluster, { members: [{}, {}, ARBITER], settings: { internalInFlightBytes: 1 << 20, internalOverlayStallMillis: 40 } });
-  await kill(set.others[0]);
-  await until(async () => !(await ask(set.primary, { replSetGetStatus: 1 })).members[1].health);
+  set = await startDegraded('rs', { internalInFlightBytes: 1 << 20, internalOverlayStallMillis: 40 });
 });
 after(() => cluster.stop());
 
@@ -37,6 +42,15 @@ scenario('A write concern that the healthy members cannot satisfy leaves the wri
   assert.equal(await codeOf(db.command({ insert: 'c', documents: [{ _id: 2 }], writeConcern })), 64);
   assert.equal(await codeOf(db.command({ delete: 'c', deletes: [{ q: { _id: 3 }, limit: 1 }], writeConcern })), 64);
   assert.deepEqual([await ids(c), await ids(c, COMMITTED)], [[1, 2], []]);
+});
+
+scenario('A write concern without w takes w: 1 from the implicit default', async ({ db, c }) => {
+  await insertPending(c, 0);
+  for (const writeConcern of [{}, { j: true }, { j: false }, { fsync: true }, { wtimeout: 60000 }]) {
+    assert.equal(await codeOf(db.command({ insert: 'c', documents: [{}], writeConcern })), 0);
+    assert.equal(await codeOf(db.command({ aggregate: 'c', pipeline: [{ $set: { writeConcern: { $literal: writeConcern } } }, { $merge: 'c' }], cursor: {}, writeConcern })), 0);
+  }
+  assert.deepEqual([await c.countDocuments(), await ids(c, COMMITTED)], [6, []]);
 });
 
 // Otherwise a failover could remove these documents, and the next primary would replace the target with the rest.
@@ -92,6 +106,18 @@ scenario('The writes commit when the secondary returns', async ({ c }) => {
   await start(set.others[0]);
   await c.insertOne({ _id: 2 }, { writeConcern: { w: 'majority' } });
   assert.deepEqual(await ids(c, COMMITTED), [1, 2]);
+});
+
+// The expected write concerns are those in the errors of MongoDB 8.0.23.
+test('A withheld write waits for no stall, and a custom default completes its write concern', async () => {
+  const { primary, client } = await startDegraded('custom', { internalOverlayStallMillis: 10000 });
+  const db = client.db('d'), c = await db.createCollection('c', W1);
+  const insert = (writeConcern, maxTimeMS) => db.command({ insert: 'c', documents: [{}], writeConcern, maxTimeMS }).catch(error => error.result ?? error);
+  await ask(primary, { setDefaultRWConcern: 1, defaultWriteConcern: { w: 1 }, ...W1 });
+  assert.deepEqual([await codeOf(insert({ j: true }, 9000)), await c.countDocuments(), await ids(c, COMMITTED)], [0, 1, []]);
+  await ask(primary, { setDefaultRWConcern: 1, defaultWriteConcern: { w: 2, j: true, wtimeout: 30 }, ...W1 });
+  for (const [given, expected] of [[{}, { j: true, wtimeout: 30 }], [{ wtimeout: 10 }, { j: true, wtimeout: 10 }], [{ j: false }, { j: false, wtimeout: 0 }]])
+    assert.deepEqual((await insert(given, 1000)).writeConcernError.errInfo.writeConcern, { w: 2, ...expected, provenance: 'customDefault' });
 });
 
 test('A primary whose only other member is an arbiter satisfies "majority"', async () => {

@@ -588,6 +588,18 @@ static void withholding_script(struct simulation *s) {
   expect_commit(s, leader, last + 4);
   consensus_release(leader->c);
   expect_commit(s, leader, last + 7);
+  // Neither kind of release waits for a heartbeat.
+  for (int round = 0; round < 6; round++) {
+    propose_withheld(s, leader, arbiter);
+    sim_run(s, s->now + 20);
+    if (round % 2)
+      sim_propose(s, leader, 1);
+    else
+      consensus_release(leader->c);
+    sim_run(s, s->now + 40);
+    if (consensus_commit(leader->c) + round % 2 < consensus_last(leader->c))
+      sim_break(s, "the released entries are late");
+  }
 }
 
 // A leader that is eager skips libraft's search for a commit if it cannot succeed.
