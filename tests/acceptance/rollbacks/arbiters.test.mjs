@@ -45,12 +45,13 @@ scenario('A write concern that the healthy members cannot satisfy leaves the wri
 });
 
 scenario('A write concern without w takes w: 1 from the implicit default', async ({ db, c }) => {
+  const target = await db.createCollection('target', W1);
   await insertPending(c, 0);
   for (const writeConcern of [{}, { j: true }, { j: false }, { fsync: true }, { wtimeout: 60000 }]) {
     assert.equal(await codeOf(db.command({ insert: 'c', documents: [{}], writeConcern })), 0);
-    assert.equal(await codeOf(db.command({ aggregate: 'c', pipeline: [{ $set: { writeConcern: { $literal: writeConcern } } }, { $merge: 'c' }], cursor: {}, writeConcern })), 0);
+    assert.equal(await codeOf(db.command({ aggregate: 'c', pipeline: [{ $merge: 'target' }], cursor: {}, writeConcern })), 0);
   }
-  assert.deepEqual([await c.countDocuments(), await ids(c, COMMITTED)], [6, []]);
+  assert.deepEqual([await target.countDocuments(), await ids(c, COMMITTED)], [6, []]);
 });
 
 // Otherwise a failover could remove these documents, and the next primary would replace the target with the rest.

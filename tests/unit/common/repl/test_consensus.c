@@ -589,7 +589,7 @@ static void withholding_script(struct simulation *s) {
   consensus_release(leader->c);
   expect_commit(s, leader, last + 7);
   // Neither kind of release waits for a heartbeat.
-  for (int round = 0; round < 6; round++) {
+  for (unsigned round = 0; round < 6; round++) {
     propose_withheld(s, leader, arbiter);
     sim_run(s, s->now + 20);
     if (round % 2)
