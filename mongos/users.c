@@ -123,6 +123,7 @@ static bool knows_anybody(struct operation *op, void *daemon, bool *any, struct 
 struct auth *router_auth_new(struct router *rt) {
   struct auth_hooks hooks = {.daemon = rt,
                              .routes = true,
+                             .clock = &rt->clock,
                              .find_user = find_user,
                              .knows_anybody = knows_anybody,
                              .cursor_claim = cursor_claim};

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/auth/client_time.h"
 #include "common/auth/login.h"
 #include "common/auth/names.h"
 #include "common/auth/restrictions.h"
@@ -12,8 +13,6 @@
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-
-enum { CLOCK_SKEW_SECONDS = 60 };
 
 // A copy: the cache's user is gone at the next yield.
 static void note_roles(struct request *r, const bson_t *roles) {
@@ -29,7 +28,7 @@ static void doubt_cluster_time(const struct request *r, bool known) {
   if (!doc_doc(r->body, "$clusterTime", &gossip) || !doc_get(&gossip, "clusterTime", &it) ||
       !BSON_ITER_HOLDS_TIMESTAMP(&it))
     return;
-  if (!known || (int64_t)(iter_timestamp(&it) >> 32) > clock_wall_ms() / 1000 + CLOCK_SKEW_SECONDS)
+  if (!known || !client_time_is_plausible(iter_timestamp(&it), auth_of(r)->hooks.clock->time, clock_wall_ms()))
     bson_iter_overwrite_timestamp(&it, 0, 0);
 }
 

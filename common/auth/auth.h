@@ -7,6 +7,7 @@
 #ifndef SHARDLET_AUTH_AUTH_H
 #define SHARDLET_AUTH_AUTH_H
 
+#include "common/net/cluster_time.h"
 #include "common/service/parameters/parameters.h"
 #include "common/service/requests/guard.h"
 
@@ -15,6 +16,7 @@ struct auth;
 struct auth_hooks {
   void *daemon;
   bool routes;
+  const struct cluster_clock *clock;
   // Finds the user with this id (names.h). *user is the document that usersInfo returns with all its options, in op's
   // arena, or NULL if there is no such user.
   bool (*find_user)(struct operation *op, void *daemon, const char *id, const bson_t **user, struct error *err);

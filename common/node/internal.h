@@ -3,6 +3,7 @@
 #define SHARDLET_NODE_INTERNAL_H
 
 #include "common/base/map.h"
+#include "common/node/catalog/ddl_retries.h"
 #include "common/node/recent.h"
 #include "common/service/topology.h"
 #include "common/node/node.h"
@@ -28,6 +29,7 @@ struct node_private {
   struct recent built;               // index_build.c: the times at which the last indexes became ready
   struct recent replayed;            // replication/apply_ddl.c: the last collections that applyOps has created
   struct ddl_fence *ddl_fence;       // catalog/ddl_fence.h
+  struct done_mark done_mark;        // catalog/ddl_retries.h
   struct attempts *attempts;         // sessions/attempts.h
   struct transactions *transactions; // transactions/transaction.h
   struct late_index *late_index;     // streams/late_index.h

@@ -12,8 +12,6 @@
 #define RECORD_TIME_FIELD "$time" // see session_time.h
 #define RECORD_NAME_FIELD "$ns"   // see session_names.h
 
-enum { SESSION_IDLE_MS = 30 * 60 * 1000 }; // a session expires after this time without a new record
-
 struct session {
   uint8_t lsid[16];
   int64_t txn, wall_ms;

@@ -11,6 +11,7 @@
 #include "common/store/catalog/successor.h"
 #include "common/store/internal.h"
 #include "common/store/session_index.h"
+#include "common/store/session_minutes.h"
 #include "common/store/session_names.h"
 
 struct session_scan {
@@ -197,7 +198,7 @@ static uint64_t time_of(const struct row *r) {
 }
 
 static bool is_recent(const struct session_scan *x, uint64_t time) {
-  return time && (int64_t)(time >> 32) * 1000 >= x->store->entry_wall - SESSION_IDLE_MS;
+  return time && session_minutes_reach(sessions_minutes(x->store), time);
 }
 
 // A copy renews a record's session, so an old record counts as nameless. Otherwise the shards could pass it to each

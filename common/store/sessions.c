@@ -1,8 +1,7 @@
 // Retryable-write records: what each statement of a session's latest transaction number answered.
 //
 // Bounded by two rules that depend on the log alone, so that all members keep the same records: a higher transaction
-// number removes what the session had before, and a session without a record for 30 minutes of the log's time is
-// removed, once the minute changes.
+// number removes what the session had before, and an idle session expires (session_minutes.h).
 #include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
@@ -13,10 +12,9 @@
 #include "common/bson/writer.h"
 #include "common/store/internal.h"
 #include "common/store/session_index.h"
+#include "common/store/session_minutes.h"
 #include "common/store/session_names.h"
 #include "common/store/session_time.h"
-
-enum { MINUTE_MS = 60 * 1000 };
 
 // The fields of a change. They point into the entry, and each pointer is NULL if its field is missing.
 struct record {
@@ -39,7 +37,7 @@ struct run {
 struct sessions {
   struct store *store;
   struct session_index index;
-  int64_t expired_minute;
+  struct session_minutes minutes;
   struct run run;
   sqlite3_stmt *put, *put_many, *remove, *find;
 };
@@ -66,7 +64,7 @@ struct sessions *sessions_load(struct store *s) {
   struct sessions *t = object_new(sizeof *t);
   t->store = s;
   session_index_init(&t->index);
-  t->expired_minute = db_meta_i64(&s->catalog, "sessions_expired", 0);
+  session_minutes_load(&t->minutes, &s->catalog);
   sqlite3_stmt *q =
       db_prepare(&s->catalog, "SELECT lsid, txn, wall, stmt, reply, uuid FROM statements ORDER BY lsid, stmt");
   while (db_step(&s->catalog, q)) load_record(t, q);
@@ -76,6 +74,10 @@ struct sessions *sessions_load(struct store *s) {
 
 struct session_index *sessions_index(struct store *s) {
   return &s->sessions->index;
+}
+
+const struct session_minutes *sessions_minutes(const struct store *s) {
+  return &s->sessions->minutes;
 }
 
 void sessions_finalize(struct sessions *t) {
@@ -106,18 +108,26 @@ static void remove_records(struct sessions *t, const void *lsid, size_t len) {
 static bool remove_if_idle(void *ctx, const void *lsid, size_t len, void *value) {
   struct sessions *t = ctx;
   struct session *session = value;
-  if (session->wall_ms >= t->store->entry_wall - SESSION_IDLE_MS) return true;
+  if (session_minutes_contain(&t->minutes, session->wall_ms)) return true;
   remove_records(t, lsid, len);
   session_index_remove(&t->index, session);
   return true;
 }
 
 static void expire(struct sessions *t) {
-  int64_t minute = t->store->entry_wall / MINUTE_MS;
-  if (minute <= t->expired_minute) return;
-  t->expired_minute = minute;
-  db_meta_set_i64(&t->store->catalog, "sessions_expired", minute);
-  map_each(t->index.by_lsid, remove_if_idle, t);
+  struct store *s = t->store;
+  if (session_minutes_note(&t->minutes, &s->catalog, s->entry_wall, s->last_ts))
+    map_each(t->index.by_lsid, remove_if_idle, t);
+}
+
+// Gives the entry's wall time to the session's records after a clock has stepped back, because load_record() takes the
+// highest time for that of the last record.
+static void set_records_back(struct store *s, const uint8_t lsid[16]) {
+  sqlite3_stmt *q = db_prepare(&s->catalog, "UPDATE statements SET wall = ?2 WHERE lsid = ?1 AND wall > ?2");
+  bind_blob(q, 1, lsid, 16);
+  sqlite3_bind_int64(q, 2, s->entry_wall);
+  db_run(&s->catalog, q);
+  sqlite3_finalize(q);
 }
 
 // Returns false if the change has no session id.
@@ -263,6 +273,7 @@ void sessions_apply(struct store *s, const struct change *c) {
     session->several = true;
     session->highest = BSON_MAX(session->highest, r.stmt);
   }
+  if (session->several && s->entry_wall < session->wall_ms) set_records_back(s, r.lsid);
   session->txn = r.txn;
   session->wall_ms = s->entry_wall;
   begin_run(t, session, &r);

@@ -3,12 +3,13 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/node/internal.h"
 #include "common/node/local.h"
 
 enum {
   KEPT_MS = 10 * 60 * 1000, // a router gives up long before
   ONE_IN = 16,              // so many commands look for old rows
-  OVERDUE_MS = 10000,       // old rows collect for this long, because finding them reads all rows
+  GRACE_MS = 3 * 60 * 1000, // on the monotonic clock; it also outlasts the retries of a router
   AT_ONCE = 1000,
 };
 
@@ -41,21 +42,34 @@ static bool has_overdue_rows(struct node *n, struct arena *a, int64_t now) {
   bson_iter_t at;
   if (!local_find_one(n, a, DONE_NS, arena_bson(a), &first)) return false;
   int64_t written = doc_get(first, "at", &at) ? bson_iter_date_time(&at) : 0;
-  return written < now - KEPT_MS - OVERDUE_MS || written > now;
+  return written < now - KEPT_MS || written > now;
 }
 
-// What another write takes away just now stays for a later one.
-static void forget_old(struct node *n, struct arena *a, struct write *w, int64_t now) {
+// Deletes rows from before that wall time, except those that another write has locked. Returns true if more may remain.
+static bool forget_old(struct node *n, struct arena *a, struct write *w, int64_t before_ms) {
   bson_t *filter = arena_bson(a), range;
   const bson_t **docs;
   BSON_APPEND_DOCUMENT_BEGIN(filter, "at", &range);
-  BSON_APPEND_DATE_TIME(&range, "$lt", now - KEPT_MS);
+  BSON_APPEND_DATE_TIME(&range, "$lt", before_ms);
   bson_append_document_end(filter, &range);
   size_t old = local_find(n, a, DONE_NS, filter, NULL, AT_ONCE, &docs);
   for (size_t i = 0; i < old; i++) {
     bson_value_t id;
     struct error ignored;
     if (doc_value(docs[i], "_id", &id)) (void)local_delete(n, w, DONE_NS, &id, &ignored);
+  }
+  return old == AT_ONCE;
+}
+
+// A new row looks old after a step of the clock, or if a primary with another clock has written it. The primary
+// therefore first marks the old rows, and deletes them after GRACE_MS in the same term.
+static void expire_rows(struct node *n, struct arena *a, struct write *w, int64_t now) {
+  struct done_mark *mark = &n->own->done_mark;
+  if (mark->term != repl_term(n->repl)) {
+    if (has_overdue_rows(n, a, now))
+      *mark = (struct done_mark){repl_term(n->repl), now - KEPT_MS, clock_mono_ms() + GRACE_MS};
+  } else if (clock_mono_ms() >= mark->due_ms && !forget_old(n, a, w, mark->before_ms)) {
+    *mark = (struct done_mark){0};
   }
 }
 
@@ -66,6 +80,8 @@ bool done_add(struct node *n, struct arena *a, struct write *w, const uint8_t ke
   doc_append_uuid(row, "_id", key);
   BSON_APPEND_DATE_TIME(row, "at", now);
   if (reply) BSON_APPEND_DOCUMENT(row, "reply", reply);
-  if (key[0] % ONE_IN == 0 && has_overdue_rows(n, a, now)) forget_old(n, a, w, now);
+  // After a step back, the mark would cover the new row.
+  if (now < n->own->done_mark.before_ms) n->own->done_mark = (struct done_mark){0};
+  if (key[0] % ONE_IN == 0) expire_rows(n, a, w, now);
   return local_put(n, w, DONE_NS, row, err);
 }

@@ -197,6 +197,7 @@ static bool is_arbiter(void *daemon) {
 
 struct auth *node_auth_new(struct node *n) {
   struct auth_hooks hooks = {.daemon = n,
+                             .clock = &n->clock,
                              .find_user = find_user,
                              .knows_anybody = knows_anybody,
                              .cursor_claim = cursor_claim,

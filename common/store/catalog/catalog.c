@@ -7,7 +7,7 @@
 //   statements(lsid, stmt, txn, wall, reply, uuid, key)    records of retryable writes (sessions.c)
 //   stale_ids(n, uuid, file)                               removed files that ids.sqlite still names (ids_purge.c)
 //   meta(name, value)                                      format, role, applied, snapshot, next_file,
-//                                                          sessions_expired, and the values of files/pairing.h
+//                                                          and the values of session_minutes.c and files/pairing.h
 //
 // `definitions` holds the definitions with which a file was created, so that a replay can create it again
 // (files/file.c). A file's `min` and `max` are the bounds of the range for which it was staged.

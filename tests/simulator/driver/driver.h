@@ -51,6 +51,7 @@ extern struct scenario scenario;
 struct machine *machine_of(const struct member_daemon *d);
 struct member_daemon *daemon_on(struct fleet *f, const struct machine *m); // NULL for the driver's machine
 int64_t machine_usual_sync_time(const struct machine *m);
+void fleet_step_clocks(struct fleet *f, int64_t step); // Adds the nanoseconds to the wall clock of every daemon.
 
 // --- pace.c ---
 

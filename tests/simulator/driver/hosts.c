@@ -124,6 +124,10 @@ int proxies_add(struct proxies *p, int daemon, int port) {
   return port;
 }
 
+void fleet_step_clocks(struct fleet *f, int64_t step) {
+  for (int i = 0; i < f->n; i++) machine_of(&f->daemons[i])->wall_offset += step;
+}
+
 void proxies_pid(struct proxies *p, int daemon, pid_t pid) {}
 
 void proxies_rule(struct proxies *p, int from, int to, enum rule rule, int delay_ms) {

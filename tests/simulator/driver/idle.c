@@ -95,6 +95,7 @@ static void run_interlude(struct idler *c) {
   case COORDINATOR_DIES: lose_shard(&a->run->fleet, true); break;
   case PARTICIPANT_DIES: lose_shard(&a->run->fleet, false); break;
   case RESTART: restart(&a->run->fleet); break;
+  case CLOCKS_STEP: fleet_step_clocks(&a->run->fleet, 8 * HOUR); break;
   }
 }
 
@@ -143,7 +144,7 @@ static void start(struct idler *c) {
 
 static bool needs_routers(const struct script *s) {
   enum interlude i = s->interlude;
-  return s->fail_point || (i != NO_INTERLUDE && i != UPDATES && i != STEP_DOWN && i != RESTART);
+  return s->fail_point || (i != NO_INTERLUDE && i != UPDATES && i != STEP_DOWN && i != RESTART && i != CLOCKS_STEP);
 }
 
 static bool is_concurrent(const struct script *s) {

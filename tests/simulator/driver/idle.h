@@ -33,6 +33,7 @@ enum interlude { // happens while the client is idle
   COORDINATOR_DIES,
   PARTICIPANT_DIES,
   RESTART,
+  CLOCKS_STEP,
 };
 
 enum keeper { // keeps a cursor open

@@ -424,6 +424,7 @@ const struct script idle_scripts[] = {
     {read_the_past, .interlude = MIGRATION, .quiet = true},
     {read_in_transaction, SORTED, UPDATES, .quiet = true},
     {read_in_transaction, SORTED "," SNAPSHOT, UPDATES, .quiet = true},
+    {retry_late, .interlude = CLOCKS_STEP},
     {read_slowly, SORTED, STEP_DOWN, BY_SESSION},
     {read_slowly, SCAN, OTHER_SHARD_PAUSES, BY_SESSION, .unsharded = true},
     {retry_late, .interlude = RESTART},

@@ -80,7 +80,7 @@ static const struct {
     [FAULT_SLOW_LINKS] = {1, SCOPE_NETWORK, "fault slow links"},
     [FAULT_RESET] = {4, SCOPE_MACHINE, "fault reset"},
     [FAULT_LOST_REPLIES] = {10, SCOPE_MACHINE, "fault lost replies"},
-    [FAULT_CLOCK_JUMP] = {1, SCOPE_MACHINE, "fault clock jump"},
+    [FAULT_CLOCK_JUMP] = {4, SCOPE_MACHINE, "fault clock jump"},
     [FAULT_KILL_OPERATIONS] = {8, SCOPE_MACHINE, "fault killOp"},
 };
 
@@ -225,6 +225,17 @@ static void lose_replies(struct injector *in) {
   }
 }
 
+// A step is a small correction, a wrong setting of one clock, or the sleep of a laptop that runs the whole cluster.
+static void step_clock(struct injector *in, struct machine *m) {
+  int64_t hours = rng_between(&in->rng, 1, 12) * HOUR;
+  switch (rng_below(&in->rng, 4)) {
+  case 0: m->wall_offset = rng_between(&in->rng, -1500, 1500) * MILLISECOND; break;
+  case 1: m->wall_offset += hours; break;
+  case 2: m->wall_offset -= hours; break;
+  default: fleet_step_clocks(in->fleet, hours);
+  }
+}
+
 static void begin_own(struct injector *in, const struct active *a) {
   struct fleet *f = in->fleet;
   struct machine *m = machine_of(a->target);
@@ -245,7 +256,7 @@ static void begin_own(struct injector *in, const struct active *a) {
   case FAULT_RESET: reset_connections(in, m); break;
   case FAULT_LOST_REPLIES: lose_replies(in); break;
   case FAULT_KILL_OPERATIONS: kill_operations(in, a->target); break;
-  default: m->wall_offset = rng_between(&in->rng, -1500, 1500) * MILLISECOND;
+  default: step_clock(in, m);
   }
   report_event(f->report, "%s: %s for %d ms", kinds[a->kind].name, m->name, a->fault.duration_ms);
   report_count(f->report, kinds[a->kind].name, OUTCOME_OK);

@@ -135,6 +135,7 @@ int driver_main(const struct run_request *request) {
   scenario.failover_ms = rng_chance(&rng, 10) ? 3000 : 0;
   scenario.realistic = rng_chance(&rng, 20);
   draw_rollbacks(&rng, w);
+  if (w->weight && rng_chance(&rng, 15)) scenario.clock_skew = 12 * HOUR;
   char selected[80] = "", *argv[MAX_WORDS] = {(char *)w->name};
   int argc = 1;
   if (w->main == chaos_main) {

@@ -12,6 +12,7 @@
 #define MICROSECOND INT64_C(1000)
 #define MILLISECOND INT64_C(1000000)
 #define SECOND INT64_C(1000000000)
+#define HOUR (3600 * SECOND)
 #define DISK_PATH "/simulated-disk" // the directory that exists on each machine's disk
 
 enum { MAX_MACHINES = 40 };

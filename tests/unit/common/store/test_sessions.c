@@ -1,5 +1,6 @@
 // Retryable-write records: found again, bounded, taken along with a range.
 #include "common/base/fast_hash.h"
+#include "common/store/internal.h"
 #include "common/store/session_names.h"
 #include "common/store/session_scan.h"
 #include "tests/support/environment.h"
@@ -47,18 +48,53 @@ static void test_records(void **state) {
   assert_int_equal(answer(f, ALICE, 8, 1), -1);
 }
 
-static void test_idle_sessions_go(void **state) {
+enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS };
+
+// Lets another session write after each of `n` changes of the wall clock.
+static void write_after_steps(struct fixture *f, int n, int64_t step_ms) {
+  for (int i = 0; i < n; i++) {
+    f->wall += step_ms;
+    record(f, BOB, store_session_txn_number(f->s, BOB) + 1, 0, 20, NULL);
+  }
+}
+
+// A member that restarts must remove a session at the same entry as a member that does not.
+static void test_a_step_counts_as_one_minute(void **state) {
+  static const int64_t steps_ms[] = {MINUTE_MS, HOUR_MS, -3 * HOUR_MS, 500 * HOUR_MS};
   struct fixture *f = *state;
-  record(f, ALICE, 1, 0, 10, NULL);
-  f->wall += 20 * 60 * 1000;
-  record(f, BOB, 1, 0, 20, NULL);
-  assert_int_equal(answer(f, ALICE, 1, 0), 10);
-  f->wall += 11 * 60 * 1000;
-  record(f, BOB, 2, 0, 21, NULL);
-  assert_int_equal(store_session_txn_number(f->s, ALICE), -1);
+  for (size_t i = 0; i < 2 * sizeof steps_ms / sizeof *steps_ms; i++) {
+    record(f, ALICE, 1, 0, 10, NULL);
+    write_after_steps(f, 1, steps_ms[i / 2]);
+    record(f, ALICE, 1, 1, 11, NULL);
+    write_after_steps(f, 1, steps_ms[i / 2]);
+    if (i % 2) reopen(f);
+    write_after_steps(f, 30, MINUTE_MS);
+    assert_int_equal(answer(f, ALICE, 1, 0), 10);
+    write_after_steps(f, 1, MINUTE_MS);
+    assert_int_equal(store_session_txn_number(f->s, ALICE), -1);
+  }
   reopen(f);
   assert_int_equal(store_session_txn_number(f->s, ALICE), -1);
-  assert_int_equal(answer(f, BOB, 2, 0), 21);
+}
+
+static void test_primaries_with_different_clocks(void **state) {
+  struct fixture *f = *state;
+  record(f, ALICE, 1, 0, 10, NULL);
+  write_after_steps(f, 1, MINUTE_MS);
+  for (int i = 0; i < 100; i++) write_after_steps(f, 1, i % 2 ? -HOUR_MS : HOUR_MS);
+  assert_int_equal(answer(f, ALICE, 1, 0), 10);
+}
+
+static void test_sessions_of_an_earlier_release(void **state) {
+  struct fixture *f = *state;
+  record(f, ALICE, 1, 0, 10, NULL);
+  write_after_steps(f, 1, (int64_t)20 * MINUTE_MS);
+  db_meta_remove(&f->s->catalog, "session_minutes");
+  reopen(f);
+  write_after_steps(f, 11, HOUR_MS);
+  assert_int_equal(answer(f, ALICE, 1, 0), 10);
+  write_after_steps(f, 1, MINUTE_MS);
+  assert_int_equal(answer(f, ALICE, 1, 0), -1);
 }
 
 static void test_records_of_a_range(void **state) {
@@ -67,9 +103,9 @@ static void test_records_of_a_range(void **state) {
   for (uint8_t i = 0; i < 10; i++) {
     uint8_t lsid[16] = {100, i};
     struct key k = num(f, i);
-    record(f, lsid, 1, 0, i, &k);
+    record(f, lsid, i >= 3 && i < 6, 0, i, &k); // the transaction number 0 needs no marker
   }
-  record(f, BOB, 1, 0, 99, NULL); // of no collection
+  record(f, BOB, 0, 0, 99, NULL); // of no collection
   bson_t array;
   bson_init(&array);
   assert_false(session_scan_next(session_scan_range(f->a, f->s, coll(f, UUID_A), num(f, 3), num(f, 6)), &array));
@@ -126,9 +162,20 @@ static uint32_t deliver(struct fixture *f, struct session_scan *scan) {
   return n;
 }
 
+static void test_only_recent_records_follow_a_name(void **state) {
+  struct fixture *f = *state;
+  create(f, UUID_A, "db.a", 1, "{\"x\": 1}", "[]");
+  struct key k = num(f, 1);
+  record(f, ALICE, 1, 0, 10, &k);
+  write_after_steps(f, 20, HOUR_MS);
+  record(f, ALICE, 1, 1, 11, &k);
+  assert_int_equal(count_records(f, scan_for(f, "db.a", "sh2", NULL)), 2);
+  write_after_steps(f, 20, MINUTE_MS);
+  assert_int_equal(count_records(f, scan_for(f, "db.a", "sh2", NULL)), 1);
+}
+
 static void test_records_are_delivered_once(void **state) {
   struct fixture *f = *state;
-  f->wall = 1000; // matches the timestamps of the fixture's entries, so that the records are recent
   create(f, UUID_A, "db.a", 1, "{\"x\": 1}", "[]");
   struct key k = num(f, 1);
   record(f, ALICE, 1, 0, 1, &k);
@@ -152,7 +199,6 @@ static void test_records_are_delivered_once(void **state) {
 
 static void test_session_reaches_the_excepted_collection(void **state) {
   struct fixture *f = *state;
-  f->wall = 1000;
   create(f, UUID_A, "db.a", 1, "{\"x\": 1}", "[]");
   change_session(f->list, ALICE, 1, 0, json(f, "{\"n\": %d, \"$ns\": \"db.a\"}", 1), NULL, NULL);
   apply(f);
@@ -219,7 +265,10 @@ static void test_new_shard_key_within_an_entry(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(test_records, fixture_setup, fixture_teardown),
-      cmocka_unit_test_setup_teardown(test_idle_sessions_go, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_a_step_counts_as_one_minute, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_primaries_with_different_clocks, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_sessions_of_an_earlier_release, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_only_recent_records_follow_a_name, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_records_of_a_range, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_many_records, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_records_are_delivered_once, fixture_setup, fixture_teardown),
