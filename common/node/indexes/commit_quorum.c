@@ -9,6 +9,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/node/internal.h"
 #include "common/repl/writes/limited.h"
+#include "common/service/faults/write_stall.h"
 
 #define DEFAULT_QUORUM "votingMembers"
 enum { MAX_QUORUM = 50 };
@@ -52,5 +53,9 @@ bool commit_quorum_await(struct request *r, struct error *err) {
   struct repl *repl = request_node(r)->repl;
   bson_t *quorum = arena_bson(r->op->arena);
   if (!append_quorum(r, "w", quorum) && !(realistic_failures && is_for_client(r))) return true;
-  return repl_wait_quorum(r->op, repl, repl_last_applied(repl).index, quorum, err);
+  bool needs_all = !strcmp(doc_str(quorum, "w", ""), DEFAULT_QUORUM);
+  if (needs_all) write_blocks_count_index_wait(1);
+  bool ok = repl_wait_quorum(r->op, repl, repl_last_applied(repl).index, quorum, err);
+  if (needs_all) write_blocks_count_index_wait(-1);
+  return ok;
 }

@@ -72,9 +72,10 @@ static const char *explain_no_primary(const struct roster *r, const char *set, d
                         set, seconds);
   if (v.mismatch) return v.mismatch;
   if (v.voters <= 1) return "no other daemon can replace it";
-  const char *state = v.minority_primary ? arena_printf(r->arena, "%s will step down and leave %s with no primary",
-                                                        v.minority_primary->name, set)
-                                         : arena_printf(r->arena, "%s has no primary", set);
+  const char *state = v.minority_primary
+                          ? arena_printf(r->arena, "if this lasts, %s will step down and leave %s with no primary",
+                                         v.minority_primary->name, set)
+                          : arena_printf(r->arena, "%s has no primary", set);
   if (v.condition == SET_NO_CANDIDATE)
     return arena_printf(r->arena, "%s, because no available member is electable", state);
   if (v.condition == SET_PARTITIONED)

@@ -1,6 +1,8 @@
 #include "common/service/control/health.h"
 
 #include "common/base/invariant.h"
+#include "common/bson/doc_array.h"
+#include "common/service/control/link_report.h"
 
 struct electorate {
   const struct roster *roster;
@@ -25,8 +27,21 @@ static bool takes_part(const struct roster_daemon *d) {
   return daemon_is_available(d) && !d->mismatch;
 }
 
+// Returns true if `to` reports that the messages of `from` do not arrive, and no other cause is known. A member without
+// a report has just started or has no configuration, so it is not expected to send any.
+static bool is_lost(const struct roster *r, const struct roster_daemon *from, const struct roster_daemon *to) {
+  return r->trusts_reports && takes_part(from) && takes_part(to) && from->links &&
+         link_report_lists(to->links, "unheard", from->id) && !r->is_cut(from, to);
+}
+
+static bool is_broken(const struct roster *r, const struct roster_daemon *one, const struct roster_daemon *other) {
+  return is_lost(r, one, other) || is_lost(r, other, one);
+}
+
+// Votes and replication need both directions. An injected cut counts before the members have noticed it.
 static bool reaches(const struct electorate *e, const struct roster_daemon *from, const struct roster_daemon *to) {
-  return takes_part(from) && takes_part(to) && (from == to || !e->roster->is_cut(from, to));
+  return takes_part(from) && takes_part(to) &&
+         (from == to || (!e->roster->is_cut(from, to) && !is_broken(e->roster, from, to)));
 }
 
 static size_t votes_for(const struct electorate *e, const struct roster_daemon *d, bool with_arbiters) {
@@ -34,6 +49,18 @@ static size_t votes_for(const struct electorate *e, const struct roster_daemon *
   for (size_t i = 0; i < e->voters.n; i++)
     n += reaches(e, d, e->voters.items[i]) && (with_arbiters || !e->voters.items[i]->member.arbiter);
   return n;
+}
+
+// A voter rejects a candidate that lacks some of its writes. If that voter reaches a majority, it can be elected itself
+// and pass them on.
+static bool can_win(const struct electorate *e, const struct roster_daemon *d) {
+  size_t n = 0;
+  for (size_t i = 0; i < e->voters.n; i++) {
+    const struct roster_daemon *voter = e->voters.items[i];
+    bool is_ahead = e->roster->trusts_reports && link_report_lists(d->links, "ahead", voter->id);
+    n += reaches(e, d, voter) && (!is_ahead || votes_for(e, voter, true) >= e->majority);
+  }
+  return n >= e->majority;
 }
 
 // A deposed primary may not know yet of its successor, which has a higher term.
@@ -65,6 +92,7 @@ static enum set_condition judge_with_primary(const struct electorate *e, struct 
   if (v->has_write_majority) find_awaited(e, v);
   if (v->primary->member.stalled) return SET_STALLED;
   if (v->primary->member.locked) return SET_LOCKED;
+  if (v->primary->member.low_disk) return SET_DISK_FULL;
   return v->has_write_majority ? SET_WRITABLE : SET_NO_WRITE_MAJORITY;
 }
 
@@ -75,7 +103,7 @@ static enum set_condition judge_without_primary(const struct electorate *e, stru
     if (!takes_part(d) || d->member.passive) continue;
     bool stands = !*d->member.ineligible;
     has_candidate |= stands;
-    if (votes_for(e, d, true) < e->majority) continue;
+    if (!can_win(e, d)) continue;
     if (!stands) daemon_list_add(e->roster->arena, &v->ineligible, d);
     v->can_elect |= stands;
     v->has_write_majority |= votes_for(e, d, false) >= e->write_majority;
@@ -84,6 +112,30 @@ static enum set_condition judge_without_primary(const struct electorate *e, stru
   if (e->voters.n - v->missing.n < e->majority) return SET_NO_MAJORITY;
   if (!has_candidate) return SET_NO_CANDIDATE;
   return v->can_elect ? SET_ELECTING : SET_PARTITIONED;
+}
+
+// A link that is lost in both directions belongs to the member with more lost links, which keeps the groups few.
+static void find_lost_links(const struct roster *r, const struct daemon_list *members, struct set_verdict *v) {
+  size_t *degree = arena_zalloc(r->arena, (members->n + 1) * sizeof *degree);
+  struct lost_links **end = &v->lost_links;
+  for (size_t i = 0; i < members->n; i++)
+    for (size_t j = 0; j < members->n; j++) degree[i] += is_lost(r, members->items[i], members->items[j]);
+  for (size_t i = 0; i < members->n; i++) {
+    struct roster_daemon *d = members->items[i];
+    struct daemon_list peers[2] = {{0}}; // by one_way
+    if (v->primary && !d->member.arbiter && is_broken(r, v->primary, d)) daemon_list_add(r->arena, &v->detached, d);
+    for (size_t j = 0; degree[i] && j < members->n; j++) {
+      struct roster_daemon *peer = members->items[j];
+      bool one_way = !is_lost(r, peer, d), owns = degree[i] == degree[j] ? i < j : degree[i] > degree[j];
+      if (is_lost(r, d, peer) && (one_way || owns)) daemon_list_add(r->arena, &peers[one_way], peer);
+    }
+    for (int one_way = 0; one_way <= 1; one_way++) {
+      if (!peers[one_way].n) continue;
+      *end = arena_alloc(r->arena, sizeof **end);
+      **end = (struct lost_links){.member = d, .peers = peers[one_way], .one_way = one_way};
+      end = &(*end)->next;
+    }
+  }
 }
 
 struct set_verdict health_judge(const struct roster *r, const char *set) {
@@ -97,8 +149,10 @@ struct set_verdict health_judge(const struct roster *r, const char *set) {
     if (d->retired) continue;
     v.members++;
     if (takes_part(d) && daemon_is(d, "starting")) daemon_list_add(r->arena, &v.starting, d);
+    if (takes_part(d) && d->member.low_disk) daemon_list_add(r->arena, &v.low_disk, d);
   }
   find_primaries(&e, &members, &v);
+  find_lost_links(r, &members, &v);
   v.condition = v.primary ? judge_with_primary(&e, &v) : judge_without_primary(&e, &v);
   INVARIANT(!v.can_elect || 2 * v.missing.n < e.voters.n);
   return v;
@@ -131,10 +185,17 @@ const char *health_condition_name(enum set_condition condition) {
       [SET_ELECTING] = "electing",
       [SET_STALLED] = "stalled",
       [SET_LOCKED] = "locked",
+      [SET_DISK_FULL] = "disk full",
       [SET_NO_WRITE_MAJORITY] = "no write majority",
       [SET_WRITABLE] = "writable",
   };
   return names[condition];
+}
+
+void lost_links_append(struct arena *a, const struct lost_links *links, bson_t *out) {
+  BSON_APPEND_UTF8(out, "name", links->member->name);
+  daemon_list_append(a, &links->peers, "peers", out);
+  if (links->one_way) BSON_APPEND_BOOL(out, "oneWay", true);
 }
 
 void health_append(struct arena *a, const struct set_verdict *v, bson_t *out) {
@@ -145,6 +206,15 @@ void health_append(struct arena *a, const struct set_verdict *v, bson_t *out) {
   daemon_list_append(a, &v->index_awaits, "indexAwaits", out);
   if (v->starting.n) daemon_list_append(a, &v->starting, "starting", out);
   if (v->ineligible.n) daemon_list_append(a, &v->ineligible, "ineligible", out);
+  struct bson_array groups = {.bson = arena_bson(a)};
+  for (const struct lost_links *links = v->lost_links; links; links = links->next) {
+    bson_t *group = arena_bson(a);
+    lost_links_append(a, links, group);
+    bson_array_add(&groups, group);
+  }
+  if (groups.n) BSON_APPEND_ARRAY(out, "lostLinks", groups.bson);
+  if (v->detached.n) daemon_list_append(a, &v->detached, "detached", out);
+  if (v->low_disk.n) daemon_list_append(a, &v->low_disk, "lowDiskSpace", out);
   if (v->primary) BSON_APPEND_UTF8(out, "primary", v->primary->name);
   if (v->minority_primary) BSON_APPEND_UTF8(out, "minorityPrimary", v->minority_primary->name);
   if (v->mismatch) BSON_APPEND_UTF8(out, "mismatch", v->mismatch);

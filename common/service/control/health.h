@@ -14,8 +14,17 @@ enum set_condition {
   SET_ELECTING,          // there is no primary, but an election can succeed
   SET_STALLED,           // the primary completes no write
   SET_LOCKED,            // fsyncLock blocks the primary's writes
+  SET_DISK_FULL,         // the primary rejects writes for lack of disk space
   SET_NO_WRITE_MAJORITY, // the primary needs an arbiter's vote, so only writes with w: 1 are acknowledged
   SET_WRITABLE,
+};
+
+// The messages of `member` do not arrive at `peers`, although all of them run and no injected cut separates them.
+struct lost_links {
+  struct roster_daemon *member;
+  struct daemon_list peers;
+  bool one_way; // `member` does not report the loss of the opposite direction
+  struct lost_links *next;
 };
 
 // The lists are in the roster's arena.
@@ -24,7 +33,7 @@ struct set_verdict {
   bool can_elect;                         // the set has a lasting primary, or it can elect one
   bool has_write_majority;                // that primary reaches enough members for w: "majority"
   struct roster_daemon *primary;          // NULL unless a primary reaches a majority
-  struct roster_daemon *minority_primary; // a primary that will step down for lack of a majority, or NULL
+  struct roster_daemon *minority_primary; // a primary that reaches no majority, or NULL
   const char *mismatch;                   // the reason of the first mismatched member, or NULL
   int members, voters;
   struct daemon_list missing;  // the voters that are not available
@@ -34,6 +43,9 @@ struct set_verdict {
   // Under realisticFailures, majority writes and index builds wait for these members. The lists are empty unless the
   // set has a primary with a write majority.
   struct daemon_list majority_awaits, index_awaits;
+  struct lost_links *lost_links; // each pair of members appears at most once
+  struct daemon_list detached;   // the members with data whose link to the primary is among them
+  struct daemon_list low_disk;   // the available members that lack disk space
 };
 
 struct set_verdict health_judge(const struct roster *r, const char *set);
@@ -44,7 +56,10 @@ bool health_check_unblocked(struct arena *a, const bson_t *faults, const char *s
 // Returns a name such as "no majority".
 const char *health_condition_name(enum set_condition condition);
 // Appends `condition`, `canElect`, `members` and `voters`, and the arrays of names `missing`, `majorityAwaits` and
-// `indexAwaits`. Appends `starting`, `ineligible`, `primary`, `minorityPrimary` and `mismatch` if they are set.
+// `indexAwaits`. Appends `starting`, `ineligible`, `lostLinks`, `detached`, `lowDiskSpace`, `primary`,
+// `minorityPrimary` and `mismatch` if they are set.
 void health_append(struct arena *a, const struct set_verdict *v, bson_t *out);
+// Appends `name` and `peers`, and `oneWay` if it is true.
+void lost_links_append(struct arena *a, const struct lost_links *links, bson_t *out);
 
 #endif

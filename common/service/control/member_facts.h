@@ -12,11 +12,12 @@ struct member_facts {
   bool nonvoting;
   bool vote_pending; // its configured vote does not count yet, because it has not caught up
   bool arbiter;
-  bool hidden;  // clients do not read from it, which also applies to an arbiter
-  bool passive; // it cannot become primary, which also applies to an arbiter
-  bool stalled; // by `shardlet stall`
-  bool locked;  // by fsyncLock
-  bool lagging; // by `shardlet lag`. An observer that measures a lag sets this field too.
+  bool hidden;   // clients do not read from it, which also applies to an arbiter
+  bool passive;  // it cannot become primary, which also applies to an arbiter
+  bool stalled;  // by `shardlet stall`
+  bool locked;   // by fsyncLock
+  bool lagging;  // by `shardlet lag`. An observer that measures a lag sets this field too.
+  bool low_disk; // it has too little disk space to accept writes as a primary
 
   char ineligible[64]; // why it does not stand for election now, such as "it is in maintenance mode", or ""
 };

@@ -49,12 +49,15 @@ static void read_membership(struct operation *op, const struct probe_target *t, 
   if (reply && doc_doc(reply, "config", &config)) r->replies.config = doc_copy(op->arena, &config);
 }
 
-// Returns the faults together with the member's pending writes and rollbacks, which all reports show beside them.
-static const bson_t *with_rollbacks(struct arena *a, const bson_t *faults, const bson_t *status) {
+// Returns the faults together with the member's lack of disk space, pending writes and rollbacks, which all reports
+// show beside them.
+static const bson_t *with_conditions(struct arena *a, const bson_t *faults, const bson_t *status) {
   bson_t state, history;
-  if (!doc_doc(status, "rollbacks", &state) || !doc_doc(&state, "history", &history)) return faults;
   bson_t *all = arena_bson(a);
   (void)bson_concat(all, faults);
+  // The number of free bytes would make each probe a new event.
+  if (doc_has(status, "lowDiskSpace")) BSON_APPEND_BOOL(all, "lowDiskSpace", true);
+  if (!doc_doc(status, "rollbacks", &state) || !doc_doc(&state, "history", &history)) return all;
   BCON_APPEND(all, "pendingWrites", BCON_INT64(doc_i64(&state, "pendingWrites", 0)), "rollbacks", BCON_ARRAY(&history));
   return all;
 }
@@ -68,7 +71,7 @@ struct probe_result probe_daemon(struct operation *op, const struct probe_target
     r.replies.own = ask(op, t, "replSetGetStatus", &r.state);
     if (!r.replies.own) return r;
     read_membership(op, t, &r);
-    faults = with_rollbacks(op->arena, faults, r.replies.own);
+    faults = with_conditions(op->arena, faults, r.replies.own);
     member_facts_read(&facts, t->id, (struct member_replies){.own = r.replies.own});
   }
   r.responds = true;

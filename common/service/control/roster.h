@@ -19,6 +19,7 @@ struct roster_daemon {
   const char *state; // "primary", "secondary", "router" or "cut off"; any other word means that it does not serve
   struct member_facts member; // zeroed for a router
   const bson_t *faults;       // its reply to _shardletFaults, or an empty document
+  const bson_t *links;        // see link_report.h; NULL without a report, and empty if only its peers reach it
   const char *mismatch;       // the reason if the daemon does not belong to the cluster, and otherwise NULL
   bool is_router, is_config;
   bool responds;            // to commands on a control connection
@@ -39,6 +40,8 @@ struct roster {
   struct arena *arena;
   struct daemon_list all;
   bool (*is_cut)(const struct roster_daemon *a, const struct roster_daemon *b); // is symmetric
+  // The verdict uses the members' `links`. A fault command leaves this false, because they do not show its repair yet.
+  bool trusts_reports;
 };
 
 void daemon_list_add(struct arena *a, struct daemon_list *list, struct roster_daemon *d);

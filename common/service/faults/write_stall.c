@@ -4,6 +4,7 @@
 
 static bool stalled, fsync_locked;
 static const char *ineligible;
+static int waiting_index_builds;
 static struct event changed;
 
 void write_stall_set(bool on) {
@@ -27,9 +28,14 @@ void write_blocks_note_ineligible(const char *reason) {
   ineligible = reason;
 }
 
+void write_blocks_count_index_wait(int change) {
+  waiting_index_builds += change;
+}
+
 void write_blocks_append_state(bson_t *reply) {
   if (stalled) BSON_APPEND_BOOL(reply, "stalled", true);
   if (fsync_locked) BSON_APPEND_BOOL(reply, "fsyncLocked", true);
   if (ineligible) BSON_APPEND_UTF8(reply, "ineligible", ineligible);
+  if (waiting_index_builds) BSON_APPEND_BOOL(reply, "indexBuildWaits", true);
   fail_command_append_state(reply);
 }

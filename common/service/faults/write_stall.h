@@ -17,8 +17,11 @@ struct event *write_stall_event(void);
 void write_blocks_note_fsync_lock(bool locked);
 // Records why this member does not stand for election. `reason` is a static string, or NULL if there is no obstacle.
 void write_blocks_note_ineligible(const char *reason);
+// Records that an index build begins (1) or ends (-1) its wait for all voting members.
+void write_blocks_count_index_wait(int change);
 // Appends the conditions that can keep a responsive daemon from writing, and omits those that are not set:
-// `stalled: true`, `fsyncLocked: true`, `ineligible: REASON` and `failCommand` (see fail_command_append_state()).
+// `stalled: true`, `fsyncLocked: true`, `ineligible: REASON`, `indexBuildWaits: true` and `failCommand`
+// (see fail_command_append_state()).
 void write_blocks_append_state(bson_t *reply);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
+#include "common/service/control/link_report.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/service/observer/fault_fields.h"
 
@@ -207,6 +208,28 @@ bool member_is_in_transition(struct member_watch *m) {
   return m->doubted_ms && now_ms - m->doubted_ms < TRANSITION_MS;
 }
 
+static void note_presence(struct member_watch *m) {
+  const char *role;
+  if (m->replies ? !m->status || !strcmp(m->role, "cut off") : !role_seen_by_peers(m))
+    m->absent_ms = loop_now_ms(m->list->observer->loop);
+  else
+    m->present_ms = m->replies ? m->probed_ms : last_heard_by_peers(m, &role);
+}
+
+// The members are probed at different times, so a failure or a return of one would briefly look like a lost link. Only
+// the part of a silence during which both members ran counts against the network.
+static bool excuses_silence(const void *member, const char *host, int64_t silent_ms) {
+  const struct member_watch *m = member, *peer = m->list->first;
+  const struct picture *p = m->list->observer->picture;
+  const struct daemon_state *own = map_gets(p->by_id, m->host), *other = map_gets(p->by_id, host);
+  while (peer && (!peer->wanted || strcmp(peer->host, host) != 0)) peer = peer->next;
+  // `status` reads only the first round of probes. The verdict ignores the report if the peer turns out to be down.
+  if (!peer || (!peer->absent_ms && !peer->present_ms)) return false;
+  if (own && other && daemons_are_cut(own, other)) return true;
+  int64_t absent_ms = BSON_MAX(m->absent_ms, peer->absent_ms);
+  return peer->present_ms - BSON_MAX(m->status_ms - silent_ms, absent_ms) < LINK_SILENT_MS;
+}
+
 void member_tell(struct arena *a, struct member_watch *m) {
   const char *seen = m->replies ? NULL : role_seen_by_peers(m);
   bson_t *fields = arena_bson(a);
@@ -222,6 +245,9 @@ void member_tell(struct arena *a, struct member_watch *m) {
   if (!m->replies || !strcmp(m->role, "cut off")) BSON_APPEND_INT64(fields, "answered", m->answered_ms);
   if (seen) BSON_APPEND_UTF8(fields, "peersSee", seen);
   if (m->replies && m->mismatched) BCON_APPEND(fields, "mismatch", BCON_UTF8(mismatch_text(a, m)));
+  note_presence(m);
+  const bson_t *links = m->replies ? link_report_new(a, m->status, excuses_silence, m) : NULL;
+  if (links) BSON_APPEND_DOCUMENT(fields, "links", links);
   faults_copy_all(m->faults, fields);
   observer_tell(m->list->observer, "member", fields, &m->told);
 }

@@ -22,6 +22,8 @@ struct member_watch {
   int64_t answered_ms;     // the wall time of its last reply while it was on the network
   int64_t followed_ms;     // its own wall time at which it last heard from another primary, or 0
   int64_t doubted_ms;      // the start of its transition (see member_is_in_transition()), or 0
+  int64_t absent_ms;       // the last time at which it was found unable to send messages to its peers, or 0
+  int64_t present_ms;      // the last time at which it is known to have run, or 0
   int64_t lag_seconds;
   enum cluster_match match; // in its last reply
   bool mismatched;          // its last reply shows that it does not belong to this cluster

@@ -11,6 +11,7 @@ static void picture_free(void *arg) {
   for (size_t i = 0; i < p->n; i++) {
     bson_destroy(p->daemons[i]->cut_ids);
     bson_destroy(p->daemons[i]->faults);
+    bson_destroy(p->daemons[i]->links);
   }
   map_free(p->by_id, NULL);
   map_free(p->strings, NULL);
@@ -146,6 +147,9 @@ static void apply_member(struct picture *p, const bson_t *event) {
   d->votes = doc_bool(event, "votes", true);
   d->arbiter = doc_bool(event, "arbiter", !strcmp(d->probed, "arbiter"));
   d->passive = doc_bool(event, "passive", d->arbiter);
+  bson_t links;
+  bson_destroy(d->links);
+  d->links = doc_doc(event, "links", &links) ? bson_copy(&links) : d->peers_see ? bson_new() : NULL;
   d->followed_ms = doc_i64(event, "followed", 0);
   d->lag_seconds = doc_i64(event, "lag", 0);
   d->term = doc_i64(event, "term", d->term);
@@ -250,7 +254,7 @@ static bool is_cut(const struct roster_daemon *a, const struct roster_daemon *b)
 
 struct roster *picture_roster(struct arena *a, const struct picture *p, const char *set) {
   struct roster *r = arena_alloc(a, sizeof *r);
-  *r = (struct roster){.arena = a, .is_cut = is_cut};
+  *r = (struct roster){.arena = a, .is_cut = is_cut, .trusts_reports = true};
   for (size_t i = 0; i < p->n; i++) {
     struct daemon_state *d = p->daemons[i];
     if (d->removed || d->is_router || strcmp(d->set, set) != 0) continue;
@@ -262,6 +266,7 @@ struct roster *picture_roster(struct arena *a, const struct picture *p, const ch
         .state = d->state,
         .member = {.term = known_term(d), .nonvoting = !d->votes, .arbiter = d->arbiter, .passive = d->passive},
         .faults = d->faults,
+        .links = d->links,
         .mismatch = d->mismatch,
         .responds = !failure_text(d->state),
         .source = d,

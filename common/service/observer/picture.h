@@ -27,6 +27,7 @@ struct daemon_state {
   const bson_t *cut_from;         // the launcher's array of names, or NULL; valid until the next event
   bson_t *cut_ids;                // the daemon's own array of ids, or NULL
   bson_t *faults;                 // the fields of faults_copy_all(); valid until the next event
+  bson_t *links;                  // as in struct roster_daemon; valid until the next event
   int64_t slowdown_ms[SLOWDOWNS]; // 0 if the fault is not set
   int64_t lag_seconds;            // measured
   int64_t term;

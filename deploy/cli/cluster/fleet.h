@@ -83,6 +83,7 @@ struct fleet {
   bool config_is_read_only; // the config servers could not elect a primary when a router last started
   bool routers_wait;        // the routers cannot start until the config servers are repaired
   bool restarting;          // a request "restart" is running
+  int64_t last_event_ms;    // the clock_mono_ms() time of the last event_say(), or 0
   struct link_row *links;   // a row for each member (cut_links.h); NULL if the table could not be created
   int links_fd;
   size_t n_cut_links;

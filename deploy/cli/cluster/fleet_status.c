@@ -3,7 +3,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/clock.h"
 #include "common/bson/doc_array.h"
+#include "common/service/control/link_report.h"
 #include "common/service/control/requests.h"
 #include "common/service/faults/fault_timers.h"
 #include "common/service/observer/fault_fields.h"
@@ -52,13 +54,15 @@ static bool append_mismatches(struct operation *op, struct fleet *f, bson_t *rep
   return !notes.n;
 }
 
-// Returns NULL if nothing keeps the set's writes waiting.
+// Returns NULL if the set has no problem.
 static const char *verdict_text(struct arena *a, const struct set *set, const struct set_verdict *v) {
   const char *outage = set_verdict_text(a, v, set->name);
-  if (outage || !set->fleet->settings.realistic || set == set->fleet->config || !v->majority_awaits.n) return outage;
+  if (v->condition != SET_WRITABLE || !set->fleet->settings.realistic || set == set->fleet->config ||
+      !v->majority_awaits.n)
+    return outage;
   struct bson_array names = {.bson = arena_bson(a)};
   for (size_t i = 0; i < v->majority_awaits.n; i++) bson_array_add_str(&names, v->majority_awaits.items[i]->name);
-  return client_wait_text(a, set->name, CLIENT_WAIT_MAJORITY, names.bson);
+  return join_sentences(a, outage, client_wait_text(a, set->name, CLIENT_WAIT_MAJORITY, names.bson));
 }
 
 static void append_verdicts(const struct roster *r, struct fleet *f, bson_t *reply) {
@@ -77,7 +81,9 @@ static void append_verdicts(const struct roster *r, struct fleet *f, bson_t *rep
 }
 
 void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
-  const struct roster *r = fleet_look(op, f, NULL);
+  int64_t began_ms = clock_mono_ms();
+  struct roster *r = fleet_look(op, f, NULL);
+  r->trusts_reports = began_ms - f->last_event_ms >= LINK_SILENT_MS; // The members need time to notice a repair.
   struct bson_array own = {.bson = arena_bson(op->arena)}, external = {.bson = arena_bson(op->arena)};
   if (f->up) (void)membership_follow_shards(op, f);
   bool healthy = f->up && !f->routers_wait;

@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/net/remote/control.h"
 #include "common/service/control/health.h"
+#include "common/service/control/link_report.h"
 #include "common/service/observer/picture.h"
 #include "deploy/cli/cluster/advertising.h"
 #include "deploy/cli/cluster/cut_links.h"
@@ -162,6 +163,7 @@ static void look_at(struct operation *op, size_t i, void *ctx) {
   struct probe_result p = examine(op, m);
   d->state = p.state;
   d->faults = doc_copy(r->arena, p.replies.faults);
+  d->links = link_report_new(r->arena, p.replies.status, NULL, NULL);
   if (m->external) d->responds = !m->silent;
 }
 

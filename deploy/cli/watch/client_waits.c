@@ -34,6 +34,7 @@ const bson_t *client_wait_members(struct arena *a, const struct picture *p, cons
       if (stores_data(p->daemons[i], set) && is_frozen(p->daemons[i])) bson_array_add_str(&names, p->daemons[i]->name);
   } else if (p->realistic && strcmp(set, CONFIG_SET) != 0) {
     struct set_verdict v = set_judge(a, p, set);
+    if (kind == CLIENT_WAIT_INDEX && !(v.primary && doc_has(v.primary->faults, "indexBuildWaits"))) return names.bson;
     const struct daemon_list *awaited = kind == CLIENT_WAIT_MAJORITY ? &v.majority_awaits : &v.index_awaits;
     for (size_t i = 0; i < awaited->n; i++) bson_array_add_str(&names, awaited->items[i]->name);
   }
@@ -48,16 +49,17 @@ const char *client_wait_text(struct arena *a, const char *set, enum client_wait 
   const char *names = list_text(a, members), *name = set_text(set);
   bool ended = bson_empty(members);
   if (kind == CLIENT_WAIT_FROZEN)
-    return ended ? arena_printf(a, "No member of %s is frozen any more.", name)
-                 : arena_printf(a,
-                                "A request that has reached %s waits until that member resumes or the request's time "
-                                "limit ends, even if another member is the primary.",
-                                names);
+    return ended ? arena_printf(a, "Requests to %s no longer wait for a silent member.", name)
+                 : arena_printf(
+                       a,
+                       "A request that has reached %s waits until that member responds, the connection breaks or "
+                       "the request's time limit ends, even if another member is the primary.",
+                       names);
   if (kind == CLIENT_WAIT_MAJORITY)
     return ended ? arena_printf(a, "Majority writes to %s no longer wait for lagging members.", name)
                  : arena_printf(a, "Majority writes to %s wait, because %s.", name, lag_clause(a, members));
-  return ended ? arena_printf(a, "An index build on %s would no longer wait for a member.", name)
-               : arena_printf(a, "An index build over existing documents on %s would wait for %s.", name, names);
+  return ended ? arena_printf(a, "The index build on %s no longer waits for a member.", name)
+               : arena_printf(a, "An index build on %s waits for %s.", name, names);
 }
 
 // A write that began after the election went to the new primary.
@@ -74,7 +76,10 @@ static const struct daemon_state *frozen_recipient(const struct picture *p, cons
 
 const char *client_wait_of_write(struct arena *a, const struct picture *p, const char *set, int64_t waited_ms) {
   const struct daemon_state *recipient = waits_for_frozen(p) ? frozen_recipient(p, set, waited_ms) : NULL;
-  if (recipient) return arena_printf(a, "%s was frozen while it was the primary", recipient->name);
+  // Only a launcher can distinguish a frozen process from a lost network.
+  if (recipient)
+    return arena_printf(a, "%s %s while it was the primary", recipient->name,
+                        !strcmp(recipient->state, "paused") ? "was frozen" : "stopped responding");
   const bson_t *lagging = client_wait_members(a, p, set, CLIENT_WAIT_MAJORITY);
   return bson_empty(lagging) ? NULL : lag_clause(a, lagging);
 }

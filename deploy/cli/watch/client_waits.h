@@ -1,5 +1,6 @@
 // The waits that the parameter realisticFailures imposes on clients although a replica set can take writes. They follow
-// from the members' states, so they are reported whether or not a client is waiting. No function here yields.
+// from the members' states, so they are reported whether or not a client is waiting. The exception is the wait of
+// an index build, which the primary must confirm. No function here yields.
 #ifndef SHARDLET_CLI_WATCH_CLIENT_WAITS_H
 #define SHARDLET_CLI_WATCH_CLIENT_WAITS_H
 

@@ -5,6 +5,7 @@
 #include "common/bson/doc_array.h"
 #include "common/workload/watch_database.h"
 #include "deploy/cli/watch/fault_text.h"
+#include "deploy/cli/watch/lost_links.h"
 #include "deploy/cli/watch/output.h"
 
 struct set_verdict set_judge(struct arena *a, const struct picture *p, const char *set) {
@@ -43,20 +44,46 @@ static const char *no_primary_cause(struct arena *a, const struct set_verdict *v
   return v->can_elect && v->members > 1 ? ", but enough members are available for an election" : "";
 }
 
-const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const char *set) {
-  const char *name = set_text(set);
+static const char *condition_text(struct arena *a, const struct set_verdict *v, const char *name) {
   if (v->mismatch) return arena_printf(a, "%s.", v->mismatch);
   if (v->condition == SET_WRITABLE) return NULL;
   if (v->condition == SET_STALLED || v->condition == SET_LOCKED) return health_blocked_text(a, v->condition, name);
+  if (v->condition == SET_DISK_FULL)
+    return arena_printf(a, "The primary of %s rejects writes with OutOfDiskSpace (14031), but reads continue.", name);
   if (v->primary || v->minority_primary)
     return arena_printf(a, "The primary of %s reaches too few members for a majority write%s.", name,
-                        v->primary ? "" : ", and it will step down");
+                        v->primary ? "" : ". It keeps its role only if it regains a majority in time");
   const char *text = arena_printf(a, "There is no primary in %s%s.", name, no_primary_cause(a, v));
   for (size_t i = 0; !v->can_elect && i < v->ineligible.n; i++) {
     const struct roster_daemon *d = v->ineligible.items[i];
     text = arena_printf(a, "%s %s cannot be elected, because %s.", text, d->name, d->member.ineligible);
   }
   return text;
+}
+
+const char *join_sentences(struct arena *a, const char *first, const char *second) {
+  if (first && second) return arena_printf(a, "%s %s", first, second);
+  return first ? first : second;
+}
+
+static const char *disk_text(struct arena *a, const struct set_verdict *v) {
+  if (!v->low_disk.n) return NULL;
+  return arena_printf(a, "%s %s too little disk space.%s", names_text(a, &v->low_disk),
+                      v->low_disk.n > 1 ? "have" : "has",
+                      v->condition == SET_DISK_FULL ? "" : " A secondary stops replicating when its disk is full.");
+}
+
+// The observer may be on the smaller side of a partition.
+static const char *other_side_text(const struct set_verdict *v) {
+  int silent = 0;
+  for (size_t i = 0; i < v->missing.n; i++) silent += daemon_is(v->missing.items[i], "unresponsive");
+  if (silent < 2 || 2 * silent <= v->voters) return NULL;
+  return "If the unresponsive members are behind a partition, they may have a primary of their own.";
+}
+
+const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const char *set) {
+  const char *text = join_sentences(a, condition_text(a, v, set_text(set)), other_side_text(v));
+  return join_sentences(a, join_sentences(a, text, disk_text(a, v)), lost_links_text(a, v, set_text(set)));
 }
 
 const bson_t *set_verdict_row(struct arena *a, const struct set_verdict *v, const char *set, const char *text) {

@@ -79,6 +79,8 @@ void own_faults_report(struct arena *a, const struct output *out, const struct d
   report_flag(&x, "stall", "stalled", "is stalled. It completes no write while it is the primary.",
               "is no longer stalled.");
   report_flag(&x, "lock", "fsyncLocked", "is locked by fsyncLock.", "is no longer locked.");
+  report_flag(&x, "disk", "lowDiskSpace", "has too little disk space to accept writes as a primary.",
+              "has enough disk space again.");
   report_fail_command(&x);
   bson_reinit(reported);
   (void)bson_concat(reported, d->faults);

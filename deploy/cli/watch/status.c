@@ -56,6 +56,11 @@ static void check_sets(struct arena *a, struct status *s) {
     struct set_verdict v = set_judge(a, p, set);
     bson_array_add(&s->sets, set_verdict_row(a, &v, set, outage));
     if (outage) bson_array_add_str(&s->notes, outage);
+    if (!p->observer && v.primary && ((const struct daemon_state *)v.primary->source)->peers_see)
+      bson_array_add_str(&s->notes, arena_printf(a,
+                                                 "This command cannot reach the primary %s. Writes and primary reads "
+                                                 "fail for clients that share its route.",
+                                                 v.primary->name));
     for (enum client_wait kind = 0; kind < CLIENT_WAITS; kind++) {
       const bson_t *members = client_wait_members(a, p, set, kind);
       if (!bson_empty(members)) bson_array_add_str(&s->notes, client_wait_text(a, set, kind, members));

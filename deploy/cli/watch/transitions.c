@@ -10,6 +10,7 @@
 #include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/injected.h"
+#include "deploy/cli/watch/lost_links.h"
 #include "deploy/cli/watch/rollbacks.h"
 
 // An election can become known before the failure that caused it. Its report waits this long for that of the failure.
@@ -39,6 +40,7 @@ struct reported_set {
   enum set_condition condition;
   bool outage_reported, has_primary;
   bson_t *awaited[CLIENT_WAITS]; // the names of members, or NULL before the first wait
+  struct reported_links links;
 };
 
 struct transitions {
@@ -226,8 +228,9 @@ static void report_outage(struct transitions *t, struct arena *a, struct reporte
   s->has_primary = has_primary;
   if (v->condition == SET_WRITABLE) return;
   if (!s->unwritable_since_ms) s->unwritable_since_ms = clock_mono_ms();
-  bool is_certain =
-      has_primary ? v->condition == SET_STALLED || v->condition == SET_LOCKED : v->condition != SET_ELECTING;
+  bool has_no_space = v->condition == SET_DISK_FULL && (int)v->low_disk.n == v->members;
+  bool is_certain = has_primary ? v->condition == SET_STALLED || v->condition == SET_LOCKED || has_no_space
+                                : v->condition != SET_ELECTING;
   if (!is_certain && clock_mono_ms() - s->unwritable_since_ms < ELECTION_WAIT_MS) return;
   if (s->outage_reported || (v->members == 1 && v->condition == SET_NO_MAJORITY)) return;
   s->outage_reported = true;
@@ -240,7 +243,9 @@ static void report_set(struct transitions *t, struct arena *a, const char *set) 
   struct reported_set *s = reported_set(t, set);
   const struct daemon_state *primary = picture_primary(t->picture, set);
   if (s->primary && s->primary->answered_ms && !s->last_reply_ms) s->last_reply_ms = s->primary->answered_ms;
-  struct set_verdict v = set_judge(a, t->picture, set);
+  const struct roster *members = picture_roster(a, t->picture, set);
+  struct set_verdict v = health_judge(members, set);
+  lost_links_report(t->out, t->picture, members, &v, set_text(set), &s->links);
   if (v.minority_primary && v.minority_primary->source == s->primary) s->lost_majority = true;
   if (v.primary && v.primary->source == s->primary && s->primary->term == s->term) s->lost_majority = false;
   report_outage(t, a, s, set, &v);
@@ -253,6 +258,18 @@ static void report_set(struct transitions *t, struct arena *a, const char *set) 
 
 // --- the waits of clients ---
 
+// A disconnected member can change from "unresponsive" to "unreachable" while the older connections to it stay open.
+// Returns a sentence about such a member among `names`, or NULL.
+static const char *vanished_text(struct arena *a, const struct picture *p, const bson_t *names) {
+  bson_iter_t it;
+  for (bool valid = bson_iter_init(&it, names); valid && bson_iter_next(&it);)
+    for (size_t i = 0; i < p->n; i++)
+      if (!strcmp(p->daemons[i]->name, bson_iter_utf8(&it, NULL)) && !strcmp(p->daemons[i]->state, "unreachable"))
+        return arena_printf(a, "%s is now unreachable. A request to it ends when its connection breaks.",
+                            p->daemons[i]->name);
+  return NULL;
+}
+
 static void report_wait(struct transitions *t, struct arena *a, const char *set, enum client_wait kind) {
   bson_t **reported = &reported_set(t, set)->awaited[kind];
   const bson_t *members = client_wait_members(a, t->picture, set, kind);
@@ -260,11 +277,12 @@ static void report_wait(struct transitions *t, struct arena *a, const char *set,
   // An outage replaces a wait, but does not end it.
   if (kind != CLIENT_WAIT_FROZEN && !set_is_writable(t->picture, set)) return;
   if (!*reported) *reported = arena_bson(t->picture->arena);
+  const char *text = kind == CLIENT_WAIT_FROZEN && bson_empty(members) ? vanished_text(a, t->picture, *reported) : NULL;
   bson_reinit(*reported);
   (void)bson_concat(*reported, members);
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "set", BCON_UTF8(set), "kind", BCON_UTF8(client_wait_name(kind)), "names", BCON_ARRAY(*reported));
-  output_event(t->out, "waiting", fields, "%s", client_wait_text(a, set, kind, members));
+  output_event(t->out, "waiting", fields, "%s", text ? text : client_wait_text(a, set, kind, members));
 }
 
 // --- the cluster ---

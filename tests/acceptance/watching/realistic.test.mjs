@@ -34,8 +34,7 @@ test('majority writes and index builds wait for lagging and missing members', as
   await c.insertOne({ a: 1 });
   const w = await watch(t, '--write', '--data', cluster.data);
   await shardlet('lag', first, '4s');
-  await w.event('waiting', { kind: 'index', names: [first] });
-  assert.deepEqual(w.events('waiting').map(e => e.kind), ['index']);
+  await w.event('lag', { names: [first] });
   await shardlet('lag', second, '4s');
   await w.event('waiting', { kind: 'majority', names: secondaries });
   await w.event('writes', { waitingFor: ['sh1'], text: includes(`${first} and ${second} lag`) });
@@ -44,12 +43,14 @@ test('majority writes and index builds wait for lagging and missing members', as
   await w.event('waiting', { kind: 'majority', names: [] });
 
   await cluster.kill(second);
+  await w.event('member', { name: second });
+  assert.ok(w.events('waiting').every(e => e.kind === 'majority'), 'no index build exists yet');
+  const build = c.createIndex({ a: 1 });
   await w.event('waiting', { kind: 'index', names: [second] });
-  await assert.rejects(c.createIndex({ a: 1 }, { maxTimeMS: 1000 }), { code: 50 });
   const since = Date.now();
   await cluster.revive();
   await w.event('waiting', { at: at => at >= since, kind: 'index', names: [] });
-  await c.createIndex({ a: 1 });
+  await build;
   assert.ok(w.events('waiting').every(e => e.kind !== 'frozen'));
   assert.equal((await w.stop()).code, 0);
 });

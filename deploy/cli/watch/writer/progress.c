@@ -51,6 +51,7 @@ static const char *member_obstacle(struct arena *a, const struct watch_writer *w
   if (cut) return cut;
   if (doc_has(d->faults, "stalled")) return arena_printf(a, "%s is stalled", d->name);
   if (doc_has(d->faults, "fsyncLocked")) return arena_printf(a, "%s is locked by fsyncLock", d->name);
+  if (doc_has(d->faults, "lowDiskSpace")) return arena_printf(a, "%s has too little disk space", d->name);
   return delays_replies(d) ? arena_printf(a, "%s delays its replies", d->name) : fail_command_obstacle(a, w, d);
 }
 

@@ -7,6 +7,7 @@
 
 #include "common/bson/doc_array.h"
 #include "common/service/control/health.h"
+#include "common/service/control/link_report.h"
 
 #include <cmocka.h>
 
@@ -15,10 +16,11 @@
 // Kinds:  e has priority 1, f has 0.001, t has 1000, z has 0, h is hidden, n has no vote, v has a pending vote, and
 //         a is an arbiter.
 // States: P is a primary, O is a primary of an older term, s runs, - is down, i is cut off, m is mismatched,
-//         l lags, S and L are a stalled and a locked primary, and x is a stalled secondary.
+//         l lags, S and L are a stalled and a locked primary, and x is a stalled secondary. D and d are a primary and
+//         a secondary without disk space, y has just started, and o lacks writes that the others have.
 struct example {
   const char *kinds, *states;
-  const char *cuts; // pairs of names, as in "ab ac"
+  const char *cuts; // "ab" is an injected cut, "a-b" a lost link, "a>b" a lost direction, and "a~b" a brief silence
   const char *condition, *primary, *majority_awaits, *index_awaits;
 };
 
@@ -29,10 +31,10 @@ static bool is_cut(const struct roster_daemon *a, const struct roster_daemon *b)
 static struct member_replies replies_of(struct arena *a, const char *host, char kind, char state) {
   bson_t *own = arena_bson(a), *faults = arena_bson(a), *config = arena_bson(a), *status = arena_bson(a);
   double priority = strchr("zhn", kind) ? 0 : kind == 'f' ? 0.001 : kind == 't' ? 1000 : 1;
-  int32_t role = strchr("POSL", state) ? 1 : kind == 'a' ? 7 : 2;
+  int32_t role = strchr("POSLD", state) ? 1 : kind == 'a' ? 7 : 2;
   BCON_APPEND(own, "myState", BCON_INT32(role), "term", BCON_INT64(state == 'O' ? 1 : 2));
   BCON_APPEND(faults, "stalled", BCON_BOOL(state == 'S' || state == 'x'), "fsyncLocked", BCON_BOOL(state == 'L'),
-              "lagMs", BCON_INT64(state == 'l'));
+              "lagMs", BCON_INT64(state == 'l'), "lowDiskSpace", BCON_BOOL(state == 'D' || state == 'd'));
   BCON_APPEND(config, "members", "[", "{", "host", BCON_UTF8(host), "priority", BCON_DOUBLE(priority), "votes",
               BCON_INT32(kind != 'n'), "hidden", BCON_BOOL(kind == 'h'), "arbiterOnly", BCON_BOOL(kind == 'a'), "}",
               "]");
@@ -40,8 +42,31 @@ static struct member_replies replies_of(struct arena *a, const char *host, char 
   return (struct member_replies){own, faults, config, status};
 }
 
+static bool has_link(const char *cuts, int from, char sign, int to) {
+  return strstr(cuts, (char[]){(char)('a' + from), sign, (char)('a' + to), 0});
+}
+
+static const bson_t *links_of(struct arena *a, int self, const char *states, const char *cuts) {
+  enum { NOW_MS = 1000000 };
+  struct bson_array rows = {.bson = arena_bson(a)};
+  for (int i = 0; states[i]; i++) {
+    bool is_lost = strchr("-iy", states[i]) || has_link(cuts, i, '>', self) || has_link(cuts, i, '-', self) ||
+                   has_link(cuts, self, '-', i);
+    int64_t silent_ms = is_lost ? 10000 : has_link(cuts, i, '~', self) ? 2500 : 100;
+    bson_t *row = arena_bson(a);
+    BCON_APPEND(row, "name", BCON_UTF8(arena_printf(a, "%c", 'a' + i)), "self", BCON_BOOL(i == self), "uptime",
+                BCON_INT32(states[i] == 'y' ? 1 : 60));
+    BCON_APPEND(row, "lastHeartbeatRecv", BCON_DATE_TIME(NOW_MS - silent_ms), "optime", "{", "ts",
+                BCON_TIMESTAMP(states[i] == 'o' ? 1 : 2, 1), "}");
+    bson_array_add(&rows, row);
+  }
+  bson_t *status = arena_bson(a);
+  BCON_APPEND(status, "date", BCON_DATE_TIME(NOW_MS), "members", BCON_ARRAY(rows.bson));
+  return link_report_new(a, status, NULL, NULL);
+}
+
 static struct set_verdict judge(struct arena *a, const char *kinds, const char *states, const char *cuts) {
-  struct roster r = {.arena = a, .is_cut = is_cut};
+  struct roster r = {.arena = a, .is_cut = is_cut, .trusts_reports = true};
   assert_int_equal(strlen(kinds), strlen(states));
   for (int i = 0; kinds[i]; i++) {
     struct roster_daemon *d = arena_alloc(a, sizeof *d);
@@ -52,6 +77,8 @@ static struct set_verdict judge(struct arena *a, const char *kinds, const char *
                                 .mismatch = states[i] == 'm' ? "foreign" : NULL,
                                 .source = arena_strdup(a, cuts)};
     member_facts_read(&d->member, d->name, replies_of(a, d->name, kinds[i], states[i]));
+    d->id = d->name;
+    d->links = links_of(a, i, states, cuts);
     d->state = d->member.role;
     daemon_list_add(a, &r.all, d);
   }
@@ -86,6 +113,8 @@ static const struct example examples[] = {
     {"eee", "Pls", "", "writable", "a", "", "b"},
     {"eee", "Pl-", "", "writable", "a", "b", "b, c"},
     {"eean", "Plss", "", "writable", "a", "b", "b"},
+    {"eee", "Ddd", "", "disk full", "a", "", ""},
+    {"eee", "Pds", "", "writable", "a", "", ""},
     {"eee", "mmm", "", "mismatched", "", "", ""},
     {"eee", "Psm", "", "writable", "a", "", "c"},
 };
@@ -99,6 +128,62 @@ static void test_examples(void **state) {
                                      daemon_list_text(a, &v.index_awaits)),
                         arena_printf(a, "%s %s: %s|%s|%s|%s", e->kinds, e->states, e->condition, e->primary,
                                      e->majority_awaits, e->index_awaits));
+  }
+}
+
+// An expectation has the condition, the groups of lost links, and the detached members.
+static void test_reported_links(void **state) {
+  static const char *const rows[][4] = {
+      {"eee", "sss", "a-b a-c b-c", "partitioned|a-b, c|b-c|"},
+      {"eee", "sss", "a>b b>c c>a", "partitioned|a>b|b>c|c>a|"},
+      {"eee", "Pss", "a-c b-c", "writable|c-a, b|c"},
+      {"eee", "Pss", "b-c", "writable|b-c|"},
+      {"eee", "Pss", "b>a", "writable|b>a|b"},
+      {"eee", "Pss", "a>b a-c", "electing|a-c|a>b|"},
+      {"eee", "OPs", "a-b a-c", "writable|a-b, c|a"},
+      {"eee", "ss-", "a-b", "partitioned|a-b|"},
+      {"eee", "sss", "ab a-b a-c b-c", "partitioned|c-a, b|"},
+      {"eee", "Pss", "b~a c~a a~b", "writable|"},
+      {"eee", "Ps-", "", "writable|"},
+      {"eee", "Psi", "", "writable|"},
+      {"eee", "Pyy", "a-b a-c", "writable|"},
+      {"eea", "Pss", "a-b", "no write majority|a-b|b"},
+      {"eea", "Pss", "a-c", "writable|a-c|"},
+      {"eeen", "Psss", "a-d", "writable|a-d|d"},
+      {"eez", "-os", "", "electing|"},
+      {"eeeee", "sss--", "b-c", "electing|b-c|"},
+      {"eeeee", "oss--", "b-c", "partitioned|b-c|"},
+  };
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+    struct set_verdict v = judge(a, rows[i][0], rows[i][1], rows[i][2]);
+    const char *text = arena_printf(a, "%zu %s", i, health_condition_name(v.condition));
+    for (const struct lost_links *g = v.lost_links; g; g = g->next)
+      text =
+          arena_printf(a, "%s|%s%c%s", text, g->member->name, g->one_way ? '>' : '-', daemon_list_text(a, &g->peers));
+    assert_string_equal(arena_printf(a, "%s|%s", text, daemon_list_text(a, &v.detached)),
+                        arena_printf(a, "%zu %s", i, rows[i][3]));
+  }
+}
+
+// Every directed graph of four members gets the verdict of the same injected cuts, and each lost link is named once.
+static void test_all_graphs(void **state) {
+  static const char *const pairs[] = {"ab", "ac", "ad", "bc", "bd", "cd"};
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  for (unsigned graph = 0; graph < 1U << 12; graph++) {
+    const char *lost = "", *cuts = "";
+    size_t unnamed = 0;
+    arena_reset(a);
+    for (unsigned i = 0, directions = graph; i < 6; i++, directions >>= 2) {
+      if (directions & 1) lost = arena_printf(a, "%s %c>%c", lost, pairs[i][0], pairs[i][1]);
+      if (directions & 2) lost = arena_printf(a, "%s %c>%c", lost, pairs[i][1], pairs[i][0]);
+      if (directions & 3) cuts = arena_printf(a, "%s %s", cuts, pairs[i]);
+      unnamed += (directions & 3) != 0;
+    }
+    struct set_verdict v = judge(a, "eeza", "Psss", lost);
+    assert_int_equal(v.condition, judge(a, "eeza", "Psss", cuts).condition);
+    for (const struct lost_links *g = v.lost_links; g; g = g->next) unnamed -= g->peers.n;
+    assert_int_equal(unnamed, 0);
   }
 }
 
@@ -138,6 +223,8 @@ static void test_all_legal_configurations(void **state) {
 }
 
 int main(void) {
-  const struct CMUnitTest tests[] = {cmocka_unit_test(test_examples), cmocka_unit_test(test_all_legal_configurations)};
+  const struct CMUnitTest tests[] = {cmocka_unit_test(test_examples), cmocka_unit_test(test_reported_links),
+                                     cmocka_unit_test(test_all_graphs),
+                                     cmocka_unit_test(test_all_legal_configurations)};
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
