@@ -51,7 +51,7 @@ const char *standing_obstacle(const struct repl *r) {
   if (r->role.leading) return NULL;
   if (r->shutdown.retiring) return "it is shutting down";
   if (r->pause.requested) return "it is locked by fsync";
-  return r->pause.disk_full ? "its disk is full" : NULL;
+  return r->pause.disk_full ? INELIGIBLE_DISK_FULL : NULL;
 }
 
 // Returns true if this member leads and no voter has a priority. Only a primary can give the successor its vote.

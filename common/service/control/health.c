@@ -1,8 +1,11 @@
 #include "common/service/control/health.h"
 
+#include <string.h>
+
 #include "common/base/invariant.h"
 #include "common/bson/doc_array.h"
 #include "common/service/control/link_report.h"
+#include "common/service/faults/write_stall.h"
 
 struct electorate {
   const struct roster *roster;
@@ -86,6 +89,16 @@ static void find_awaited(const struct electorate *e, struct set_verdict *v) {
   if (current >= e->write_majority) v->majority_awaits.n = 0;
 }
 
+// A secondary with little space still replicates. It stops only when its disk is full.
+static bool majority_has_space(const struct electorate *e, const struct roster_daemon *primary) {
+  size_t n = 0;
+  for (size_t i = 0; i < e->voters.n; i++) {
+    const struct roster_daemon *d = e->voters.items[i];
+    n += reaches(e, primary, d) && !d->member.arbiter && strcmp(d->member.ineligible, INELIGIBLE_DISK_FULL) != 0;
+  }
+  return n >= e->write_majority;
+}
+
 static enum set_condition judge_with_primary(const struct electorate *e, struct set_verdict *v) {
   v->can_elect = true;
   v->has_write_majority = votes_for(e, v->primary, false) >= e->write_majority;
@@ -93,7 +106,8 @@ static enum set_condition judge_with_primary(const struct electorate *e, struct 
   if (v->primary->member.stalled) return SET_STALLED;
   if (v->primary->member.locked) return SET_LOCKED;
   if (v->primary->member.low_disk) return SET_DISK_FULL;
-  return v->has_write_majority ? SET_WRITABLE : SET_NO_WRITE_MAJORITY;
+  if (!v->has_write_majority) return SET_NO_WRITE_MAJORITY;
+  return majority_has_space(e, v->primary) ? SET_WRITABLE : SET_DISK_FULL;
 }
 
 static enum set_condition judge_without_primary(const struct electorate *e, struct set_verdict *v) {

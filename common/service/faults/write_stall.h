@@ -15,6 +15,8 @@ struct event *write_stall_event(void);
 
 // Records whether fsync has locked this member, for write_blocks_append_state().
 void write_blocks_note_fsync_lock(bool locked);
+// The reason of a member that has stopped replicating for lack of space. Observers compare it, also across releases.
+#define INELIGIBLE_DISK_FULL "its disk is full"
 // Records why this member does not stand for election. `reason` is a static string, or NULL if there is no obstacle.
 void write_blocks_note_ineligible(const char *reason);
 // Records that an index build begins (1) or ends (-1) its wait for all voting members.

@@ -236,7 +236,10 @@ static void report_outage(struct transitions *t, struct arena *a, struct reporte
   s->outage_reported = true;
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "set", BCON_UTF8(set), "condition", BCON_UTF8(health_condition_name(v->condition)));
-  output_event(t->out, "outage", fields, "%s", set_outage_text(a, t->picture, set));
+  struct set_verdict brief = *v;
+  brief.lost_links = NULL; // They get their own lines when all members have reported.
+  output_event(t->out, "outage", fields, "%s",
+               v->lost_links ? set_verdict_text(a, &brief, set) : set_outage_text(a, t->picture, set));
 }
 
 static void report_set(struct transitions *t, struct arena *a, const char *set) {

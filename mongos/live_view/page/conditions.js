@@ -56,7 +56,7 @@ function effectText(set, kind) {
   const hasPrimary = ['stalled', 'locked', 'disk full', 'no write majority'].includes(kind);
   if (set === 'config') return hasPrimary ? 'Changes of metadata, such as a migration or a split, need their writes.' : withoutConfig;
   if (kind === 'no write majority') return 'Writes with w: 1 do not need the missing member.';
-  if (kind === 'disk full') return `Writes to ${set} fail, but reads continue.`;
+  if (kind === 'disk full') return 'Local reads continue.';
   if (kind === 'no metadata') return 'Until then, the affected reads and writes wait, and fail with FailedToSatisfyReadPreference (133).';
   if (hasPrimary) return `Writes to ${set} wait, but reads continue.`;
   return `${kind === 'no route' ? 'This router’s writes' : 'Writes'} to ${set} wait, and fail if this lasts.`;
@@ -71,7 +71,7 @@ function blockingFault(moment, set) {
 /** @param {Moment} moment @param {string} set @param {Outage['kind']} kind */
 function repairText(moment, set, kind) {
   if (kind === 'no metadata') return 'Repair the config servers.';
-  if (kind === 'disk full') return 'Free some space on its disk.';
+  if (kind === 'disk full') return 'Free some disk space.';
   if (moment.health[set]?.lostLinks) return 'Check the network between the members.';
   if (moment.health[set]?.ineligible && !moment.health[set].missing.length) return '';
   if (['no majority', 'no candidate', 'partitioned'].includes(kind)) return 'Select an orange member to repair it.';

@@ -49,7 +49,7 @@ function withoutPrimary(moment, set, verdict) {
 }
 
 /** @param {string} set @param {Verdict} verdict @returns {Outage | null} */
-function blockedWrites(set, { condition: kind, primary }) {
+function blockedWrites(set, { condition: kind, primary, lowDiskSpace }) {
   switch (kind) {
     case 'stalled': return {
       kind, label: 'Stalled', headline: `The primary of ${setText(set)} is stalled`,
@@ -60,8 +60,9 @@ function blockedWrites(set, { condition: kind, primary }) {
       cause: `fsyncLock blocks the writes of ${primary}. It still answers heartbeats, so no election replaces it.`,
     };
     case 'disk full': return {
-      kind, label: 'Disk full', headline: `The primary of ${setText(set)} has too little disk space`,
-      cause: `${primary} rejects writes with OutOfDiskSpace (14031).`,
+      kind, label: 'Disk full', headline: `A full disk blocks the writes to ${setText(set)}`,
+      cause: lowDiskSpace?.includes(primary ?? '') ? `${primary} has too little disk space, so it rejects writes with OutOfDiskSpace (14031).`
+        : 'Majority writes need a secondary whose disk is full. They wait once it has a backlog of 1 MB.',
     };
     case 'no write majority': return {
       kind, label: 'No write majority', headline: `Majority writes to ${setText(set)} must wait`,

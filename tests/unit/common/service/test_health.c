@@ -18,6 +18,7 @@
 // States: P is a primary, O is a primary of an older term, s runs, - is down, i is cut off, m is mismatched,
 //         l lags, S and L are a stalled and a locked primary, and x is a stalled secondary. D and d are a primary and
 //         a secondary without disk space, y has just started, and o lacks writes that the others have.
+//         f is a secondary whose disk is completely full.
 struct example {
   const char *kinds, *states;
   const char *cuts; // "ab" is an injected cut, "a-b" a lost link, "a>b" a lost direction, and "a~b" a brief silence
@@ -35,6 +36,7 @@ static struct member_replies replies_of(struct arena *a, const char *host, char 
   BCON_APPEND(own, "myState", BCON_INT32(role), "term", BCON_INT64(state == 'O' ? 1 : 2));
   BCON_APPEND(faults, "stalled", BCON_BOOL(state == 'S' || state == 'x'), "fsyncLocked", BCON_BOOL(state == 'L'),
               "lagMs", BCON_INT64(state == 'l'), "lowDiskSpace", BCON_BOOL(state == 'D' || state == 'd'));
+  if (state == 'f') BSON_APPEND_UTF8(faults, "ineligible", "its disk is full");
   BCON_APPEND(config, "members", "[", "{", "host", BCON_UTF8(host), "priority", BCON_DOUBLE(priority), "votes",
               BCON_INT32(kind != 'n'), "hidden", BCON_BOOL(kind == 'h'), "arbiterOnly", BCON_BOOL(kind == 'a'), "}",
               "]");
@@ -114,7 +116,9 @@ static const struct example examples[] = {
     {"eee", "Pl-", "", "writable", "a", "b", "b, c"},
     {"eean", "Plss", "", "writable", "a", "b", "b"},
     {"eee", "Ddd", "", "disk full", "a", "", ""},
-    {"eee", "Pds", "", "writable", "a", "", ""},
+    {"eee", "Pff", "", "disk full", "a", "", ""},
+    {"eee", "Pf-", "", "disk full", "a", "", "c"},
+    {"eee", "Pdf", "", "writable", "a", "", ""},
     {"eee", "mmm", "", "mismatched", "", "", ""},
     {"eee", "Psm", "", "writable", "a", "", "c"},
 };
