@@ -44,6 +44,8 @@ FILE_OF(lessons, "lessons.js")
 FILE_OF(routes, "routes.js")
 FILE_OF(cards, "cards.js")
 FILE_OF(marks, "marks.js")
+FILE_OF(ranges, "ranges.js")
+FILE_OF(runs, "runs.js")
 FILE_OF(rollbacks, "rollbacks.js")
 
 #define SCRIPT(name)                                                                                                   \
@@ -85,6 +87,8 @@ static const struct view_file files[] = {
     SCRIPT(routes),
     SCRIPT(cards),
     SCRIPT(marks),
+    SCRIPT(ranges),
+    SCRIPT(runs),
     SCRIPT(rollbacks),
 };
 

@@ -1,5 +1,6 @@
 // The sizes, the pace and the conclusions of the map for scripted events, without a browser or a cluster.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { test } from 'node:test';
 import { conclusionOf } from '../../mongos/live_view/page/conclusions.js';
 import { lessonOf } from '../../mongos/live_view/page/lessons.js';
@@ -144,4 +145,16 @@ test('a failover is drawn from its detection on, and stays after the member has 
   add(history, 4000, probe('sh1', 'a', 'secondary', { term: 3 }));
   assert.equal(lessonOf(history, 2900, ns), null);
   assert.match(cardsOf(lessonOf(history, 5000, ns)).sh1, /no primary for at most 200 ms → shardlet-sh1b elected for term 3 shardlet-sh1a is back as a secondary/);
+});
+
+test('the modules of the page import each other without a cycle', () => {
+  const checked = new Set();
+  (function visit(name, importers) {
+    assert.ok(!importers.includes(name), [...importers, name].join(' imports '));
+    if (checked.has(name)) return;
+    checked.add(name);
+    const source = fs.readFileSync(new URL(`../../mongos/live_view/page/${name}`, import.meta.url), 'utf8');
+    for (const [, imported] of source.matchAll(/^import [^;]*'\.\/(.+)';/gm)) visit(imported, [...importers, name]);
+  })('app.js', []);
+  assert.ok(checked.has('sizes.js'));
 });

@@ -22,7 +22,7 @@ import { explained, showTip, showTipOfTarget } from './terms.js';
 import { TimeLine } from './timeline.js';
 import { moveStep, stepAt } from './traffic.js';
 import { count, daemonsOf, duration, many, primaryOf, rangeText, shell, shardsOf, size } from './words.js';
-/** @import { Run } from './conclusions.js' */
+/** @import { Run } from './runs.js' */
 /** @import { Scene } from './headline.js' */
 /** @import { Lesson } from './lessons.js' */
 /** @import { Picture } from './map.js' */

@@ -1,5 +1,5 @@
 // Collects the measurements of a demonstration. They belong to its run, so they outlast the ten minutes of the history.
-/** @import { Run } from './conclusions.js' */
+/** @import { Run } from './runs.js' */
 /** @import { Collection, Event, Fault, Key, Moment, Request } from './state.js' */
 /**
  * @typedef {{at: number, customer: number, shard: string, key: Key | null}} Insert

@@ -1,10 +1,9 @@
 // Computes the annotations that make the map show a demonstration's result. cards.js and marks.js draw them.
 import { outageOf } from './outages.js';
-import { spanOf } from './routes.js';
+import { rangeAt, spanOf } from './ranges.js';
 import { thresholdOf } from './sizes.js';
-import { rangeAt } from './state.js';
 import { count, duration, isAway, keyText, many, primaryOf, rangeText, shardsOf, shell, size } from './words.js';
-/** @import { Run } from './conclusions.js' */
+/** @import { Run } from './runs.js' */
 /** @import { Insert } from './evidence.js' */
 /** @import { Collection, History, Key, Moment, Range, Request } from './state.js' */
 /**

@@ -1,5 +1,5 @@
 // Draws the marks of a lesson on the map: outlines, arrows, and a dot for each counted insert.
-import { rangeAt } from './state.js';
+import { rangeAt } from './ranges.js';
 /** @import { Lesson, Span } from './lessons.js' */
 /** @import { Space } from './map.js' */
 /** @import { Collection } from './state.js' */

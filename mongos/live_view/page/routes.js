@@ -1,5 +1,5 @@
 // The annotations of a demonstration's query: what the router sent, and what each shard replied.
-import { overlaps, rangeAt } from './state.js';
+import { overlaps, rangeAt, spanOf } from './ranges.js';
 import { count, duration, many, rangeText, shardsOf } from './words.js';
 /** @import { Card, Lesson, Part, Span } from './lessons.js' */
 /** @import { Collection, Event, Moment, Request } from './state.js' */
@@ -7,8 +7,6 @@ import { count, duration, many, rangeText, shardsOf } from './words.js';
 
 /** @param {Request} ask */
 export const callText = ask => `${ask.op}(${ask.text.replaceAll('{ ', '{').replaceAll(' }', '}')})`;
-/** @param {Collection} c @param {number} i @returns {Span} */
-export const spanOf = (c, i) => [c.ranges[i].min, c.ranges[i + 1]?.min ?? null];
 /** @param {Collection} c @param {number[]} chunks in ascending order @returns {Span} */
 const spanOfAll = (c, chunks) => [c.ranges[chunks[0]].min, spanOf(c, chunks[chunks.length - 1])[1]];
 /** @param {Reply} reply @returns {Part} */

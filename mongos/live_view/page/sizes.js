@@ -1,5 +1,5 @@
 // The sizes of chunks and shards, and the scale on which they are drawn.
-import { rangeAt } from './state.js';
+import { rangeAt } from './ranges.js';
 import { shardsOf, size } from './words.js';
 /** @import { Collection, Moment, Range } from './state.js' */
 /**

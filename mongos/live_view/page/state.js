@@ -56,7 +56,6 @@
  *   A lasting migration is drawn in its real state instead.
  * @typedef {Record<string, any> & {type: string, at: number}} Event
  */
-import { runAfter } from './conclusions.js';
 import { withCuts } from './cuts.js';
 import { membersWhere, routerAfter, withMember, withRoles } from './daemons.js';
 import { collect, isCountedInsert } from './evidence.js';
@@ -64,8 +63,10 @@ import { lastingMigrations } from './holds.js';
 import { newsOf } from './news.js';
 import { Operations, wasRetried, writersOf } from './operations.js';
 import { commitStepMs } from './procedures.js';
+import { isChunk, rangeAt } from './ranges.js';
+import { runAfter } from './runs.js';
 import { sizesAfter, summedTotals } from './sizes.js';
-/** @import { Run } from './conclusions.js' */
+/** @import { Run } from './runs.js' */
 /** @import { Rollback } from './rollbacks.js' */
 /** @import { Reply } from './routes.js' */
 /** @import { Size } from './sizes.js' */
@@ -139,29 +140,6 @@ export function lastAt(list, at) {
     else high = middle;
   }
   return low - 1;
-}
-
-/** The number of the range that has a key. @param {Range[]} ranges @param {Key} key */
-export function rangeAt(ranges, key) {
-  let low = 0, high = ranges.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (ranges[middle].min[0] <= key[0]) low = middle + 1;
-    else high = middle;
-  }
-  return Math.max(0, low - 1);
-}
-
-/** Returns true if a request concerns a chunk. @param {Request} ask @param {Range} r @param {Range | undefined} next */
-export function overlaps(ask, r, next) {
-  if (!ask.from || !ask.to) return true;
-  return (!next || ask.from[0] < next.min[0]) && (ask.to[0] === ask.from[0] ? ask.to[0] >= r.min[0] : ask.to[0] > r.min[0] || ask.from[0] === r.min[0]);
-}
-
-/** Returns false if a split or a merge has changed these bounds. @param {Range[]} ranges @param {Key} min @param {Key} max */
-function isChunk(ranges, min, max) {
-  const i = rangeAt(ranges, min);
-  return ranges[i].min[0] === min[0] && (ranges[i + 1] ? ranges[i + 1].min[0] === max[0] : max[1] === 'Max');
 }
 
 /** A collection counts as migrating for this time, which exceeds the interval between the balancer's rounds. */

@@ -1,7 +1,8 @@
 // What moves: requests fall from the router, ranges go from one shard to another.
 import { heldMigration, lastingMigrations } from './holds.js';
 import { drawArrow } from './marks.js';
-import { askTimes, lastAt, overlaps, rangeAt, staleTimes, stepTimes } from './state.js';
+import { overlaps, rangeAt } from './ranges.js';
+import { askTimes, lastAt, staleTimes, stepTimes } from './state.js';
 import { rangeText, size } from './words.js';
 /** @import { Picture, Row, Space } from './map.js' */
 /** @import { Collection, Key, Move, Request } from './state.js' */
