@@ -281,12 +281,35 @@ static bool find_range(struct operation *op, struct view *v, struct error *err) 
   return find_all(op, v, "range", arena_printf(op->arena, "{'$gte':%d,'$lt':%d}", from, to), err);
 }
 
+// Returns the next chunk after `i` that another shard owns, wrapping around. Returns `i` if one shard owns all chunks.
+static size_t next_on_other_shard(const struct owned_list *l, size_t i) {
+  size_t next = (i + 1) % l->n;
+  while (next != i && !strcmp(l->ranges[next].shard, l->ranges[i].shard)) next = (next + 1) % l->n;
+  return next;
+}
+
+// Puts the three largest orders on alternating shards, so that the router has rows to merge. Each run replaces them,
+// because their chunks may have migrated.
+static bool plant_largest_orders(struct operation *op, struct view *v, struct error *err) {
+  enum { PLANTED = 3, LOWEST = 21480, STEP = 1735 }; // random_total() stays below 21,000
+  struct owned_list l;
+  if (!read_ranges(op, v, &l, err) ||
+      !RUN(VIEW_DB, "{'delete':'orders','deletes':[{'q':{'total':{'$gte':%d}},'limit':0}]}", LOWEST))
+    return false;
+  size_t chunk = 0;
+  for (int i = 0; i < PLANTED; i++, chunk = next_on_other_shard(&l, chunk))
+    if (!RUN(VIEW_DB, "{'insert':'orders','documents':[{'_id':%lld,'customerId':%d,'status':'open','total':%d}]}",
+             -(long long)(clock_wall_ms() * PLANTED + i), (int)l.ranges[chunk].middle, LOWEST + i * STEP))
+      return false;
+  return true;
+}
+
 // The event "merged" has the rows that the client has received.
 static bool find_without_key(struct operation *op, struct view *v, struct error *err) {
   const bson_t *reply;
   bson_t *sort = arena_bson(op->arena);
   BSON_APPEND_INT32(sort, "total", -1);
-  if (!refresh_router(op, v, err) ||
+  if (!refresh_router(op, v, err) || !plant_largest_orders(op, v, err) ||
       !demo_command(op, v, VIEW_DB, &reply, err,
                     "{'find':'orders','filter':{'status':'open'},'sort':{'total':-1},'limit':3,'singleBatch':true,"
                     "'comment':'live view: all'}"))
