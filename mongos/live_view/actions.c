@@ -62,9 +62,13 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
     view_choose(v, ns);
     return true;
   }
-  if (!strcmp(what, "demo")) return demo_start(v, doc_str(order, "name", ""), err);
+  if (!strcmp(what, "demo")) {
+    if (!demo_start(v, doc_str(order, "name", ""), err)) return false;
+    writer_end_lesson(v->writer);
+    return true;
+  }
   if (!strcmp(what, "writer")) {
-    writer_switch(v->writer, doc_bool(order, "on", false));
+    writer_switch(v->writer, doc_bool(order, "on", false), doc_bool(order, "lesson", false));
     return !doc_bool(order, "on", false) || v->demonstrates || demo_start(v, "sample", err);
   }
   bool on = doc_bool(order, "on", false);

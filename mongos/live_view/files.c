@@ -46,6 +46,8 @@ FILE_OF(cards, "cards.js")
 FILE_OF(marks, "marks.js")
 FILE_OF(ranges, "ranges.js")
 FILE_OF(runs, "runs.js")
+FILE_OF(arrows, "arrows.js")
+FILE_OF(overview, "overview.js")
 FILE_OF(rollbacks, "rollbacks.js")
 
 #define SCRIPT(name)                                                                                                   \
@@ -89,6 +91,8 @@ static const struct view_file files[] = {
     SCRIPT(marks),
     SCRIPT(ranges),
     SCRIPT(runs),
+    SCRIPT(arrows),
+    SCRIPT(overview),
     SCRIPT(rollbacks),
 };
 

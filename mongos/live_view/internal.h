@@ -120,7 +120,10 @@ void lookup_start(struct view *v, enum view_lookup which);
 #define VIEW_HASHED VIEW_DB ".hashed"
 struct writer *writer_new(struct view *v);
 void writer_free(struct writer *w);
-void writer_switch(struct writer *w, bool on);
+// Starts or stops the writer. If the user has already started it, `for_lesson` has no effect.
+void writer_switch(struct writer *w, bool on, bool for_lesson);
+// Stops the writer if it was started for a lesson.
+void writer_end_lesson(struct writer *w);
 // Makes the writer start no further order while `suspended` is true.
 void writer_suspend(struct writer *w, bool suspended);
 // Keeps away from two shards, so that they tell nobody how old the router's map is; NULL, NULL: from none.

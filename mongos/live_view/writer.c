@@ -49,6 +49,7 @@ struct writer {
   int64_t sent, acknowledged, failed, checked, lost;
   unsigned next_check; // the loop whose orders are looked for
   bool suspended;
+  bool for_lesson; // a lesson has started the writer, and the next lesson stops it
   char *avoided[2];
 };
 
@@ -350,9 +351,14 @@ static void begin(struct writer *w) {
   (void)operation_start(w->view->rt->loop, "viewWriter", keep_books, w);
 }
 
-void writer_switch(struct writer *w, bool on) {
+void writer_switch(struct writer *w, bool on, bool for_lesson) {
+  w->for_lesson = for_lesson && (w->for_lesson || !w->on);
   w->on = on;
   if (on) begin(w);
+}
+
+void writer_end_lesson(struct writer *w) {
+  if (w->for_lesson) w->on = false;
 }
 
 void writer_suspend(struct writer *w, bool suspended) {

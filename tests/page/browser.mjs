@@ -58,9 +58,9 @@ export async function sees(text, picture, where = '#what') {
 /** Presses a button and sees what it does, however short: the page looks for it from before. */
 export const tries = (button, ...expected) => Promise.all([sees(...expected), press(button)]);
 
-/** Waits until the page has drawn again. It skips frames on a slow machine, so the wait is for a call of its canvas. */
+/** Waits until the page has drawn again. It skips frames on a slow machine, so the wait is for a call of the timeline's canvas. */
 export const redrawn = () => page.evaluate(async () => {
-  const g = document.getElementById('space').getContext('2d'), drawn = () => new Promise(resolve => {
+  const g = document.getElementById('line').getContext('2d'), drawn = () => new Promise(resolve => {
     g.clearRect = (...area) => { delete g.clearRect; g.clearRect(...area); resolve(); };
   });
   await drawn().then(drawn);
@@ -108,6 +108,16 @@ export async function snapSizes(name) {
     await page.emulateMedia({ colorScheme });
     await redrawn();
     await snap(`${name}-${width}`);
-    assert.deepEqual(await page.locator('#names .member, #names .head').evaluateAll(all => all.filter(e => e.scrollWidth > e.clientWidth + 1).map(e => e.textContent)), []);
+    assert.deepEqual(await page.locator('#map .member, #map .head').evaluateAll(all => all.filter(e => e.scrollWidth > e.clientWidth + 1).map(e => e.textContent)), []);
+  }
+}
+
+/** Takes a screenshot in each theme. */
+export async function snapThemes(name) {
+  await page.mouse.move(0, 0);
+  for (const theme of ['dark', 'light']) {
+    if (await page.locator('html').getAttribute('data-theme') !== theme) await page.locator('#theme').dispatchEvent('click');
+    await redrawn();
+    await snap(`${name}-${theme}`);
   }
 }

@@ -51,7 +51,7 @@ export const steps = {
   'nothing is sharded': async () => {
     cluster = await startCluster(3, 3);
     await open(cluster.port);
-    await sees('No collection is sharded yet', 'empty');
+    await sees('No collection is sharded yet', 'empty', '#why');
   },
   'others are kept out': async () => checkGuards(cluster.port, await page.locator('meta[name=token]').getAttribute('content')),
   'the sample data': async () => {
@@ -76,7 +76,7 @@ export const steps = {
     await happened('Writes were blocked');
   },
   'an old map': async () => {
-    await tries('Use a stale router', 'StaleConfig', 'old-map', '#why');
+    await tries('Make a router stale', 'StaleConfig', 'old-map', '#why');
     await sees('refreshes its routing table');
   },
   'an increasing key': () => tries('Increasing key', 'An increasing shard key overloads one shard', 'increasing-key'),

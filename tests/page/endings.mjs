@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../support/cluster.mjs';
 import { until } from '../support/wait.mjs';
-import { counts, happened, isHealthy, open, order, page, press, redrawn, says, sees, snap, textOf } from './browser.mjs';
+import { counts, happened, isHealthy, open, order, page, press, redrawn, says, sees, snap, snapThemes, textOf } from './browser.mjs';
+import { checkOverlaps } from './overlaps.mjs';
 
 const shards = Number(process.env.SHARDS ?? 2), laptop = { width: 1366, height: 650 }, phone = { width: 390, height: 664 }, usualWindow = page.viewportSize();
 /** Exceeds the animation of a request. */
@@ -11,26 +12,8 @@ const settleMs = 4000;
 let cluster, client, settings;
 const config = (name, filter) => client.db('config').collection(name).find(filter).toArray();
 
-async function snapThemes(name) {
-  await page.mouse.move(0, 0);
-  for (const theme of ['dark', 'light']) {
-    if (await page.locator('html').getAttribute('data-theme') !== theme) await page.locator('#theme').dispatchEvent('click');
-    await redrawn();
-    await snap(`${name}-${theme}`);
-  }
-}
-
-/** Returns the pairs of cards that overlap, and the cards that leave the map. */
-const misplacedCards = () => page.evaluate(() => {
-  const cards = [...document.querySelectorAll('.card')];
-  const map = document.getElementById('space').getBoundingClientRect(), boxes = cards.map(card => card.getBoundingClientRect());
-  const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom - 2 && b.top < a.bottom - 2;
-  return cards.filter((_, i) => boxes[i].left < map.left || boxes[i].right > map.right + 1 || boxes.some((other, n) => n !== i && overlap(boxes[i], other)))
-    .map(card => card.textContent);
-});
-
-/** Waits for a conclusion, and checks that it stays and that the map fits. */
-async function concludes(name, text) {
+/** Waits for a conclusion, and checks that it stays, that the map fits, and that nothing covers the map. */
+async function concludes(name, text, arrows) {
   await says('#sentence', text);
   await counts('#demos button:disabled', 0);
   await page.waitForTimeout(settleMs);
@@ -39,14 +22,14 @@ async function concludes(name, text) {
     await snapThemes(`end-${name.toLowerCase().replaceAll(' ', '-')}-${size.width}`);
     const { y, height } = await page.locator('.shard-row').nth(1).boundingBox();
     assert.ok(y + height <= size.height, `The second shard ends at ${y + height}.`);
-    if (shards === 2) assert.deepEqual(await misplacedCards(), []);
+    await checkOverlaps(arrows);
   }
   await says('#sentence', text);
   assert.ok(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), 'The page fits into the window.');
 }
 
-/** Waits until the card on a shard's row matches, and returns the match. Without a shard, it reads the router's card. */
-const card = (pattern, on = '') => until(async () => pattern.exec((await page.locator(`.card[data-on="${on}"]`).allTextContents()).join()), `a card with ${pattern}`);
+/** Waits until the card on a shard's row matches, and returns the match. Without a shard, it reads the side panel. */
+const card = (pattern, on = '') => until(async () => pattern.exec((await page.locator(on ? `.card[data-on="${on}"]` : '#lesson').allTextContents()).join()), `a card with ${pattern}`);
 const number = text => Number(text.replaceAll(',', ''));
 
 /** Returns the chunks of live_view.orders, with each one's version as text. */
@@ -61,11 +44,11 @@ async function matches(name, filter) {
   return Object.fromEntries(executionStats.executionStages.shards.map(s => [s.shardName, s.nReturned]));
 }
 
-/** Checks the cards of the shards that a query has reached, and returns their number. */
+/** Checks the replies of the shards that a query has reached, and returns their number. */
 async function checkReplies() {
   const [, from, to] = await card(/customerId: (?:\{\$gte: )?(\d+)(?:, \$lt: (\d+))?/);
   const expected = Object.entries(await matches('orders', { customerId: to ? { $gte: Number(from), $lt: Number(to) } : Number(from) }));
-  for (const [shard, n] of expected) assert.equal(number((await card(/returned ([\d,]+) doc/, shard))[1]), n);
+  for (const [shard, n] of expected) assert.equal(number((await card(new RegExp(`${shard} read .*? returned ([\\d,]+) doc`)))[1]), n);
   return expected.length;
 }
 
@@ -101,12 +84,12 @@ async function checkScale(ns) {
   return bytes;
 }
 
-/** Returns the step for a demonstration. `during` runs before its conclusion, and `after` follows it. */
-const demo = (name, conclusion, { during, after } = {}) => ({
+/** Returns the step for a demonstration. `during` runs before its conclusion, and `after` follows it. The map must have at least `arrows` arrows. */
+const demo = (name, conclusion, { during, after, arrows } = {}) => ({
   [`the end of “${name}”`]: async () => {
     await press(name);
     await during?.();
-    await concludes(name, conclusion);
+    await concludes(name, conclusion, arrows);
     await after?.();
   },
 });
@@ -125,6 +108,7 @@ const wasHeld = () => happened('including the time for which it was held');
 async function finishWalk() {
   await says('#why', 'Step 1 of');
   await snap('walk');
+  await checkOverlaps();
   await page.setViewportSize(phone);
   await redrawn();
   await snap('walk-390');
@@ -139,7 +123,7 @@ export async function stop() {
 }
 
 export const steps = {
-  'the map gets most of the window, and the failures come first': async () => {
+  'the map gets most of the window, and two demonstrations come first': async () => {
     cluster = await launchCluster({ shards, members: 3, routers: 2, waitsForElections: true });
     client = new MongoClient(`mongodb://127.0.0.1:${cluster.port - 1}/`);
     settings = await config('settings');
@@ -149,7 +133,7 @@ export const steps = {
     await concludes('Load sample data', 'All members are healthy');
     const map = await page.locator('#map').boundingBox();
     assert.ok(map.width * map.height > (laptop.width * laptop.height) / 2, `The map has ${map.width} by ${map.height} pixels.`);
-    assert.deepEqual(await page.locator('#demos').getByRole('button').allTextContents(), ['Kill a primary', 'Pause a primary', 'Restart a secondary']);
+    assert.deepEqual(await page.locator('#demos').getByRole('button').allTextContents(), ['Kill a primary', 'Make a router stale']);
     await client.db('live_view').collection('orders').findOne(); // the second router becomes stale later
   },
   'the keyboard opens and closes a list': async () => {
@@ -160,38 +144,43 @@ export const steps = {
   },
   'a narrow window folds the controls': async () => {
     await page.setViewportSize(phone);
-    await page.locator('#try').waitFor({ state: 'hidden' });
+    await page.locator('summary').first().waitFor({ state: 'hidden' });
     await press('Controls');
     await snap('controls');
     await press('Find by key');
-    await page.locator('#try').waitFor({ state: 'hidden' });
+    await page.locator('summary').first().waitFor({ state: 'hidden' });
     await page.setViewportSize(laptop);
   },
-  ...demo('Find by key', 'contains the shard key', { after: async () => assert.equal(await checkReplies(), 1) }),
-  ...demo('Find a range', 'restricts the shard key to a range', { after: async () => assert.equal(await checkReplies(), 2) }),
+  ...demo('Find by key', 'contains the shard key', { arrows: 1, after: async () => assert.equal(await checkReplies(), 1) }),
+  ...demo('Find a range', 'restricts the shard key to a range', { arrows: 2, after: async () => assert.equal(await checkReplies(), 2) }),
   ...demo('Find without key', 'is broadcast', {
+    arrows: 2,
     after: async () => {
       const top = await client.db('live_view').collection('orders').find({ status: 'open' }).sort({ total: -1 }).limit(3).toArray();
-      assert.deepEqual((await page.locator('.card[data-on=""] .kept').allTextContents()).map(text => Number.parseInt(text, 10)), top.map(o => o.total));
-      await counts('.card:not([data-on=""]) .kept', 3);
+      const merged = [...(await textOf('#lesson')).matchAll(/(\d+) from (sh\d+)/g)];
+      assert.deepEqual(merged.map(row => Number(row[1])), top.map(o => o.total));
+      assert.ok(merged[0][2] !== merged[1][2] && merged[1][2] !== merged[2][2], 'The rows come from alternating shards.');
+      await counts('#lesson li .kept', 3);
       await counts('.card .dropped', 3 * Math.min(shards, 6) - 3);
       await counts('#news li', 1); // the earlier demonstrations are folded away
     },
   }),
   ...demo('Migrate a chunk', 'has migrated to', {
+    arrows: 1,
     after: async () => {
       const moved = (await chunks()).find(c => c.lastmod.t === 2 && c.lastmod.i === 0);
-      await card(/Recipient owns it with chunk version 2\|0/, moved.shard);
+      await says('#lesson', `${moved.shard} owns it with chunk version 2|0`);
     },
   }),
-  ...demo('Use a stale router', 'The client saw no error', {
+  ...demo('Make a router stale', 'The client saw no error', {
+    arrows: 3,
     after: async () => {
-      const [, donor] = await card(/Outdated row of the router: .*? on (\w+)/), all = await chunks();
-      const [, sent, wanted] = await card(/1 \w+: StaleConfig The router sent shard version (\S+), but \w+ has (\S+)\./);
+      const [, donor] = await card(/Outdated entry: .*? on (\w+)/), all = await chunks();
+      const [, sent, wanted] = await card(/1 \w+ replied StaleConfig The router sent shard version (\S+), but \w+ has (\S+)\./);
       assert.equal(wanted, all.find(c => c.shard === donor)?.version ?? '0|0');
       assert.notEqual(sent, wanted);
-      assert.deepEqual((await card(/2 Router refreshed Collection version (\S+) → (\S+),/)).slice(1), ['2|1', all[0].version]);
-      const [, customer, owner, returned] = await card(/customerId: (\d+).*3 Retried on (\w+) .* returned (\d+) doc/);
+      const [, customer, owner, accepted, returned] = await card(/customerId: (\d+).*3 The router retried on (\w+) .* version (\S+) and returned (\d+) doc/);
+      assert.equal(accepted, all.find(c => c.shard === owner).version);
       assert.deepEqual(await matches('orders', { customerId: Number(customer) }), { [owner]: Number(returned) });
     },
   }),
@@ -206,12 +195,13 @@ export const steps = {
     after: async () => {
       await cluster.continue();
       await concludes('a pause that has ended', 'has replaced it as the primary');
-      await card(/paused → no primary for .* is back as a secondary/, 'sh1');
+      await card(/paused → no primary for/, 'sh1');
+      await card(/is back as a secondary/);
       await press('Stop writer');
       await isHealthy();
     },
   }),
-  ...demo('Restart a secondary', 'has since repaired the shard', { after: () => card(/1 .*paused.*2 .*running secondary \S+ succeeded.*3 .*4 .*restarted secondary \S+ failed with \w+/, 'sh1') }),
+  ...demo('Restart a secondary', 'has since repaired the shard', { after: () => card(/1 .*paused.*2 .*running secondary \S+ succeeded.*3 .*4 .*restarted secondary \S+ failed with \w+/) }),
   ...demo('Split a chunk', 'The chunk was split', {
     during: () => counts('#as-text td:last-child:not(:empty)', 7), // the earlier pauses must not suspend the measurements
     after: () => card(/Split at 580 500 – Max → 500 – 580 580 – Max/),

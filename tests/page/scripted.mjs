@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { launchCluster } from '../support/cluster.mjs';
 import { counts, isHealthy, member, open, page, press, says, sees, snapSizes, textOf } from './browser.mjs';
 import { composeEvents, probe, rollback, router, routers, verdict } from './events.mjs';
+import { checkOverlaps } from './overlaps.mjs';
 
 let cluster;
 const stream = 'export const connection = {}, order = () => null, listen = onEvent => { globalThis.emit = onEvent; };';
@@ -34,6 +35,15 @@ export const steps = {
       await snapSizes(`compose-${shards}`);
     }
   },
+  'the first screen has room for the same names': async () => {
+    for (const shards of [12, 2]) {
+      await open(cluster.port);
+      await emit(...composeEvents(shards).filter(e => !e.ns), { type: 'collections', names: [] });
+      await counts('#overview .member', 3 * shards + 5);
+      await snapSizes(`compose-first-${shards}`);
+    }
+    await openCompose(2);
+  },
   'several faults fit, and an application’s name stays text': async () => {
     const app = '<img src=x> `ls`', timers = [{ fault: 'stall', endsAtMs: Date.now() + 600000 }];
     await emit(probe('sh2', 'a', 'primary', { clientCuts: [{ app }], delayMs: 200, jitterMs: 150 }));
@@ -54,6 +64,7 @@ export const steps = {
     await says('#cards', 'rolled back on shardlet-sh1a');
     await counts('img', 0);
     await snapSizes('rollback');
+    await checkOverlaps();
     await openCompose(2);
   },
   'the advice names the container': async () => {

@@ -101,8 +101,9 @@ test('a new demonstration does not wait for the animations of the previous one',
   assert.deepEqual([2999, 3000].map(at => history.collection(at, ns).chunks), [1, 2]);
 });
 
-/** Returns the text of each card by its row. The router's card has the key ''. */
-const cardsOf = lesson => Object.fromEntries(lesson.cards.map(card => [card.on ?? '', card.lines.flat().map(([text]) => text).join(' ')]));
+const textOf = lines => lines.flat().map(([text]) => text).join(' ');
+/** Returns the text of each card by its row. The side panel's card has the key ''. */
+const cardsOf = lesson => Object.fromEntries(lesson.cards.map(card => [card.on ?? '', textOf(card.lines)]));
 const request = (name, legs, more) => ({ type: 'request', op: 'find', text: '{}', demo: name, us: 900, legs: legs.map(([shard, result]) => [shard, 0, 1, result ?? 'ok']), ...more });
 
 test('the counts of inserts stay after the history has forgotten their requests', () => {
@@ -123,8 +124,8 @@ test('a merge tells equal values apart by their documents', () => {
   const history = oneChunk(), replies = [{ shard: 'sh1', documents: 2, rows: [['a', '9'], ['b', '7']] }, { shard: 'sh2', documents: 2, rows: [['c', '7'], ['d', '1']] }];
   add(history, 2000, demo('all', 'begins'), { type: 'show' }, request('all', [['sh1'], ['sh2']], { replies }), { type: 'merged', options: '', rows: [['a', '9'], ['c', '7']] });
   const lesson = routeLesson(history.asks[0], Infinity, history.moment(2000), history.collection(2000, ns));
-  assert.match(cardsOf(lesson)[''], /kept 2 of 4: 9 from sh1 7 from sh2$/);
-  assert.deepEqual(lesson.cards.slice(1).map(card => card.lines[0].slice(2).map(([, style]) => style)), [['kept', 'dropped'], ['kept', 'dropped']]);
+  assert.match(textOf(lesson.result), /kept 2 of 4 9 from sh1 7 from sh2$/);
+  assert.deepEqual(lesson.steps[1].lines.map(line => line.slice(1).map(([, style]) => style)), [['kept', 'dropped'], ['kept', 'dropped']]);
 });
 
 test('a stale request keeps the outdated row after the refresh', () => {
@@ -132,9 +133,9 @@ test('a stale request keeps the outdated row after the refresh', () => {
   add(history, 2000, demo('old', 'begins'), { type: 'show' }, { type: 'router_map', version: [1, 0] }, migration(0).map);
   add(history, 3000, request('old', [['sh1', 'stale'], ['sh2']], { replies, from: key(0), to: key(0) }), { type: 'router_map', version: [2, 1] });
   const lessonAt = step => routeLesson(history.asks[0], step, history.moment(Infinity), history.collection(Infinity, ns));
-  assert.deepEqual([1, Infinity].map(step => lessonAt(step).steps.map(({ on }) => on)), [['sh1'], ['sh1', 'config', 'sh2']]);
-  const text = lessonAt(Infinity).cards.flatMap(card => card.lines.flat()).map(([part]) => part).join(' ');
-  assert.match(text, /Min – 1 on sh1 chunk version 1\|0 1 .*shard version 1\|0, but sh1 has 2\|1\. 2 .* 1\|0 → 2\|1.* 3 Retried on sh2 With shard version 2\|0/);
+  assert.deepEqual([1, Infinity].map(step => lessonAt(step).steps.map(({ places }) => places[0].on)), [['sh1'], ['sh1', 'config', 'sh2']]);
+  const { cards, steps } = lessonAt(Infinity), text = textOf([...cards, ...steps].flatMap(({ lines }) => lines));
+  assert.match(text, /Min – 1 on sh1 The router sent shard version 1\|0, but sh1 has 2\|1\. .* sh2 accepted shard version 2\|0/);
 });
 
 test('a failover is drawn from its detection on, and stays after the member has returned', () => {
@@ -144,7 +145,8 @@ test('a failover is drawn from its detection on, and stays after the member has 
   add(history, 3200, probe('sh1', 'b', 'primary', { term: 3 }));
   add(history, 4000, probe('sh1', 'a', 'secondary', { term: 3 }));
   assert.equal(lessonOf(history, 2900, ns), null);
-  assert.match(cardsOf(lessonOf(history, 5000, ns)).sh1, /no primary for at most 200 ms → shardlet-sh1b elected for term 3 shardlet-sh1a is back as a secondary/);
+  assert.match(cardsOf(lessonOf(history, 5000, ns)).sh1, /no primary for at most 200 ms → shardlet-sh1b elected for term 3/);
+  assert.match(cardsOf(lessonOf(history, 5000, ns))[''], /shardlet-sh1a is back as a secondary/);
 });
 
 test('the modules of the page import each other without a cycle', () => {

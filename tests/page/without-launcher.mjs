@@ -79,7 +79,7 @@ export const steps = {
     await (await until(() => cluster.daemons.find(d => d.exit), 'a secondary has exited')).start(); // as a restart policy does
     delete process.env.SHARDLET_RUN_PREFIX;
     await says('#why', 'has since repaired the shard');
-    assert.match(await textOf('#cards'), /running secondary \S+ succeeded.*restarted secondary \S+ failed/);
+    assert.match(await textOf('#lesson'), /running secondary \S+ succeeded.*restarted secondary \S+ failed/);
     await counts('.member.secondary', 2);
   },
   'an isolated primary accepts writes, and rolls them back': async () => {

@@ -1,6 +1,6 @@
 // The page: time goes on, and each picture shows the cluster as it was then.
 import { demoAdvice, processCommand, usesBalancer } from './advice.js';
-import { drawCards } from './cards.js';
+import { drawCaptions, drawLesson } from './cards.js';
 import { conclusionOf } from './conclusions.js';
 import { targetOf } from './daemons.js';
 import { closeDemoLists, demoButtons } from './demos.js';
@@ -12,8 +12,9 @@ import { Space } from './map.js';
 import { drawNames } from './members.js';
 import { canAct, openMenu } from './menu.js';
 import { reason, shapeText, shardsReached, wasRetried } from './operations.js';
+import { drawOverview, overviewLesson } from './overview.js';
 import { drawLookup, lookups, openTab, panel } from './panel.js';
-import { commitProcedure, holdProcedure, migrationProcedure, migrationSteps, reshardingProcedure, walkProcedure } from './procedures.js';
+import { commitProcedure, holdProcedure, migrationProcedure, migrationSteps, procedureLesson, reshardingProcedure, walkProcedure } from './procedures.js';
 import { rollbackCards } from './rollbacks.js';
 import { routeLesson } from './routes.js';
 import { askTimes, History, isOfUser, lastAt, migratingElsewhere, staleTimes, storyMs } from './state.js';
@@ -45,6 +46,7 @@ const panelMs = 250, mapLoadMs = 700, mostFaults = 6;
 let panelDrawnAt = 0;
 /** The event list starts at this time, so that a demonstration begins with an empty one. */
 let newsSince = 0;
+let actionCount = 0;
 
 let noticeTimer = 0;
 /** Shows a message. If it contains a command, it stays until the user closes it. @param {string | null} text */
@@ -61,6 +63,7 @@ const act = async what => notice(await order(what));
 /** Ends the conclusion of the previous action. @param {Partial<Run>} [run] the new action, if the page words its conclusion itself */
 function beginAction(run) {
   selected = null;
+  actionCount++;
   history.add({ type: 'page_action', at: Date.now() + time.offset, run: run && { ns, ...run } });
 }
 
@@ -248,10 +251,10 @@ function showFigures(moment) {
 }
 
 function showButtons() {
-  const live = history.moment(Infinity), has = !!live.collections?.length || !!ns;
-  renew($('demos'), has, () => (has ? demoButtons(startDemo) : [button('Load sample data', () => startDemo('sample'), 'first')]));
-  for (const b of $('demos').querySelectorAll('button')) b.toggleAttribute('disabled', !!live.demo);
-  $('writer').hidden = !has;
+  const live = history.moment(Infinity);
+  for (const b of [...$('demos').querySelectorAll('button'), $('sample')]) b.toggleAttribute('disabled', !!live.demo || !live.hello);
+  $('sample').hidden = !!ns;
+  $('writer').hidden = !ns;
   // The writer needs the sample data, which cannot be loaded during these demonstrations.
   $('writer').toggleAttribute('disabled', usesBalancer(live.demo ?? '') && !live.collections?.includes('live_view.orders'));
   say($('writer'), live.writer?.on ? 'Stop writer' : 'Start writer');
@@ -294,6 +297,30 @@ function withRollbacks(lesson, moment) {
   return cards.length ? { ...lesson, cards: [...(lesson?.cards ?? []).filter(card => !cards.some(c => c.on === card.on)), ...cards] } : lesson;
 }
 
+/** Returns true if the overview replaces the map. While a routing table loads, the view does not change. @param {Moment} moment @param {Collection | null} c */
+function showsOverview(moment, c) {
+  if (c) return false;
+  return ns ? !$('overview').hidden : !!moment.collections || !moment.config;
+}
+
+/** @param {Picture} p @param {boolean} overview */
+function showPicture(p, overview) {
+  $('overview').hidden = !overview;
+  $('names').hidden = $('keys').hidden = overview;
+  renew($(overview ? 'names' : 'overview'), null, () => []); // each daemon has only one button
+  if (overview) {
+    $('map').className = '';
+    drawOverview($('overview'), p);
+    drawLesson($('lesson'), p.lesson, false);
+    return;
+  }
+  space.layOut(p.moment, p.collection, drawNames($('names'), p.moment, p.collection));
+  const crossed = !!p.ask || p.lesson?.moves?.length === 1; // these arrows would cross the captions
+  const captioned = drawCaptions($('cards'), space, (!crossed && p.lesson?.cards) || []) && !crossed;
+  space.draw(p);
+  drawLesson($('lesson'), p.lesson, captioned);
+}
+
 /** @param {number} now */
 function draw(now) {
   const wall = turnClock(now), { at } = time, moment = history.moment(at), collection = history.collection(at, ns);
@@ -304,12 +331,10 @@ function draw(now) {
   const step = move ? moveStep(move, at)[0] : 0, askStep = ask ? stepAt(ask.legs.some(l => l[3] === 'stale') ? staleTimes : askTimes, at - ask.begins)[0] : 0;
   const route = !move && conclusion?.ask && conclusion.ask.begins <= at ? conclusion.ask : null;
   const query = ask ?? route, busy = procedure?.names.length || procedure?.labels.length;
-  const lesson = withRollbacks(query ? collection && routeLesson(query, ask ? askStep : Infinity, moment, collection) : busy ? null : lessonOf(history, at, ns), moment);
-  /** @type {Picture} */
-  const picture = { history, at, clock: at, moment, collection, ns, move, ask: query, still: still.matches, procedure, lesson };
-  space.layOut(moment, collection, drawNames($('names'), moment, collection));
-  space.draw(picture);
-  drawCards($('cards'), space, lesson);
+  const overview = showsOverview(moment, collection);
+  const lesson = busy ? procedureLesson(procedure) : overview ? overviewLesson
+    : query ? collection && routeLesson(query, ask ? askStep : Infinity, moment, collection) : lessonOf(history, at, ns);
+  showPicture({ history, at, clock: at, moment, collection, ns, move, ask: query, still: still.matches, lesson: withRollbacks(lesson, moment) }, overview);
   line.draw(history, Math.max(at, time.live ? at : wall), at, history.news(time.live ? at : wall, ns), space.colours);
   showHeadline({ moment, collection, move: replayed ? null : move, step, ask, askStep, at, showing: ns, procedure, moved, conclusion });
   showBar(moment, collection);
@@ -328,7 +353,7 @@ function draw(now) {
 
 let menuMember = '';
 function closeMenu() {
-  if ($('menu').contains(document.activeElement)) /** @type {HTMLElement | null} */ ($('names').querySelector(`[data-member="${CSS.escape(menuMember)}"]`))?.focus();
+  if ($('menu').contains(document.activeElement)) /** @type {HTMLElement | null} */ ($('map').querySelector(`[data-member="${CSS.escape(menuMember)}"]`))?.focus();
   $('menu').hidden = true;
 }
 /** Shows or hides the controls that a narrow window folds away. @param {boolean} open */
@@ -357,14 +382,18 @@ async function actOn(action, d, concludes = false) {
   const restart = moment.hello.container ? `If its container has a restart policy, ${moment.hello.kubectl ? 'Kubernetes' : 'Docker'} restarts it.` : 'To restart it, use its original command line.';
   return notice({ kill: `${d.name} exits now. ${restart}`, pause: `${d.name} pauses for five seconds.` }[action] ?? null);
 }
-/** Starts the writer, waits until its writes arrive, and then fails the first shard's primary. @param {string} action */
+/**
+ * Starts the writer, waits for the sample data and the first writes, and then fails the first shard's primary.
+ * Another action of the user cancels the wait. @param {string} action
+ */
 async function failPrimary(action) {
-  const acknowledged = () => history.moment(Infinity).writer?.acknowledged ?? 0, enough = acknowledged() + 30, until = Date.now() + 60000;
-  const refusal = await order({ do: 'writer', on: true });
+  const live = () => history.moment(Infinity), acknowledged = () => live().writer?.acknowledged ?? 0;
+  const enough = acknowledged() + 30, until = Date.now() + 60000, ownAction = actionCount;
+  const refusal = await order({ do: 'writer', on: true, lesson: true });
   if (refusal) return notice(refusal);
-  const canWrite = () => primaryOf(history.moment(Infinity), shardsOf(history.moment(Infinity))[0]);
-  while (acknowledged() < enough && Date.now() < until && canWrite()) await new Promise(resolve => { setTimeout(resolve, 100); });
-  return failPrimaryOf(shardsOf(history.moment(Infinity))[0], action);
+  const canWrite = () => !live().surveyed || primaryOf(live(), shardsOf(live())[0]);
+  while ((live().demo || acknowledged() < enough) && Date.now() < until && canWrite()) await new Promise(resolve => { setTimeout(resolve, 100); });
+  return ownAction === actionCount ? failPrimaryOf(shardsOf(live())[0], action) : undefined;
 }
 /** @param {string} shard @param {string} action */
 function failPrimaryOf(shard, action) {
@@ -373,7 +402,7 @@ function failPrimaryOf(shard, action) {
   if (canAct(moment, action, primary)) return actOn(action, primary, true);
   return notice(`The primary of ${shard} is ${primary.name}. To ${action} it, run \`${processCommand(moment, action, primary)}\``);
 }
-$('names').onclick = e => {
+$('map').onclick = e => {
   const mark = /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (e.target).closest('[data-member]')), moment = history.moment(Infinity);
   const member = mark && daemonsOf(moment).find(d => d.name === mark.dataset.member);
   if (!member) return;
@@ -407,6 +436,8 @@ $('live').onclick = goLive;
 $('theme').onclick = turnTheme;
 $('fold').onclick = () => unfold($('fold').ariaExpanded !== 'true');
 $('earlier').onclick = () => { newsSince = 0; };
+$('demos').append(...demoButtons(startDemo));
+$('sample').onclick = () => startDemo('sample');
 $('writer').onclick = () => act({ do: 'writer', on: !history.moment(Infinity).writer?.on });
 $('balancer').onclick = () => act({ do: 'balancer', on: !history.moment(Infinity).balancer });
 $('collection').onchange = () => choose(/** @type {HTMLSelectElement} */ ($('collection')).value, true);

@@ -1,5 +1,6 @@
 // The column to the right of the map: each shard's size as a bar, the balancer's threshold, and the write rates.
 // The demonstrations of shard keys show their inserts instead. A narrow map has each bar below its row.
+import { clearPart } from './arrows.js';
 import { thresholdOf } from './sizes.js';
 import { lastAt } from './state.js';
 import { count, many, primaryOf, size } from './words.js';
@@ -30,7 +31,7 @@ function drawThresholdMark(s, x, top, h) {
 
 /** @param {Space} s @param {string} title @param {string[]} lines @param {boolean} marked true if the bars have the threshold's mark */
 function drawLegend(s, title, lines, marked) {
-  const x = s.width + margin, top = Math.max(12, s.rows[0].y - 10 - lines.length * lineHeight);
+  const x = s.width + margin, top = Math.max(12, s.rows[0].top - 10 - lines.length * lineHeight);
   s.write(title, x, top, { bold: true });
   if (marked) drawThresholdMark(s, x + 1, top + 6, 2 * lineHeight - 4);
   lines.forEach((line, i) => s.write(line, x + (marked ? 8 : 0), top + (i + 1) * lineHeight, { colour: s.colours.quiet }));
@@ -47,7 +48,10 @@ function barOf(s, row) {
 function drawBar(s, row, text, share, colour) {
   const { x, y, w, h, high } = barOf(s, row);
   if (s.barsWidth) s.write(text, x, y - (high ? 7 : 3), { bold: high, px: high ? 14 : 11 });
-  else s.write(text, 1, y + h + 1, { bold: true, px: 11 });
+  else {
+    const clear = clearPart(s.pointers, { x: 0, y, w: textWidth, h });
+    s.write(text, clear.x + 1, y + h + 1, { bold: true, px: 11, most: clear.w < textWidth ? clear.w - 1 : Infinity });
+  }
   s.box(x, y, w, h, { fill: s.colours.empty });
   s.box(x, y, share * (w - 6), h, { fill: colour });
 }

@@ -1,13 +1,13 @@
-// Lays the cards of a lesson over the map. They are HTML, so that their text wraps and can be read aloud.
+// Shows the text of a lesson in the side panel and in captions above the shards' rows. It is HTML, so that it wraps and can be read aloud.
 import { element, renew } from './dom.js';
 import { preciseDuration, shardsReached } from './operations.js';
 import { many } from './words.js';
-/** @import { Card, Lesson, Span } from './lessons.js' */
+/** @import { Card, Lesson, Part, Step } from './lessons.js' */
 /** @import { Space } from './map.js' */
 /** @import { Request } from './state.js' */
 
-/** In pixels. A card needs `leastRoom` beside its chunk, and otherwise covers it. */
-const margin = 6, leastRoom = 90, pointerWidth = 7;
+/** In pixels. */
+const captionGap = 3, minChunkHeight = 26;
 /** @type {Record<string, [name: string, method: string]>} */
 const bulkMethods = {
   unordered: ['Unordered', 'all shards at once'],
@@ -15,11 +15,18 @@ const bulkMethods = {
   parallel: ['Ordered, in shardlet', 'all shards at once, in a transaction'],
 };
 
+/** @param {Part[][]} lines */
+const paragraphs = lines => lines.filter(parts => parts.length).map(parts => {
+  const p = element('p');
+  p.append(...parts.flatMap(([text, style]) => [element('span', text, style), ' ']));
+  return p;
+});
+
 /** @param {Card} card */
 function cardElement({ on = '', tone, lines }) {
   const div = element('div', '', `card ${tone ?? ''}`);
   div.dataset.on = on;
-  for (const line of lines.filter(parts => parts.length)) div.appendChild(element('p')).append(...line.flatMap(([text, style]) => [element('span', text, style), ' ']));
+  div.append(...paragraphs(lines));
   if (on) div.firstElementChild?.prepend(element('span', on, 'owner'), ' ');
   return div;
 }
@@ -48,7 +55,7 @@ function bulkTable(bulks) {
   const table = element('div', '', 'card bulks'), columns = [false, true].map(slow => bulks.filter(r => r.bulk?.includes('slow') === slow));
   const legend = element('div', '', 'wide'), longestUs = Math.max(...bulks.map(r => r.us));
   legend.append(element('b', 'Time to insert 30 documents'), ' ', element('span', 'call to a shard', 'key'), ' ', element('span', 'transaction’s commit', 'key commit'));
-  table.append(legend, element('span', 'No delay'), element('span', 'One shard replies 50 ms late'));
+  table.append(legend, element('span', 'No delay'), element('span', 'One shard 50 ms late'));
   columns[0].forEach((r, i) => {
     const [kind, ...traits] = String(r.bulk).split(' '), heading = table.appendChild(element('div', '', 'wide method'));
     const [name, method] = Object.hasOwn(bulkMethods, kind) ? bulkMethods[kind] : [kind, ''];
@@ -58,33 +65,35 @@ function bulkTable(bulks) {
   return table;
 }
 
-/** Returns the room on both sides of a range. If possible, a card avoids the rest of the focus. @param {Space} s @param {Span} span @param {Span} focus */
-function roomsBeside(s, span, focus) {
-  const [from, to] = s.edgesOf(span), [first, last] = s.edgesOf(focus);
-  const rooms = [from - pointerWidth, s.width - to - pointerWidth], outer = [from > first ? 0 : rooms[0], to < last ? 0 : rooms[1]];
-  return Math.max(...outer) >= leastRoom ? outer : rooms;
+/** @param {Step[]} steps */
+function stepList(steps) {
+  const list = element('ol');
+  steps.forEach(({ title, lines, tone }, i) => {
+    const item = list.appendChild(element('li', '', `card ${tone ?? ''}`));
+    item.append(element('span', String(i + 1), 'number'), ' ', element('b', title), ' ', ...paragraphs(lines));
+  });
+  return list;
 }
 
-/** @param {HTMLElement} e @param {Card} card @param {Space} s @param {Span | undefined} focus */
-function position(e, { on, tall, beside, over }, s, focus) {
-  const last = s.rows[s.rows.length - 1], bottom = last.y + last.h, row = tall ? { y: s.rows[0].y, h: bottom - s.rows[0].y } : on && s.row(on);
-  e.hidden = !!on && !row;
-  const [from, to] = beside ? s.edgesOf(beside) : [0, s.width], rooms = row && beside ? roomsBeside(s, beside, focus ?? beside) : [0, 0];
-  const side = rooms[1] > rooms[0] ? 1 : 0, aside = rooms[side] >= leastRoom, heading = !!row && !beside && !over;
-  e.dataset.points = heading ? 'row' : aside ? ['right', 'left'][side] : '';
-  e.style.maxWidth = `${heading ? s.width : aside ? rooms[side] : s.width - 2 * margin}px`;
-  const { offsetWidth: w, offsetHeight: h } = e, inset = heading || aside ? 0 : margin;
-  const wanted = aside ? [from - pointerWidth - w, to + pointerWidth][side] : over ? s.xOf(over[0]) + margin : (from + to - w) / 2;
-  e.style.left = `${Math.max(inset, Math.min(s.width - w - inset, wanted))}px`;
-  const top = row ? row.y + Math.min(heading ? 0 : margin, (row.h - h) / 2) : Math.min(s.rows[0].y - h, (s.fallY + s.rows[0].y - h) / 2);
-  e.style.top = `${Math.min(s.height - h, top)}px`;
+/**
+ * Puts each shard's card above its chunks, and shrinks the rows accordingly. Returns false if the rows are too low for that.
+ * @param {HTMLElement} place @param {Space} s @param {Card[]} cards
+ */
+export function drawCaptions(place, s, cards) {
+  const captions = cards.filter(card => card.on && s.row(card.on));
+  renew(place, captions, () => captions.map(cardElement));
+  const elements = /** @type {HTMLElement[]} */ ([...place.children]), heights = elements.map(e => e.offsetHeight + captionGap);
+  const tallest = Math.max(0, ...heights), fits = s.rows.every(row => row.h - tallest >= minChunkHeight);
+  place.style.visibility = fits ? '' : 'hidden';
+  if (fits) s.reserveCaptions(tallest);
+  elements.forEach((e, i) => { e.style.top = `${(s.row(captions[i].on ?? '')?.y ?? 0) - heights[i]}px`; });
+  return fits;
 }
 
-/** @param {HTMLElement} place @param {Space} s @param {Lesson | null} lesson */
-export function drawCards(place, s, lesson) {
-  const { cards = [], bulks, focus } = (s.rows.length && s.places && lesson) || {};
-  renew(place, [cards.map(({ on, tone, lines }) => [on, tone, lines]), bulks?.map(r => r.id)], () => [...cards.map(cardElement), ...(bulks ? [bulkTable(bulks)] : [])]);
-  const elements = /** @type {HTMLElement[]} */ ([...place.children]);
-  cards.forEach((card, i) => position(elements[i], card, s, focus));
-  if (bulks) Object.assign(elements[cards.length].style, { top: `${s.fallY + margin}px`, width: `${s.width}px` });
+/** Fills the side panel. @param {HTMLElement} place @param {Lesson | null} lesson @param {boolean} captioned true if the map shows the shards' cards */
+export function drawLesson(place, lesson, captioned) {
+  const { cards = [], steps = [], result, bulks } = lesson ?? {}, listed = [...cards.filter(card => !card.on), ...cards.filter(card => card.on && !captioned)];
+  renew(place, [listed, steps, result, bulks?.map(r => r.id)], () => [
+    ...listed.map(cardElement), ...(steps.length ? [stepList(steps)] : []), ...(result ? [cardElement({ lines: result })] : []), ...(bulks ? [bulkTable(bulks)] : []),
+  ]);
 }

@@ -1,9 +1,10 @@
-// The buttons of the demonstrations. The failures are always visible, and each other group opens as a list.
+// The buttons of the demonstrations. Two are always visible, and each group of the others opens as a list.
 import { $, button, element } from './dom.js';
 
-const failures = { kill: 'Kill a primary', pause: 'Pause a primary', secondary: 'Restart a secondary' };
+const featured = { kill: 'Kill a primary', old: 'Make a router stale' };
 const groups = {
-  Routing: { key: 'Find by key', range: 'Find a range', all: 'Find without key', old: 'Use a stale router', bulk: 'Bulk inserts' },
+  Failures: { pause: 'Pause a primary', secondary: 'Restart a secondary' },
+  Routing: { key: 'Find by key', range: 'Find a range', all: 'Find without key', bulk: 'Bulk inserts' },
   Chunks: { fill: 'Split a chunk', move: 'Migrate a chunk', balancer: 'Balance a collection', jumbo: 'Jumbo chunk' },
   'Shard keys': { increasing: 'Increasing key', hashed: 'Hashed key' },
   'Step by step': { 'walk-migration': 'Step through a migration', 'walk-commit': 'Step through a commit' },
@@ -32,5 +33,5 @@ export function demoButtons(start) {
     details.append(element('summary', title), group(title, demos, 'list'));
     return details;
   });
-  return [element('b', 'Try a failure'), group('Failures', failures, 'failures'), element('b', 'Explore sharding'), ...lists];
+  return [element('b', 'Try it'), group('First demonstrations', featured, 'featured'), element('b', 'Explore more'), ...lists];
 }

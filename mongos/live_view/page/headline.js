@@ -90,7 +90,8 @@ function calmSentence({ moment, collection: c, showing }) {
       return ['None of your collections is sharded yet', 'Start a demonstration, or select the collection of shardlet watch at the top.'];
     return moment.collections.length
       ? [`Loading the routing table of ${showing}`, 'You can select another collection at the top.']
-      : ['No collection is sharded yet', 'Run sh.shardCollection("shop.orders", {customerId: 1}), or load the sample data.'];
+      : [`Your cluster has ${many(shardsOf(moment).length, 'shard')}`,
+        'No collection is sharded yet. Try a demonstration above, which loads sample data, or run sh.shardCollection().'];
   }
   const draining = moment.cluster?.shards.find((/** @type {any} */ s) => s.draining)?.name, jumbo = c.ranges.filter(r => r.jumbo).length;
   if (draining) {

@@ -1,4 +1,4 @@
-// Computes the annotations that make the map show a demonstration's result. cards.js and marks.js draw them.
+// Computes the annotations that make the map show a demonstration's result. cards.js, arrows.js and marks.js draw them.
 import { outageOf } from './outages.js';
 import { rangeAt, spanOf } from './ranges.js';
 import { thresholdOf } from './sizes.js';
@@ -8,14 +8,16 @@ import { count, duration, isAway, keyText, many, primaryOf, rangeText, shardsOf,
 /** @import { Collection, History, Key, Moment, Range, Request } from './state.js' */
 /**
  * @typedef {[min: Key, max: Key | null]} Span A range of the shard key. Null stands for its end.
- * @typedef {[text: string, style?: 'strong' | 'large' | 'code' | 'chip' | 'kept' | 'dropped' | 'good' | 'bad' | 'old' | 'step' | 'step failed' | 'aside']} Part
- * @typedef {{on?: string, tall?: boolean, beside?: Span, over?: Span, tone?: 'orange' | 'quiet', lines: Part[][]}} Card
- *   A card `on` a shard points at the range `beside` it, starts `over` a range, or else is the heading of the whole row.
- *   A `tall` card lies beside its range across all rows. Any other card lies between the router and the shards.
+ * @typedef {[text: string, style?: 'strong' | 'large' | 'code' | 'chip' | 'kept' | 'dropped' | 'good' | 'bad' | 'old' | 'aside']} Part
+ * @typedef {{on?: string, tone?: 'orange' | 'quiet', lines: Part[][]}} Card
+ *   A card `on` a shard is the caption of its row. Any other card is in the side panel, above the steps.
+ * @typedef {{on: string, span?: Span}} Place `on` is a shard, "config", or "" for the page's router.
+ * @typedef {{title: string, lines: Part[][], places: Place[], tone?: 'orange'}} Step Its text is in the side panel, and its number is at its `places` on the map.
  * @typedef {object} Lesson
  * @property {Card[]} cards
  * @property {Span} [focus] the range that the lesson is about
- * @property {{on: string, tone?: 'orange'}[]} [steps] the places of the numbered steps, each of which is a shard or "config"
+ * @property {Step[]} [steps]
+ * @property {Part[][]} [result] the text below the steps
  * @property {Span} [lookup] the part of the router's table that a query has used
  * @property {{span: Span, old?: Range, now: Range}} [refreshed] the row of the router's table that a refresh has replaced
  * @property {{shard: string, span: Span, tone?: 'orange'}[]} [outlines]
@@ -43,7 +45,7 @@ function insertsLesson({ at, moment, run, c }) {
     return { on: shard, tone: shard === hot ? 'orange' : received[i].length ? undefined : 'quiet', lines: [figures] };
   });
   const ids = `${many(all.length, 'insert')} with the increasing IDs ${all[0].customer} to ${all[all.length - 1].customer}`;
-  cards.push({ lines: [[[ids, 'strong'], [`placed by ${hashed ? 'the hash of the ID' : 'the ID itself'}`]]] });
+  cards.push({ lines: [[[ids, 'strong']], [[`Each dot is an insert. The router placed it by ${hashed ? 'the hash of the ID' : 'the ID itself'}.`]]] });
   return { cards, inserts: { all, hot, counts: Object.fromEntries(shards.map((shard, i) => [shard, received[i].length])) } };
 }
 
@@ -51,14 +53,17 @@ function insertsLesson({ at, moment, run, c }) {
 function splitLesson({ run, c }) {
   const before = run.evidence.beforeChange, i = before ? c.ranges.findIndex(r => !before.ranges.some(old => old.min[0] === r.min[0])) : -1;
   if (!before || i < 1) return null;
-  const whole = rangeAt(before.ranges, c.ranges[i].min), beside = spanOf(before, whole), { shard, min: cut } = c.ranges[i];
+  const whole = rangeAt(before.ranges, c.ranges[i].min), focus = spanOf(before, whole), { shard, min: cut } = c.ranges[i];
   const parts = [i - 1, i].map(n => spanOf(c, n));
   return {
-    cut, focus: beside, outlines: parts.map(span => ({ shard, span })),
-    cards: [
-      { beside, lines: [[[`Split at ${keyText(cut)}`, 'strong'], [rangeText(...beside), 'old'], ['→'], [rangeText(...parts[0]), 'chip'], [rangeText(...parts[1]), 'chip']],
-        [[`The collection version rose from ${before.version.join('|')} to ${c.version.join('|')}.`]]] },
-      { on: shard, beside, lines: [[['keeps both parts', 'strong']], [['No document moved']]] },
+    cut, focus, outlines: parts.map(span => ({ shard, span })),
+    cards: [{ lines: [[[`Split at ${keyText(cut)}`, 'large']], [[rangeText(...focus), 'old'], ['→'], [rangeText(...parts[0]), 'chip'], [rangeText(...parts[1]), 'chip']]] }],
+    steps: [
+      {
+        title: 'The routing table gained a bound', places: [{ on: 'config', span: parts[0] }],
+        lines: [[[`The collection version rose from ${before.version.join('|')} to ${c.version.join('|')}.`]]],
+      },
+      { title: `${shard} keeps both parts`, lines: [[['No document moved.']]], places: parts.map(span => ({ on: shard, span })) },
     ],
   };
 }
@@ -66,12 +71,15 @@ function splitLesson({ run, c }) {
 /** @param {Collection} c @param {Span} span @param {string} from @param {string} to @param {Part[]} details @returns {Lesson} */
 function migratedLesson(c, span, from, to, details) {
   const { major, minor } = c.ranges[rangeAt(c.ranges, span[0])], orphans = c.orphans.find(o => o.shard === from && o.min[0] === span[0][0]);
+  /** @type {(on: string, title: string, text: string) => Step} */
+  const step = (on, title, text) => ({ title, lines: [[[text]]], places: [{ on, span }] });
   return {
-    focus: span, moves: [{ span, from, to }], outlines: [{ shard: to, span }],
-    cards: [
-      { beside: span, lines: [[[`${rangeText(...span)} migrated from ${from} to ${to}`, 'strong']], details] },
-      { on: from, beside: span, lines: [[['Donor', 'strong']], orphans ? [[`keeps ${many(orphans.documents, 'orphan')} for now`]] : []] },
-      { on: to, beside: span, lines: [[['Recipient', 'strong']], [[`owns it with chunk version ${major}|${minor}`]]] },
+    focus: span, moves: [{ span, from, to }], outlines: [{ shard: to, span }, { shard: 'config', span }],
+    cards: [{ lines: [[[`${rangeText(...span)} migrated from ${from} to ${to}`, 'strong']], details] }],
+    steps: [
+      step(to, `The recipient ${to} copied it`, 'The donor served the requests meanwhile.'),
+      step('config', 'The routing table changed', `${to} owns it with chunk version ${major}|${minor}.`),
+      step(from, `The donor ${from} gave it up`, orphans ? `It keeps ${many(orphans.documents, 'orphan')} for now.` : ''),
     ],
   };
 }
@@ -90,7 +98,7 @@ function walkedMigrationLesson({ moment: { walk }, c }) {
   /** @type {Span} */
   const span = [walk.min, walk.max], owner = c.ranges[rangeAt(c.ranges, walk.min)].shard;
   if (owner === walk.to) return migratedLesson(c, span, walk.from, walk.to, [[walk.steps.map(step => step.name.replace('-', ' ')).join(' → ')]]);
-  return { focus: span, outlines: [{ shard: owner, span, tone: 'orange' }], cards: [{ on: owner, beside: span, tone: 'orange', lines: [[[`still owns ${rangeText(...span)}`, 'strong']]] }] };
+  return { focus: span, outlines: [{ shard: owner, span, tone: 'orange' }], cards: [{ on: owner, tone: 'orange', lines: [[[`still owns ${rangeText(...span)}`, 'strong']]] }] };
 }
 
 /** @param {Run} run @param {number} at @param {string} shard @returns {Part[][]} */
@@ -106,7 +114,7 @@ function commitLesson({ at, moment: { walk }, run }) {
   const card = (on, role, steps) => ({ on, tone, lines: [[[role, 'strong'], [committed ? steps.join(' → ') : 'did not commit']], ...noteLines(run, at, on)] });
   return {
     cards: [
-      { tone, lines: [[['One transaction on two shards', 'strong'], [`two-phase commit: ${notes.filter(note => note.ok).length} of 2 orders stored`]]] },
+      { tone, lines: [[['One transaction on two shards', 'strong']], [[`Two-phase commit: ${notes.filter(note => note.ok).length} of 2 orders stored`]]] },
       card(walk.from, 'Coordinator', ['prepared', 'stored the decision', 'committed']), card(walk.to, 'Participant', ['prepared', 'learned the decision', 'committed']),
     ],
   };
@@ -116,11 +124,12 @@ function commitLesson({ at, moment: { walk }, run }) {
 function secondaryLesson({ at, moment, run }) {
   const shard = run.evidence.notes.find(note => note.at <= at)?.shard;
   if (!shard) return null;
-  /** @type {Part[][]} */
-  const lines = [[['Reads without a primary', 'strong'], ['readPreference: secondary', 'code']]];
-  noteLines(run, at, shard).forEach((line, i) => lines.push([[String(i + 1), 'step'], ...line]));
-  if (!moment.demo) lines.push([['The demonstration has since repaired the shard.', 'aside']]);
-  return { cards: [{ on: shard, lines }] };
+  return {
+    cards: [{ lines: [[['Reads without a primary', 'large']], [['readPreference: secondary', 'code']]] }],
+    steps: run.evidence.notes.filter(note => note.at <= at)
+      .map(note => ({ title: '', lines: [[[note.text]]], places: [{ on: shard }], tone: note.ok === false ? 'orange' : undefined })),
+    result: moment.demo ? undefined : [[['The demonstration has since repaired the shard.', 'aside']]],
+  };
 }
 
 /** @param {Context} context @returns {Lesson | null} */
@@ -134,10 +143,10 @@ function failoverLesson({ at, moment, run: { member = '', evidence: { failure, m
   steps.push([primary.term > failure.term ? `${primary.name} elected for term ${primary.term}` : `${primary.name} is still the primary`, 'good']);
   const effects = [mostWaiting ? `${many(mostWaiting, 'write')} waited.` : '', isAway(m.role) || m === primary ? '' : `${member} is back as a ${m.role}.`].join(' ').trim();
   /** @type {Card[]} */
-  const cards = [{ on: m.set, lines: [steps, effects ? [[effects]] : []] }];
+  const cards = [{ on: m.set, lines: [steps] }, { lines: [[[`The failure of ${m.set}’s primary`, 'large']], effects ? [[effects]] : []] }];
   for (const shard of shardsOf(moment))
     if (shard !== m.set && (primaryOf(moment, shard)?.since ?? Infinity) < began) cards.push({ on: shard, tone: 'quiet', lines: [[['kept its primary']]] });
-  if (writer?.acknowledged) cards.push({ tone: writer.lost ? 'orange' : undefined, lines: [[[`${many(writer.acknowledged, 'write')} acknowledged to the writer,`], [`${count(writer.lost)} lost`, 'strong']]] });
+  if (writer?.acknowledged) cards.push({ tone: writer.lost ? 'orange' : undefined, lines: [[[`${many(writer.acknowledged, 'write')} acknowledged to the writer`]], [[`${count(writer.lost)} lost`, 'large']]] });
   return { cards };
 }
 
@@ -166,15 +175,17 @@ function jumboLesson({ moment, run, c }) {
   // The encodings of the old and the refined key differ, so the bounds are compared by their customer.
   const parts = c.ranges.flatMap((r, i) => ((r.min[2] ?? -Infinity) < (max?.[2] ?? Infinity) ? { shard: r.shard, span: spanOf(c, i) } : []));
   const owners = [...new Set(parts.map(part => part.shard))];
-  /** @type {Card[]} */
-  const cards = owners.map(on => ({ on, over: parts.find(part => part.shard === on)?.span, lines: [[['Part of the former jumbo chunk', 'strong']]] }));
-  cards.push({
-    lines: [
-      [['Old key'], [shell(before.key), 'code'], [`jumbo chunk${bytes ? `, ${size(bytes)}` : ''}`, 'bad'], ['one value, so it cannot be split']],
-      [['Refined key'], [shell(c.key), 'code'], [`split into ${many(parts.length, 'chunk')} on ${many(owners.length, 'shard')}`, 'good']],
+  return {
+    outlines: parts,
+    cards: [{ lines: [[['Old key', 'strong'], [shell(before.key), 'code']], [[`jumbo chunk${bytes ? `, ${size(bytes)}` : ''}`, 'bad']], [['It had one key value, so it could not be split.']]] }],
+    steps: [
+      { title: 'The shard key was refined', lines: [[[shell(c.key), 'code']]], places: parts.slice(0, 1).map(({ span }) => ({ on: 'config', span })) },
+      {
+        title: 'The balancer divided the chunk', places: parts.map(({ shard, span }) => ({ on: shard, span })),
+        lines: [[[`split into ${many(parts.length, 'chunk')} on ${many(owners.length, 'shard')}`, 'good']]],
+      },
     ],
-  });
-  return { cards, outlines: parts };
+  };
 }
 
 /** @param {Context} context @returns {Lesson | null} */

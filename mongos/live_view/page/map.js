@@ -1,26 +1,26 @@
 // The map: left to right the shard key, top to bottom who has it.
+import { clearPart, drawPointers, placePointers } from './arrows.js';
 import { drawBars } from './bars.js';
-import { drawMarks } from './marks.js';
+import { drawMarks, drawRequestMarks } from './marks.js';
 import { outageOf } from './outages.js';
-import { drawProcedure } from './procedures.js';
 import { overlaps, rangeAt } from './ranges.js';
 import { blocksOf } from './sizes.js';
 import { staleTimes } from './state.js';
 import { drawConfig, drawRouter, stripOf } from './strips.js';
-import { drawAsk, drawMoves, drawTraffic } from './traffic.js';
+import { drawMoves, drawTraffic } from './traffic.js';
 import { duration, keyText, primaryLostAt, rangeText, size } from './words.js';
+/** @import { Pointers } from './arrows.js' */
 /** @import { Lesson, Span } from './lessons.js' */
 /** @import { Band } from './members.js' */
 /** @import { Block } from './sizes.js' */
 /** @import { Strip } from './strips.js' */
-/** @import { Procedure } from './procedures.js' */
 /** @import { Collection, History, Key, Moment, Move, Range, Request } from './state.js' */
 /**
  * @typedef {{ground: string, row: string, text: string, quiet: string, line: string, card: string, empty: string, full: string, over: string, edge: string, blue: string, orange: string,
  *   warm: string, hot: string}} Colours
  * @typedef {{history: History, at: number, moment: Moment, collection: Collection | null, ns: string, move: Move | null, ask: Request | null, still: boolean, clock: number,
- *   procedure: Procedure | null, lesson: Lesson | null}} Picture
- * @typedef {{shard: string, y: number, h: number}} Row
+ *   lesson: Lesson | null}} Picture
+ * @typedef {{shard: string, top: number, y: number, h: number}} Row The chunks start at `y`, and a caption lies between `top` and `y`.
  * @typedef {{x: number, y: number, w: number, h: number}} Rectangle
  */
 const slideMs = 500;
@@ -29,6 +29,8 @@ const refusedMs = staleTimes.slice(0, 4).reduce((a, b) => a + b);
 const wideBars = 164, barsHeight = 17, leastWidthForWideBars = 420, leastLevel = 0.02, leastBlock = 6, mostSliding = 300;
 /** A chunk is drawn as oversized from this multiple of the chunk size on, because the balancer's own chunks can be slightly larger. */
 const oversizedFrom = 1.05;
+/** The opacity of a chunk outside a lesson's focus. Its labels stay opaque. */
+const dimmedAlpha = 0.3;
 
 /** The horizontal positions of the chunks and of keys, from 0 to 1. */
 class Places {
@@ -110,6 +112,8 @@ export class Space {
     this.placed = null;
     /** @type {Block[]} */
     this.blocks = [];
+    /** @type {Pointers} */
+    this.pointers = { arrows: [], badges: [] };
     this.readColours();
   }
 
@@ -145,9 +149,14 @@ export class Space {
     this.g.setTransform(ratio, 0, 0, ratio, 0, 0);
     this.g.imageSmoothingEnabled = false;
     this.barsWidth = w < leastWidthForWideBars ? 0 : wideBars; // a narrow map has each bar below its row
-    this.rows = bands.filter(b => b.kind === 'shard').map(band => ({ shard: band.id, y: band.y, h: band.h - (this.barsWidth ? 0 : barsHeight) }));
+    this.rows = bands.filter(b => b.kind === 'shard').map(band => ({ shard: band.id, top: band.y, y: band.y, h: band.h - (this.barsWidth ? 0 : barsHeight) }));
     this.width = w - this.barsWidth;
     this.height = h;
+  }
+
+  /** Frees the top of every row for captions. All rows shrink alike, so that the chunks keep one scale. @param {number} height */
+  reserveCaptions(height) {
+    for (const row of this.rows) Object.assign(row, { y: row.y + height, h: row.h - height });
   }
 
   /** @param {number} place from 0 to 1 */
@@ -172,6 +181,7 @@ export class Space {
     const { g, colours: k } = this;
     g.clearRect(0, 0, this.width + this.barsWidth, this.height);
     this.place(p.collection, p.still);
+    this.pointers = placePointers(this, p);
     for (const row of this.rows) this.box(0, row.y, this.width, row.h, { fill: row.shard === p.lesson?.inserts?.hot ? k.warm : k.row });
     if (p.collection && this.places) {
       g.save();
@@ -187,16 +197,15 @@ export class Space {
       drawMoves(this, p, p.collection);
       drawTraffic(this, p, p.collection);
       if (p.lesson) drawMarks(this, p.collection, p.lesson);
+      if (p.ask) drawRequestMarks(this, p.ask, p.collection);
       g.restore();
       this.drawAxis(p.collection);
     } else {
       for (const { y, h } of [{ y: 0, h: this.configHeight }, ...this.routers]) this.box(1, y + 1, this.width - 2, h - 2, { stroke: k.line });
     }
-    if (p.ask) drawAsk(this, p, p.ask);
-    if (p.ask && p.collection) this.labelOrphans(p, p.collection, true); // the request's lines pass behind these labels
-    if (p.procedure) drawProcedure(this, p.procedure);
     for (const row of this.rows) this.drawOutage(p, row);
     drawBars(this, p);
+    drawPointers(this, this.pointers);
   }
 
   /** @param {number} x @param {number} y @param {number} w @param {number} h @param {{fill?: string | CanvasPattern, stroke?: string, width?: number, dash?: number[], round?: number}} how */
@@ -224,11 +233,12 @@ export class Space {
     return width;
   }
 
-  /** A text in a box of its own. @param {string} text @param {number} x @param {number} y its middle @param {string} colour @param {boolean} [centred] */
-  label(text, x, y, colour, centred = false) {
+  /** A text in a box of its own. @param {string} text @param {number} x its centre @param {number} y its middle @param {string} colour */
+  label(text, x, y, colour) {
     const { g } = this;
     g.font = '700 12px system-ui, "Liberation Sans", sans-serif';
-    const w = g.measureText(text).width + 16, left = Math.max(2, Math.min(this.width - w - 2, centred ? x - w / 2 : x));
+    const w = g.measureText(text).width + 16, clear = clearPart(this.pointers, { x: 2, y: y - 12, w: this.width - 4, h: 24 });
+    const left = Math.max(2, Math.min(clear.x + clear.w - w, Math.max(clear.x, x - w / 2)));
     this.box(left, y - 12, w, 24, { fill: this.colours.card, stroke: colour, width: 1.4, round: 5 });
     this.write(text, left + 8, y + 4, { colour, bold: true });
   }
@@ -283,11 +293,12 @@ export class Space {
   /** Draws a bracket for each zone range above the first shard. @param {Picture} p */
   drawZones({ moment: { cluster }, ns }) {
     if (cluster?.ns !== ns || !this.rows.length) return;
-    const y = this.rows[0].y - 8, colour = this.colours.quiet;
+    const y = this.rows[0].top - 8, colour = this.colours.quiet;
     for (const [name, min, max] of cluster.zones) {
       const x = this.xOf(min), w = (max[1] === 'Max' ? this.x(1) : this.xOf(max)) - x;
       this.box(x + 2, y, Math.max(2, w - 4), 3, { fill: colour });
-      this.write(`zone ${name}`, x + 4, y - 5, { colour, bold: true, most: Math.max(w, 90) });
+      const clear = clearPart(this.pointers, { x, y: y - 15, w: Math.max(w, 90) + 6, h: 13 });
+      this.write(`zone ${name}`, clear.x + 4, y - 5, { colour, bold: true, most: clear.w - 6 });
     }
   }
 
@@ -299,17 +310,18 @@ export class Space {
     }
   }
 
-  /** Labels the orphans, if possible inside the lesson's focus, where the label is not faded. @param {Picture} p @param {Collection} c */
-  labelOrphans(p, c, onlyFocused = false) {
-    const { row: fill, quiet: colour } = this.colours, [first, last] = p.lesson?.focus ? this.edgesOf(p.lesson.focus) : [0, this.width];
+  /** @param {Picture} p @param {Collection} c */
+  labelOrphans(p, c) {
+    const { row: fill, quiet: colour } = this.colours;
     for (const o of joinedOrphans(c.orphans)) {
-      const row = this.row(o.shard), [from, to] = this.edgesOf([o.min, o.max]), focused = from < last && to > first;
-      const x = Math.max(0, from, focused ? first : 0), w = Math.min(this.width, to, focused ? last : to) - x;
-      if (!row || row.h < 22 || w < 44 || (onlyFocused && !focused)) continue;
-      const bottom = row.y + row.h, seconds = Math.ceil((o.until - p.at) / 1000), wide = w >= 82 && row.h >= (p.ask ? 88 : 56); // a request ends above the label
+      const row = this.row(o.shard), [from, to] = this.edgesOf([o.min, o.max]).map(edge => Math.max(0, Math.min(this.width, edge)));
+      if (!row || row.h < 22) continue;
+      const bottom = row.y + row.h, clearFor = (/** @type {number} */ h) => clearPart(this.pointers, { x: from, y: bottom - h, w: to - from, h });
+      const wide = row.h >= 56 && clearFor(50).w >= 75, { x, w } = clearFor(wide ? 50 : 22), seconds = Math.ceil((o.until - p.at) / 1000);
+      if (w < 42) continue;
       const countdown = seconds > 0 ? ['deleted in', seconds > 90 ? `${Math.round(seconds / 60)} min` : `${seconds} s`] : ['due for', 'deletion'];
-      const lines = wide ? ['Orphans', ...countdown] : ['Orphans'], left = wide ? x + 9 : x + w / 2 - 19, top = bottom - 8 - 14 * lines.length;
-      this.box(left - 2, top, wide ? 68 : 42, 14 * lines.length + 4, { fill });
+      const lines = wide ? ['Orphans', ...countdown] : ['Orphans'], left = wide ? x + 9 : x + w / 2 - 18, top = bottom - 8 - 14 * lines.length;
+      this.box(left - 2, top, wide ? 66 : 40, 14 * lines.length + 4, { fill });
       lines.forEach((line, i) => this.write(line, left, top + 12 + 14 * i, { colour, bold: wide && !i, px: wide ? 12 : 9 }));
     }
   }
@@ -322,6 +334,7 @@ export class Space {
     }
     const refused = p.ask?.legs.some(l => l[3] === 'stale') && p.at - p.ask.begins < refusedMs;
     const asked = p.ask?.key && !refused ? new Set(p.ask.legs.filter(l => l[3] === 'ok').map(l => l[0])) : null;
+    const [first, last] = p.lesson?.focus ? this.edgesOf(p.lesson.focus) : [-Infinity, Infinity], down = this.rows.filter(row => outageOf(p.moment, row.shard));
     this.inView().forEach(i => {
       const r = c.ranges[i], [x, w] = this.span(i), row = (w >= leastBlock || this.rangeWidth >= leastBlock || r.jumbo) && this.row(r.shard);
       if (!row) return;
@@ -333,9 +346,11 @@ export class Space {
         y = old.y + (row.y - old.y) * eased;
       }
       const lit = !!asked?.has(r.shard) && !!p.ask && overlaps(p.ask, r, c.ranges[i + 1]);
-      const place = { x, w: Math.max(w, leastBlock), y, h: row.h };
+      const place = { x, w: Math.max(w, leastBlock), y, h: row.h }, dimmed = x + w / 2 < first || x + w / 2 > last, faded = dimmed || down.includes(row);
+      this.g.globalAlpha = faded ? dimmedAlpha : 1;
       this.drawBlock(c, i, place, lit, !!p.lesson?.inserts?.hot && i === c.ranges.length - 1);
-      this.labelBlock(c, i, place);
+      this.g.globalAlpha = 1;
+      this.labelBlock(c, i, place, this.colours[dimmed ? 'quiet' : r.jumbo && !faded ? 'ground' : 'text']);
     });
   }
 
@@ -352,19 +367,21 @@ export class Space {
     g.fillStyle = jumbo ? k.orange : hot ? k.hot : oversized ? k.over : k.full;
     g.fillRect(x, y + h - fill, w, fill);
     g.fillStyle = jumbo ? k.ground : k.edge;
-    if (measured) g.fillRect(x, y + h - fill - 0.5, w, 1);
+    if (measured && (w < 40 || fill < 7 || fill > 40)) g.fillRect(x, y + h - fill - 0.5, w, 1); // the line must not strike through the labels
     // The notches mark the multiples of the chunk size.
     if (oversized && w / times >= leastBlock) for (let n = 1; n < times; n++) g.fillRect(x + (n * w) / times - 0.75, y, 1.5, h / 8);
     g.restore();
     this.box(x + 1.5, y + 0.5, w - 3, h - 1, { stroke: lit ? k.blue : jumbo || hot ? k.orange : k.edge, width: lit ? 3 : oversized ? 2 : 1, round: 4 });
   }
 
-  /** @param {Collection} c @param {number} i @param {Rectangle} place */
-  labelBlock(c, i, { x, w, y, h }) {
-    if (h < 22 || w < 40) return;
-    const narrow = w < 70, inset = narrow ? 5 : 8;
-    const r = c.ranges[i], { bytes, measured } = this.blocks[i], times = bytes / c.chunkSize, left = Math.max(0, x) + inset, most = x + w - left - (narrow ? 2 : 5);
-    const colour = r.jumbo ? this.colours.ground : this.colours.text, range = rangeText(r.min, c.ranges[i + 1]?.min ?? null);
+  /** @param {Collection} c @param {number} i @param {Rectangle} place @param {string} colour */
+  labelBlock(c, i, place, colour) {
+    const { y, h } = place;
+    if (h < 22 || place.w < 40) return;
+    const labelsHeight = h < 44 ? 18 : h < 56 ? 38 : 48, { x, w } = clearPart(this.pointers, { ...place, y: y + h - labelsHeight, h: labelsHeight });
+    const narrow = w < 76, inset = narrow ? 5 : 8;
+    const r = c.ranges[i], { bytes, measured } = this.blocks[i], times = bytes / c.chunkSize, left = Math.max(0, x) + inset, most = x + w - left - (narrow ? 1 : 3);
+    const range = rangeText(r.min, c.ranges[i + 1]?.min ?? null);
     /** Writes the first text that fits. @param {string[]} texts @param {number} above the bottom @param {boolean} bold */
     const write = (texts, above, bold, px = narrow ? 10 : 12) => texts.some(text => this.write(text, left, y + h - above, { bold, most, colour, px }) <= most);
     const titles = r.jumbo ? [`Jumbo chunk ${range}`, 'Jumbo'] : [range, range.replaceAll(' ', '')];
@@ -396,16 +413,14 @@ export class Space {
     const outage = outageOf(p.moment, row.shard), k = this.colours;
     if (!outage) return;
     const waiting = p.moment.rate[row.shard]?.waiting ?? 0;
-    this.g.globalAlpha = 0.55;
-    this.box(0, row.y, this.width, row.h, { fill: k.row });
-    this.g.globalAlpha = 0.6;
+    this.g.globalAlpha = 0.35;
     this.box(0, row.y, this.width, row.h, { fill: this.hatch(k.orange) });
     this.g.globalAlpha = 1;
     this.box(1, row.y + 1, this.width - 2, row.h - 2, { stroke: k.orange, width: 2 });
     const since = primaryLostAt(p.moment, row.shard), leaderless = `No primary${since ? ` for ${duration(Math.max(0, p.clock - since))}` : ''}`;
     const text = outage.label ?? leaderless;
     const writes = waiting && this.width > 300 ? `, ${waiting} ${waiting === 1 ? 'write waits' : 'writes wait'}` : '';
-    this.label(text + writes, this.width / 2, row.y + (p.lesson?.cards.some(card => card.on === row.shard) ? row.h - 16 : row.h / 2), k.orange, true);
+    this.label(text + writes, this.width / 2, row.y + Math.min(20, row.h / 2), k.orange);
   }
 }
 

@@ -57,7 +57,7 @@ function versionNotes(c, map) {
 }
 
 /** The page's router comes last among the routers, because its requests fall to the shards. @param {Moment} moment @param {Collection | null} c */
-function entriesOf(moment, c) {
+export function entriesOf(moment, c) {
   /** @param {string} set */
   const labels = set => membersOf(moment, set).map(m => memberLabel(moment, m));
   /** @type {Entry[]} */
@@ -75,7 +75,7 @@ function entriesOf(moment, c) {
 }
 
 /** @param {Label} label */
-function daemonButton({ name, role, notes }) {
+export function daemonButton({ name, role, notes }) {
   const b = element('button', '', `member ${role.replace(' ', '-')}${notes.some(([, bad]) => bad) ? ' bad' : ''}`), state = element('small');
   b.dataset.member = b.dataset.focus = name;
   b.title = `${name}: ${notes.map(([text]) => text).join(', ')}`; // a narrow window shows only the mark
@@ -97,13 +97,22 @@ function entryElement({ kind, id, title, notes, labels }) {
   return div;
 }
 
+/** Returns the heading above the first router or the first shard. @param {Entry['kind']} kind */
+function headingsOf(kind) {
+  if (kind === 'config') return [];
+  const [title, purpose] = kind === 'router' ? ['Routers', 'cache the routing table'] : ['Shards', 'store the documents'];
+  const heading = element('p', '', `heading above-${kind}`);
+  heading.append(element('b', title), ' ', element('small', purpose));
+  return [heading];
+}
+
 /**
  * Selects the first layout that fits: the members listed below their set's name, listed beside it, or side by side.
  * It ignores their states, so that a fault does not change the layout.
  * @param {Entry[]} entries @param {Daemon[]} daemons
  */
 function chooseLayout(entries, daemons) {
-  const restOfPage = 276, leastWideWindow = 1181, { style, classList } = $('map');
+  const restOfPage = 284, leastWideWindow = 1181, { style, classList } = $('map');
   /** @param {(members: number) => number} heightOf a row */
   const fits = heightOf => entries.reduce((sum, e) => sum + heightOf(e.labels.length), restOfPage) <= innerHeight;
   const compact = innerWidth >= leastWideWindow && !fits(n => 16 * n + 22);
@@ -118,7 +127,7 @@ function chooseLayout(entries, daemons) {
 export function drawNames(place, moment, c) {
   const entries = entriesOf(moment, c);
   // A click is lost if its button is replaced between the press and the release.
-  if (!place.matches(':active')) renew(place, entries, () => entries.map(entryElement));
+  if (!place.matches(':active')) renew(place, entries, () => entries.flatMap((e, i) => [...(e.kind === entries[i - 1]?.kind ? [] : headingsOf(e.kind)), entryElement(e)]));
   chooseLayout(entries, daemonsOf(moment));
-  return /** @type {HTMLElement[]} */ ([...place.children]).map(e => ({ kind: String(e.dataset.kind), id: String(e.dataset.id), y: e.offsetTop, h: e.offsetHeight }));
+  return /** @type {HTMLElement[]} */ ([...place.querySelectorAll('[data-kind]')]).map(e => ({ kind: String(e.dataset.kind), id: String(e.dataset.id), y: e.offsetTop, h: e.offsetHeight }));
 }

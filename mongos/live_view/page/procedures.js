@@ -1,9 +1,9 @@
-// Describes and draws the operations that have several steps: a hold, a slow migration, a two-phase commit and a resharding.
+// Describes the operations that have several steps: a hold, a slow migration, a two-phase commit and a resharding.
 import { shardletCommand } from './advice.js';
 import { activeHold, heldMigration, holdStep, holdText, migrationText } from './holds.js';
 import { reason, writersOf } from './operations.js';
 import { count, shell } from './words.js';
-/** @import { Space } from './map.js' */
+/** @import { Lesson } from './lessons.js' */
 /** @import { Collection, Moment, Request, Walk } from './state.js' */
 /**
  * `step` indexes `names`. `labels` has a text for the row of each shard that takes part, and the coordinator comes first.
@@ -83,13 +83,5 @@ export function reshardingProcedure(moment, c) {
   };
 }
 
-/** Outlines and labels the rows of the shards that take part, and connects them. @param {Space} s @param {Procedure} p */
-export function drawProcedure(s, p) {
-  const rows = p.labels.map(([shard]) => s.row(shard)), middles = rows.flatMap(row => (row ? [row.y + row.h / 2] : [])), { blue } = s.colours;
-  if (middles.length > 1) s.box(s.width / 2 - 1.5, Math.min(...middles), 3, Math.max(...middles) - Math.min(...middles), { fill: blue });
-  rows.forEach((row, i) => {
-    if (!row) return;
-    s.box(1, row.y + 1, s.width - 2, row.h - 2, { stroke: blue, width: 2 });
-    s.label(p.labels[i][1], s.width / 2, row.y + row.h / 2, blue, true);
-  });
-}
+/** Returns the captions of the shards that take part. @param {Procedure} p @returns {Lesson} */
+export const procedureLesson = p => ({ cards: p.labels.map(([on, text]) => ({ on, lines: [[[text, 'strong']]] })) });

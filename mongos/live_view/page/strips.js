@@ -1,4 +1,5 @@
 // The strips above the shards: the map as the config servers have it, and each router's copy of it.
+import { clearPart } from './arrows.js';
 import { tableOf } from './members.js';
 import { outageOf } from './outages.js';
 import { rangeAt } from './ranges.js';
@@ -85,7 +86,7 @@ export function drawConfig(s, p, c) {
   if (p.moment.config && !outageOf(p.moment, 'config')) return;
   s.box(1, 1, s.width - 2, h - 2, { fill: `${k.ground}aa` });
   s.box(1, 1, s.width - 2, h - 2, { fill: s.hatch(k.orange), stroke: k.orange, width: 2 });
-  s.label('Last known routing table', s.width / 2, h / 2, k.orange, true);
+  s.label('Last known routing table', s.width / 2, h / 2, k.orange);
 }
 
 /** @param {Range} r */
@@ -107,8 +108,10 @@ export function drawRouter(s, c, strip) {
   if (!map?.known || map.invalidated) {
     s.box(1, y + 1, s.width - 2, h - 2, { stroke: k.edge, dash: [3, 3] });
     if (!map) return;
-    const text = map.known ? 'The router will refresh its routing table before its next request.' : 'The router loads the routing table when it first needs it.';
-    s.write(s.barsWidth ? text : map.known ? 'The router will refresh its table.' : 'The router has not loaded the table yet.', 12, y + h / 2 + 4, { colour: k.quiet, most: s.width - 20 });
+    const texts = map.known ? ['The router will refresh its routing table before its next request.', 'The router will refresh its table.', 'Will refresh']
+      : ['The router loads the routing table when it first needs it.', 'The router has not loaded the table yet.', 'No table yet'];
+    const { x, w } = clearPart(s.pointers, { x: 0, y, w: s.width, h }), most = w - 20;
+    texts.some(text => s.write(text, x + 12, y + h / 2 + 4, { colour: k.quiet, most }) <= most);
     return;
   }
   const narrow = s.rangeWidth < namedWidth;

@@ -1,15 +1,13 @@
 // What moves: requests fall from the router, ranges go from one shard to another.
+import { isCountedInsert } from './evidence.js';
 import { heldMigration, lastingMigrations } from './holds.js';
-import { drawArrow } from './marks.js';
-import { overlaps, rangeAt } from './ranges.js';
-import { askTimes, lastAt, staleTimes, stepTimes } from './state.js';
-import { rangeText, size } from './words.js';
+import { rangeAt } from './ranges.js';
+import { lastAt, stepTimes } from './state.js';
+import { size } from './words.js';
 /** @import { Picture, Row, Space } from './map.js' */
 /** @import { Collection, Key, Move, Request } from './state.js' */
 
 const fallMs = 450, landMs = 300, mostDots = 80;
-/** Separates the line of a rejected request from that of its retry, in pixels. */
-const rejectionOffset = 14;
 
 /** The step of something that is told, and how far it is in it. @param {number[]} times @param {number} ms @returns {[number, number]} */
 export function stepAt(times, ms) {
@@ -27,8 +25,6 @@ export function moveStep(m, at) {
   if (at >= waits) return [4, (at - waits) / times[4]];
   return [3, m.commits === null ? 0 : (since - first) / Math.max(1, waits - m.begins - first)];
 }
-
-const eased = (/** @type {number} */ t) => (t < 0.5 ? 4 * t ** 3 : 1 - (2 - 2 * t) ** 3 / 2);
 
 /**
  * Returns the migrations to draw. `step` counts from 0, and `share` is the copied fraction if it is known.
@@ -73,14 +69,14 @@ export function drawMoves(s, p, c) {
     if ((m.pace ?? 1) < 1) continue; // the labels of a series would only flicker
     const progress = m.share === undefined ? `copying ${m.bytes ? size(m.bytes) : ''}` : `copied ${Math.round(share * 100)} %`;
     if (step === 4) for (const row of [from, to]) drawBlocked(s, row, 'writes blocked');
-    else s.label(['recipient', 'recipient', 'starts to copy', progress][step], x + w / 2, to.y + Math.min(20, to.h / 2), k.blue, true);
+    else s.label(['recipient', 'recipient', 'starts to copy', progress][step], x + w / 2, to.y + Math.min(20, to.h / 2), k.blue);
   }
 }
 
 /** Frames a whole row, because a critical section covers all of a shard's chunks. @param {Space} s @param {Row} row @param {string} text */
 function drawBlocked(s, row, text) {
   s.box(1, row.y + 1, s.width - 2, row.h - 2, { stroke: s.colours.orange, width: 3 });
-  s.label(text, s.width / 2, row.y + Math.min(20, row.h / 2), s.colours.orange, true);
+  s.label(text, s.width / 2, row.y + Math.min(20, row.h / 2), s.colours.orange);
 }
 
 /** @param {Space} s @param {number} x @param {Row} from @param {Row} to @param {number} at */
@@ -106,7 +102,7 @@ export function drawTraffic(s, p, c) {
   let drawn = 0;
   for (let i = lastAt(requests, p.clock); i >= 0 && requests[i].at > p.clock - fallMs - landMs && drawn < mostDots; i--) {
     const r = requests[i];
-    if (r.ns !== c.ns) continue;
+    if (r.ns !== c.ns || (p.lesson?.inserts && !isCountedInsert(r))) continue; // other requests would contradict the lesson's counts
     drawn++;
     if (!r.from) {
       drawScattered(s, p, r);
@@ -139,7 +135,7 @@ export function drawTraffic(s, p, c) {
     const row = s.row(w.shard);
     if (w.ns !== c.ns || !w.from || !row) continue;
     g.fillStyle = k.orange;
-    dot(s, s.xOf(w.from), row.y - 7, 6, false);
+    dot(s, s.xOf(w.from), row.top - 7, 6, false);
   }
 }
 
@@ -163,67 +159,4 @@ function dot(s, x, y, r, ring) {
   g.lineWidth = 2;
   g.stroke();
   g.fillStyle = colour;
-}
-
-/**
- * Shades the range of a request, and draws an arrow to each shard's last chunk in that range.
- * @param {Space} s @param {Collection} c @param {Request} r @param {Row[]} rows @param {number} t the share of the way
- */
-function drawFan(s, c, r, rows, t) {
-  const [from, to] = r.from ? s.edgesOf([r.from, r.to]) : [0, s.width];
-  s.g.globalAlpha = 0.14;
-  if (r.from) s.box(from, s.fallY, to - from, s.height - s.fallY - 22, { fill: s.colours.blue, round: 0 });
-  s.g.globalAlpha = 1;
-  for (const row of rows) {
-    const chunk = c.ranges.findLastIndex((range, i) => range.shard === row.shard && overlaps(r, range, c.ranges[i + 1])), [left, w] = s.span(Math.max(0, chunk));
-    drawArrow(s, (Math.max(from, left) + Math.min(to, left + w)) / 2, s.fallY, s.fallY + (row.y + row.h / 2 - s.fallY) * t);
-  }
-}
-
-/** A request with its story. @param {Space} s @param {Picture} p @param {Request} r */
-export function drawAsk(s, p, r) {
-  const y0 = s.fallY;
-  const k = s.colours, stale = r.legs.find(l => l[3] === 'stale'), times = stale ? staleTimes : askTimes;
-  const [step, t] = stepAt(times, p.at - r.begins), rows = [...new Set(r.legs.filter(l => l[3] === 'ok').map(l => l[0]))].map(name => s.row(name)).filter(row => !!row);
-  const rejecting = stale && s.row(stale[0]);
-  if (rejecting) drawLine(s, s.xOf(r.from, 0.5) + rejectionOffset, y0, rejecting.y + (rows.includes(rejecting) ? 48 : 22), step === 0 ? eased(t) : 1, k.orange, r.replies ? '' : 'StaleConfig', true);
-  if (stale && step <= 3) return; // the retry follows the refresh
-  const goes = p.still ? 1 : step === 0 || (stale && t < 0.3) ? eased(stale ? t / 0.3 : t) : 1;
-  const one = r.from && r.to && r.from[0] === r.to[0], text = r.replies ? '' : r.text.replace(/^\{ | \}$/g, ''); // cards describe the replies
-  if (one) {
-    for (const row of rows) drawLine(s, s.xOf(r.from), y0, row.y + 22, goes, k.blue, text, false);
-    return;
-  }
-  if (r.replies && p.collection) {
-    drawFan(s, p.collection, r, rows, goes);
-    return;
-  }
-  if (!r.key || !r.from && r.reach !== 'noKey') { // the request has no single place on the map
-    rows.forEach((row, i) => drawLine(s, (s.width * (i + 1)) / (rows.length + 1), y0, row.y + 22, goes, k.blue, r.key ? row.shard : r.ns, false));
-    return;
-  }
-  const x = s.xOf(r.from, 0), w = s.xOf(r.to, 1) - x;
-  for (const row of rows) s.box(x, y0 + (row.y - 2 - y0) * goes - 2, w, 5, { fill: k.blue, round: 1 });
-  s.label(r.from ? rangeText(/** @type {Key} */ (r.from), r.to) : `broadcast of {${text}}`, x + w / 2, y0 + 12, k.blue, true);
-}
-
-/** @param {Space} s @param {number} x @param {number} y0 @param {number} y1 @param {number} t @param {string} colour @param {string} text @param {boolean} refused */
-function drawLine(s, x, y0, y1, t, colour, text, refused) {
-  const { g } = s, y = y0 + (y1 - y0) * t;
-  g.strokeStyle = g.fillStyle = colour;
-  g.lineWidth = 3;
-  g.beginPath();
-  g.moveTo(x, y0);
-  g.lineTo(x, y);
-  g.stroke();
-  if (refused) {
-    dot(s, x, y, 9, false);
-    g.strokeStyle = s.colours.card;
-    g.lineWidth = 2;
-    for (const d of [1, -1]) { g.beginPath(); g.moveTo(x - 3, y - 3 * d); g.lineTo(x + 3, y + 3 * d); g.stroke(); }
-  } else dot(s, x, y, 7, true);
-  if (!text || t < 1) return;
-  g.font = '700 12px system-ui, "Liberation Sans", sans-serif';
-  const wide = g.measureText(text).width + 30;
-  s.label(text, x + wide > s.width ? x - wide : x + 14, y, colour);
 }
