@@ -64,11 +64,12 @@ IS_CLANG := $(findstring clang,$(CC))
 WERROR ?= $(if $(filter $(if $(IS_CLANG),14.%,12),$(shell $(CC) -dumpversion 2>/dev/null)),1,0)
 # gcc: truncating a text to fit its buffer is intended. clang 19: an enum constant is exact as a double.
 NO_WARNINGS := $(if $(IS_CLANG),-Wno-enum-float-conversion,-Wno-format-truncation)
+WARNINGS := -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(WERROR)),-Werror) -Wno-unused-parameter \
+	-Wno-missing-field-initializers $(NO_WARNINGS)
 # On arm64, -fno-plt would give the static program more GOT entries than Debian's glibc can address.
 NO_PLT := $(if $(filter amd64,$(ARCHITECTURE)),-fno-plt)
 # -ffp-contract=off: a fused multiply-add, which arm64 has, rounds differently from MongoDB.
-CFLAGS_ALL := -std=gnu17 -pipe -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(WERROR)),-Werror) -Wno-unused-parameter \
-	-Wno-missing-field-initializers $(NO_WARNINGS) -fno-omit-frame-pointer $(NO_PLT) -ffp-contract=off \
+CFLAGS_ALL := -std=gnu17 -pipe $(WARNINGS) -fno-omit-frame-pointer $(NO_PLT) -ffp-contract=off \
 	-D_GNU_SOURCE -I. $(FETCHED_CFLAGS) $(shell $(PKG_CONFIG) --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') $(CFLAGS)
 # Libraries that have no pkg-config file.
 OTHER_LIBS := $(QUICKJS_ARCHIVE) -lstemmer -lsnappy -lmpfr -lgmp -lm -lpthread
@@ -149,8 +150,9 @@ COLD_FOLDERS := common/auth common/net/scripts common/query/schema common/query/
 	$(addprefix common/service/,control faults observer options parameters profiling) \
 	$(addprefix mongos/,analysis chaos chunks ddl diagnostics live_view testing) configsvr shardd/consistency shardd/ddl \
 	$(addprefix deploy/cli/,cluster plan/rehearsal test watch) tests/chaos tests/simulator/driver tests/support
+COLD_FLAGS := -O1 $(O1_WARNINGS)
 # $(call flags_of,SOURCE) gives the compiler's flags for a C file.
-flags_of = $(if $(filter $(COLD_FOLDERS:%=%/%),$(1)),$(patsubst -O2,-O1 $(O1_WARNINGS),$(CFLAGS_ALL)),$(CFLAGS_ALL))
+flags_of = $(if $(filter $(COLD_FOLDERS:%=%/%),$(1)),$(patsubst -O2,$(COLD_FLAGS),$(CFLAGS_ALL)),$(CFLAGS_ALL))
 
 # -MMD omits the libraries' headers, so the objects depend on the file that pins the libraries' versions.
 $(BUILD)/obj/%.o: %.c deploy/libraries/sources.txt $(call precompiled,precompiled) | $(FETCHED)

@@ -13,7 +13,7 @@ ARG TOOLS_IMAGE=mongo:7.0-jammy
 
 # The builder without BuildKit does not define BUILDPLATFORM. It takes "linux" to mean the machine's own processor.
 # The layers are ordered by how rarely their files change, so that a changed source file repeats no library.
-FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS build
+FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS libraries
 WORKDIR /src
 COPY deploy/install-packages.sh deploy/check-system.sh deploy/
 COPY deploy/libraries/ deploy/libraries/
@@ -24,20 +24,21 @@ ARG TARGETARCH
 # because an unset argument would have a cache of its own.
 ARG MAKE_ARGUMENTS=""
 COPY deploy/image/build-step.sh /usr/local/bin/step
-RUN bash step 'Compiling QuickJS and raft, step 1 of 4' libraries-c
-RUN bash step 'Compiling S2, step 2 of 4' libraries-s2
+RUN bash step 'Compiling the libraries, step 1 of 3' libraries-required
+
+FROM libraries AS build
 COPY Makefile LICENSE ./
 COPY deploy/package.json deploy/
 COPY deploy/release/ deploy/release/
 COPY proto/ proto/
 COPY common/ common/
-RUN bash step 'Compiling the shared layers, step 3 of 4' static-part PART=layers
+RUN bash step 'Compiling the shared layers, step 2 of 3' part PART=layers
 COPY configsvr/ configsvr/
 COPY shardd/ shardd/
 COPY mongos/ mongos/
 COPY deploy/mongod/ deploy/mongod/
 COPY deploy/cli/ deploy/cli/
-RUN bash step 'Compiling the programs, step 4 of 4' static
+RUN bash step 'Compiling the programs, step 3 of 3' part PART=image-files
 
 FROM build AS files
 COPY deploy/image/*.sh deploy/image/
@@ -83,21 +84,29 @@ WORKDIR /home/shardlet
 ENTRYPOINT []
 CMD ["bash"]
 
-FROM build AS tarball-files
+# The packages contain the static program, and Debian has S2 only as a shared library.
+FROM libraries AS s2
+RUN bash step 'Compiling S2' libraries-s2
+
+FROM build AS static
+COPY --from=s2 /src/build/libraries/ build/libraries/
+RUN bash step 'Linking the static program' static
+
+FROM static AS tarball-files
 COPY deploy/docs/install.md deploy/docs/
 RUN bash step 'Packing the tarball' release RELEASE=/release
 
 FROM scratch AS tarball
 COPY --from=tarball-files /release/ /
 
-FROM build AS deb-files
+FROM static AS deb-files
 COPY deploy/package.sh deploy/
 RUN bash step 'Packing the Debian package' package
 
 FROM scratch AS deb
 COPY --from=deb-files /src/build/*.deb /
 
-FROM build AS npm-contents
+FROM static AS npm-contents
 COPY deploy/npm/ deploy/npm/
 RUN chmod +x deploy/npm/*.sh && ARCHITECTURES=$TARGETARCH deploy/npm/prepack.sh
 

@@ -1,23 +1,25 @@
 #!/usr/bin/env bash
-# Assembles the files of the container image from the static program in build/. deploy/Dockerfile runs it.
+# Assembles the files of the container image from the result of `make image-files`. deploy/Dockerfile runs it.
 #
 #   assemble.sh ARCHITECTURE FOLDER
 #
 # FOLDER/common gets the files of both variants, and FOLDER/slim those that take the place of a base image.
 set -euo pipefail
-here=$(dirname "$0") architecture=$1 common=$2/common slim=$2/slim shells=$2/shells static=build/static
-[[ $architecture == "$(dpkg --print-architecture)" ]] || static=build/$architecture/static
+here=$(dirname "$0") architecture=$1 common=$2/common slim=$2/slim shells=$2/shells built=build/image
+[[ $architecture == "$(dpkg --print-architecture)" ]] || built=build/$architecture/image
 umask 022
 
 mkdir -p "$common"/usr/{lib/shardlet/bin,local/bin} "$common/docker-entrypoint-initdb.d"
-cp -d "$static"/{shardlet,mongod,mongos,shardd,configsvr} "$common/usr/lib/shardlet/bin/"
-cp -R "$static/licenses" LICENSE "$common/usr/lib/shardlet/"
+cp -R "$built"/* LICENSE "$common/usr/lib/shardlet/"
 chmod -R a+rX "$common"
 install -D -t "$common/usr/lib/shardlet/image" "$here"/{entrypoint,common,initialize,health,mongosh,setup}.sh
 install "$here/shardlet.sh" "$common/usr/local/bin/shardlet"
 install "$here/runner.sh" "$common/usr/local/bin/runner"
 ln -s /usr/lib/shardlet/image/entrypoint.sh "$common/usr/local/bin/docker-entrypoint.sh"
-for name in mongod mongos shardd configsvr; do ln -s "/usr/lib/shardlet/bin/$name" "$common/usr/local/bin/"; done
+for name in mongod mongos shardd configsvr; do
+  ln -s shardlet "$common/usr/lib/shardlet/bin/$name"
+  ln -s "/usr/lib/shardlet/bin/$name" "$common/usr/local/bin/"
+done
 
 "$here/../libraries/fetch-binary.sh" bookworm "$architecture" "$shells" busybox-static bash-static
 install "$shells/bin/busybox" "$common/usr/local/bin/"

@@ -9,6 +9,10 @@ echo "$1"
 find deploy -name '*.sh' -exec chmod +x {} +
 makefile=Makefile
 [[ $2 != libraries-* ]] || makefile=deploy/libraries/alone.mk
-# The static program is stripped, so debugging information would only cost time.
+# The compiler allocates many small blocks, and these settings of malloc make it a few percent faster.
+export GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=1000
+# The program is stripped, and CI checks the warnings, so debugging information and warnings would only cost time.
+# -Og compiles the folders that are not critical for speed a seventh faster than -O1.
 # shellcheck disable=SC2016,SC2086 # make expands HARDENING, and MAKE_ARGUMENTS has several words
-make -f $makefile "${@:2}" ARCHITECTURES="${TARGETARCH:-$(dpkg --print-architecture)}" 'CFLAGS=-O2 $(HARDENING)' ${MAKE_ARGUMENTS:-}
+make -f $makefile "${@:2}" ARCHITECTURES="${TARGETARCH:-$(dpkg --print-architecture)}" 'CFLAGS=-O2 $(HARDENING)' \
+  WARNINGS=-w COLD_FLAGS=-Og ${MAKE_ARGUMENTS:-}

@@ -4,8 +4,8 @@
 
 include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 
-.PHONY: libraries-c libraries-s2 c s2
-libraries-c libraries-s2: libraries-%:
+.PHONY: libraries-required libraries-s2 required s2
+libraries-required libraries-s2: libraries-%:
 	$(call build_for,$(ARCHITECTURES),$*)
-c: $(QUICKJS_ARCHIVE) $(RAFT_LIBS)
+required: $(QUICKJS_ARCHIVE) $(FETCHED_ARCHIVES)
 s2: $(S2_ARCHIVE)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes the licences of the libraries in the static program into a folder, with the list SOURCES.txt of their source versions.
+# Writes the licences of the libraries in a released program into a folder, with the list SOURCES.txt of their source versions.
 #
 #   licenses.sh FOLDER LIBSTDC++.A ITEM...
 #

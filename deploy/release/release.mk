@@ -1,4 +1,4 @@
-# The static program and the release tarballs. The top-level Makefile includes this file.
+# The static program, the program of the container images, and the release tarballs. The top-level Makefile includes this file.
 #
 # The static program is linked from the objects of the ordinary build, so a native release compiles only the libraries of
 # which Debian has no static archive.
@@ -29,21 +29,44 @@ WITHOUT_GNUTLS = $$($(TOOL_PREFIX)nm --quiet --undefined-only $(SYSROOT)/usr/lib
 # Only the readers of tar and ZIP are linked, so libarchive needs none of its other dependencies, such as libxml2.
 # main.c explains the wrapper.
 ARCHIVE_STATIC_LIBS := $(LIBS_deploy/cli) -llzma -lbz2 -lnettle -Wl,--wrap=nl_langinfo
-STATIC_LIBS = $(RAFT_LIBS) $(S2_STATIC_LIBS) $(LIBS_mongos) $(ARCHIVE_STATIC_LIBS) $(call prefer_archive,-luv,$(UV_ARCHIVE),\
+STATIC_LIBS = $(RAFT_LIBS) $(LIBS_mongos) $(ARCHIVE_STATIC_LIBS) $(call prefer_archive,-luv,$(UV_ARCHIVE),\
 	$(call prefer_archive,$(BSON_LIBS),$(BSON_ARCHIVE),$(shell $(PKG_CONFIG) --libs $(PACKAGES)))) \
 	-licudata $(OTHER_LIBS) -lstdc++
+COMBINED := $(BUILD)/obj/deploy/release/main.o $(patsubst %,$(STATIC_OBJECTS)/%.o,zones shardlet $(DAEMON_NAMES)) $(LINK)
 # The linker warns about each glibc function that could load a shared library, which main.c prevents. Its output is
 # therefore shown only if it fails.
-$(STATIC)/shardlet: $(BUILD)/obj/deploy/release/main.o $(patsubst %,$(STATIC_OBJECTS)/%.o,zones shardlet $(DAEMON_NAMES)) $(LINK) \
-	$(S2_ARCHIVE)
+$(STATIC)/shardlet: $(COMBINED) $(S2_ARCHIVE)
 	$(call announce,LD,$@)
-	$(Q)$(CC) $(SYSROOT_FLAGS) $(LDFLAGS) -static-pie -s -o $@ $(filter $(BUILD)/obj/%,$^) $(LINK) $(WITHOUT_GNUTLS) \
+	$(Q)$(CC) $(SYSROOT_FLAGS) $(LDFLAGS) -static-pie -s -o $@ $(COMBINED) $(WITHOUT_GNUTLS) $(S2_STATIC_LIBS) \
 	  $(STATIC_LIBS) 2>$(STATIC_OBJECTS)/link.log || { cat $(STATIC_OBJECTS)/link.log >&2; exit 1; }
 	$(Q)for name in $(DAEMON_NAMES); do ln -sf shardlet $(@D)/$$name; done
 
+# $(call write_licenses,FOLDER,S2) is a line of a recipe. S2 is the package or the packages.txt that supplied that library.
+write_licenses = $(Q)deploy/release/licenses.sh $(1) "$$($(CC) -print-file-name=libstdc++.a)" $(SYSTEM_PACKAGES) tzdata \
+	$(sort $(filter %/packages.txt,$(FETCHED)) $(2))
 $(STATIC)/licenses/SOURCES.txt: deploy/release/licenses.sh $(STATIC)/shardlet
-	$(Q)$< $(@D) "$$($(CC) -print-file-name=libstdc++.a)" $(SYSTEM_PACKAGES) tzdata \
-	  $(sort $(filter %/packages.txt,$(FETCHED)) $(S2_SOURCE)/packages.txt)
+	$(call write_licenses,$(@D),$(S2_SOURCE)/packages.txt)
+
+# The target image-files fills this folder, which becomes /usr/lib/shardlet in the container images.
+IMAGE_FILES := $(BUILD)/image
+ifneq ($(filter $(S2_ARCHIVE),$(FETCHED_ARCHIVES)),)
+# A cross build compiles S2 in any case, so its image gets the static program.
+image-files: static-files
+	$(Q)install -D $(STATIC)/shardlet $(IMAGE_FILES)/bin/shardlet && cp -R $(STATIC)/licenses $(IMAGE_FILES)/
+else
+# Compiling S2 takes almost as long as compiling shardlet, so the images use Debian's shared library. Only S2 and its
+# dependencies are shared, because the other libraries load and run faster if they are static.
+IMAGE_SHARED_LIBS := -lssl -lcrypto -lstdc++ -lm -lpthread -ldl -lrt
+# The program has its own loader and libraries, so it runs on any base image. Unlike the newer tag RUNPATH, the tag RPATH
+# also applies to the dependencies of the libraries.
+IMAGE_LDFLAGS := -Wl,--dynamic-linker=/usr/lib/shardlet/lib/ld.so,-rpath=/usr/lib/shardlet/lib,--disable-new-dtags,--gc-sections
+image-files: $(COMBINED)
+	$(Q)mkdir -p $(IMAGE_FILES)/bin
+	$(Q)$(CC) $(LDFLAGS) $(PROGRAM_LDFLAGS) $(IMAGE_LDFLAGS) -s -o $(IMAGE_FILES)/bin/shardlet $(COMBINED) $(WITHOUT_GNUTLS) \
+	  -Wl,-Bstatic $(filter-out $(IMAGE_SHARED_LIBS),$(STATIC_LIBS)) -Wl,-Bdynamic $(S2_LIBS) $(IMAGE_SHARED_LIBS)
+	$(Q)deploy/release/shared-libraries.sh $(IMAGE_FILES)/bin/shardlet $(IMAGE_FILES)/lib
+	$(call write_licenses,$(IMAGE_FILES)/licenses,libs2-dev)
+endif
 
 RELEASE ?= $(BUILD)/release
 RELEASE_NAME := shardlet-$(VERSION)-linux-$(patsubst amd64,x86_64,$(ARCHITECTURE))
@@ -55,13 +78,13 @@ $(RELEASE)/$(RELEASE_NAME).tar.gz: $(STATIC)/licenses/SOURCES.txt LICENSE deploy
 	$(Q)tar -C $(STATIC_OBJECTS) --sort=name --owner=0 --group=0 --numeric-owner --mode=a+rX,go-w -czf $@.new $(RELEASE_NAME)
 	$(Q)mv $@.new $@ && rm -r $(STATIC_OBJECTS)/$(RELEASE_NAME)
 
-.PHONY: layers static-files tarball-file static-part static package release
+.PHONY: layers static-files image-files tarball-file part static package release
 layers: $(LINK)
 static-files: $(STATIC)/licenses/SOURCES.txt
 tarball-file: $(RELEASE)/$(RELEASE_NAME).tar.gz
 
-# Makes one target of the static build, for a layer of deploy/Dockerfile.
-static-part:
+# Makes the target PART for one architecture, as a layer of deploy/Dockerfile.
+part:
 	$(call build_for,$(ARCHITECTURES),$(PART))
 
 static:

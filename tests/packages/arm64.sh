@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the static program for arm64, which Docker runs on Apple silicon, and runs failover-and-migration.mjs on it under QEMU.
+# Builds the static program for arm64, and runs failover-and-migration.mjs on it under QEMU.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 build=${BUILD:-build}

@@ -197,6 +197,16 @@ case_old_volume() {
   [[ $(docker exec "$name" shardlet status) == *sh3* ]] || fail "the cluster in /data was not opened"
 }
 
+# The program must find all its libraries in its own folder, because the slim image has no others.
+case_libraries() {
+  local maps
+  start "$full" mongod
+  prints '1 1' 'const p = {type: "Point", coordinates: [2, 48]}; db.c.createIndex({p: "2dsphere"}); db.c.insertOne({p});
+    print(db.c.find({p: {$near: {$geometry: p}}}).itcount(), db.c.find({$where: "this.p"}).itcount())'
+  maps=$(docker exec --user shardlet "$name" cat /proc/1/maps)
+  ! grep -v /usr/lib/shardlet/lib/ <<<"$maps" | grep '\.so' || fail "the server has loaded a library of the base image"
+}
+
 case_slim() {
   [[ $(docker image inspect -f '{{.Size}}' "$slim") -le 70000000 ]] || fail "the slim image is larger than 70 MB"
   start --user 1234 -v "$name:/data/db" "$slim" --replSet rs0
@@ -310,7 +320,7 @@ case_bitnami() {
   [[ $(docker logs "$name" 2>&1) == *'MONGODB_ROOT_PASSWORD is ignored'* ]] || fail "a password was ignored without a warning"
 }
 
-[[ $# -gt 0 ]] || set -- legacy_shell paths bitnami health small_container tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster plain_set realistic
+[[ $# -gt 0 ]] || set -- legacy_shell paths bitnami health small_container tools interrupted_initialization users libraries slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster plain_set realistic
 for case; do
   reset
   "case_$case"
