@@ -20,7 +20,10 @@ x-addresses: &addresses
 x-daemon: &daemon
   image: shardlet:slim
   pull_policy: never # the first service builds it for all
-  restart: unless-stopped
+  # After `docker kill -s STOP`, Docker restarts a container only if it has an explicit stop signal and a policy other than
+  # unless-stopped. With on-failure, the cluster would stay down after a restart of the engine.
+  restart: always
+  stop_signal: SIGTERM
   stop_grace_period: 30s
   environment: # the image's entry point turns these variables into server parameters
     <<: *addresses

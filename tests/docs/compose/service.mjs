@@ -126,6 +126,28 @@ const cases = {
     await run(`docker network connect ${network} ${cluster}-sh1b`);
   },
 
+  async 'after SIGSTOP and SIGCONT, Docker restarts a member that exits, but not after docker kill'() {
+    const name = `${cluster}-sh1b`, origin = `http://127.0.0.1:${port}`, state = async () => (await inspect(name))[0].State;
+    const [, token] = /name="token" content="(\w+)"/.exec(await (await fetch(origin)).text());
+    const killOnPage = async () => {
+      const body = JSON.stringify({ do: 'kill', member: `${name}:27017` });
+      const reply = await fetch(`${origin}/act?token=${token}`, { method: 'POST', headers: { Origin: origin }, body });
+      assert.ok(reply.ok, await reply.text());
+    };
+    const exitCleanly = () => run(`docker exec -d ${name} kill 1`);
+    for (const exit of [killOnPage, exitCleanly]) {
+      const { StartedAt } = await state();
+      await run(`docker kill -s STOP ${name} && docker kill -s CONT ${name}`);
+      await exit();
+      await until(async () => (await state()).StartedAt !== StartedAt, `the restart after ${exit.name}`);
+      await untilHealthy();
+    }
+    await run(`docker kill ${name}`);
+    await untilDaemon(name, d => d.state === 'unreachable');
+    assert.equal((await state()).Status, 'exited');
+    await run(`docker start ${name}`);
+  },
+
   async 'the printed docker command restarts every daemon'() {
     const { containers } = resources(), startTimes = async () => (await inspect(...containers)).map(container => container.State.StartedAt);
     const before = await startTimes();
@@ -137,9 +159,10 @@ const cases = {
   },
 
   async '--uri works on the host through either published port'() {
-    await run(`docker cp ${routers[0]}:/usr/lib/shardlet/bin/shardlet ${clone}/shardlet`);
+    await run(`docker cp ${routers[0]}:/usr/lib/shardlet ${clone}/copy`);
+    const program = `${clone}/copy/lib/ld.so --library-path ${clone}/copy/lib ${clone}/copy/bin/shardlet`;
     for (const published of [port, port + 1]) {
-      const onHost = (words, options) => run(`${clone}/shardlet ${words} --uri mongodb://127.0.0.1:${published}/`, options);
+      const onHost = (words, options) => run(`${program} ${words} --uri mongodb://127.0.0.1:${published}/`, options);
       assert.match(await onHost('step-down sh2'), /became the primary/);
       await onHost('cut sh1c');
       await untilNoError(async () => /sh1c +cut off/.test(await onHost('status')));
