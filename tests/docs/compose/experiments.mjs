@@ -35,7 +35,7 @@ export async function checkExperiments() {
     await terminal.expect(BASH);
     for (const { forMongosh, lines, shown, repeated } of readCommands(page)) {
       const prompt = forMongosh ? MONGOSH : BASH, expected = pattern(shown);
-      if (forMongosh !== inMongosh) await terminal.enter(forMongosh ? page.match(/`(mongosh .*?)`/)[1] : 'exit', prompt);
+      if (forMongosh !== inMongosh) assert.doesNotMatch(await terminal.enter(forMongosh ? page.match(/`(mongosh .*?)`/)[1] : 'exit', prompt), /deprecated/);
       inMongosh = forMongosh;
       let output = '';
       await until(async () => {
