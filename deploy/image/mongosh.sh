@@ -14,6 +14,8 @@ fi
 while is_initializing && [[ -z ${SHARDLET_INITIALIZING:-} ]]; do sleep 0.2; done
 # mongosh writes its logs and settings to the home folder, which a user given with --user does not have.
 [[ -w ${HOME:-} ]] || export HOME=${INITIALIZING%/*}
+# mongosh has no function that reads a rollback file. This path lets a script call require('bson').
+export NODE_PATH=${NODE_PATH:+$NODE_PATH:}/opt/mongosh/node_modules
 # mongosh removes its arguments from the process list only after it has loaded. The title removes them at once.
 node=(/opt/mongosh/node --title=mongosh)
 if [[ ${arguments[0]:-} == --asRootUser ]]; then

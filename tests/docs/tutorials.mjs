@@ -109,7 +109,7 @@ for (const page of pages) {
   const folder = newFolder('tutorial'), port = await reservePorts(daemons + 1) + 1;
   const localize = text => text.replace(/(?<=127\.0\.0\.1:)270\d\d/g, shown => port + (shown - 27017));
   await failToStart(folder);
-  const shell = new Shell(folder, { ...process.env, HOME: mongoshHome() }, `
+  const shell = new Shell(folder, { ...process.env, HOME: mongoshHome(), NODE_PATH: `${root}/tests/node_modules` }, `
     trap 'kill $(jobs -p) 2>/dev/null' EXIT
     # Each mongosh gets its own home, because concurrent ones would read each other's half-written settings.
     own_home() { local home=$(mktemp -d -p ~); cp -r ~/.mongodb "$home"; echo "$home"; }
