@@ -22,6 +22,8 @@ enum {
   QUIET_MS = 200,      // between looks whether a migration is over
   REST_DOCUMENTS = 50, // copied while writes wait
   REST_BYTES = 64 * 1024,
+  SETBACKS_PER_DOUBLING = 8,
+  MAX_SLACK = 16,
   MAX_SWITCHES = 100, // tries, each after catching up
   // The first attempts only look for a moment at which no transaction is committing. Each later attempt may wait this
   // much longer for the running commits. The longest wait must stay far below a transaction's lock timeout.
@@ -177,12 +179,20 @@ static bool copy_step(struct operation *op, void *ctx, bool *more, struct error 
 
 // --- 3: what was changed meanwhile ---
 
+// A steady load can change more documents during each entry than step 4 accepts. Its limits therefore grow.
+static void note_setback(struct file_merge *m) {
+  if (++m->setbacks % SETBACKS_PER_DOUBLING || m->slack == MAX_SLACK) return;
+  m->slack *= 2;
+  m->few = m->slack * REST_DOCUMENTS / 2;
+}
+
 static bool catch_up_step(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct file_merge *m = ctx;
   struct write *w;
   struct changed_document d;
   const bson_t *doc;
-  *more = file_changes_count(m->changes) > m->few;
+  size_t before = file_changes_count(m->changes);
+  *more = before > m->few;
   if (!*more) return true;
   struct collection *c = begin_batch(op, m, &w, err);
   if (!c) return false;
@@ -199,7 +209,9 @@ static bool catch_up_step(struct operation *op, void *ctx, bool *more, struct er
     n++;
   }
   m->recopied += (int64_t)n;
-  return write_commit(op, w, err) && op_sleep(op, PAUSE_MIN_MS, err); // no longer: it has to become less
+  if (!write_commit(op, w, err) || !op_sleep(op, PAUSE_MIN_MS, err)) return false; // a longer pause would add changes
+  if (file_changes_count(m->changes) >= before) note_setback(m);
+  return true;
 }
 
 // --- 4: the switch ---
@@ -228,7 +240,7 @@ static bool read_rest(void *ctx, const struct changed_document *d) {
   r->count_delta += (x->now != NULL) - (x->old != NULL);
   r->bytes_delta += (x->now ? x->now->len : 0) - (int64_t)(x->old ? x->old->len : 0);
   r->bytes += (x->now ? x->now->len : 0) + (x->old ? x->old->len : 0);
-  return r->bytes <= REST_BYTES;
+  return r->bytes <= r->m->slack * REST_BYTES;
 }
 
 // All old versions go first: a key of a unique index may have gone from one of these documents to another.
@@ -269,10 +281,10 @@ static bool write_switch(struct operation *op, struct file_merge *m, struct writ
   if (!file_changes_complete(m->changes)) return give_up(err, "too much was changed in the files");
   if (!collection_file_whole(r.c, m->target)) return give_up(err, "documents exchanged keys of a unique index");
   size_t n = file_changes_count(m->changes);
-  if (n > REST_DOCUMENTS || migrations_running(m->sh->migrations, m->ns)) return true;
+  if (n > m->slack * REST_DOCUMENTS || migrations_running(m->sh->migrations, m->ns)) return true;
   r.list = arena_alloc(op->arena, (n + 1) * sizeof *r.list);
   file_changes_each(m->changes, read_rest, &r);
-  if (r.bytes > REST_BYTES && n > 1) { // large documents: not while writes wait
+  if (r.bytes > m->slack * REST_BYTES && n > 1) { // large documents: not while writes wait
     m->few = 0;
     return true;
   }
@@ -301,6 +313,7 @@ static bool switch_step(struct operation *op, void *ctx, bool *more, struct erro
     write_note_merge(w, m->run.files, m->run.n, m->target);
     m->done = write_commit(op, w, err);
   }
+  if (no_commits && !ready) note_setback(m);
   write_abandon(w);
   m->blocked_us += clock_mono_us() - began;
   return m->done || (!ready && op_sleep(op, no_commits ? PAUSE_MIN_MS : RETRY_MS + limit_ms, err));
@@ -331,6 +344,7 @@ static bool unstage(struct operation *op, struct file_merge *m, struct error *er
 
 bool file_merge_run(struct operation *op, struct file_merge *m, struct error *err) {
   m->changes = file_changes_new(m->collection, m->run.files, m->run.n);
+  m->slack = 1;
   m->few = REST_DOCUMENTS / 2;
   bool ok = stage(op, m, err) && fail_point_pause(op, FAIL_hangRangeFileMergeBeforeCopy, err) && steps(op, m, err);
   if (m->scan) scan_close(m->scan);

@@ -37,8 +37,10 @@ struct file_merge {
   const bson_t *shard_key;
   uint32_t *indexes; // the ids of the indexes when the staged file was created
   size_t n_indexes;
-  size_t at;  // the file that is being copied
-  size_t few; // the maximum number of changed documents that may remain for step 4
+  size_t at;    // the file that is being copied
+  size_t few;   // the maximum number of changed documents that may remain for step 4
+  size_t slack; // multiplies the limits of step 4
+  int setbacks; // how often step 3 has made no progress, or has left too much
   struct scan *scan;
   int switches; // the number of earlier attempts at step 4
   bool done;

@@ -5,7 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { logged, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 
-const setParameter = { enableTestCommands: true, syncFiles: false, orphanCleanupDelaySecs: 0, rangeFileMergeIntervalSecs: 0, transactionLifetimeLimitSeconds: 600 };
+const setParameter = { enableTestCommands: true, syncFiles: false, orphanCleanupDelaySecs: 0, rangeFileMergeIntervalSecs: 0,
+  internalMergeBatchDocuments: 1, transactionLifetimeLimitSeconds: 600 };
 const { cluster, connect, member, stop } = await startForFaults({ shards: 2, members: 3, setParameter });
 after(stop);
 const client = connect(cluster.uri), admin = client.db('admin'), [sh1, sh2] = await Promise.all(['sh1', 'sh2'].map(set => member(set, 'primary')));
@@ -83,6 +84,21 @@ scenario('a merge finishes under overlapping transactions, and none of them fail
     }
   })]);
   await compare(c, expected);
+});
+
+scenario('a merge finishes although transactions change documents faster than it copies them', async c => {
+  const hot = { k: { $lt: 40 }, hot: true };
+  await c.insertMany(range(200).map(i => ({ k: i % 40, hot: true, n: 0 })));
+  await failPoint(sh2, 'hangRangeFileMergeAfterCopy', 'alwaysOn');
+  await merge(c, 'Merging range files');
+  let merged = false, n = 0;
+  await Promise.all([merge(c).finally(() => { merged = true; }), client.withSession(async session => {
+    while (!merged) {
+      await session.withTransaction(() => c.updateMany(hot, { $inc: { n: 1 } }, { session }));
+      if (++n === 3) await failPoint(sh2, 'hangRangeFileMergeAfterCopy', 'off');
+    }
+  })]);
+  assert.equal(await c.countDocuments({ ...hot, n }), 200);
 });
 
 scenario('a range deletion finishes beside an open transaction', async (c, expected) => {
