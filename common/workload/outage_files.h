@@ -22,12 +22,13 @@ struct outage_order {
 
 // The daemons append BSON documents to this file:
 //
-//   {at}                                                      an application has connected
-//   {at, work, code, method, ns, fields, cursor, file, line}  a request has ended
+//   {at}                                                               an application has connected
+//   {at, work, code, method, ns, fields, cursor, resumes, file, line}  a request has ended
 //
 // `work` identifies the kind of work. `code` is 0 for a success, and ClientDisconnect for a closed connection. `fields`
-// lists the filter's fields as text. `cursor` is true for a change stream or a tailable cursor. `file` and `line` may be
-// absent. A daemon omits a request if it has just reported the same outcome for that kind.
+// lists the filter's fields as text. `cursor` is true for a change stream or a tailable cursor. `resumes` is true if
+// the request opens a change stream at an earlier position. `file` and `line` may be absent. A daemon may omit
+// a request if it has just reported the same outcome for that kind.
 #define OUTAGE_EVENTS_FILE "outage.events"
 
 enum { MAX_KINDS_OF_WORK = 1000 }; // further kinds are not reported

@@ -13,7 +13,8 @@ enum {
   MAX_CURSORS = 10000,
   MAX_FILTER_NAMES = 16,
   MAX_NAME_BYTES = 100,
-  REPEAT_MS = 100, // the least time between two events of a kind with the same outcome
+  REPEAT_MS = 100,  // the least time between two events of a kind with the same outcome
+  FIRST_EVENTS = 4, // are exempt from REPEAT_MS, so that a burst after a restart is visible
 };
 
 struct work_kind {
@@ -22,7 +23,8 @@ struct work_kind {
   bool is_stream, is_cursor;
   struct position source; // the first known source line
   int32_t last_code;
-  int64_t last_event_ms;
+  bool last_resumed;
+  int64_t last_event_ms, n_events;
 };
 
 struct work_table {
@@ -172,9 +174,18 @@ void work_end_cursors(struct work_table *t, const struct request *r) {
 
 // --- events ---
 
+static bool resumes_stream(const struct request *r) {
+  const bson_t *stage = part_at(r->op->arena, r->body, "pipeline.0.$changeStream");
+  return doc_has(stage, "resumeAfter") || doc_has(stage, "startAfter") || doc_has(stage, "startAtOperationTime");
+}
+
 const bson_t *work_event(struct work_kind *k, const struct request *r, int32_t code) {
   int64_t now = clock_mono_ms();
-  if (k->last_event_ms && code == k->last_code && now - k->last_event_ms < REPEAT_MS) return NULL;
+  bool resumes = k->is_stream && resumes_stream(r);
+  bool is_repetition = code == k->last_code && resumes == k->last_resumed && now - k->last_event_ms < REPEAT_MS;
+  if (is_repetition && k->n_events >= FIRST_EVENTS) return NULL;
+  k->n_events++;
+  k->last_resumed = resumes;
   k->last_code = code;
   k->last_event_ms = now;
   if (!k->source.line) {
@@ -184,7 +195,7 @@ const bson_t *work_event(struct work_kind *k, const struct request *r, int32_t c
   bson_t *event = arena_bson(r->op->arena);
   BCON_APPEND(event, "at", BCON_INT64(now), "work", BCON_INT64(k->id), "code", BCON_INT32(code), "method",
               BCON_UTF8(k->method), "ns", BCON_UTF8(k->ns), "fields", BCON_UTF8(k->fields), "cursor",
-              BCON_BOOL(k->is_cursor));
+              BCON_BOOL(k->is_cursor), "resumes", BCON_BOOL(resumes));
   if (k->source.file && k->source.line)
     BCON_APPEND(event, "file", BCON_UTF8(k->source.file), "line", BCON_INT32(k->source.line));
   return event;

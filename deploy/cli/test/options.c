@@ -7,8 +7,10 @@
 static const struct option test_options[] = {
     FLAG("errors", "Fail each operation of a Node.js or Python suite beyond its driver's retry, and report the errors "
                    "that reach no handler. The command runs several times."),
-    FLAG("outage", "Run a service, begin an outage at each kind of work that it does regularly, and report the work "
-                   "that does not return."),
+    STRING("outage", "[errors]",
+           "Run a service, begin an outage at each kind of work that it does regularly, and report the work "
+           "that does not return. The run ends with a real stop of the database for 40 seconds, which --outage=errors "
+           "omits."),
     STRING("check", "COMMAND",
            "With --outage, run this shell command every 2 seconds. It must pass before the first outage and after each "
            "one."),

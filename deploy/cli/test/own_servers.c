@@ -16,15 +16,19 @@
 #include "common/base/version.h"
 #include "common/bson/doc.h"
 #include "common/workload/error_journal.h"
+#include "common/workload/outage_files.h"
 #include "common/workload/statements.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/programs.h"
 #include "deploy/cli/cluster/settings.h"
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/child.h"
+#include "deploy/cli/test/outage/stop.h"
 #include "deploy/cli/test/plain_members.h"
 #include "deploy/cli/test/test_settings.h"
 #include "deploy/cli/text.h"
+
+enum { STOP_POLL_MS = 50 };
 
 static const char settings_file[] = "server.bson", running_suffix[] = ".running";
 
@@ -105,11 +109,19 @@ static bool read_settings(struct test_cluster *c, int argc, char **argv, struct 
   return true;
 }
 
-// Forwards signals to a child until it exits, and returns its wait status. The caller has blocked `watched`.
-static int await_server(pid_t server, const sigset_t *watched, bool *stopping) {
+// Returns the time between two looks for the real stop of --outage. Returns NULL, which means no limit, in other runs.
+static const struct timespec *stop_poll_time(void) {
+  static const struct timespec period = {.tv_nsec = STOP_POLL_MS * 1000000L};
+  return getenv(OUTAGE_VARIABLE) ? &period : NULL;
+}
+
+// Forwards signals to a child until it exits, and returns its wait status. Kills the child if the real stop begins.
+// The caller has blocked `watched`.
+static int await_server(const char *run, pid_t server, const sigset_t *watched, bool *stopping) {
   int status = 0;
   while (waitpid(server, &status, WNOHANG) == 0) {
-    int number = sigwaitinfo(watched, NULL);
+    int number = sigtimedwait(watched, NULL, stop_poll_time());
+    if (stop_is_in_force(run)) (void)kill(server, SIGKILL);
     if (number <= 0 || number == SIGCHLD) continue;
     *stopping = true;
     (void)kill(server, number);
@@ -117,8 +129,9 @@ static int await_server(pid_t server, const sigset_t *watched, bool *stopping) {
   return status;
 }
 
-// Returns in a child process, and again in a new one `down_ms` after chaos has killed that child. The parent keeps the
-// process id that the suite knows, and it exits when the server does. Returns false if no child can be created.
+// Returns in a child process, and again in a new one `down_ms` after chaos has killed that child, or after the real
+// stop. The parent keeps the process id that the suite knows, and it exits when the server does.
+// Returns false if no child can be created.
 static bool fork_revivable(const char *run, int64_t down_ms) {
   static const int numbers[] = {SIGCHLD, SIGINT, SIGTERM};
   sigset_t watched, before;
@@ -126,12 +139,14 @@ static bool fork_revivable(const char *run, int64_t down_ms) {
   for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) (void)sigaddset(&watched, numbers[i]);
   (void)signal(SIGCHLD, SIG_DFL);
   for (;;) {
+    while (stop_is_in_force(run)) (void)poll(NULL, 0, STOP_POLL_MS);
     (void)sigprocmask(SIG_BLOCK, &watched, &before);
     pid_t parent = getpid(), server = fork();
     bool stopping = false;
-    int status = server > 0 ? await_server(server, &watched, &stopping) : 0;
+    int status = server > 0 ? await_server(run, server, &watched, &stopping) : 0;
     (void)sigprocmask(SIG_SETMASK, &before, NULL);
     if (server <= 0) return server == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent;
+    if (!stopping && stop_is_in_force(run)) continue;
     if (stopping || !plain_member_crashed(run, server, status))
       _exit(WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_SIGNAL_BASE + WTERMSIG(status));
     (void)poll(NULL, 0, (int)down_ms);
@@ -171,16 +186,23 @@ static bool become_mongod(const struct test_cluster *c, int argc, char **argv, s
     plain_members_use_settings(a, c->run);
     (void)setenv(STAND_IN_VARIABLE, c->stand_in, 1);
   }
-  bool may_crash = *c->stand_in && configure_command_injects(a, c->configure, "crashes");
+  bool may_crash = getenv(OUTAGE_VARIABLE) || (*c->stand_in && configure_command_injects(a, c->configure, "crashes"));
   if (!may_crash || fork_revivable(c->run, election_ms(o, failover_ms))) (void)execv(words[0], (char *const *)words);
   return error_set(err, ERR_OperationFailed, "Cannot start %s: %s.", words[0], strerror(errno));
 }
 
-static void await_signal(void) {
+// Waits for a signal. Meanwhile, it takes the cluster through the real stop of --outage.
+static void await_signal(const struct test_cluster *c) {
+  struct error err;
   sigset_t all, before;
   (void)sigfillset(&all);
   (void)sigprocmask(SIG_BLOCK, &all, &before);
-  while (!child_caught_signal()) (void)sigsuspend(&before);
+  for (bool is_stopped = false; !child_caught_signal();) {
+    (void)ppoll(NULL, 0, stop_poll_time(), &before);
+    if (is_stopped == stop_is_in_force(c->run)) continue;
+    is_stopped = !is_stopped;
+    if (!(is_stopped ? stop_kill_daemons(c, &err) : stop_revive_daemons(c, &err))) (void)print_error(&err);
+  }
   // A tool may send further signals, and they would interrupt the request for the report.
 }
 
@@ -199,7 +221,7 @@ int own_server_main(struct arena *a, int argc, char **argv) {
   (void)printf("Waiting for connections\n%s",
                *c.stand_in ? "Transition to primary complete; database writes are now permitted\n" : "");
   (void)fflush(stdout);
-  await_signal();
+  await_signal(&c);
   if (test_cluster_report(&c, &err)) (void)unlink(mark); // the router saves its records for each report
   test_cluster_stop(&c);
   return 0;

@@ -10,6 +10,7 @@ describe('--outage', { concurrency: true }, () => {
     assert.match(output, /against mongodb:\/\/127\.0\.0\.1:\d+\/\?replicaSet=rs0\n/);
     assert.match(output, /^ {2}update on shop\.workers by _id, .*\(service\.mjs:11\)$/m);
     assert.match(output, /Its change stream on shop\.orders was not reopened \(service\.mjs:9\)\.\n {4}Its last request lost its connection\./);
+    assert.match(output, /This was outage 1, .*\nThe attempt to resume .*\n.*a long outage or two failures/);
     assert.ok(errors.length && errors.every(error => /^(MongoNetworkError|PoolCleared|MongoPoolCleared)/.test(error)), String(errors));
   });
 
@@ -18,6 +19,7 @@ describe('--outage', { concurrency: true }, () => {
     assert.match(output, /begins at the update on shop\.workers by _id/);
     assert.match(output, /begins at the change stream on shop\.orders/);
     assert.match(output, /The service recovered from 2 outages\.\n[^]*Other work was not tested\./);
+    assert.doesNotMatch(output, /real stop/);
     assert.deepEqual(errors, ['MongoServerError 133']);
   });
 
@@ -27,6 +29,7 @@ describe('--outage', { concurrency: true }, () => {
       [['--outage', '--errors'], /--errors cannot be combined with --outage/],
       [['--errors', '--chaos'], /--chaos cannot be combined with --errors/],
       [['--outage', '--failOn=all'], /--failOn does not apply to --outage/],
+      [['--outage=stop'], /--outage: the value must be errors, true or false, not 'stop'/],
       [['--check=true'], /--check needs --outage/],
       [['--outage', '--check= '], /--check: expected a shell command/],
       [['--outage', '--recoveryTime=90'], /--recoveryTime: '90' is not a duration/],

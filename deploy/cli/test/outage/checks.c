@@ -74,6 +74,7 @@ static void start(struct checks *c, struct slot *s, struct outage_history *h) {
 static bool is_crowded(const struct checks *c, const struct outage_history *h) {
   const struct outage_round *round = h->n_rounds ? &h->rounds[h->n_rounds - 1] : NULL;
   int64_t since_ms = round && round->began_ms ? round->began_ms + h->times.outage_ms : 0;
+  if (h->stop.began_ms) since_ms = h->stop.began_ms + h->times.stop_ms;
   size_t running = 0;
   for (const struct slot *s = c->slots; s < c->slots + SLOTS; s++)
     running += s->is_used && h->checks[s->run].started_ms > since_ms;

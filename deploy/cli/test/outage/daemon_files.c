@@ -34,6 +34,14 @@ void daemon_files_close(struct daemon_files *f) {
   buf_free(&f->unread);
 }
 
+static bool is_setup_command(const char *name) {
+  static const char *const names[] = {"create",      "createIndexes",   "collMod",
+                                      "dropIndexes", "listCollections", "listIndexes"};
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+    if (!strcmp(name, names[i])) return true;
+  return false;
+}
+
 // Returns NULL if there are too many kinds, which can happen because each daemon has its own limit.
 static struct work *work_of(struct arena *a, struct outage_history *h, const bson_t *event) {
   int64_t id = doc_i64(event, "work", 0);
@@ -47,7 +55,8 @@ static struct work *work_of(struct arena *a, struct outage_history *h, const bso
   *w = (struct work){.id = id,
                      .name = text_plain(a, name),
                      .ns = text_plain(a, arena_strdup(a, ns)),
-                     .is_cursor = doc_bool(event, "cursor", false)};
+                     .is_cursor = doc_bool(event, "cursor", false),
+                     .is_setup = is_setup_command(doc_str(event, "method", ""))};
   return w;
 }
 
@@ -63,7 +72,7 @@ static void add_event(struct arena *a, struct outage_history *h, const bson_t *e
   // Two daemons may write their events in the wrong order.
   size_t i = w->n_events++;
   for (; i > 0 && w->events[i - 1].at_ms > at_ms; i--) w->events[i] = w->events[i - 1];
-  w->events[i] = (struct work_event){at_ms, (int32_t)doc_i64(event, "code", 0)};
+  w->events[i] = (struct work_event){at_ms, (int32_t)doc_i64(event, "code", 0), doc_bool(event, "resumes", false)};
 }
 
 static void add_whole_events(struct daemon_files *f, struct outage_history *h) {

@@ -12,6 +12,7 @@ struct outage_times {
   int64_t learning_ms; // the longest search for regular work
   int64_t aim_ms;      // a kind that sends nothing for this time gets no outage
   int64_t outage_ms;
+  int64_t stop_ms;    // 0 if the run has no real stop
   int64_t spacing_ms; // work has returned after two successes that are this far apart
   int64_t recovery_ms;
   int64_t check_period_ms, check_limit_ms;
@@ -20,6 +21,7 @@ struct outage_times {
 struct work_event {
   int64_t at_ms;
   int32_t code; // 0 for a success
+  bool resumes; // the request opens a change stream at an earlier position
 };
 
 // A kind of work, as common/workload/testing/regular_work.h defines it. Its strings are safe for a terminal.
@@ -29,6 +31,7 @@ struct work {
   const char *ns;
   const char *source; // "worker.js:5", or NULL
   bool is_cursor;
+  bool is_setup;             // it prepares collections or indexes
   struct work_event *events; // at least one, in the order of their times
   size_t n_events, events_cap;
 };
@@ -44,6 +47,13 @@ struct outage_round {
   int64_t ordered_ms, began_ms;
 };
 
+// The real stop, which follows the rounds of injected errors.
+struct outage_stop {
+  int64_t planned_ms; // the last round was over
+  int64_t began_ms;
+  int64_t ended_ms; // the daemons served requests again
+};
+
 enum { MAX_OUTAGES = 6, CHECKS_IN_A_ROW = 3 };
 
 struct outage_history {
@@ -57,6 +67,7 @@ struct outage_history {
   size_t n_checks, checks_cap;
   struct outage_round rounds[MAX_OUTAGES];
   size_t n_rounds;
+  struct outage_stop stop;
 };
 
 #endif

@@ -14,6 +14,7 @@
 #include "deploy/cli/test/outage/checks.h"
 #include "deploy/cli/test/outage/daemon_files.h"
 #include "deploy/cli/test/outage/sentences.h"
+#include "deploy/cli/test/outage/stop.h"
 #include "deploy/cli/text.h"
 
 // shardlet's own tests set this variable to a factor by which the run is shortened. It does not shorten the limits that
@@ -21,6 +22,7 @@
 #define SPEED_VARIABLE "SHARDLET_OUTAGE_SPEED"
 
 enum { MIN_OUTAGE_MS = 4000 }; // must outlast a driver's retries on a busy machine
+enum { STOP_SECONDS = 40 };    // outlasts a driver's default search for a server, which takes 30 seconds
 enum { POLL_MS = 100, MIN_RECOVERY_MS = 1000, EXIT_NO_VERDICT = 2 };
 
 static bool read_times(const struct command_line *line, struct outage_times *t, struct error *err) {
@@ -34,6 +36,12 @@ static bool read_times(const struct command_line *line, struct outage_times *t, 
                              .recovery_ms = 60 * second,
                              .check_period_ms = 2 * second,
                              .check_limit_ms = 10000};
+  for (const struct setting *s = NULL; (s = command_line_next(line, "outage", s));) {
+    bool has_stop = !strcmp(s->text, "true");
+    if (!has_stop && strcmp(s->text, "errors") != 0 && strcmp(s->text, "false") != 0)
+      return error_set(err, ERR_BadValue, "%s: the value must be errors, true or false, not '%s'.", s->place, s->text);
+    t->stop_ms = has_stop ? MAX(STOP_SECONDS * second, MIN_OUTAGE_MS) : 0;
+  }
   struct error cause;
   for (const struct setting *s = NULL; (s = command_line_next(line, "recoveryTime", s));) {
     if (!duration_parse(s->text, &t->recovery_ms, &cause) || t->recovery_ms < MIN_RECOVERY_MS)
@@ -66,6 +74,8 @@ static void name_later_clients(const struct command_line *line, const struct tes
 }
 
 struct run {
+  const struct test_cluster *cluster;
+  const char *directory;
   struct outage_history history;
   struct daemon_files *files;
   struct checks *checks; // NULL without --check
@@ -84,6 +94,23 @@ static void observe(struct run *r) {
   if (r->checks) checks_advance(r->checks, h);
 }
 
+// Carries out a step, and records it in the history.
+static bool act(struct run *r, const struct outage_decision *d, struct error *err) {
+  struct outage_history *h = &r->history;
+  switch (d->step) {
+  case STEP_ORDER: return daemon_files_order(r->files, h, d->target, err);
+  case STEP_PLAN_STOP: h->stop.planned_ms = h->now_ms; return true;
+  case STEP_KILL:
+    h->stop.began_ms = h->now_ms;
+    return stop_announce(r->directory, true, err) && stop_kill_daemons(r->cluster, err);
+  case STEP_REVIVE:
+    if (!stop_announce(r->directory, false, err) || !stop_revive_daemons(r->cluster, err)) return false;
+    h->stop.ended_ms = clock_mono_ms();
+    return true;
+  default: return true;
+  }
+}
+
 // Returns true if the run has reached a final step, and false if a signal or an error has ended it. The decision is in `a`.
 static bool follow(struct run *r, struct arena *a, struct outage_decision *d) {
   struct error err;
@@ -95,8 +122,8 @@ static bool follow(struct run *r, struct arena *a, struct outage_decision *d) {
     if (outage_step_is_final(d->step)) return true;
     if ((int)d->step != announced) (void)fputs(outage_progress_text(a, &r->history, d), stderr);
     announced = (int)d->step;
-    if (d->step == STEP_ORDER && !daemon_files_order(r->files, &r->history, d->target, &err)) {
-      (void)print_error(&err);
+    if (!act(r, d, &err)) {
+      if (!child_caught_signal()) (void)print_error(&err);
       return false;
     }
   }
@@ -105,7 +132,8 @@ static bool follow(struct run *r, struct arena *a, struct outage_decision *d) {
 int outage_run(const struct command_line *line, const struct test_cluster *cluster, const char *run) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   const char *check = options_string(line->options, "check", NULL);
-  struct run r = {.history = {.has_check = check != NULL, .started_ms = clock_mono_ms()}};
+  struct run r = {
+      .cluster = cluster, .directory = run, .history = {.has_check = check != NULL, .started_ms = clock_mono_ms()}};
   struct outage_decision d;
   struct error err;
   if (!read_times(line, &r.history.times, &err) || !(r.files = daemon_files_open(line->arena, run, &err))) {

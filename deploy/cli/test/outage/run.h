@@ -4,7 +4,7 @@
 
 #include "deploy/cli/test/test_cluster.h"
 
-// Validates --check and --recoveryTime. Fails with BadValue.
+// Validates --outage, --check and --recoveryTime. Fails with BadValue.
 bool outage_check_options(const struct command_line *line, struct error *err);
 // Runs the command on a started cluster, prints the progress and the verdict, and stops the command and its children.
 // `run` is the run's directory. Returns the exit code.

@@ -29,12 +29,16 @@ static const char *source_of(const struct writer *x, const struct work *w) {
   return w->source ? arena_printf(x->arena, " (%s)", w->source) : "";
 }
 
-// Returns the work at which the last outage began.
-static const struct work *last_target(const struct outage_history *h) {
+// Returns the number of the last round whose outage began, counted from 1.
+static size_t last_round(const struct outage_history *h) {
   size_t n = h->n_rounds;
   while (n > 0 && !h->rounds[n - 1].began_ms) n--;
   INVARIANT(n > 0);
-  return &h->works[h->rounds[n - 1].work];
+  return n;
+}
+
+static const struct work *last_target(const struct outage_history *h) {
+  return &h->works[h->rounds[last_round(h) - 1].work];
 }
 
 // --- progress ---
@@ -74,14 +78,20 @@ const char *outage_progress_text(struct arena *a, const struct outage_history *h
   } else if (d->step == STEP_OUTAGE) {
     buf_printf(&x.out, "shardlet: outage %zu of %zu begins at the %s, and lasts %s.\n", h->n_rounds,
                MIN(d->n_regular, (size_t)MAX_OUTAGES), last_target(h)->name, seconds(&x, t->outage_ms));
+  } else if (d->step == STEP_STOPPED) {
+    buf_printf(&x.out, "shardlet: the real stop begins. All daemons are down for %s.\n", seconds(&x, t->stop_ms));
   } else if (d->step == STEP_RECOVERING) {
-    buf_printf(&x.out, "shardlet: the outage has ended. Waiting up to %s for the work to return.\n",
-               seconds(&x, t->recovery_ms));
+    buf_printf(&x.out, "shardlet: the %s has ended. Waiting up to %s for the work to return.\n",
+               h->stop.began_ms ? "real stop" : "outage", seconds(&x, t->recovery_ms));
   }
   return finish(&x);
 }
 
 // --- the fates of the work ---
+
+static const struct work_event *last_event(const struct work *w) {
+  return &w->events[w->n_events - 1];
+}
 
 static void add_stopped_work(struct writer *x) {
   for (size_t i = 0; i < x->h->n_works; i++) {
@@ -91,10 +101,26 @@ static void add_stopped_work(struct writer *x) {
     if (x->d->results[i].fate != FATE_STOPPED) continue;
     buf_printf(&x->out, "  - Its %s %s%s.\n", w->name, w->is_cursor ? "was not reopened" : "has stopped",
                source_of(x, w));
-    if (code == ERR_ClientDisconnect)
+    if (!code && last_event(w)->at_ms > x->h->stop.began_ms + x->h->times.stop_ms)
+      buf_printf(&x->out, "    Its requests arrived only for a moment after the restart.\n");
+    else if (!code)
+      buf_printf(&x->out, "    None of its requests has arrived since the restart.\n");
+    else if (code == ERR_ClientDisconnect)
       buf_printf(&x->out, "    Its last request lost its connection.\n");
     else
       buf_printf(&x->out, "    Its last request failed with %s (%d).\n", error_code_name(code, name), code);
+  }
+}
+
+// Explains that a short real outage would not have ended a change stream, because its driver waits for a server.
+static void add_failed_resumption(struct writer *x) {
+  for (size_t i = 0; i < x->h->n_works; i++) {
+    if (x->d->results[i].fate != FATE_STOPPED || !x->d->results[i].failed_to_resume) continue;
+    buf_printf(
+        &x->out,
+        "The attempt to resume the %s failed too.\nIn production, this takes a long outage or two failures in a row.\n",
+        x->h->works[i].name);
+    return;
   }
 }
 
@@ -115,11 +141,6 @@ static void add_other_work(struct writer *x, const char *indent) {
   if (returned > MAX_LISTED) buf_printf(&x->out, "%s%zu more kinds of work returned.\n", indent, returned - MAX_LISTED);
 }
 
-static const struct work_event *last_event(const struct work *w) {
-  return &w->events[w->n_events - 1];
-}
-
-// Setup commands would crowd out the rare work that a user should know about.
 static bool is_repeated(const struct outage_history *h, const struct work *w) {
   return last_event(w)->at_ms - w->events[0].at_ms >= h->times.spacing_ms;
 }
@@ -151,12 +172,12 @@ static bool add_failing_work(struct writer *x) {
   return false;
 }
 
-// Adds a line with the names of the repeated but irregular work, or of the regular work at which no outage began.
+// Adds a line with the names of the irregular background work, or of the regular work at which no outage began.
 static void add_untested_work(struct writer *x, bool regular, const char *introduction) {
   size_t n = 0;
   for (size_t i = 0; i < x->h->n_works; i++) {
     const struct work_result *r = &x->d->results[i];
-    if (r->is_regular != regular || r->began_outage || !is_repeated(x->h, &x->h->works[i]) ||
+    if (r->is_regular != regular || r->began_outage || (!regular && !outage_is_background(x->h, &x->h->works[i])) ||
         n++ >= MAX_UNTESTED_LISTED)
       continue;
     buf_printf(&x->out, "%s%s", n == 1 ? introduction : "; ", x->h->works[i].name);
@@ -172,6 +193,8 @@ static void add_recovery(struct writer *x) {
   for (size_t i = 0; i < x->h->n_works; i++) is_whole &= x->d->results[i].fate != FATE_FINISHED;
   buf_printf(&x->out, "The service recovered from %s%s.\n", text_count(x->arena, (int64_t)x->d->n_outages, "outage"),
              is_whole ? "" : ", but some work ended without an error");
+  if (x->h->stop.began_ms)
+    buf_printf(&x->out, "It also recovered from a real stop of %s.\n", seconds(x, x->h->times.stop_ms));
   add_other_work(x, "  ");
   if (x->h->has_check) buf_printf(&x->out, "  The check passed after each outage.\n");
   add_untested_work(x, true, "No outage began at this regular work: ");
@@ -181,22 +204,43 @@ static void add_recovery(struct writer *x) {
              x->h->has_check ? "" : " If it needs requests, add --check COMMAND.");
 }
 
+// Names the outage after which the service failed.
+static void add_last_outage(struct writer *x) {
+  const struct outage_history *h = x->h;
+  if (h->stop.began_ms)
+    buf_printf(&x->out,
+               "The service had survived the injected errors. In the real stop, its driver found no server for %s.\n",
+               seconds(x, h->times.stop_ms));
+  else
+    buf_printf(&x->out, "This was outage %zu, whose injected errors began at the %s.\n", last_round(h),
+               last_target(h)->name);
+}
+
 static void add_failure(struct writer *x, const char *check_failure) {
   int64_t recovery_ms = x->h->times.recovery_ms;
-  buf_printf(&x->out, "The service runs, but it did not recover. %s after the outage:\n", seconds(x, recovery_ms));
+  buf_printf(&x->out, "The service runs, but it did not recover. %s after the %s:\n", seconds(x, recovery_ms),
+             x->h->stop.began_ms ? "real stop" : "outage");
   add_stopped_work(x);
   if (x->d->check_fails) buf_printf(&x->out, "  - The check keeps failing.\n%s", check_failure);
   add_other_work(x, "");
+  add_last_outage(x);
+  add_failed_resumption(x);
   buf_printf(
       &x->out,
       "If the service pauses for longer after an error, or waits for a lock to expire, add --recoveryTime %lldm.\n",
       (long long)MIN(60, (15 * recovery_ms + 59999) / 60000));
+  if (x->h->stop.began_ms && !x->d->check_fails)
+    buf_printf(&x->out, "If this work has a time limit that expired during the stop, raise that limit for the test.\n");
 }
 
 static void add_exit(struct writer *x) {
   const struct work *w = last_target(x->h);
-  buf_printf(&x->out, "The service exited with code %d after an outage had begun at the %s%s.\n", x->h->exit_code,
-             w->name, source_of(x, w));
+  if (x->h->stop.began_ms)
+    buf_printf(&x->out, "The service exited with code %d, %s after the real stop of %s had begun.\n", x->h->exit_code,
+               seconds(x, x->h->exited_ms - x->h->stop.began_ms), seconds(x, x->h->times.stop_ms));
+  else
+    buf_printf(&x->out, "The service exited with code %d after an outage had begun at the %s%s.\n", x->h->exit_code,
+               w->name, source_of(x, w));
 }
 
 static void add_unproven(struct writer *x, const char *check_failure) {
@@ -249,6 +293,8 @@ const char *outage_verdict_text(struct arena *a, const struct outage_history *h,
     add_failure(&x, check_failure);
   } else if (d->step == VERDICT_EXITED) {
     add_exit(&x);
+    add_failed_resumption(&x);
+    if (!h->exit_code) buf_printf(&x.out, "Its work had not returned, so the exit is a failure despite its code.\n");
     buf_printf(&x.out, "That is acceptable only if a supervisor restarts it. An error listener that only logs would\n"
                        "turn the exit into a silent failure, so repeat this test after a fix.\n");
   } else {

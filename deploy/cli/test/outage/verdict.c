@@ -139,7 +139,9 @@ static void judge_work(const struct outage_history *h, struct outage_decision *d
   }
   size_t n = index_after(w, at_ms);
   INVARIANT(n > 0); // regular work has succeeded before
-  r->last_code = w->events[n - 1].code;
+  const struct work_event *last = &w->events[n - 1];
+  r->last_code = last->code;
+  r->failed_to_resume = last->code && last->resumes && last->at_ms <= end_ms;
   if (find_replacement(h, w, at_ms, &r->replacement))
     r->fate = FATE_REPLACED;
   else
@@ -153,6 +155,29 @@ struct recovery {
   bool is_returning; // missing work has just succeeded once
 };
 
+static void note_missing(const struct outage_history *h, const struct work *w, enum work_fate fate, int64_t at_ms,
+                         struct recovery *r) {
+  r->is_missing = true;
+  r->has_stopped |= fate == FATE_STOPPED;
+  r->is_returning |= first_success(w, MAX(r->end_ms, at_ms - h->times.window_ms / WINDOW_PARTS), at_ms) != 0;
+}
+
+static bool continues(const struct work_result *r) {
+  return r->fate == FATE_RETURNED || r->fate == FATE_REPLACED;
+}
+
+static bool any_work_continues(const struct outage_history *h, const struct outage_decision *d) {
+  for (size_t i = 0; i < h->n_works; i++)
+    if (continues(&d->results[i])) return true;
+  return false;
+}
+
+// Returns the time at which the run moved on from a round, or else the present time.
+static int64_t round_over_ms(const struct outage_history *h, size_t n) {
+  if (n + 1 < h->n_rounds) return h->rounds[n + 1].ordered_ms;
+  return h->stop.planned_ms ? h->stop.planned_ms : h->now_ms;
+}
+
 static struct recovery judge_rounds(const struct outage_history *h, struct outage_decision *d) {
   struct recovery last = {0};
   for (size_t n = 0; n < h->n_rounds; n++) {
@@ -161,23 +186,20 @@ static struct recovery judge_rounds(const struct outage_history *h, struct outag
     if (!round->began_ms) continue;
     d->results[round->work].began_outage = true;
     d->n_outages++;
-    int64_t previous_end_ms = last.end_ms, at_ms = n + 1 < h->n_rounds ? h->rounds[n + 1].ordered_ms : h->now_ms;
+    int64_t previous_end_ms = last.end_ms, at_ms = round_over_ms(h, n);
     last = (struct recovery){.end_ms = round->began_ms + h->times.outage_ms};
     for (size_t i = 0; i < h->n_works; i++) {
       const struct work *w = &h->works[i];
       if (!d->results[i].is_regular || (previous_end_ms && !has_returned(h, w, previous_end_ms, round->began_ms)))
         continue;
       judge_work(h, d, i, last.end_ms, at_ms);
-      if (d->results[i].fate == FATE_RETURNED) continue;
-      last.is_missing = true;
-      last.has_stopped |= d->results[i].fate == FATE_STOPPED;
-      last.is_returning |= first_success(w, MAX(last.end_ms, at_ms - h->times.window_ms / WINDOW_PARTS), at_ms) != 0;
+      if (d->results[i].fate != FATE_RETURNED) note_missing(h, w, d->results[i].fate, at_ms, &last);
     }
   }
   return last;
 }
 
-// Returns STEP_ORDER if the round is over without a failure.
+// Returns STEP_ORDER if the outage is over without a failure.
 static enum outage_step recover(const struct outage_history *h, const struct recovery *r, struct outage_decision *d) {
   const struct outage_times *t = &h->times;
   int64_t deadline_ms = r->end_ms + t->recovery_ms;
@@ -193,26 +215,131 @@ static enum outage_step recover(const struct outage_history *h, const struct rec
   return r->has_stopped || check_fails ? VERDICT_NOT_RECOVERED : STEP_ORDER;
 }
 
+// --- the real stop ---
+//
+// No daemon sees a request fail during the stop. Missing work has therefore stopped, unless its requests before or
+// after the stop suggest that it has finished.
+
+// Returns the time by which the next request of regular work is overdue. It is negative if none is due yet.
+static int64_t lateness_ms(const struct work *w, const struct work_result *r, int64_t at_ms) {
+  size_t n = index_after(w, at_ms);
+  INVARIANT(n > 0);
+  return at_ms - w->events[n - 1].at_ms - r->period_ms;
+}
+
+// Returns true if work is so overdue, without an error, that it seems to have finished.
+static bool is_silent(const struct outage_history *h, const struct work *w, const struct work_result *r,
+                      int64_t at_ms) {
+  return r->fate != FATE_REPLACED && lateness_ms(w, r, at_ms) >= h->times.window_ms / WINDOW_PARTS &&
+         !w->events[index_after(w, at_ms) - 1].code;
+}
+
+// Delays the stop while work is late but not yet silent, because the stop would be blamed if that work had finished.
+static enum outage_step settle(const struct outage_history *h, const struct outage_decision *d) {
+  if (h->now_ms >= h->stop.planned_ms + h->times.window_ms / WINDOW_PARTS) return STEP_KILL;
+  for (size_t i = 0; i < h->n_works; i++) {
+    const struct work *w = &h->works[i];
+    const struct work_result *r = &d->results[i];
+    if (r->fate == FATE_RETURNED && lateness_ms(w, r, h->now_ms) > 0 && !is_silent(h, w, r, h->now_ms))
+      return STEP_SETTLING;
+  }
+  return STEP_KILL;
+}
+
+// Returns true if the requests after `from_ms` look like the last steps of a finite job. A burst does not, because a
+// driver also delivers the waiting requests of a timer that the service has cancelled.
+static bool has_completed(const struct work *w, const struct work_result *r, int64_t from_ms, int64_t to_ms) {
+  size_t first = index_after(w, from_ms), end = index_after(w, to_ms);
+  if (w->is_cursor || first >= end || w->events[end - 1].code) return false;
+  for (size_t i = first + 1; i < end; i++)
+    if (w->events[i].at_ms - w->events[i - 1].at_ms < r->period_ms / 2) return false;
+  return true;
+}
+
+// Updates the fate of a kind that has continued after the injected errors.
+static void judge_stopped_work(const struct outage_history *h, const struct work *w, struct work_result *r,
+                               struct recovery *recovery) {
+  int64_t restart_ms = h->stop.began_ms + h->times.stop_ms, now_ms = h->now_ms;
+  if (has_returned(h, w, restart_ms, now_ms)) {
+    r->fate = FATE_RETURNED;
+    r->return_ms = MAX(r->return_ms, first_success(w, restart_ms, now_ms) - recovery->end_ms);
+  } else if (is_silent(h, w, r, h->stop.began_ms) && index_after(w, h->stop.began_ms) == index_after(w, now_ms)) {
+    r->fate = FATE_FINISHED;
+  } else if ((r->fate == FATE_REPLACED && has_returned(h, &h->works[r->replacement], restart_ms, now_ms)) ||
+             find_replacement(h, w, now_ms, &r->replacement)) {
+    r->fate = FATE_REPLACED;
+  } else {
+    const struct work_event *last = &w->events[index_after(w, now_ms) - 1];
+    r->fate = has_completed(w, r, restart_ms, now_ms) ? FATE_FINISHED : FATE_STOPPED;
+    r->last_code = last->at_ms > restart_ms ? last->code : 0;
+    r->failed_to_resume = false;
+    if (r->fate == FATE_STOPPED || !is_silent(h, w, r, now_ms)) note_missing(h, w, r->fate, now_ms, recovery);
+  }
+}
+
+static struct recovery judge_stop(const struct outage_history *h, struct outage_decision *d) {
+  struct recovery recovery = {.end_ms = h->stop.ended_ms ? h->stop.ended_ms : INT64_MAX};
+  for (size_t i = 0; i < h->n_works; i++)
+    if (continues(&d->results[i])) judge_stopped_work(h, &h->works[i], &d->results[i], &recovery);
+  recovery.is_missing |= !any_work_continues(h, d); // silent work is awaited only if there is no other evidence
+  return recovery;
+}
+
+static enum outage_step step_of_stop(const struct outage_history *h, const struct recovery *r,
+                                     struct outage_decision *d) {
+  if (!h->stop.began_ms) return settle(h, d);
+  if (!h->stop.ended_ms) return h->now_ms < h->stop.began_ms + h->times.stop_ms ? STEP_STOPPED : STEP_REVIVE;
+  enum outage_step step = recover(h, r, d);
+  if (step != STEP_ORDER) return step;
+  return any_work_continues(h, d) ? VERDICT_RECOVERED : UNPROVEN_NO_RETURN;
+}
+
+// --- the start and the background ---
+
+// Returns true if the work has succeeded during the recovery from each round.
+static bool follows_each_outage(const struct outage_history *h, const struct work *w) {
+  for (size_t n = 0; n < h->n_rounds; n++) {
+    int64_t began_ms = h->rounds[n].began_ms;
+    if (began_ms && !first_success(w, began_ms, round_over_ms(h, n) - h->times.spacing_ms)) return false;
+  }
+  return true;
+}
+
+// Work of the start was overdue when the learning ended. It appears again only if the service repeats its start after
+// each outage.
+bool outage_is_background(const struct outage_history *h, const struct work *w) {
+  int64_t learned_ms = h->n_rounds ? h->rounds[0].ordered_ms : h->now_ms, pause_ms = 0;
+  size_t n = index_after(w, learned_ms);
+  if (w->is_setup) return false;
+  for (size_t i = 1; i < n; i++) pause_ms = MAX(pause_ms, w->events[i].at_ms - w->events[i - 1].at_ms);
+  if (n == 0 || w->events[n - 1].at_ms + pause_ms + h->times.spacing_ms > learned_ms) return true;
+  return n < w->n_events && !follows_each_outage(h, w);
+}
+
 // --- the decision ---
 
 static enum outage_step next_round(const struct outage_history *h, struct outage_decision *d) {
-  bool has_evidence = false;
   for (size_t i = 0; i < h->n_works; i++) {
     const struct work_result *r = &d->results[i];
-    has_evidence |= r->fate == FATE_RETURNED || r->fate == FATE_REPLACED;
     bool is_active = r->is_regular && (r->fate == FATE_UNTESTED || r->fate == FATE_RETURNED);
     if (!is_active || r->was_aimed_at || h->n_rounds == MAX_OUTAGES) continue;
     d->target = i;
     return STEP_ORDER;
   }
   if (!d->n_outages) return UNPROVEN_NO_OUTAGE;
-  return has_evidence ? VERDICT_RECOVERED : UNPROVEN_NO_RETURN;
+  if (!any_work_continues(h, d)) return UNPROVEN_NO_RETURN;
+  return h->times.stop_ms ? STEP_PLAN_STOP : VERDICT_RECOVERED;
 }
 
 static enum outage_step step_of(const struct outage_history *h, struct outage_decision *d) {
   struct recovery recovery = judge_rounds(h, d);
+  if (h->stop.began_ms) recovery = judge_stop(h, d);
   if (h->exited_ms && !d->n_outages) return UNPROVEN_EARLY_EXIT;
-  if (h->exited_ms) return h->exit_code ? VERDICT_EXITED : UNPROVEN_CLEAN_EXIT;
+  if (h->exited_ms) {
+    bool was_interrupted = h->exited_ms < recovery.end_ms || recovery.has_stopped;
+    return h->exit_code || was_interrupted ? VERDICT_EXITED : UNPROVEN_CLEAN_EXIT;
+  }
+  if (h->stop.planned_ms) return step_of_stop(h, &recovery, d);
   if (!h->n_rounds) return learn(h, d);
   const struct outage_round *last = &h->rounds[h->n_rounds - 1];
   if (last->began_ms) return recover(h, &recovery, d);

@@ -11,11 +11,16 @@ enum outage_step {
   STEP_ORDER, // the caller must add a round for `target`, with the history's present time
   STEP_AIMING,
   STEP_OUTAGE,
-  STEP_RECOVERING,
+  STEP_RECOVERING, // from injected errors or from the real stop
+  STEP_PLAN_STOP,  // the caller must set stop.planned_ms to the history's present time
+  STEP_SETTLING,   // the stop waits, because some work is late and may have finished
+  STEP_KILL,       // the caller must kill the daemons, and set stop.began_ms to the history's present time
+  STEP_STOPPED,
+  STEP_REVIVE, // the caller must start the daemons, and then set stop.ended_ms
   // The remaining values end the run.
   VERDICT_RECOVERED,
   VERDICT_NOT_RECOVERED, // work has stopped, or the check keeps failing
-  VERDICT_EXITED,        // with an error, after an outage had begun
+  VERDICT_EXITED,        // with an error after an outage had begun, or with 0 while its work was interrupted
   // These results prove nothing.
   UNPROVEN_NO_CONNECTION,
   UNPROVEN_NO_PASSED_CHECK,
@@ -30,7 +35,7 @@ enum outage_step {
 enum work_fate {
   FATE_UNTESTED, // no outage has begun
   FATE_RETURNED,
-  FATE_STOPPED,  // it is missing, and its last request failed
+  FATE_STOPPED,  // it is missing, and an outage has interrupted it
   FATE_FINISHED, // it is missing, and its last request succeeded
   FATE_REPLACED, // it is missing, and new regular work uses its collection
 };
@@ -40,21 +45,24 @@ struct work_result {
   bool was_aimed_at, began_outage;
   int64_t period_ms; // the longest time between two successes in the last window of the learning
   enum work_fate fate;
-  int64_t return_ms;  // the longest time from the end of an outage to the first success
-  int32_t last_code;  // for FATE_STOPPED
-  size_t replacement; // for FATE_REPLACED; an index into the history's works
+  int64_t return_ms;     // the longest time from the end of an outage to the first success
+  int32_t last_code;     // for FATE_STOPPED; 0 if no daemon has seen the work fail
+  bool failed_to_resume; // for FATE_STOPPED; the last request was a resumption that met an injected error
+  size_t replacement;    // for FATE_REPLACED; an index into the history's works
 };
 
 struct outage_decision {
   enum outage_step step;
   size_t target;               // for STEP_ORDER; an index into the history's works
   struct work_result *results; // one for each of the history's works
-  size_t n_regular, n_outages; // n_outages counts those that have begun
+  size_t n_regular, n_outages; // n_outages counts the rounds whose errors have begun
   bool check_fails;            // for VERDICT_NOT_RECOVERED
 };
 
 // Allocates the results from `a`.
 struct outage_decision outage_decide(struct arena *a, const struct outage_history *h);
+// Returns false if irregular work seems to belong to the service's start.
+bool outage_is_background(const struct outage_history *h, const struct work *w);
 // Returns 0 for a recovery, 1 for a failure, and 2 for a result that proves nothing. The step must end the run.
 int outage_exit_code(enum outage_step step);
 

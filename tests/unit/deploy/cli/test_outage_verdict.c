@@ -265,10 +265,10 @@ static void a_run_without_an_outage_proves_nothing(void **state) {
   assert_verdict(41, UNPROVEN_NO_OUTAGE, 2, "before an outage could begin");
 }
 
-static void only_an_exit_with_an_error_after_an_outage_is_a_failure(void **state) {
+static void an_exit_during_an_outage_is_a_failure(void **state) {
   (void)add_failed_work("find", "shop.jobs");
   history.exited_ms = ms(22);
-  assert_verdict(22, UNPROVEN_CLEAN_EXIT, 2, "exited with code 0");
+  assert_verdict(22, VERDICT_EXITED, 1, "a failure despite its code");
   history.exit_code = 7;
   assert_verdict(22, VERDICT_EXITED, 1, "exited with code 7 after an outage had begun at the find on shop.jobs");
   history.rounds[0].began_ms = 0;
@@ -301,6 +301,148 @@ static void a_check_that_passes_at_the_deadline_gets_a_limited_extension(void **
   assert_step(95, VERDICT_RECOVERED);
 }
 
+static void a_failure_names_its_outage_and_a_failed_resumption(void **state) {
+  size_t stream = add_failed_work("change stream", "shop.orders");
+  assert_verdict(91, VERDICT_NOT_RECOVERED, 1,
+                 "outage 1, whose injected errors began at the change stream on shop.orders.\nIf");
+  request(stream, 22, LOST);
+  struct work_event *resumption = &history.works[stream].events[history.works[stream].n_events - 1];
+  resumption->resumes = true;
+  assert_verdict(91, VERDICT_NOT_RECOVERED, 1, "a long outage or two failures");
+  *resumption = (struct work_event){ms(40), ERR_ChangeStreamHistoryLost, true};
+  assert_false(decide_at(91).results[stream].failed_to_resume);
+}
+
+static void the_start_is_not_listed_as_rare_work(void **state) {
+  succeed(add_failed_work("update", "shop.workers"), 32, 34, 1);
+  succeed(add_work("find", "shop.migrations"), 1, 7, 2);
+  size_t indexes = add_work("createIndexes", "shop.jobs");
+  history.works[indexes].is_setup = true;
+  succeed(indexes, 1, 15, 14);
+  succeed(add_work("find", "shop.settings"), 1, 32, 31);
+  size_t sweep = add_work("delete", "shop.carts");
+  request(sweep, 1, 0);
+  request(sweep, 26, LOST);
+  succeed(add_work("find", "shop.reminders"), 1, 19, 18);
+  request(add_work("insert", "shop.summaries"), 33, 0);
+  assert_verdict(34, VERDICT_RECOVERED, 0,
+                 "for a verdict: delete on shop.carts; find on shop.reminders; insert on shop.summaries.\n");
+}
+
+// --- the real stop ---
+
+// Adds a stop from 50 to 90, after which the daemons need a second to start.
+static void add_stop(void) {
+  history.times.stop_ms = 40000;
+  history.stop = (struct outage_stop){ms(50), ms(50), ms(91)};
+}
+
+// Adds work that returns from the injected errors, and then succeeds each second until `last`.
+static size_t add_returned_work(const char *method, const char *ns, int last) {
+  size_t work = add_failed_work(method, ns);
+  succeed(work, 32, last, 1);
+  return work;
+}
+
+static void the_stop_follows_the_last_round(void **state) {
+  history.times.stop_ms = 40000;
+  size_t poll = add_returned_work("find", "shop.jobs", 33);
+  assert_step(33, STEP_PLAN_STOP);
+  history.stop.planned_ms = ms(33);
+  assert_step(33, STEP_KILL);
+  history.stop.began_ms = ms(33);
+  assert_step(72.9, STEP_STOPPED);
+  assert_step(73, STEP_REVIVE);
+  history.stop.ended_ms = ms(74);
+  assert_step(74, STEP_RECOVERING);
+  succeed(poll, 75, 76, 1);
+  assert_verdict(76, VERDICT_RECOVERED, 0, "from 1 outage.\nIt also recovered from a real stop of 40 s.");
+}
+
+static void the_stop_waits_a_limited_time_for_late_work(void **state) {
+  history.times.stop_ms = 40000;
+  history.stop.planned_ms = ms(50);
+  size_t import = add_returned_work("insert", "shop.prices", 48);
+  assert_step(54.9, STEP_SETTLING);
+  assert_step(55, STEP_KILL);
+  request(import, 52, 0);
+  assert_step(52, STEP_KILL);
+  assert_step(55.9, STEP_SETTLING);
+  assert_step(56, STEP_KILL);
+}
+
+static void each_kind_must_return_from_the_stop_unless_it_has_finished(void **state) {
+  static const struct {
+    double after[2]; // the requests after the stop
+    double decided;  // the first moment with a verdict
+    const char *text;
+    int last_before, exit_code;
+    int32_t code;
+    bool is_cursor;
+  } cases[] = {
+      {{92, 93}, 93, "The find on shop.jobs returned within 1 s", 50, 0},
+      {{149, 150}, 150, "returned within 58 s", 50, 0},
+      {{150, 155}, 155, "returned within 59 s", 50, 0},
+      {{0}, 93, "may have finished", 43, 0},
+      {{92}, 99, "may have finished", 50, 0},
+      {{0}, 151, "after the real stop:\n  - Its find on shop.jobs has stopped.\n    None of its requests", 50, 1},
+      {{92, 92.01}, 151, "only for a moment", 50, 1},
+      {{92}, 151, "was not reopened", 50, 1, .is_cursor = true},
+      {{92, 140}, 151, "failed with CursorNotFound (43)", 50, 1, ERR_CursorNotFound},
+  };
+  add_stop();
+  succeed(add_returned_work("update", "shop.workers", 50), 92, 170, 1);
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    history.n_works = 1;
+    size_t work = add_returned_work("find", "shop.jobs", cases[i].last_before);
+    history.works[work].is_cursor = cases[i].is_cursor;
+    for (size_t n = 0; n < 2 && cases[i].after[n] > 0; n++) request(work, cases[i].after[n], cases[i].code);
+    assert_step(cases[i].decided - 0.1, STEP_RECOVERING);
+    assert_verdict(cases[i].decided, cases[i].exit_code ? VERDICT_NOT_RECOVERED : VERDICT_RECOVERED, cases[i].exit_code,
+                   cases[i].text);
+  }
+}
+
+static void a_stop_after_all_work_has_finished_proves_nothing(void **state) {
+  add_stop();
+  (void)add_returned_work("insert", "shop.prices", 40);
+  assert_step(150, STEP_RECOVERING);
+  assert_step(151, UNPROVEN_NO_RETURN);
+}
+
+static void a_replacement_must_return_from_the_stop(void **state) {
+  add_stop();
+  (void)add_failed_work("change stream", "shop.orders");
+  size_t fallback = add_work("find", "shop.orders");
+  succeed(fallback, 32, 50, 1);
+  assert_step(151, VERDICT_NOT_RECOVERED);
+  succeed(fallback, 92, 93, 1);
+  assert_verdict(93, VERDICT_RECOVERED, 0, "may have replaced it");
+}
+
+static void the_check_must_pass_after_the_stop(void **state) {
+  add_stop();
+  succeed(add_returned_work("find", "shop.jobs", 50), 92, 151, 1);
+  run_checks(0, 90, true);
+  assert_step(93, STEP_RECOVERING);
+  run_checks(92, 150, false);
+  assert_verdict(151, VERDICT_NOT_RECOVERED, 1, "after the real stop:\n  - The check keeps failing.");
+}
+
+static void an_exit_with_0_fails_until_the_work_has_succeeded_again(void **state) {
+  static const struct {
+    int exited;
+    enum outage_step step;
+  } cases[] = {{25, VERDICT_EXITED}, {31, VERDICT_EXITED}, {32, UNPROVEN_CLEAN_EXIT},
+               {80, VERDICT_EXITED}, {94, VERDICT_EXITED}, {95, UNPROVEN_CLEAN_EXIT}};
+  request(add_returned_work("find", "shop.jobs", 50), 95, 0);
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    if (cases[i].exited > 50) add_stop();
+    history.exited_ms = ms(cases[i].exited);
+    assert_step(cases[i].exited, cases[i].step);
+  }
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void) {
@@ -325,10 +467,19 @@ int main(void) {
       CASE(each_regular_kind_gets_an_outage_up_to_the_limit),
       CASE(a_later_outage_can_fail_work_that_has_returned_before),
       CASE(a_run_without_an_outage_proves_nothing),
-      CASE(only_an_exit_with_an_error_after_an_outage_is_a_failure),
+      CASE(an_exit_during_an_outage_is_a_failure),
       CASE(only_checks_that_start_after_the_outage_show_a_recovery),
       CASE(a_failing_check_fails_a_service_whose_work_has_returned),
       CASE(a_check_that_passes_at_the_deadline_gets_a_limited_extension),
+      CASE(a_failure_names_its_outage_and_a_failed_resumption),
+      CASE(the_start_is_not_listed_as_rare_work),
+      CASE(the_stop_follows_the_last_round),
+      CASE(the_stop_waits_a_limited_time_for_late_work),
+      CASE(each_kind_must_return_from_the_stop_unless_it_has_finished),
+      CASE(a_stop_after_all_work_has_finished_proves_nothing),
+      CASE(a_replacement_must_return_from_the_stop),
+      CASE(the_check_must_pass_after_the_stop),
+      CASE(an_exit_with_0_fails_until_the_work_has_succeeded_again),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,58 @@
+// The real stop with which `shardlet test --outage` ends.
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { reservePorts } from '../../support/ports.mjs';
+import { until } from '../../support/wait.mjs';
+import { begin, heartbeat, patient } from './services.mjs';
+
+const stops = true;
+
+// The worker survives injected errors, and runs `reaction` if its driver finds no server. It exits if its job is lost.
+// It ignores a failed search before the stop, which a busy machine can cause.
+const worker = (reaction, uri = 'process.env.MONGODB_URI') => `
+  await (await MongoClient.connect(${uri})).db('shop').collection('jobs').insertOne({});
+  const hasty = new MongoClient(${uri}, { serverSelectionTimeoutMS: 2000 }), jobs = hasty.db('shop').collection('jobs');
+  const timer = setInterval(() => jobs.findOne().then(job => job || process.exit(9), e => {
+    if (e.name === 'MongoServerSelectionError' && fs.existsSync(process.env.SHARDLET_CLUSTER + '/shardlet-test-run/outage.stop')) ${reaction};
+  }), 200);`;
+
+describe('the real stop of --outage', { concurrency: 4 }, () => {
+  for (const topology of [['--members=3'], ['--shards=1', '--routers=2']]) {
+    test(`a correct service loses every server, and finds its data again with ${topology.join(' ')}`, async () => {
+      const { output, errors } = await begin([worker('log(e)')], [...topology, ...patient], { stops }).expect(0);
+      assert.match(output, /It also recovered from a real stop/);
+      assert.doesNotMatch(output, /Warning/);
+      assert.deepEqual(errors, ['MongoServerSelectionError']);
+    });
+  }
+
+  for (const topology of ['--shards=0', '--shards=1']) {
+    test(`a server that the service has started stops too with ${topology}`, async () => {
+      const port = await reservePorts();
+      const first = `(await import('node:child_process')).spawn(process.env.MONGOMS_SYSTEM_BINARY,
+        ['--port', '${port}', '--dbpath', fs.mkdtempSync('own')], { stdio: 'ignore' }).on('exit', () => process.exit(8));
+        await MongoClient.connect('mongodb://127.0.0.1:${port}/?serverSelectionTimeoutMS=180000');`;
+      const { errors } = await begin([worker('log(e)', `'mongodb://127.0.0.1:${port}/'`)], [topology, ...patient], { stops, first }).expect(0);
+      assert.deepEqual(errors, ['MongoServerSelectionError']);
+    });
+  }
+
+  test('a worker that gives up fails the run, although other work returns', async () => {
+    const { output } = await begin([heartbeat, worker('{ clearInterval(timer); hasty.close(); }')], ['--recoveryTime=5s'], { stops }).expect(1);
+    assert.match(output, /after the real stop:\n {2}- Its find on shop\.jobs has stopped[^]*The update on shop\.workers by _id returned/);
+  });
+
+  test('an exit with 0 fails the run', async () => {
+    const { output } = await begin([worker('process.exit(0)')], patient, { stops }).expect(1);
+    assert.match(output, /exited with code 0, \d+ s after the real stop/);
+  });
+
+  test('Ctrl-C ends the run during the stop', async () => {
+    const run = begin([heartbeat], patient, { stops, detached: true });
+    await until(() => run.output.stderr.includes('the real stop begins') || run.child.exitCode !== null);
+    process.kill(-run.child.pid, 'SIGINT');
+    const { output } = await run.expect(130);
+    assert.match(output, /The run was interrupted\./);
+    assert.doesNotMatch(output, /the real stop has ended/);
+  });
+});
