@@ -5,7 +5,7 @@
 // The first field of a line names its type. `shardlet test` writes these lines before it starts the command:
 //
 //   {inject: true}     The daemons fail operations. Without this line, they only list them.
-//   {tried: TOKEN}     An earlier run has failed this operation.
+//   {tried: TOKEN}     An earlier run has failed this operation, or the search postpones it.
 //   {unretried: TOKEN} An earlier run has missed the retry of this operation, so it gets an error that no driver retries.
 //
 // The daemons write these:
@@ -17,18 +17,25 @@
 //   {retried: KEY}     A daemon has failed a retry.
 //
 // OPERATION stands for `ns`, `command`, `method`, the baseline's token `spare`, the positions `frames`, and the optional
-// `library`. `inTest` means that a test file was on the operation's stack. Any daemon fails the next `retries` requests with
+// `library` and `test`. The latter is the innermost position in a test file, as FILE:LINE.
+// `inTest` means that a test file was on the operation's stack. Any daemon fails the next `retries` requests with
 // the key `retry`. For reads, that ends at the wall-clock time `retryUntil`. A hook may not see a `compressed` error arrive.
 //
 // The hooks write these:
 //
 //   {received: MARKER}  An injected error has arrived in the process.
-//   {escape: MARKER, kind, site, dependency, emitter, returned, through}
+//   {escape: MARKER, kind, site, dependency, emitter, creator, package, script, returned, through}
+//   {uncaught: SIGNATURE, error, site, dependency, through}  An error without a marker has reached no handler.
 //
 // `kind` is rejection, exception, event, thread or task. `site` is the project's line that is nearest to the escape, and
-// `dependency` is the responsible line if that is in a dependency. Both are optional, and have the form {file, line,
-// function, code}. `emitter` is the class that has emitted an event. `through` lists the project's files that have had
-// the error or its promise. `returned` means that the last of those functions has returned the promise to the runtime.
+// `dependency` is the responsible line if that is in a dependency. `emitter` is the class that has emitted an event, and
+// `creator` is the project's line that has caused the creation of that object. The three lines are optional, and have the
+// form {file, line, function, code}. A dependency also has `package`, with its name and version. `script` is the main
+// module if a top-level `await` has failed. `through` lists the project's files that have had the error or its promise.
+// `returned` means that the last of those functions has returned the promise to the runtime.
+// The `package` of an event is the one that has supplied the emitter.
+//
+// SIGNATURE identifies an error across runs, and `error` is its class. The first run needs only the signature.
 #ifndef SHARDLET_WORKLOAD_ERROR_JOURNAL_H
 #define SHARDLET_WORKLOAD_ERROR_JOURNAL_H
 

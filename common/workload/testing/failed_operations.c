@@ -23,6 +23,7 @@ struct candidate {
   const char *ns, *command, *method;
   const char *library; // may be NULL
   struct call_path path;
+  struct position test; // the innermost frame in a test file
   uint64_t token;
   uint64_t spare;  // identifies it in a baseline, and does not depend on line numbers
   uint64_t stream; // for a change stream, the key of the aggregate that would resume it; otherwise 0
@@ -115,6 +116,7 @@ static bson_t *entry_for(const struct request *r, const char *type, const struct
   BCON_APPEND(entry, type, BCON_UTF8(hexadecimal(r, c->token)), "ns", BCON_UTF8(c->ns), "command",
               BCON_UTF8(c->command), "method", BCON_UTF8(c->method), "spare", BCON_UTF8(hexadecimal(r, c->spare)));
   if (c->library) BSON_APPEND_UTF8(entry, "library", c->library);
+  if (c->test.file) BSON_APPEND_UTF8(entry, "test", arena_printf(r->op->arena, "%s:%d", c->test.file, c->test.line));
   struct bson_array frames = BSON_ARRAY_BEGIN(entry, "frames");
   for (const struct position *p = c->path.frames; p < c->path.frames + c->path.n; p++) {
     bson_array_begin_doc(&frames, &frame);
@@ -195,6 +197,17 @@ static bool is_in_baseline(void *candidate, const struct victim *v) {
   return false;
 }
 
+// Sets the candidate's token for baselines. Returns whether the baseline accepts the operation or its continuation.
+static bool find_spare(const struct request *r, struct victim v, struct candidate *c) {
+  v.origin.function_hash = 0; // the token covers all functions, and a finding's line may be that of a caller
+  // The report lists an accepted operation under the name on which its token rests, so it can be the next baseline.
+  if (!is_in_baseline(c, &v) &&
+      victim_try_aliases(r->op->arena, &v, is_in_baseline, c, hash_text(c->path.functions, "errors")))
+    c->ns = arena_printf(r->op->arena, "%s.%s", r->db, v.alias);
+  c->spare = spare_of(c, &v);
+  return is_in_baseline(c, &v);
+}
+
 // Describes a request, or the transaction that it starts. Returns false if that must not fail.
 static bool describe(const struct request *r, bool of_transaction, struct candidate *c) {
   struct victim v = of_transaction ? victim_of_transaction(r) : victim_of_request(r);
@@ -203,14 +216,14 @@ static bool describe(const struct request *r, bool of_transaction, struct candid
                           .method = v.finding.method,
                           .library = v.origin.library,
                           .path = call_path_of(r, of_transaction),
+                          .test = v.origin.test,
                           .stream = stream_options(r) ? stream_key(r) : 0};
   c->token = token_of(r->op->arena, c, c->stream != 0);
-  v.origin.function_hash = 0; // the token covers all functions, and a finding's line may be that of a caller
-  // The report lists an accepted operation under the name on which its token rests, so it can be the next baseline.
-  if (!is_in_baseline(c, &v) &&
-      victim_try_aliases(r->op->arena, &v, is_in_baseline, c, hash_text(c->path.functions, "errors")))
-    c->ns = arena_printf(r->op->arena, "%s.%s", r->db, v.alias);
-  c->spare = spare_of(c, &v);
+  struct candidate unlocated = *c;
+  struct victim earlier = v;
+  unlocated.path.functions = 0;
+  if (!find_spare(r, v, c) && victim_remove_positions(r, &earlier) && find_spare(r, earlier, &unlocated))
+    *c = unlocated;
   return c->path.has_hook && !v.origin.is_test && !request_is_exempt(r);
 }
 

@@ -12,7 +12,7 @@
 #include "common/workload/testing/tracker.h"
 
 enum { IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, NEWLY_COUNTED = 8, STARTS_TRANSACTION = 16, NEXT_TEST = 32 };
-enum { DIRECT_CALL = 64, OTHER_CALL = 128 };
+enum { DIRECT_CALL = 64, OTHER_CALL = 128, BESIDE_LEGACY_POOL = 256 };
 enum { REMEMBERED_MESSAGES = 16384, MAX_FILES = 20000, READ_BYTES = 16384 };
 
 struct source_file {
@@ -258,6 +258,7 @@ struct origin origin_of(const struct request *r) {
   o.in_callback = m != NULL && m->flags & IN_CALLBACK;
   o.concurrent = m != NULL && m->flags & CONCURRENT;
   o.newly_located = m != NULL && m->flags & NEWLY_LOCATED;
+  o.beside_legacy_pool = m != NULL && m->flags & BESIDE_LEGACY_POOL;
   return o;
 }
 

@@ -22,6 +22,8 @@
 //  64  With 16: the innermost position has called the driver itself, and not through a library.
 // 128  This additional line describes a call of estimatedDocumentCount() or of an admin command. The message's own line
 //      lacks the position, because a position changes the tokens that baselines store for the operation.
+// 256  The process also uses the legacy topology of version 3 of the Node.js driver. Baselines before release 0.9 have no
+//      positions for any operation of such a process.
 #ifndef SHARDLET_WORKLOAD_TESTING_SITES_H
 #define SHARDLET_WORKLOAD_TESTING_SITES_H
 
@@ -49,6 +51,7 @@ struct origin {
   bool in_next_test;                 // the flag 32
   bool test_awaits;                  // `test` is the position of an `await`, which may differ from that of the call
   bool newly_located, newly_counted; // the flags 4 and 8
+  bool beside_legacy_pool;           // the flag 256
 };
 
 // All positions outside the test files that a hook has reported for a call.

@@ -92,6 +92,10 @@ static bool annotated_site(struct arena *a, const struct issue *issue, size_t in
 
 void format_annotations(const struct report *r, struct buf *out) {
   size_t counts[LEVELS] = {0};
+  if (r->incomplete) {
+    buf_printf(out, "::warning title=Incomplete search::%s\n", encoded(r->arena, r->incomplete, "%"));
+    counts[LEVEL_WARNING]++;
+  }
   // Each issue gets its first annotation before any gets a second.
   for (size_t round = 0; round < ANNOTATIONS_OF_LEVEL; round++) {
     for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
@@ -154,6 +158,25 @@ static const bson_t *sarif_result(const struct report *r, const struct issue *is
   return result;
 }
 
+static void add_notification(struct arena *a, const char *level, const char *text, struct bson_array *all) {
+  bson_t *notification = arena_bson(a);
+  BCON_APPEND(notification, "level", BCON_UTF8(level), "message", "{", "text",
+              BCON_UTF8(escaped_message(a, text_plain(a, text))), "}");
+  bson_array_add(all, notification);
+}
+
+// The limits and the notes of --errors are no results, so they describe the tool's invocation.
+static void append_invocation(const struct report *r, bson_t *run) {
+  struct arena *a = r->arena;
+  struct bson_array all = {.bson = arena_bson(a)};
+  struct array_reader notes = array_at(part_at(a, r->source, "errors"), "notes");
+  if (r->incomplete) add_notification(a, "warning", r->incomplete, &all);
+  for (const char *note; array_next_str(&notes, &note);) add_notification(a, "note", note, &all);
+  if (all.n)
+    BCON_APPEND(run, "invocations", "[", "{", "executionSuccessful", BCON_BOOL(true), "toolExecutionNotifications",
+                BCON_ARRAY(all.bson), "}", "]");
+}
+
 void format_sarif(const struct report *r, struct buf *out) {
   struct arena *a = r->arena;
   struct bson_array rules = {.bson = arena_bson(a)}, results = {.bson = arena_bson(a)};
@@ -169,9 +192,11 @@ void format_sarif(const struct report *r, struct buf *out) {
     if (!issue->sites.n) bson_array_add(&results, sarif_result(r, issue, NULL));
     for (size_t i = 0; i < issue->sites.n; i++) bson_array_add(&results, sarif_result(r, issue, &issue->sites.all[i]));
   }
-  bson_t *log = arena_bson(a);
-  BCON_APPEND(log, "$schema", "https://json.schemastore.org/sarif-2.1.0.json", "version", "2.1.0", "runs", "[", "{",
-              "tool", "{", "driver", "{", "name", "shardlet", "version", BCON_UTF8(shardlet_own_version), "rules",
-              BCON_ARRAY(rules.bson), "}", "}", "results", BCON_ARRAY(results.bson), "}", "]");
+  bson_t *log = arena_bson(a), *run = arena_bson(a);
+  BCON_APPEND(run, "tool", "{", "driver", "{", "name", "shardlet", "version", BCON_UTF8(shardlet_own_version), "rules",
+              BCON_ARRAY(rules.bson), "}", "}", "results", BCON_ARRAY(results.bson));
+  append_invocation(r, run);
+  BCON_APPEND(log, "$schema", "https://json.schemastore.org/sarif-2.1.0.json", "version", "2.1.0", "runs", "[",
+              BCON_DOCUMENT(run), "]");
   json_add_document(a, out, log);
 }

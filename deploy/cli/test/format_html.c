@@ -70,6 +70,7 @@ static void add_tiles(const struct report *r, struct buf *out) {
 static void add_summary(const struct report *r, struct buf *out) {
   const struct issue *urgent[URGENT_ISSUES];
   size_t omitted, n = report_most_urgent(r, URGENT_ISSUES, urgent, &omitted);
+  if (r->incomplete) buf_printf(out, "<p class=\"failing\">%s</p>\n", html(r, r->incomplete));
   if (r->warning) buf_printf(out, "<p class=\"failing\">%s</p>\n", html(r, r->warning));
   buf_printf(out, "<p>%s. <span%s>%s</span> %s</p>\n", r->headline, r->n_failing ? " class=\"failing\"" : "",
              html(r, r->verdict), r->uncounted ? html(r, r->uncounted) : "");

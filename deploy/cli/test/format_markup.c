@@ -60,12 +60,17 @@ static void junit_add_issue(const struct report *r, struct buf *out, const struc
 }
 
 void format_junit(const struct report *r, struct buf *out) {
-  size_t failures = 0;
+  size_t failures = 0, cases = r->n_issues + (r->incomplete != NULL);
   for (size_t i = 0; i < r->n_issues; i++) failures += is_junit_failure(r, &r->issues[i]);
   const char *totals =
-      arena_printf(r->arena, "tests=\"%zu\" failures=\"%zu\" errors=\"0\"", r->n_issues + r->n_collections, failures);
+      arena_printf(r->arena, "tests=\"%zu\" failures=\"%zu\" errors=\"0\"", cases + r->n_collections, failures);
   buf_printf(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"shardlet\" %s>\n", totals);
-  buf_printf(out, "  <testsuite name=\"%s\" %s skipped=\"%zu\">\n", r->title, totals, r->n_issues - failures);
+  buf_printf(out, "  <testsuite name=\"%s\" %s skipped=\"%zu\">\n", r->title, totals, cases - failures);
+  if (r->incomplete)
+    buf_printf(out,
+               "    <testcase classname=\"shardlet.errors\" name=\"untried operations\">\n"
+               "      <skipped message=\"%s\"/>\n    </testcase>\n",
+               xml(r, r->incomplete));
   for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
     const char *summary =
         !r->advises_keys ? "" : arena_printf(r->arena, "%s. %s %s", c->sharding, c->advice, paragraph(r, c->details));
@@ -74,6 +79,7 @@ void format_junit(const struct report *r, struct buf *out) {
   }
   for (size_t i = 0; i < r->n_issues; i++) junit_add_issue(r, out, &r->issues[i]);
   buf_printf(out, "    <system-out>");
+  if (r->incomplete) buf_printf(out, "%s\n", xml(r, r->incomplete));
   if (r->warning) buf_printf(out, "%s\n", xml(r, r->warning));
   buf_printf(out, "%s.\n", r->headline);
   for (const char *const *gap = r->gaps; *gap; gap++) buf_printf(out, "%s\n", xml(r, *gap));
@@ -96,6 +102,7 @@ static void markdown_add_summary(const struct report *r, struct buf *out) {
   const struct issue *urgent[URGENT_ISSUES];
   size_t omitted, n = report_most_urgent(r, URGENT_ISSUES, urgent, &omitted);
   buf_printf(out, "# %s\n\n", r->title);
+  if (r->incomplete) buf_printf(out, "**%s**\n\n", markdown(r, r->incomplete));
   if (r->warning) buf_printf(out, "**%s**\n\n", markdown(r, r->warning));
   buf_printf(out, "%s. %s %s\n", r->headline, r->verdict, r->uncounted ? markdown(r, r->uncounted) : "");
   for (const char *const *gap = r->gaps; *gap; gap++) buf_printf(out, "\n%s\n", markdown(r, *gap));

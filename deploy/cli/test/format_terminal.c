@@ -252,6 +252,7 @@ void format_failure(const struct report *r, struct buf *out) {
 static void add_errors(const struct report *r, struct buf *out) {
   struct report first_run = *r;
   first_run.n_main_notes = 0;
+  if (r->incomplete) add_paragraph(r, out, 0, r->incomplete);
   while (first_run.n_issues && finding_is_unhandled(r->issues[first_run.n_issues - 1].first)) first_run.n_issues--;
   if (first_run.n_issues) add_overview(&first_run, out);
   format_errors(r, out);

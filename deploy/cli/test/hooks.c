@@ -29,6 +29,7 @@ EMBED(hook_stacks, "stacks.cjs")
 EMBED(hook_runners, "runners.cjs")
 EMBED(hook_source_maps, "source-maps.cjs")
 EMBED(hook_shim, "shim.sh")
+EMBED(hook_uncaught, "uncaught.cjs")
 EMBED(hook_escapes, "escapes.cjs")
 EMBED(hook_returns, "returns.cjs")
 EMBED(hook_throws, "throws.cjs")
@@ -115,10 +116,11 @@ bool hooks_install(struct arena *a, const char *run, const char *loader) {
   return !getenv("PATH") || install_shims(a, arena_printf(a, "%s/bin", run));
 }
 
-bool hooks_install_escapes(struct arena *a, const char *run) {
-  const char *const files[][2] = {{"escapes.cjs", hook_escapes_text},
-                                  {"returns.cjs", hook_returns_text},
-                                  {"throws.cjs", hook_throws_text},
+bool hooks_install_escapes(struct arena *a, const char *run, bool injects) {
+  const char *const light[][2] = {{"uncaught.cjs", hook_uncaught_text},
                                   {"python/shardlet_escapes.py", hook_python_escapes_text}};
-  return write_files(a, run, files, sizeof files / sizeof *files);
+  const char *const slow[][2] = {
+      {"escapes.cjs", hook_escapes_text}, {"returns.cjs", hook_returns_text}, {"throws.cjs", hook_throws_text}};
+  return write_files(a, run, light, sizeof light / sizeof *light) &&
+         (!injects || write_files(a, run, slow, sizeof slow / sizeof *slow));
 }

@@ -14,7 +14,8 @@ const char *hooks_write_loader(struct arena *a);
 // If `loader` is not NULL, a process that cannot load the hook runs without it. Returns false and sets errno if a file
 // cannot be written.
 bool hooks_install(struct arena *a, const char *run, const char *loader);
-// Adds the hooks that report unhandled errors to those that are installed. Returns false and sets errno if that fails.
-bool hooks_install_escapes(struct arena *a, const char *run);
+// Adds the hooks that report unhandled errors to those that are installed. The parts that slow down the command are
+// added only if the run injects errors. Returns false and sets errno if that fails.
+bool hooks_install_escapes(struct arena *a, const char *run, bool injects);
 
 #endif

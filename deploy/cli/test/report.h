@@ -103,6 +103,7 @@ struct report {
   const char *chaos;          // a summary; NULL if chaos was off
   const char *chaos_advice;   // explains a crash, or suggests another kind; NULL if the command has failed
   const char *errors;         // a summary of the runs; NULL without --errors
+  const char *incomplete;     // states that --errors has left operations untried, and precedes `warning`; may be NULL
   const char **events;        // one line for each injected fault; ends with NULL
   const char **faults;        // the same without times and repetitions, if the command has failed; ends with NULL
   const char *verdict;        // counts the issues, and states whether they fail the run

@@ -22,29 +22,40 @@ static const struct escape_kind {
   const char *at_line;     // if the position is the responsible line
   const char *at_function; // if it is a function whose result a dependency or the runtime has ignored
   const char *unlocated;   // a whole sentence
-  const char *remedy;
+  const char *remedy, *remedy_in_function;
 } kinds[] = {
     {"rejection", "neither awaits nor catches this promise", "returns a promise that its caller does not catch",
-     "A promise is neither awaited nor caught", "Await the promise, or add a catch handler."},
+     "A promise is neither awaited nor caught", "Await the promise, or add a catch handler.",
+     "Catch the error inside this function."},
     {"exception", "throws the error where no caller can catch it", NULL, "A callback throws the error",
      "Handle the error in the callback, or pass it on to the caller."},
-    {"event", NULL, NULL, NULL, "Add a listener for \"error\"."},
+    {"event"},
     {"thread", "lets the error end its thread", "lets the error end its thread", "The error ends a thread",
-     "Catch the error inside the thread."},
+     "Catch the error inside the thread.", "Catch the error inside this function."},
     {"task", "lets the error end a task that nothing awaits", "lets the error end a task that nothing awaits",
-     "The error ends a task that nothing awaits", "Catch the error inside the task, or await the task."},
+     "The error ends a task that nothing awaits", "Catch the error inside the task, or await the task.",
+     "Catch the error inside this function."},
     {0},
 };
 
 struct escapes escapes_new(struct arena *a, const bson_t *test_files) {
-  return (struct escapes){.arena = a, .test_files = test_files, .lines = map_in_arena(a), .noted = map_in_arena(a)};
+  return (struct escapes){.arena = a,
+                          .test_files = test_files,
+                          .lines = map_in_arena(a),
+                          .noted = map_in_arena(a),
+                          .ignored = map_in_arena(a)};
+}
+
+static bool has_passed_test_file(const struct escapes *all, const bson_t *escape) {
+  struct array_reader files = array_at(escape, "through");
+  for (const char *file; array_next_str(&files, &file);)
+    if (is_test_file(file, all->test_files)) return true;
+  return false;
 }
 
 // If a hook knows no line at all, a test on the operation's stack may have dropped the error itself.
 static bool has_reached_test(const struct escapes *all, const bson_t *escape, const bson_t *failure) {
-  struct array_reader files = array_at(escape, "through");
-  for (const char *file; array_next_str(&files, &file);)
-    if (is_test_file(file, all->test_files)) return true;
+  if (has_passed_test_file(all, escape)) return true;
   bool is_located = doc_has(escape, "site") || doc_has(escape, "dependency") || doc_has(escape, "emitter");
   return !is_located && doc_bool(failure, "inTest", false);
 }
@@ -60,29 +71,119 @@ static void note_own_event(struct escapes *all, const bson_t *site, const bson_t
                    place, doc_str(failure, "method", ""), doc_str(failure, "ns", "")));
 }
 
-// Returns the line that must handle the error, or an empty document.
-static const bson_t *responsible_line(struct arena *a, const bson_t *escape, const bson_t *failure) {
+// Returns the name and the version of the dependency that is involved, or NULL.
+static const char *package_of(struct arena *a, const bson_t *escape) {
+  return doc_str(escape, "package", doc_str(part_at(a, escape, "dependency"), "package", NULL));
+}
+
+void escapes_ignore_exception(struct escapes *all, const bson_t *uncaught) {
+  (void)map_puts(all->ignored, doc_str(uncaught, "uncaught", ""), all);
+}
+
+void escapes_note_exception(struct escapes *all, const bson_t *uncaught) {
+  struct arena *a = all->arena;
+  bool is_own = doc_has(uncaught, "site");
+  const char *package = is_own ? NULL : package_of(a, uncaught);
+  const char *place = position_text(a, part_at(a, uncaught, is_own ? "site" : "dependency"));
+  if (!*place || map_gets(all->ignored, doc_str(uncaught, "uncaught", "")) || has_passed_test_file(all, uncaught) ||
+      map_puts(all->noted, place, all))
+    return;
+  sentences_add(a, &all->notes,
+                arena_printf(a,
+                             "An uncaught %s occurred at %s%s%s, but only after an injected error. Check the error "
+                             "handling that leads there.",
+                             doc_str(uncaught, "error", ""), place, package ? " in the package " : "",
+                             package ? package : ""));
+}
+
+// Returns the line by which a baseline recognizes the finding, or an empty document.
+static const bson_t *identifying_line(struct arena *a, const bson_t *escape, const bson_t *failure) {
   if (doc_has(escape, "site")) return part_at(a, escape, "site");
   const bson_t *of_operation = part_at(a, failure, "frames.0");
   return bson_empty(of_operation) ? part_at(a, escape, "dependency") : of_operation;
 }
 
-static const char *problem_of(struct arena *a, const struct escape_kind *kind, const bson_t *escape) {
-  const bson_t *site = part_at(a, escape, "site"), *dependency = part_at(a, escape, "dependency");
-  const char *emitter = doc_str(escape, "emitter", "");
-  if (!strcmp(emitter, "ChangeStream")) return "A change stream has no listener for \"error\"";
-  if (!kind->at_line) return arena_printf(a, "An object of the class %s has no listener for \"error\"", emitter);
-  if (bson_empty(site) && bson_empty(dependency)) return kind->unlocated;
-  bool is_passed_on = doc_bool(escape, "returned", false) || (!bson_empty(site) && !bson_empty(dependency));
-  return arena_printf(a, "%s %s", position_text(a, bson_empty(site) ? dependency : site),
-                      is_passed_on && kind->at_function ? kind->at_function : kind->at_line);
+// Returns the line at which the user can act, or an empty document.
+static const bson_t *responsible_line(struct arena *a, const bson_t *escape, const bson_t *failure) {
+  if (doc_i64(part_at(a, escape, "creator"), "line", 0)) return part_at(a, escape, "creator");
+  size_t n;
+  const bson_t **frames = array_docs(a, failure, "frames", &n);
+  return n && doc_has(escape, "script") ? frames[n - 1] : identifying_line(a, escape, failure);
+}
+
+static bool is_of_change_stream(const bson_t *escape) {
+  return !strcmp(doc_str(escape, "emitter", ""), "ChangeStream");
+}
+
+// Returns a key that is equal for all escapes that one change would remove, whichever operations have caused them.
+// Returns "" if nothing is known about the place.
+static const char *mistake_of(struct arena *a, const bson_t *escape, const bson_t *line) {
+  const char *package = package_of(a, escape);
+  if (doc_has(escape, "script")) return doc_str(escape, "script", "");
+  if (!package || doc_has(escape, "site") || doc_has(escape, "creator") || is_of_change_stream(escape))
+    return position_text(a, line);
+  return arena_printf(a, "%s %s", package,
+                      doc_str(escape, "emitter", position_text(a, part_at(a, escape, "dependency"))));
+}
+
+static bool is_driver(const char *package) {
+  return !strncmp(package, "mongodb ", strlen("mongodb ")) || !strncmp(package, "mongoose ", strlen("mongoose "));
+}
+
+struct diagnosis {
+  const char *problem; // a sentence without its period
+  const char *remedy;
+};
+
+static struct diagnosis diagnose_event(struct arena *a, const bson_t *escape) {
+  const char *package = package_of(a, escape), *creator = position_text(a, part_at(a, escape, "creator"));
+  const char *object = is_of_change_stream(escape)
+                           ? "A change stream"
+                           : arena_printf(a, "An object of the class %s", doc_str(escape, "emitter", ""));
+  bool names_package = package && !(is_of_change_stream(escape) && is_driver(package));
+  struct diagnosis d = {.remedy = "Add a listener for \"error\"."};
+  if (names_package) {
+    object = arena_printf(a, "%s from the package %s", object, package);
+    d.remedy = arena_printf(a,
+                            "Add a listener for \"error\" where your code gets the object. If %s does not expose it, "
+                            "upgrade that package or report the problem to its maintainers.",
+                            package);
+  }
+  d.problem = arena_printf(a, "%s has no listener for \"error\"%s%s", object,
+                           *creator ? ". It is created by the call at " : "", creator);
+  return d;
+}
+
+static struct diagnosis diagnose(struct arena *a, const struct escape_kind *kind, const bson_t *escape) {
+  if (!kind->at_line) return diagnose_event(a, escape);
+  if (doc_has(escape, "script"))
+    return (struct diagnosis){
+        arena_printf(a, "The error ends the program %s at a top-level await", doc_str(escape, "script", "")),
+        "Catch the error there, and retry or exit. If the program may end in this way, accept the finding with "
+        "--saveBaseline."};
+  const char *site = position_text(a, part_at(a, escape, "site")), *package = package_of(a, escape);
+  if (!*site && !package) return (struct diagnosis){kind->unlocated, kind->remedy};
+  bool is_passed_on = kind->at_function && (doc_bool(escape, "returned", false) || (*site && package));
+  const char *mistake = is_passed_on ? kind->at_function : kind->at_line;
+  if (!*site)
+    return (struct diagnosis){
+        arena_printf(a, "The package %s %s (%s)", package, mistake, position_text(a, part_at(a, escape, "dependency"))),
+        arena_printf(a,
+                     "Upgrade %s, or report the problem to its maintainers. If the error comes from a function that "
+                     "you pass to the package, catch it there. "
+                     "--saveBaseline accepts the finding meanwhile.",
+                     package)};
+  const char *remedy = is_passed_on ? kind->remedy_in_function : kind->remedy;
+  return (struct diagnosis){arena_printf(a, "%s %s", site, mistake),
+                            package ? arena_printf(a, "%s Its caller is the package %s.", remedy, package) : remedy};
 }
 
 static const bson_t *describe(struct arena *a, const struct escape_kind *kind, const bson_t *escape,
                               const bson_t *failure) {
-  const bson_t *line = responsible_line(a, escape, failure);
+  const bson_t *line = identifying_line(a, escape, failure);
   const bson_t *shown = part_at(a, escape, doc_has(escape, "site") ? "site" : "dependency");
-  const char *problem = problem_of(a, kind, escape), *function = doc_str(line, "function", "");
+  const struct diagnosis diagnosis = diagnose(a, kind, escape);
+  const char *problem = diagnosis.problem, *function = doc_str(line, "function", "");
   bson_t *doc = arena_bson(a), *operation = arena_bson(a);
   BCON_APPEND(doc, "kind", UNHANDLED_ERROR, "ns", BCON_UTF8(doc_str(failure, "ns", "")), "command",
               BCON_UTF8(doc_str(failure, "command", "")), "method", BCON_UTF8(doc_str(failure, "method", "")), "cause",
@@ -95,7 +196,7 @@ static const bson_t *describe(struct arena *a, const struct escape_kind *kind, c
   BCON_APPEND(
       doc, "operation", BCON_DOCUMENT(operation), "explanation",
       BCON_UTF8(arena_printf(a, "%s. The failed operation was %s.", problem, failed_operation_text(a, operation))),
-      "remedy", BCON_UTF8(kind->remedy), "appNames", "[", "]", "labels", "[", "]");
+      "remedy", BCON_UTF8(diagnosis.remedy), "appNames", "[", "]", "labels", "[", "]");
   return doc;
 }
 
@@ -125,7 +226,8 @@ const bson_t *escapes_add(struct escapes *all, const bson_t *escape, const bson_
     return NULL;
   }
   const bson_t *line = responsible_line(a, escape, failure), *description = describe(a, kind, escape, failure);
-  const char *key = bson_empty(line) ? finding_group(a, description) : position_text(a, line);
+  const char *key = mistake_of(a, escape, line);
+  if (!*key) key = finding_group(a, description);
   struct unhandled *u = map_gets(all->lines, key);
   bool is_new = !u;
   if (is_new) {

@@ -10,13 +10,12 @@
 #include "common/workload/statements.h"
 #include "deploy/cli/test/child.h"
 #include "deploy/cli/test/errors/escapes.h"
+#include "deploy/cli/test/errors/schedule.h"
 #include "deploy/cli/test/errors/wording.h"
 #include "deploy/cli/test/hooks.h"
 #include "deploy/cli/text.h"
 
 enum {
-  MAX_RUNS_WITH_ERRORS = 10,
-  MAX_ATTEMPTS = 3,    // for an operation whose process ends before the error arrives
   AFTERMATH_MS = 5000, // from the last error until the end of a run
   DURATION_FACTOR = 3, // a run may take this multiple of the first run's time,
   EXTRA_MS = 30000,    // and this much more
@@ -24,15 +23,6 @@ enum {
   STUCK_MS = 10000, // after its last error, a run may take the first run's time and this much more
   PROGRESS_MS = 15000,
   POLL_MS = 20,
-};
-
-struct known_operation {
-  const char *token;
-  const bson_t *entry; // of the journal
-  int attempts;
-  bool is_tried;     // its error has arrived in a process
-  bool is_unretried; // a process has received an error, but not that of the retry
-  bool has_failed;   // in the current run
 };
 
 struct failure {
@@ -46,10 +36,9 @@ struct error_search {
   struct arena *arena;
   const struct baseline *baseline;
   struct escapes escapes;
-  struct map *by_token;                // token -> an element of `operations`
-  struct known_operation **operations; // in the order of their arrival
-  size_t n_operations, capacity;
-  struct map *spares; // the set of the tokens of `spared`
+  struct schedule schedule;
+  struct map *by_token; // token -> an operation of the schedule
+  struct map *spares;   // the set of the tokens of `spared`
   struct bson_array spared;
   int runs;
   bool saw_hook, saw_no_hook, is_broken;
@@ -57,6 +46,7 @@ struct error_search {
   // These fields describe the current run. All times are monotonic.
   struct map *failures; // marker -> struct failure
   int64_t failed, started_ms, active_ms, failed_ms;
+  bool is_stopping;
 };
 
 struct error_search *error_search_new(struct arena *a, const bson_t *configure, const struct baseline *baseline) {
@@ -70,16 +60,6 @@ struct error_search *error_search_new(struct arena *a, const bson_t *configure, 
   return s;
 }
 
-static bool is_due(const struct known_operation *x) {
-  return !x->is_tried && !x->has_failed && x->attempts < MAX_ATTEMPTS;
-}
-
-static int64_t count_due(const struct error_search *s) {
-  int64_t n = 0;
-  for (size_t i = 0; i < s->n_operations; i++) n += is_due(s->operations[i]);
-  return n;
-}
-
 // --- the journal ---
 
 static struct known_operation *operation_of(struct error_search *s, const char *token, const bson_t *entry) {
@@ -89,8 +69,9 @@ static struct known_operation *operation_of(struct error_search *s, const char *
   x = arena_alloc(a, sizeof *x);
   *x = (struct known_operation){.token = arena_strdup(a, token), .entry = doc_copy(a, entry)};
   (void)map_puts(s->by_token, token, x);
-  s->operations = arena_grow(a, s->operations, s->n_operations, &s->capacity, sizeof(struct known_operation *));
-  return s->operations[s->n_operations++] = x;
+  s->schedule.operations =
+      arena_grow(a, s->schedule.operations, s->schedule.n, &s->schedule.capacity, sizeof(struct known_operation *));
+  return s->schedule.operations[s->schedule.n++] = x;
 }
 
 static void take_activity(struct error_search *s, bool has_hook, int64_t now_ms) {
@@ -132,6 +113,14 @@ static void take_escape(struct error_search *s, struct failure *f, const bson_t 
     (void)fprintf(stderr, "shardlet: run %d: %s\n", s->runs, text_plain(a, doc_str(finding, "explanation", "")));
 }
 
+// An exception is no result of the injected errors if it precedes them, or if the search has stopped the command.
+static void take_uncaught(struct error_search *s, const bson_t *entry) {
+  if (!s->failed)
+    escapes_ignore_exception(&s->escapes, entry);
+  else if (!s->is_stopping)
+    escapes_note_exception(&s->escapes, entry);
+}
+
 static void take_entry(void *search, const bson_t *entry) {
   struct error_search *s = search;
   struct failure *f = map_gets(s->failures, doc_str(entry, "received", doc_str(entry, "escape", "")));
@@ -144,6 +133,8 @@ static void take_entry(void *search, const bson_t *entry) {
     take_accepted(s, entry);
   } else if (doc_has(entry, "failed")) {
     take_failure(s, entry, now_ms);
+  } else if (doc_has(entry, "uncaught")) {
+    take_uncaught(s, entry);
   } else if (f && doc_has(entry, "received")) {
     f->received++;
   } else if (f) {
@@ -155,11 +146,11 @@ static bool write_instructions(const struct error_search *s, const struct error_
   bson_t *entry = arena_bson(s->arena);
   BSON_APPEND_BOOL(entry, "inject", true);
   bool written = error_journal_append(journal, entry);
-  for (size_t i = 0; written && i < s->n_operations; i++) {
-    const struct known_operation *x = s->operations[i];
-    if (is_due(x) && !x->is_unretried) continue;
+  for (size_t i = 0; written && i < s->schedule.n; i++) {
+    const struct known_operation *x = s->schedule.operations[i];
+    if (operation_is_due(x) && !x->is_unretried) continue;
     bson_reinit(entry);
-    BSON_APPEND_UTF8(entry, is_due(x) ? "unretried" : "tried", x->token);
+    BSON_APPEND_UTF8(entry, operation_is_due(x) ? "unretried" : "tried", x->token);
     written = error_journal_append(journal, entry);
   }
   return written;
@@ -168,7 +159,7 @@ static bool write_instructions(const struct error_search *s, const struct error_
 // --- one run ---
 
 static bool is_complete(const struct error_search *s, int64_t now_ms) {
-  return now_ms > s->failed_ms + AFTERMATH_MS && !count_due(s);
+  return now_ms > s->failed_ms + AFTERMATH_MS && !schedule_count_due(&s->schedule);
 }
 
 // An error may leave a test waiting for ever, which is no finding. The next run spares that operation.
@@ -179,7 +170,7 @@ static bool is_overdue(const struct error_search *s, int64_t now_ms) {
 }
 
 static void print_progress(const struct error_search *s, const char *ending) {
-  int64_t due = count_due(s);
+  int64_t due = (int64_t)schedule_count_remaining(&s->schedule);
   (void)fprintf(stderr, "shardlet: run %d: %s failed on purpose, and %s %s%s\n", s->runs,
                 text_count(s->arena, s->failed, "operation"), text_count(s->arena, due, NULL),
                 due == 1 ? "remains" : "remain", ending);
@@ -202,6 +193,8 @@ static int follow(struct error_search *s, struct child child, struct error_journ
     print_progress(s, ". The command is still running.");
     shown_ms = now_ms;
   }
+  error_journal_read(journal, take_entry, s);
+  s->is_stopping = true;
   child_stop(&child);
   error_journal_read(journal, take_entry, s);
   return child.exit_code;
@@ -214,14 +207,13 @@ static bool settle_failure(void *unused, const void *key, size_t len, void *valu
   f->operation->is_tried |=
       f->has_escaped || doc_bool(f->entry, "compressed", false) || f->received > doc_i64(f->entry, "retries", 0);
   f->operation->is_unretried |= f->received > 0;
-  f->operation->has_failed = false;
   return true;
 }
 
 static void announce_new_operations(const struct error_search *s, size_t known) {
-  if (s->n_operations > known)
+  if (s->schedule.n > known)
     (void)fprintf(stderr, "shardlet: run %d also sent %s that no earlier run had sent.\n", s->runs,
-                  text_count(s->arena, (int64_t)(s->n_operations - known), "operation"));
+                  text_count(s->arena, (int64_t)(s->schedule.n - known), "operation"));
 }
 
 static void end_first_run(struct error_search *s) {
@@ -230,7 +222,7 @@ static void end_first_run(struct error_search *s) {
   s->first_silence_ms = BSON_MAX(s->first_silence_ms, now_ms - s->active_ms);
   if (s->saw_hook)
     (void)fprintf(stderr, "shardlet: run 1, without errors: %s.%s\n",
-                  text_count(s->arena, (int64_t)s->n_operations, "operation"),
+                  text_count(s->arena, (int64_t)s->schedule.n, "operation"),
                   error_search_continues(s) ? " The next runs fail them, and their output is hidden." : "");
 }
 
@@ -239,8 +231,8 @@ int error_search_run(struct error_search *s, const char *const *argv, const stru
   struct arena *a = s->arena;
   __attribute__((cleanup(error_journal_close))) struct error_journal journal = {.fd = -1};
   bool injects = s->runs > 0;
-  s->is_broken = !error_journal_open(&journal, run, true) ||
-                 (injects && !(write_instructions(s, &journal) && hooks_install_escapes(a, run)));
+  s->is_broken = !error_journal_open(&journal, run, true) || !hooks_install_escapes(a, run, injects) ||
+                 (injects && !write_instructions(s, &journal));
   if (s->is_broken) {
     (void)fprintf(stderr, "shardlet test: cannot write to %s: %s.\n", run, strerror(errno));
     return 1;
@@ -248,12 +240,14 @@ int error_search_run(struct error_search *s, const char *const *argv, const stru
   s->runs++;
   s->failures = map_in_arena(a);
   s->failed = 0;
+  s->is_stopping = false;
   s->started_ms = s->active_ms = s->failed_ms = clock_mono_ms();
   const char *output = injects ? arena_printf(a, "%s/errors-run-%d.txt", cluster->data, s->runs) : NULL;
-  size_t known = s->n_operations;
+  size_t known = s->schedule.n;
   int code = follow(s, child_start(argv, (struct child_options){.output = output}), &journal);
   map_each(s->failures, settle_failure, NULL);
   if (injects) {
+    schedule_end_run(a, &s->schedule);
     announce_new_operations(s, known);
     print_progress(s, ".");
   } else {
@@ -263,8 +257,7 @@ int error_search_run(struct error_search *s, const char *const *argv, const stru
 }
 
 bool error_search_continues(const struct error_search *s) {
-  return !s->is_broken && !child_caught_signal() && count_due(s) && s->runs <= MAX_RUNS_WITH_ERRORS &&
-         (s->runs == 1 || s->failed);
+  return !s->is_broken && !child_caught_signal() && schedule_continues(&s->schedule);
 }
 
 bool error_search_is_broken(const struct error_search *s) {
@@ -287,28 +280,60 @@ int error_search_runs(const struct error_search *s) {
 
 static const char *reason_for_untried(const struct error_search *s) {
   if (child_caught_signal() || s->is_broken) return "The search was interrupted.";
-  if (!count_due(s)) return "Some processes ended before their errors had arrived.";
-  if (s->failed) return "The search ends after ten runs with errors. A part of the suite needs fewer runs.";
-  return "Some operations did not occur again in the last run.";
+  if (!schedule_count_remaining(&s->schedule)) return "Some processes ended before their errors had arrived.";
+  if (s->schedule.is_stuck) return "Some operations did not occur again in the last run.";
+  return "The search has reached its limit of runs. If each step of a sequence needs the previous one, as in a set-up, "
+         "a run can try only one step. The comment shardlet:allow or --testFiles excludes such steps.";
 }
 
-static void append_errors(const struct error_search *s, bson_t *report) {
+static bool is_large_share(int64_t part, int64_t whole) {
+  enum { PERCENT = 20 };
+  return 100 * part >= PERCENT * whole && part > 0;
+}
+
+// Operations without a line are merged, so a few of them can stand for most requests of the first run.
+static void note_missing_lines(const struct error_search *s, const bson_t *first, struct bson_array *notes) {
+  struct arena *a = s->arena;
+  const bson_t *gaps = part_at(a, first, "withoutLine");
+  int64_t n = 0, requests = doc_i64(gaps, "noCaller", 0) + doc_i64(gaps, "noSourceMap", 0);
+  for (size_t i = 0; i < s->schedule.n; i++)
+    n += !doc_i64(part_at(a, s->schedule.operations[i]->entry, "frames.0"), "line", 0);
+  if (!n || !(is_large_share(n, (int64_t)s->schedule.n) || is_large_share(requests, doc_i64(first, "operations", 0))))
+    return;
+  bson_array_add_str(
+      notes,
+      arena_printf(a,
+                   "%s of %s had no source line. Different calls with the same command then count as one "
+                   "operation, and only the first of them fails. This hides the unhandled errors of the others. A line "
+                   "is missing if only libraries are on the stack, "
+                   "if source maps are off, or if version 3 of the Node.js driver runs without useUnifiedTopology.",
+                   text_count(a, n, NULL), text_count(a, (int64_t)s->schedule.n, "operation")));
+}
+
+static void append_errors(const struct error_search *s, const bson_t *first, bson_t *report) {
   struct arena *a = s->arena;
   struct bson_array untried = {.bson = arena_bson(a)}, notes = {.bson = arena_bson(a)};
-  for (size_t i = 0; i < s->n_operations; i++) {
-    if (s->operations[i]->is_tried) continue;
+  for (size_t i = 0; i < s->schedule.n; i++) {
+    if (s->schedule.operations[i]->is_tried) continue;
     bson_t *operation = arena_bson(a);
-    append_failed_operation(a, s->operations[i]->entry, operation);
+    append_failed_operation(a, s->schedule.operations[i]->entry, operation);
     bson_array_add(&untried, operation);
   }
   for (size_t i = 0; i < s->escapes.notes.n; i++) bson_array_add_str(&notes, s->escapes.notes.all[i]);
   if (s->saw_no_hook)
     bson_array_add_str(&notes, "Some operations came from a process without the hook for Node.js or Python 3. They "
                                "were not tested.");
+  note_missing_lines(s, first, &notes);
   if (untried.n) bson_array_add_str(&notes, reason_for_untried(s));
-  BCON_APPEND(report, "errors", "{", "runs", BCON_INT32(s->runs), "operations", BCON_INT64((int64_t)s->n_operations),
-              "tried", BCON_INT64((int64_t)s->n_operations - untried.n), "accepted", BCON_INT64(s->spared.n), "untried",
-              BCON_ARRAY(untried.bson), "notes", BCON_ARRAY(notes.bson), "}");
+  bson_t *errors = arena_bson(a);
+  if (untried.n)
+    BSON_APPEND_UTF8(errors, "incomplete",
+                     arena_printf(a, "The search is incomplete: %s of %s %s not tried.", text_count(a, untried.n, NULL),
+                                  text_count(a, (int64_t)s->schedule.n, "operation"), untried.n == 1 ? "was" : "were"));
+  BCON_APPEND(errors, "runs", BCON_INT32(s->runs), "operations", BCON_INT64((int64_t)s->schedule.n), "tried",
+              BCON_INT64((int64_t)s->schedule.n - untried.n), "accepted", BCON_INT64(s->spared.n), "untried",
+              BCON_ARRAY(untried.bson), "notes", BCON_ARRAY(notes.bson));
+  BSON_APPEND_DOCUMENT(report, "errors", errors);
 }
 
 const bson_t *error_search_report(const struct error_search *s, const bson_t *first) {
@@ -320,6 +345,6 @@ const bson_t *error_search_report(const struct error_search *s, const bson_t *fi
   // The first run has no chaos, so it has spared nothing.
   bson_copy_to_excluding_noinit(first, report, "findings", "spared", NULL);
   BCON_APPEND(report, "findings", BCON_ARRAY(findings.bson), "spared", BCON_ARRAY(s->spared.bson));
-  append_errors(s, report);
+  append_errors(s, first, report);
   return report;
 }

@@ -44,6 +44,7 @@ void read_errors(struct report *r, struct sentences *notes) {
   bson_t errors;
   if (!doc_doc(r->source, "errors", &errors)) return;
   r->errors = summary_of(a, &errors);
+  r->incomplete = doc_str(&errors, "incomplete", NULL);
   sentences_add_array(a, notes, &errors, "notes");
   for (const bson_t **x = array_docs(a, &errors, "untried", NULL); *x; x++)
     sentences_add(a, notes, arena_printf(a, "Not tried: %s.", failed_operation_text(a, *x)));
@@ -74,7 +75,9 @@ static void add_findings(const struct report *r, struct buf *out) {
     buf_printf(out, "%s reached no handler. In production, such an error ends a process, a thread or a task.\n\n",
                text_count(a, (int64_t)n, "database error"));
   else if (doc_i64(part_at(a, r->source, "errors"), "tried", 0) && !(r->settings->new_baseline.path && r->n_unhandled))
-    buf_printf(out, "No %sunhandled error was found.\n", r->settings->baseline ? "new " : "");
+    buf_printf(out,
+               r->incomplete ? "The tried operations had no %sunhandled error.\n" : "No %sunhandled error was found.\n",
+               r->settings->baseline ? "new " : "");
   for (size_t i = 0; i < n; i++) add_finding(a, &all[i], out);
   if (n) buf_add_byte(out, '\n');
 }

@@ -1,41 +1,30 @@
 // Reports the errors of `shardlet test --errors` that reach no handler, as common/workload/error_journal.h specifies.
-// The hook installs no listener and suppresses nothing, so the test runner behaves as usual.
 'use strict';
 const { createHook, executionAsyncResource } = require('node:async_hooks');
-const { closeSync, openSync, writeSync } = require('node:fs');
+const { EventEmitter } = require('node:events');
 const net = require('node:net');
 const path = require('node:path');
 const { Readable } = require('node:stream');
 const { isProxy } = require('node:util').types;
 const { promiseHooks } = require('node:v8');
-const { onLoad, packageOf } = require('./loading.cjs');
+const { manifestOf, onLoad, packageOf } = require('./loading.cjs');
 const { linesOf, locate, pathOf, root } = require('./positions.cjs');
 const { returnsResult } = require('./returns.cjs');
 const { DRIVER_PACKAGES, UTILITIES, nameOf } = require('./stacks.cjs');
-const { codeAt, connectDebugger, observeThrows, throwsWith } = require('./throws.cjs');
+const { codeAt, connectDebugger, observeThrows, throwsOf } = require('./throws.cjs');
+const { classOf, observeCalls, onUncaught, record, signatureOf, stackOf } = require('./uncaught.cjs');
 
 /** @typedef {import('./throws.cjs').Frame} Frame */
-/** @typedef {{file: string, line: number, function: string, code: string}} Place */
-/** @typedef {{kind: string, site?: Place, dependency?: Place, emitter?: string, returned?: boolean, through: string[]}} Escape */
+/** @typedef {import('./throws.cjs').Throw} Throw */
+/** @typedef {{file: string, line: number, function: string, code: string, package?: string}} Place */
+/** @typedef {{kind: string, site?: Place, dependency?: Place, emitter?: string, creator?: Place, package?: string, script?: string, returned?: boolean, through: string[]}} Escape */
 
 const MARKER = /\(shardlet error (\d+-\d+)\)/;
 const OP_REPLY = 1, OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16, ERROR_REPLY_BYTES = 2000;
-const BIRTH_FRAMES = 12, KEPT_PIPES = 100, SEARCHED_VALUES = 500, CODE_CHARACTERS = 200;
-const TEST_TOOLS = /^(@?jest.*|@?vitest.*|expect|chai.*|should|mocha|jasmine.*|ava|tape?)$/;
-const journal = path.join(__dirname, 'errors.journal'), RealError = Error, { captureStackTrace } = Error, { stringify } = JSON;
-
-/**
- * Appends a line to the journal. appendFileSync would call fs.writeFileSync, which a test may have replaced.
- * @param {object} entry
- */
-function record(entry) {
-  const fd = openSync(journal, 'a');
-  try {
-    writeSync(fd, `${stringify(entry)}\n`);
-  } finally {
-    closeSync(fd);
-  }
-}
+const BIRTH_FRAMES = 12, EMITTER_FRAMES = 24, KEPT_PIPES = 100, SEARCHED_VALUES = 500, CODE_CHARACTERS = 200;
+const TEST_TOOLS = /^(@?jest.*|@?vitest.*|expect(\.js)?|chai.*|should|must|unexpected|@hapi\/(code|lab)|mocha|jasmine.*|ava|tape?)$/;
+const SPIES = /^(jest-mock|@vitest\/spy)$/; // these tools throw the errors of the project's functions again
+const RealError = Error, { captureStackTrace } = Error;
 
 // --- frames ---
 
@@ -75,7 +64,8 @@ const projectPlaces = frames => frames.flatMap(frame => {
  */
 function dependencyPlace(frame) {
   if (!frame || !packageOf(fileOf(frame)) || locate(frame, '')) return undefined;
-  return placeOf(frame, { file: path.relative(root, fileOf(frame)), line: frame.getLineNumber() ?? 0 });
+  const { name, version } = manifestOf(fileOf(frame)), position = { file: path.relative(root, fileOf(frame)), line: frame.getLineNumber() ?? 0 };
+  return { ...placeOf(frame, position), package: version ? `${name} ${version}` : name };
 }
 
 // --- dropped promises ---
@@ -92,11 +82,11 @@ let followsPromises = false;
  * Captures the stack of a function's caller.
  * @param {Function} callee
  */
-function capture(callee) {
+function capture(callee, frames = BIRTH_FRAMES) {
   /** @type {Birth} */
   const birth = {};
   const limit = RealError.stackTraceLimit;
-  if (!Reflect.set(RealError, 'stackTraceLimit', BIRTH_FRAMES)) return birth;
+  if (!Reflect.set(RealError, 'stackTraceLimit', frames)) return birth;
   try {
     captureStackTrace(birth, callee);
   } catch { /* The stack is exhausted. */ }
@@ -190,88 +180,180 @@ function notePipe() {
 
 /**
  * Returns the frames that have piped a stream which has failed with an error. Its listeners are all in the runtime.
- * @param {string} marker identifies the error, which Node.js wraps if it comes from another context, as under Jest
+ * @param {string | undefined} marker identifies the error, which Node.js wraps if it comes from another context, as under Jest
  */
-const pipersOf = marker => framesOf(pipes.find(({ stream }) => markerOf(stream.deref()?.errored) === marker)?.call);
+const pipersOf = marker => framesOf(pipes.find(({ stream }) => marker && markerOf(stream.deref()?.errored) === marker)?.call);
+
+// --- emitters ---
+
+/** @type {WeakMap<object, Birth>} the stack at which each emitter was created */
+const emitters = new WeakMap();
+
+/** @this {object} */
+function noteEmitter() {
+  emitters.set(this, capture(noteEmitter, EMITTER_FRAMES));
+}
+
+/**
+ * Returns the project's line that has caused the creation of an emitter, and the dependency that this line has called.
+ * @param {object | undefined} emitter
+ */
+function originOf(emitter) {
+  const all = framesOf(emitter && emitters.get(emitter)).filter(frame => fileOf(frame));
+  // If a package creates the object while it is loaded, the first importer is not responsible for it.
+  const loader = all.findIndex(frame => fileOf(frame).startsWith('node:internal/modules/') || packageOf(fileOf(frame)) === 'jest-runtime');
+  const frames = (loader < 0 ? all : all.slice(0, loader)).filter(frame => !isRuntime(frame));
+  const classes = new Set();
+  for (let each = emitter; each; each = Object.getPrototypeOf(each)) classes.add(each.constructor?.name);
+  const at = frames.findIndex(frame => locate(frame, '')?.file && !classes.has(nameOf(frame)));
+  return { creator: at < 0 ? undefined : projectPlaces([frames[at]])[0], maker: dependencyPlace(frames[at < 0 ? 0 : at - 1]) };
+}
+
+/**
+ * @param {Throw} emit
+ * @param {string | undefined} marker
+ * @param {string[]} through
+ * @returns {Escape}
+ */
+function describeEvent(emit, marker, through) {
+  const caller = throwerOf(emit), [site] = projectPlaces(caller ? [caller] : []), { emitter } = emit;
+  if (site) return { kind: 'event', emitter, site, through };
+  // The project may have returned a dependency's stream to a test. The file with the first listener has then had the stream.
+  const [reader] = projectPlaces([...emit.listeners, ...pipersOf(marker)]), { creator, maker } = originOf(emit.source);
+  const owners = [reader, creator].flatMap(place => place?.file ?? []), thrower = dependencyPlace(caller);
+  // The caller of emit() is often a general package for streams, which the user does not know.
+  return { kind: 'event', emitter, creator, dependency: thrower, package: (creator ? maker ?? thrower : thrower ?? maker)?.package, through: [...through, ...owners] };
+}
 
 // --- escapes ---
 
 /**
- * Searches an error, its causes and its other properties. It calls no getter.
+ * Returns an error, its causes and its other properties. It calls no getter, and it omits proxies.
  * @param {unknown} error
  */
-function markerOf(error) {
+function partsOf(error) {
   const values = new Set([error]);
   for (const value of values) {
-    const marker = typeof value === 'string' && MARKER.exec(value)?.[1];
-    if (marker) return marker;
     if (typeof value !== 'object' || !value || isProxy(value) || ArrayBuffer.isView(value)) continue;
     for (const name of Object.getOwnPropertyNames(value))
       if (name !== 'stack' && values.size < SEARCHED_VALUES) values.add(Object.getOwnPropertyDescriptor(value, name)?.value);
   }
-  return undefined;
+  return [...values].filter(value => !isProxy(value));
 }
+
+/** @param {unknown} error */
+const markerOf = error => partsOf(error).map(value => (typeof value === 'string' ? MARKER.exec(value)?.[1] : undefined)).find(Boolean);
+
+/** @param {Throw} thrown */
+const throwerOf = ({ frames }) => frames.find(frame => isOfTestTool(frame) || (!isRuntime(frame) && !isOfHook(frame)));
+
+/**
+ * Returns whether a test tool has thrown on behalf of a test. A test may pass `done` or `assert.ifError` as a callback, so no
+ * test file need be on the stack. The project has made an assertion of its own only if the calling file imports the tool.
+ * @param {Throw} thrown
+ */
+function isThrownByTestTool(thrown) {
+  const thrower = throwerOf(thrown), [site] = projectPlaces(thrown.frames), [top] = thrown.frames;
+  if (thrower && isOfTestTool(thrower)) {
+    const tool = packageOf(fileOf(thrower)) || 'test';
+    return !site || !(SPIES.test(tool) || imports(site.file, tool));
+  }
+  if (!top || !thrower || !/^node:(internal\/)?assert\b/.test(fileOf(top))) return false;
+  return !imports(locate(thrower, '')?.file ?? fileOf(thrower), 'assert');
+}
+
+/**
+ * Returns whether an assertion has failed in a package that the calling file does not import. That package is an unknown
+ * assertion library or a shared suite of tests, and the file has only invoked its callback.
+ * @param {unknown} error
+ * @param {Throw | undefined} thrown the error's latest throw
+ */
+function isForeignAssertion(error, thrown) {
+  if (!thrown || !(/assert/i.test(classOf(error)) || 'expected' in Object(error))) return false;
+  const at = thrown.frames.findIndex(frame => locate(frame, '')?.file), callee = thrown.frames[at - 1], name = callee && packageOf(fileOf(callee));
+  return Boolean(name) && !isOfDriver(callee) && !imports(projectPlaces(thrown.frames)[0].file, name);
+}
+
+/**
+ * Returns the project's file that has created an error, by itself or through an assertion. The debugger misses that throw if
+ * it happens late, and if other code catches the error and throws it again.
+ * @param {unknown} error
+ */
+function authorsOf(error) {
+  const file = stackOf(error).map(([name]) => pathOf(name)).find(each => !TEST_TOOLS.test(packageOf(each)));
+  return file && !packageOf(file) ? [path.relative(root, file)] : [];
+}
+
+/**
+ * Returns whether a file seems to import a module.
+ * @param {string} file
+ * @param {string} name
+ */
+const imports = (file, name) => new RegExp(`['"](node:)?${name}['"/]`).test(linesOf(path.resolve(root, file)).join('\n'));
 
 /**
  * Describes how an error has escaped. Returns undefined if a test framework has thrown or dropped it.
- * @param {string} marker
- * @param {any} error
+ * @param {string | undefined} marker
+ * @param {Throw[]} throws the latest first
  * @param {object | undefined} promise
  * @returns {Escape | undefined}
  */
-function describeEscape(marker, error, promise) {
-  const message = typeof error === 'string' ? error : Object.getOwnPropertyDescriptor(Object(error), 'message')?.value;
-  // A wrapping error may have the marker only in its cause.
-  const throws = throwsWith([`(shardlet error ${marker})`, typeof message === 'string' && !MARKER.test(message) ? message : '']);
-  const throwers = throws.map(({ frames }) => frames.find(frame => isOfTestTool(frame) || (!isRuntime(frame) && !isOfHook(frame))));
-  // If a library throws while a line of the project calls it, as an assertion does, the error has reached that line.
-  const sites = throws.map(({ frames }) => projectPlaces(frames)[0]), through = sites.flatMap(site => site?.file ?? []);
-  if (throwers.some((frame, i) => frame && isOfTestTool(frame) && !sites[i])) return undefined;
+function describeEscape(marker, throws, promise) {
+  if (throws.some(isThrownByTestTool)) return undefined;
+  // If a library or a helper throws while a line of the project calls it, as an assertion does, the error has reached that line.
+  const reached = throws.flatMap(({ frames }) => projectPlaces(frames));
   const birth = promise ? birthOf(promise) : [], { passed, returned } = pathOfPromise(birth), places = projectPlaces(passed);
-  if (!passed.length && birth.some(isOfTestTool)) return undefined;
-  through.push(...places.map(place => place.file));
-  const emit = throws.findIndex(each => each.emitter), caller = throwers[emit];
-  if (emit >= 0) {
-    // The project may have returned a dependency's stream to a test. The file with the first listener has then had the stream.
-    const { emitter, listeners } = throws[emit], [site] = projectPlaces(caller ? [caller] : []), [reader] = site ? [] : projectPlaces([...listeners, ...pipersOf(marker)]);
-    return { kind: 'event', emitter, site, dependency: dependencyPlace(caller), through: reader ? [...through, reader.file] : through };
-  }
+  if (passed.every(isOfTestTool) && birth.some(isOfTestTool)) return undefined;
+  const through = [...new Set([...reached, ...places].map(place => place.file))], emit = throws.find(each => each.emitter);
+  if (emit) return describeEvent(emit, marker, through);
   if (promise && returned) through.push(...schedulersOf(promise, passed));
   if (promise) return { kind: 'rejection', site: places.at(-1), dependency: dependencyPlace(passed.at(-1)), returned, through };
   // Older drivers catch the exception of a callback, and throw it again.
-  const site = sites.find(Boolean), thrower = throwers.find(frame => frame && !isOfDriver(frame)) ?? throwers[0];
-  return { kind: 'exception', site, dependency: site ? undefined : dependencyPlace(thrower), through };
+  const throwers = throws.map(throwerOf), thrower = throwers.find(frame => frame && !isOfDriver(frame)) ?? throwers[0];
+  return { kind: 'exception', site: reached[0], dependency: reached[0] ? undefined : dependencyPlace(thrower), through };
 }
-
-/** @type {Set<string>} the markers of the errors that have escaped */
-const escaped = new Set();
 
 /**
  * Describes a rejection that Node.js has raised as an exception, without the event that has its promise.
- * @param {string} marker
- * @param {unknown} error
+ * @param {string | undefined} marker
+ * @param {Throw[]} throws
  * @returns {Escape | undefined}
  */
-function describeRaisedRejection(marker, error) {
+function describeRaisedRejection(marker, throws) {
   // Under --unhandled-rejections=strict, the promise is the current resource if Node.js uses async hooks.
-  const resource = executionAsyncResource();
-  if (projectPlaces(pathOfPromise(birthOf(resource)).passed).length) return describeEscape(marker, error, resource);
-  // Otherwise a top-level `await` has failed, so the main script has dropped its promise.
-  return { kind: 'rejection', through: process.argv[1] ? [path.relative(root, process.argv[1])] : [] };
+  const resource = executionAsyncResource(), isStrict = /unhandled[-_]rejections[=, ]strict/.test(`${process.execArgv} ${process.env.NODE_OPTIONS}`);
+  if (isStrict && projectPlaces(pathOfPromise(birthOf(resource)).passed).length) return describeEscape(marker, throws, resource);
+  // Without that option, only a failed top-level `await` arrives in this way.
+  const main = process.argv[1] && path.relative(root, process.argv[1]), through = describeEscape(marker, throws, undefined)?.through;
+  return through && { kind: 'rejection', script: isStrict ? undefined : main, through: main ? [...through, main] : through };
 }
 
 /**
- * @param {unknown} name the event of the process
+ * Reports an error without a marker, such as the TypeError of a faulty handler, with the line that first threw it.
  * @param {unknown} error
- * @param {any} detail the promise of a rejection, or the origin of an exception
+ * @param {Throw[]} throws
+ * @param {Escape} escape
  */
-function noteEvent(name, error, detail) {
-  const isRejection = name === 'unhandledRejection', marker = isRejection || name === 'uncaughtExceptionMonitor' ? markerOf(error) : undefined;
+function recordOtherError(error, throws, { site, dependency, through }) {
+  const first = throws.at(-1), [line] = projectPlaces(first?.frames ?? []);
+  record({ uncaught: signatureOf(error), error: classOf(error), site: line ?? site, dependency: dependencyPlace(first && throwerOf(first)) ?? dependency, through });
+}
+
+/** @type {Set<unknown>} the markers of the errors that have escaped, or the errors themselves if they have none */
+const escaped = new Set();
+
+/** @type {import('./uncaught.cjs').Observer} */
+function noteUncaught(error, detail) {
+  const promise = typeof detail === 'object' ? detail : undefined, marker = markerOf(error);
   // Node.js and some runners throw an error again after it has escaped.
-  if (!marker || (!isRejection && escaped.has(marker))) return;
-  escaped.add(marker);
-  const escape = detail === 'unhandledRejection' ? describeRaisedRejection(marker, error) : describeEscape(marker, error, isRejection ? detail : undefined);
-  if (escape) record({ escape: marker, ...escape });
+  if (!promise && escaped.has(marker ?? error)) return;
+  escaped.add(marker ?? error);
+  const throws = throwsOf(partsOf(error), marker && `(shardlet error ${marker})`);
+  const escape = detail === 'unhandledRejection' ? describeRaisedRejection(marker, throws) : describeEscape(marker, throws, promise);
+  if (!escape || isForeignAssertion(error, throws[0])) return;
+  escape.through.push(...authorsOf(error));
+  if (marker) record({ escape: marker, ...escape });
+  else recordOtherError(error, throws, escape);
 }
 
 /** @param {unknown} data */
@@ -286,24 +368,8 @@ function noteReply(data) {
   if (marker || opcode === OP_COMPRESSED) observeThrows();
 }
 
-/**
- * Shows the arguments of each call of an inherited method to an observer, whose errors are ignored.
- * @param {any} object
- * @param {string} name
- * @param {(...args: any[]) => void} observer
- */
-function observeCalls(object, name, observer) {
-  const own = Object.getOwnPropertyDescriptor(object, name)?.value, parent = Object.getPrototypeOf(object);
-  const { [name]: value } = { [name](/** @type {any[]} */ ...args) {
-    try {
-      Reflect.apply(observer, this, args);
-    } catch { /* The finding is then missing. */ }
-    return Reflect.apply(own ?? parent[name], this, args);
-  } };
-  Object.defineProperty(object, name, { value, writable: true, configurable: true }); // an own method stays enumerable
-}
-
 onLoad({ 'mongodb/lib/utils.js': followPromises });
 observeCalls(net.Socket.prototype, 'push', noteReply);
 observeCalls(Readable.prototype, 'pipe', notePipe);
-observeCalls(process, 'emit', noteEvent);
+observeCalls(EventEmitter, 'init', noteEmitter);
+onUncaught(noteUncaught);

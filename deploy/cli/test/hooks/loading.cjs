@@ -14,22 +14,28 @@ const observedPaths = new Set();
 /** @type {Map<string, {code: string, lineOffset: number}>} the code that runs under the name of a file, after any transformation */
 const compiled = new Map();
 
-/** @type {Map<string, string>} */
-const packageNames = new Map();
+/** @type {Map<string, {name?: string, version?: string}>} by the package's folder */
+const manifests = new Map();
+
+/**
+ * Returns the name and the version of the package that contains a file. Both are missing for any other file.
+ * @param {string} file
+ */
+function manifestOf(file) {
+  const folder = PACKAGE_FILE.exec(file)?.[1] ?? '';
+  try {
+    if (folder && !manifests.has(folder)) manifests.set(folder, JSON.parse(readFileSync(`${folder}/package.json`, 'utf8')));
+  } catch {
+    manifests.set(folder, {});
+  }
+  return manifests.get(folder) ?? {};
+}
 
 /**
  * Returns the name of the package that contains a file, or '' for any other file. A package may be installed under an alias.
  * @param {string} file
  */
-function packageOf(file) {
-  const folder = PACKAGE_FILE.exec(file)?.[1] ?? '';
-  try {
-    if (folder && !packageNames.has(folder)) packageNames.set(folder, JSON.parse(readFileSync(`${folder}/package.json`, 'utf8')).name);
-  } catch {
-    packageNames.set(folder, '');
-  }
-  return packageNames.get(folder) ?? '';
-}
+const packageOf = file => manifestOf(file).name ?? '';
 
 /**
  * Calls a function with the exports of a package's file, each time that the file has been evaluated.
@@ -134,4 +140,4 @@ for (const name of ['register', 'registerHooks']) {
 
 Module.syncBuiltinESMExports();
 
-module.exports = { compiled, onLoad, packageOf };
+module.exports = { compiled, manifestOf, onLoad, packageOf };

@@ -25,7 +25,7 @@ const { DRIVER_PACKAGES, callersOf, functionOf, isDirectCall, libraryOf, positio
 const OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16;
 // The flags of a line; see common/workload/testing/sites.h.
 const IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, STARTS_TRANSACTION = 16, IN_NEXT_TEST = 32, DIRECT_CALL = 64;
-const OTHER_CALL = 128;
+const OTHER_CALL = 128, BESIDE_LEGACY_POOL = 256;
 const NEAR_FRAMES = 3, CALLER_FRAMES = 16, ALL_FRAMES = 80;
 const PROCESS_FLAGS = process.env.SHARDLET_RESTORED ? NEWLY_LOCATED : 0;
 
@@ -43,7 +43,7 @@ const starts = new WeakMap();
 const transacting = new Set();
 /** @type {Call | undefined} the call of the driver that is on the stack; its own calls need no look at the stack */
 let driverCall;
-let messages = 0, driverIsWrapped = false, poolLosesContext = false;
+let messages = 0, driverIsWrapped = false, hasLegacyPool = false;
 
 // --- stacks ---
 
@@ -322,10 +322,11 @@ onLoad({
     return (lastTimer = Reflect.apply(original, this, args));
   }),
   'mongodb/lib/core/sdam/topology.js': exports => keepContext(exports.Topology.prototype, 'selectServer'),
-  // The legacy topology of version 3 writes the messages of all operations from one loop.
+  // The legacy topology of version 3 writes the messages of all operations from one loop, so their context is arbitrary.
+  'mongodb/lib/core/connection/connection.js': exports => replace(exports.prototype, 'write', withoutContext),
   'mongodb/lib/core/connection/pool.js': exports => replace(exports.prototype, 'write', original => /** @this {any} */ function (...args) {
-    poolLosesContext = true;
-    return Reflect.apply(original, this, args);
+    hasLegacyPool = true;
+    return current.run(undefined, Reflect.apply, original, this, args);
   }),
   'mongoose/lib/model.js'(Model) {
     rememberDefinitions(Model);
@@ -419,14 +420,14 @@ function reportMessage(socket, data, write) {
   if (!Buffer.isBuffer(data) || data.length < HEADER_BYTES) return;
   const opcode = data.readInt32LE(12), fd = opcode === OP_MSG || opcode === OP_COMPRESSED ? fileOf(socket) : -1;
   if (fd < 0) return;
-  const found = driverIsWrapped ? current.getStore() : findBundledCall(write), call = poolLosesContext ? undefined : found;
+  const call = driverIsWrapped ? current.getStore() : findBundledCall(write);
   messages++;
   const message = `${socket.localPort} ${data.readInt32LE(4)}`, session = call?.session ?? call?.cursorSession;
   const flags = call ? (call.inCallback ? IN_CALLBACK : 0) | (isConcurrent(call, fd, message) ? CONCURRENT : 0) : 0;
   const start = session?.inTransaction() ? starts.get(session) : undefined;
   if (start) writeSync(fd, `${message} ${start.flags} ${start.site}\n`);
   else if (call?.otherSite) writeSync(fd, `${message} ${OTHER_CALL} ${call.otherSite}\n`);
-  writeSync(fd, `${message} ${flags | PROCESS_FLAGS} ${call?.site ?? ''}\n`);
+  writeSync(fd, `${message} ${flags | PROCESS_FLAGS | (call && hasLegacyPool ? BESIDE_LEGACY_POOL | NEWLY_LOCATED : 0)} ${call?.site ?? ''}\n`);
 }
 
 const inherited = net.Socket.prototype.write;

@@ -8,7 +8,8 @@ try {
     Object.defineProperty(process, installed, { value: true });
     require('./node.cjs');
     require('./children.cjs');
-    // This file exists only in the runs with errors.
+    // The first file exists only under --errors, and the second only in the runs that inject errors.
+    if (require('fs').existsSync(__dirname + '/uncaught.cjs')) require('./uncaught.cjs');
     if (require('fs').existsSync(__dirname + '/escapes.cjs')) require('./escapes.cjs');
   }
 } catch (error) { /* Findings then have no source lines. */ }

@@ -2,6 +2,7 @@
 
 The hook retrieves no exception and suppresses nothing, so the test runner behaves as usual.
 """
+import atexit
 import functools
 import json
 import linecache
@@ -16,9 +17,10 @@ calls = sys.modules["shardlet_calls"]
 
 MARKER = re.compile(r"\(shardlet error (\d+-\d+)\)")
 RETRIEVAL_SECONDS = 0.5
+TEST_TOOLS = ("_pytest", "unittest", "mock")
 SEARCHED_ERRORS, CODE_CHARACTERS = 100, 200
 
-# The tasks that an injected error has ended, and that are not reported yet
+# The tasks that an error has ended, and that are not reported yet
 failed_tasks = weakref.WeakSet()
 # The creator of the last task that each injected error has ended, by its marker
 task_creators = {}
@@ -75,18 +77,56 @@ def place_of(code, line):
 
 
 @ignoring_errors
+def distribution_of(package):
+    """Returns the name and the version under which a package is installed, or None."""
+    from importlib import metadata
+
+    try:
+        return "%s %s" % (package, metadata.version(package))
+    except metadata.PackageNotFoundError:
+        name = metadata.packages_distributions()[package][0]
+        return "%s %s" % (name, metadata.version(name))
+
+
+def dependency_place(code, line):
+    package = os.path.splitext(calls.package_of(code.co_filename))[0]
+    return dict(place_of(code, line), package=distribution_of(package) or package)
+
+
+def is_raised_by_test_tool(error):
+    """A test may pass pytest.fail or a mock as a callback, so no test file need be in the traceback."""
+    modules = [frame.f_globals.get("__name__", "") for frame, _ in traceback.walk_tb(error.__traceback__)]
+    return bool(modules) and modules[-1].partition(".")[0] in TEST_TOOLS
+
+
+@ignoring_errors
 def report(kind, error, creator):
-    marker = marker_of(error)
-    if not marker:
+    """Reports an uncaught error. It can become a finding only if it has a kind and a marker."""
+    marker = kind and marker_of(error)
+    if is_raised_by_test_tool(error) or not (marker or isinstance(error, Exception)):
         return
     frames = [(frame.f_code, line or 0) for frame, line in traceback.walk_tb(error.__traceback__) if not is_runtime(frame.f_code)]
+    if marker:
+        entry = {"escape": marker, "kind": kind}
+    else:
+        frames.reverse()  # a note names the line that has raised the error
+        name, (code, line) = type(error).__name__, frames[0]
+        entry = {"uncaught": "%s %s:%d" % (name, code.co_filename, line), "error": name}
     places = [place_of(code, line) for code, line in frames if calls.source_file(code.co_filename)]
-    entry = {"escape": marker, "kind": kind, "through": [place["file"] for place in places] + ([creator] if creator else [])}
+    entry["through"] = [place["file"] for place in places] + ([creator] if creator else [])
     if places:
         entry["site"] = places[0]
     if frames and calls.package_of(frames[0][0].co_filename) not in ("", "pymongo", "motor"):
-        entry["dependency"] = place_of(*frames[0])
+        entry["dependency"] = dependency_place(*frames[0])
     record(entry)
+
+
+@ignoring_errors
+def report_main_thread():
+    """Reports the exception that has ended the program, unless it merely passes an injected error on."""
+    error = getattr(sys, "last_value", None)
+    if error and not marker_of(str(error)) and not marker_of(error.__cause__):
+        report(None, error, None)
 
 
 # --- threads ---
@@ -136,9 +176,8 @@ def report_logged(context):
 @ignoring_errors
 def note_end(task):
     # task.exception() would count as a retrieval, and a strong reference would delay asyncio's own message.
-    marker = marker_of(task._exception)
-    if marker:
-        task_creators[marker] = task._shardlet_creator
+    if task._exception:
+        task_creators[marker_of(task._exception)] = task._shardlet_creator
         failed_tasks.add(task)
         task.get_loop().call_later(RETRIEVAL_SECONDS, report_unless_retrieved, weakref.ref(task))
 
@@ -196,6 +235,7 @@ def observe(module):
     if module.__name__ == "pymongo":
         listen(module.monitoring)
         observe_threads()
+        atexit.register(report_main_thread)
     if "asyncio" in sys.modules and "asyncio" not in observed:
         observed.add("asyncio")
         observe_loops(sys.modules["asyncio"].BaseEventLoop)

@@ -50,7 +50,7 @@ class AfterImport:
             execute(module)
             try:
                 load("shardlet_calls").observe(module)
-                if os.path.exists(os.path.join(FOLDER, "shardlet_escapes.py")):  # only in the runs with errors
+                if os.path.exists(os.path.join(FOLDER, "shardlet_escapes.py")):  # only under --errors
                     load("shardlet_escapes").observe(module)
             except Exception:
                 pass

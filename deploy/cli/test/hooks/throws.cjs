@@ -1,5 +1,6 @@
 // Observes through the debugger where errors are thrown. The debugger also supplies the code that a script really runs.
 'use strict';
+const { EventEmitter } = require('node:events');
 const { compiled } = require('./loading.cjs');
 const { pathOf } = require('./positions.cjs');
 
@@ -10,12 +11,15 @@ const { pathOf } = require('./positions.cjs');
 /**
  * @typedef {object} Throw
  * @property {string} text describes the thrown value
+ * @property {number} [id] identifies the thrown value if it is an extensible object
  * @property {Frame[]} frames
  * @property {string} [emitter] the class of an object that has emitted the error without a listener
+ * @property {object} [source] that object
  * @property {Frame[]} listeners the definitions of that object's listeners for other events
  */
 
 const WINDOW_NS = 500_000_000n, KEPT_THROWS = 200;
+const ID = 'shardlet.thrown', REVEAL = 'shardlet.reveal'; // the keys of global symbols
 const now = process.hrtime.bigint; // tests may replace the clocks
 
 /** @type {import('node:inspector').Session | undefined} */
@@ -27,6 +31,9 @@ const names = new Map();
 const scripts = new Map();
 /** @type {Throw[]} */
 const throws = [];
+let lastId = 0;
+/** @type {object | undefined} */
+let lastEmitter;
 
 /**
  * Returns the name that a script has in call sites. The debugger turns each path into a URL.
@@ -73,6 +80,31 @@ function listenersOf(objectId) {
 }
 
 /**
+ * Gives a thrown object a hidden id, and returns it. The debugger cannot pass an object from Jest's context to this module.
+ * @param {import('node:inspector').Runtime.RemoteObject} value
+ * @returns {number | undefined}
+ */
+function identify({ objectId, subtype }) {
+  if (!objectId || subtype === 'proxy') return undefined;
+  const functionDeclaration = `function (value) { const key = Symbol.for('${ID}'); Reflect.defineProperty(this, key, { value }); return this[key]; }`;
+  return ask('Runtime.callFunctionOn', { objectId, functionDeclaration, arguments: [{ value: ++lastId }], silent: true })?.result.value;
+}
+
+// All contexts share this prototype, so the debugger can pass any emitter to this module.
+Object.defineProperty(EventEmitter.prototype, Symbol.for(REVEAL), { value() { lastEmitter = this; } });
+
+/**
+ * Returns the emitter that has an id of the debugger.
+ * @param {string | undefined} objectId
+ * @returns {object | undefined}
+ */
+function emitterOf(objectId) {
+  lastEmitter = undefined;
+  ask('Runtime.callFunctionOn', { objectId, functionDeclaration: `function () { this[Symbol.for('${REVEAL}')](); }`, silent: true });
+  return lastEmitter;
+}
+
+/**
  * The session is in the same thread, so the program continues when this function returns. The first exception after the
  * period ends the observation of caught exceptions, because a timer would be visible to the tests.
  * @param {import('node:inspector').Debugger.PausedEventDataType} pause
@@ -80,8 +112,8 @@ function listenersOf(objectId) {
 function notePause({ data, callFrames }) {
   const value = /** @type {any} */ (data), [top] = callFrames;
   const emits = top?.functionName === 'emit' && names.get(top.location.scriptId) === 'node:events';
-  const emitter = emits ? top.this.className : undefined, listeners = emits ? listenersOf(top.this.objectId) : [];
-  if (value) throws.push({ text: String(value.description ?? value.value), frames: callFrames.map(frameOf), emitter, listeners });
+  const event = emits ? { emitter: top.this.className, source: emitterOf(top.this.objectId), listeners: listenersOf(top.this.objectId) } : { listeners: [] };
+  if (value) throws.push({ text: String(value.description ?? value.value), id: identify(value), frames: callFrames.map(frameOf), ...event });
   if (throws.length > KEPT_THROWS) throws.shift();
   if (now() > observedUntil) session?.post('Debugger.setPauseOnExceptions', { state: 'uncaught' });
 }
@@ -106,10 +138,18 @@ function observeThrows() {
 }
 
 /**
- * Returns the recorded throws whose description contains one of the texts, the latest first.
- * @param {string[]} texts
+ * Returns the recorded throws of an error and of its parts, the latest first. Descriptions alone would not suffice, because
+ * some assertion libraries compute their messages late.
+ * @param {unknown[]} values the error, followed by the values that it contains; none may be a proxy
+ * @param {string | undefined} label a string in the description of each related error
  */
-const throwsWith = texts => throws.filter(each => texts.some(text => text && each.text.includes(text))).reverse();
+function throwsOf(values, label) {
+  /** @type {(value: unknown, key: PropertyKey) => any} */
+  const own = (value, key) => Object.getOwnPropertyDescriptor(Object(value), key)?.value;
+  const ids = new Set(values.map(value => own(value, Symbol.for(ID)))), [error] = values;
+  const message = typeof error === 'string' ? error : own(error, 'message');
+  return throws.filter(({ id, text }) => (label && text.includes(label)) || (id ? ids.has(id) : message && text.includes(message))).reverse();
+}
 
 /**
  * Returns the code of a frame's script after any transformation, and the frame's offset in it.
@@ -127,4 +167,4 @@ function codeAt(frame) {
   return { code, offset: offset + (frame.getColumnNumber() ?? 1) - 1 - (line ? 0 : script.startColumn) };
 }
 
-module.exports = { codeAt, connectDebugger, observeThrows, throwsWith };
+module.exports = { codeAt, connectDebugger, observeThrows, throwsOf };

@@ -65,6 +65,12 @@ exports.scheduled = async c => {
 exports.calling = (c, callback) => {
   c.findOne({ calling: true }).then(found => setImmediate(callback, null, found), error => setImmediate(callback, error));
 };
+exports.passing = (c, callback) => {
+  c.findOne({ passing: true }).then(found => { callback(null, found); }).catch(error => { callback(error); });
+};
+exports.handing = (c, callback) => {
+  c.findOne({ handing: true }).catch(error => { callback(error); });
+};
 exports.caught = c => settled(c.createIndex({ caught: 1 }));
 exports.allowed = c => {
   c.findOne({}, { comment: 'shardlet:allow' });

@@ -53,6 +53,27 @@ def start_threads(collection):
         thread.join()
 
 
+def measure(collection):
+    try:
+        names = collection.distinct("measured")
+    except Exception:
+        names = None
+    return len(names)  # note
+
+
+def notify(collection, on_error):
+    try:
+        collection.find_one({"notified": True})
+    except Exception as error:
+        on_error(error)
+
+
+def start_careful_threads(collection, on_error):
+    for thread in threading.Thread(target=measure, args=[collection]), threading.Thread(target=notify, args=[collection, on_error]):
+        thread.start()
+        thread.join()
+
+
 def load(collection):
     return collection.find_one({"loaded": True})
 

@@ -38,6 +38,11 @@ module.exports = (app, MongoClient) => {
     omitsCatch(c) {
       app.chained(c).then(() => {});
     },
+    // Like the errors of should.js, this one has no description that the debugger could show.
+    throwsWithoutMessage: c => app.passing(c, actual => {
+      if (actual) throw Object.assign(Object.create(Error.prototype), { actual });
+    }),
+    passesAssertion: c => app.handing(c, assert.ifError),
     throws: c => app.calling(c, error => assert.ifError(error)),
   };
   async function run(name) {

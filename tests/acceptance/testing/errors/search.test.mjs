@@ -54,7 +54,9 @@ test('an error that is thrown more than half a second later gets its line', asyn
 const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'import pymongo']).status === 0);
 
 test('Python: threads and tasks get their lines', { skip: !python && 'PyMongo is not installed' }, async () => {
-  assert.deepEqual((await search(1, [], [python, '-m', 'unittest', 'test_app'])).findings, marked('app.py'));
+  const { findings, report } = await search(1, [], [python, '-m', 'unittest', 'test_app']);
+  assert.deepEqual(findings, marked('app.py'));
+  assert.deepEqual(report.errors.notes.map(note => `${/TypeError occurred at (\S+),/.exec(note)?.[1]} note`), marked('app.py', 'note'));
 });
 
 write('kinds.cjs', `async function transact(client, write) {

@@ -22,6 +22,9 @@ class Cases(unittest.TestCase):
         for thread in threads + [app.flush_later(self.collection)]:
             thread.join()
 
+    def test_handled_errors(self):
+        app.start_careful_threads(self.collection, self.fail)
+
     def test_time_limit(self):
         # With this option, PyMongo 4.2 and later retry more than once.
         options = {"timeoutMS": 60000} if hasattr(pymongo, "timeout") else {}

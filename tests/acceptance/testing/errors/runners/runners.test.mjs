@@ -44,8 +44,55 @@ const runners = {
 for (const [name, [file, ...words]] of Object.entries(runners))
   test(name, async () => assert.deepEqual((await search(1, [], [process.execPath, ...words])).findings, marked(file)));
 
+const assertions = ['e => chai.expect(e).to.be.null', 'e => chai.assert.ifError(e)', 'chai.assert.isNull', 'e => should.not.exist(e)',
+  'e => should(e).be.null()', 'should.ifError', 'e => expect(e).toBeNull()', 'async e => { await 0; expect(e).toBe(null); }',
+  'e => assert.equal(e, null)', 'e => assert(!e)', 'assert.ifError', '(e, n) => should(n).equal(0)'];
+const deliveries = ['.then(n => { done(null, n); }).catch(error => { done(error); })', '.catch(error => setImmediate(() => done(error)))'];
+write('careful.cjs', `module.exports = [${assertions.flatMap(() => deliveries.map(text => `(c, done) => { c.countDocuments()${text}; }`)).join(',\n')}];`);
+write('test/assertions.cjs', `const assert = require('node:assert'), chai = require('${modules}/chai'), should = require('${modules}/should/as-function');
+  const expect = globalThis.expect ?? require('${modules}/expect').expect, callbacks = [${assertions}];
+  const client = new (require('mongodb').MongoClient)(process.env.MONGODB_URI, { maxPoolSize: 1, minHeartbeatFrequencyMS: 10 });
+  async function run() {
+    for (const [i, count] of require('../careful.cjs').entries()) {
+      count(client.db('shop').collection('c'), callbacks[Math.floor(i / ${deliveries.length})]);
+      for (let k = 0; k < 8; k++) await client.db('admin').command({ ping: 1 });
+    }
+    await client.close();
+  }
+  let running;
+  if (globalThis.it) for (let i = 0; i < 50; i++) it('waits', () => (running ??= run()));
+  else run(process.on('uncaughtException', () => {}));`);
+for (const [name, words] of [['Node.js', ['test/assertions.cjs']], ['Jest', [`${modules}/jest/bin/jest.js`, '--testMatch=**/assertions.cjs']]]) {
+  test(`no assertion library causes a finding or a note under ${name}`, async () => {
+    const { errors } = (await search(0, [], [process.execPath, ...words])).report;
+    assert.deepEqual([errors.tried, errors.notes], [assertions.length * deliveries.length, []]);
+  });
+}
+
+test('the search reaches the tests behind a long set-up that precedes each of them', async () => {
+  const steps = Array.from({ length: 40 }, (_, i) => `await c.${i % 2 ? 'deleteMany' : 'createIndex'}({ field${i}: 1 });`);
+  write('shop.cjs', `exports.show = async c => { await c.deleteMany({ a: 1 });
+      c.updateMany({}, { $set: { a: 1 } }); };
+    exports.start = async c => { ${steps.join('\n')} };`);
+  write('test/shop.cjs', `const app = require('../shop.cjs');
+    const client = new (require('mongodb').MongoClient)(process.env.MONGODB_URI, { maxPoolSize: 1, minHeartbeatFrequencyMS: 10 }), c = client.db('shop').collection('c');
+    beforeEach(async () => { await app.start(c); });
+    for (const name of 'ab') it(name, async () => { await app.show(c); for (let i = 0; i < 8; i++) await c.findOne(); });`);
+  const { findings, report } = await search(1, [], [process.execPath, `${modules}/mocha/bin/mocha.js`, '--exit', '--timeout=60000', 'test/shop.cjs']);
+  assert.deepEqual(findings, ['shop.cjs:2 rejection']);
+  assert.match(report.errors.incomplete, /of 42 operations were not tried/);
+});
+
 const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'import pymongo, pytest']).status === 0);
 
 test('pytest', { skip: !python && 'PyMongo or pytest is not installed' }, async () => {
   assert.deepEqual((await search(1, [], [python, '-m', 'pytest', 'test_app.py'])).findings, marked('app.py'));
+});
+
+test('an assertion of pytest in a callback causes no finding', { skip: !python && 'PyMongo or pytest is not installed' }, async () => {
+  for (const callback of ['check', 'pytest.fail']) {
+    write('test_callback.py', ['import os, pymongo, pytest, app', 'def check(error): assert error is None',
+      `def test_it(): app.start_careful_threads(pymongo.MongoClient(os.environ["MONGODB_URI"]).shop.c, ${callback})`].join('\n'));
+    assert.equal((await search(0, [], [python, '-m', 'pytest', 'test_callback.py'])).report.errors.tried, 2);
+  }
 });
