@@ -95,7 +95,11 @@ static bool would_take_over(const struct repl *r, uint64_t id) {
          transport_report(r->transport, id)->state == MEMBER_SECONDARY;
 }
 
-enum space { ANY_SPACE, ENOUGH_SPACE };
+enum space {
+  ANY_SPACE,
+  ENOUGH_SPACE,   // the member has not reported a lack of space
+  REPORTED_SPACE, // also excludes releases before 0.9, which would return the role to a full member of higher priority
+};
 
 // The voter to hand over to: of the highest priority among those that would take over and have at least `least` of the
 // log. NULL: none. Of several it is another one each time: what a member told may be out of date.
@@ -108,7 +112,8 @@ static const struct member *best_successor(const struct repl *r, uint64_t least,
     if (c->id == r->id || c->role != ROLE_VOTER || consensus_match(r->consensus, c->id) < least ||
         !would_take_over(r, c->id))
       continue;
-    if (space == ENOUGH_SPACE && transport_report(r->transport, c->id)->lacks_space) continue;
+    const struct report *told = transport_report(r->transport, c->id);
+    if ((space == ENOUGH_SPACE && told->lacks_space) || (space == REPORTED_SPACE && !told->has_space)) continue;
     double priority = priority_of(r, c->address);
     if (priority > best_priority) {
       best = c;
@@ -136,9 +141,9 @@ size_t standing_rank(const struct repl *r, uint64_t excluded) {
 static void consider_takeover(struct repl *r) {
   uint64_t last = consensus_last(r->consensus), least = last > MAX_INFLIGHT ? last - MAX_INFLIGHT : 0;
   bool rejects_writes = full_disk_rejects_writes(r);
+  enum space space = rejects_writes ? REPORTED_SPACE : ENOUGH_SPACE;
   double above = rejects_writes ? 0 : priority_of(r, r->self);
-  const struct member *m =
-      repl_is_primary(r) && !r->pause.requested ? best_successor(r, least, above, ENOUGH_SPACE) : NULL;
+  const struct member *m = repl_is_primary(r) && !r->pause.requested ? best_successor(r, least, above, space) : NULL;
   r->election.takeover_checks = m ? r->election.takeover_checks + 1 : 0;
   if (r->election.takeover_checks < TAKEOVER_CHECKS) return;
   r->election.takeover_checks = 0;

@@ -49,6 +49,10 @@ bool session_minutes_note(struct session_minutes *m, struct db *catalog, int64_t
   return is_new;
 }
 
+int64_t session_minutes_newest_ms(const struct session_minutes *m) {
+  return m->list[0].number * MINUTE_MS;
+}
+
 bool session_minutes_contain(const struct session_minutes *m, int64_t wall_ms) {
   return position_of(m, wall_ms) < SESSION_MINUTES;
 }

@@ -24,6 +24,7 @@ void session_minutes_load(struct session_minutes *m, struct db *catalog);
 // Notes a record of the log entry with these times. Returns true if a minute has left the list. The catalog must be in a
 // write transaction.
 bool session_minutes_note(struct session_minutes *m, struct db *catalog, int64_t wall_ms, uint64_t ts);
+int64_t session_minutes_newest_ms(const struct session_minutes *m);
 bool session_minutes_contain(const struct session_minutes *m, int64_t wall_ms);
 // Returns true if a write at the cluster time `ts`, on any shard, is not older than all listed minutes.
 bool session_minutes_reach(const struct session_minutes *m, uint64_t ts);

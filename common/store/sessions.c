@@ -60,6 +60,13 @@ static void load_record(struct sessions *t, sqlite3_stmt *q) {
   session_index_note(&t->index, session, doc_str(&reply, RECORD_NAME_FIELD, NULL), uuid.len == 16 ? uuid.data : NULL);
 }
 
+// After a step back, a release before 0.9 leaves recent sessions outside the listed minutes.
+static bool renew_if_unlisted(void *minutes, const void *lsid, size_t len, void *value) {
+  struct session *session = value;
+  if (!session_minutes_contain(minutes, session->wall_ms)) session->wall_ms = session_minutes_newest_ms(minutes);
+  return true;
+}
+
 struct sessions *sessions_load(struct store *s) {
   struct sessions *t = object_new(sizeof *t);
   t->store = s;
@@ -69,6 +76,7 @@ struct sessions *sessions_load(struct store *s) {
       db_prepare(&s->catalog, "SELECT lsid, txn, wall, stmt, reply, uuid FROM statements ORDER BY lsid, stmt");
   while (db_step(&s->catalog, q)) load_record(t, q);
   sqlite3_finalize(q);
+  map_each(t->index.by_lsid, renew_if_unlisted, &t->minutes);
   return t;
 }
 

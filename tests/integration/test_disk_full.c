@@ -442,6 +442,7 @@ static void the_role_follows_the_space(void **state) {
   leave_little_space(&shared);
   assert_keeps_role(successor, true);
   assert_int_equal(raw_code(&c, "test", insert), OUT_OF_DISK_SPACE);
+  assert_int_equal(raw_code(&c, "test", "{'findAndModify':'c','query':{'_id':0},'remove':true}"), 0);
   assert_int_equal(raw_code(&c, "test", "{'delete':'c','deletes':[{'q':{},'limit':0}]}"), 0);
   assert_int_equal(raw_count(&c, "test", "c", "{}"), 0);
   assert_int_equal(raw_code(&c, "test", "{'drop':'c'}"), 0);

@@ -2,7 +2,7 @@
 // time would drop what was made since, renaming a second time finds nothing to rename.
 //
 // A router gives each command of a client a clientOperationKey, the same in all its attempts. Invariant: the row is in
-// the entry that makes the change or ends it, so that every later primary knows of it. Rows expire after 13 minutes.
+// the entry that makes the change or ends it, so that every later primary knows of it. Rows stay for several minutes.
 #ifndef SHARDLET_NODE_DDL_RETRIES_H
 #define SHARDLET_NODE_DDL_RETRIES_H
 

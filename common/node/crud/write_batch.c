@@ -71,8 +71,13 @@ static struct write *begin_write(const struct batch *b) {
   return w;
 }
 
+static bool is_delete(const struct request *r) {
+  return !strcmp(r->name, "delete") ||
+         (!strcmp(r->command->name, "findAndModify") && doc_bool(r->body, "remove", false));
+}
+
 static bool admit(struct batch *b, bool is_bulk, struct error *err) {
-  bool only_deletes = !b->transaction && !strcmp(b->r->command->name, "delete");
+  bool only_deletes = !b->transaction && is_delete(b->r);
   return write_admit_batch(b->op, b->n->repl, (struct batch_kind){is_bulk, only_deletes}, err);
 }
 

@@ -1,7 +1,14 @@
 #include "common/repl/consensus/report.h"
 
 enum { REPORT_BYTES = 3 + 4 * 8 };
-enum { FLAG_ELECTABLE = 1, FLAG_DISK_FULL = 2, FLAG_PING = 4, FLAG_PONG = 8, FLAG_LACKS_SPACE = 16 };
+enum {
+  FLAG_ELECTABLE = 1,
+  FLAG_DISK_FULL = 2,
+  FLAG_PING = 4,
+  FLAG_PONG = 8,
+  FLAG_LACKS_SPACE = 16,
+  FLAG_HAS_SPACE = 32
+};
 
 static void put_u64(struct buf *to, uint64_t v) {
   buf_add_u32le(to, (uint32_t)v);
@@ -20,7 +27,7 @@ void report_encode(struct buf *out, const struct report *report) {
   buf_add_byte(out, (uint8_t)report->state);
   buf_add_byte(out, (uint8_t)((report->electable ? FLAG_ELECTABLE : 0) | (report->disk_full ? FLAG_DISK_FULL : 0) |
                               (report->ping ? FLAG_PING : 0) | (report->pong ? FLAG_PONG : 0) |
-                              (report->lacks_space ? FLAG_LACKS_SPACE : 0)));
+                              (report->lacks_space ? FLAG_LACKS_SPACE : 0) | (report->has_space ? FLAG_HAS_SPACE : 0)));
   put_u64(out, report->applied);
   put_u64(out, report->last.ts);
   put_u64(out, (uint64_t)report->last.term);
@@ -34,6 +41,7 @@ bool report_decode(const uint8_t *data, size_t len, struct report *out) {
       .electable = data[2] & FLAG_ELECTABLE,
       .disk_full = data[2] & FLAG_DISK_FULL,
       .lacks_space = data[2] & FLAG_LACKS_SPACE,
+      .has_space = data[2] & FLAG_HAS_SPACE,
       .ping = data[2] & FLAG_PING,
       .pong = data[2] & FLAG_PONG,
       .applied = get_u64(data + 3),

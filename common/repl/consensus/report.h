@@ -14,11 +14,11 @@ struct report {
   enum member_state state;
   uint64_t applied; // the index of the last applied entry
   struct optime last;
-  int64_t wall_ms;  // the wall time of that entry
-  bool electable;   // the member has a priority and is not frozen
-  bool disk_full;   // the member accepts few entries; see full_disk.h
-  bool lacks_space; // see full_disk_bars_takeover(); releases before 0.9 neither send nor read it
-  bool ping, pong;  // a ping requests an immediate report with `pong`; release 0.3 ignores both
+  int64_t wall_ms;             // the wall time of that entry
+  bool electable;              // the member has a priority and is not frozen
+  bool disk_full;              // the member accepts few entries; see full_disk.h
+  bool lacks_space, has_space; // see full_disk_bars_takeover(); releases before 0.9 send and read neither
+  bool ping, pong;             // a ping requests an immediate report with `pong`; release 0.3 ignores both
 };
 
 // Appends the report's frame to `out`.

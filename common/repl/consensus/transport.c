@@ -435,6 +435,7 @@ static void tell_one(struct peer *p, bool pong) {
   if (p->reads_flags) {
     own.disk_full = r->pause.disk_full;
     own.lacks_space = r->election.lacks_space;
+    own.has_space = !own.lacks_space;
     own.ping = !pong && begin_ping(p);
     own.pong = pong;
   }

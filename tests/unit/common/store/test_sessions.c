@@ -95,6 +95,12 @@ static void test_sessions_of_an_earlier_release(void **state) {
   assert_int_equal(answer(f, ALICE, 1, 0), 10);
   write_after_steps(f, 1, MINUTE_MS);
   assert_int_equal(answer(f, ALICE, 1, 0), -1);
+
+  record(f, ALICE, 2, 0, 20, NULL);
+  db_meta_set_i64(&f->s->catalog, "sessions_expired", (f->wall + HOUR_MS) / MINUTE_MS); // its clock was once ahead
+  reopen(f);
+  write_after_steps(f, 1, MINUTE_MS);
+  assert_int_equal(answer(f, ALICE, 2, 0), 20);
 }
 
 static void test_records_of_a_range(void **state) {
