@@ -9,7 +9,7 @@
 #include "mongos/live_view/json.h"
 
 enum {
-  ROUND_MS = 2000,
+  STEP_MS = 2000,
   MOST_ROWS = 20000, // beyond it a map is told as a sample of
   SLICES = 4096,
   CHANGES = 60,       // of config.changelog that are looked at; more come in no quarter of a second
@@ -353,9 +353,9 @@ static bool look_at_balancer(struct operation *op, struct view *v, struct error 
   bson_t *ask = arena_bson(op->arena), *get = arena_bson(op->arena);
   struct buf text = {0};
   BSON_APPEND_INT32(ask, "_configsvrBalancerStatus", 1);
-  if (!replica_set_call_primary(op, v->rt->config, "admin", ask, ROUND_MS, true, &reply, err)) return false;
+  if (!replica_set_call_primary(op, v->rt->config, "admin", ask, STEP_MS, true, &reply, err)) return false;
   BCON_APPEND(get, "getParameter", BCON_INT32(1), "balancerClassicPolicy", BCON_INT32(1));
-  if (!replica_set_call_primary(op, v->rt->config, "admin", get, ROUND_MS, true, &policy, err)) return false;
+  if (!replica_set_call_primary(op, v->rt->config, "admin", get, STEP_MS, true, &policy, err)) return false;
   buf_printf(&text, ",\"on\":%s", strcmp(doc_str(reply, "mode", ""), "off") != 0 ? "true" : "false");
   buf_printf(&text, ",\"classic\":%s", doc_bool(policy, "balancerClassicPolicy", false) ? "true" : "false");
   tell_if_new(v, "balancer", &v->maps->balancer, &text, false);
@@ -375,37 +375,44 @@ static bool look_at_chunk_size(struct operation *op, struct view *v, struct erro
   return true;
 }
 
-static bool look(struct operation *op, struct view *v, int round, struct error *err) {
+// Each step has its own time limit, because distant config servers need a round trip for each read.
+static bool look(struct operation *op, struct view *v, int round, int64_t limit_ms, struct error *err) {
   bool again = v->maps->keyframe != v->keyframe;
   if (round % SLOW_TICKS == 0 || again) {
     if (!look_at_collections(op, v, again, err)) return false;
     if (again) buf_clear(&v->maps->balancer);
+    view_deadline(op, limit_ms);
     // A secondary can supply everything else.
     if (replica_set_primary(v->rt->config) && !look_at_balancer(op, v, err)) return false;
     v->maps->keyframe = v->keyframe;
     if (!look_at_chunk_size(op, v, err)) return false;
   }
+  view_deadline(op, limit_ms);
   if (!look_at_changes(op, v, err)) return false;
   for (size_t i = 0; i < VIEW_COLLECTIONS && v->chosen[i]; i++) {
     char *ns = arena_strdup(op->arena, v->chosen[i]); // another may be chosen meanwhile
     struct watched_map *m = map_of(v->maps, ns);
     if (is_sampled(m->truth) && round % SAMPLED_TICKS != 0) continue;
+    view_deadline(op, limit_ms);
     if (!look_at_map(op, v, m, full_read_is_due(v, m, round), err)) return false;
   }
   return true;
 }
 
 static void watch_catalog(struct operation *op, struct view *v) {
-  int round = 0;
+  int round = 0, failures = 0;
   struct error err;
   do {
     if (loop_now_ms(op->loop) - v->keyframe_ms > VIEW_KEYFRAME_MS) {
       v->keyframe++;
       v->keyframe_ms = loop_now_ms(op->loop);
     }
-    view_deadline(op, ROUND_MS);
-    bool answers = look(op, v, round++, &err);
+    // A timeout closes the connection, so the next attempt also needs time for a handshake.
+    int64_t limit_ms = failures == 1 ? 3 * STEP_MS : STEP_MS;
+    view_deadline(op, limit_ms);
+    failures = look(op, v, round++, limit_ms, &err) ? 0 : failures + 1;
     if (op->killed) return;
+    bool answers = !failures || (failures == 1 && round > 1); // Lost packets can make one round fail.
     if (answers != v->maps->answers || round == 1) {
       buf_printf(journal_event(v->journal, "config"), ",\"answers\":%s", answers ? "true" : "false");
       end(v);

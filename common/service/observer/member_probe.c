@@ -201,11 +201,13 @@ bool member_is_in_transition(struct member_watch *m) {
   int64_t now_ms = loop_now_ms(m->list->observer->loop);
   bool is_seen = !m->replies && role_seen_by_peers(m);
   if (!is_seen) m->was_silent = !m->replies;
-  if (!is_seen || (strcmp(m->role, "unreachable") != 0 && !m->was_silent))
+  if (!is_seen)
     m->doubted_ms = 0;
   else if (!m->doubted_ms)
     m->doubted_ms = now_ms;
-  return m->doubted_ms && now_ms - m->doubted_ms < TRANSITION_MS;
+  // Lost packets can make one probe time out, so a second one must confirm the failure.
+  bool has_timed_out = strcmp(m->role, "unreachable") != 0 && !m->was_silent;
+  return m->doubted_ms && now_ms - m->doubted_ms < (has_timed_out ? PROBE_SILENT_MS : TRANSITION_MS);
 }
 
 static void note_presence(struct member_watch *m) {

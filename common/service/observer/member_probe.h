@@ -48,7 +48,8 @@ void member_probe(struct operation *op, struct member_watch *m);
 // Waits briefly after a failed probe, until the other members have reported whether they still reach this one.
 void member_await_peers(struct operation *op, const struct member_watch *m);
 // Returns true if the member may be starting, resuming or shutting down. It then talks to its peers although probes fail,
-// which looks like a fault of the network for a few seconds. Call it after each probe. Does not yield.
+// which looks like a fault of the network for a few seconds. Also returns true after the first timeout of a member
+// that its peers still hear. Call it after each probe. Does not yield.
 bool member_is_in_transition(struct member_watch *m);
 // Adds the event `member` if the state has changed or a keyframe is due. Does not yield.
 void member_tell(struct arena *a, struct member_watch *m);
