@@ -95,15 +95,21 @@ static bool would_take_over(const struct repl *r, uint64_t id) {
          transport_report(r->transport, id)->state == MEMBER_SECONDARY;
 }
 
-enum space {
-  ANY_SPACE,
-  ENOUGH_SPACE,   // the member has not reported a lack of space
-  REPORTED_SPACE, // also excludes releases before 0.9, which would return the role to a full member of higher priority
+// The demands on a successor. Each includes the preceding one.
+enum demand {
+  ELECTABLE,
+  UNHINDERED,     // the member has reported neither a lack of space nor a lack of reachable voters
+  REPORTED_SPACE, // excludes releases before 0.9, which would return the role to a full member of higher priority
 };
+
+static bool meets(const struct report *told, enum demand demand) {
+  if (demand == ELECTABLE) return true;
+  return !told->lacks_space && !told->in_minority && (demand == UNHINDERED || told->has_space);
+}
 
 // The voter to hand over to: of the highest priority among those that would take over and have at least `least` of the
 // log. NULL: none. Of several it is another one each time: what a member told may be out of date.
-static const struct member *best_successor(const struct repl *r, uint64_t least, double above, enum space space) {
+static const struct member *best_successor(const struct repl *r, uint64_t least, double above, enum demand demand) {
   const struct members *m = consensus_members(r->consensus);
   const struct member *best = NULL;
   double best_priority = above;
@@ -112,8 +118,7 @@ static const struct member *best_successor(const struct repl *r, uint64_t least,
     if (c->id == r->id || c->role != ROLE_VOTER || consensus_match(r->consensus, c->id) < least ||
         !would_take_over(r, c->id))
       continue;
-    const struct report *told = transport_report(r->transport, c->id);
-    if ((space == ENOUGH_SPACE && told->lacks_space) || (space == REPORTED_SPACE && !told->has_space)) continue;
+    if (!meets(transport_report(r->transport, c->id), demand)) continue;
     double priority = priority_of(r, c->address);
     if (priority > best_priority) {
       best = c;
@@ -141,9 +146,9 @@ size_t standing_rank(const struct repl *r, uint64_t excluded) {
 static void consider_takeover(struct repl *r) {
   uint64_t last = consensus_last(r->consensus), least = last > MAX_INFLIGHT ? last - MAX_INFLIGHT : 0;
   bool rejects_writes = full_disk_rejects_writes(r);
-  enum space space = rejects_writes ? REPORTED_SPACE : ENOUGH_SPACE;
+  enum demand demand = rejects_writes ? REPORTED_SPACE : UNHINDERED;
   double above = rejects_writes ? 0 : priority_of(r, r->self);
-  const struct member *m = repl_is_primary(r) && !r->pause.requested ? best_successor(r, least, above, space) : NULL;
+  const struct member *m = repl_is_primary(r) && !r->pause.requested ? best_successor(r, least, above, demand) : NULL;
   r->election.takeover_checks = m ? r->election.takeover_checks + 1 : 0;
   if (r->election.takeover_checks < TAKEOVER_CHECKS) return;
   r->election.takeover_checks = 0;
@@ -157,8 +162,8 @@ static void consider_takeover(struct repl *r) {
 
 void standing_hand_over(struct repl *r) {
   if (consensus_transferring(r->consensus)) return;
-  const struct member *m = best_successor(r, r->apply.index, 0, ENOUGH_SPACE);
-  if (!m) m = best_successor(r, r->apply.index, 0, ANY_SPACE);
+  const struct member *m = best_successor(r, r->apply.index, 0, UNHINDERED);
+  if (!m) m = best_successor(r, r->apply.index, 0, ELECTABLE);
   if (!m) return;
   r->election.handovers++;
   (void)consensus_transfer(r->consensus, drive_now(), m->id);
@@ -184,23 +189,24 @@ static void note_candidates(struct repl *r) {
   }
 }
 
-// Logs once in each outage that this member reaches too few voters for an election.
+// Notes whether this member reaches too few voters for an election, and logs that once in each outage.
 static void check_majority(struct repl *r) {
   struct repl_election *e = &r->election;
   const struct members *m = consensus_members(r->consensus);
   uint64_t leader = consensus_leader(r->consensus);
   int voters = 0, reachable = 0;
+  for (const struct member *c = m->list; c < m->list + m->n; c++) {
+    voters += c->role == ROLE_VOTER;
+    reachable += c->role == ROLE_VOTER && (c->id == r->id || status_is_healthy(r, c->id));
+  }
+  e->in_minority = voters && 2 * reachable <= voters;
   if (leader) e->led_last = leader == r->id;
   if (r->members.removed || leader == r->id || (leader && status_is_healthy(r, leader))) {
     e->minority_checks = 0;
     return;
   }
   if (e->minority_checks == MINORITY_CHECKS) return;
-  for (const struct member *c = m->list; c < m->list + m->n; c++) {
-    voters += c->role == ROLE_VOTER;
-    reachable += c->role == ROLE_VOTER && (c->id == r->id || status_is_healthy(r, c->id));
-  }
-  e->minority_checks = voters && 2 * reachable <= voters ? e->minority_checks + 1 : 0;
+  e->minority_checks = e->in_minority ? e->minority_checks + 1 : 0;
   if (e->minority_checks < MINORITY_CHECKS) return;
   log_warn("REPL",
            e->led_last ? "Stepped down as primary, and cannot reach a majority of the votes"
@@ -338,7 +344,7 @@ void repl_retire(struct operation *op, struct repl *r) {
   if (!r->consensus || consensus_role(r->consensus) != CONSENSUS_LEADER) return;
   int64_t end = loop_now_ms(op->loop) + BSON_MIN(RETIRE_MS + (int64_t)r->election.timeout_ms / 2, RETIRE_LIMIT_MS);
   // The election can need this member's vote, so the end of its leadership is not enough.
-  while (!has_other_leader(r) && best_successor(r, 0, 0, ANY_SPACE) && loop_now_ms(op->loop) < end) {
+  while (!has_other_leader(r) && best_successor(r, 0, 0, ELECTABLE) && loop_now_ms(op->loop) < end) {
     if (consensus_role(r->consensus) == CONSENSUS_LEADER) standing_hand_over(r);
     bool timed_out = false;
     if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, NULL) && !timed_out) return;

@@ -74,6 +74,7 @@ struct repl_role {
 
 // Eligibility for elections (elections.c).
 struct repl_election {
+  bool in_minority;     // this member hears no majority of the voters
   bool lacks_space;     // the last result of full_disk_bars_takeover()
   uint64_t timeout_ms;  // electionTimeoutMillis
   uint64_t silence_ms;  // how long a primary stays without a majority

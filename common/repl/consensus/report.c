@@ -7,7 +7,8 @@ enum {
   FLAG_PING = 4,
   FLAG_PONG = 8,
   FLAG_LACKS_SPACE = 16,
-  FLAG_HAS_SPACE = 32
+  FLAG_HAS_SPACE = 32,
+  FLAG_IN_MINORITY = 64
 };
 
 static void put_u64(struct buf *to, uint64_t v) {
@@ -27,7 +28,8 @@ void report_encode(struct buf *out, const struct report *report) {
   buf_add_byte(out, (uint8_t)report->state);
   buf_add_byte(out, (uint8_t)((report->electable ? FLAG_ELECTABLE : 0) | (report->disk_full ? FLAG_DISK_FULL : 0) |
                               (report->ping ? FLAG_PING : 0) | (report->pong ? FLAG_PONG : 0) |
-                              (report->lacks_space ? FLAG_LACKS_SPACE : 0) | (report->has_space ? FLAG_HAS_SPACE : 0)));
+                              (report->lacks_space ? FLAG_LACKS_SPACE : 0) | (report->has_space ? FLAG_HAS_SPACE : 0) |
+                              (report->in_minority ? FLAG_IN_MINORITY : 0)));
   put_u64(out, report->applied);
   put_u64(out, report->last.ts);
   put_u64(out, (uint64_t)report->last.term);
@@ -42,6 +44,7 @@ bool report_decode(const uint8_t *data, size_t len, struct report *out) {
       .disk_full = data[2] & FLAG_DISK_FULL,
       .lacks_space = data[2] & FLAG_LACKS_SPACE,
       .has_space = data[2] & FLAG_HAS_SPACE,
+      .in_minority = data[2] & FLAG_IN_MINORITY,
       .ping = data[2] & FLAG_PING,
       .pong = data[2] & FLAG_PONG,
       .applied = get_u64(data + 3),

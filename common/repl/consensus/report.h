@@ -18,6 +18,7 @@ struct report {
   bool electable;              // the member has a priority and is not frozen
   bool disk_full;              // the member accepts few entries; see full_disk.h
   bool lacks_space, has_space; // see full_disk_bars_takeover(); releases before 0.9 send and read neither
+  bool in_minority;            // the member hears too few voters to win an election; releases before 0.9 omit it
   bool ping, pong;             // a ping requests an immediate report with `pong`; release 0.3 ignores both
 };
 

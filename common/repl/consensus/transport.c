@@ -436,6 +436,7 @@ static void tell_one(struct peer *p, bool pong) {
     own.disk_full = r->pause.disk_full;
     own.lacks_space = r->election.lacks_space;
     own.has_space = !own.lacks_space;
+    own.in_minority = r->election.in_minority;
     own.ping = !pong && begin_ping(p);
     own.pong = pong;
   }

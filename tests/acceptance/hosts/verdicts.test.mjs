@@ -41,6 +41,8 @@ const SETS = {
   'five members': { members: 'abcde', rows: [
     ['cut a c, cut a d, cut a e, cut b c, cut b d, cut b e', 'writable', /b cannot reach c, d and e/],
     ['cut b c, cut b d, cut c d, kill a', 'writable', /c and d cannot reach each other/],
+    // Only e reaches a majority, so it must not return the role to a.
+    ['cut a b, cut a c, cut a d, cut b c, cut b d, cut c d, hold e', 'writable', /c and d cannot reach each other/],
     // Only e reaches a majority, but it lacks a write.
     ['cut a e, write, cut b c, cut b d, cut c d, kill a', 'partitioned', /c and d cannot reach each other/],
   ] },
@@ -97,6 +99,12 @@ async function start(t, { members, arbiter, sharded }, options = []) {
     },
     block: (from, to) => network.drop(from, to, PORT),
     write: () => succeed(uri, 'app', WRITE),
+    // Waits until the member is primary, and checks that it stays so for longer than a takeover needs.
+    async hold(name) {
+      const direct = `mongodb://${name}/?directConnection=true`;
+      await succeed(direct, 'app', WRITE);
+      for (const end = Date.now() + 5000; Date.now() < end;) assert.ok((await send(direct, 'app', SERVED_MS, WRITE)).ok);
+    },
     cut(one, other) {
       network.drop(one, other);
       network.drop(other, one);
