@@ -25,6 +25,8 @@ ARG TARGETARCH
 ARG MAKE_ARGUMENTS=""
 COPY deploy/image/build-step.sh /usr/local/bin/step
 RUN bash step 'Compiling the libraries, step 1 of 3' libraries-required
+# Without BuildKit, a derived stage inherits variables but no arguments.
+ENV TARGETARCH=$TARGETARCH MAKE_ARGUMENTS=$MAKE_ARGUMENTS
 
 FROM libraries AS build
 COPY Makefile LICENSE ./
