@@ -36,8 +36,8 @@ static const struct option rules_options[] = {
          "Leave the collections that match PATTERN unsharded, and report nothing about their queries. This is an "
          "exception to every --shardKey rule that covers PATTERN. May be repeated."),
     LIST("testFiles", "GLOB",
-         "Treat the operations that these files send as those of the tests, which cause no findings. Replaces the "
-         "default patterns. May be repeated."),
+         "Treat the operations that these files send as those of the tests, which cause a finding only if a "
+         "router rejects them. Replaces the default patterns. May be repeated."),
     FLAG("strict", "Reject most requests that only shardlet accepts, and vary the order of unsorted results."),
     LIST("chaos", "[KINDS]",
          "Inject faults while the application runs. With shards, the default is \"all\": migrations, failovers, "
