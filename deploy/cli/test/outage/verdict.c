@@ -7,6 +7,7 @@
 
 enum {
   WINDOW_PARTS = 3,
+  BACKLOG_SPACINGS = 4,   // a driver delivers its waiting requests within this multiple of spacing_ms
   ORDER_MARGIN_MS = 1000, // a daemon that has accepted an order at its last moment needs time to say so
 };
 
@@ -246,21 +247,33 @@ static enum outage_step settle(const struct outage_history *h, const struct outa
   return STEP_KILL;
 }
 
-// Returns true if the requests after `from_ms` look like the last steps of a finite job. A burst does not, because a
-// driver also delivers the waiting requests of a timer that the service has cancelled.
+// Returns true if two requests in (from_ms, to_ms] are unusually close. They may then be the backlog of a timer that the
+// service has cancelled, which the driver delivers when it finds a server.
+static bool has_burst(const struct work *w, const struct work_result *r, int64_t from_ms, int64_t to_ms) {
+  for (size_t i = index_after(w, from_ms) + 1, end = index_after(w, to_ms); i < end; i++)
+    if (w->events[i].at_ms - w->events[i - 1].at_ms < r->period_ms / 2) return true;
+  return false;
+}
+
+// Returns true if the work has returned since `from_ms`, and has lasted longer than a backlog would.
+static bool outlasts_backlog(const struct outage_history *h, const struct work *w, const struct work_result *r,
+                             int64_t from_ms) {
+  if (!has_returned(h, w, from_ms, h->now_ms)) return false;
+  int64_t drained_ms = first_success(w, from_ms, h->now_ms) + BACKLOG_SPACINGS * h->times.spacing_ms;
+  return first_success(w, drained_ms - 1, h->now_ms) || !has_burst(w, r, from_ms, h->now_ms);
+}
+
+// Returns true if the requests after `from_ms` look like the last steps of a finite job.
 static bool has_completed(const struct work *w, const struct work_result *r, int64_t from_ms, int64_t to_ms) {
   size_t first = index_after(w, from_ms), end = index_after(w, to_ms);
-  if (w->is_cursor || first >= end || w->events[end - 1].code) return false;
-  for (size_t i = first + 1; i < end; i++)
-    if (w->events[i].at_ms - w->events[i - 1].at_ms < r->period_ms / 2) return false;
-  return true;
+  return !w->is_cursor && first < end && !w->events[end - 1].code && !has_burst(w, r, from_ms, to_ms);
 }
 
 // Updates the fate of a kind that has continued after the injected errors.
 static void judge_stopped_work(const struct outage_history *h, const struct work *w, struct work_result *r,
                                struct recovery *recovery) {
   int64_t restart_ms = h->stop.began_ms + h->times.stop_ms, now_ms = h->now_ms;
-  if (has_returned(h, w, restart_ms, now_ms)) {
+  if (outlasts_backlog(h, w, r, restart_ms)) {
     r->fate = FATE_RETURNED;
     r->return_ms = MAX(r->return_ms, first_success(w, restart_ms, now_ms) - recovery->end_ms);
   } else if (is_silent(h, w, r, h->stop.began_ms) && index_after(w, h->stop.began_ms) == index_after(w, now_ms)) {

@@ -373,7 +373,7 @@ static void the_stop_waits_a_limited_time_for_late_work(void **state) {
 
 static void each_kind_must_return_from_the_stop_unless_it_has_finished(void **state) {
   static const struct {
-    double after[2]; // the requests after the stop
+    double after[3]; // the requests after the stop
     double decided;  // the first moment with a verdict
     const char *text;
     int last_before, exit_code;
@@ -387,6 +387,8 @@ static void each_kind_must_return_from_the_stop_unless_it_has_finished(void **st
       {{92}, 99, "may have finished", 50, 0},
       {{0}, 151, "after the real stop:\n  - Its find on shop.jobs has stopped.\n    None of its requests", 50, 1},
       {{92, 92.01}, 151, "only for a moment", 50, 1},
+      {{92, 92.01, 95}, 151, "only for a moment", 50, 1},
+      {{92, 92.01, 96}, 96, "The find on shop.jobs returned within 1 s", 50, 0},
       {{92}, 151, "was not reopened", 50, 1, .is_cursor = true},
       {{92, 140}, 151, "failed with CursorNotFound (43)", 50, 1, ERR_CursorNotFound},
   };
@@ -396,7 +398,7 @@ static void each_kind_must_return_from_the_stop_unless_it_has_finished(void **st
     history.n_works = 1;
     size_t work = add_returned_work("find", "shop.jobs", cases[i].last_before);
     history.works[work].is_cursor = cases[i].is_cursor;
-    for (size_t n = 0; n < 2 && cases[i].after[n] > 0; n++) request(work, cases[i].after[n], cases[i].code);
+    for (size_t n = 0; n < 3 && cases[i].after[n] > 0; n++) request(work, cases[i].after[n], cases[i].code);
     assert_step(cases[i].decided - 0.1, STEP_RECOVERING);
     assert_verdict(cases[i].decided, cases[i].exit_code ? VERDICT_NOT_RECOVERED : VERDICT_RECOVERED, cases[i].exit_code,
                    cases[i].text);
