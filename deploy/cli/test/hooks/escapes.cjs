@@ -24,6 +24,7 @@ const OP_REPLY = 1, OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16, ERRO
 const BIRTH_FRAMES = 12, EMITTER_FRAMES = 24, KEPT_PIPES = 100, SEARCHED_VALUES = 500, CODE_CHARACTERS = 200;
 const TEST_TOOLS = /^(@?jest.*|@?vitest.*|expect(\.js)?|chai.*|should|must|unexpected|@hapi\/(code|lab)|mocha|jasmine.*|ava|tape?)$/;
 const SPIES = /^(jest-mock|@vitest\/spy)$/; // these tools throw the errors of the project's functions again
+const ASSERTION = /assert|\b(ifError|ok|fail|strict|\w*equal)\s*\(/i;
 const RealError = Error, { captureStackTrace } = Error;
 
 // --- frames ---
@@ -259,7 +260,9 @@ function isThrownByTestTool(thrown) {
     return !site || !(SPIES.test(tool) || imports(site.file, tool));
   }
   if (!top || !thrower || !/^node:(internal\/)?assert\b/.test(fileOf(top))) return false;
-  return !imports(locate(thrower, '')?.file ?? fileOf(thrower), 'assert');
+  // Many files import node:assert to check their arguments, so the calling line must also look like an assertion.
+  const caller = projectPlaces([thrower])[0] ?? dependencyPlace(thrower);
+  return !caller || !imports(caller.file, 'assert') || !ASSERTION.test(caller.code);
 }
 
 /**

@@ -57,6 +57,14 @@ test('an assertion causes no finding if it fails late or in a package of tests',
   assert.deepEqual([report.errors.tried, report.errors.notes], [2, []]);
 });
 
+test('a file that imports node:assert is blamed only for its own assertions', async () => {
+  const { findings } = await search(1, [], suite(`const { ifError } = require('node:assert');
+    exports.load = (c, done) => { c.findOne().catch(error => done(error)); };
+    exports.check = c => { c.findOne().catch(error => ifError(error)); };`,
+  "app.load(c, require('node:assert').ifError); await idle(); app.check(c)"));
+  assert.deepEqual(findings, ['lib/app.cjs:3 rejection']);
+});
+
 test('a program that ends at its top-level awaits gets one finding', async () => {
   write('migrate.mjs', `import { MongoClient } from 'mongodb';
     const client = new MongoClient(process.env.MONGODB_URI), c = client.db('shop').collection('c');
