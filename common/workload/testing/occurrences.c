@@ -23,8 +23,12 @@ void finding_count_from(struct tracker *t, const struct origin *origin, struct f
     return;
   }
   struct origin counted = *origin;
-  counted.newly_counted |= origin->newly_located && needs_hook(f);
-  tally_add(t->records->arena, origin->is_test ? &f->tests : &f->application, &counted);
+  struct tally *tally = origin->is_test ? &f->tests : &f->application;
+  if (origin->newly_located && needs_hook(f)) {
+    counted.newly_counted = true;
+    tally->beside_old_driver += origin->beside_legacy_pool;
+  }
+  tally_add(t->records->arena, tally, &counted);
   records_add_name(t->records, &f->labels, t->settings.label);
 }
 

@@ -61,6 +61,7 @@ void tally_add(struct arena *a, struct tally *t, const struct origin *origin) {
 void tally_merge(struct arena *a, struct tally *to, const struct tally *from) {
   to->count += from->count;
   to->newly_counted += from->newly_counted;
+  to->beside_old_driver += from->beside_old_driver;
   for (size_t i = 0; i < from->n_stacks; i++) add_stack(a, to, from->stacks[i]);
   for (size_t i = 0; i < from->n_sites; i++) add_site(a, to, &from->sites[i]);
 }
@@ -130,6 +131,7 @@ void tally_append(const struct tally *t, bson_t *out) {
   append_functions(t, out);
   if (t->n_stacks > 0) append_stacks(t, out);
   if (t->newly_counted > 0) doc_append_num(out, "newlyCounted", t->newly_counted);
+  if (t->beside_old_driver > 0) doc_append_num(out, "besideOldDriver", t->beside_old_driver);
 }
 
 static bool open_array(const bson_t *doc, const char *field, bson_iter_t *it) {
@@ -155,6 +157,7 @@ void tally_import(struct arena *a, struct tally *t, const bson_t *doc) {
   bool has_function = open_array(doc, "functions", &function);
   t->count += doc_i64(doc, "count", 0);
   t->newly_counted += doc_i64(doc, "newlyCounted", 0);
+  t->beside_old_driver += doc_i64(doc, "besideOldDriver", 0);
   for (bool any = open_array(doc, "sites", &it); any && bson_iter_next(&it);) {
     iter_doc(&one, &it);
     struct site site = {doc_str(&one, "file", ""), (int32_t)doc_i64(&one, "line", 0), doc_i64(&one, "count", 0), 0};

@@ -271,6 +271,7 @@ bool baseline_predates(const struct baseline *b, const bson_t *finding, const bs
   if (!b) return needs_baseline(finding);
   if (!b->version && needs_version(b, finding)) return true;
   if (b->version < 3 && is_formerly_hidden_broadcast(finding, key)) return true;
+  if (b->version < 4 && doc_i64(finding, "besideOldDriver", 0) >= doc_i64(finding, "count", 1)) return true;
   if (map_count(b->kinds)) return !map_gets(b->kinds, name);
   const struct kind_description *k = finding_kind_named(name);
   return !k || !(k->properties & KIND_IN_FIRST_BASELINES) || is_about_rejected_where(finding);

@@ -6,7 +6,7 @@
 
 struct baseline;
 
-enum { BASELINE_VERSION = 3 }; // The first reports have no version.
+enum { BASELINE_VERSION = 4 }; // The first reports have no version.
 
 // Reads the file that the setting names into the arena. Returns NULL and sets BadValue if it is not a report.
 const struct baseline *baseline_read(struct arena *a, const struct setting *s, struct error *err);

@@ -1,7 +1,8 @@
 // The detection of transactions that are not retried fails no correct application, and its wider checks need a current baseline.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { test } from 'node:test';
-import { read, shardlet, write } from '../../support/program.mjs';
+import { read, shardlet, work, write } from '../../support/program.mjs';
 
 write('app.cjs', `module.exports = (client, c) => {
   const touch = session => c.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { session });
@@ -89,6 +90,21 @@ test('a baseline of 0.6.0 keeps its findings for $expr and $exists, and accepts 
   for (const [baselineVersion, exitCode] of [[2, 0], [3, 1]]) {
     write('filters.json', JSON.stringify({ findings, baselineVersion }));
     const { code, stdout, stderr } = await shardlet(['test', '--failOn', 'all', '--baseline', 'filters.json', '--', process.execPath, 'filters.cjs']);
+    assert.equal(code, exitCode, stdout + stderr);
+  }
+});
+
+test('a baseline of 0.8.0 accepts the findings that an old driver in the process has hidden', async () => {
+  const old = 'logger/node_modules/mongodb';
+  fs.mkdirSync(`${work}/${old}/lib/core/connection`, { recursive: true });
+  write(`${old}/package.json`, '{"name": "mongodb"}');
+  write(`${old}/lib/core/connection/pool.js`, 'module.exports = class { write() {} };');
+  write('logged.cjs', `new (require('./${old}/lib/core/connection/pool'))().write();
+    const client = new (require('mongodb').MongoClient)(process.env.MONGODB_URI), c = client.db('shop').collection('c');
+    c.insertOne({}).then(() => c.deleteMany({})).finally(() => client.close());`);
+  for (const [baselineVersion, exitCode] of [[3, 0], [4, 1]]) {
+    write('logged.json', JSON.stringify({ findings: [], baselineVersion }));
+    const { code, stdout, stderr } = await shardlet(['test', '--failOn', 'all', '--baseline', 'logged.json', '--', process.execPath, 'logged.cjs']);
     assert.equal(code, exitCode, stdout + stderr);
   }
 });
