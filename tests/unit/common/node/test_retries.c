@@ -37,6 +37,7 @@ static void second(struct operation *op, struct attempts *x) {
                       .message = &message,
                       .body = x->body,
                       .name = "",
+                      .command = &(struct command){.name = ""},
                       .db = "db",
                       .coll = "c",
                       .ns = NS,
