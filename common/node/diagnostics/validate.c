@@ -21,6 +21,17 @@ struct validation {
   const bson_t *missing, *extra;
 };
 
+static struct validation validation_begin(struct arena *a, struct collection *c) {
+  return (struct validation){.arena = a,
+                             .c = c ? collection_hold(a, c) : NULL,
+                             .keys_per_index = arena_bson(a),
+                             .details = arena_bson(a),
+                             .warnings = {.bson = arena_bson(a)},
+                             .errors = {.bson = arena_bson(a)},
+                             .missing = arena_bson(a),
+                             .extra = arena_bson(a)};
+}
+
 // Counts the documents that the index leads to, or all documents if `i` is NULL. The index is scanned directly, because
 // the planner uses neither a hidden index nor a whole wildcard index.
 static bool count_by_index(struct request *r, struct collection *c, const struct index *i, int64_t *n,
@@ -46,7 +57,7 @@ static void report_index(struct validation *v, const struct index *i, int64_t ke
   BCON_APPEND(v->details, i->name, "{", "valid", BCON_BOOL(usable && consistent), "}");
 }
 
-static bool count_documents(struct request *r, struct collection *c, struct validation *v, struct error *err) {
+static bool attempt_counts(struct request *r, struct collection *c, struct validation *v, struct error *err) {
   uint64_t from = store_last_change(c->store);
   if (!count_by_index(r, c, NULL, &v->records, err)) return false;
   for (size_t i = 0; i < c->n_indexes; i++) {
@@ -62,6 +73,18 @@ static bool count_documents(struct request *r, struct collection *c, struct vali
     bson_array_add_str(comparable ? &v->errors : &v->warnings,
                        arena_printf(v->arena, "index %s gives %lld of %lld documents%s", x->name, (long long)keys,
                                     (long long)v->records, comparable ? "" : ", counted while others wrote"));
+  }
+  return true;
+}
+
+// Starts again if a merge or a range deletion removes a file during a scan.
+static bool count_documents(struct request *r, struct collection *c, struct validation *v, struct error *err) {
+  enum { ATTEMPTS = 5 };
+  for (int n = 1; !attempt_counts(r, c, v, err); n++) {
+    c = store_collection_by_uuid(c->store, c->uuid);
+    if (err->code != ERR_QueryPlanKilled || !c || n == ATTEMPTS) return false;
+    err->code = 0;
+    *v = validation_begin(v->arena, c);
   }
   return true;
 }
@@ -136,14 +159,7 @@ bool validate_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_CommandNotSupportedOnView, "Cannot validate a view");
   if (!c && !virtual_exists(request_node(r), r->ns))
     return error_set(err, ERR_NamespaceNotFound, "Collection '%s' does not exist to validate.", r->ns);
-  struct validation v = {.arena = a,
-                         .c = c ? collection_hold(a, c) : NULL,
-                         .keys_per_index = arena_bson(a),
-                         .details = arena_bson(a),
-                         .warnings = {.bson = arena_bson(a)},
-                         .errors = {.bson = arena_bson(a)},
-                         .missing = arena_bson(a),
-                         .extra = arena_bson(a)};
+  struct validation v = validation_begin(a, c);
   if (c && !(full ? compare_keys : count_documents)(r, c, &v, err)) return false;
   // A virtual collection, such as system.views, has no index that could disagree with its documents.
   if (!c) v.records = virtual_count(request_node(r), r->ns);
