@@ -2,7 +2,7 @@
 //
 //   BIN=RELEASE/build faketime --exclude-monotonic 2025-01-01 node tests/upgrade/unfinished/record.mjs VERSION
 //
-// The archive has a cluster in `data`, and a replica set in `set`. The earlier date lets their sessions expire at the next start.
+// The archive has a cluster in `data`, and a replica set in `set`. The earlier date makes their stored times old.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { MaxKey, MongoClient } from 'mongodb';

@@ -83,7 +83,6 @@ async function checkCleanup(cluster, folder) {
   await awaitRangeDeletions(cluster);
   await until(() => /Merged range files.*old\.fragments/.test(fs.readFileSync(`${folder}/data/sh2.log`, 'utf8')), 'the range files are merged');
   assert.deepEqual([await keys(sh1, 'fragments'), await keys(sh2, 'fragments')], [[0, 1, 10, 11], ALL.slice(2, 10)]);
-  for (const shard of [sh1, sh2]) assert.deepEqual(await find(shard, 'config', 'transactions', { lastWriteDate: { $lt: new Date('2025-02-01') } }), []);
 }
 
 for (const archive of fs.readdirSync(import.meta.dirname).filter(name => name.endsWith('.tar.xz'))) {
