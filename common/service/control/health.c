@@ -31,7 +31,7 @@ static bool takes_part(const struct roster_daemon *d) {
 }
 
 // Returns true if `to` reports that the messages of `from` do not arrive, and no other cause is known. A member without
-// a report has just started or has no configuration, so it is not expected to send any.
+// a report has just started or is still joining the set, so it is not expected to send any.
 static bool is_lost(const struct roster *r, const struct roster_daemon *from, const struct roster_daemon *to) {
   return r->trusts_reports && takes_part(from) && takes_part(to) && from->links &&
          link_report_lists(to->links, "unheard", from->id) && !r->is_cut(from, to);

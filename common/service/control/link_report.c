@@ -24,6 +24,8 @@ static bool find_own_row(const bson_t *status, bson_t *row) {
 const bson_t *link_report_new(struct arena *a, const bson_t *status, silence_excuse *excuse, const void *ctx) {
   bson_t own, row;
   if (!status || !find_own_row(status, &own) || doc_i64(&own, "uptime", 0) < LINK_SILENT_MS / 1000) return NULL;
+  // During its initial sync, a member does not know the Raft ids of its peers, so its status shows all of them as silent.
+  if (!strcmp(doc_str(&own, "stateStr", ""), "STARTUP2")) return NULL;
   struct bson_array unheard = {.bson = arena_bson(a)}, excused = {.bson = arena_bson(a)},
                     ahead = {.bson = arena_bson(a)};
   bool hears_primary = array_find_doc(status, "members", "stateStr", "PRIMARY", &row);

@@ -15,7 +15,8 @@ enum { LINK_SILENT_MS = 3000 };
 // Returns true if the caller knows another cause for the silence of `host` than the network.
 typedef bool silence_excuse(const void *ctx, const char *host, int64_t silent_ms);
 
-// Returns the report in `a`. Returns NULL if `status` is NULL, or if the member has just started. `excuse` may be NULL.
+// Returns the report in `a`. Returns NULL if `status` is NULL, or if the member has just started or is in its initial
+// sync. `excuse` may be NULL.
 const bson_t *link_report_new(struct arena *a, const bson_t *status, silence_excuse *excuse, const void *ctx);
 // Returns true if the array `field` of the report contains the host. `report` may be NULL.
 bool link_report_lists(const bson_t *report, const char *field, const char *host);

@@ -18,7 +18,7 @@
 // States: P is a primary, O is a primary of an older term, s runs, - is down, i is cut off, m is mismatched,
 //         l lags, S and L are a stalled and a locked primary, and x is a stalled secondary. D and d are a primary and
 //         a secondary without disk space, y has just started, and o lacks writes that the others have.
-//         f is a secondary whose disk is completely full.
+//         f is a secondary whose disk is completely full, and j is in its initial sync.
 struct example {
   const char *kinds, *states;
   const char *cuts; // "ab" is an injected cut, "a-b" a lost link, "a>b" a lost direction, and "a~b" a brief silence
@@ -53,13 +53,14 @@ static const bson_t *links_of(struct arena *a, int self, const char *states, con
   struct bson_array rows = {.bson = arena_bson(a)};
   for (int i = 0; states[i]; i++) {
     bool is_lost = strchr("-iy", states[i]) || has_link(cuts, i, '>', self) || has_link(cuts, i, '-', self) ||
-                   has_link(cuts, self, '-', i);
+                   has_link(cuts, self, '-', i) || states[self] == 'j';
     int64_t silent_ms = is_lost ? 10000 : has_link(cuts, i, '~', self) ? 2500 : 100;
     bson_t *row = arena_bson(a);
     BCON_APPEND(row, "name", BCON_UTF8(arena_printf(a, "%c", 'a' + i)), "self", BCON_BOOL(i == self), "uptime",
                 BCON_INT32(states[i] == 'y' ? 1 : 60));
     BCON_APPEND(row, "lastHeartbeatRecv", BCON_DATE_TIME(NOW_MS - silent_ms), "optime", "{", "ts",
                 BCON_TIMESTAMP(states[i] == 'o' ? 1 : 2, 1), "}");
+    if (states[i] == 'j') BSON_APPEND_UTF8(row, "stateStr", "STARTUP2");
     bson_array_add(&rows, row);
   }
   bson_t *status = arena_bson(a);
@@ -151,6 +152,7 @@ static void test_reported_links(void **state) {
       {"eee", "Ps-", "", "writable|"},
       {"eee", "Psi", "", "writable|"},
       {"eee", "Pyy", "a-b a-c", "writable|"},
+      {"eeev", "Pssj", "", "writable|"},
       {"eea", "Pss", "a-b", "no write majority|a-b|b"},
       {"eea", "Pss", "a-c", "writable|a-c|"},
       {"eeen", "Psss", "a-d", "writable|a-d|d"},
