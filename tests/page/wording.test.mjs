@@ -43,6 +43,13 @@ test('lost links and full disks are named with their effect', () => {
   ]) assert.match(pageAfter(event).text, expected);
 });
 
+test('a router that may be inside a partition does not rule out a primary', () => {
+  const lost = leaderless('sh1', 'no majority', { missing: ['shardlet-sh1a', 'shardlet-sh1b'] });
+  const textFor = role => pageAfter(probe('sh1', 'a', 'unresponsive'), probe('sh1', 'b', role), lost).text;
+  assert.match(textFor('unresponsive'), /^This router reaches no majority of sh1.*may have a primary of their own. This router’s writes to sh1 wait/);
+  assert.match(textFor('unreachable'), /^sh1 cannot elect a primary/);
+});
+
 test('a failure that precedes its verdict promises nothing', () => {
   assert.match(pageAfter(probe('sh1', 'a', 'unreachable')).text, /^shardlet-sh1a is unreachable. The router is checking/);
 });

@@ -2,7 +2,7 @@
 import { shardletCommand, shellWord } from './advice.js';
 import { cutFrom, cutsOf } from './cuts.js';
 import { delayText, injectedFaults, lagText } from './injected.js';
-import { awaitedMembers, isHiddenFromRouter, lostLinkTexts, notableLagSeconds, outageOf } from './outages.js';
+import { awaitedMembers, isHiddenFromRouter, lostLinkTexts, mayHaveHiddenPrimary, notableLagSeconds, outageOf } from './outages.js';
 import { daemonsOf, faultText, isAway, listText, outageText, ownRouter, primaryOf, shardsOf } from './words.js';
 /** @import { Outage } from './outages.js' */
 /** @import { Daemon, Member, Moment } from './state.js' */
@@ -90,7 +90,7 @@ export function outageSentences(moment) {
   for (const set of [...shardsOf(moment), 'config']) {
     const outage = outageOf(moment, set);
     if (!outage || (isolated && outage.kind === 'no route')) continue;
-    const effect = effectText(set, outage.kind) + unaffectedText(moment);
+    const effect = effectText(set, mayHaveHiddenPrimary(moment, set) ? 'no route' : outage.kind) + unaffectedText(moment);
     const { frozen } = awaitedMembers(moment, set), hangs = frozen.length ? hangText(frozen) : '';
     const links = lostLinkTexts(moment.health[set]).map(text => `${text}. `).join('');
     all.push([outage.headline, `${links}${outage.cause} ${effect}${hangs} ${repairText(moment, set, outage.kind)}`.trim()]);

@@ -30,6 +30,13 @@ function electionText({ condition, members, voters, missing, ineligible }) {
   return `An election needs a majority, but ${voters > missing.length ? `only ${voters - missing.length}` : 'none'} of ${voters} members can vote.`;
 }
 
+/** Returns true if the unresponsive members could have elected a primary among themselves. @param {Moment} moment @param {string} set */
+export function mayHaveHiddenPrimary(moment, set) {
+  const { missing = [], voters = 0 } = moment.health[set] ?? {};
+  const silent = missing.filter(name => moment.members[name]?.role === 'unresponsive').length;
+  return silent > 1 && 2 * silent > voters;
+}
+
 /** @param {Moment} moment @param {string} set @param {Verdict} verdict @returns {Outage} */
 function withoutPrimary(moment, set, verdict) {
   const { condition: kind, minorityPrimary } = verdict;
@@ -40,6 +47,13 @@ function withoutPrimary(moment, set, verdict) {
   // If no member replies, the set may have a primary behind a network failure.
   if (membersOf(moment, set).every(m => m.role === 'unreachable' || m.role === 'unresponsive'))
     return { kind: 'no route', label: 'Out of reach', headline: `This router cannot reach ${setText(set)}`, cause: failed.trim() };
+  if (mayHaveHiddenPrimary(moment, set)) {
+    const stepDown = minorityPrimary ? `${minorityPrimary} will step down if this lasts. ` : '';
+    return {
+      kind, label: 'No majority', headline: `This router reaches no majority of ${setText(set)}`,
+      cause: `${failed}${stepDown}An election needs a majority. If the unresponsive members are behind a partition, they may have a primary of their own.`,
+    };
+  }
   if (minorityPrimary) {
     const headline = `The primary of ${setText(set)} has lost its majority`;
     return { kind, label: 'No majority', headline, cause: `${minorityPrimary} will step down if this lasts. ${cause}` };
