@@ -75,10 +75,16 @@ static void tell_silent(struct operation *op, struct repl *r) {
     const char *host = arena_strdup(op->arena, m->list[i].address);
     if (addresses_are_withheld(r, host)) continue;
     struct error err;
+    int64_t began_ms = loop_now_ms(r->loop);
     if (r->forced.has_former && r->role.leading) survivors_tell(op, r, host, id);
     if (uninformed && !membership_tell(op, r, host, id, &err))
       log_debug("REPL", "A member does not answer yet", "host:s error:e", host, &err);
     m = consensus_members(r->consensus); // may be others now: whom this round misses is told in the next
+    // This fiber also sends the reports. After several timeouts in a row, their absence would look like a lost link.
+    if (loop_now_ms(r->loop) - began_ms >= TELL_MS / 2 && !r->shutdown.stopping) {
+      transport_keep(r->transport, m);
+      transport_tell(r->transport, 0);
+    }
   }
 }
 

@@ -113,6 +113,10 @@ async function start(t, { members, arbiter, sharded }, options = []) {
       repairs.push(() => startMember(name));
       return running[name].stop('SIGKILL');
     },
+    async restart(...restarted) {
+      await Promise.all(restarted.map(name => running[name].stop('SIGKILL')));
+      restarted.forEach(startMember);
+    },
     stop(name) {
       repairs.push(() => running[name].child.kill('SIGCONT'));
       running[name].child.kill('SIGSTOP');
@@ -195,6 +199,17 @@ for (const [name, shape] of Object.entries(SETS))
       }
     }
   });
+
+test('members that start while two others are silent keep their link', { skip }, async t => {
+  const set = await start(t, { members: 'abcde' });
+  await checkHealthy(set, set.watch());
+  await set.fail('stop d, stop e, restart b c, write');
+  try {
+    for (let i = 0; i < 10; i++) assert.equal((await set.status()).sets[0].lostLinks, undefined);
+  } finally {
+    set.repair();
+  }
+});
 
 test('with rollbacks, watch invents no index build, freeze or step-down', { skip }, async t => {
   const parameters = ['realisticFailures=true', 'rollbacks=true', 'failoverTimeMillis=600000'].flatMap(p => ['--setParameter', p]);
