@@ -50,6 +50,11 @@ test('a router that may be inside a partition does not rule out a primary', () =
   assert.match(textFor('unreachable'), /^sh1 cannot elect a primary/);
 });
 
+test('a short lag raises no alarm', () => {
+  assert.match(pageAfter(probe('sh1', 'b', 'secondary', { lag: 4 })).text, /All members are healthy/);
+  assert.match(pageAfter(probe('sh1', 'b', 'secondary', { lag: 5 })).text, /^shardlet-sh1b lags by 5 s/);
+});
+
 test('a failure that precedes its verdict promises nothing', () => {
   assert.match(pageAfter(probe('sh1', 'a', 'unreachable')).text, /^shardlet-sh1a is unreachable. The router is checking/);
 });

@@ -8,8 +8,8 @@ import { faultText, listText, membersOf, ownRouter, primaryLostAt, setText } fro
  * @typedef {{kind: Verdict['condition'] | 'no route' | 'no metadata', headline: string, cause: string, label?: string}} Outage
  */
 
-/** A smaller lag can result from the interval between two probes. */
-export const notableLagSeconds = 2;
+/** A busy machine or a few lost packets can cause a smaller lag. It equals BEHIND_SECONDS, the limit of `shardlet watch`. */
+export const notableLagSeconds = 5;
 
 /** Returns true if other members reach a member, but the page's router does not. @param {Member} m */
 export const isHiddenFromRouter = m => m.role === m.peersSee;
