@@ -195,6 +195,8 @@ static void add_recovery(struct writer *x) {
              is_whole ? "" : ", but some work ended without an error");
   if (x->h->stop.began_ms)
     buf_printf(&x->out, "It also recovered from a real stop of %s.\n", seconds(x, x->h->times.stop_ms));
+  else
+    buf_printf(&x->out, "The database did not really stop, so the run has not tested reconnecting.\n");
   add_other_work(x, "  ");
   if (x->h->has_check) buf_printf(&x->out, "  The check passed after each outage.\n");
   add_untested_work(x, true, "No outage began at this regular work: ");
