@@ -10,7 +10,7 @@ const stepTexts = (donor, recipient) => ({
     requested: `The donor ${donor} has accepted the request. It blocks no reads or writes.`,
     checked: `The donor ${donor} has checked the range. Nothing is copied yet.`,
     cloning: `The recipient copies the documents. Reads and writes still go to the donor ${donor}.`,
-    'caught-up': `Both shards have the documents. Reads and writes still go to the donor ${donor}.`,
+    'caught-up': `The recipient has copied the documents. Reads and writes still go to the donor ${donor}.`,
     'critical-section': `Writes to the collection are blocked on ${donor} and ${recipient}, also outside the range. Reads are not blocked.`,
     committed: `The range now belongs to ${recipient}. Reads and writes of the collection are blocked on ${donor}.`,
     unblocked: `The range belongs to ${recipient}, and the critical section has ended. The donor’s copies are orphans.`,
