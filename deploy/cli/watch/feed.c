@@ -181,9 +181,26 @@ static bool may_be_better(const struct picture *p, const struct daemon_state *ro
          router_handicap(p, router) < router_handicap(p, p->observer);
 }
 
+typedef bool picture_comparison(const struct picture *trial, const struct picture *current);
+
+static bool has_lower_handicap(const struct picture *trial, const struct picture *current) {
+  return router_handicap(trial, trial->observer) < router_handicap(current, current->observer);
+}
+
+static size_t count_primaries(const struct picture *p) {
+  size_t n = 0;
+  for (size_t i = 0; i < p->n; i++) n += picture_starts_set(p, i) && picture_primary(p, p->daemons[i]->set);
+  return n;
+}
+
+static bool has_more_primaries(const struct picture *trial, const struct picture *current) {
+  return count_primaries(trial) > count_primaries(current);
+}
+
 // Only the router's own picture shows the faults of its network. It must stay better for a round of probes, because
 // two routers do not notice a change at the same time.
-static bool change_if_better(struct operation *op, struct feed *f, const char *host, const char *expected) {
+static bool change_if_better(struct operation *op, struct feed *f, const char *host, const char *expected,
+                             picture_comparison *is_better) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct feed trial = {.arena = a, .uri = f->uri, .host = f->host};
   struct error ignored;
@@ -194,8 +211,7 @@ static bool change_if_better(struct operation *op, struct feed *f, const char *h
     if (loop_now_ms(op->loop) > until || !op_sleep(op, FEED_POLL_MS, &ignored)) return false;
     if (!feed_poll(op, &trial, &ignored) || !feed_poll(op, f, &ignored)) return false;
     if (!picture_is_complete(trial.picture)) continue;
-    if (router_handicap(trial.picture, trial.picture->observer) >= router_handicap(f->picture, f->picture->observer))
-      return false;
+    if (!is_better(trial.picture, f->picture)) return false;
     polls++;
   }
   return try_router(op, f, host, expected, &ignored);
@@ -209,11 +225,11 @@ static bool is_in_uri(const struct feed *f, const char *host) {
 
 static bool search(struct operation *op, struct feed *f) {
   for (size_t i = 0; i < f->uri.n_hosts; i++)
-    if (change_if_better(op, f, f->uri.hosts[i], NULL)) return true;
+    if (change_if_better(op, f, f->uri.hosts[i], NULL, has_lower_handicap)) return true;
   for (size_t i = 0; i < f->picture->n; i++) {
     const struct daemon_state *d = f->picture->daemons[i];
     if (!d->is_router || !may_be_better(f->picture, d) || is_in_uri(f, address_of(f, d))) continue;
-    if (change_if_better(op, f, address_of(f, d), d->id)) return true;
+    if (change_if_better(op, f, address_of(f, d), d->id, has_lower_handicap)) return true;
   }
   return false;
 }
@@ -231,4 +247,10 @@ bool feed_improve(struct operation *op, struct feed *f) {
   bool found = search(op, f);
   f->search.next_ms = found ? 0 : loop_now_ms(op->loop) + SEARCH_PAUSE_MS;
   return found;
+}
+
+bool feed_find_primaries(struct operation *op, struct feed *f) {
+  for (size_t i = 0; i < f->uri.n_hosts; i++)
+    if (change_if_better(op, f, f->uri.hosts[i], NULL, has_more_primaries)) return true;
+  return false;
 }

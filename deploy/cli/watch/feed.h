@@ -49,5 +49,8 @@ bool feed_open(struct operation *op, struct feed *f, struct error *err);
 // Changes to a router that reaches more of the cluster than the current one, and returns true if there is one. The
 // picture must be complete. A search without a result is repeated only after a while, or if the faults have changed.
 bool feed_improve(struct operation *op, struct feed *f);
+// Changes to a router of the URI that sees more primaries than the current one, and returns true if there is one. The
+// picture must be complete, and it must come from a router.
+bool feed_find_primaries(struct operation *op, struct feed *f);
 
 #endif

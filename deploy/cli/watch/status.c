@@ -27,11 +27,39 @@ struct status {
   bool ok, healthy;
 };
 
+// Returns true if the set has no visible primary, but a member that the observer cannot reach may have that role.
+static bool may_have_unseen_primary(const struct picture *p, const char *set) {
+  for (size_t i = 0; i < p->n; i++) {
+    const struct daemon_state *d = p->daemons[i];
+    if (!d->removed && !strcmp(d->set, set) && is_probe_failure(d->state)) return !picture_primary(p, set);
+  }
+  return false;
+}
+
+// Changes to another router if the current one is on the smaller side of a partition, and notes the primaries that it
+// misses. Returns false if the other router then fails.
+static bool consult_other_routers(struct operation *op, struct status *s) {
+  struct feed *f = &s->feed;
+  const struct picture *p = f->picture;
+  const char *router = p->observer->name, **sets = arena_alloc(f->arena, p->n * sizeof *sets);
+  size_t n = 0;
+  for (size_t i = 0; i < p->n; i++)
+    if (picture_starts_set(p, i) && may_have_unseen_primary(p, p->daemons[i]->set)) sets[n++] = p->daemons[i]->set;
+  if (!n || !feed_find_primaries(op, f)) return true;
+  if (!feed_complete(op, f, &s->err)) return false;
+  for (size_t i = 0; i < n; i++)
+    if (picture_primary(p, sets[i]))
+      bson_array_add_str(&s->notes, arena_printf(f->arena, "The router %s cannot reach the primary of %s.", router,
+                                                 set_text(sets[i])));
+  return true;
+}
+
 static void fetch(struct operation *op, void *ctx) {
   struct status *s = ctx;
   struct feed *f = &s->feed;
   s->ok = feed_open(op, f, &s->err);
   if (s->ok && picture_is_blind(f->picture) && feed_improve(op, f)) s->ok = feed_complete(op, f, &s->err);
+  if (s->ok && !f->plain && !picture_is_blind(f->picture)) s->ok = consult_other_routers(op, s);
   if (!s->ok)
     explain_no_router(op, s->line, &s->err);
   else if (f->plain)

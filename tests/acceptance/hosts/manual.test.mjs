@@ -28,10 +28,10 @@ async function killDaemons(host) {
   }
 }
 
-test('the cluster on three machines requires a login, and survives the loss of a machine', { skip }, async t => {
+test('the cluster on three machines requires a login, and survives the isolation and the loss of a machine', { skip }, async t => {
   const [createKey, startDaemons, createUser, use, ...others] = section.match(/(^ {4}.*\n)+/gm);
   assert.deepEqual(others, []);
-  const { hosts: { db1, db2, db3, laptop } } = await startHosts(['db1', 'db2', 'db3', 'laptop']), servers = [db1, db2, db3];
+  const { hosts: { db1, db2, db3, laptop }, drop, endDrops } = await startHosts(['db1', 'db2', 'db3', 'laptop']), servers = [db1, db2, db3];
   t.after(() => Promise.all(servers.map(killDaemons)).finally(stopDaemons));
   await run(db1, createKey);
   for (const host of [db2, db3]) fs.copyFileSync(path.join(db1.folder, 'cluster.key'), path.join(host.folder, 'cluster.key'));
@@ -41,6 +41,16 @@ test('the cluster on three machines requires a login, and survives the loss of a
   const status = use.trim().split('\n').at(-1);
   await until(async () => (await run(laptop, status)).match(/ (primary|secondary|router) /g).length === 9);
   await assert.rejects(run(laptop, status.replace(/\w+:\w+@/, '')), ({ stderr }) => /log ?in|auth/i.test(stderr));
+
+  for (const peer of ['db2', 'db3']) {
+    drop('db1', peer);
+    drop(peer, 'db1');
+  }
+  await until(() => run(laptop, status.replace(',db2,db3', '')).then(() => false, ({ stdout }) => /no primary in sh1/.test(stdout)));
+  const table = await untilNoError(() => run(laptop, status));
+  assert.match(table, /as db[23] sees it[^]*The router db1 cannot reach the primary of sh1\./);
+  endDrops();
+
   await killDaemons(db1);
   assert.match(await untilNoError(() => run(laptop, use)), /acknowledged: true[^]*db1:27018 +unreachable/);
 });
