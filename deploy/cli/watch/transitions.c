@@ -39,6 +39,7 @@ struct reported_set {
   bool lost_majority;                 // that primary still replied when it had lost its majority
   enum set_condition condition;
   bool outage_reported, has_primary;
+  bool rejects_writes;           // under SET_DISK_FULL, the primary itself lacks space
   bson_t *awaited[CLIENT_WAITS]; // the names of members, or NULL before the first wait
   struct reported_links links;
 };
@@ -220,12 +221,14 @@ static void report_election(struct transitions *t, struct arena *a, struct repor
 static void report_outage(struct transitions *t, struct arena *a, struct reported_set *s, const char *set,
                           const struct set_verdict *v) {
   bool has_primary = v->primary || v->minority_primary;
-  if (s->condition != v->condition || s->has_primary != has_primary) {
+  bool rejects_writes = v->condition == SET_DISK_FULL && v->primary->member.low_disk;
+  if (s->condition != v->condition || s->has_primary != has_primary || s->rejects_writes != rejects_writes) {
     s->unwritable_since_ms = 0;
     s->outage_reported = false;
   }
   s->condition = v->condition;
   s->has_primary = has_primary;
+  s->rejects_writes = rejects_writes;
   if (v->condition == SET_WRITABLE) return;
   if (!s->unwritable_since_ms) s->unwritable_since_ms = clock_mono_ms();
   bool has_no_space = v->condition == SET_DISK_FULL && (int)v->low_disk.n == v->members;

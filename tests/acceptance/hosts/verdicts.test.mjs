@@ -121,10 +121,10 @@ async function start(t, { members, arbiter, sharded }, options = []) {
       repairs.push(() => running[name].child.kill('SIGCONT'));
       running[name].child.kill('SIGSTOP');
     },
-    fill(name) {
+    fill(name, freeBytes = 30000000) {
       const { shell, folder } = hosts[name];
       repairs.push(() => shell(`rm ${folder}/ballast`));
-      shell(`cd ${folder}; fallocate -l $(($(df -B1 --output=avail . | tail -1) - 30000000)) ballast`);
+      shell(`cd ${folder}; fallocate -l $(($(df -B1 --output=avail . | tail -1) - ${freeBytes})) ballast`);
     },
   };
   return {
@@ -209,6 +209,18 @@ test('members that start while two others are silent keep their link', { skip },
   } finally {
     set.repair();
   }
+});
+
+test('watch reports a second outage if the primary runs out of space after its secondaries', { skip }, async t => {
+  const set = await start(t, { members: 'abc' }), w = set.watch();
+  await checkHealthy(set, w);
+  await set.fail('fill b 4000000, fill c 4000000');
+  await w.event('outage', { text: text => text.includes('need a secondary whose disk is full') });
+  await set.fail('fill a');
+  await w.event('outage', { text: text => text.includes('OutOfDiskSpace (14031)') });
+  await checkClient(set, 'disk full');
+  set.repair();
+  await checkHealthy(set, w);
 });
 
 test('with rollbacks, watch invents no index build, freeze or step-down', { skip }, async t => {
