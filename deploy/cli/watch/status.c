@@ -112,6 +112,9 @@ static void check_routers(struct arena *a, struct status *s) {
     if (!d->is_router) continue;
     const char *fault = router_fault_text(a, p, d);
     if (fault) bson_array_add_str(&s->notes, arena_printf(a, "%s.", fault));
+    if (!strcmp(d->state, "unresponsive") && !map_count(p->launcher_rows))
+      bson_array_add_str(&s->notes, arena_printf(a, "%s cannot reach the router %s. It is unknown whether clients can.",
+                                                 p->observer->name, d->name));
     bool runs = !strcmp(d->state, "router");
     any_runs |= runs;
     any_serves |= runs && !is_cut_from_all_clients(d);

@@ -113,6 +113,9 @@ static void report_daemon(struct transitions *t, struct arena *a, const struct d
   struct reported_daemon *r = reported_daemon(t, d);
   const char *state = d->removed ? "removed" : d->state;
   const char *text = !strcmp(state, r->state) ? NULL : change_text(a, d, r->state, state);
+  // No peer confirms the silence of a router, so it may still answer clients.
+  if (text && d->is_router && !strcmp(state, "unresponsive"))
+    text = arena_printf(a, "does not respond to %s.", t->picture->observer->name);
   if (text) print_daemon(t, a, d, state, text);
   // If a restart falls between two probes, only the process id reveals it.
   bool replaced = r->pid && d->pid && r->pid != d->pid;

@@ -10,6 +10,7 @@ import { bin, root } from '../../support/environment.mjs';
 import { mongoshHome } from '../../support/mongosh.mjs';
 import { isRunning } from '../../support/outcome.mjs';
 import { PATIENCE_MS, until, untilNoError } from '../../support/wait.mjs';
+import { startWatch } from '../../support/watching.mjs';
 import { skip, startHosts } from './hosts.mjs';
 
 const section = fs.readFileSync(path.join(root, 'deploy/docs/operations.md'), 'utf8').split('\n## ').find(text => text.startsWith('A cluster on three machines'));
@@ -42,6 +43,8 @@ test('the cluster on three machines requires a login, and survives the isolation
   await until(async () => (await run(laptop, status)).match(/ (primary|secondary|router) /g).length === 9);
   await assert.rejects(run(laptop, status.replace(/\w+:\w+@/, '')), ({ stderr }) => /log ?in|auth/i.test(stderr));
 
+  const w = startWatch(t, ['--uri', status.split(' ').at(-1)], {}, laptop.enter);
+  await w.event('cluster');
   for (const peer of ['db2', 'db3']) {
     drop('db1', peer);
     drop(peer, 'db1');
@@ -49,6 +52,8 @@ test('the cluster on three machines requires a login, and survives the isolation
   await until(() => run(laptop, status.replace(',db2,db3', '')).then(() => false, ({ stdout }) => /no primary in sh1/.test(stdout)));
   const table = await untilNoError(() => run(laptop, status));
   assert.match(table, /as db[23] sees it[^]*The router db1 cannot reach the primary of sh1\./);
+  assert.match(table, /db[23] cannot reach the router db1\. It is unknown whether clients can\./);
+  await w.event('router', { text: 'db2 does not respond to db1.' });
   endDrops();
 
   await killDaemons(db1);
