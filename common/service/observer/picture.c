@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/service/faults/daemon_names.h"
 #include "common/service/observer/fault_fields.h"
 
 static void picture_free(void *arg) {
@@ -114,6 +115,15 @@ static void consult_launcher(struct picture *p, struct daemon_state *d) {
     d->cut_from = doc_copy(p->launcher_arena, &names);
 }
 
+// Returns true if exactly one of `name` and the current name is the daemon's host. Routers on different machines
+// disagree in this way (see member_name()), and a change of routers must not rename a member.
+static bool is_alias(const struct daemon_state *d, const char *name) {
+  if (!d->name || !strcmp(d->name, name)) return false;
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const char *host = short_host(a, d->id);
+  return !strcmp(d->name, host) || !strcmp(name, host);
+}
+
 static struct daemon_state *update(struct picture *p, const char *id, const bson_t *description) {
   struct daemon_state *d = map_gets(p->by_id, id);
   if (!d) {
@@ -124,7 +134,8 @@ static struct daemon_state *update(struct picture *p, const char *id, const bson
     p->daemons[p->n++] = d;
   }
   d->host = keep(p, description, "host");
-  d->name = d->event_name = keep(p, description, "name");
+  d->event_name = keep(p, description, "name");
+  if (d->is_router || !is_alias(d, d->event_name)) d->name = d->event_name;
   d->probed = keep(p, description, "role");
   d->peers_see = doc_has(description, "peersSee") ? keep(p, description, "peersSee") : NULL;
   d->slowdown_ms[SLOWDOWN_DELAY] = doc_i64(description, "delayMs", 0);

@@ -58,4 +58,6 @@ test('the cluster on three machines requires a login, and survives the isolation
 
   await killDaemons(db1);
   assert.match(await untilNoError(() => run(laptop, use)), /acknowledged: true[^]*db1:27018 +unreachable/);
+  await w.event('member', { name: 'sh1-1', state: state => state.startsWith('un') });
+  assert.doesNotMatch(w.lines.join('\n'), /sh1-[23]|db1:27018/);
 });
