@@ -20,13 +20,13 @@ x-addresses: &addresses
 x-daemon: &daemon
   image: shardlet:slim
   pull_policy: never # the first service builds it for all
-  # After `docker kill -s STOP`, Docker restarts a container only if it has an explicit stop signal and a policy other than
-  # unless-stopped. With on-failure, the cluster would stay down after a restart of the engine.
-  restart: always
-  stop_signal: SIGTERM
+  restart: unless-stopped
   stop_grace_period: 30s
-  environment: # the image's entry point turns these variables into server parameters
+  environment:
     <<: *addresses
+    # After `docker kill -s STOP` and `-s CONT`, Docker ignores the restart policy, so the daemon restarts itself.
+    SHARDLET_SELF_RESTART: 1
+    # The image's entry point turns these variables into server parameters.
     FAULTS: ${FAULTS:-1}
     REALISTIC: ${REALISTIC:-}
     ROLLBACKS: ${ROLLBACKS:-}

@@ -28,6 +28,7 @@
 #include "common/query/script/engine.h"
 #include "common/query/script/script.h"
 #include "common/service/faults/fault_timers.h"
+#include "common/service/faults/self_restart.h"
 #include "common/service/options/daemon_help.h"
 #include "common/service/options/option_effects.h"
 #include "common/service/options/option_table.h"
@@ -149,7 +150,10 @@ static void watch_signals(struct process *p) {
 
 void daemon_shutdown(struct loop *l) {
   (void)l; // the way a signal takes, so that there is one way to end
-  (void)kill(getpid(), SIGTERM);
+  if (self_restart_is_needed())
+    daemon_restart("Restarting after the shutdown, because Docker does not restart a container after SIGCONT");
+  else
+    (void)kill(getpid(), SIGTERM);
 }
 
 void daemon_restart(const char *reason) {
@@ -311,14 +315,18 @@ static bool print_information(struct arena *a, const struct daemon *d, const str
   return true;
 }
 
-// Returns only after a failure.
-static int execute_again(struct arena *a, const struct process *p, int argc, char **arguments) {
+static char **arguments_for_restart(struct arena *a, const struct process *p, int argc, char **arguments) {
   char **words = arena_zalloc(a, ((size_t)argc + 2) * sizeof *words);
   memcpy((void *)words, (const void *)arguments, (size_t)argc * sizeof *words);
   if (options_has(p->options, "logpath") && !options_has(p->options, "logappend"))
     words[argc] = arena_strdup(a, "--logappend");
+  return words;
+}
+
+// Returns only after a failure.
+static int execute_again(struct arena *a, const struct process *p) {
   (void)fflush(NULL);
-  (void)execv("/proc/self/exe", words);
+  self_restart_execute();
   return refuse(p->daemon, arena_printf(a, "cannot restart: %s", strerror(errno)), EXIT_FAILURE);
 }
 
@@ -337,6 +345,7 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   if (!options_normalize(a, p.options, &err)) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (options_has(p.options, "shutdown"))
     return options_shut_down_owner(a, p.options, &err) ? 0 : refuse(d, err.message, EXIT_FAILURE);
+  self_restart_prepare(arguments_for_restart(a, &p, argc, arguments));
   start_note_expect_daemon(a, true);
   // Tools that start MongoDB look for processes of this name.
   if (options_has(p.options, "mongod")) (void)prctl(PR_SET_NAME, "mongod");
@@ -354,7 +363,7 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
     if (p.ready_fd < 0) return refuse(d, "cannot go to the background", EXIT_FAILURE);
   }
   int code = run(&p);
-  if (code == 0 && restarts) return execute_again(a, &p, argc, arguments);
+  if (code == 0 && restarts) return execute_again(a, &p);
   if (code == 0) start_note_expect_daemon(a, false);
   return code;
 }

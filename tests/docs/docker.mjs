@@ -5,6 +5,7 @@
 //
 // PREBUILT=1 uses the existing images shardlet:slim, shardlet:shell and shardlet:lab.
 // CASE selects cases of the service with a regular expression.
+// RESTART_ENGINE is a command that restarts the Docker engine, such as `sudo systemctl restart docker`. It enables two more cases.
 import { checkExamples } from './compose/examples.mjs';
 import { checkExperiments } from './compose/experiments.mjs';
 import { PAGES } from './compose/pages.mjs';

@@ -8,6 +8,7 @@
 #include "common/base/options.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/cluster_id.h"
+#include "common/net/scripts/workers.h"
 #include "common/net/server/daemon_stream.h"
 #include "common/service/faults/client_cut_state.h"
 #include "common/service/faults/cut_state.h"
@@ -15,6 +16,7 @@
 #include "common/service/faults/election_times.h"
 #include "common/service/faults/fault_timers.h"
 #include "common/service/faults/holds.h"
+#include "common/service/faults/self_restart.h"
 #include "common/service/faults/write_stall.h"
 #include "common/service/profiling/client.h"
 
@@ -162,6 +164,10 @@ static bool crash_command(struct request *r, bson_t *reply, struct error *err) {
   if (!faults_check_allowed(r, err)) return false;
   if (!r->coll || strcmp(r->coll, "now") != 0)
     return error_set(err, ERR_BadValue, "%s takes the string 'now'", r->name);
+  if (self_restart_is_needed()) {
+    workers_close(r->op->loop); // No operation runs again, and a busy worker would survive the restart.
+    self_restart_execute();
+  }
   _exit(KILLED_STATUS);
 }
 

@@ -6,7 +6,9 @@ import os from 'node:os';
 import path from 'node:path';
 import { root } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
+import { untilNoError } from '../../support/wait.mjs';
 
+export const DAEMONS = 11;
 export const cluster = `test${process.pid}`, port = await reservePorts(3);
 export const clone = fs.mkdtempSync(path.join(os.tmpdir(), 'clone-')), deploy = `${clone}/deploy`;
 const label = `label=com.docker.compose.project=${cluster}`;
@@ -48,6 +50,13 @@ export const shardlet = (words, options) => run(`docker compose run --rm shardle
 export const daemons = async () => JSON.parse(await shardlet('status --json || true')).members;
 
 export const primaryOf = async set => (await daemons()).find(member => member.set === set && member.state === 'primary').name;
+
+export const untilDaemon = (name, condition) => untilNoError(async () => condition((await daemons()).find(d => d.name === name)), `${name}: ${condition}`);
+
+export const untilHealthy = () => untilNoError(async () => {
+  const { members } = JSON.parse(await shardlet('status --json'));
+  return members.filter(d => ['primary', 'secondary', 'router'].includes(d.state) && !d.cutFrom?.length).length === DAEMONS;
+}, 'all daemons are healthy');
 
 /** Returns the ids of the project's containers, volumes and networks. */
 export function resources() {

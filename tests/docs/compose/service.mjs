@@ -1,20 +1,15 @@
 // Checks the compose service `shardlet`. The cases share one cluster, and each leaves it healthy.
 import assert from 'node:assert/strict';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { clone, cluster, daemons, port, primaryOf, resources, run, shardlet, writeSettings } from './project.mjs';
+import { clone, cluster, DAEMONS, port, primaryOf, resources, run, shardlet, untilDaemon, untilHealthy, writeSettings } from './project.mjs';
+import { engineCases, restartCases } from './restarts.mjs';
 import { Terminal } from './terminal.mjs';
 
-const DAEMONS = 11, routers = [`${cluster}-mongos1`, `${cluster}-mongos2`], network = `${cluster}_default`;
+const routers = [`${cluster}-mongos1`, `${cluster}-mongos2`], network = `${cluster}_default`;
 
 const mongosh = (script, host = routers[0]) => run(`docker compose run --rm shell --host ${host} --eval "${script}"`);
 const fault = async words => JSON.parse(await shardlet(`${words} --json`));
 const inspect = async (...names) => JSON.parse(await run(`docker inspect ${names.join(' ')}`));
-const untilDaemon = (name, condition) => untilNoError(async () => condition((await daemons()).find(d => d.name === name)), `${name}: ${condition}`);
-
-const untilHealthy = () => untilNoError(async () => {
-  const { members } = JSON.parse(await shardlet('status --json'));
-  return members.filter(d => ['primary', 'secondary', 'router'].includes(d.state) && !d.cutFrom?.length).length === DAEMONS;
-}, 'all daemons are healthy');
 
 /** Returns the docker commands that a command prints when it fails. */
 const adviceFor = async words => (await shardlet(words, { fails: true })).match(/(?<=^ {2})docker .*/gm);
@@ -126,27 +121,8 @@ const cases = {
     await run(`docker network connect ${network} ${cluster}-sh1b`);
   },
 
-  async 'after SIGSTOP and SIGCONT, Docker restarts a member that exits, but not after docker kill'() {
-    const name = `${cluster}-sh1b`, origin = `http://127.0.0.1:${port}`, state = async () => (await inspect(name))[0].State;
-    const [, token] = /name="token" content="(\w+)"/.exec(await (await fetch(origin)).text());
-    const killOnPage = async () => {
-      const body = JSON.stringify({ do: 'kill', member: `${name}:27017` });
-      const reply = await fetch(`${origin}/act?token=${token}`, { method: 'POST', headers: { Origin: origin }, body });
-      assert.ok(reply.ok, await reply.text());
-    };
-    const exitCleanly = () => run(`docker exec -d ${name} kill 1`);
-    for (const exit of [killOnPage, exitCleanly]) {
-      const { StartedAt } = await state();
-      await run(`docker kill -s STOP ${name} && docker kill -s CONT ${name}`);
-      await exit();
-      await until(async () => (await state()).StartedAt !== StartedAt, `the restart after ${exit.name}`);
-      await untilHealthy();
-    }
-    await run(`docker kill ${name}`);
-    await untilDaemon(name, d => d.state === 'unreachable');
-    assert.equal((await state()).Status, 'exited');
-    await run(`docker start ${name}`);
-  },
+  ...restartCases,
+  ...(process.env.RESTART_ENGINE ? engineCases : {}),
 
   async 'the printed docker command restarts every daemon'() {
     const { containers } = resources(), startTimes = async () => (await inspect(...containers)).map(container => container.State.StartedAt);

@@ -1,0 +1,23 @@
+// Restarts a daemon in its own process, and decides when that must replace Docker's restart.
+//
+// Docker takes `docker kill -s STOP` and `-s CONT` for a manual stop, so the policy unless-stopped no longer restarts
+// that container. Every other policy treats a stopped and a running cluster alike when the engine restarts. A
+// supervisor cannot help, because Docker sends SIGSTOP only to the container's first process.
+//
+// Call these functions on the main thread. None of them yields.
+#ifndef SHARDLET_SERVICE_SELF_RESTART_H
+#define SHARDLET_SERVICE_SELF_RESTART_H
+
+#include <stdbool.h>
+
+// Prepares the process before it starts any thread. `arguments` ends with NULL, and must outlive the other calls.
+// After a restart that replaced Docker's, blocks for a second, and exits with 0 if SIGTERM or SIGINT arrives meanwhile.
+void self_restart_prepare(char **arguments);
+
+// Returns true if SHARDLET_SELF_RESTART is 1 and the process has received SIGCONT, also before an earlier restart.
+bool self_restart_is_needed(void);
+
+// Executes the program again, without any cleanup. Returns only after a failure, with errno set.
+void self_restart_execute(void);
+
+#endif
