@@ -9,6 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { ELECTION_TIMEOUT_MS, command, connect, diskBytes, eventually, flush, readBuild, resources, startMongoDB, startShardlet } from './clusters.mjs';
 import { SIZE, figure } from './data.mjs';
+import { operatorRows } from './operator-rows.mjs';
+import { measureOperator, prepareOperators, selectorsOf } from './operators.mjs';
 import { measureWithPauses, operations } from './pauses.mjs';
 import { measureQuery, prepareQueries, queries } from './queries.mjs';
 import { detectRejection } from './rejections.mjs';
@@ -25,6 +27,7 @@ const shapes = {
   three: { title: 'Three members, under load', rows: [...loadedRows, 'failover'], run: order => runUnderLoad(order, 3) },
   pauses: { title: 'Three members, with pauses', rows: ['pauses', ...operations.map(({ id }) => id)], run: runWithPauses },
   set: { title: 'A plain replica set of three members', rows: [...loadedRows, 'queries', ...queries.map(({ id }) => id)], run: runPlainSet },
+  operators: { title: 'Stages and operators at two sizes', rows: operatorRows.flatMap(selectorsOf), run: runOperators },
 };
 const chosenShapes = process.env.SHAPES?.match(/\S+/g) ?? Object.keys(shapes);
 if (!chosenShapes.every(name => Object.hasOwn(shapes, name))) giveUp(`SHAPES can contain: ${Object.keys(shapes).join(' ')}.`);
@@ -198,6 +201,26 @@ async function runPlainSet(order) {
     for (const query of chosenQueries) {
       const times = await skipIfRejected([query], () => measureQuery(clusters.map(({ client }) => client.db('queries')), query));
       times?.forEach((own, system) => record(query.name, system, { latency: median(own), slowest: Math.max(...own) }));
+    }
+  } finally {
+    await stopAll(clusters);
+  }
+}
+
+/** @param {number[]} order */
+async function runOperators(order) {
+  const clusters = [], rows = operatorRows.filter(row => selectorsOf(row).some(name => chosen.includes(name)));
+  try {
+    for (const system of order) {
+      const cluster = clusters[system] = await starters[system]({ shards: 0, members: 1 });
+      cluster.client = await connect(cluster.port);
+      cluster.shards = await connectMembers(cluster);
+      await prepareOperators(cluster.client, rows);
+      await flush(cluster);
+    }
+    for (const row of rows) {
+      const samples = await skipIfRejected([{ name: row.id }], () => measureOperator(clusters, order, row));
+      samples?.forEach((sample, system) => record(row.id, system, sample));
     }
   } finally {
     await stopAll(clusters);

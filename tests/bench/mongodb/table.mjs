@@ -6,7 +6,7 @@ import { Rejection } from './rejections.mjs';
 export const SYSTEMS = ['shardlet', 'MongoDB'], MONGODB = SYSTEMS.indexOf('MongoDB');
 
 // For each row, the samples of each system. A workload's sample is {elapsed, daemons, client, written}.
-// An operation with pauses has {latency, slowest}. Other rows have {figure}.
+// An operation with pauses has {latency, slowest}, and an operator has {small, large, growth}. Other rows have {figure}.
 const samples = new Map();
 
 /** @type {Map<string, string>} The reason for each skipped row. */
@@ -78,6 +78,24 @@ function printTable(build, rows, [subject, ...headings], cells) {
 }
 
 /**
+ * Prints the rows of the shape `operators`, and marks those that need attention.
+ * @param {Build} build
+ * @param {[string, {small: number, large: number, growth: number}[][]][]} rows
+ */
+function printOperators(build, rows) {
+  const MAX_GROWTH = 20, MIN_RATIO = 0.5;
+  const grows = ([ours]) => median(ours.map(({ growth }) => growth)) > MAX_GROWTH;
+  const isSlow = both => Math.min(ratio(both, 'small'), ratio(both, 'large')) < MIN_RATIO;
+  const finding = both => [grows(both) && 'grows', isSlow(both) && 'slow'].filter(Boolean).join(', ');
+  const count = test => rows.filter(([, both]) => test(both)).length;
+  if (!rows.length) return;
+  printTable(build, rows, ['Row', 'Processor ratio', 'Growth', 'Small (ms)', 'Large (ms)', 'Finding'],
+    both => [format(ratio(both, 'large')), pair(both, 'growth'), pair(both, 'small'), pair(both, 'large'), finding(both)]);
+  console.log(`In the median of these ${rows.length} rows, the processor ratio is ${format(median(rows.map(([, both]) => ratio(both, 'large'))))}.`);
+  console.log(`Rows with a growth above ${MAX_GROWTH}: ${count(grows)}. Rows with a ratio below ${MIN_RATIO} at either size: ${count(isSlow)}.`);
+}
+
+/**
  * Prints the tables of the samples that were recorded since the last call, and names the skipped rows.
  * @param {Build} build
  */
@@ -89,6 +107,7 @@ export function printTables(build) {
   printTable(build, rowsWith('figure'), ['Measurement', 'Ratio', 'Figure'], both => [format(ratio(both, 'figure')), pair(both, 'figure')]);
   printTable(build, operations, ['Operation', 'Speed ratio', 'Median (ms)', 'Slowest (ms)'],
     both => [format(ratio(both, 'latency')), pair(both, 'latency'), pair(both, 'slowest')]);
+  printOperators(build, rowsWith('growth'));
   const overall = (rows, column) => format(median(rows.map(([, both]) => ratio(both, column))));
   const timed = workloads.filter(([, both]) => hasProcessorTime(both));
   if (workloads.length) {
