@@ -3,6 +3,7 @@
 #include "common/node/internal.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/writes/catch_up.h"
+#include "common/repl/writes/confirm.h"
 
 // What a reader sees at a time is complete once an entry of that time or later is applied.
 // invariant: an *entry*: a clock alone does not outlive this primary, and a successor whose clock is behind would write
@@ -37,7 +38,7 @@ bool node_await_times(struct request *r, struct error *err) {
 // rollbacks. Such a client gets the older data at once, as from MongoDB (rule U6).
 static bool confirm_committed_read(struct request *r, struct error *err) {
   struct repl *repl = request_node(r)->repl;
-  return !repl_in_office(repl) || overlay_serves(r) || repl_barrier(r->op, repl, err);
+  return !repl_in_office(repl) || overlay_serves(r) || repl_confirm(r->op, repl, err);
 }
 
 bool node_read_concern(struct request *r, struct error *err) {

@@ -16,6 +16,7 @@
 
 #include "common/repl/members/config.h"
 #include "common/repl/consensus/consensus.h"
+#include "common/repl/consensus/roll_call.h"
 #include "common/repl/log/log.h"
 #include "common/repl/metrics.h"
 #include "common/repl/writes/proposal.h"
@@ -206,6 +207,7 @@ struct repl {
   struct repl_retention retention;
   struct repl_pause pause;
   struct repl_barriers barriers;
+  struct roll_call roll_call;
   struct repl_jobs jobs;
   struct repl_shutdown shutdown;
 };

@@ -22,6 +22,7 @@
 #include "common/node/transactions/transaction.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/stall.h"
+#include "common/repl/writes/confirm.h"
 #include "common/repl/writes/limited.h"
 #include "common/repl/writes/unawaited.h"
 #include "common/service/profiling/client.h"
@@ -323,7 +324,7 @@ static bool fail_command(const struct batch *b, struct error *err) {
 
 // overlay_conclude() knows whether the write concern needs the barrier, and it keeps the result if that wait fails.
 static bool confirm_primary(struct batch *b, struct error *err) {
-  if (!b->sees_overlay) return repl_barrier(b->op, b->n->repl, err);
+  if (!b->sees_overlay) return repl_confirm(b->op, b->n->repl, err);
   operation_concern(b->op)->needs_barrier = true;
   return repl_in_office(b->n->repl) || error_set(err, ERR_NotWritablePrimary, "not primary");
 }

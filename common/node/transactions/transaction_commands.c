@@ -4,6 +4,7 @@
 #include "common/node/sessions/sessions.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
+#include "common/repl/writes/confirm.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
 
@@ -23,7 +24,7 @@ static bool commit_changes(struct request *r, struct transaction *t, uint64_t *i
 static bool commit_reads(struct request *r, struct transaction *t, struct error *err) {
   const struct repl *repl = t->node->repl;
   t->awaits_majority = true;
-  bool ok = repl_barrier(r->op, t->node->repl, err);
+  bool ok = repl_confirm(r->op, t->node->repl, err);
   if (ok && t->term != repl_term(repl)) ok = error_set(err, ERR_NotWritablePrimary, "not primary");
   transaction_end(t, ok ? TRANSACTION_COMMITTED : TRANSACTION_ABORTED);
   t->committed_read_only = ok;

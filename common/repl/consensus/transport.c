@@ -1,6 +1,7 @@
 // Raft's messages between members. Each member opens a connection to each other one and sends on it; what it receives
 // comes on the connections that others opened. A connection begins with the command _raftStream {set, id, host, to,
-// replicaSetId} and then carries encoded messages (consensus_message.c) and reports (report.h).
+// replicaSetId} and then carries encoded messages (consensus_message.c), reports (report.h) and roll calls
+// (roll_call.h).
 //
 // Messages may be lost at any time: raft repeats what matters. So there are no queues but the socket's, and what waits
 // for a connection that is just being opened.
@@ -49,13 +50,14 @@ struct peer {
   int64_t retry_at, heard;
   struct consensus_message acknowledged; // the last successful append result that was sent to it; term 0 = none
   int64_t answered;                      // loop_now_ms() of the last append result that was sent to it
-  bool reads_flags;      // false for releases 0.1 and 0.2, which take any flag of a report for `electable`
-  bool ignores_starts;   // it outlasts the connection, because the same release may return
-  int64_t ping_at;       // loop_now_ms() at which the next ping is due
-  int64_t pinged_us;     // clock_mono_us() of the last ping
-  int64_t round_trip_ms; // of the last answered ping
-  int64_t diagnose_at;   // loop_now_ms() from which a failed connection is diagnosed again
-  char *mismatch;        // why the process at `host` is not this member; NULL = no such reason is known
+  bool reads_flags;        // false for releases 0.1 and 0.2, which take any flag of a report for `electable`
+  bool ignores_starts;     // it outlasts the connection, because the same release may return
+  int64_t ping_at;         // loop_now_ms() at which the next ping is due
+  int64_t pinged_us;       // clock_mono_us() of the last ping
+  int64_t round_trip_ms;   // of the last answered ping
+  int64_t diagnose_at;     // loop_now_ms() from which a failed connection is diagnosed again
+  char *mismatch;          // why the process at `host` is not this member; NULL = no such reason is known
+  bool answers_roll_calls; // of the member at the other end of `out`
   bool reported;
   struct report report;
 };
@@ -205,6 +207,7 @@ static void on_open(void *ctx) {
   p->connections++;
   set_mismatch(p, NULL);
   p->reads_flags = format != 0;
+  p->answers_roll_calls = doc_bool(stream_reply(p->out), ANSWERS_ROLL_CALLS_FIELD, false);
   p->ignores_starts = !doc_bool(stream_reply(p->out), READS_STARTS_FIELD, false);
   if (format) set_format(p, format);
   need_format(p);
@@ -231,7 +234,7 @@ static void on_close(void *ctx) {
   p->out = NULL;
   p->open = false;
   p->format = 0; // another release may answer next
-  p->reads_flags = false;
+  p->reads_flags = p->answers_roll_calls = false;
   buf_free(&p->waiting);
   p->window = (struct send_window){0};
   p->retry_at = loop_now_ms(p->t->r->loop) + RETRY_MS;
@@ -485,6 +488,49 @@ static bool take_report(struct peer *p, const uint8_t *data, size_t len) {
   return true;
 }
 
+// --- roll calls ---
+
+static struct peer *callable_peer(const struct transport *t, const struct member *m) {
+  struct peer *p = m->role == ROLE_VOTER ? find_peer(t, m->id) : NULL;
+  return p && p->answers_roll_calls ? p : NULL;
+}
+
+bool transport_can_call_roll(const struct transport *t, const struct members *m) {
+  size_t n = 1;
+  for (size_t i = 0; i < m->n; i++) n += callable_peer(t, &m->list[i]) != NULL;
+  return 2 * n > members_voters(m);
+}
+
+static void send_roll_frame(struct peer *p, const struct roll_call_frame *frame) {
+  struct buf bytes = {0};
+  roll_call_encode(&bytes, frame);
+  peer_send(p, &bytes);
+  buf_free(&bytes);
+}
+
+void transport_call_roll(struct transport *t, const struct members *m, const struct roll_call_frame *call) {
+  for (size_t i = 0; i < m->n; i++) {
+    struct peer *p = callable_peer(t, &m->list[i]);
+    if (p) send_roll_frame(p, call);
+  }
+}
+
+// A member that ignores Raft's messages for a forced reconfiguration must not confirm its leader either.
+static bool take_roll_frame(struct peer *p, const uint8_t *data, size_t len) {
+  struct repl *r = p->t->r;
+  struct roll_call_frame frame;
+  if (!roll_call_decode(data, len, &frame)) return false;
+  if (!r->consensus || r->shutdown.stopping || loop_now_ms(r->loop) < r->forced.suspended_until) return true;
+  if (frame.kind == ROLL_ANSWER_KIND) {
+    roll_call_note(&r->roll_call, p->id, &frame);
+    event_signal(&r->progressed);
+  } else if (frame.term == consensus_term(r->consensus) && p->answers_roll_calls) {
+    frame.kind = ROLL_ANSWER_KIND;
+    send_roll_frame(p, &frame);
+  }
+  return true;
+}
+
 // --- receiving ---
 
 static void incoming_free(struct incoming *in) {
@@ -522,6 +568,7 @@ static bool documents_valid(const struct consensus_message *m) {
 static bool take_message(struct incoming *in, struct peer *p, const uint8_t *data, size_t len) {
   struct consensus_message m;
   if (len && data[0] == REPORT_KIND) return take_report(p, data, len);
+  if (len && (data[0] == ROLL_CALL_KIND || data[0] == ROLL_ANSWER_KIND)) return take_roll_frame(p, data, len);
   if (!message_decode(data, len, &m)) return false;
   struct repl *r = in->t->r;
   bool ok = documents_valid(&m);

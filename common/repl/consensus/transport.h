@@ -4,6 +4,7 @@
 
 #include "common/repl/consensus/consensus.h"
 #include "common/repl/consensus/report.h"
+#include "common/repl/consensus/roll_call.h"
 #include "common/repl/repl.h"
 
 struct transport;
@@ -38,5 +39,10 @@ const struct report *transport_report(const struct transport *t, uint64_t id); /
 // ids are never used again, so else they would be without end.
 void transport_keep(struct transport *t, const struct members *m);
 void transport_tell(struct transport *t, uint64_t id); // sends a report to a member; 0 = to all
+
+// Returns true if the connected members that answer roll calls are a majority of the voters together with this member.
+bool transport_can_call_roll(const struct transport *t, const struct members *m);
+// Sends a roll call to these voters. Their answers are recorded in r->roll_call, and they signal r->progressed.
+void transport_call_roll(struct transport *t, const struct members *m, const struct roll_call_frame *call);
 
 #endif

@@ -17,6 +17,7 @@ void repl_identity_without_set(const struct repl *r, bson_t *reply) {
   BSON_APPEND_UTF8(reply, "role", r->program);
   BSON_APPEND_INT32(reply, LOG_FORMAT_FIELD, LOG_FORMAT);
   BSON_APPEND_BOOL(reply, READS_STARTS_FIELD, true);
+  BSON_APPEND_BOOL(reply, ANSWERS_ROLL_CALLS_FIELD, true);
 }
 
 void repl_identity(const struct repl *r, bson_t *reply) {

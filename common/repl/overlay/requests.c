@@ -9,6 +9,7 @@
 #include "common/net/remote/provenance.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/overlay/internal.h"
+#include "common/repl/writes/confirm.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
 #include "common/service/requests/request.h"
@@ -86,7 +87,7 @@ static bool await_published(struct operation *op, struct repl *r, uint64_t term,
 }
 
 static bool confirm_primary(struct operation *op, struct repl *r, struct error *err) {
-  return repl_barrier(op, r, err) || (err->code == ERR_NotWritablePrimary && stepped_down(err));
+  return repl_confirm(op, r, err) || (err->code == ERR_NotWritablePrimary && stepped_down(err));
 }
 
 void overlay_conclude(struct repl *r, struct request *request, bson_t *reply, const struct error *failure) {

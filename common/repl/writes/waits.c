@@ -1,13 +1,16 @@
-// Waiting for what is applied: barriers and times.
+// Waiting for what is applied: barriers, roll calls and times.
 #include <string.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/wait_reason.h"
+#include "common/repl/consensus/transport.h"
 #include "common/repl/overlay/hooks.h"
+#include "common/repl/overlay/overlay.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/catch_up.h"
+#include "common/repl/writes/confirm.h"
 
 enum {
   REPLICATION_MS = 5, // a secondary applies its committed entries for at most this long before it asks for more
@@ -42,19 +45,57 @@ static void finish_barrier(struct repl *r) {
   r->barriers.finished = r->barriers.begun;
 }
 
-// One barrier at a time is under way; whoever comes meanwhile waits for the next one, together.
-bool repl_barrier(struct operation *op, struct repl *r, struct error *err) {
+// Only an entry ends the doubt after a stall, follows deferred proposals, and releases published writes to an arbiter.
+static bool may_call_roll(const struct repl *r) {
+  return repl_is_primary(r) && !r->proposals.next_deferred && !consensus_members_pending(r->consensus) &&
+         overlay_is_current(r, NULL) && transport_can_call_roll(r->transport, consensus_members(r->consensus));
+}
+
+static bool is_answered(const struct repl *r, uint64_t round) {
+  const struct consensus *c = r->consensus;
+  return consensus_term(c) == r->role.leading && !consensus_members_pending(c) &&
+         roll_call_confirms(&r->roll_call, consensus_members(c), r->id, r->role.leading, round);
+}
+
+// Begins the round unless it has begun, or unless an earlier round is still under way.
+static void call_roll_if_due(struct repl *r, uint64_t round) {
+  struct roll_call *c = &r->roll_call;
+  int64_t now = loop_now_ms(r->loop);
+  if (c->round >= round) return;
+  if (c->term == r->role.leading && now - c->begun_ms < ROLL_CALL_MS && !is_answered(r, c->round)) return;
+  struct roll_call_frame call = roll_call_begin(c, r->role.leading, now);
+  transport_call_roll(r->transport, consensus_members(r->consensus), &call);
+}
+
+// Only a round or a barrier that begins after the call counts. The requests that arrive during one share the next one.
+// A slow roll call continues beside the barrier, so that distant members cost one round trip and no further delay.
+static bool confirm(struct operation *op, struct repl *r, bool calls_roll, struct error *err) {
   if (!repl_in_office(r)) return not_primary(r, err);
   if (consensus_alone(r->consensus)) return op_check(op, err); // the only voter cannot have been replaced
-  uint64_t term = r->role.leading, wanted = r->barriers.begun + 1;
+  calls_roll = calls_roll && may_call_roll(r);
+  uint64_t term = r->role.leading, last = consensus_last(r->consensus);
+  uint64_t barrier = r->barriers.begun + 1, round = r->roll_call.round + 1;
+  int64_t barrier_at = loop_now_ms(r->loop) + (calls_roll ? ROLL_CALL_MS : 0);
   for (;;) {
     if (r->role.leading != term || !repl_in_office(r)) return not_primary(r, err);
     finish_barrier(r);
-    if (r->barriers.finished >= wanted) return true;
-    if (!r->barriers.index && !begin_barrier(r) && !r->proposals.next_deferred) return not_primary(r, err);
-    if (!event_wait(op, &r->progressed, err))
+    if (r->barriers.finished >= barrier) return true;
+    if (calls_roll && is_answered(r, round) && repl_confirmed(r) >= last) return true;
+    if (calls_roll) call_roll_if_due(r, round);
+    int64_t left = barrier_at - loop_now_ms(r->loop);
+    if (left <= 0 && !r->barriers.index && !begin_barrier(r) && !r->proposals.next_deferred) return not_primary(r, err);
+    bool timed_out = false;
+    if (!event_wait_for(op, &r->progressed, left > 0 ? left : INT64_MAX, &timed_out, err) && !timed_out)
       return wait_failed(op, err, "a majority of the replica set to confirm the primary");
   }
+}
+
+bool repl_barrier(struct operation *op, struct repl *r, struct error *err) {
+  return confirm(op, r, false, err);
+}
+
+bool repl_confirm(struct operation *op, struct repl *r, struct error *err) {
+  return confirm(op, r, true, err);
 }
 
 uint64_t waits_propose_noop(struct repl *r, bool periodic) {

@@ -219,9 +219,12 @@ void episodes_run(struct run *run, uint64_t seed, uint32_t without) {
   struct episodes e = {&run->fleet, injector_start(&run->fleet, seed, without), rng_stream(seed, "episodes")};
   int held_percent = fleet_is_sharded(e.fleet) ? rng_between(&e.rng, 30, 80) : 0;
   e.outages_left = rng_chance(&e.rng, 60);
+  int deposed_at = scenario.members > 1 ? rng_below(&e.rng, scenario.episodes) : -1;
   for (int i = 0; i < scenario.episodes && !rounds_interrupted(); i++) {
     int choice = rng_below(&e.rng, 100);
-    if (scenario.rollbacks && rng_chance(&e.rng, scenario.stranded_percent))
+    if (i == deposed_at)
+      deposed_primary_episode(e.fleet, e.injector, &e.rng);
+    else if (scenario.rollbacks && rng_chance(&e.rng, scenario.stranded_percent))
       strand_primary(&e);
     else if (scenario.members > 1 && rng_chance(&e.rng, held_percent ? 15 : 5))
       lose_majority(&e);

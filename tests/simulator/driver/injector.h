@@ -33,4 +33,7 @@ void injector_wait(struct injector *in, int ms);
 // Waits until the active faults have ended and a new primary has had time to recover.
 void injector_await_recovery(struct injector *in);
 
+// Replaces a shard's primary without its knowledge, and checks that it confirms no read or empty write (deposed.c).
+void deposed_primary_episode(struct fleet *f, struct injector *in, struct rng *rng);
+
 #endif
