@@ -85,7 +85,7 @@ static bool is_concern_error(int32_t code, bool retryable) {
 
 bool node_commit_last(struct operation *op, struct write *w, bool retryable, struct error *err) {
   struct concern_state *state = operation_concern(op);
-  if (!state->for_client || write_is_empty(w)) return write_commit(op, w, err);
+  if (!state->for_client) return write_commit(op, w, err);
   bool proposed;
   state->times_itself = true;
   bool applied = write_commit_within(op, w, state->limit_ms, &proposed, err);

@@ -24,6 +24,7 @@
 #include "common/repl/stall.h"
 #include "common/repl/writes/confirm.h"
 #include "common/repl/writes/limited.h"
+#include "common/repl/writes/own_view.h"
 #include "common/repl/writes/unawaited.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/transaction_protocol.h"
@@ -109,8 +110,25 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
 
 // --- locks ---
 
-bool batch_overlay_changed(const struct batch *b) {
+static bool overlay_changed(const struct batch *b) {
   return b->sees_overlay && !overlay_is_current(b->n->repl, b->overlay);
+}
+
+bool batch_own_view_is_outdated(const struct batch *b) {
+  return b->own_view && !own_view_is_current(b->own_view);
+}
+
+bool batch_view_changed(const struct batch *b) {
+  return overlay_changed(b) || batch_own_view_is_outdated(b);
+}
+
+// A statement gets one attempt on the view, so it cannot start again without end.
+static bool may_build_own_view(const struct batch *b) {
+  return !b->transaction && !b->unawaited_ts && !b->tried_own_view;
+}
+
+bool batch_wants_own_view(const struct batch *b) {
+  return may_build_own_view(b) && write_blocks_itself(b->w);
 }
 
 static bool names_one_document(const struct query *q) {
@@ -119,7 +137,7 @@ static bool names_one_document(const struct query *q) {
 }
 
 bool batch_concerns_pending(const struct batch *b, const struct query *q) {
-  return (b->unawaited_ts && !names_one_document(q)) || pending_may_match(b->pending, b->op, q);
+  return (b->unawaited_ts && !names_one_document(q)) || (!b->own_view && pending_may_match(b->pending, b->op, q));
 }
 
 enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err) {
@@ -195,7 +213,7 @@ void batch_next_document(struct batch *b) {
 }
 
 enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid, struct error *err) {
-  if (batch_overlay_changed(b)) return STEP_WAIT;
+  if (batch_view_changed(b)) return STEP_WAIT;
   if (is_reserved(b, c, rid)) return STEP_DONE;
   end_reservation(b);
   if (!write_lock_document(b->w, c, rid)) return STEP_WAIT;
@@ -208,8 +226,8 @@ enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid
 }
 
 void batch_wrote(struct batch *b, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
-  if (!b->transaction) return;
-  struct memory_account *account = memory_charge_to(NULL); // transactionMemoryLimitMB applies instead
+  if (!b->transaction && !b->own_view) return;
+  struct memory_account *account = memory_charge_to(NULL); // both kinds of view have a limit of their own
   view_put(b->access->view, c, file, rid, doc);
   memory_charge_to(account);
 }
@@ -230,7 +248,7 @@ static enum step check_uuid(struct batch *b, struct error *err) {
 
 enum step batch_may_act(struct batch *b, struct error *err) {
   ATOMIC_SECTION();
-  if (batch_overlay_changed(b) || repl_is_stalled(b->n->repl) || !use_reservation(b)) return STEP_WAIT;
+  if (batch_view_changed(b) || repl_is_stalled(b->n->repl) || !use_reservation(b)) return STEP_WAIT;
   enum step step = check_session(b, err);
   if (step != STEP_DONE) return step;
   if (b->transaction && !transaction_has_room(b->transaction, err)) return STEP_FAILED;
@@ -342,7 +360,9 @@ static bool commit_evaluated(struct batch *b, struct error *err) {
 }
 
 bool batch_commit(struct batch *b, struct error *err) {
-  if (b->transaction || write_is_empty(b->w)) return commit_evaluated(b, err);
+  // A current own view has changes that are still to be applied, and their commit confirms the primary.
+  bool has_changes = !write_is_empty(b->w) || (b->own_view && own_view_is_current(b->own_view));
+  if (b->transaction || !has_changes) return commit_evaluated(b, err);
   end_reservation(b);
   if (b->sees_overlay) operation_concern(b->op)->needs_barrier = false;
   return node_commit_last(b->op, b->w, b->retryable, err) || fail_command(b, err);
@@ -402,7 +422,7 @@ static bool is_newer_than_snapshot(const struct batch *b, const struct collectio
 
 enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err) {
   *out = NULL;
-  if (batch_overlay_changed(b)) return STEP_WAIT;
+  if (batch_view_changed(b)) return STEP_WAIT;
   if (!node_writable_namespace(b->r, b->ns, err)) return STEP_FAILED;
   enum step checked = check_uuid(b, err);
   if (checked != STEP_DONE) return checked;
@@ -513,19 +533,48 @@ static void leave_overlay(struct batch *b) {
   b->unawaited_ts = repl_newest_unawaited(b->n->repl);
 }
 
-static enum step attempt_statement(struct batch *b, batch_evaluate evaluate, void *statement, struct error *err) {
+static void drop_own_view(struct batch *b) {
+  b->own_view = NULL;
+  arena_reset(b->own_arena);
+}
+
+// Returns true if the statement can be evaluated again at once, on a view with the changes of the earlier statements.
+static bool build_own_view(struct batch *b) {
+  if (!may_build_own_view(b)) return false;
+  b->tried_own_view = true;
+  if (!b->own_arena) b->own_arena = arena_child(b->op->arena);
+  b->own_view = own_view_build(b->own_arena, b->w);
+  if (!b->own_view) drop_own_view(b);
+  return b->own_view != NULL;
+}
+
+// An overlay needs no own view, because a wait publishes the batch's changes at once.
+static void attach_view(struct batch *b) {
   if (b->sees_overlay) b->overlay = node_attach_overlay(b->r, b->plans, b->access);
+  if (b->own_view && (b->overlay || batch_own_view_is_outdated(b))) drop_own_view(b);
+  b->tried_own_view |= b->own_view || b->overlay;
+  if (!b->own_view) return;
+  b->access->view = own_view_enter(b->own_view);
+  b->access->kind = ACCESS_OVERLAY;
+}
+
+static void detach_view(struct batch *b) {
+  if (b->own_view) own_view_leave(b->own_view);
+  if (!b->own_view && !b->sees_overlay) return;
+  b->overlay = NULL;
+  b->access->view = NULL;
+  b->access->kind = ACCESS_CURRENT;
+}
+
+static enum step attempt_statement(struct batch *b, batch_evaluate evaluate, void *statement, struct error *err) {
+  attach_view(b);
   enum step step = evaluate(b, statement, err);
-  // The store's history can overflow while a statement holds an overlay. The next attempt gets a new one.
-  bool outdated = b->overlay && step == STEP_FAILED && err->code == ERR_SnapshotTooOld;
+  // The store's history can overflow while a statement holds an overlay, and a scan gives up an outdated own view.
+  bool outdated = (b->overlay || b->own_view) && step == STEP_FAILED && err->code == ERR_SnapshotTooOld;
   step = outdated ? STEP_WAIT : conclude(b, step, err);
-  bool changed = outdated || (step == STEP_WAIT && batch_overlay_changed(b));
+  bool changed = (outdated && b->overlay) || (step == STEP_WAIT && overlay_changed(b));
   arena_reset(b->plans); // no scan is open when others run
-  if (b->sees_overlay) {
-    b->overlay = NULL;
-    b->access->view = NULL;
-    b->access->kind = ACCESS_CURRENT;
-  }
+  detach_view(b);
   if (changed && ++b->overlay_changes == MAX_OVERLAYS) leave_overlay(b);
   return step;
 }
@@ -549,7 +598,7 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
     case STEP_DONE: return OUTCOME_DONE;
     case STEP_FAILED: return record_error(b, i, total, err);
     case STEP_WAIT:
-      if (!batch_wait(b, err)) return OUTCOME_ABORT;
+      if (!build_own_view(b) && !batch_wait(b, err)) return OUTCOME_ABORT;
       break;
     case STEP_LONG:
       if (!batch_work(b, err)) return OUTCOME_ABORT;
@@ -565,7 +614,7 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
 
 enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
                        const bson_t **answer, struct error *err) {
-  b->partly = b->prepared_checked = false;
+  b->partly = b->prepared_checked = b->tried_own_view = false;
   b->overlay_changes = 0;
   enum outcome outcome = run_statement(b, i, total, evaluate, statement, answer, err);
   batch_next_document(b);

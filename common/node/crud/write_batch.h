@@ -13,9 +13,9 @@
 // - A transaction proposes nothing before its commit. Its statements see earlier ones through the view of `access`. If
 //   another write holds a lock, or a document has changed since the view's time, the statement fails with
 //   WriteConflict. Any error aborts the transaction.
-// - Outside a transaction, evaluation sees only applied data. If a statement depends on earlier statements of the
-//   batch, it waits until they are applied. It detects this when it meets their locks, or when its filter matches one
-//   of the `pending` versions.
+// - Outside a transaction, evaluation sees only applied data. A statement depends on earlier statements of the batch if
+//   it meets their locks, or if its filter matches one of the `pending` versions. It is then evaluated on a view with
+//   their changes (common/repl/writes/own_view.h). If that fails, it waits until they are applied.
 // - With the parameter rollbacks, a client's batch also sees the published entries, which then count as applied
 //   (common/repl/overlay/overlay.h). Each attempt of a statement reads one overlay, and starts again if that changes.
 //
@@ -101,8 +101,11 @@ struct batch {
   // thus keep reporting their results while a majority is missing, as they do in MongoDB.
   uint64_t unawaited_ts;
   bool sees_overlay;
-  struct overlay *overlay; // of the current attempt, or NULL; `plans` holds it
-  int overlay_changes;     // how often the current statement has started again because the overlay changed
+  struct overlay *overlay;   // of the current attempt, or NULL; `plans` holds it
+  int overlay_changes;       // how often the current statement has started again because the overlay changed
+  struct own_view *own_view; // lasts from one attempt to the next while it is current; may be NULL
+  struct arena *own_arena;   // holds it; NULL until it is needed
+  bool tried_own_view;       // the current statement will not build one
   // --- The reply ---
   bson_t *write_errors, *retried;
   uint32_t n_errors, n_retried;
@@ -161,9 +164,12 @@ struct query;
 bool batch_concerns_pending(const struct batch *b, const struct query *q);
 // Applies the rule of transactions/prepared_wait.h before a statement searches. Returns STEP_WAIT if it has yielded.
 enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err);
-// Returns true if the attempt has not read the current overlay. The caller must then return STEP_WAIT (rule U2). Does not
-// yield.
-bool batch_overlay_changed(const struct batch *b);
+// Returns true if the attempt has not read the current overlay, or has read an outdated own view. The caller must then
+// return STEP_WAIT (rules U2 and W1). Does not yield.
+bool batch_view_changed(const struct batch *b);
+bool batch_own_view_is_outdated(const struct batch *b); // Does not yield.
+// Returns true if a statement that has met a lock should return STEP_WAIT to get an own view. Does not yield.
+bool batch_wants_own_view(const struct batch *b);
 // Adds a new version to `pending`. Does not yield.
 void batch_remember(struct batch *b, const bson_t *after);
 // Performs the last checks before a statement adds its effects. It takes the session and namespace locks, and checks
@@ -179,7 +185,7 @@ void batch_moved(struct batch *b, const bson_t *doc, const bson_t *answer);
 
 // Locks a document that the statement has read and will change. STEP_FAILED means WriteConflict. Does not yield.
 enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid, struct error *err);
-// Makes a change that was added to the entry visible to the transaction's later statements. `doc` is NULL for a delete.
+// Makes a change that was added to the entry visible in the view of later statements. `doc` is NULL for a delete.
 // Does not yield.
 void batch_wrote(struct batch *b, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc);
 

@@ -23,6 +23,7 @@ struct hold {
   struct lock *lock;
   struct lock_owner *owner;
   enum lock_mode mode;
+  bool repeated; // a later statement of the same owner has taken it again
   uint64_t number;
   struct hold *next_of_lock, **back_of_lock;
   struct hold *next_of_owner;
@@ -183,6 +184,16 @@ static bool coexists(const struct hold *h, const struct lock_owner *o, enum lock
          (h->owner->patient && o->held && mode == LOCK_SHARED);
 }
 
+static bool may_repeat(const struct lock *l, const struct lock_owner *o) {
+  return o->reads_own && (l->kind == LOCK_DOCUMENT || l->kind == LOCK_UNIQUE);
+}
+
+// Returns true if `o` may share the hold of an earlier proposal of its writer. A long batch would otherwise keep the lock
+// from start to end, so it stops sharing as soon as another write waits.
+static bool continues(const struct hold *h, const struct lock_owner *o) {
+  return may_repeat(h->lock, o) && h->owner->writer == o->writer && !h->lock->waiters;
+}
+
 // *own: the hold that this owner has already.
 static bool grantable(const struct lock *l, const struct lock_owner *o, enum lock_mode mode, struct hold **own) {
   uint64_t writer = o->writer;
@@ -193,7 +204,7 @@ static bool grantable(const struct lock *l, const struct lock_owner *o, enum loc
     by_writer = by_writer || h->owner->writer == writer;
     if (h->owner == o)
       *own = h;
-    else if (!compatible(h, writer, mode) && !is_superseded(h, o) && !coexists(h, o, mode))
+    else if (!compatible(h, writer, mode) && !is_superseded(h, o) && !coexists(h, o, mode) && !continues(h, o))
       return false;
   }
   return !l->intent || l->intent == writer || by_writer || (l->intent_is_patient && o->held);
@@ -204,7 +215,8 @@ bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, 
   struct lock *l = find_or_make(t, kind, key, len);
   struct hold *own;
   *lock = l;
-  if (!grantable(l, o, mode, &own) || (own && mode == LOCK_EXCLUSIVE && own->number < o->mark)) {
+  bool granted = grantable(l, o, mode, &own), repeats = own && mode == LOCK_EXCLUSIVE && own->number < o->mark;
+  if (!granted || (repeats && !may_repeat(l, o))) {
     if (kind == LOCK_NAMESPACE && mode == LOCK_EXCLUSIVE && !l->intent) {
       l->intent = o->writer;
       l->intent_is_patient = o->patient;
@@ -212,6 +224,7 @@ bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, 
     return false;
   }
   if (l->intent == o->writer) l->intent = 0;
+  if (repeats) own->repeated = true;
   if (!own)
     hold_add(t, l, o, mode);
   else if (mode == LOCK_EXCLUSIVE)
@@ -242,7 +255,7 @@ void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_ow
   struct hold **at = &from->holds;
   for (struct hold *h; (h = *at);) {
     uint8_t kind = h->lock->kind;
-    bool for_both = kind == LOCK_SESSION || kind == LOCK_NAMESPACE || kind == LOCK_NAME;
+    bool for_both = h->repeated || kind == LOCK_SESSION || kind == LOCK_NAMESPACE || kind == LOCK_NAME;
     if (h->number >= from->mark || (!for_both && h->number >= reserved.first && h->number < reserved.end)) {
       *at = h->next_of_owner;
       h->owner = to;
@@ -319,6 +332,12 @@ bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_
 
 bool lock_is_namespace(const struct lock *l) {
   return l->kind == LOCK_NAMESPACE;
+}
+
+bool lock_has_writer(const struct lock *l, uint64_t writer) {
+  const struct hold *h = l->holds;
+  while (h && h->owner->writer != writer) h = h->next_of_lock;
+  return h != NULL;
 }
 
 // --- transactions ---

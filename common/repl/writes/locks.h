@@ -34,6 +34,7 @@ struct lock_owner {
   bool ended;     // its term has ended, and its remaining holds keep nobody out
   bool published; // see lock_publish()
   bool passes;    // it ignores the holds of published owners, except on namespaces
+  bool reads_own; // it shares the documents and keys of its writer's earlier statements (own_view.h)
   bool patient; // its exclusive namespace locks, and its waits for them, are compatible with transactions' shared locks
   bool sealed;  // see lock_seal()
   int64_t sealed_ms; // monotonic
@@ -58,7 +59,8 @@ bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, 
 void lock_release_all(struct lock_table *t, struct lock_owner *o); // wakes who waits
 void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most);
 // Prepares `to` to continue the write of `from`, whose entry is full. The holds from `from->mark` on move to `to`. Of the
-// earlier holds, both owners keep those on sessions, namespaces and names, and the others move if they are `reserved`.
+// earlier holds, both owners keep those on sessions, namespaces and names, and those that a later statement has
+// taken again. The others move if they are `reserved`.
 void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to, struct hold_range reserved);
 
 // Marks an owner whose changes are in the overlay, and wakes the waiters that may now pass it (rule U2 in
@@ -78,6 +80,7 @@ bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_
 bool lock_wait_as(struct operation *op, struct lock *l, const struct lock_owner *o, enum lock_mode mode, int64_t ms,
                   bool *timed_out, struct error *err);
 bool lock_is_namespace(const struct lock *l);
+bool lock_has_writer(const struct lock *l, uint64_t writer); // Returns true if a proposal of the writer holds it.
 
 // --- transactions ---
 bool lock_held_by(struct lock_table *t, const struct lock_owner *o, enum lock_kind kind, const void *key, size_t len);

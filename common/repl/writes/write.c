@@ -53,7 +53,7 @@ static void drop_sent(struct write *w) {
   w->n_sent = 0;
 }
 
-static void drop_refused(struct write *w) {
+void write_forget_refused(struct write *w) {
   if (w->refused) lock_forget(&w->ps->locks, w->refused, w->writer);
   w->refused = NULL;
 }
@@ -70,6 +70,7 @@ static void unref_open(struct write *w) {
 }
 
 static void drop_open(struct write *w) {
+  w->discards += !write_is_empty(w);
   if (w->open) unref_open(w);
   w->open = NULL;
   w->checked_in = 0;
@@ -81,7 +82,7 @@ static void drop_open(struct write *w) {
 static void write_cleanup(void *arg) {
   struct write *w = arg;
   drop_open(w);
-  drop_refused(w);
+  write_forget_refused(w);
   drop_sent(w);
   free(w->sent);
   changes_cleanup(&w->list);
@@ -155,16 +156,17 @@ bool write_take_lock(struct write *w, enum lock_kind kind, const void *key, size
   if (w->failed) return false;                                                             // write_wait() says why
   open_proposal(w);
   w->open->owner.passes = w->sees_overlay;
+  w->open->owner.reads_own = w->reads_own;
   w->open->owner.patient = w->patient;
   const struct hold *newest = w->open->owner.holds;
   if (lock_take(&w->ps->locks, &w->open->owner, kind, key, len, mode, &lock)) {
     if (w->open->owner.holds != newest) w->lock_bytes += LOCK_BYTES + len;
-    if (w->refused == lock) drop_refused(w);
+    if (w->refused == lock) write_forget_refused(w);
     return true;
   }
   if (w->refused != lock) {
     (void)lock_ref(lock);
-    drop_refused(w);
+    write_forget_refused(w);
     w->refused = lock;
   }
   w->refused_mode = mode;
@@ -393,7 +395,7 @@ void write_sees_overlay(struct write *w, bool sees) {
 
 void write_abandon(struct write *w) {
   drop_open(w);
-  drop_refused(w);
+  write_forget_refused(w);
   w->atomic = false;
 }
 
@@ -474,7 +476,7 @@ static bool propose_and_wait(struct operation *op, struct write *w, int64_t limi
 }
 
 bool write_commit_within(struct operation *op, struct write *w, int64_t limit_ms, bool *proposed, struct error *err) {
-  drop_refused(w);
+  write_forget_refused(w);
   w->atomic = w->held;
   return propose_and_wait(op, w, limit_ms, proposed, err);
 }
@@ -541,13 +543,13 @@ static bool wait_refused(struct operation *op, struct write *w, struct error *er
 bool write_wait(struct operation *op, struct write *w, struct error *err) {
   bool proposed;
   if (!propose_and_wait(op, w, 0, &proposed, err)) {
-    drop_refused(w);
+    write_forget_refused(w);
     return false;
   }
   bool ok = (w->refused ? wait_refused(op, w, err) : op_check(op, err)) && repl_await_stall(op, w->repl, err);
   if (!w->refused) return ok;
   // An intent on a namespace stays until the lock is taken, or is forgotten with this write.
-  if (!ok || !lock_intended(w->refused, w->writer)) drop_refused(w);
+  if (!ok || !lock_intended(w->refused, w->writer)) write_forget_refused(w);
   return ok;
 }
 

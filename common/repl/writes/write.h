@@ -55,8 +55,9 @@ uint64_t write_entry(struct write *w);
 
 // Each of these functions returns true if it takes the lock or if the current statement already has it. It returns
 // false if another write holds the lock. It also returns false if an earlier statement of this write holds it, because
-// that statement's changes cannot be read before they are applied. Call write_wait() in both cases. All statements of a
-// write share the session lock and a shared namespace lock. A statement ends with write_changes().
+// that statement's changes cannot be read before they are applied, except through own_view.h. Call write_wait() in both
+// cases. All statements of a write share the session lock and a shared namespace lock. A statement ends with
+// write_changes().
 bool write_lock_document(struct write *w, const struct collection *c, int64_t rid);
 bool write_lock_unique(struct write *w, const struct collection *c, uint32_t index_id, struct key key);
 bool write_lock_session(struct write *w, const uint8_t lsid[16]);

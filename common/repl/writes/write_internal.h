@@ -23,6 +23,8 @@ struct write {
   size_t n_sent, cap_sent;
   bool atomic, held, yields, patient;
   bool sees_overlay;
+  bool reads_own;    // see own_view_enter()
+  uint64_t discards; // how often unproposed changes were discarded
   int32_t failed; // an entry in between was refused: the code. Nothing more is proposed before the commit that says so
   struct lock *refused; // what write_wait() waits for
   enum lock_mode refused_mode;
@@ -34,5 +36,7 @@ struct write {
 
 // Takes a lock for the open proposal. Returns false if the lock is held or the write has failed. Does not yield.
 bool write_take_lock(struct write *w, enum lock_kind kind, const void *key, size_t len, enum lock_mode mode);
+// Gives up the lock that was last refused, so that write_wait() does not wait for it. Does not yield.
+void write_forget_refused(struct write *w);
 
 #endif

@@ -14,6 +14,7 @@ enum change_kind { CHANGE_INSERT, CHANGE_UPDATE, CHANGE_DELETE };
 struct change {
   int collection, slot;
   enum change_kind kind;
+  int earlier; // the number of earlier updates of the document in the same batch
 };
 
 static struct record *record_of(struct writer *w, const struct change *c) {
@@ -27,7 +28,7 @@ static const char *filter_of(struct writer *w, int id) {
 }
 
 static const char *statement_of(struct writer *w, const struct change *c) {
-  int id = id_of(w, c->slot), version = record_of(w, c)->version + 1;
+  int id = id_of(w, c->slot), version = record_of(w, c)->version + c->earlier + 1;
   if (c->kind == CHANGE_INSERT) return document_of(w, id, version, 0);
   if (c->kind == CHANGE_DELETE) return TEXT(&w->actor, "{'q':%s,'limit':1}", filter_of(w, id));
   // The document exists, so an upsert inserts a second one only if it searches on the wrong shard.
@@ -61,6 +62,16 @@ static int plan_batch(struct writer *w, int collection, int most, struct change 
     out[n] = (struct change){collection, (first + i) % slots, kind};
     const struct record *r = record_of(w, &out[n]);
     n += !r->uncertain && r->present == (kind != CHANGE_INSERT);
+  }
+  return n;
+}
+
+// Appends further updates of the same documents, which must see the earlier ones (rule W1). Returns the new number of changes.
+static int repeat_updates(struct rng *rng, struct change *changes, int n) {
+  for (int end = n + (int)draw_magnitude(rng, 1, 12); n < end && n < MAX_CHANGES; n++) {
+    changes[n] = changes[rng_below(rng, n)];
+    changes[n].earlier = 0;
+    for (int i = 0; i < n; i++) changes[n].earlier += changes[i].slot == changes[n].slot;
   }
   return n;
 }
@@ -117,8 +128,9 @@ static void write_batch(struct writer *w) {
   int n = plan_batch(w, any_collection_of(w), most, changes);
   if (!n) return;
   int n_concerns = sizeof concerns / sizeof *concerns - (a->run->fleet.plan.members == 1);
-  const char *statements = command_of(w, changes, n);
   bool unordered = n > 1 && rng_chance(&a->rng, 40);
+  if (!unordered && changes->kind == CHANGE_UPDATE && rng_chance(&a->rng, 40)) n = repeat_updates(&a->rng, changes, n);
+  const char *statements = command_of(w, changes, n);
   bool times_out = rng_chance(&a->rng, PERCENT_WTIMEOUT);
   const char *concern = times_out ? draw_wtimeout(a) : concerns[rng_below(&a->rng, n_concerns)];
   const char *command = TEXT(a, "%s%s,%s,'writeConcern':{'w':%s}", statements, unordered ? ",'ordered':false" : "",
