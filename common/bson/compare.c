@@ -1,8 +1,10 @@
 // MongoDB's order of values and documents.
 #include "common/bson/compare.h"
 
+#include <math.h>
 #include <string.h>
 
+#include "common/bson/array_walk.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/number.h"
@@ -91,29 +93,27 @@ static int compare_codewscope(const bson_value_t *a, const bson_value_t *b) {
   return doc_compare(&x, &y);
 }
 
-static int compare_documents(const struct collation *c, const bson_t *a, const bson_t *b, bool names) {
-  bson_iter_t x, y;
-  if (!bson_iter_init(&x, a) || !bson_iter_init(&y, b)) return 0;
+static int compare_fields(const struct collation *c, struct elements x, struct elements y, bool names) {
   for (;;) {
-    bool more_x = bson_iter_next(&x), more_y = bson_iter_next(&y);
+    bson_value_t vx, vy;
+    bool more_x = array_walk_next(&x, &vx), more_y = array_walk_next(&y, &vy);
     if (!more_x || !more_y) return (int)more_x - (int)more_y;
-    const bson_value_t *vx = bson_iter_value(&x), *vy = bson_iter_value(&y);
-    int order = value_canonical_type(vx->value_type) - value_canonical_type(vy->value_type);
-    if (!order && names) order = strcmp(bson_iter_key(&x), bson_iter_key(&y));
-    if (!order) order = value_compare_by(c, vx, vy);
+    int order = value_canonical_type(vx.value_type) - value_canonical_type(vy.value_type);
+    if (!order && names) order = strcmp(elements_name(&x), elements_name(&y));
+    if (!order) order = value_compare_by(c, &vx, &vy);
     if (order) return order;
   }
 }
 
 static int compare_embedded(const struct collation *c, const bson_value_t *a, const bson_value_t *b) {
-  bson_t x;
-  doc_view(&x, a->value.v_doc.data, a->value.v_doc.data_len);
-  bson_t y;
-  doc_view(&y, b->value.v_doc.data, b->value.v_doc.data_len);
-  return compare_documents(c, &x, &y, true);
+  uint32_t len = a->value.v_doc.data_len;
+  if (len && len == b->value.v_doc.data_len && !memcmp(a->value.v_doc.data, b->value.v_doc.data, len)) return 0;
+  return compare_fields(c, array_walk(a), array_walk(b), true);
 }
 
-int value_compare_by(const struct collation *c, const bson_value_t *a, const bson_value_t *b) {
+// It is not inlined, so that the common cases of value_compare_by() need no stack frame.
+__attribute__((noinline)) static int compare_any(const struct collation *c, const bson_value_t *a,
+                                                 const bson_value_t *b) {
   int type = value_canonical_type(a->value_type), order = type - value_canonical_type(b->value_type);
   if (order) return order;
   switch (type) {
@@ -138,6 +138,17 @@ int value_compare_by(const struct collation *c, const bson_value_t *a, const bso
   }
 }
 
+static bool is_plain_number(const bson_value_t *v) {
+  return v->value_type == BSON_TYPE_INT32 || (v->value_type == BSON_TYPE_DOUBLE && !isnan(v->value.v_double));
+}
+
+int value_compare_by(const struct collation *c, const bson_value_t *a, const bson_value_t *b) {
+  if (!is_plain_number(a) || !is_plain_number(b)) return compare_any(c, a, b);
+  double x = a->value_type == BSON_TYPE_INT32 ? a->value.v_int32 : a->value.v_double;
+  double y = b->value_type == BSON_TYPE_INT32 ? b->value.v_int32 : b->value.v_double;
+  return (x > y) - (x < y);
+}
+
 int value_compare(const bson_value_t *a, const bson_value_t *b) {
   return value_compare_by(NULL, a, b);
 }
@@ -147,11 +158,11 @@ bool value_equal(const bson_value_t *a, const bson_value_t *b) {
 }
 
 int doc_compare(const bson_t *a, const bson_t *b) {
-  return compare_documents(NULL, a, b, true);
+  return compare_fields(NULL, elements_of(a), elements_of(b), true);
 }
 
 int doc_compare_values(const bson_t *a, const bson_t *b) {
-  return compare_documents(NULL, a, b, false);
+  return compare_fields(NULL, elements_of(a), elements_of(b), false);
 }
 
 int doc_compare_pattern(const bson_t *a, const bson_t *b, const bson_t *pattern) {

@@ -28,7 +28,8 @@ struct variables {
   struct metadata *metadata; // never NULL
   struct metadata no_metadata;
   struct bound_variable *innermost;
-  size_t n_slots; // given out so far
+  size_t n_slots;            // given out so far
+  size_t cached_array_bytes; // of the arrays that the expressions may index (expression/array_view.h)
 };
 
 #endif

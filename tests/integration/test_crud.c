@@ -90,7 +90,8 @@ static void long_evaluations(void **state) {
   int64_t from = now_ms();
   assert_int_equal(must_fail(client, db,
                              "{'aggregate':'long','cursor':{},'maxTimeMS':50,'pipeline':[{'$project':{'y':{'$map':{"
-                             "'input':{'$range':[0,100000]},'in':" LONG "}}}}]}"),
+                             "'input':{'$range':[0,100000]},'in':{'$let':{'vars':{'CURRENT':{'x':'$$this'}},"
+                             "'in':" LONG "}}}}}}]}"),
                    50);
   assert_true(now_ms() - from < test_time_limit(20000));
 #undef LONG

@@ -25,7 +25,7 @@ enum {
 };
 
 // A filter that takes about a millisecond a document, and one that takes a hundred.
-#define SLOW SLOW_BY("3000")
+#define SLOW SLOW_BY("6000")
 #define VERY_SLOW SLOW_BY("300000")
 #define SLOW_BY(n)                                                                                                     \
   "{'$expr':{'$gt':[{'$reduce':{'input':{'$range':[0," n "]},'initialValue':0,'in':{'$add':['$$value','$$this']}}},"   \

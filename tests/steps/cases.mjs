@@ -20,8 +20,10 @@ const aggregate = (from, pipeline, options, fails) => ({ command: { aggregate: f
 
 const once = (from, e, options, fails) => aggregate(from, [{ $project: { v: { $type: [e] } } }], options, fails);
 const thousand = e => ({ $size: { $map: { input: { $range: [0, 1000] }, in: e } } });
+/** Makes the fields of the document appear random, so that a loop must evaluate `e` in every round. */
+const varying = e => ({ $let: { vars: { CURRENT: { $cond: [{ $rand: {} }, '$$ROOT', '$$ROOT'] } }, in: e } });
 /** Evaluates an expression whose operands are cheap for it again and again. */
-const repeated = (from, e) => ({ ...once(from, thousand(thousand(thousand({ $type: [e] })))), brief: true });
+const repeated = (from, e) => ({ ...once(from, thousand(thousand(thousand(varying({ $type: [e] }))))), brief: true });
 const many = (name, argument, from, fails) => once(from, { [name]: list(argument, FULL / 4) }, {}, fails);
 const zone = { timezone: 'America/New_York' }, units = { unit: 'month', ...zone };
 const script = body => ({ body: new Code(body), lang: 'js' });
@@ -63,7 +65,7 @@ const expressions = {
   $let: [once('small', { $let: { vars: fields(1, HALF / 2), in: list('$$f0000000', HALF / 2) } }, {}, [MEMORY]),
     once('small', 1, { let: fields('$$NOW', FULL / 4) }, [MEMORY])],
   $map: [once('integers', { $map: { input: '$a', in: { $sin: { $toDecimal: '$$this' } } } })],
-  $filter: [once('pair', { $filter: { input: '$a', cond: { $in: [-1, '$b'] } } })],
+  $filter: [once('pair', { $filter: { input: '$a', cond: varying({ $in: [-1, '$b'] }) } })],
   $reduce: [once('integers', { $reduce: { input: '$a', initialValue: [], in: { $concatArrays: [['$$this'], '$$value'] } } })],
   $function: [once('integers', { $function: { ...script('function (a) { return a; }'), args: ['$a'] } }, {}, [139, TOO_LARGE])],
 
@@ -124,7 +126,7 @@ const filters = {
   ...each('$eq $lt $lte', name => [find('strings', { a: { [name]: text('a') } }, { collation })]),
   ...each('$ne $gt $gte', name => [find('strings', { a: { [name]: text('z') } }, { collation })]),
   $exists: [branches('wide', { 'a.g#######': { $exists: true } })],
-  $expr: [find('pair', { $expr: { $in: [true, { $map: { input: '$a', in: { $in: [-1, '$b'] } } }] } })],
+  $expr: [find('pair', { $expr: { $in: [true, { $map: { input: '$a', in: varying({ $in: [-1, '$b'] }) } }] } })],
   $in: [find('small', { _id: { $in: integers } }), find('overindexed', { a: { $in: integers } }), onRouter(find('spread', { k: { $in: integers } })), find('strings', { a: { $in: list(new BSONRegExp('x#######'), 1e6) } })],
   $nin: [find('strings', { a: { $nin: list('é#######x') } }, { collation })],
   $mod: [branches('decimals', { a: { $mod: [7, 1] } })],

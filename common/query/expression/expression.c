@@ -9,6 +9,9 @@
 
 #include "common/base/clock.h"
 #include "common/bson/path.h"
+#include "common/bson/writer.h"
+#include "common/query/expression/array_view.h"
+#include "common/query/expression/loop_invariants.h"
 #include "common/query/path_value.h"
 #include "common/query/type_names.h"
 #include "common/query/variables.h"
@@ -156,13 +159,11 @@ static bool path_of_value(const struct expression *e, size_t part, const bson_va
   if (!value_is_array(from)) return true;
   struct array_builder list;
   array_begin(&list, v);
-  bson_iter_t it;
-  for (value_iter(from, &it); bson_iter_next(&it);) {
+  for (struct elements at = array_walk(from); elements_next(&at);) {
     if (!expr_spend(v, 0)) return false;
-    if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue;
-    const bson_value_t *element = bson_iter_value(&it);
+    if (at.data[at.at] != BSON_TYPE_DOCUMENT) continue;
     bson_value_t inner;
-    if (!path_of_document(e, part, element->value.v_doc.data, element->value.v_doc.data_len, v, &inner)) return false;
+    if (!path_of_document(e, part, at.data + at.value, at.next - at.value, v, &inner)) return false;
     if (!value_is_missing(&inner)) array_add(&list, &inner);
   }
   *out = array_end(&list);
@@ -184,7 +185,9 @@ static bool eval_root(const struct expression *e, struct evaluation *v, bson_val
 }
 
 static bool eval_variable(const struct expression *e, struct evaluation *v, bson_value_t *out) {
-  return path_of_value(e, 0, &v->slots[e->slot], v, out);
+  if (e->n) return path_of_value(e, 0, &v->slots[e->slot], v, out);
+  *out = v->slots[e->slot];
+  return true;
 }
 
 // Read at each evaluation: one parsed update serves many statements.
@@ -343,13 +346,14 @@ static struct expression *parse_variable(struct expr_parser *p, const char *text
 // --- objects and arrays ---
 
 static bool eval_object(const struct expression *e, struct evaluation *v, bson_value_t *out) {
-  bson_t *doc = arena_bson(v->scratch);
-  for (size_t i = 0; i < e->n; i++) {
+  struct buf *doc = expr_writer_begin(v);
+  // expr_account() rejects a document that has exceeded the limit.
+  for (size_t i = 0; i < e->n && doc->len <= EXPR_MAX_BYTES; i++) {
     bson_value_t field;
     if (!expr_spend(v, 1) || !e->args[i]->eval(e->args[i], v, &field)) return false;
-    if (!value_is_missing(&field)) doc_append_value(doc, e->names[i], &field);
+    if (!value_is_missing(&field)) writer_value(doc, e->names[i], &field);
   }
-  *out = value_doc(doc);
+  *out = expr_writer_end(doc, BSON_TYPE_DOCUMENT);
   return expr_account(v, out);
 }
 
@@ -365,18 +369,11 @@ static bool eval_array(const struct expression *e, struct evaluation *v, bson_va
   return expr_account(v, out);
 }
 
-static size_t count_fields(const bson_value_t *v) {
-  bson_iter_t it;
-  size_t n = 0;
-  for (value_iter(v, &it); bson_iter_next(&it);) n++;
-  return n;
-}
-
 static struct expression *parse_array(struct expr_parser *p, const bson_value_t *spec) {
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   bson_iter_t it;
   e->eval = eval_array;
-  e->args = arena_alloc(p->arena, count_fields(spec) * sizeof(struct expression *));
+  e->args = arena_alloc(p->arena, array_length(spec) * sizeof(struct expression *));
   for (value_iter(spec, &it); bson_iter_next(&it); e->n++) {
     e->args[e->n] = expr_parse(p, bson_iter_value(&it));
     if (!e->args[e->n]) return NULL;
@@ -387,7 +384,7 @@ static struct expression *parse_array(struct expr_parser *p, const bson_value_t 
 static struct expression *parse_object(struct expr_parser *p, const bson_value_t *spec) {
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   bson_iter_t it;
-  size_t n = count_fields(spec);
+  size_t n = array_length(spec);
   e->eval = eval_object;
   e->args = arena_alloc(p->arena, n * sizeof(struct expression *));
   e->names = arena_alloc(p->arena, n * sizeof *e->names);
@@ -412,8 +409,14 @@ static struct expression *parse_object(struct expr_parser *p, const bson_value_t
 // --- operators ---
 
 static bool eval_call(const struct expression *e, struct evaluation *v, bson_value_t *out) {
-  bson_value_t *args;
-  if (!expr_evaluate_all(e, v, &args)) return false;
+  enum { FEW = 2 };
+  bson_value_t few[FEW], *args = e->n <= FEW ? few : arena_alloc(v->scratch, e->n * sizeof *args);
+  for (size_t i = 0; i < e->n; i++) {
+    if (!expr_argument(e, i, v, &args[i])) return false;
+    bool decides = e->op->null_decides == EXPR_VARIADIC || i < (size_t)e->op->null_decides;
+    if (decides && e->args[i] && value_is_nullish(&args[i]))
+      while (++i < e->n) args[i] = value_missing();
+  }
   struct expr_call c = {v, e, args, e->n};
   return expr_spend(v, expr_work_on(args, e->n)) && e->op->call(&c, out) && expr_account(v, out);
 }
@@ -474,7 +477,7 @@ static bool check_arity(struct expr_parser *p, const struct expr_operator *op, s
 bool expr_parse_arguments(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   if (e->op->fields) return parse_named(p, e, spec);
   // One argument may stand without its array.
-  size_t n = value_is_array(spec) ? count_fields(spec) : 1;
+  size_t n = value_is_array(spec) ? array_length(spec) : 1;
   if (!check_arity(p, e->op, n)) return false;
   e->args = arena_alloc(p->arena, n * sizeof(struct expression *));
   if (!value_is_array(spec)) {
@@ -487,6 +490,16 @@ bool expr_parse_arguments(struct expr_parser *p, struct expression *e, const bso
     if (!e->args[e->n]) return false;
   }
   return true;
+}
+
+static void add_caches(struct expr_parser *p, const struct expression *e) {
+  enum { MAX_CACHES = 8 };
+  for (size_t i = 0; e->op && e->op->views && i < e->n && i < MAX_CACHES; i++) {
+    struct expression *arg = e->args[i];
+    if (e->op->views != VIEWS_ALL && i != (e->op->views == VIEWS_FIRST ? 0 : 1)) continue;
+    if (!arg->cache) arg->cache = array_cache_new(p);
+    if (expr_is_constant(arg)) array_cache_pin(arg->cache);
+  }
 }
 
 static struct expression *parse_operator(struct expr_parser *p, const char *name, const bson_value_t *spec) {
@@ -504,7 +517,9 @@ static struct expression *parse_operator(struct expr_parser *p, const char *name
   p->vars->fails_late = fails_late;
   if (!parsed || (op->commutative && !expr_gather_constants(p, e))) return NULL;
   if (op->check && !op->check(p, e)) return NULL;
-  return expr_fold(p, e);
+  e = expr_fold(p, e);
+  if (e) add_caches(p, e);
+  return e;
 }
 
 struct expression *expr_parse(struct expr_parser *p, const bson_value_t *spec) {
@@ -518,7 +533,7 @@ struct expression *expr_parse(struct expr_parser *p, const bson_value_t *spec) {
   if (!value_is_doc(spec)) return expr_constant(p->arena, value_copy(p->arena, spec));
   bson_iter_t it;
   if (!value_iter(spec, &it) || !bson_iter_next(&it) || bson_iter_key(&it)[0] != '$') return parse_object(p, spec);
-  if (count_fields(spec) != 1) {
+  if (array_length(spec) != 1) {
     error_set(p->err, 15983, "an object representing an expression must have exactly one field: %s",
               value_text(p->arena, spec));
     return NULL;
@@ -532,8 +547,10 @@ struct expression *expression_parse(struct arena *a, const bson_value_t *spec, s
                                     struct error *err) {
   struct expr_parser p = {.arena = a, .vars = vars, .err = err};
   struct bound_variable *outer = vars->innermost;
+  size_t first_slot = vars->n_slots;
   struct expression *e = expr_parse(&p, spec);
   vars->innermost = outer; // also after an error inside a binding
+  if (e && !expr_keep_invariants(&p, e, first_slot)) return NULL;
   if (e) {
     e->n_slots = vars->n_slots;
     e->budget = vars->budget;

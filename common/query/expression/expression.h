@@ -40,7 +40,7 @@ struct expression *expression_parse(struct arena *a, const bson_value_t *spec, s
                                     struct error *err);
 
 // Evaluates the expression. *out points into `doc` or `scratch`. A missing value has the type BSON_TYPE_EOD. err may be
-// NULL.
+// NULL. An expression has caches, so one evaluation of it must end before the next one begins.
 bool expression_eval(const struct expression *e, struct arena *scratch, const bson_t *doc, bson_value_t *out,
                      struct error *err);
 // Like expression_eval(), but for a document that is embedded in `root`, which is $$ROOT.

@@ -2,20 +2,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/bson/compare.h"
+#include "common/query/expression/array_select.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/sort.h"
 #include "common/query/type_names.h"
 
 static const char *name_of(const bson_value_t *v) {
   return type_name(v->value_type);
-}
-
-static size_t length_of(const bson_value_t *array) {
-  bson_iter_t it;
-  size_t n = 0;
-  for (value_iter(array, &it); bson_iter_next(&it);) n++;
-  return n;
 }
 
 // {inputs: [arrays], useLongestLength: bool, defaults: [values]}: the lists are written out, as is the boolean.
@@ -35,7 +28,7 @@ static bool parse_zip(struct expr_parser *p, struct expression *e, const bson_va
         return error_set(p->err, input ? 34461 : 34462, "%s must be an array of expressions, found %s", key,
                          name_of(v));
       }
-      *(input ? &inputs : &defaults) = length_of(v);
+      *(input ? &inputs : &defaults) = array_length(v);
     } else if (strcmp(key, "useLongestLength") == 0) {
       if (v->value_type != BSON_TYPE_BOOL) {
         return error_set(p->err, 34463, "useLongestLength must be a bool, found %s", name_of(v));
@@ -69,12 +62,12 @@ static bool call_zip(const struct expr_call *c, bson_value_t *out) {
     columns[i] = array_elements(c->v->scratch, &arrays[i], &lengths[i]);
     if (i == 0 || (longest ? lengths[i] > rows : lengths[i] < rows)) rows = lengths[i];
   }
-  struct array_builder list;
+  struct array_builder list, one;
   array_begin(&list, c->v);
+  array_begin(&one, c->v);
   for (size_t row = 0; row < rows && !c->v->stopped; row++) {
-    struct array_builder one;
     bson_value_t null = value_null();
-    array_begin(&one, c->v);
+    array_restart(&one);
     for (size_t i = 0; i < n; i++) array_add(&one, row < lengths[i] ? &columns[i][row] : fill ? &fill[i] : &null);
     bson_value_t v = array_end(&one);
     array_add(&list, &v);
@@ -88,45 +81,37 @@ static bool call_zip(const struct expr_call *c, bson_value_t *out) {
 struct sort_entry {
   const bson_value_t *v;
   struct buf key; // of documents sorted by a pattern
-  size_t at;
-  int direction; // of whole values
-  const struct collation *collation;
 };
 
 static int by_sort_key(const void *a, const void *b) {
   const struct sort_entry *x = a, *y = b;
   size_t n = x->key.len < y->key.len ? x->key.len : y->key.len;
-  int order = n ? memcmp(x->key.data, y->key.data, n) : 0;
-  if (!order && x->direction) order = value_compare_by(x->collation, x->v, y->v) * x->direction;
-  return order ? order : (x->at > y->at) - (x->at < y->at);
+  return n ? memcmp(x->key.data, y->key.data, n) : 0;
 }
 
 static bool call_sort_array(const struct expr_call *c, bson_value_t *out) {
   const bson_value_t *input = &c->args[0], *by = &c->args[1];
-  struct sort *sort = NULL;
-  int64_t direction = 0;
   *out = value_null();
   if (value_is_nullish(input)) return true;
   if (!value_is_array(input)) {
     return error_set(c->v->err, 2942504, "The input argument to $sortArray must be an array, but was of type: %s",
                      name_of(input));
   }
-  if (value_is_doc(by)) {
-    bson_t pattern;
-    doc_view(&pattern, by->value.v_doc.data, by->value.v_doc.data_len);
-    sort = sort_parse(c->v->scratch, &pattern, c->v->err);
-    if (!sort) return false;
-    sort_collate(sort, c->v->collation);
-  } else {
-    direction = value_i64(by);
+  if (!value_is_doc(by)) {
+    *out = array_select(c->v, input, (struct selection){.descending = value_i64(by) < 0, .limit = SIZE_MAX});
+    return true;
   }
+  bson_t pattern;
+  doc_view(&pattern, by->value.v_doc.data, by->value.v_doc.data_len);
+  struct sort *sort = sort_parse(c->v->scratch, &pattern, c->v->err);
+  if (!sort) return false;
+  sort_collate(sort, c->v->collation);
   size_t n;
   const bson_value_t *elements = array_elements(c->v->scratch, input, &n);
   struct sort_entry *entries = arena_zalloc(c->v->scratch, n * sizeof *entries);
   for (size_t i = 0; i < n; i++) {
-    entries[i] =
-        (struct sort_entry){.v = &elements[i], .at = i, .direction = (int)direction, .collation = c->v->collation};
-    if (sort && expr_spend(c->v, 0)) sort_element_key_append(sort, &elements[i], &entries[i].key);
+    entries[i].v = &elements[i];
+    if (expr_spend(c->v, 0)) sort_element_key_append(sort, &elements[i], &entries[i].key);
   }
   (void)expr_sort(c->v, entries, n, sizeof *entries, by_sort_key); // stopped: the list takes nothing, the call fails
   struct array_builder list;

@@ -1,5 +1,5 @@
 // Array operators.
-#include "common/bson/compare.h"
+#include "common/query/expression/array_view.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/type_names.h"
 
@@ -19,24 +19,18 @@ static bool call_size(const struct expr_call *c, bson_value_t *out) {
   if (!value_is_array(v)) {
     return error_set(c->v->err, 17124, "The argument to $size must be an array, but was of type: %s", name_of(v));
   }
-  bson_iter_t it;
-  int32_t n = 0;
-  for (value_iter(v, &it); bson_iter_next(&it);) n++;
-  *out = value_int32(n);
+  struct array_view view = array_view_of(c, 0);
+  *out = value_int32((int32_t)array_view_length(&view));
   return true;
 }
 
-// The element at `index`, counted from the end when negative; missing where there is none.
-static bson_value_t element_at(const bson_value_t *array, int64_t index) {
-  bson_iter_t it;
-  if (index < 0) {
-    for (value_iter(array, &it); bson_iter_next(&it);) index++;
-    if (index < 0) return value_missing();
-  }
-  for (value_iter(array, &it); bson_iter_next(&it);) {
-    if (index-- == 0) return *bson_iter_value(&it);
-  }
-  return value_missing();
+// Returns an element of the first argument, or a missing value. A negative index counts from the end.
+static bson_value_t element_at(const struct expr_call *c, int64_t index) {
+  // The first element needs no cache, which might compare the whole array.
+  struct array_view view = index ? array_view_of(c, 0) : (struct array_view){.array = c->args};
+  struct elements walk;
+  bson_value_t element;
+  return array_view_seek(&view, index, &walk) && array_walk_next(&walk, &element) ? element : value_missing();
 }
 
 static bool call_array_elem_at(const struct expr_call *c, bson_value_t *out) {
@@ -55,7 +49,7 @@ static bool call_array_elem_at(const struct expr_call *c, bson_value_t *out) {
     return error_set(c->v->err, 28691, "$arrayElemAt's second argument must be representable as a 32-bit integer: %s",
                      value_text(c->v->scratch, at));
   }
-  *out = element_at(array, index);
+  *out = element_at(c, index);
   return true;
 }
 
@@ -66,7 +60,7 @@ static bool end_of_array(const struct expr_call *c, int64_t index, bson_value_t 
     return error_set(c->v->err, 28689, "%s's argument must be an array, but is %s", c->e->op->name,
                      name_of(&c->args[0]));
   }
-  *out = element_at(&c->args[0], index);
+  *out = element_at(c, index);
   return true;
 }
 
@@ -99,13 +93,11 @@ static bool call_slice(const struct expr_call *c, bson_value_t *out) {
     return error_set(c->v->err, 28724, "First argument to $slice must be an array, but is of type: %s",
                      name_of(&c->args[0]));
   }
-  size_t n;
-  const bson_value_t *elements = array_elements(c->v->scratch, &c->args[0], &n);
-  int64_t first, count, size = (int64_t)n;
+  int64_t first, count;
   if (!slice_number(c, 1, &first)) return false;
   if (c->n == 2) {
     count = first < 0 ? -first : first;
-    first = first < 0 && count < size ? size - count : 0;
+    if (first > 0) first = 0;
   } else {
     if (value_is_nullish(&c->args[2])) return true;
     if (!slice_number(c, 2, &count)) return false;
@@ -113,12 +105,9 @@ static bool call_slice(const struct expr_call *c, bson_value_t *out) {
       return error_set(c->v->err, 28729, "Third argument to $slice must be positive: %s",
                        value_text(c->v->scratch, &c->args[2]));
     }
-    if (first < 0) first = -first < size ? size + first : 0;
   }
-  struct array_builder list;
-  array_begin(&list, c->v);
-  for (int64_t i = first; i < size && i - first < count; i++) array_add(&list, &elements[i]);
-  *out = array_end(&list);
+  struct array_view view = array_view_of(c, 0);
+  *out = array_view_slice(&view, first, count);
   return true;
 }
 
@@ -139,30 +128,22 @@ static bool call_concat_arrays(const struct expr_call *c, bson_value_t *out) {
   array_begin(&list, c->v);
   *out = value_null();
   for (size_t i = 0; i < c->n && !c->v->stopped; i++) {
-    bson_iter_t it;
     if (value_is_nullish(&c->args[i])) return true;
     if (!value_is_array(&c->args[i])) {
       return error_set(c->v->err, 28664, "$concatArrays only supports arrays, not %s", name_of(&c->args[i]));
     }
-    for (value_iter(&c->args[i], &it); bson_iter_next(&it);) array_add(&list, bson_iter_value(&it));
+    array_add_all(&list, &c->args[i]);
   }
   *out = array_end(&list);
   return true;
 }
 
 static bool call_in(const struct expr_call *c, bson_value_t *out) {
-  bson_iter_t it;
   if (!value_is_array(&c->args[1])) {
     return error_set(c->v->err, 40081, "$in requires an array as a second argument, found: %s", name_of(&c->args[1]));
   }
-  *out = value_bool(false);
-  if (value_is_missing(&c->args[0])) return true;
-  for (value_iter(&c->args[1], &it); bson_iter_next(&it) && expr_spend(c->v, 1);) {
-    if (value_compare_by(c->v->collation, &c->args[0], bson_iter_value(&it)) == 0) {
-      *out = value_bool(true);
-      break;
-    }
-  }
+  struct array_view view = array_view_of(c, 1);
+  *out = value_bool(array_view_find(&view, &c->args[0]) != 0);
   return true;
 }
 
@@ -198,15 +179,8 @@ static bool call_index_of_array(const struct expr_call *c, bson_value_t *out) {
                      name_of(&c->args[0]));
   }
   if (!index_limit(c, 2, "starting", 0, &from) || !index_limit(c, 3, "ending", INT64_MAX, &to)) return false;
-  bson_iter_t it;
-  int64_t i = 0;
-  *out = value_int32(-1);
-  for (value_iter(&c->args[0], &it); bson_iter_next(&it) && i < to && expr_spend(c->v, 1); i++) {
-    if (i < from || value_is_missing(&c->args[1])) continue;
-    if (value_compare_by(c->v->collation, bson_iter_value(&it), &c->args[1]) != 0) continue;
-    *out = value_number(i);
-    break;
-  }
+  struct array_view view = array_view_of(c, 0);
+  *out = value_number(array_view_position(&view, &c->args[1], from, to));
   return true;
 }
 
@@ -264,15 +238,16 @@ static bool call_reverse_array(const struct expr_call *c, bson_value_t *out) {
 
 const struct expr_operator EXPR_ARRAY[] = {
     {"$isArray", NULL, 1, 1, .call = call_is_array},
-    {"$size", NULL, 1, 1, .call = call_size},
-    {"$arrayElemAt", NULL, 2, 2, .call = call_array_elem_at},
+    {"$size", NULL, 1, 1, .call = call_size, .views = VIEWS_FIRST},
+    {"$arrayElemAt", NULL, 2, 2, .call = call_array_elem_at, .views = VIEWS_FIRST},
     {"$first", NULL, 1, 1, .call = call_first},
-    {"$last", NULL, 1, 1, .call = call_last},
-    {"$slice", NULL, 2, 3, .eval = eval_slice},
+    {"$last", NULL, 1, 1, .call = call_last, .views = VIEWS_FIRST},
+    {"$slice", NULL, 2, 3, .eval = eval_slice, .views = VIEWS_FIRST},
     {"$concatArrays", NULL, 0, EXPR_VARIADIC, .call = call_concat_arrays, .check = expr_fold_neighbours,
      .associative = true, .null_decides = EXPR_VARIADIC},
-    {"$in", NULL, 2, 2, .call = call_in},
-    {"$indexOfArray", NULL, 2, 4, .call = call_index_of_array, .null_decides = 1, .check = check_index_of_array},
+    {"$in", NULL, 2, 2, .call = call_in, .views = VIEWS_SECOND},
+    {"$indexOfArray", NULL, 2, 4, .call = call_index_of_array, .null_decides = 1, .check = check_index_of_array,
+     .views = VIEWS_FIRST},
     {"$range", NULL, 2, 3, .call = call_range},
     {"$reverseArray", NULL, 1, 1, .call = call_reverse_array},
     {NULL},

@@ -3,6 +3,8 @@
 #ifndef SHARDLET_QUERY_EXPRESSION_INTERNAL_H
 #define SHARDLET_QUERY_EXPRESSION_INTERNAL_H
 
+#include "common/base/buf.h"
+#include "common/bson/array_walk.h"
 #include "common/query/expression/expression.h"
 #include "common/query/values.h"
 
@@ -14,6 +16,8 @@ struct evaluation {
   bson_value_t *slots; // variables bound by $let, $map, $filter, $reduce, by slot number
   struct error *err;   // may be NULL
   size_t produced;     // bytes of strings, arrays and documents made so far, but for those that went again
+  size_t array_bytes;  // of all arrays that were built so far, which tells a loop when to free its intermediate values
+  size_t kept_bytes;   // of the copies of loop invariants
   struct budget *budget;
   const struct collation *collation;
   uint64_t random; // the generator of the $rand operators that have a seed; 0 = unused so far
@@ -49,6 +53,7 @@ struct expression {
   size_t n_slots;        // of the whole, at the root
   struct budget *budget; // at the root
   const struct collation *collation; // at the root
+  struct array_cache *cache;         // of an argument that its operator reads through array_view.h
 };
 
 struct expr_parser {
@@ -84,6 +89,10 @@ struct expr_operator {
   int null_decides;
   // When wrong constants are refused: while parsing, or once a document needs the value; so also those deeper within.
   enum { FAILS_AT_ONCE, FAILS_LATE, FAILS_LATE_WITHIN } fails;
+  // The arguments that the operator reads through array_view.h. Each gets a cache.
+  enum { VIEWS_NONE, VIEWS_FIRST, VIEWS_SECOND, VIEWS_ALL } views;
+  // A loop evaluates the argument `loop_body` for each element, and binds this many variables for it.
+  size_t loop_body, loop_variables;
 };
 
 const struct expr_operator *expr_operator_find(const char *name);
@@ -114,12 +123,27 @@ static inline bool expr_spend(struct evaluation *v, size_t work) {
 }
 // Sorts as qsort() does, spending.
 bool expr_sort(struct evaluation *v, void *array, size_t n, size_t size, int (*compare)(const void *a, const void *b));
-bool expr_argument(const struct expression *e, size_t i, struct evaluation *v, bson_value_t *out); // NULL: missing
-bool expr_evaluate_all(const struct expression *e, struct evaluation *v, bson_value_t **out);
+// Evaluates argument i. An argument that was not given is missing.
+static inline bool expr_argument(const struct expression *e, size_t i, struct evaluation *v, bson_value_t *out) {
+  *out = value_missing();
+  if (i >= e->n || !e->args[i]) return true;
+  // An operator can have a million arguments, and not every argument spends. Only a tick or a debt needs a look here.
+  return !v->stopped && (!budget_debt || expr_spend(v, 0)) && e->args[i]->eval(e->args[i], v, out);
+}
+// Returns the bytes of a string, a document or an array, and 0 for any other value.
+static inline size_t expr_value_bytes(const bson_value_t *v) {
+  if (value_is_string(v)) return v->value.v_utf8.len;
+  return value_is_doc(v) || value_is_array(v) ? v->value.v_doc.data_len : 0;
+}
 // Whether a text of that many bytes may be made; asked before it is built. The codes are MongoDB's: 16493, 13548.
 bool expr_text_fits(struct evaluation *v, size_t bytes);
 // Returns the units of work that a function may need to walk over its arguments.
-size_t expr_work_on(const bson_value_t *args, size_t n);
+static inline size_t expr_work_on(const bson_value_t *args, size_t n) {
+  enum { BYTES_A_UNIT = 64 };
+  size_t work = 1;
+  for (size_t i = 0; i < n; i++) work += expr_value_bytes(&args[i]) / BYTES_A_UNIT;
+  return work;
+}
 // Counts the bytes of a result. Returns false and sets v->err if they exceed the limit, or if the evaluation was stopped.
 bool expr_account(struct evaluation *v, const bson_value_t *made);
 // A number as an int64: doubles are cut off, decimals rounded to even; decimals out of range give INT64_MIN.
@@ -128,6 +152,10 @@ bool expr_is_int32(const bson_value_t *v, int64_t *out); // a number of any type
 bool expr_truthy(const bson_value_t *v);                 // null, undefined, missing, false and 0 are not
 
 bool expr_date_text(struct evaluation *v, int64_t ms, bson_value_t *out); // 2024-01-31T12:34:56.789Z
+
+// Begins a document or an array for common/bson/writer.h. Its buffer lives as long as the current v->scratch.
+struct buf *expr_writer_begin(struct evaluation *v);
+bson_value_t expr_writer_end(struct buf *bytes, bson_type_t type);
 
 // --- documents under construction: a name that is set again keeps its place ---
 struct object_builder {
@@ -148,13 +176,17 @@ void expr_merge_into(struct object_builder *merged, const bson_value_t *by); // 
 // They spend for each element; once the evaluation is stopped they take no more.
 struct array_builder {
   struct evaluation *v;
-  bson_t *doc;
+  struct buf *bytes;
   uint32_t n;
 };
 void array_begin(struct array_builder *b, struct evaluation *v);
-void array_add(struct array_builder *b, const bson_value_t *v); // a missing value is added as null
-bson_value_t array_end(struct array_builder *b);
+void array_add(struct array_builder *b, const bson_value_t *v);               // a missing value is added as null
+void array_add_element(struct array_builder *b, const struct elements *walk); // Adds the walk's current element.
+void array_add_all(struct array_builder *b, const bson_value_t *array);
+bson_value_t array_end(struct array_builder *b); // Closes the array, which then takes no more elements.
+void array_restart(struct array_builder *b); // Begins another array in the same memory, which overwrites the last one.
 
+size_t array_length(const bson_value_t *array);
 // The elements of an array value, borrowed.
 bson_value_t *array_elements(struct arena *a, const bson_value_t *array, size_t *n);
 

@@ -5,6 +5,7 @@
 #include "common/bson/doc_array.h"
 #include "common/bson/hash.h"
 #include "common/bson/path.h"
+#include "common/bson/writer.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/path_value.h"
 #include "common/query/type_names.h"
@@ -47,9 +48,9 @@ static void append_with(bson_t *to, const bson_value_t *doc, const char *name, c
 }
 
 void expr_merge_into(struct object_builder *merged, const bson_value_t *by) {
-  bson_iter_t it;
-  for (value_iter(by, &it); !merged->v->stopped && bson_iter_next(&it);)
-    object_set(merged, bson_iter_key(&it), bson_iter_value(&it));
+  bson_value_t value;
+  for (struct elements at = array_walk(by); !merged->v->stopped && array_walk_next(&at, &value);)
+    object_set(merged, elements_name(&at), &value);
 }
 
 static bool call_merge_objects(const struct expr_call *c, bson_value_t *out) {
@@ -179,14 +180,15 @@ static bool call_object_to_array(const struct expr_call *c, bson_value_t *out) {
     return error_set(c->v->err, 40390, "$objectToArray requires a document input, found: %s", name_of(&c->args[0]));
   }
   struct array_builder list;
-  bson_iter_t it;
+  bson_value_t value;
   array_begin(&list, c->v);
-  bson_t *pair = arena_bson(c->v->scratch);
-  for (value_iter(&c->args[0], &it); !c->v->stopped && bson_iter_next(&it);) {
-    bson_reinit(pair);
-    bson_append_utf8(pair, "k", 1, bson_iter_key(&it), -1);
-    doc_append_value(pair, "v", bson_iter_value(&it));
-    bson_value_t v = value_doc(pair);
+  struct buf pair __attribute__((cleanup(buf_cleanup))) = {0};
+  for (struct elements at = array_walk(&c->args[0]); !c->v->stopped && array_walk_next(&at, &value);) {
+    buf_clear(&pair);
+    (void)writer_begin(&pair);
+    writer_string(&pair, "k", elements_name(&at));
+    writer_value(&pair, "v", &value);
+    bson_value_t v = expr_writer_end(&pair, BSON_TYPE_DOCUMENT);
     array_add(&list, &v);
   }
   *out = array_end(&list);

@@ -151,6 +151,7 @@ static bool call_regex_find_all(const struct expr_call *c, bson_value_t *out) {
   *out = array_end(&list);
   if (!prepare(c, &regex, &none)) return false;
   if (none) return true;
+  array_restart(&list);
   const char *text = c->args[ARG_INPUT].value.v_utf8.str;
   size_t len = c->args[ARG_INPUT].value.v_utf8.len, at = 0, counted = 0;
   int64_t characters = 0;
@@ -159,7 +160,7 @@ static bool call_regex_find_all(const struct expr_call *c, bson_value_t *out) {
     int found = regex_search(regex, text, len, at, c->v->budget, c->v->err);
     if (found < 0) return false;
     if (found == 0) break;
-    if (!check_groups(c, regex, list.doc->len)) return false;
+    if (!check_groups(c, regex, list.bytes->len + 1)) return false;
     regex_group(regex, 0, &from, &to);
     characters += characters_between(text, counted, from);
     counted = from;

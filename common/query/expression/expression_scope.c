@@ -62,25 +62,29 @@ static bool variable_of(struct expr_parser *p, const struct named_field *as, con
 struct rounds {
   struct evaluation *v;
   struct arena *outer;
-  size_t produced; // before them
+  size_t produced;    // before them
+  size_t array_bytes; // when the intermediate values were last freed
 };
 
 enum { ROUND_BYTES = 256 * 1024 };
 
 static struct rounds rounds_begin(struct evaluation *v) {
-  struct rounds r = {v, v->scratch, v->produced};
+  struct rounds r = {v, v->scratch, v->produced, v->array_bytes};
   v->scratch = arena_new();
   return r;
 }
 
 static bool rounds_are_much(const struct rounds *r, size_t kept) {
-  return arena_bytes(r->v->scratch) + r->v->produced - r->produced > ROUND_BYTES + 4 * kept;
+  size_t limit = ROUND_BYTES + 4 * kept;
+  return arena_bytes(r->v->scratch) + r->v->produced - r->produced > limit ||
+         r->v->array_bytes - r->array_bytes > limit;
 }
 
 // Nothing of the last round is needed any more.
-static void rounds_next(const struct rounds *r) {
+static void rounds_next(struct rounds *r) {
   if (!rounds_are_much(r, 0)) return;
   arena_reset(r->v->scratch);
+  r->array_bytes = r->v->array_bytes;
   r->v->produced = r->produced;
 }
 
@@ -138,11 +142,9 @@ static bool eval_map(const struct expression *e, struct evaluation *v, bson_valu
   if (!value_is_array(&input))
     return error_set(v->err, 16883, "input to $map must be an array not %s", name_of(&input));
   struct array_builder list;
-  bson_iter_t it;
   array_begin(&list, v);
   struct rounds rounds __attribute__((cleanup(rounds_end))) = rounds_begin(v);
-  for (value_iter(&input, &it); bson_iter_next(&it); rounds_next(&rounds)) {
-    v->slots[e->slot] = *bson_iter_value(&it);
+  for (struct elements at = array_walk(&input); array_walk_next(&at, &v->slots[e->slot]); rounds_next(&rounds)) {
     if (!expr_argument(e, 1, v, &mapped)) return false;
     array_add(&list, &mapped);
   }
@@ -189,17 +191,16 @@ static bool eval_filter(const struct expression *e, struct evaluation *v, bson_v
   if (!value_is_array(&input)) {
     return error_set(v->err, 28651, "input to $filter must be an array not %s", name_of(&input));
   }
-  bson_iter_t it;
+  struct elements at = array_walk(&input);
   *out = input;
-  if (!value_iter(&input, &it) || !bson_iter_next(&it)) return true;
+  if (at.next == at.end) return true;
   if (!filter_limit(e, v, &limit)) return false;
   struct array_builder list;
   array_begin(&list, v);
   struct rounds rounds __attribute__((cleanup(rounds_end))) = rounds_begin(v);
-  for (value_iter(&input, &it); list.n < limit && bson_iter_next(&it); rounds_next(&rounds)) {
-    v->slots[e->slot] = *bson_iter_value(&it);
+  for (; list.n < limit && array_walk_next(&at, &v->slots[e->slot]); rounds_next(&rounds)) {
     if (!expr_argument(e, 1, v, &keep)) return false;
-    if (expr_truthy(&keep)) array_add(&list, bson_iter_value(&it));
+    if (expr_truthy(&keep)) array_add_element(&list, &at);
   }
   *out = array_end(&list);
   return !v->stopped;
@@ -254,10 +255,8 @@ static bool join(const struct expression *e, struct evaluation *v, const bson_va
   size_t n = 1, cap = 0;
   bson_value_t *args = arena_grow(v->scratch, NULL, 0, &cap, sizeof *args);
   args[0] = *value;
-  bson_iter_t it;
-  for (value_iter(input, &it); bson_iter_next(&it);) {
+  for (struct elements at = array_walk(input); array_walk_next(&at, &v->slots[e->slot + 1]);) {
     if (!expr_spend(v, 1)) return false;
-    v->slots[e->slot + 1] = *bson_iter_value(&it);
     for (size_t i = 1; i < body->n; i++) {
       args = arena_grow(v->scratch, args, n, &cap, sizeof *args);
       if (!expr_argument(body, i, v, &args[n++])) return false;
@@ -268,13 +267,14 @@ static bool join(const struct expression *e, struct evaluation *v, const bson_va
 }
 
 // The value outlives the rounds that made it.
-static void keep_value(const struct rounds *r, bson_value_t *value) {
+static void keep_value(struct rounds *r, bson_value_t *value) {
   size_t bytes = expr_work_on(value, 1) * 64;
   if (!rounds_are_much(r, bytes)) return;
   struct arena *fresh = arena_new();
   *value = value_copy(fresh, value);
   arena_free(r->v->scratch);
   r->v->scratch = fresh;
+  r->array_bytes = r->v->array_bytes;
   r->v->produced = r->produced + bytes;
 }
 
@@ -284,11 +284,9 @@ static bool nests_within(const bson_value_t *v) {
 }
 
 static bool reduce(const struct expression *e, struct evaluation *v, const bson_value_t *input, bson_value_t *value) {
-  bson_iter_t it;
   struct rounds rounds __attribute__((cleanup(rounds_end))) = rounds_begin(v);
-  for (value_iter(input, &it); bson_iter_next(&it);) {
+  for (struct elements at = array_walk(input); array_walk_next(&at, &v->slots[e->slot + 1]);) {
     v->slots[e->slot] = *value;
-    v->slots[e->slot + 1] = *bson_iter_value(&it);
     if (!expr_spend(v, 1) || !expr_argument(e, 2, v, value)) return false;
     // The only way for a value to nest deeper than the expression that makes it.
     if (!nests_within(value)) {
@@ -333,8 +331,8 @@ static bool parse_reduce(struct expr_parser *p, struct expression *e, const bson
 
 const struct expr_operator EXPR_SCOPE[] = {
     {"$let", NULL, 1, 1, .eval = eval_let, .parse = parse_let},
-    {"$map", NULL, 1, 1, .eval = eval_map, .parse = parse_map},
-    {"$filter", NULL, 1, 1, .eval = eval_filter, .parse = parse_filter},
-    {"$reduce", NULL, 1, 1, .eval = eval_reduce, .parse = parse_reduce},
+    {"$map", NULL, 1, 1, .eval = eval_map, .parse = parse_map, .loop_body = 1, .loop_variables = 1},
+    {"$filter", NULL, 1, 1, .eval = eval_filter, .parse = parse_filter, .loop_body = 1, .loop_variables = 1},
+    {"$reduce", NULL, 1, 1, .eval = eval_reduce, .parse = parse_reduce, .loop_body = 2, .loop_variables = 2},
     {NULL},
 };

@@ -3,6 +3,7 @@
 
 #include "common/base/memory.h"
 #include "common/bson/compare.h"
+#include "common/query/expression/array_view.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/type_names.h"
 
@@ -34,15 +35,12 @@ static void make_unique(struct evaluation *v, struct set *s) {
   s->n = n;
 }
 
-static struct set set_of(struct evaluation *v, const bson_value_t *array) {
-  struct set s = {NULL, 0};
-  bson_iter_t it;
-  size_t n = 0;
-  for (value_iter(array, &it); !v->stopped && bson_iter_next(&it);) n++;
-  s.members = arena_alloc(v->scratch, n * sizeof *s.members);
-  for (value_iter(array, &it); s.n < n && bson_iter_next(&it) && expr_spend(v, 1);)
-    s.members[s.n++] = (struct member){*bson_iter_value(&it), v->collation};
-  make_unique(v, &s);
+// Returns the elements in their order. They form a set only after make_unique().
+static struct set members_of(struct evaluation *v, const bson_value_t *array) {
+  struct set s = {arena_alloc(v->scratch, array_length(array) * sizeof *s.members), 0};
+  bson_value_t element;
+  for (struct elements at = array_walk(array); array_walk_next(&at, &element) && expr_spend(v, 1);)
+    s.members[s.n++] = (struct member){element, v->collation};
   return s;
 }
 
@@ -116,10 +114,10 @@ static bool call_set_union(const struct expr_call *c, bson_value_t *out) {
   *out = value_null();
   if (!arrays_or_null(c, 17043, &null) || null) return null;
   struct growing_set s __attribute__((cleanup(free_growing_set))) = {0};
-  bson_iter_t it;
+  bson_value_t element;
   for (size_t i = 0; i < c->n; i++) {
-    for (value_iter(&c->args[i], &it); bson_iter_next(&it);) {
-      if (!add_member(c->v, &s, bson_iter_value(&it))) return false;
+    for (struct elements at = array_walk(&c->args[i]); array_walk_next(&at, &element);) {
+      if (!add_member(c->v, &s, &element)) return false;
     }
   }
   make_unique(c->v, &s.all);
@@ -127,23 +125,36 @@ static bool call_set_union(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
+// Removes the members that argument i lacks. Of equal values, such as 1 and 1.0, the result has the earliest one of the
+// first argument.
+static void keep_common(const struct expr_call *c, size_t i, struct set *s) {
+  struct array_view view __attribute__((cleanup(array_view_free))) = array_view_of(c, i);
+  size_t n = 0;
+  for (size_t k = 0; k < s->n && expr_spend(c->v, 1); k++) {
+    size_t offset = array_view_find(&view, &s->members[k].value);
+    if (!offset) continue;
+    struct elements at = array_walk_from(view.array, offset);
+    if (i == 0) (void)array_walk_next(&at, &s->members[k].value);
+    s->members[n++] = s->members[k];
+  }
+  s->n = n;
+}
+
+// Only the shortest argument is traversed, so a long constant costs nothing once it has its hash table.
 static bool call_set_intersection(const struct expr_call *c, bson_value_t *out) {
   bool null;
   *out = value_null();
   if (!arrays_or_null(c, 17047, &null) || null) return null;
   struct set result = {NULL, 0};
-  for (size_t i = 0; i < c->n; i++) {
-    struct set s = set_of(c->v, &c->args[i]);
-    if (i == 0) {
-      result = s;
-      continue;
-    }
-    size_t n = 0;
-    for (size_t k = 0; k < result.n && expr_spend(c->v, 4); k++) {
-      if (find(&s, &result.members[k].value)) result.members[n++] = result.members[k];
-    }
-    result.n = n;
+  size_t shortest = 0;
+  for (size_t i = 1; i < c->n; i++) {
+    if (expr_value_bytes(&c->args[i]) < expr_value_bytes(&c->args[shortest])) shortest = i;
   }
+  if (c->n) result = members_of(c->v, &c->args[shortest]);
+  for (size_t i = 0; i < c->n && result.n; i++) {
+    if (i != shortest) keep_common(c, i, &result);
+  }
+  make_unique(c->v, &result);
   *out = to_array(c->v, &result);
   return true;
 }
@@ -158,25 +169,22 @@ static bool call_set_difference(const struct expr_call *c, bson_value_t *out) {
                      "both operands of $setDifference must be arrays. %s argument is of type: %s",
                      i ? "Second" : "First", name_of(&c->args[i]));
   }
-  struct set without = set_of(c->v, &c->args[1]), all = set_of(c->v, &c->args[0]);
-  bool *given = arena_zalloc(c->v->scratch, all.n);
+  struct array_view all __attribute__((cleanup(array_view_free))) = array_view_of(c, 0);
+  struct array_view without __attribute__((cleanup(array_view_free))) = array_view_of(c, 1);
   struct array_builder list;
-  bson_iter_t it;
+  bson_value_t element;
   array_begin(&list, c->v);
-  for (value_iter(&c->args[0], &it); bson_iter_next(&it) && expr_spend(c->v, 4);) {
-    const bson_value_t *v = bson_iter_value(&it);
-    const struct member *at = find(&all, v);
-    if (!at || given[at - all.members] || find(&without, v)) continue;
-    given[at - all.members] = true;
-    array_add(&list, v);
+  for (struct elements at = array_walk(all.array); array_walk_next(&at, &element) && expr_spend(c->v, 1);) {
+    if (!array_view_find(&without, &element) && array_view_find(&all, &element) == at.at) array_add_element(&list, &at);
   }
   *out = array_end(&list);
   return true;
 }
 
-static bool is_subset(struct evaluation *v, const struct set *a, const struct set *b) {
-  for (size_t i = 0; i < a->n && expr_spend(v, 4); i++) {
-    if (!find(b, &a->members[i].value)) return false;
+static bool is_subset(const bson_value_t *array, struct array_view *of) {
+  bson_value_t element;
+  for (struct elements at = array_walk(array); array_walk_next(&at, &element);) {
+    if (!array_view_find(of, &element)) return false;
   }
   return true;
 }
@@ -198,8 +206,8 @@ static bool call_set_is_subset(const struct expr_call *c, bson_value_t *out) {
   if (!subset_takes(c->v->err, c->e->extra ? 17310 : 17046, "First", &c->args[0]) ||
       !subset_takes(c->v->err, 17042, "Second", &c->args[1]))
     return false;
-  struct set a = set_of(c->v, &c->args[0]), b = set_of(c->v, &c->args[1]);
-  *out = value_bool(is_subset(c->v, &a, &b));
+  struct array_view second __attribute__((cleanup(array_view_free))) = array_view_of(c, 1);
+  *out = value_bool(is_subset(&c->args[0], &second));
   return true;
 }
 
@@ -221,12 +229,14 @@ static bool check_set_equals(struct expr_parser *p, struct expression *e) {
 
 static bool call_set_equals(const struct expr_call *c, bson_value_t *out) {
   if (!value_is_array(&c->args[0])) return not_all_arrays(c->v->err, 17044, 0, &c->args[0]);
-  struct set first = set_of(c->v, &c->args[0]);
+  struct array_view previous __attribute__((cleanup(array_view_free))) = array_view_of(c, 0);
   bool equal = true;
   for (size_t i = 1; i < c->n && equal; i++) {
     if (!value_is_array(&c->args[i])) return not_all_arrays(c->v->err, 17044, i, &c->args[i]);
-    struct set s = set_of(c->v, &c->args[i]);
-    equal = s.n == first.n && is_subset(c->v, &s, &first);
+    struct array_view current = array_view_of(c, i);
+    equal = is_subset(current.array, &previous) && is_subset(previous.array, &current);
+    array_view_free(&previous);
+    previous = current;
   }
   *out = value_bool(equal);
   return true;
@@ -234,14 +244,14 @@ static bool call_set_equals(const struct expr_call *c, bson_value_t *out) {
 
 // $allElementsTrue, $anyElementTrue: of one array.
 static bool elements_true(const struct expr_call *c, int code, bool deciding, bson_value_t *out) {
-  bson_iter_t it;
+  bson_value_t element;
   if (!value_is_array(&c->args[0])) {
     return error_set(c->v->err, code, "%s's argument must be an array, but is %s", c->e->op->name,
                      name_of(&c->args[0]));
   }
   *out = value_bool(!deciding);
-  for (value_iter(&c->args[0], &it); bson_iter_next(&it);) {
-    if (expr_truthy(bson_iter_value(&it)) == deciding) {
+  for (struct elements at = array_walk(&c->args[0]); array_walk_next(&at, &element);) {
+    if (expr_truthy(&element) == deciding) {
       *out = value_bool(deciding);
       break;
     }
@@ -261,10 +271,10 @@ const struct expr_operator EXPR_SET[] = {
     {"$setUnion", NULL, 0, EXPR_VARIADIC, .call = call_set_union, .associative = true, .null_decides = EXPR_VARIADIC,
      .commutative = true},
     {"$setIntersection", NULL, 0, EXPR_VARIADIC, .call = call_set_intersection, .null_decides = EXPR_VARIADIC,
-     .commutative = true},
-    {"$setDifference", NULL, 2, 2, .call = call_set_difference},
-    {"$setIsSubset", NULL, 2, 2, .call = call_set_is_subset, .check = check_set_is_subset},
-    {"$setEquals", NULL, 0, EXPR_VARIADIC, .call = call_set_equals, .check = check_set_equals},
+     .commutative = true, .views = VIEWS_ALL},
+    {"$setDifference", NULL, 2, 2, .call = call_set_difference, .views = VIEWS_ALL},
+    {"$setIsSubset", NULL, 2, 2, .call = call_set_is_subset, .check = check_set_is_subset, .views = VIEWS_SECOND},
+    {"$setEquals", NULL, 0, EXPR_VARIADIC, .call = call_set_equals, .check = check_set_equals, .views = VIEWS_ALL},
     {"$allElementsTrue", NULL, 1, 1, .call = call_all_elements_true},
     {"$anyElementTrue", NULL, 1, 1, .call = call_any_element_true},
     {NULL},

@@ -5,32 +5,13 @@
 
 #include "common/base/map.h"
 #include "common/base/memory.h"
+#include "common/bson/array_key.h"
+#include "common/bson/writer.h"
 #include "common/query/numbers/decimal.h"
 #include "common/query/type_names.h"
 
-// An operator can have a million arguments, and not every argument spends. Only a tick or a debt needs a look here.
-static bool check_budget(struct evaluation *v) {
-  return !v->stopped && (!budget_debt || expr_spend(v, 0));
-}
-
-bool expr_argument(const struct expression *e, size_t i, struct evaluation *v, bson_value_t *out) {
-  *out = value_missing();
-  return i >= e->n || !e->args[i] || (check_budget(v) && e->args[i]->eval(e->args[i], v, out));
-}
-
 bool expr_is_int32(const bson_value_t *v, int64_t *out) {
   return value_is_number(v) && value_is_integral(v, out) && *out >= INT32_MIN && *out <= INT32_MAX;
-}
-
-bool expr_evaluate_all(const struct expression *e, struct evaluation *v, bson_value_t **out) {
-  *out = arena_alloc(v->scratch, e->n * sizeof **out);
-  for (size_t i = 0; i < e->n; i++) {
-    if (!expr_argument(e, i, v, &(*out)[i])) return false;
-    bool decides = e->op->null_decides == EXPR_VARIADIC || i < (size_t)e->op->null_decides;
-    if (decides && e->args[i] && value_is_nullish(&(*out)[i]))
-      while (++i < e->n) (*out)[i] = value_missing();
-  }
-  return true;
 }
 
 bool expr_text_fits(struct evaluation *v, size_t bytes) {
@@ -62,25 +43,13 @@ bool expr_coerce_to_long(struct evaluation *v, const bson_value_t *from, int64_t
   return true;
 }
 
-static size_t value_bytes(const bson_value_t *v) {
-  if (value_is_string(v)) return v->value.v_utf8.len;
-  return value_is_doc(v) || value_is_array(v) ? v->value.v_doc.data_len : 0;
-}
-
 bool expr_account(struct evaluation *v, const bson_value_t *made) {
-  v->produced += value_bytes(made);
+  v->produced += expr_value_bytes(made);
   if (v->stopped || !memory_check(v->err)) {
     v->stopped = true;
     return false;
   }
   return v->produced + arena_bytes(v->scratch) <= EXPR_MAX_BYTES || out_of_memory(v);
-}
-
-size_t expr_work_on(const bson_value_t *args, size_t n) {
-  enum { BYTES_A_UNIT = 64 };
-  size_t work = 1;
-  for (size_t i = 0; i < n; i++) work += value_bytes(&args[i]) / BYTES_A_UNIT;
-  return work;
 }
 
 bool expr_sort(struct evaluation *v, void *array, size_t n, size_t size, int (*compare)(const void *a, const void *b)) {
@@ -92,36 +61,101 @@ bool expr_truthy(const bson_value_t *v) {
   return !value_is_nullish(v) && value_truthy(v);
 }
 
+static void free_bytes(void *bytes) {
+  buf_free(bytes);
+}
+
+struct buf *expr_writer_begin(struct evaluation *v) {
+  enum { TYPICAL_BYTES = 100 };
+  struct buf *bytes = arena_zalloc(v->scratch, sizeof *bytes);
+  arena_on_free(v->scratch, free_bytes, bytes);
+  (void)buf_reserve(bytes, TYPICAL_BYTES);
+  (void)writer_begin(bytes);
+  return bytes;
+}
+
+bson_value_t expr_writer_end(struct buf *bytes, bson_type_t type) {
+  writer_end(bytes, 0);
+  return value_raw(type, bytes->data, bytes->len);
+}
+
+// --- arrays under construction ---
+
 void array_begin(struct array_builder *b, struct evaluation *v) {
-  b->v = v;
-  b->doc = arena_bson(v->scratch);
-  b->n = 0;
+  *b = (struct array_builder){.v = v, .bytes = expr_writer_begin(v)};
+}
+
+// Spends for an addition of this many bytes. Returns false if the evaluation is stopped.
+static inline bool admit(const struct array_builder *b, size_t bytes) {
+  return expr_spend(b->v, 1) && (b->bytes->len + bytes < EXPR_MAX_BYTES || out_of_memory(b->v));
+}
+
+// Writes the type and the key of the next element. Returns the address of its value, which the caller must fill.
+static inline uint8_t *begin_element(struct array_builder *b, uint8_t type, size_t bytes) {
+  size_t start = b->bytes->len;
+  uint8_t *value = writer_element(b->bytes, b->n++, bytes);
+  b->bytes->data[start] = type;
+  return value;
 }
 
 void array_add(struct array_builder *b, const bson_value_t *v) {
-  char text[16];
+  char text[ARRAY_KEY_BYTES];
   const char *key;
-  if (!expr_spend(b->v, 1)) return;
-  if (b->doc->len + value_bytes(v) > EXPR_MAX_BYTES) {
-    out_of_memory(b->v);
-    return;
+  if (!admit(b, expr_value_bytes(v))) return;
+  if (v->value_type == BSON_TYPE_INT32) {
+    writer_set_u32(begin_element(b, BSON_TYPE_INT32, sizeof(int32_t)), (uint32_t)v->value.v_int32);
+  } else if (value_is_missing(v)) {
+    (void)begin_element(b, BSON_TYPE_NULL, 0);
+  } else {
+    (void)array_key(b->n++, &key, text);
+    writer_value(b->bytes, key, v);
   }
-  bson_uint32_to_string(b->n++, &key, text, sizeof text);
-  bson_value_t null = value_null();
-  doc_append_value(b->doc, key, value_is_missing(v) ? &null : v);
+}
+
+void array_add_element(struct array_builder *b, const struct elements *walk) {
+  size_t bytes = walk->next - walk->value;
+  if (admit(b, bytes)) memcpy(begin_element(b, walk->data[walk->at], bytes), walk->data + walk->value, bytes);
+}
+
+// Starts an empty builder with the bytes of an array. Returns false if the array's last key is not its position.
+static bool copy_with_keys(struct array_builder *b, const bson_value_t *array) {
+  char text[ARRAY_KEY_BYTES];
+  const char *key;
+  struct elements walk = array_walk(array);
+  size_t start = walk.next, n = array_walk_skip(&walk, SIZE_MAX);
+  if (!n || !admit(b, walk.end - start)) return true;
+  (void)array_key((uint32_t)n - 1, &key, text);
+  if (strcmp(elements_name(&walk), key) != 0) return false;
+  buf_add(b->bytes, walk.data + start, walk.end - start);
+  b->n = (uint32_t)n;
+  (void)expr_spend(b->v, n);
+  return true;
+}
+
+void array_add_all(struct array_builder *b, const bson_value_t *array) {
+  if (!b->n && copy_with_keys(b, array)) return;
+  for (struct elements walk = array_walk(array); !b->v->stopped && elements_next(&walk);) array_add_element(b, &walk);
 }
 
 bson_value_t array_end(struct array_builder *b) {
-  return value_array(b->doc);
+  b->v->array_bytes += b->bytes->len;
+  return expr_writer_end(b->bytes, BSON_TYPE_ARRAY);
+}
+
+void array_restart(struct array_builder *b) {
+  b->bytes->len = b->n = 0;
+  (void)writer_begin(b->bytes);
+}
+
+size_t array_length(const bson_value_t *array) {
+  struct elements walk = array_walk(array);
+  return array_walk_skip(&walk, SIZE_MAX);
 }
 
 bson_value_t *array_elements(struct arena *a, const bson_value_t *array, size_t *n) {
-  bson_iter_t it;
+  bson_value_t *out = arena_alloc(a, array_length(array) * sizeof *out);
   *n = 0;
-  for (value_iter(array, &it); bson_iter_next(&it);) (*n)++;
-  bson_value_t *out = arena_alloc(a, *n * sizeof *out);
-  size_t i = 0;
-  for (value_iter(array, &it); bson_iter_next(&it);) out[i++] = *bson_iter_value(&it);
+  for (struct elements walk = array_walk(array); array_walk_next(&walk, &out[*n]);) (*n)++;
   return out;
 }
 
@@ -170,13 +204,13 @@ void object_set(struct object_builder *b, const char *name, const bson_value_t *
 }
 
 bson_value_t object_end(struct object_builder *b) {
-  bson_t *doc = arena_bson(b->v->scratch);
+  struct buf *doc = expr_writer_begin(b->v);
   for (size_t i = 0; i < b->n && expr_spend(b->v, 1); i++) {
-    if (doc->len + value_bytes(&b->fields[i].value) > EXPR_MAX_BYTES) {
+    if (doc->len + expr_value_bytes(&b->fields[i].value) > EXPR_MAX_BYTES) {
       out_of_memory(b->v);
       break;
     }
-    doc_append_value(doc, b->fields[i].name, &b->fields[i].value);
+    writer_value(doc, b->fields[i].name, &b->fields[i].value);
   }
-  return value_doc(doc);
+  return expr_writer_end(doc, BSON_TYPE_DOCUMENT);
 }

@@ -2,8 +2,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bson/array_key.h"
+#include "common/bson/array_walk.h"
 #include "common/bson/compare.h"
 #include "common/bson/key.h"
+#include "common/bson/writer.h"
 #include "common/query/match/match_internal.h"
 #include "common/query/type_names.h"
 #include "common/query/update/update_internal.h"
@@ -42,15 +45,22 @@ static struct list list_of(struct arena *a, struct budget *b, const bson_value_t
   return l;
 }
 
+static void free_bytes(void *bytes) {
+  buf_free(bytes);
+}
+
 static bson_value_t list_value(const struct list *l, struct budget *b) {
-  bson_t *doc = arena_bson(l->arena);
+  struct buf *bytes = arena_zalloc(l->arena, sizeof *bytes);
+  arena_on_free(l->arena, free_bytes, bytes);
+  size_t start = writer_begin(bytes);
   for (size_t i = 0; i < l->n && budget_check(b, NULL); i++) {
-    char text[16];
+    char text[ARRAY_KEY_BYTES];
     const char *key;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    doc_append_value(doc, key, &l->values[i]);
+    (void)array_key((uint32_t)i, &key, text);
+    writer_value(bytes, key, &l->values[i]);
   }
-  return value_array(doc);
+  writer_end(bytes, start);
+  return value_raw(BSON_TYPE_ARRAY, bytes->data, bytes->len);
 }
 
 static bool not_an_array(const struct update_leaf *l, struct update_run *r, const bson_value_t *old) {
@@ -338,12 +348,12 @@ static bool keep_if(const struct update_leaf *l, struct update_run *r, const bso
   if (value_is_missing(old)) return true;
   if (!value_is_array(old)) return error_set(r->err, ERR_BadValue, "Cannot apply $pull to a non-array value");
   struct list kept = {.arena = r->arena};
-  bson_iter_t it;
-  for (value_iter(old, &it); bson_iter_next(&it);) {
+  bson_value_t element;
+  for (struct elements at = array_walk(old); array_walk_next(&at, &element);) {
     if (!budget_spend(r->budget, 1, r->err)) return false;
-    if (!goes(l, among, bson_iter_value(&it))) list_add(&kept, bson_iter_value(&it));
+    if (!goes(l, among, &element)) list_add(&kept, &element);
     // Until its next test, a match still reports the interruption of an earlier evaluation of this update.
-    if (is_tested(l, bson_iter_value(&it)) && !match_ok(l->match, r->err)) return false;
+    if (is_tested(l, &element) && !match_ok(l->match, r->err)) return false;
   }
   *out = list_value(&kept, r->budget);
   return true;

@@ -25,7 +25,7 @@ test('the slow query: in the log, in the profiler, and gone with an index', asyn
 });
 
 test('the slow query that runs still: found by its application, and ended', async () => {
-  const ended = fails(orders.findOne({ $expr: { $lt: [{ $sum: { $range: ['$_id', 500000] } }, 0] } }), 11601);
+  const ended = fails(orders.findOne({ $expr: { $lt: [{ $sum: { $range: ['$_id', 2000000] } }, 0] } }), 11601);
   const op = await until(() => running({ appName: 'shop', op: 'query', shard: 'sh2', numYields: { $gt: 0 } }));
   has(op, { ns: 'shop.c', planSummary: 'COLLSCAN', waitingForLock: false });
   assert.match(op.clientMetadata.mongos.client, /^127.0.0.1:/);

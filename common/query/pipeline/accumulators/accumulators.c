@@ -4,9 +4,9 @@
 #include <math.h>
 #include <string.h>
 
-#include "common/base/map.h"
+#include "common/bson/array_key.h"
 #include "common/bson/compare.h"
-#include "common/bson/key.h"
+#include "common/bson/element_set.h"
 #include "common/query/expression/expression_internal.h"
 #include "common/query/numbers/decimal.h"
 
@@ -111,9 +111,9 @@ static bool add_last(struct accumulator *a, const bson_value_t *v, struct error 
 // --- $push, $addToSet ---
 
 static void append(struct accumulator *a, const bson_value_t *v) {
-  char text[16];
+  char text[ARRAY_KEY_BYTES];
   const char *key;
-  bson_uint32_to_string(a->n++, &key, text, sizeof text);
+  (void)array_key(a->n++, &key, text);
   doc_append_value(a->list, key, v);
   a->bytes = a->list->len;
 }
@@ -123,14 +123,34 @@ static bool add_push(struct accumulator *a, const bson_value_t *v, struct error 
   return true;
 }
 
+static void free_seen(void *set) {
+  element_set_free(set);
+}
+
+// Returns true if the list lacks the value. The caller must then append it.
+static bool claim_value(struct accumulator *a, const bson_value_t *v) {
+  enum { FEW = 4 }; // most groups are small, and they need no hash table
+  bson_value_t list = value_array(a->list), element;
+  struct elements at = array_walk(&list);
+  if (a->n < FEW) {
+    while (array_walk_next(&at, &element)) {
+      if (value_compare_by(a->collation, &element, v) == 0) return false;
+    }
+    return true;
+  }
+  if (!a->seen) {
+    a->seen = arena_zalloc(a->arena, sizeof *a->seen);
+    arena_on_free(a->arena, free_seen, a->seen);
+    while (array_walk_next(&at, &element)) (void)element_set_add(a->seen, a->collation, &list, &element, at.at);
+  }
+  return element_set_add(a->seen, a->collation, &list, v, at.end);
+}
+
 static bool add_to_set(struct accumulator *a, const bson_value_t *v, struct error *err) {
-  __attribute__((cleanup(buf_cleanup))) struct buf key = {0};
-  if (value_is_missing(v)) return true;
-  key_append_by(a->collation, &key, v, false);
-  if (map_get(a->seen, key.data, key.len)) return true;
-  map_put(a->seen, key.data, key.len, a);
+  enum { SLOT_BYTES = 64 }; // the most that the hash table needs for an element
+  if (value_is_missing(v) || !claim_value(a, v)) return true;
   append(a, v);
-  a->bytes = a->list->len + map_count(a->seen) * (key.len + 64);
+  a->bytes = 2 * (size_t)a->list->len + (size_t)a->n * SLOT_BYTES; // the list's buffer grows by doubling
   return true;
 }
 
@@ -258,14 +278,7 @@ const struct accumulator_type *accumulator_find(const char *name) {
   return NULL;
 }
 
-static void free_seen(void *map) {
-  map_free(map, NULL);
-}
-
 void accumulator_init(struct accumulator *a, const struct accumulator_type *type, struct arena *arena) {
   *a = (struct accumulator){.type = type, .arena = arena};
   if (type->result == result_list || type->result == result_merge_objects) a->list = arena_bson(arena);
-  if (type->add != add_to_set) return;
-  a->seen = map_new();
-  arena_on_free(arena, free_seen, a->seen);
 }

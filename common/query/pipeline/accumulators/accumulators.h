@@ -9,7 +9,6 @@
 #include "common/query/values.h"
 
 struct collation;
-struct map;
 struct accumulator_type;
 struct accumulator_parser;
 
@@ -48,7 +47,7 @@ struct accumulator {
   bson_t *list;  // $push, $addToSet; $mergeObjects: fields, some of them repeated
   size_t joined; // $mergeObjects: the list's length when none was
   uint32_t n;
-  struct map *seen; // $addToSet: by encoded value
+  struct element_set *seen; // $addToSet: the elements of `list`; NULL while there are few
   bool any;
   size_t bytes; // memory held, roughly
 };
@@ -106,11 +105,10 @@ static inline void accumulator_hold(struct accumulator *a, const bson_value_t *v
     a->held.holder = arena_bson(a->arena);
   else
     bson_reinit(a->held.holder);
-  bson_iter_t it;
   doc_append_value(a->held.holder, "", v);
   a->bytes = a->held.holder->len;
   a->any = true;
-  if (bson_iter_init(&it, a->held.holder) && bson_iter_next(&it)) a->held.value = *bson_iter_value(&it);
+  (void)doc_value(a->held.holder, "", &a->held.value);
 }
 
 // Arguments of $median and $percentile, as the expressions have them too. $percentile's `p` goes into *out.

@@ -41,15 +41,15 @@ static void result_single(struct accumulator *a, struct arena *scratch, bson_val
 }
 
 static void keep_first(struct accumulator *a, int64_t n) {
-  a->ranking = ranking_new(a->arena, (size_t)n, KEEP_FIRST);
+  a->ranking = ranking_new(a->arena, (size_t)n, KEEP_FIRST, NULL);
 }
 
 static void keep_last(struct accumulator *a, int64_t n) {
-  a->ranking = ranking_new(a->arena, (size_t)n, KEEP_LAST);
+  a->ranking = ranking_new(a->arena, (size_t)n, KEEP_LAST, NULL);
 }
 
 static void keep_latest(struct accumulator *a, int64_t n) {
-  a->ranking = ranking_new(a->arena, (size_t)n, KEEP_LATEST);
+  a->ranking = ranking_new(a->arena, (size_t)n, KEEP_LATEST, NULL);
 }
 
 static bool add_ranked(struct accumulator *a, struct buf *key, const bson_value_t *v) {
@@ -79,19 +79,16 @@ static bool add_arrival(struct accumulator *a, const bson_value_t *v, struct err
 
 // --- $minN, $maxN: by value ---
 
-static bool add_value(struct accumulator *a, const bson_value_t *v, bool descending) {
-  struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  if (value_is_nullish(v)) return true;
-  key_append_by(a->collation, &key, v, descending);
-  return add_ranked(a, &key, v);
+static void keep_least(struct accumulator *a, int64_t n) {
+  a->ranking = ranking_new(a->arena, (size_t)n, KEEP_LEAST, a->collation);
 }
 
-static bool add_least(struct accumulator *a, const bson_value_t *v, struct error *err) {
-  return add_value(a, v, false);
+static void keep_greatest(struct accumulator *a, int64_t n) {
+  a->ranking = ranking_new(a->arena, (size_t)n, KEEP_GREATEST, a->collation);
 }
 
-static bool add_greatest(struct accumulator *a, const bson_value_t *v, struct error *err) {
-  return add_value(a, v, true);
+static bool add_value(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  return value_is_nullish(v) || add_arrival(a, v, err);
 }
 
 // --- $median, $percentile ---
@@ -262,8 +259,8 @@ const struct accumulator_type ACCUMULATORS_RANKING[] = {
     {"$bottomN", add_sorted, merge_ranking, result_ranking, partial_ranking, parse_sorted, keep_last, "output"},
     {"$firstN", add_arrival, merge_ranking, result_ranking, partial_ranking, parse_several, keep_first, "input"},
     {"$lastN", add_arrival, merge_ranking, result_ranking, partial_ranking, parse_several, keep_latest, "input"},
-    {"$minN", add_least, merge_ranking, result_ranking, partial_ranking, parse_several, keep_first, "input"},
-    {"$maxN", add_greatest, merge_ranking, result_ranking, partial_ranking, parse_several, keep_first, "input"},
+    {"$minN", add_value, merge_ranking, result_ranking, partial_ranking, parse_several, keep_least, "input"},
+    {"$maxN", add_value, merge_ranking, result_ranking, partial_ranking, parse_several, keep_greatest, "input"},
     {"$median", add_quantile, merge_quantiles, result_median, partial_quantiles, parse_quantiles, begin_quantiles,
      "input"},
     {"$percentile", add_quantile, merge_quantiles, result_percentile, partial_quantiles, parse_quantiles,

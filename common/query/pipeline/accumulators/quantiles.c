@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/base/memory.h"
 #include "common/bson/doc_array.h"
 #include "common/query/values.h"
 
@@ -21,6 +22,7 @@ struct quantiles {
   size_t n, cap;
   size_t sorted; // so many of them, the first ones
   double total;
+  unsigned selections; // the quantiles that were found without sorting
 };
 
 static void free_quantiles(void *arg) {
@@ -96,10 +98,48 @@ bool quantiles_any(const struct quantiles *q) {
   return q->n > 0;
 }
 
+// Finds the number with this rank by quickselect, in linear time. Returns false if the caller must sort instead.
+static bool select_rank(const struct quantiles *q, size_t rank, double *out) {
+  enum { MAX_ROUNDS = 40 }; // bounds the work if the pivots are bad
+  size_t n = q->n;
+  double *memory = memory_resize(NULL, 2 * n * sizeof *memory), *numbers = memory, *spare = memory + n;
+  bool found = false;
+  for (size_t i = 0; i < n; i++) numbers[i] = q->points[i].x;
+  for (int round = 0; n && !found && round < MAX_ROUNDS; round++) {
+    double pivot = *out = numbers[n / 2], *lower = numbers, *higher = spare;
+    size_t below = 0, above = 0;
+    for (size_t i = 0; i < n; i++) { // has no branch, because the processor could not predict it
+      double x = lower[below] = higher[above] = numbers[i];
+      below += x < pivot;
+      above += x > pivot;
+    }
+    found = rank >= below && rank < n - above;
+    if (rank < below) {
+      n = below;
+    } else if (!found) {
+      rank -= n - above;
+      n = above;
+      numbers = higher;
+      spare = lower;
+    }
+  }
+  memory_free(memory);
+  return found && *out != 0; // only the sort decides between 0 and -0
+}
+
+double quantiles_rank(double count, double p) {
+  return fmin(fmax(ceil(count * p) - 1, 0), count - 1);
+}
+
 double quantiles_at(struct quantiles *q, double p) {
-  double rank = fmin(fmax(ceil(q->total * p) - 1, 0), q->total - 1), before = 0;
+  enum { MAX_SELECTIONS = 8 }; // one sort is cheaper than more of them
+  double rank = quantiles_rank(q->total, p), before = 0, selected = 0;
+  bool is_exact = q->total == (double)q->n;
+  if (is_exact && !q->sorted && q->selections++ < MAX_SELECTIONS && select_rank(q, (size_t)rank, &selected))
+    return selected;
   size_t i = 0;
   sort_points(q);
+  if (is_exact) return q->points[(size_t)rank].x;
   for (; i + 1 < q->n && before + q->points[i].weight <= rank; i++) before += q->points[i].weight;
   const struct point *at = &q->points[i];
   // A point stands in the middle of those it was made of; between two of them the way is straight.

@@ -5,7 +5,10 @@
 #include <string.h>
 
 #include "common/base/heap.h"
+#include "common/bson/array_walk.h"
+#include "common/bson/compare.h"
 #include "common/bson/doc_array.h"
+#include "common/bson/writer.h"
 #include "common/query/values.h"
 
 struct ranked {
@@ -17,6 +20,7 @@ struct ranked {
 struct ranking {
   size_t limit;
   enum ranking_end end;
+  const struct collation *collation;
   struct ranked *heap;
   size_t n, cap, bytes;
   uint64_t arrivals;
@@ -28,17 +32,37 @@ static void free_ranking(void *arg) {
   free(r->heap);
 }
 
-struct ranking *ranking_new(struct arena *a, size_t n, enum ranking_end end) {
+struct ranking *ranking_new(struct arena *a, size_t n, enum ranking_end end, const struct collation *c) {
   struct ranking *r = arena_zalloc(a, sizeof *r);
   r->limit = n;
   r->end = end;
+  r->collation = c;
   arena_on_free(a, free_ranking, r);
   return r;
 }
 
-static int by_key(const void *a, const void *b) {
+static bson_value_t value_of(const struct ranked *x) {
+  struct elements at = elements_in(x->bytes + x->key_len, x->len - x->key_len);
+  bson_value_t v;
+  return array_walk_next(&at, &v) ? v : value_missing();
+}
+
+static bool ranks_values(const struct ranking *r) {
+  return r->end == KEEP_LEAST || r->end == KEEP_GREATEST;
+}
+
+static int compare_values(const struct ranking *r, bson_value_t x, bson_value_t y) {
+  return r->end == KEEP_LEAST ? value_compare_by(r->collation, &x, &y) : value_compare_by(r->collation, &y, &x);
+}
+
+static int compare_ranks(const struct ranking *r, const struct ranked *x, const struct ranked *y) {
+  if (ranks_values(r)) return compare_values(r, value_of(x), value_of(y));
+  return key_compare((struct key){x->bytes, x->key_len}, (struct key){y->bytes, y->key_len});
+}
+
+static int by_rank(const void *a, const void *b, void *ranking) {
   const struct ranked *x = a, *y = b;
-  int order = key_compare((struct key){x->bytes, x->key_len}, (struct key){y->bytes, y->key_len});
+  int order = compare_ranks(ranking, x, y);
   return order ? order : (x->arrival > y->arrival) - (x->arrival < y->arrival);
 }
 
@@ -47,9 +71,9 @@ static inline bool goes_first(const void *a, const void *b, const void *ranking)
   const struct ranked *x = a, *y = b;
   const struct ranking *r = ranking;
   if (r->end == KEEP_LATEST) return x->arrival < y->arrival;
-  int order = key_compare((struct key){x->bytes, x->key_len}, (struct key){y->bytes, y->key_len});
+  int order = compare_ranks(ranking, x, y);
   if (order == 0) return x->arrival > y->arrival;
-  return r->end == KEEP_FIRST ? order > 0 : order < 0;
+  return r->end == KEEP_LAST ? order < 0 : order > 0;
 }
 
 HEAP_INLINE struct heap_type heap_type_of(const struct ranking *r) {
@@ -59,14 +83,15 @@ HEAP_INLINE struct heap_type heap_type_of(const struct ranking *r) {
 void ranking_add(struct ranking *r, struct key key, const bson_value_t *v) {
   struct ranked new = {.bytes = (uint8_t *)key.data, .key_len = key.len, .arrival = r->arrivals++};
   bool full = r->n == r->limit;
-  if (full && !goes_first(&r->heap[0], &new, r)) return;
-  bson_t doc = BSON_INITIALIZER;
-  doc_append_value(&doc, "", v);
+  if (full && !(ranks_values(r) ? compare_values(r, *v, value_of(r->heap)) < 0 : goes_first(r->heap, &new, r))) return;
+  struct buf doc __attribute__((cleanup(buf_cleanup))) = {0};
+  size_t start = writer_begin(&doc);
+  writer_value(&doc, "", v);
+  writer_end(&doc, start);
   new.len = key.len + doc.len;
   new.bytes = object_new(new.len);
   if (key.len) memcpy(new.bytes, key.data, key.len);
-  memcpy(new.bytes + key.len, bson_get_data(&doc), doc.len);
-  bson_destroy(&doc);
+  memcpy(new.bytes + key.len, doc.data, doc.len);
   r->bytes += new.len;
   if (full) {
     r->bytes -= r->heap[0].len;
@@ -78,17 +103,17 @@ void ranking_add(struct ranking *r, struct key key, const bson_value_t *v) {
   heap_push(heap_type_of(r), r->heap, &r->n, &new);
 }
 
+size_t ranking_limit(const struct ranking *r) {
+  return r->limit;
+}
+
 size_t ranking_bytes(const struct ranking *r) {
   return r->bytes + r->cap * sizeof *r->heap;
 }
 
-static bool value_of(const struct ranked *x, bson_iter_t *it) {
-  return bson_iter_init_from_data(it, x->bytes + x->key_len, x->len - x->key_len) && bson_iter_next(it);
-}
-
 // In order; it is a heap again afterwards, as values may follow (a window gives its result after each).
 static void sort_heap(struct ranking *r, struct budget *b) {
-  (void)budget_sort(b, r->heap, r->n, sizeof *r->heap, by_key, NULL);
+  (void)budget_sort_by(b, r->heap, r->n, sizeof *r->heap, by_rank, r, NULL);
 }
 
 static void make_heap(struct ranking *r, struct budget *b) {
@@ -101,11 +126,7 @@ static void make_heap(struct ranking *r, struct budget *b) {
 void ranking_values(struct ranking *r, struct budget *b, bson_t *array) {
   struct bson_array list = {.bson = array};
   sort_heap(r, b);
-  for (size_t i = 0; i < r->n && budget_check(b, NULL); i++) {
-    bson_iter_t it;
-    const char *key = bson_array_next_key(&list);
-    if (value_of(&r->heap[i], &it)) doc_append_iter(array, key, &it);
-  }
+  for (size_t i = 0; i < r->n && budget_check(b, NULL); i++) bson_array_add_value(&list, value_of(&r->heap[i]));
   make_heap(r, b);
 }
 
@@ -113,11 +134,17 @@ void ranking_save(struct ranking *r, struct budget *b, bson_t *array) {
   struct bson_array list = {.bson = array};
   sort_heap(r, b);
   for (size_t i = 0; i < r->n && budget_check(b, NULL); i++) {
-    bson_iter_t it;
+    struct buf encoded __attribute__((cleanup(buf_cleanup))) = {0};
+    struct key key = {r->heap[i].bytes, r->heap[i].key_len};
+    bson_value_t v = value_of(&r->heap[i]);
+    if (ranks_values(r)) { // routers before 0.9.0 merge by the keys
+      key_append_by(r->collation, &encoded, &v, r->end == KEEP_GREATEST);
+      key = (struct key){encoded.data, encoded.len};
+    }
     bson_t pair;
     bson_array_begin_doc(&list, &pair);
-    bson_append_binary(&pair, "k", -1, BSON_SUBTYPE_BINARY, r->heap[i].bytes, (uint32_t)r->heap[i].key_len);
-    if (value_of(&r->heap[i], &it)) doc_append_iter(&pair, "v", &it);
+    bson_append_binary(&pair, "k", -1, BSON_SUBTYPE_BINARY, key.data, (uint32_t)key.len);
+    doc_append_value(&pair, "v", &v);
     bson_array_end_doc(&list, &pair);
   }
   make_heap(r, b);

@@ -10,14 +10,16 @@
 #include "common/bson/key.h"
 
 // KEEP_LATEST: those that came last, whatever their keys.
-enum ranking_end { KEEP_FIRST, KEEP_LAST, KEEP_LATEST };
+// KEEP_LEAST and KEEP_GREATEST ignore the keys and compare the values, which saves encoding large values.
+enum ranking_end { KEEP_FIRST, KEEP_LAST, KEEP_LATEST, KEEP_LEAST, KEEP_GREATEST };
 
 struct ranking;
 
 // Belongs to the arena. Of equal keys the one that came earlier is first, and is kept rather than a later one.
-struct ranking *ranking_new(struct arena *a, size_t n, enum ranking_end end);
+struct ranking *ranking_new(struct arena *a, size_t n, enum ranking_end end, const struct collation *c);
 void ranking_add(struct ranking *r, struct key key, const bson_value_t *v); // copies both
 size_t ranking_bytes(const struct ranking *r);
+size_t ranking_limit(const struct ranking *r); // Returns the n of ranking_new().
 
 // The values in order. Interrupted by the budget, in any: whoever asked ends then.
 void ranking_values(struct ranking *r, struct budget *b, bson_t *array);

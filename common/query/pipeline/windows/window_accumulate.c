@@ -4,11 +4,15 @@
 // anew for each document while it is short. For longer ones the results of everything from each document up to a
 // middle are kept, and joined with what has come behind the middle: each document is taken in twice, however long the
 // window is. That needs results that are small and do not depend on the order.
+// The other accumulators read only the rows that determine their result, which are at one end of the window or are
+// selected by sorted_window.h.
 #include <string.h>
 
+#include "common/query/pipeline/accumulators/ranking.h"
+#include "common/query/pipeline/windows/sorted_window.h"
 #include "common/query/pipeline/windows/window.h"
 
-enum { SHORT = 32 };
+enum { SHORT = 32, SHORT_TO_SORT = 6 };
 
 struct sliding {
   const struct window_rows *rows;
@@ -19,7 +23,9 @@ struct sliding {
   struct arena *scratch; // of a row
   struct column *before; // its last value is the result of start to the middle, the one before that of start + 1...
   size_t start, middle, end;
-  struct accumulator behind; // of middle to end
+  struct accumulator behind;                  // of middle to end
+  struct sorted_window *sorted;               // NULL if the rows are not kept in order
+  enum { WHOLE, FIRST_ROWS, LAST_ROWS } part; // of the window that determines the result
   struct error *err;
 };
 
@@ -88,11 +94,35 @@ static bool give(const struct sliding *x, struct accumulator *a) {
   return column_add(x->out, v);
 }
 
+static size_t kept_values(const struct accumulator *a) {
+  return a->ranking ? ranking_limit(a->ranking) : 1;
+}
+
 static bool run_short(struct sliding *x, struct window_range w) {
   struct accumulator a;
   if (!begin(&a, x->call, x->scratch, x->err)) return false;
+  if (x->part == FIRST_ROWS && w.to - w.from > kept_values(&a)) w.to = w.from + kept_values(&a);
+  if (x->part == LAST_ROWS && w.to - w.from > kept_values(&a)) w.from = w.to - kept_values(&a);
   for (size_t i = w.from; i < w.to; i++) {
     if (!take(x, &a, i)) return false;
+  }
+  return give(x, &a);
+}
+
+static bool run_sorted(struct sliding *x, struct window_range w) {
+  struct accumulator a;
+  bson_value_t v;
+  size_t n;
+  if (!sorted_window_move(x->sorted, w)) {
+    x->sorted = NULL;
+    arena_reset(x->block);
+    return run_short(x, w);
+  }
+  if (sorted_window_quantiles(x->sorted, x->scratch, &v)) return column_add(x->out, v);
+  if (!begin(&a, x->call, x->scratch, x->err)) return false;
+  const size_t *rows = sorted_window_select(x->sorted, kept_values(&a), x->scratch, &n);
+  for (size_t i = 0; i < n; i++) {
+    if (!take(x, &a, rows[i])) return false;
   }
   return give(x, &a);
 }
@@ -136,10 +166,10 @@ static bool joins_in_any_order(const char *name) {
   return false;
 }
 
-static bool has_long_window(const struct sliding *x) {
+static bool has_window_above(const struct sliding *x, size_t length) {
   for (size_t i = 0; i < x->rows->n && budget_spend(x->rows->budget, 1, NULL); i++) {
     struct window_range w = window_range_at(&x->ranges, i);
-    if (w.to - w.from > SHORT) return true;
+    if (w.to - w.from > length) return true;
   }
   return false;
 }
@@ -153,10 +183,21 @@ bool window_run_accumulator(const struct window_rows *rows, const struct window_
   x.inputs = window_evaluate(rows, f->call.input, value_missing(), err);
   if (!x.inputs) return false;
   if (f->bounds.lower.kind == BOUND_UNBOUNDED) return run_growing(&x);
-  if (joins_in_any_order(f->call.type->name) && has_long_window(&x)) x.before = column_new(rows->columns);
+  const char *name = f->call.type->name;
+  if (joins_in_any_order(name)) {
+    if (has_window_above(&x, SHORT)) x.before = column_new(rows->columns);
+  } else if (!strcmp(name, "$first") || !strcmp(name, "$firstN")) {
+    x.part = FIRST_ROWS;
+  } else if (!strcmp(name, "$last") || !strcmp(name, "$lastN")) {
+    x.part = LAST_ROWS;
+  } else if (f->call.sort || has_window_above(&x, SHORT_TO_SORT)) {
+    x.sorted = sorted_window_new(block, rows, x.call, x.inputs);
+  }
   for (size_t i = 0; i < rows->n; i++) {
     arena_reset(scratch);
-    if (!(x.before ? run_long : run_short)(&x, window_range_at(&x.ranges, i))) return false;
+    struct window_range w = window_range_at(&x.ranges, i);
+    bool ok = x.before ? run_long(&x, w) : x.sorted ? run_sorted(&x, w) : run_short(&x, w);
+    if (!ok || !budget_check(rows->budget, err)) return false;
   }
   return true;
 }

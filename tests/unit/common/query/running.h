@@ -6,7 +6,7 @@
 
 #include "common/query/pipeline/pipeline.h"
 
-static struct pipeline *parse(struct arena *a, const bson_t *stages, bool optimize) {
+static inline struct pipeline *parse(struct arena *a, const bson_t *stages, bool optimize) {
   struct error err = {0};
   struct pipeline *p = pipeline_parse(a, stages, variables_new(a, NULL, 1, NULL), &err);
   if (!p || (optimize && !pipeline_optimize(p, (struct optimize_options){0}, &err)))

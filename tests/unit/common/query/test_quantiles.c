@@ -50,7 +50,7 @@ static void equal_numbers(void **state) {
 
 static void ranked(enum ranking_end end, uint32_t first, uint32_t last) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  struct ranking *r = ranking_new(a, 10, end);
+  struct ranking *r = ranking_new(a, 10, end, NULL);
   bson_t *out = arena_bson(a);
   for (uint32_t i = 0; i < MANY; i++) {
     struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
