@@ -2,12 +2,12 @@
 #include <string.h>
 
 #include "common/base/log.h"
-#include "common/bson/doc.h"
 #include "common/net/remote/cluster_id.h"
 #include "common/repl/retire.h"
 #include "common/service/daemon.h"
 #include "common/store/change.h"
 #include "common/node/users/initial_root.h"
+#include "common/store/change_reader.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/settings.h"
 #include "configsvr/catalog/setup.h"

@@ -13,6 +13,7 @@
 #include "common/service/daemon.h"
 #include "common/store/change.h"
 #include "common/node/users/initial_root.h"
+#include "common/store/change_reader.h"
 #include "shardd/background.h"
 #include "shardd/change_log.h"
 #include "shardd/consistency/consistency.h"
@@ -145,10 +146,10 @@ static void coordinator_changed(struct shard *sh, const bson_value_t *id) {
 
 static bool change_applied(void *ctx, const struct change *c) {
   struct applying *a = ctx;
-  bool put = !strcmp(c->kind, "p");
-  if (!strcmp(c->kind, "drop")) range_deleter_wake(a->sh->deleter); // its deletions end with it
-  if (!put && !strcmp(c->kind, "shardkey")) range_deleter_reread(a->sh->deleter);
-  if (!put && strcmp(c->kind, "d") != 0) return true;
+  bool put = c->kind == CHANGE_PUT;
+  if (c->kind == CHANGE_DROP) range_deleter_wake(a->sh->deleter); // its deletions end with it
+  if (c->kind == CHANGE_SHARD_KEY) range_deleter_reread(a->sh->deleter);
+  if (!change_kind_is_write(c->kind)) return true;
   struct collection *coll = collection_of(a, c->uuid);
   struct migration_recipient *r = a->sh->migrations->recipient;
   if (coll && r && put) recipient_put_applied(r, coll, c);

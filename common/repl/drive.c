@@ -5,8 +5,6 @@
 // takes no longer than a slice; a fiber goes on with the rest (replay after a start, a member that catches up).
 #include <stdlib.h>
 
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"
@@ -23,6 +21,7 @@
 #include "common/repl/consensus/transport.h"
 #include "common/service/faults/faults.h"
 #include "common/store/backpressure.h"
+#include "common/store/change_reader.h"
 #include "common/store/entry_cost.h"
 #include "common/store/lookahead.h"
 
@@ -116,7 +115,7 @@ static void apply_document(struct repl *r, uint64_t index, const struct entry *e
 }
 
 static bool note_change(void *changes, const struct change *c) {
-  *(bool *)changes = strcmp(c->kind, "noop") != 0;
+  *(bool *)changes = c->kind != CHANGE_NOOP;
   return !*(bool *)changes;
 }
 

@@ -3,7 +3,6 @@
 // Each database an entry concerns decides by its own applied index whether it has the entry already (store_touch), is
 // written in its open transaction, and stands at the entry when the entry is complete. It is committed in between only
 // if its descriptors are needed for another file (touched.c).
-#include <string.h>
 
 #include "common/base/breath.h"
 #include "common/base/clock.h"
@@ -12,6 +11,7 @@
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/store/change_reader.h"
 #include "common/store/entry_times.h"
 #include "common/store/internal.h"
 #include "common/store/reads/relocation.h"
@@ -43,12 +43,13 @@ static void show_changes(struct store_file *f) {
 
 // Only what readers can see: not of a file that is being made, nor what a merge copies to its place.
 static bool has_history(const struct store_file *f, const struct change *c) {
-  return f->store->history.on && f->state == FILE_ACTIVE && f->core && core_has_history(f->core) && !c->kind[1];
+  return f->store->history.on && f->state == FILE_ACTIVE && f->core && core_has_history(f->core) &&
+         change_kind_is_write(c->kind);
 }
 
 // Returns true if a migration brings the document, and a view must be told that it did not exist here before.
 static bool may_be_returning(const struct store_file *f, const struct change *c) {
-  return f->state == FILE_STAGED && !c->kind[1] && f->core && departure_is_readable(f->core);
+  return f->state == FILE_STAGED && change_kind_is_write(c->kind) && f->core && departure_is_readable(f->core);
 }
 
 static void remember(void *file, int64_t rid, const bson_t *old) {
@@ -97,7 +98,7 @@ static void apply_delete(struct store *s, const struct change *c) {
   if (!f) return;
   s->policy.entry_documents += !f->table.prefixed;
   if (file_touch(f)) {
-    if (f->core && doc_bool(&c->raw, "q", false)) relocation_begins(f, c->rid);
+    if (f->core && c->relocates) relocation_begins(f, c->rid);
     watchers_notify(f, VERSION_BEFORE, c->rid);
     (void)table_remove(&f->table, s->arena, c->rid, has_history(f, c) ? remember : NULL, f);
     core_show_counters(f);
@@ -110,7 +111,7 @@ static void apply_delete(struct store *s, const struct change *c) {
 static void apply_build(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f || !file_touch(f)) return;
-  table_build(&f->table, (uint32_t)doc_i64(&c->raw, "id", 0), doc_i64(&c->raw, "a", 0), doc_i64(&c->raw, "n", 0));
+  table_build(&f->table, c->index_id, c->after_rid, c->count);
   show_changes(f);
 }
 
@@ -126,20 +127,14 @@ static void forget_orphan_and_id(void *ctx, int64_t rid, const bson_t *doc) {
   if (doc_value(doc, "_id", &id)) ids_erase(f->core->ids, id_key(f->store->arena, &id), f->table.file, rid);
 }
 
-static struct key bound(const struct change *c, const char *name) {
-  bson_value_t v;
-  if (!doc_value(&c->raw, name, &v) || v.value_type != BSON_TYPE_BINARY) return (struct key){0};
-  return (struct key){.data = v.value.v_binary.data, .len = v.value.v_binary.data_len};
-}
-
 static void apply_range(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f || !file_touch(f)) return;
   // The rows of the ids file go along, unless it stands elsewhere (after a crash): then they are stale, and harmless.
   bool with_ids = !f->table.own_id && ids_touch(f->core);
   struct slice_result r;
-  table_delete_range(&f->table, s->arena, bound(c, "min"), bound(c, "max"), doc_i64(&c->raw, "n", 0),
-                     with_ids ? forget_orphan_and_id : forget_orphan, f, &r);
+  table_delete_range(&f->table, s->arena, c->min, c->max, c->count, with_ids ? forget_orphan_and_id : forget_orphan, f,
+                     &r);
   core_show_counters(f);
   f->core->slice = r;
   f->core->has_slice = true;
@@ -178,24 +173,38 @@ bool store_can_apply(struct store *s, const bson_t *entry, struct error *err) {
 // --- entries ---
 
 static void apply_change(struct store *s, const struct change *c) {
-  if (c->patch.data) {
-    apply_patch(s, c);
-  } else if (strcmp(c->kind, "p") == 0 || strcmp(c->kind, "copy") == 0) {
-    apply_put(s, c);
-  } else if (strcmp(c->kind, "session") == 0) {
-    sessions_apply(s, c);
-  } else if (strcmp(c->kind, "d") == 0 || strcmp(c->kind, "uncopy") == 0) {
-    apply_delete(s, c);
-  } else if (strcmp(c->kind, "build") == 0) {
-    apply_build(s, c);
-  } else if (strcmp(c->kind, "range") == 0) {
-    apply_range(s, c);
-  } else if (strcmp(c->kind, "depart") == 0) {
-    departure_apply(s, c);
-  } else if (strcmp(c->kind, "noop") != 0) {
+  switch (c->kind) {
+  case CHANGE_PUT:
+  case CHANGE_COPY:
+    if (c->patch.data)
+      apply_patch(s, c);
+    else
+      apply_put(s, c);
+    break;
+  case CHANGE_DELETE:
+  case CHANGE_UNCOPY: apply_delete(s, c); break;
+  case CHANGE_SESSION: sessions_apply(s, c); break;
+  case CHANGE_BUILD: apply_build(s, c); break;
+  case CHANGE_RANGE: apply_range(s, c); break;
+  case CHANGE_DEPART: departure_apply(s, c); break;
+  case CHANGE_NOOP: break;
+  case CHANGE_CREATE:
+  case CHANGE_DROP:
+  case CHANGE_RENAME:
+  case CHANGE_OPTIONS:
+  case CHANGE_SHARD_KEY:
+  case CHANGE_INDEX:
+  case CHANGE_READY:
+  case CHANGE_RESPEC:
+  case CHANGE_UNINDEX:
+  case CHANGE_FILE:
+  case CHANGE_ADOPT:
+  case CHANGE_MERGE:
+  case CHANGE_UNFILE:
+  case CHANGE_UNKNOWN:
     sessions_end_run(s->sessions);
-    if (apply_catalog_change(s, c)) return;
-    log_fatal("STORAGE", "The Raft log contains an unknown kind of change; exiting", "kind:s advice:s", c->kind,
+    if (apply_catalog_change(s, c)) break;
+    log_fatal("STORAGE", "The Raft log contains an unknown kind of change; exiting", "kind:s advice:s", c->kind_name,
               "it was written by a newer version: start that one");
   }
 }

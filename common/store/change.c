@@ -1,14 +1,14 @@
-// Building an entry of the log, and reading one.
+// Building an entry of the log.
 #include "common/store/change.h"
 
 #include <string.h>
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
-#include "common/bson/elements.h"
 #include "common/bson/path.h"
 #include "common/bson/writer.h"
 #include "common/query/time_series.h"
+#include "common/store/change_kind.h"
 
 enum {
   ENTRY_OVERHEAD = 64,
@@ -78,17 +78,19 @@ uint64_t entry_ts(const bson_t *entry) {
   return doc_timestamp(entry, "ts", &ts) ? ts : 0;
 }
 
-// --- building ---
-
 // Begins a change, and returns the buffer for its further fields.
-static struct buf *begin(struct change_list *l, const char *kind) {
+static struct buf *begin_named(struct change_list *l, const char *kind) {
   if (!l->n) open_entry(l);
   l->change_at = writer_begin_element(&l->entry, l->n++);
   writer_string(&l->entry, "k", kind);
   return &l->entry;
 }
 
-static struct buf *begin_of(struct change_list *l, const char *kind, const uint8_t uuid[16]) {
+static struct buf *begin(struct change_list *l, enum change_kind kind) {
+  return begin_named(l, change_kind_name(kind));
+}
+
+static struct buf *begin_of(struct change_list *l, enum change_kind kind, const uint8_t uuid[16]) {
   struct buf *change = begin(l, kind);
   writer_uuid(change, "u", uuid);
   return change;
@@ -105,11 +107,16 @@ static void append_key(struct buf *change, const char *name, struct key k) {
   writer_binary(change, name, BSON_SUBTYPE_BINARY, k.data, k.len);
 }
 
-static struct buf *begin_document(struct change_list *l, const char *kind, const struct collection *c,
-                                  struct document_place at) {
-  struct buf *change = begin_of(l, kind, c->uuid);
+static void append_place(struct buf *change, const struct collection *c, struct document_place at) {
+  writer_uuid(change, "u", c->uuid);
   writer_number(change, "f", at.file);
   writer_number(change, "r", at.rid);
+}
+
+static struct buf *begin_document(struct change_list *l, enum change_kind kind, const struct collection *c,
+                                  struct document_place at) {
+  struct buf *change = begin(l, kind);
+  append_place(change, c, at);
   return change;
 }
 
@@ -136,28 +143,28 @@ bool collection_keeps_images(const struct collection *c) {
          doc_bool(&images, "enabled", false);
 }
 
-static void put(struct change_list *l, const char *kind, const struct collection *c, uint32_t file, int64_t rid,
+static void put(struct change_list *l, enum change_kind kind, const struct collection *c, uint32_t file, int64_t rid,
                 const bson_t *doc, bool replaces) {
   struct buf *change = begin_document(l, kind, c, (struct document_place){file, rid});
   writer_document(change, "d", doc);
   if (replaces) writer_true(change, "o");
-  if (!kind[1]) append_name(l, change, c);
+  if (change_kind_is_write(kind)) append_name(l, change, c);
   end(l);
 }
 
 void change_put(struct change_list *l, const struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
-  put(l, "p", c, file, rid, doc, false);
+  put(l, CHANGE_PUT, c, file, rid, doc, false);
 }
 
 void change_replace(struct change_list *l, const struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
-  put(l, "p", c, file, rid, doc, true);
+  put(l, CHANGE_PUT, c, file, rid, doc, true);
 }
 
 // The part of a change of place that nobody but the files has to know.
 static void leave_place(struct change_list *l, const struct collection *c, struct document_place at,
                         const bson_t *before) {
   bson_value_t id;
-  struct buf *change = begin_document(l, "d", c, at);
+  struct buf *change = begin_document(l, CHANGE_DELETE, c, at);
   if (doc_value(before, "_id", &id)) writer_value(change, "i", &id);
   writer_true(change, "q");
   append_name(l, change, c);
@@ -201,7 +208,7 @@ static bool has_same_key(const bson_t *shard_key, const bson_t *a, const bson_t 
 void change_update(struct change_list *l, const struct collection *c, struct document_place to, const bson_t *before,
                    const bson_t *after, const bson_t *outline, const struct document_place *from) {
   if (from) leave_place(l, c, *from, before);
-  struct buf *change = begin_document(l, "p", c, to);
+  struct buf *change = begin_document(l, CHANGE_PUT, c, to);
   writer_document(change, "d", after);
   writer_true(change, "o");
   if (outline) writer_document(change, "w", outline);
@@ -215,7 +222,8 @@ void change_update(struct change_list *l, const struct collection *c, struct doc
 
 void change_patch(struct change_list *l, const struct collection *c, struct document_place at, const bson_t *before,
                   const bson_t *excerpt, const bson_t *outline, struct patch patch) {
-  struct buf *change = begin_document(l, "patch", c, at);
+  struct buf *change = begin_named(l, CHANGE_PATCH_NAME);
+  append_place(change, c, at);
   writer_document(change, "d", excerpt);
   writer_true(change, "o");
   writer_document(change, "w", outline);
@@ -230,7 +238,7 @@ void change_patch(struct change_list *l, const struct collection *c, struct docu
 
 void change_remove(struct change_list *l, const struct collection *c, struct document_place at, const bson_t *before) {
   bson_value_t id;
-  struct buf *change = begin_document(l, "d", c, at);
+  struct buf *change = begin_document(l, CHANGE_DELETE, c, at);
   if (doc_value(before, "_id", &id))
     writer_value(change, "i", &id);
   else
@@ -244,34 +252,34 @@ void change_remove(struct change_list *l, const struct collection *c, struct doc
 }
 
 void change_copy(struct change_list *l, const struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
-  put(l, "copy", c, file, rid, doc, false);
+  put(l, CHANGE_COPY, c, file, rid, doc, false);
 }
 
-static void take_out(struct change_list *l, const char *kind, const struct collection *c, uint32_t file, int64_t rid,
-                     const bson_value_t *id) {
+static void take_out(struct change_list *l, enum change_kind kind, const struct collection *c, uint32_t file,
+                     int64_t rid, const bson_value_t *id) {
   struct buf *change = begin_of(l, kind, c->uuid);
   writer_number(change, "f", file);
   writer_number(change, "r", rid);
   writer_value(change, "i", id);
   const struct range_file *f = collection_file(c, file);
   if (f) l->stored_bytes += range_file_mean_bytes(f); // the caller has not read the document
-  if (!kind[1]) append_name(l, change, c);
+  if (change_kind_is_write(kind)) append_name(l, change, c);
   end(l);
 }
 
 void change_delete(struct change_list *l, const struct collection *c, uint32_t file, int64_t rid,
                    const bson_value_t *id) {
-  take_out(l, "d", c, file, rid, id);
+  take_out(l, CHANGE_DELETE, c, file, rid, id);
 }
 
 void change_uncopy(struct change_list *l, const struct collection *c, uint32_t file, int64_t rid,
                    const bson_value_t *id) {
-  take_out(l, "uncopy", c, file, rid, id);
+  take_out(l, CHANGE_UNCOPY, c, file, rid, id);
 }
 
 void change_create(struct change_list *l, const uint8_t uuid[16], const char *ns, const bson_t *options, uint32_t file,
                    const bson_t *shard_key, const bson_t *indexes) {
-  struct buf *change = begin_of(l, "create", uuid);
+  struct buf *change = begin_of(l, CHANGE_CREATE, uuid);
   writer_string(change, "ns", ns);
   writer_document(change, "o", options);
   writer_number(change, "f", file);
@@ -281,13 +289,13 @@ void change_create(struct change_list *l, const uint8_t uuid[16], const char *ns
 }
 
 void change_drop(struct change_list *l, const uint8_t uuid[16], const char *from) {
-  struct buf *change = begin_of(l, "drop", uuid);
+  struct buf *change = begin_of(l, CHANGE_DROP, uuid);
   writer_string(change, "from", from);
   end(l);
 }
 
 void change_drop_view(struct change_list *l, const uint8_t uuid[16], const char *from) {
-  struct buf *change = begin_of(l, "drop", uuid);
+  struct buf *change = begin_of(l, CHANGE_DROP, uuid);
   writer_string(change, "from", from);
   writer_true(change, "view");
   end(l);
@@ -295,7 +303,7 @@ void change_drop_view(struct change_list *l, const uint8_t uuid[16], const char 
 
 void change_rename(struct change_list *l, const uint8_t uuid[16], const char *from, const char *ns,
                    const uint8_t *drop_target) {
-  struct buf *change = begin_of(l, "rename", uuid);
+  struct buf *change = begin_of(l, CHANGE_RENAME, uuid);
   writer_string(change, "from", from);
   writer_string(change, "ns", ns);
   if (drop_target) writer_uuid(change, "dropTarget", drop_target);
@@ -303,18 +311,19 @@ void change_rename(struct change_list *l, const uint8_t uuid[16], const char *fr
 }
 
 void change_options(struct change_list *l, const uint8_t uuid[16], const bson_t *options) {
-  struct buf *change = begin_of(l, "options", uuid);
+  struct buf *change = begin_of(l, CHANGE_OPTIONS, uuid);
   writer_document(change, "o", options);
   end(l);
 }
 
 void change_shard_key(struct change_list *l, const uint8_t uuid[16], const bson_t *key) {
-  struct buf *change = begin_of(l, "shardkey", uuid);
+  struct buf *change = begin_of(l, CHANGE_SHARD_KEY, uuid);
   writer_document(change, "sk", key);
   end(l);
 }
 
-static void declare(struct change_list *l, const char *kind, const uint8_t uuid[16], uint32_t id, const bson_t *spec) {
+static void declare(struct change_list *l, enum change_kind kind, const uint8_t uuid[16], uint32_t id,
+                    const bson_t *spec) {
   struct buf *change = begin_of(l, kind, uuid);
   writer_number(change, "id", id);
   writer_document(change, "x", spec);
@@ -322,16 +331,16 @@ static void declare(struct change_list *l, const char *kind, const uint8_t uuid[
 }
 
 void change_index(struct change_list *l, const uint8_t uuid[16], uint32_t id, const bson_t *spec) {
-  declare(l, "index", uuid, id, spec);
+  declare(l, CHANGE_INDEX, uuid, id, spec);
 }
 
 void change_respec(struct change_list *l, const uint8_t uuid[16], uint32_t id, const bson_t *spec) {
-  declare(l, "respec", uuid, id, spec);
+  declare(l, CHANGE_RESPEC, uuid, id, spec);
 }
 
 void change_index_build(struct change_list *l, const uint8_t uuid[16], uint32_t id, uint32_t file, int64_t after_rid,
                         int32_t n) {
-  struct buf *change = begin_of(l, "build", uuid);
+  struct buf *change = begin_of(l, CHANGE_BUILD, uuid);
   writer_number(change, "id", id);
   writer_number(change, "f", file);
   writer_number(change, "a", after_rid);
@@ -340,20 +349,20 @@ void change_index_build(struct change_list *l, const uint8_t uuid[16], uint32_t 
 }
 
 void change_index_ready(struct change_list *l, const uint8_t uuid[16], uint32_t id) {
-  struct buf *change = begin_of(l, "ready", uuid);
+  struct buf *change = begin_of(l, CHANGE_READY, uuid);
   writer_number(change, "id", id);
   end(l);
 }
 
 void change_unindex(struct change_list *l, const uint8_t uuid[16], uint32_t id, const char *from, const char *name) {
-  struct buf *change = begin_of(l, "unindex", uuid);
+  struct buf *change = begin_of(l, CHANGE_UNINDEX, uuid);
   writer_number(change, "id", id);
   writer_string(change, "from", from);
   writer_string(change, "name", name);
   end(l);
 }
 
-static struct buf *begin_range(struct change_list *l, const char *kind, const uint8_t uuid[16], uint32_t file,
+static struct buf *begin_range(struct change_list *l, enum change_kind kind, const uint8_t uuid[16], uint32_t file,
                                struct key min, struct key max) {
   struct buf *change = begin_of(l, kind, uuid);
   writer_number(change, "f", file);
@@ -363,17 +372,17 @@ static struct buf *begin_range(struct change_list *l, const char *kind, const ui
 }
 
 void change_file(struct change_list *l, const uint8_t uuid[16], uint32_t file, struct key min, struct key max) {
-  (void)begin_range(l, "file", uuid, file, min, max);
+  (void)begin_range(l, CHANGE_FILE, uuid, file, min, max);
   end(l);
 }
 
 void change_adopt(struct change_list *l, const uint8_t uuid[16], uint32_t file, struct key min, struct key max) {
-  (void)begin_range(l, "adopt", uuid, file, min, max);
+  (void)begin_range(l, CHANGE_ADOPT, uuid, file, min, max);
   end(l);
 }
 
 void change_merge(struct change_list *l, const uint8_t uuid[16], uint32_t file, const uint32_t *from, size_t n) {
-  struct buf *change = begin_of(l, "merge", uuid);
+  struct buf *change = begin_of(l, CHANGE_MERGE, uuid);
   writer_number(change, "f", file);
   size_t list = writer_begin_field(change, BSON_TYPE_ARRAY, "from");
   for (size_t i = 0; i < n; i++) {
@@ -387,26 +396,26 @@ void change_merge(struct change_list *l, const uint8_t uuid[16], uint32_t file, 
 }
 
 void change_unfile(struct change_list *l, const uint8_t uuid[16], uint32_t file) {
-  struct buf *change = begin_of(l, "unfile", uuid);
+  struct buf *change = begin_of(l, CHANGE_UNFILE, uuid);
   writer_number(change, "f", file);
   end(l);
 }
 
 void change_range_delete(struct change_list *l, const uint8_t uuid[16], uint32_t file, struct key min, struct key max,
                          int32_t n) {
-  struct buf *change = begin_range(l, "range", uuid, file, min, max);
+  struct buf *change = begin_range(l, CHANGE_RANGE, uuid, file, min, max);
   writer_number(change, "n", n);
   end(l);
 }
 
 void change_depart(struct change_list *l, const uint8_t uuid[16], uint64_t left_at) {
-  struct buf *change = begin_of(l, "depart", uuid);
+  struct buf *change = begin_of(l, CHANGE_DEPART, uuid);
   writer_u64(change, BSON_TYPE_TIMESTAMP, "left", left_at);
   end(l);
 }
 
 void change_orphans(struct change_list *l, const struct collection *c, const bson_t *ids) {
-  struct buf *change = begin_of(l, "noop", c->uuid);
+  struct buf *change = begin_of(l, CHANGE_NOOP, c->uuid);
   writer_string(change, "ns", c->ns);
   writer_array(change, "orphans", ids);
   end(l);
@@ -414,7 +423,7 @@ void change_orphans(struct change_list *l, const struct collection *c, const bso
 
 void change_session(struct change_list *l, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id,
                     const bson_t *reply, const struct collection *c, const struct key *shard_key) {
-  struct buf *change = begin(l, "session");
+  struct buf *change = begin(l, CHANGE_SESSION);
   writer_uuid(change, "l", lsid);
   writer_u64(change, BSON_TYPE_INT64, "t", (uint64_t)txn_number);
   writer_number(change, "s", stmt_id);
@@ -425,18 +434,18 @@ void change_session(struct change_list *l, const uint8_t lsid[16], int64_t txn_n
 }
 
 void change_noop(struct change_list *l) {
-  (void)begin(l, "noop");
+  (void)begin(l, CHANGE_NOOP);
   end(l);
 }
 
 void change_periodic_noop(struct change_list *l) {
-  writer_true(begin(l, "noop"), "periodic");
+  writer_true(begin(l, CHANGE_NOOP), "periodic");
   end(l);
 }
 
 void change_tell(struct change_list *l, const char *what, const uint8_t *uuid, const char *from, const char *to,
                  const uint8_t *drop_target) {
-  struct buf *change = begin(l, "noop");
+  struct buf *change = begin(l, CHANGE_NOOP);
   writer_string(change, "e", what);
   if (uuid) writer_uuid(change, "u", uuid);
   writer_string(change, "from", from);
@@ -447,7 +456,7 @@ void change_tell(struct change_list *l, const char *what, const uint8_t *uuid, c
 
 void change_announce(struct change_list *l, const char *what, const uint8_t *uuid, const char *ns,
                      const bson_t *about) {
-  struct buf *change = begin(l, "noop");
+  struct buf *change = begin(l, CHANGE_NOOP);
   writer_string(change, "e", what);
   if (uuid) writer_uuid(change, "u", uuid);
   writer_string(change, "from", ns);
@@ -460,55 +469,4 @@ void change_again(struct change_list *l, const bson_t *change) {
   writer_add_element(&l->entry, l->n++, change);
   l->has_named = false; // it may name a collection itself
   note_length(l);
-}
-
-// --- reading ---
-
-static void read_field(struct change *c, const struct elements *e) {
-  enum { TEXT_HEAD = 4, BINARY_HEAD = 5 };
-  const uint8_t *value = e->data + e->value, type = e->data[e->at];
-  size_t len = e->next - e->value;
-  switch (*elements_name(e)) {
-  case 'k':
-    if (type == BSON_TYPE_UTF8) c->kind = (const char *)value + TEXT_HEAD;
-    break;
-  case 'u':
-    if (type == BSON_TYPE_BINARY && len == BINARY_HEAD + sizeof c->uuid)
-      memcpy(c->uuid, value + BINARY_HEAD, sizeof c->uuid);
-    break;
-  case 'f': c->file = (uint32_t)elements_integer(e); break;
-  case 'r': c->rid = elements_integer(e); break;
-  case 'i': (void)elements_value(e, &c->id); break;
-  case 'd':
-    if (type == BSON_TYPE_DOCUMENT) doc_view(&c->doc, value, len);
-    (void)doc_value(&c->doc, "_id", &c->id);
-    break;
-  case 'p':
-    if (type != BSON_TYPE_BINARY || len < BINARY_HEAD || strcmp(c->kind, "patch") != 0) break;
-    c->kind = "p";
-    c->patch = (struct patch){value + BINARY_HEAD, len - BINARY_HEAD};
-    break;
-  default: break;
-  }
-}
-
-// The two documents are most of the struct, so they are not cleared first.
-static void read_change(struct change *c, const struct elements *at) {
-  memset(c, 0, offsetof(struct change, id) + sizeof c->id);
-  c->kind = "";
-  doc_view(&c->raw, at->data + at->value, at->data[at->at] == BSON_TYPE_DOCUMENT ? at->next - at->value : 0);
-  bson_init(&c->doc);
-  for (struct elements e = elements_of(&c->raw); elements_next(&e);) {
-    if (elements_name_length(&e) == 1) read_field(c, &e); // those with longer names are looked up where they are used
-  }
-}
-
-void changes_each(const bson_t *entry, bool (*fn)(void *ctx, const struct change *c), void *ctx) {
-  bson_t list;
-  if (!doc_doc(entry, "c", &list)) return;
-  struct change c;
-  for (struct elements e = elements_of(&list); elements_next(&e);) {
-    read_change(&c, &e);
-    if (!fn(ctx, &c)) return;
-  }
 }

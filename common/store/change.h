@@ -1,4 +1,4 @@
-// The format of Raft log entries, and the functions that build and read them. No function here yields.
+// The format of Raft log entries, and the functions that build them. change_reader.h reads them. No function here yields.
 //
 // An entry contains effects on files, not requests. The primary builds it, and every member applies it in the same way.
 // Field names are short because they are repeated for every written document. Below, "?" marks an optional field.
@@ -185,19 +185,7 @@ void change_tell(struct change_list *l, const char *what, const uint8_t *uuid, c
                  const uint8_t *drop_target);
 void change_again(struct change_list *l, const bson_t *change); // Appends an unmodified change from another list.
 
-// A change as it is read from an entry. Its fields point into the entry.
-struct change {
-  const char *kind;
-  uint8_t uuid[16];
-  uint32_t file;
-  int64_t rid;
-  struct patch patch; // if a put has a patch, `doc` is only an excerpt
-  bson_value_t id;    // the _id of a put or a delete
-  bson_t doc;         // the field `d` of a put
-  bson_t raw;         // the whole change
-};
-// Calls fn for each change of the entry, until fn returns false.
-void changes_each(const bson_t *entry, bool (*fn)(void *ctx, const struct change *c), void *ctx);
+struct change; // a decoded change (change_reader.h)
 uint64_t entry_ts(const bson_t *entry);
 
 // Returns the index of the last entry that has written to a file in this process, or 0.

@@ -5,14 +5,15 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/store/change_reader.h"
 
 bool change_names_find(struct change_names *n, struct store *s, struct arena *a, const struct change *c) {
-  const char *ns = doc_str(&c->raw, "ns", NULL);
+  const char *ns = c->ns;
   if (!ns && n->ns && !memcmp(n->uuid, c->uuid, sizeof n->uuid)) return true;
   memcpy(n->uuid, c->uuid, sizeof n->uuid);
   n->ns = ns;
-  n->time_series = doc_bool(&c->raw, "series", false);
-  n->keyed = ns && doc_doc(&c->raw, "sk", &n->shard_key);
+  n->time_series = c->time_series;
+  n->keyed = ns && change_doc_view(c->shard_key, &n->shard_key);
   if (ns) return true;
   const struct collection *there = store_collection_by_uuid(s, c->uuid);
   if (!there) return false;
@@ -28,7 +29,7 @@ void change_names_append_key(const struct change_names *n, const struct change *
   bson_t key;
   bson_iter_t it;
   bson_value_t v;
-  if (doc_doc(&c->raw, "key", &key)) {
+  if (change_doc_view(c->document_key, &key)) {
     BSON_APPEND_DOCUMENT(to, field, &key);
     return;
   }
@@ -48,9 +49,12 @@ static bool tell(void *ctx, const struct change *c) {
   const struct telling *t = ctx;
   bson_t ids;
   bson_iter_t it;
-  if (strcmp(c->kind, "noop") != 0 || !doc_doc(&c->raw, "orphans", &ids)) return t->fn(t->ctx, c);
-  struct change deletion = {.kind = "d", .doc = BSON_INITIALIZER};
-  memcpy(deletion.uuid, c->uuid, sizeof deletion.uuid);
+  if (c->kind != CHANGE_NOOP || !change_doc_view(c->orphans, &ids)) return t->fn(t->ctx, c);
+  struct change deletion;
+  memcpy(&deletion, c, offsetof(struct change, doc)); // a bson_t cannot be copied
+  deletion.kind = CHANGE_DELETE;
+  deletion.kind_name = change_kind_name(CHANGE_DELETE);
+  bson_init(&deletion.doc);
   doc_view(&deletion.raw, bson_get_data(&c->raw), c->raw.len);
   for (bson_iter_init(&it, &ids); bson_iter_next(&it);) {
     deletion.id = *bson_iter_value(&it);

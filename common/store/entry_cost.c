@@ -1,9 +1,8 @@
 // See entry_cost.h.
 #include "common/store/entry_cost.h"
 
-#include <string.h>
-
 #include "common/base/tunables.h"
+#include "common/store/change_reader.h"
 #include "common/store/internal.h"
 #include "common/store/lookahead.h"
 
@@ -26,15 +25,18 @@ static int64_t surplus_keys(const struct table *t) {
 static bool add_change(void *ctx, const struct change *c) {
   struct estimate *e = ctx;
   // The entry can put documents into an index that it declares itself. A build's last entry can read documents again.
-  if (!c->file && (!strcmp(c->kind, "index") || !strcmp(c->kind, "ready")))
-    e->searches |= lookahead_may_concern(&c->raw);
+  if (!c->file && (c->kind == CHANGE_INDEX || c->kind == CHANGE_READY)) {
+    bson_t spec;
+    (void)change_doc_view(c->index_spec, &spec);
+    e->searches |= lookahead_may_concern(&spec);
+  }
   const struct store_file *f = c->file ? file_find(e->store, c->file) : NULL;
   if (!f) return true;
   e->searches |= table_has_regex_filter(&f->table);
   const struct table *t = &f->table;
   int64_t bytes = c->patch.data ? (int64_t)patch_new_size(c->patch) : c->raw.len;
   int64_t indexes = (int64_t)t->n_indexes - t->own_id; // an _id has one key
-  e->keys += !strcmp(c->kind, "build") ? t->bytes / KEY_BYTES : bytes / KEY_BYTES * indexes;
+  e->keys += c->kind == CHANGE_BUILD ? t->bytes / KEY_BYTES : bytes / KEY_BYTES * indexes;
   if (c->rid < t->next_rid) e->keys += surplus_keys(t); // it may replace or delete stored documents
   return e->keys <= tunables.long_entry_keys;
 }

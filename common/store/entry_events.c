@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/store/change_reader.h"
 
 struct search {
   uint8_t named[16]; // the user collection that a change has named last
@@ -19,23 +20,45 @@ static bool is_user_namespace(const char *ns) {
 
 // The entry that creates an internal collection names it too.
 static bool is_user_write(struct search *s, const struct change *c) {
-  if (doc_has(&c->raw, "ns")) {
+  if (c->ns) {
     memcpy(s->named, c->uuid, sizeof s->named);
-    s->has_named = is_user_namespace(doc_str(&c->raw, "ns", ""));
+    s->has_named = is_user_namespace(c->ns);
   }
   return s->has_named && !memcmp(s->named, c->uuid, sizeof s->named);
 }
 
-static bool is_user_ddl(const struct change *c) {
-  if (!strcmp(c->kind, "create")) return is_user_namespace(doc_str(&c->raw, "ns", ""));
-  bool reported = doc_has(&c->raw, "e") || !strcmp(c->kind, "drop") || !strcmp(c->kind, "rename");
-  return reported && is_user_namespace(doc_str(&c->raw, "from", ""));
+static bool is_user_event(struct search *s, const struct change *c) {
+  switch (c->kind) {
+  case CHANGE_PUT:
+  case CHANGE_DELETE: return is_user_write(s, c);
+  case CHANGE_CREATE: return is_user_namespace(change_ns(c));
+  case CHANGE_DROP:
+  case CHANGE_RENAME: return is_user_namespace(c->old_ns);
+  case CHANGE_NOOP: return c->event != CHANGE_EVENT_NONE && is_user_namespace(c->old_ns);
+  case CHANGE_COPY:
+  case CHANGE_UNCOPY:
+  case CHANGE_SESSION:
+  case CHANGE_OPTIONS:
+  case CHANGE_SHARD_KEY:
+  case CHANGE_INDEX:
+  case CHANGE_BUILD:
+  case CHANGE_READY:
+  case CHANGE_RESPEC:
+  case CHANGE_UNINDEX:
+  case CHANGE_FILE:
+  case CHANGE_ADOPT:
+  case CHANGE_MERGE:
+  case CHANGE_UNFILE:
+  case CHANGE_RANGE:
+  case CHANGE_DEPART:
+  case CHANGE_UNKNOWN: break;
+  }
+  return false;
 }
 
 static bool look_at(void *ctx, const struct change *c) {
   struct search *s = ctx;
-  bool write = !strcmp(c->kind, "p") || !strcmp(c->kind, "d");
-  s->found = (write ? is_user_write(s, c) : is_user_ddl(c)) && !doc_bool(&c->raw, "m", false);
+  s->found = is_user_event(s, c) && !c->of_move;
   return !s->found;
 }
 

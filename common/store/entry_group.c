@@ -2,6 +2,7 @@
 #include "common/store/entry_group.h"
 
 #include "common/bson/doc.h"
+#include "common/store/change_reader.h"
 
 bool entry_part_read(const bson_t *entry, struct entry_part *out) {
   bson_t part;

@@ -6,6 +6,7 @@
 
 #include "common/bson/doc.h"
 #include "common/query/index/regex_filter.h"
+#include "common/store/change_reader.h"
 #include "common/store/internal.h"
 
 // --- stored documents ---
@@ -82,7 +83,7 @@ struct lookahead {
 
 static void declare(struct lookahead *l, const struct change *c) {
   bson_t spec;
-  if (!doc_doc(&c->raw, "x", &spec) || !doc_has(&spec, "partialFilterExpression")) return;
+  if (!change_doc_view(c->index_spec, &spec) || !doc_has(&spec, "partialFilterExpression")) return;
   struct declared *d = arena_alloc(l->arena, sizeof *d);
   d->next = l->declared;
   memcpy(d->uuid, c->uuid, sizeof d->uuid);
@@ -125,11 +126,11 @@ static bool has_entry(const struct lookahead *l, const struct store_file *f) {
 
 // Decides the documents of a slice, and those whose buffered rows were lost in a restart (tables/table_build.c).
 static bool decide_slice(const struct lookahead *l, const struct store_file *f, const struct change *c) {
-  const struct table_index *i = f ? table_index(&f->table, (uint32_t)doc_i64(&c->raw, "id", 0)) : NULL;
+  const struct table_index *i = f ? table_index(&f->table, c->index_id) : NULL;
   if (!i || has_entry(l, f)) return true;
   uint32_t file = f->table.file;
   struct walk lost = {file, i->id, i->buffered.first - 1, i->buffered.last, INT64_MAX, FILTER_UNLIMITED};
-  struct walk slice = {file, i->id, doc_i64(&c->raw, "a", 0), INT64_MAX, doc_i64(&c->raw, "n", 0), FILTER_UNLIMITED};
+  struct walk slice = {file, i->id, c->after_rid, INT64_MAX, c->count, FILTER_UNLIMITED};
   if (!i->buffer && lost.last && !walk(l->store, lost, l->budget, l->err)) return false;
   return walk(l->store, slice, l->budget, l->err);
 }
@@ -145,17 +146,34 @@ static bool decide_change(void *ctx, const struct change *c) {
   struct lookahead *l = ctx;
   struct store_file *f = c->file ? file_find(l->store, c->file) : NULL;
   if (has_entry(l, f)) return true;
-  // A scan that follows a relocation needs the keys of the deleted version (reads/relocation.h).
-  if (c->patch.data || (!strcmp(c->kind, "d") && doc_bool(&c->raw, "q", false)))
-    l->ok = decide_stored(l, f, c);
-  else if (!strcmp(c->kind, "p") || !strcmp(c->kind, "copy"))
-    l->ok = decide_new(l, f, c);
-  else if (!strcmp(c->kind, "build"))
-    l->ok = decide_slice(l, f, c);
-  else if (!strcmp(c->kind, "ready"))
-    l->ok = decide_ready(l, c);
-  else if (!strcmp(c->kind, "index"))
-    declare(l, c);
+  switch (c->kind) {
+  case CHANGE_PUT:
+  case CHANGE_COPY: l->ok = c->patch.data ? decide_stored(l, f, c) : decide_new(l, f, c); break;
+  case CHANGE_DELETE:
+    // A scan that follows a relocation needs the keys of the deleted version (reads/relocation.h).
+    if (c->relocates) l->ok = decide_stored(l, f, c);
+    break;
+  case CHANGE_BUILD: l->ok = decide_slice(l, f, c); break;
+  case CHANGE_READY: l->ok = decide_ready(l, c); break;
+  case CHANGE_INDEX: declare(l, c); break;
+  case CHANGE_UNCOPY:
+  case CHANGE_SESSION:
+  case CHANGE_NOOP:
+  case CHANGE_CREATE:
+  case CHANGE_DROP:
+  case CHANGE_RENAME:
+  case CHANGE_OPTIONS:
+  case CHANGE_SHARD_KEY:
+  case CHANGE_RESPEC:
+  case CHANGE_UNINDEX:
+  case CHANGE_FILE:
+  case CHANGE_ADOPT:
+  case CHANGE_MERGE:
+  case CHANGE_UNFILE:
+  case CHANGE_RANGE:
+  case CHANGE_DEPART:
+  case CHANGE_UNKNOWN: break;
+  }
   l->ok = l->ok && budget_spend(l->budget, 1, l->err);
   return l->ok;
 }

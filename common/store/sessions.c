@@ -8,8 +8,8 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
-#include "common/bson/elements.h"
 #include "common/bson/writer.h"
+#include "common/store/change_reader.h"
 #include "common/store/internal.h"
 #include "common/store/session_index.h"
 #include "common/store/session_minutes.h"
@@ -139,22 +139,9 @@ static void set_records_back(struct store *s, const uint8_t lsid[16]) {
 }
 
 // Returns false if the change has no session id.
-static bool read_record(const bson_t *change, struct record *r) {
-  enum { BINARY_HEAD = 5, UUID_BYTES = 16 };
-  *r = (struct record){0};
-  for (struct elements e = elements_of(change); elements_next(&e);) {
-    const char *name = elements_name(&e);
-    struct key value = {e.data + e.value, e.next - e.value};
-    bool binary = e.data[e.at] == BSON_TYPE_BINARY, uuid = binary && value.len == BINARY_HEAD + UUID_BYTES;
-    if (binary && *name == 's' && !strcmp(name, "sk"))
-      r->key = (struct key){value.data + BINARY_HEAD, value.len - BINARY_HEAD};
-    if (elements_name_length(&e) != 1) continue;
-    if (*name == 'l' && uuid) r->lsid = value.data + BINARY_HEAD;
-    if (*name == 'u' && uuid) r->uuid = value.data + BINARY_HEAD;
-    if (*name == 't') r->txn = elements_integer(&e);
-    if (*name == 's') r->stmt = (int32_t)elements_integer(&e);
-    if (*name == 'r' && e.data[e.at] == BSON_TYPE_DOCUMENT) r->reply = value;
-  }
+static bool read_record(const struct change *c, struct record *r) {
+  const struct change_session *s = &c->session;
+  *r = (struct record){s->lsid, c->stored_uuid, s->txn_number, s->stmt_id, {s->reply.data, s->reply.len}, s->shard_key};
   return r->lsid != NULL;
 }
 
@@ -256,7 +243,7 @@ void sessions_apply(struct store *s, const struct change *c) {
   if (!store_touch(s, &s->catalog)) return;
   struct sessions *t = s->sessions;
   struct record r;
-  bool valid = read_record(&c->raw, &r);
+  bool valid = read_record(c, &r);
   if (valid && continues_run(&t->run, &r)) {
     extend_run(t, &r);
     return;

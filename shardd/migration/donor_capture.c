@@ -10,6 +10,7 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/store/catalog/description.h"
+#include "common/store/change_reader.h"
 
 enum { RECORD_OVERHEAD = 96 }; // of the map and the allocator, for the memory limit
 
@@ -118,17 +119,10 @@ static bool in_range(struct capture *c, const struct change *ch) {
   return in;
 }
 
-static bool is(const struct change *ch, const char *kind) {
-  return !strcmp(ch->kind, kind);
-}
-
 // One without a shard key may be of any range.
 static void keep_record(struct capture *c, const struct change *ch) {
-  bson_value_t sk;
-  if (!c->whole && doc_value(&ch->raw, "sk", &sk) && sk.value_type == BSON_TYPE_BINARY) {
-    struct key key = {.data = sk.value.v_binary.data, .len = sk.value.v_binary.data_len};
-    if (key_compare(key, c->min) < 0 || key_compare(key, c->max) >= 0) return;
-  }
+  struct key key = ch->session.shard_key;
+  if (!c->whole && key.data && (key_compare(key, c->min) < 0 || key_compare(key, c->max) >= 0)) return;
   struct kept_record *k = object_new(sizeof *k);
   *k = (struct kept_record){.record = bson_copy(&ch->raw)};
   *c->last_record = k;
@@ -137,25 +131,46 @@ static void keep_record(struct capture *c, const struct change *ch) {
   c->memory += k->record->len + RECORD_OVERHEAD;
 }
 
+static void capture_put(struct capture *c, const struct change *ch) {
+  if (!c->whole && in_range(c, ch)) {
+    (void)id_set_add(&c->known, ch->rid);
+    note(c, &ch->id, !ch->replaces);
+  } else if (c->whole || id_set_has(&c->known, ch->rid)) {
+    capture_note(c, &ch->id); // if the document has left the range, it is sent as deleted
+  }
+}
+
 static bool capture_change(void *ctx, const struct change *ch) {
   struct capture *c = ctx;
-  if (memcmp(ch->uuid, c->collection->uuid, 16)) return true;
-  if (c->whole && (is(ch, "p") || is(ch, "d"))) {
-    capture_note(c, &ch->id);
-  } else if (is(ch, "p")) {
-    if (in_range(c, ch)) {
-      (void)id_set_add(&c->known, ch->rid);
-      note(c, &ch->id, !doc_bool(&ch->raw, "o", false));
-    } else if (id_set_has(&c->known, ch->rid)) {
-      capture_note(c, &ch->id); // it left the range: sent as deleted
-    }
-  } else if (is(ch, "d")) {
-    if (id_set_has(&c->known, ch->rid)) capture_note(c, &ch->id);
-  } else if (is(ch, "session")) {
+  if (memcmp(ch->uuid, c->collection->uuid, 16) != 0) return true;
+  switch (ch->kind) {
+  case CHANGE_PUT: capture_put(c, ch); break;
+  case CHANGE_DELETE:
+    if (c->whole || id_set_has(&c->known, ch->rid)) capture_note(c, &ch->id);
+    break;
+  case CHANGE_SESSION:
     if (c->with_records) keep_record(c, ch);
-  } else if (is(ch, "drop") || is(ch, "rename") || is(ch, "options") || is(ch, "shardkey") || is(ch, "index") ||
-             is(ch, "respec") || is(ch, "unindex")) {
-    c->catalog_change = "the collection's indexes or options were changed";
+    break;
+  case CHANGE_DROP:
+  case CHANGE_RENAME:
+  case CHANGE_OPTIONS:
+  case CHANGE_SHARD_KEY:
+  case CHANGE_INDEX:
+  case CHANGE_RESPEC:
+  case CHANGE_UNINDEX: c->catalog_change = "the collection's indexes or options were changed"; break;
+  case CHANGE_COPY:
+  case CHANGE_UNCOPY:
+  case CHANGE_NOOP:
+  case CHANGE_CREATE:
+  case CHANGE_BUILD:
+  case CHANGE_READY:
+  case CHANGE_FILE:
+  case CHANGE_ADOPT:
+  case CHANGE_MERGE:
+  case CHANGE_UNFILE:
+  case CHANGE_RANGE:
+  case CHANGE_DEPART:
+  case CHANGE_UNKNOWN: break;
   }
   return true;
 }

@@ -6,6 +6,7 @@
 // document meanwhile (one whose shard key is changed goes from one range to another like that). Such an `_id` is noted,
 // and looked at again by the adoption, when writes wait on both sides.
 #include "common/store/catalog/description.h"
+#include "common/store/change_reader.h"
 #include "shardd/migration/recipient.h"
 
 #include <string.h>

@@ -7,6 +7,7 @@
 #include "common/base/buf.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/store/change_reader.h"
 
 struct noted {
   int64_t rid;
@@ -75,13 +76,38 @@ static bool note_change(void *ctx, const struct change *ch) {
   if (memcmp(ch->uuid, c->collection, 16) != 0) return true;
   size_t at = position(c, ch->file);
   if (at == c->n) return true;
-  if (!strcmp(ch->kind, "p") || !strcmp(ch->kind, "d")) {
+  switch (ch->kind) {
+  case CHANGE_PUT:
+  case CHANGE_DELETE: {
     struct noted *noted = map_get(c->changed, &ch->rid, sizeof ch->rid);
     if (noted) noted->file = ch->file; // a change of its shard key may have moved it to another of the files
     // invariant: a document that the copy is still to read is not noted, and one that it has read is, always
     if (at < c->at || (at == c->at && ch->rid <= c->rid)) note(c, ch);
-  } else if (strcmp(ch->kind, "build") != 0) {
+    break;
+  }
+  case CHANGE_BUILD: break;
+  case CHANGE_COPY:
+  case CHANGE_UNCOPY:
+  case CHANGE_SESSION:
+  case CHANGE_NOOP:
+  case CHANGE_CREATE:
+  case CHANGE_DROP:
+  case CHANGE_RENAME:
+  case CHANGE_OPTIONS:
+  case CHANGE_SHARD_KEY:
+  case CHANGE_INDEX:
+  case CHANGE_READY:
+  case CHANGE_RESPEC:
+  case CHANGE_UNINDEX:
+  case CHANGE_FILE:
+  case CHANGE_ADOPT:
+  case CHANGE_MERGE:
+  case CHANGE_UNFILE:
+  case CHANGE_RANGE:
+  case CHANGE_DEPART:
+  case CHANGE_UNKNOWN:
     c->lost = true; // a range of it is deleted, or the file is gone
+    break;
   }
   return true;
 }

@@ -7,6 +7,7 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/prepared.h"
 #include "common/store/change.h"
+#include "common/store/change_reader.h"
 #include "common/store/session_index.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/transactions/coordinator.h"
@@ -162,37 +163,37 @@ static void on_delete(const struct applying *x, const struct collection *c, cons
   bson_t key, *id = arena_bson(x->arena);
   doc_append_value(id, "_id", &change->id);
   if (c->kind == COLLECTION_TIME_SERIES) return;
-  if (doc_doc(&change->raw, "key", &key))
+  if (change_doc_view(change->document_key, &key))
     on_write(x, c, &key);
   else if (bson_count_keys(c->shard_key) == 1 && doc_has(c->shard_key, "_id"))
     on_write(x, c, id);
 }
 
 // Returns the namespace that the statement named. The reply contains it only if the record is a copy from another shard.
-static const char *record_name(const struct collection *c, const bson_t *change) {
+static const char *record_name(const struct collection *c, const struct change_session *session) {
   const char *current = c ? c->ns : "";
   bson_t reply;
-  return doc_doc(change, "r", &reply) ? doc_str(&reply, RECORD_NAME_FIELD, current) : current;
+  return change_doc_view(session->reply, &reply) ? doc_str(&reply, RECORD_NAME_FIELD, current) : current;
 }
 
-static void on_retry_record(const struct applying *x, const struct collection *c, const bson_t *change) {
+static void on_retry_record(const struct applying *x, const struct collection *c,
+                            const struct change_session *session) {
   struct rule_range at = {0};
-  bson_value_t key;
-  if (c && doc_value(change, "sk", &key) && key.value.v_binary.data_len) {
+  if (c && session->shard_key.len) {
     at = range_of(c, c->shard_key);
-    at.min = key_of((struct key){key.value.v_binary.data, key.value.v_binary.data_len});
+    at.min = key_of(session->shard_key);
   }
-  rules_retry_record(x->set, field_digest(change, "l"), doc_i64(change, "t", 0), (int)doc_i64(change, "s", 0),
-                     name_digest(record_name(c, change)), &at);
+  rules_retry_record(x->set, digest(session->lsid, 16), session->txn_number, session->stmt_id,
+                     name_digest(record_name(c, session)), &at);
 }
 
 static bool on_change(void *ctx, const struct change *change) {
   const struct applying *x = ctx;
   const struct collection *c = store_collection_by_uuid(x->store, change->uuid);
-  bool put = !strcmp(change->kind, "p");
-  if (!strcmp(change->kind, "session")) on_retry_record(x, c, &change->raw);
-  if (!c || (!put && strcmp(change->kind, "d") != 0)) return true;
-  bool of_client = !c->internal && !doc_bool(&change->raw, "m", false);
+  bool put = change->kind == CHANGE_PUT;
+  if (change->kind == CHANGE_SESSION) on_retry_record(x, c, &change->session);
+  if (!c || !change_kind_is_write(change->kind)) return true;
+  bool of_client = !c->internal && !change->of_move;
   if (of_client && put) on_write(x, c, &change->doc);
   if (of_client && !put) on_delete(x, c, change);
   for (size_t i = 0; c->internal && i < sizeof protocol_collections / sizeof *protocol_collections; i++)

@@ -11,6 +11,7 @@
 #include "common/node/transactions/prepared.h"
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"
+#include "common/store/change_reader.h"
 #include "common/store/entry_group.h"
 #include "common/store/entry_times.h"
 
@@ -72,9 +73,8 @@ void oplog_append_difference(struct arena *a, const bson_t *outline, const bson_
 
 static void add_put(struct conversion *x, const struct change *change) {
   bson_t outline;
-  bool replaces = doc_bool(&change->raw, "o", false);
-  bson_t *doc = begin(x, replaces ? "u" : "i", x->names.ns, change->uuid);
-  if (doc_doc(&change->raw, "w", &outline))
+  bson_t *doc = begin(x, change->replaces ? "u" : "i", x->names.ns, change->uuid);
+  if (change_doc_view(change->outline, &outline))
     oplog_append_difference(x->arena, &outline, &change->doc, "o", doc);
   else
     BSON_APPEND_DOCUMENT(doc, "o", &change->doc);
@@ -112,7 +112,7 @@ static void add_view(struct conversion *x, const char *op, const char *ns, const
 
 void oplog_append_creation(const struct change *create, bson_t *to) {
   bson_t options, index, collation;
-  if (!doc_doc(&create->raw, "o", &options)) bson_init(&options);
+  (void)change_doc_view(create->options, &options);
   bson_concat(to, &options);
   if (!create->file || doc_has(&options, "clusteredIndex")) return;
   BSON_APPEND_DOCUMENT_BEGIN(to, "idIndex", &index);
@@ -125,7 +125,8 @@ void oplog_append_creation(const struct change *create, bson_t *to) {
 static void add_first_indexes(struct conversion *x, const struct change *change, const char *ns) {
   bson_t list, one, spec, o;
   bson_iter_t it;
-  for (bool more = doc_doc(&change->raw, "x", &list) && bson_iter_init(&it, &list); more && bson_iter_next(&it);) {
+  for (bool more = change_doc_view(change->indexes, &list) && bson_iter_init(&it, &list);
+       more && bson_iter_next(&it);) {
     iter_doc(&one, &it);
     if (!doc_doc(&one, "spec", &spec) || !strcmp(doc_str(&spec, "name", ""), TIME_INDEX_NAME)) continue;
     bson_t *doc = begin_command(x, change, ns, "createIndexes", name_in(ns), &o);
@@ -135,21 +136,21 @@ static void add_first_indexes(struct conversion *x, const struct change *change,
 }
 
 static void add_create(struct conversion *x, const struct change *change) {
-  const char *ns = doc_str(&change->raw, "ns", "");
+  const char *ns = change_ns(change);
   bson_t o;
-  if (!change->file && doc_doc(&change->raw, "o", &o)) {
+  if (!change->file && change_doc_view(change->options, &o)) {
     add_view(x, "i", ns, &o);
     return;
   }
   bson_t *doc = begin_command(x, change, ns, "create", name_in(ns), &o);
   oplog_append_creation(change, &o);
   bson_append_document_end(doc, &o);
-  if (doc_bool(&change->raw, "m", false)) add_first_indexes(x, change, ns);
+  if (change->of_move) add_first_indexes(x, change, ns);
 }
 
 static void add_indexes(struct conversion *x, const struct change *change, const char *command, const char *ns,
                         const bson_t *description) {
-  bool drops = !strcmp(command, "dropIndexes");
+  bool drops = change->event == CHANGE_EVENT_DROP_INDEXES;
   bson_t list, spec, o;
   bson_iter_t it;
   for (bool more = doc_doc(description, "indexes", &list) && bson_iter_init(&it, &list); more && bson_iter_next(&it);) {
@@ -195,15 +196,15 @@ static void add_note(struct conversion *x, const struct change *change, const ch
 }
 
 // See change_announce().
-static void add_announced(struct conversion *x, const struct change *change, const char *what) {
-  const char *ns = doc_str(&change->raw, "from", "");
+static void add_announced(struct conversion *x, const struct change *change) {
+  const char *what = change->event_name, *ns = change->old_ns;
   bson_t about, description, before;
-  if (!doc_doc(&change->raw, "w", &about) || !doc_doc(&about, "operationDescription", &description)) return;
-  if (!strcmp(what, "createIndexes") || !strcmp(what, "dropIndexes"))
+  if (!change_doc_view(change->event_fields, &about) || !doc_doc(&about, "operationDescription", &description)) return;
+  if (change->event == CHANGE_EVENT_CREATE_INDEXES || change->event == CHANGE_EVENT_DROP_INDEXES)
     add_indexes(x, change, what, ns, &description);
-  else if (!strcmp(what, "convertToCapped"))
+  else if (change->event == CHANGE_EVENT_CONVERT_TO_CAPPED)
     add_conversion(x, change, ns, &description);
-  else if (strcmp(what, "modify") != 0)
+  else if (change->event != CHANGE_EVENT_MODIFY)
     add_note(x, change, what, ns, &description);
   else if (doc_doc(&about, "stateBeforeChange", &before))
     add_coll_mod(x, change, ns, &description, &before);
@@ -212,8 +213,8 @@ static void add_announced(struct conversion *x, const struct change *change, con
 }
 
 static void add_drop(struct conversion *x, const struct change *change) {
-  const char *ns = doc_str(&change->raw, "from", "");
-  if (doc_bool(&change->raw, "view", false)) {
+  const char *ns = change->old_ns;
+  if (change->view) {
     add_view(x, "d", ns, NULL);
     return;
   }
@@ -222,12 +223,11 @@ static void add_drop(struct conversion *x, const struct change *change) {
 }
 
 static void add_rename(struct conversion *x, const struct change *change) {
-  const char *from = doc_str(&change->raw, "from", "");
-  uint8_t target[16];
+  const char *from = change->old_ns;
   bson_t o, *doc = begin_command(x, change, from, "renameCollection", from, &o);
-  BSON_APPEND_UTF8(&o, "to", doc_str(&change->raw, "ns", ""));
+  BSON_APPEND_UTF8(&o, "to", change_ns(change));
   BSON_APPEND_BOOL(&o, "stayTemp", false);
-  if (doc_uuid(&change->raw, "dropTarget", target)) doc_append_uuid(&o, "dropTarget", target);
+  if (change->drop_target) doc_append_uuid(&o, "dropTarget", change->drop_target);
   bson_append_document_end(doc, &o);
 }
 
@@ -242,16 +242,18 @@ static void add_drop_database(struct conversion *x, const char *db) {
 // a transaction. Only a change of the shard key has `told`.
 static bool commits_ordered_write(const struct change *record) {
   bson_t answer;
-  return doc_doc(&record->raw, "r", &answer) && doc_bool(&answer, "own", false) && !doc_has(&answer, "told");
+  return change_doc_view(record->session.reply, &answer) && doc_bool(&answer, "own", false) &&
+         !doc_has(&answer, "told");
 }
 
 // The record of a retryable write stands behind the change that it is of.
 static void add_session(struct conversion *x, const struct change *change) {
-  int32_t statement = (int32_t)doc_i64(&change->raw, "s", 0);
+  int32_t statement = change->session.stmt_id;
   x->of_ordered_write = statement < 0 && commits_ordered_write(change);
   if (x->of_ordered_write) return;
-  x->has_session = doc_uuid(&change->raw, "l", x->lsid);
-  x->txn_number = doc_i64(&change->raw, "t", 0);
+  x->has_session = change->session.lsid != NULL;
+  if (x->has_session) memcpy(x->lsid, change->session.lsid, sizeof x->lsid);
+  x->txn_number = change->session.txn_number;
   x->in_transaction |= statement < 0;
   // A transaction's record covers all operations. A second record belongs to a statement that changed nothing.
   if (!x->last || statement < 0 || x->last->retryable) return;
@@ -259,37 +261,72 @@ static void add_session(struct conversion *x, const struct change *change) {
   x->last->stmt_id = statement;
 }
 
+// Returns false if the no-op reports no event.
+static bool convert_event(struct conversion *x, const struct change *change) {
+  switch (change->event) {
+  case CHANGE_EVENT_NONE: return false;
+  case CHANGE_EVENT_DROP: add_drop(x, change); break;
+  case CHANGE_EVENT_RENAME: add_rename(x, change); break;
+  case CHANGE_EVENT_DROP_DATABASE: add_drop_database(x, change->old_ns); break;
+  case CHANGE_EVENT_CREATE_INDEXES:
+  case CHANGE_EVENT_DROP_INDEXES:
+  case CHANGE_EVENT_MODIFY:
+  case CHANGE_EVENT_CONVERT_TO_CAPPED:
+  case CHANGE_EVENT_START_INDEX_BUILD:
+  case CHANGE_EVENT_ABORT_INDEX_BUILD:
+  case CHANGE_EVENT_MIGRATE_LAST_CHUNK:
+  case CHANGE_EVENT_OTHER: add_announced(x, change); break;
+  }
+  return true;
+}
+
+// Returns false if MongoDB's oplog has no counterpart of the change.
+static bool convert_change(struct conversion *x, const struct change *change) {
+  switch (change->kind) {
+  case CHANGE_PUT:
+  case CHANGE_DELETE:
+    if (!change_names_find(&x->names, x->store, x->arena, change)) return false;
+    if (!change->relocates) (change->kind == CHANGE_PUT ? add_put : add_delete)(x, change);
+    break;
+  case CHANGE_SESSION: add_session(x, change); break;
+  case CHANGE_CREATE: add_create(x, change); break;
+  case CHANGE_DROP: add_drop(x, change); break;
+  case CHANGE_RENAME: add_rename(x, change); break;
+  case CHANGE_NOOP: return convert_event(x, change);
+  case CHANGE_COPY:
+  case CHANGE_UNCOPY:
+  case CHANGE_OPTIONS:
+  case CHANGE_SHARD_KEY:
+  case CHANGE_INDEX:
+  case CHANGE_BUILD:
+  case CHANGE_READY:
+  case CHANGE_RESPEC:
+  case CHANGE_UNINDEX:
+  case CHANGE_FILE:
+  case CHANGE_ADOPT:
+  case CHANGE_MERGE:
+  case CHANGE_UNFILE:
+  case CHANGE_RANGE:
+  case CHANGE_DEPART:
+  case CHANGE_UNKNOWN: return false;
+  }
+  return true;
+}
+
 static bool add_change(void *ctx, const struct change *change) {
   struct conversion *x = ctx;
   struct operation_doc **added = x->end;
   const struct collection *c = store_collection_by_uuid(x->store, change->uuid);
-  const char *kind = doc_str(&change->raw, "e", change->kind);
-  bool put = !strcmp(kind, "p"), write = put || !strcmp(kind, "d");
   (void)entry_times_advance(&x->times, x->changes++);
   if (c && !strcmp(c->ns, DONE_NS)) return true; // it tells of the change beside it
   if (c && !strcmp(c->ns, PREPARED_PARTS_NS))
     x->other = "prepare";
   else if (c && !strcmp(c->db, "local")) // a replay must not change the configuration of another replica set
     x->other = "local";
-  else if (!strcmp(kind, "session"))
-    add_session(x, change);
-  else if (!strcmp(kind, "create"))
-    add_create(x, change);
-  else if (!strcmp(kind, "drop"))
-    add_drop(x, change);
-  else if (!strcmp(kind, "rename"))
-    add_rename(x, change);
-  else if (!strcmp(kind, "dropDatabase"))
-    add_drop_database(x, doc_str(&change->raw, "from", ""));
-  else if (write && change_names_find(&x->names, x->store, x->arena, change)) {
-    if (!doc_bool(&change->raw, "q", false)) (put ? add_put : add_delete)(x, change);
-  } else if (kind != change->kind)
-    add_announced(x, change, kind);
-  else
-    x->other = doc_has(&change->raw, "periodic") ? "periodic" : arena_strdup(x->arena, change->kind);
-  bool of_move = doc_bool(&change->raw, "m", false);
-  for (struct operation_doc *d = *added; of_move && d; d = d->next) d->of_move = true;
-  x->of_move |= of_move;
+  else if (!convert_change(x, change))
+    x->other = change->periodic ? "periodic" : arena_strdup(x->arena, change->kind_name);
+  for (struct operation_doc *d = *added; change->of_move && d; d = d->next) d->of_move = true;
+  x->of_move |= change->of_move;
   return true;
 }
 

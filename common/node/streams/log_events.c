@@ -14,6 +14,7 @@
 #include "common/node/replication/oplog.h"
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"
+#include "common/store/change_reader.h"
 #include "common/store/entry_group.h"
 #include "common/store/entry_times.h"
 
@@ -188,10 +189,10 @@ static void append_absent_fields(const struct reading *r, const bson_t *identifi
 static void add_write(struct reading *r, const struct change *c, bool put) {
   const struct stream_spec *s = r->x->spec;
   bson_t before, outline, part, *event = arena_bson(r->x->arena);
-  bool old = doc_bool(&c->raw, "o", false), updates = old && doc_doc(&c->raw, "w", &outline);
-  const bson_t *kept = doc_doc(&c->raw, "b", &before) ? &before : NULL;
+  bool old = c->replaces, updates = old && change_doc_view(c->outline, &outline);
+  const bson_t *kept = change_doc_view(c->before, &before) ? &before : NULL;
   const char *type = !put ? "delete" : updates ? "update" : old ? "replace" : "insert";
-  bool lacks = !kept && !doc_bool(&c->raw, "m", false); // moves keep no images
+  bool lacks = !kept && !c->of_move; // moves keep no images
   if (lacks && (!put || old) && s->before == IMAGES_REQUIRED)
     note_lack(r, true, type, event);
   else if (lacks && updates && s->after == IMAGES_REQUIRED)
@@ -222,7 +223,7 @@ static void add_write(struct reading *r, const struct change *c, bool put) {
 // --- collections and databases ---
 
 static void add_rename(struct reading *r, const struct change *c, const char *from) {
-  const char *to = doc_str(&c->raw, "ns", "");
+  const char *to = change_ns(c);
   if (!stream_spec_watches(r->x->spec, from) && !stream_spec_watches(r->x->spec, to)) return;
   bson_t *event = arena_bson(r->x->arena);
   append_ns(event, "to", to);
@@ -230,10 +231,9 @@ static void add_rename(struct reading *r, const struct change *c, const char *fr
   append_ns(event, "ns", from);
   if (r->x->spec->expanded) {
     bson_t description;
-    uint8_t target[16];
     BSON_APPEND_DOCUMENT_BEGIN(event, "operationDescription", &description);
     append_ns(&description, "to", to);
-    if (doc_uuid(&c->raw, "dropTarget", target)) doc_append_uuid(&description, "dropTarget", target);
+    if (c->drop_target) doc_append_uuid(&description, "dropTarget", c->drop_target);
     bson_append_document_end(event, &description);
   }
   add(r, event);
@@ -241,7 +241,7 @@ static void add_rename(struct reading *r, const struct change *c, const char *fr
 
 static void add_drop(struct reading *r, const struct change *c, const char *from) {
   const struct stream_spec *s = r->x->spec;
-  bool view = doc_bool(&c->raw, "view", false);
+  bool view = c->view;
   if (!stream_spec_watches(s, from) || (view && (s->collection || !(s->expanded || s->system)))) return;
   bson_t *event = arena_bson(r->x->arena);
   append_head(r, event, "drop", view ? NULL : c->uuid, from);
@@ -259,7 +259,7 @@ static void add_drop_database(struct reading *r, const char *db) {
 }
 
 static void add_create(struct reading *r, const struct change *c) {
-  const char *ns = doc_str(&c->raw, "ns", "");
+  const char *ns = change_ns(c);
   bool view = !c->file;
   if (!stream_spec_watches(r->x->spec, ns) || (view && r->x->spec->collection)) return;
   bson_t description, *event = arena_bson(r->x->arena);
@@ -275,8 +275,9 @@ static void add_create(struct reading *r, const struct change *c) {
 // What whoever made the change has announced (change_announce()).
 static void add_announced(struct reading *r, const struct change *c, const char *what, const char *ns) {
   bson_t about;
-  bool view = !doc_has(&c->raw, "u");
-  if (!stream_spec_watches(r->x->spec, ns) || (view && r->x->spec->collection) || !doc_doc(&c->raw, "w", &about))
+  bool view = !c->stored_uuid;
+  if (!stream_spec_watches(r->x->spec, ns) || (view && r->x->spec->collection) ||
+      !change_doc_view(c->event_fields, &about))
     return;
   bson_t *event = arena_bson(r->x->arena);
   append_head(r, event, what, view ? NULL : c->uuid, ns);
@@ -288,37 +289,69 @@ static void add_announced(struct reading *r, const struct change *c, const char 
 // --- an entry ---
 
 // What only showSystemEvents tells: how indexes are built, and how a collection comes to a shard and leaves it.
-static bool is_of_system(const char *kind, bool of_move) {
-  if (of_move) return !strcmp(kind, "create") || !strcmp(kind, "createIndexes");
-  return !strcmp(kind, "startIndexBuild") || !strcmp(kind, "abortIndexBuild") ||
-         !strcmp(kind, "migrateLastChunkFromShard");
+static bool is_of_system(const struct change *c) {
+  if (c->of_move) return c->kind == CHANGE_CREATE || c->event == CHANGE_EVENT_CREATE_INDEXES;
+  return c->event == CHANGE_EVENT_START_INDEX_BUILD || c->event == CHANGE_EVENT_ABORT_INDEX_BUILD ||
+         c->event == CHANGE_EVENT_MIGRATE_LAST_CHUNK;
+}
+
+static void add_noop_event(struct reading *r, const struct change *c) {
+  switch (c->event) {
+  case CHANGE_EVENT_DROP: add_drop(r, c, c->old_ns); break;
+  case CHANGE_EVENT_RENAME: add_rename(r, c, c->old_ns); break;
+  case CHANGE_EVENT_DROP_DATABASE: add_drop_database(r, c->old_ns); break;
+  case CHANGE_EVENT_CREATE_INDEXES:
+  case CHANGE_EVENT_DROP_INDEXES:
+  case CHANGE_EVENT_MODIFY:
+  case CHANGE_EVENT_START_INDEX_BUILD:
+  case CHANGE_EVENT_ABORT_INDEX_BUILD:
+  case CHANGE_EVENT_MIGRATE_LAST_CHUNK:
+  case CHANGE_EVENT_OTHER:
+    if (r->x->spec->expanded) add_announced(r, c, c->event_name, c->old_ns);
+    break;
+  case CHANGE_EVENT_CONVERT_TO_CAPPED: // only the oplog shows it
+  case CHANGE_EVENT_NONE: break;
+  }
 }
 
 static void add_change(struct reading *r, const struct change *c) {
   const struct stream_spec *s = r->x->spec;
-  const char *kind = doc_str(&c->raw, "e", c->kind), *from = doc_str(&c->raw, "from", "");
-  bool put = !strcmp(kind, "p"), of_move = doc_bool(&c->raw, "m", false);
-  if (put || !strcmp(kind, "d")) {
-    if (!find_collection(r, c) || (of_move && !s->migrations) || doc_bool(&c->raw, "q", false)) return;
-    if (stream_spec_watches(s, r->names.ns) && !r->names.time_series) add_write(r, c, put);
-    return;
+  if (!change_kind_is_write(c->kind) && (is_of_system(c) ? !s->system : c->of_move)) return;
+  switch (c->kind) {
+  case CHANGE_PUT:
+  case CHANGE_DELETE:
+    if (!find_collection(r, c) || (c->of_move && !s->migrations) || c->relocates) break;
+    if (stream_spec_watches(s, r->names.ns) && !r->names.time_series) add_write(r, c, c->kind == CHANGE_PUT);
+    break;
+  case CHANGE_CREATE:
+    if (s->expanded) add_create(r, c);
+    break;
+  case CHANGE_DROP: add_drop(r, c, c->old_ns); break;
+  case CHANGE_RENAME: add_rename(r, c, c->old_ns); break;
+  case CHANGE_NOOP: add_noop_event(r, c); break;
+  case CHANGE_COPY:
+  case CHANGE_UNCOPY:
+  case CHANGE_SESSION:
+  case CHANGE_OPTIONS:
+  case CHANGE_SHARD_KEY:
+  case CHANGE_INDEX:
+  case CHANGE_BUILD:
+  case CHANGE_READY:
+  case CHANGE_RESPEC:
+  case CHANGE_UNINDEX:
+  case CHANGE_FILE:
+  case CHANGE_ADOPT:
+  case CHANGE_MERGE:
+  case CHANGE_UNFILE:
+  case CHANGE_RANGE:
+  case CHANGE_DEPART:
+  case CHANGE_UNKNOWN: break;
   }
-  if (is_of_system(kind, of_move) ? !s->system : of_move) return;
-  if (!strcmp(kind, "drop"))
-    add_drop(r, c, from);
-  else if (!strcmp(kind, "rename"))
-    add_rename(r, c, from);
-  else if (!strcmp(kind, "dropDatabase"))
-    add_drop_database(r, from);
-  else if (s->expanded && !strcmp(kind, "create"))
-    add_create(r, c);
-  else if (s->expanded && kind != c->kind && strcmp(kind, "convertToCapped") != 0) // that one is only for the oplog
-    add_announced(r, c, kind, from);
 }
 
 static uint64_t index_of_statement(const struct reading *r, const struct change *c) {
   const int64_t last = (1 << POSITION_BITS) - 1;
-  int64_t position = doc_i64(&c->raw, "z", 0);
+  int64_t position = c->position;
   if (position < 0 || position > last) position = last; // a client may choose its statement ids
   return r->first_index + ((uint64_t)position << (PARTICIPANT_BITS + NUMBER_BITS - POSITION_BITS));
 }
@@ -326,7 +359,7 @@ static uint64_t index_of_statement(const struct reading *r, const struct change 
 static bool read_change(void *ctx, const struct change *c) {
   struct reading *r = ctx;
   const struct stream_place *start = &r->x->spec->start;
-  bool write = !strcmp(c->kind, "p") || !strcmp(c->kind, "d");
+  bool write = change_kind_is_write(c->kind);
   uint64_t least = r->by_position ? index_of_statement(r, c) : 0;
   if (least > r->place.index) r->place.index = least;
   r->place.ts = entry_times_advance(&r->times, r->number);
@@ -335,16 +368,16 @@ static bool read_change(void *ctx, const struct change *c) {
     add_change(r, c);
   else if (write)
     (void)find_collection(r, c);
-  r->place.index += strcmp(c->kind, "session") != 0 && !doc_bool(&c->raw, "q", false);
+  r->place.index += c->kind != CHANGE_SESSION && !c->relocates;
   r->number++;
   return true;
 }
 
 static bool find_transaction(void *ctx, const struct change *c) {
   struct reading *r = ctx;
-  if (strcmp(c->kind, "session") != 0 || doc_i64(&c->raw, "s", 0) >= 0) return true;
+  if (c->kind != CHANGE_SESSION || c->session.stmt_id >= 0) return true;
   bson_t answer, client;
-  if (!doc_doc(&c->raw, "r", &answer)) return false;
+  if (!change_doc_view(c->session.reply, &answer)) return false;
   if (doc_doc(&answer, "told", &client)) {
     r->in_transaction = doc_uuid(&client, "lsid", r->lsid);
     r->txn_number = doc_i64(&client, "txnNumber", 0);
@@ -354,8 +387,9 @@ static bool find_transaction(void *ctx, const struct change *c) {
   r->by_position = own && doc_bool(&answer, "atDecision", false);
   if (!own || r->by_position) r->decided_by = doc_str(&answer, "decidedBy", NULL);
   if (own) return false;
-  r->in_transaction = doc_uuid(&c->raw, "l", r->lsid);
-  r->txn_number = doc_i64(&c->raw, "t", 0);
+  r->in_transaction = c->session.lsid != NULL;
+  if (r->in_transaction) memcpy(r->lsid, c->session.lsid, sizeof r->lsid);
+  r->txn_number = c->session.txn_number;
   return false;
 }
 

@@ -1,5 +1,4 @@
 // Finds prepare records in the applied log, and restores their transactions in memory. See prepared.h.
-#include <string.h>
 
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
@@ -7,6 +6,7 @@
 #include "common/node/transactions/internal.h"
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/prepared_parts.h"
+#include "common/store/change_reader.h"
 
 enum { LOCK_RETRY_MS = 5 };
 
@@ -25,7 +25,7 @@ static bool reserve_ids(void *ctx, const struct change *c) {
   if (collection && c->rid) {
     while (collection_next_rid(collection) <= c->rid) continue;
   }
-  if (!strcmp(c->kind, "create")) {
+  if (c->kind == CHANGE_CREATE) {
     while (store_next_file_id(ctx) <= c->file) continue;
   }
   return true;

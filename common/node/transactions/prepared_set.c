@@ -9,6 +9,7 @@
 #include "common/bson/doc.h"
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/prepared_parts.h"
+#include "common/store/change_reader.h"
 
 struct cached {
   struct prepared prepared; // first, so that a pointer to it is a pointer to the whole
@@ -57,10 +58,10 @@ struct parser {
 
 static bool parse_change(void *ctx, const struct change *c) {
   struct parser *p = ctx;
-  const char *ns = doc_str(&c->raw, "ns", NULL);
-  bool put = !strcmp(c->kind, "p");
+  const char *ns = c->ns;
+  bool put = c->kind == CHANGE_PUT;
   if (ns) (void)map_put(p->names, c->uuid, sizeof c->uuid, (void *)ns);
-  if (!put && strcmp(c->kind, "d") != 0) return true;
+  if (!change_kind_is_write(c->kind)) return true;
   if (!ns) ns = map_get(p->names, c->uuid, sizeof c->uuid);
   if (!ns) return true; // an internal collection
   p->list = arena_grow(p->arena, p->list, p->n, &p->cap, sizeof *p->list);
@@ -70,7 +71,7 @@ static bool parse_change(void *ctx, const struct change *c) {
                                .file = c->file,
                                .rid = c->rid,
                                .after = put ? arena_bson_view(p->arena, bson_get_data(&c->doc), c->doc.len) : NULL,
-                               .inserts = put && !doc_bool(&c->raw, "o", false)};
+                               .inserts = put && !c->replaces};
   return true;
 }
 

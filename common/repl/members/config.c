@@ -12,6 +12,7 @@
 #include "common/repl/members/standalone.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write.h"
+#include "common/store/change_reader.h"
 #include "common/store/reads/scan.h"
 
 static const uint8_t config_uuid[16] = {0x72, 0x65, 0x70, 0x6c, 0x73, 0x65, 0x40, 0x74,
@@ -57,7 +58,7 @@ void config_replace(struct repl *r, const bson_t *config) {
 // One that was added knows the configuration that did it, and then applies the log, where earlier ones are without it.
 static bool look_at_change(void *ctx, const struct change *c) {
   struct repl *r = ctx;
-  if (memcmp(c->uuid, config_uuid, sizeof config_uuid) != 0 || strcmp(c->kind, "p") != 0) return true;
+  if (memcmp(c->uuid, config_uuid, sizeof config_uuid) != 0 || c->kind != CHANGE_PUT) return true;
   if (strcmp(doc_str(&c->doc, "_id", ""), r->set_name) != 0) return true; // of the former standalone server
   r->members.config_index = r->apply.index + 1;
   r->members.config_ms = loop_now_ms(r->loop);
@@ -65,12 +66,16 @@ static bool look_at_change(void *ctx, const struct change *c) {
   return true;
 }
 
+static bool check_first_change(void *is_config, const struct change *c) {
+  *(bool *)is_config = !memcmp(c->uuid, config_uuid, sizeof config_uuid);
+  return false;
+}
+
 void config_applied(struct repl *r, const bson_t *entry) {
   // Nearly every entry is about something else: its first change tells.
-  bson_t changes, first;
-  uint8_t uuid[16];
-  if (!doc_doc(entry, "c", &changes) || !doc_doc(&changes, "0", &first) || !doc_uuid(&first, "u", uuid)) return;
-  if (memcmp(uuid, config_uuid, sizeof config_uuid) != 0) return;
+  bool is_config = false;
+  changes_each(entry, check_first_change, &is_config);
+  if (!is_config) return;
   changes_each(entry, look_at_change, r);
   // After a crash, a member replays its log only when the set has a primary. It must know this configuration before
   // that, because the election and any forced reconfiguration depend on it.

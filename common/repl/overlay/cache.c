@@ -6,11 +6,11 @@
 #include "common/base/map.h"
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
-#include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
 #include "common/query/index/index_form.h"
 #include "common/repl/breathe.h"
 #include "common/repl/overlay/internal.h"
+#include "common/store/change_reader.h"
 #include "common/store/mvcc/view.h"
 
 struct overlay {
@@ -46,29 +46,52 @@ struct addition {
   uint64_t ts;
 };
 
-static void add_record(struct overlay *o, const bson_t *change, uint64_t ts) {
-  struct record_key key = {.txn_number = doc_i64(change, "t", 0), .stmt_id = doc_i64(change, "s", 0)};
-  bson_t reply;
-  bool complete = doc_uuid(change, "l", key.lsid) && doc_doc(change, "r", &reply);
-  INVARIANT(complete);
+static void add_record(struct overlay *o, const struct change_session *session, uint64_t ts) {
+  struct record_key key = {.txn_number = session->txn_number, .stmt_id = session->stmt_id};
+  INVARIANT(session->lsid && session->reply.data);
+  memcpy(key.lsid, session->lsid, sizeof key.lsid);
   struct overlay_record *record = arena_alloc(o->arena, sizeof *record);
-  *record = (struct overlay_record){arena_bson_view(o->arena, bson_get_data(&reply), reply.len), ts};
+  *record = (struct overlay_record){arena_bson_view(o->arena, session->reply.data, session->reply.len), ts};
   (void)map_put(o->records, &key, sizeof key, record);
   (void)map_put(o->sessions, key.lsid, sizeof key.lsid, arena_memdup(o->arena, &key.txn_number, sizeof key.txn_number));
 }
 
-static bool add_change(void *ctx, const struct change *c) {
-  const struct addition *x = ctx;
+static void add_document(const struct addition *x, const struct change *c) {
   struct overlay *o = x->overlay;
-  if (!strcmp(c->kind, "session")) {
-    add_record(o, &c->raw, x->ts);
-    return true;
-  }
   struct collection *collection = store_collection_by_uuid(x->store, c->uuid);
   INVARIANT(collection);     // the proposal has held the namespace lock (rule U2)
   INVARIANT(!c->patch.data); // rule U3
-  const bson_t *doc = !strcmp(c->kind, "p") ? arena_bson_view(o->arena, bson_get_data(&c->doc), c->doc.len) : NULL;
+  const bson_t *doc = c->kind == CHANGE_PUT ? arena_bson_view(o->arena, bson_get_data(&c->doc), c->doc.len) : NULL;
   view_put_borrowed(o->view, collection, c->file, c->rid, doc);
+}
+
+static bool add_change(void *ctx, const struct change *c) {
+  const struct addition *x = ctx;
+  switch (c->kind) {
+  case CHANGE_PUT:
+  case CHANGE_DELETE: add_document(x, c); break;
+  case CHANGE_SESSION: add_record(x->overlay, &c->session, x->ts); break;
+  case CHANGE_COPY:
+  case CHANGE_UNCOPY:
+  case CHANGE_NOOP:
+  case CHANGE_CREATE:
+  case CHANGE_DROP:
+  case CHANGE_RENAME:
+  case CHANGE_OPTIONS:
+  case CHANGE_SHARD_KEY:
+  case CHANGE_INDEX:
+  case CHANGE_BUILD:
+  case CHANGE_READY:
+  case CHANGE_RESPEC:
+  case CHANGE_UNINDEX:
+  case CHANGE_FILE:
+  case CHANGE_ADOPT:
+  case CHANGE_MERGE:
+  case CHANGE_UNFILE:
+  case CHANGE_RANGE:
+  case CHANGE_DEPART:
+  case CHANGE_UNKNOWN: INVARIANT(!"publish.c has published a change of this kind");
+  }
   return true;
 }
 

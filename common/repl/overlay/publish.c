@@ -1,6 +1,5 @@
 // Publishes the proposals of clients' writes while the set commits nothing, and follows their fate. See overlay.h.
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
@@ -9,6 +8,7 @@
 #include "common/net/loop/atomic.h"
 #include "common/repl/overlay/internal.h"
 #include "common/repl/writes/limited.h"
+#include "common/store/change_reader.h"
 
 enum {
   CHECKS_PER_STALL = 4,
@@ -75,9 +75,33 @@ struct examination {
 
 static bool examine_change(void *ctx, const struct change *c) {
   struct examination *x = ctx;
-  if (!strcmp(c->kind, "session")) return true;
-  bool is_document = (!strcmp(c->kind, "p") && !c->patch.data) || !strcmp(c->kind, "d");
-  x->publishable = is_document && collection_is_publishable(store_collection_by_uuid(x->store, c->uuid));
+  switch (c->kind) {
+  case CHANGE_SESSION: return true;
+  case CHANGE_PUT:
+  case CHANGE_DELETE:
+    x->publishable = !c->patch.data && collection_is_publishable(store_collection_by_uuid(x->store, c->uuid));
+    break;
+  case CHANGE_COPY:
+  case CHANGE_UNCOPY:
+  case CHANGE_NOOP:
+  case CHANGE_CREATE:
+  case CHANGE_DROP:
+  case CHANGE_RENAME:
+  case CHANGE_OPTIONS:
+  case CHANGE_SHARD_KEY:
+  case CHANGE_INDEX:
+  case CHANGE_BUILD:
+  case CHANGE_READY:
+  case CHANGE_RESPEC:
+  case CHANGE_UNINDEX:
+  case CHANGE_FILE:
+  case CHANGE_ADOPT:
+  case CHANGE_MERGE:
+  case CHANGE_UNFILE:
+  case CHANGE_RANGE:
+  case CHANGE_DEPART:
+  case CHANGE_UNKNOWN: x->publishable = false; break;
+  }
   x->writes += change_is_write(c);
   return x->publishable;
 }
@@ -177,7 +201,7 @@ void overlay_proposed(struct repl *r, struct proposal *p) {
 // --- the fate of the entries ---
 
 static bool find_effect(void *found, const struct change *c) {
-  *(bool *)found = strcmp(c->kind, "noop") != 0;
+  *(bool *)found = c->kind != CHANGE_NOOP;
   return !*(bool *)found;
 }
 

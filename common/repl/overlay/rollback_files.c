@@ -16,9 +16,9 @@
 #include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/base/map.h"
-#include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/repl/overlay/internal.h"
+#include "common/store/change_reader.h"
 
 enum { MAX_LISTED_FILES = 100, WRITE_BYTES = 256 << 10 };
 
@@ -54,17 +54,13 @@ struct lost_writes *lost_writes_new(struct arena *a) {
   return l;
 }
 
-static bool is_document_change(const struct change *c) {
-  return !strcmp(c->kind, "p") || !strcmp(c->kind, "d");
-}
-
 bool change_is_write(const struct change *c) {
-  return is_document_change(c) && !doc_has(&c->raw, "q");
+  return change_kind_is_write(c->kind) && !c->relocates;
 }
 
 static struct lost_collection *collection_of(struct lost_writes *l, const struct change *c) {
   struct lost_collection *known = map_get(l->collections, c->uuid, sizeof c->uuid);
-  const char *ns = known ? NULL : doc_str(&c->raw, "ns", NULL);
+  const char *ns = known ? NULL : c->ns;
   if (!ns) return known;
   struct lost_collection *added = arena_alloc(l->arena, sizeof *added);
   *added = (struct lost_collection){arena_strdup(l->arena, ns), map_new()};
@@ -76,11 +72,11 @@ static struct lost_collection *collection_of(struct lost_writes *l, const struct
 // only a primary without the parameter logs one.
 static bool add_change(void *lost, const struct change *c) {
   struct lost_writes *l = lost;
-  struct lost_collection *collection = is_document_change(c) ? collection_of(l, c) : NULL;
-  if (!collection || doc_has(&c->raw, "m")) return true;
+  struct lost_collection *collection = change_kind_is_write(c->kind) ? collection_of(l, c) : NULL;
+  if (!collection || c->of_move) return true;
   l->writes += change_is_write(c);
   bson_destroy(map_remove(collection->documents, &c->rid, sizeof c->rid));
-  if (!strcmp(c->kind, "p") && !c->patch.data)
+  if (c->kind == CHANGE_PUT && !c->patch.data)
     (void)map_put(collection->documents, &c->rid, sizeof c->rid, bson_copy(&c->doc));
   return true;
 }

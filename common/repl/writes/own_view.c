@@ -1,8 +1,6 @@
 // See own_view.h.
 #include "common/repl/writes/own_view.h"
 
-#include <string.h>
-
 #include "common/base/invariant.h"
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
@@ -10,6 +8,7 @@
 #include "common/repl/breathe.h"
 #include "common/repl/overlay/internal.h"
 #include "common/repl/writes/write_internal.h"
+#include "common/store/change_reader.h"
 #include "common/store/mvcc/view.h"
 
 // Every applied entry can cause another build, which must therefore stay short.
@@ -40,16 +39,16 @@ static bool add_document(struct own_view *v, const struct change *change) {
   struct collection *c = store_collection_by_uuid(v->write->repl->store, change->uuid);
   if (!collection_is_publishable(c)) return false;
   const bson_t *doc = NULL;
-  if (!strcmp(change->kind, "p"))
+  if (change->kind == CHANGE_PUT)
     doc = change->patch.data ? patched_version(v, c, change) : doc_copy(v->arena, &change->doc);
-  if (!doc && strcmp(change->kind, "d") != 0) return false;
+  if (!doc && change->kind != CHANGE_DELETE) return false;
   view_put_borrowed(v->view, c, change->file, change->rid, doc);
   return ++v->changes <= MAX_BUILT_CHANGES && arena_bytes(v->arena) <= max_bytes();
 }
 
 static bool add_change(void *view, const struct change *change) {
   struct own_view *v = view;
-  if (strcmp(change->kind, "session") != 0 && !add_document(v, change)) v->incomplete = true;
+  if (change->kind != CHANGE_SESSION && !add_document(v, change)) v->incomplete = true;
   return !v->incomplete;
 }
 

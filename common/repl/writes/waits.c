@@ -1,5 +1,4 @@
 // Waiting for what is applied: barriers, roll calls and times.
-#include <string.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
@@ -11,6 +10,7 @@
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/catch_up.h"
 #include "common/repl/writes/confirm.h"
+#include "common/store/change_reader.h"
 
 enum {
   REPLICATION_MS = 5, // a secondary applies its committed entries for at most this long before it asks for more
@@ -156,7 +156,7 @@ static bool has_applied_all(const struct repl *r) {
 }
 
 static bool note_if_noop(void *only_noops, const struct change *c) {
-  return *(bool *)only_noops = !strcmp(c->kind, "noop");
+  return *(bool *)only_noops = c->kind == CHANGE_NOOP;
 }
 
 // Returns true if the committed log reaches `ts`, and if its unapplied entries up to that time change nothing.

@@ -10,6 +10,7 @@
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/store/change_reader.h"
 #include "common/store/entry_group.h"
 
 // Each part has this much room for the fields that it gets when it is proposed. Otherwise, adding them would copy the
@@ -61,7 +62,7 @@ static struct entry *append_fields(struct entry *e, const bson_t *trailer) {
 }
 
 static bool copy_record(void *records, const struct change *c) {
-  if (!strcmp(c->kind, "session")) bson_array_add(records, &c->raw);
+  if (c->kind == CHANGE_SESSION) bson_array_add(records, &c->raw);
   return true;
 }
 

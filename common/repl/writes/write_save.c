@@ -4,6 +4,7 @@
 #include "common/bson/doc_array.h"
 #include "common/repl/writes/redirects.h"
 #include "common/repl/writes/write_internal.h"
+#include "common/store/change_reader.h"
 
 static void save_lock(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
   struct bson_array *array = ctx;

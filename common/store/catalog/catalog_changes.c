@@ -4,11 +4,11 @@
 // The catalog skips what it has already, like any file. Each file of a collection decides by itself, too: the catalog
 // may stand at a later entry than a file, or at an earlier one.
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/store/change_reader.h"
 #include "common/store/internal.h"
 #include "common/store/tables/rebuild.h"
 
@@ -21,19 +21,9 @@ static struct collection_core *core_by_uuid(struct store *s, const uint8_t uuid[
   return map_get(s->by_uuid, uuid, 16);
 }
 
-static void field_doc(bson_t *view, const bson_t *change, const char *name) {
-  if (!doc_doc(change, name, view)) bson_init(view);
-}
-
-static struct key field_key(const bson_t *change, const char *name) {
-  bson_value_t v;
-  if (!doc_value(change, name, &v) || v.value_type != BSON_TYPE_BINARY) return (struct key){0};
-  return (struct key){.data = v.value.v_binary.data, .len = v.value.v_binary.data_len};
-}
-
 static void ignored(const struct change *c, const char *why) {
-  log_error("STORAGE", "Skipping a change in the Raft log that cannot be applied", "kind:s why:s change:b", c->kind,
-            why, &c->raw);
+  log_error("STORAGE", "Skipping a change in the Raft log that cannot be applied", "kind:s why:s change:b",
+            c->kind_name, why, &c->raw);
 }
 
 // --- files ---
@@ -109,11 +99,11 @@ static void make_files(struct store *s, const struct change *ch) {
 
 // --- collections ---
 
-static void add_first_indexes(struct collection_core *c, const bson_t *change) {
+static void add_first_indexes(struct collection_core *c, const struct change *ch) {
   core_add_id_index(c);
   bson_t rows;
   bson_iter_t it;
-  if (!doc_doc(change, "x", &rows) || !bson_iter_init(&it, &rows)) return;
+  if (!change_doc_view(ch->indexes, &rows) || !bson_iter_init(&it, &rows)) return;
   while (bson_iter_next(&it)) {
     bson_t row, spec;
     iter_doc(&row, &it);
@@ -122,20 +112,20 @@ static void add_first_indexes(struct collection_core *c, const bson_t *change) {
 }
 
 static void create_in_catalog(struct store *s, const struct change *ch) {
-  const char *ns = doc_str(&ch->raw, "ns", "");
+  const char *ns = change_ns(ch);
   if (core_by_uuid(s, ch->uuid)) return;
   if (map_gets(s->by_ns, ns)) {
     ignored(ch, "there is another collection of this name");
     return;
   }
   bson_t options, shard_key;
-  field_doc(&options, &ch->raw, "o");
-  field_doc(&shard_key, &ch->raw, "sk");
+  (void)change_doc_view(ch->options, &options);
+  (void)change_doc_view(ch->shard_key, &shard_key);
   struct collection_core *c = core_new(s, ch->uuid, ns, &options, &shard_key);
   // A view can contain the documents of a transaction that was only prepared at the view's time.
   c->created = s->history.prepared_at ? s->history.prepared_at : s->entry_at;
   core_mark_stale(c);
-  if (ch->file) add_first_indexes(c, &ch->raw); // a view has neither files nor indexes
+  if (ch->file) add_first_indexes(c, ch); // a view has neither files nor indexes
   catalog_put_collection(c);
   for (size_t i = 0; i < c->n_indexes; i++) catalog_put_index(c, &c->indexes[i]);
   if (!ch->file) return;
@@ -174,10 +164,9 @@ static void drop(struct store *s, const struct change *ch) {
 static void rename_collection(struct store *s, const struct change *ch) {
   if (!needed(s)) return;
   struct collection_core *c = core_by_uuid(s, ch->uuid);
-  const char *ns = doc_str(&ch->raw, "ns", "");
-  uint8_t target[16];
-  if (doc_uuid(&ch->raw, "dropTarget", target)) {
-    struct collection_core *t = core_by_uuid(s, target);
+  const char *ns = change_ns(ch);
+  if (ch->drop_target) {
+    struct collection_core *t = core_by_uuid(s, ch->drop_target);
     if (t && t != c) drop_core(t);
   }
   if (!c) return;
@@ -201,7 +190,7 @@ static void set_options(struct store *s, const struct change *ch) {
   struct collection_core *c = core_by_uuid(s, ch->uuid);
   if (!needed(s) || !c) return;
   bson_t options;
-  field_doc(&options, &ch->raw, "o");
+  (void)change_doc_view(ch->options, &options);
   bson_destroy(c->options);
   c->options = bson_copy(&options);
   catalog_put_collection(c);
@@ -220,13 +209,9 @@ static void each_file(struct collection_core *c, const struct change *ch,
   }
 }
 
-static uint32_t index_id(const struct change *ch) {
-  return (uint32_t)doc_i64(&ch->raw, "id", 0);
-}
-
 static void file_shard_key(struct table *t, const struct change *ch) {
   bson_t key;
-  field_doc(&key, &ch->raw, "sk");
+  (void)change_doc_view(ch->shard_key, &key);
   table_set_shard_key(t, &key);
 }
 
@@ -235,7 +220,7 @@ static void set_shard_key(struct store *s, const struct change *ch) {
   if (!c) return;
   if (needed(s)) {
     bson_t key;
-    field_doc(&key, &ch->raw, "sk");
+    (void)change_doc_view(ch->shard_key, &key);
     for (uint32_t n = bson_count_keys(c->shard_key); n < bson_count_keys(&key); n++) intervals_extend(&c->intervals);
     sessions_forget_keys(s, c->uuid);
     bson_destroy(c->shard_key);
@@ -252,18 +237,18 @@ static void set_shard_key(struct store *s, const struct change *ch) {
 
 static void file_add_index(struct table *t, const struct change *ch) {
   bson_t spec;
-  field_doc(&spec, &ch->raw, "x");
-  table_add_index(t, index_id(ch), &spec);
+  (void)change_doc_view(ch->index_spec, &spec);
+  table_add_index(t, ch->index_id, &spec);
 }
 
 static void add_index(struct store *s, const struct change *ch) {
   struct collection_core *c = core_by_uuid(s, ch->uuid);
   if (!c) return;
-  if (needed(s) && !core_index(c, index_id(ch))) {
+  if (needed(s) && !core_index(c, ch->index_id)) {
     bson_t spec;
-    field_doc(&spec, &ch->raw, "x");
-    core_add_index(c, index_id(ch), &spec, false);
-    catalog_put_index(c, core_index(c, index_id(ch)));
+    (void)change_doc_view(ch->index_spec, &spec);
+    core_add_index(c, ch->index_id, &spec, false);
+    catalog_put_index(c, core_index(c, ch->index_id));
     catalog_put_collection(c);
     core_mark_stale(c);
   }
@@ -273,9 +258,9 @@ static void add_index(struct store *s, const struct change *ch) {
 static void respecify_index(struct store *s, const struct change *ch) {
   struct collection_core *c = core_by_uuid(s, ch->uuid);
   if (!needed(s) || !c) return;
-  struct index_definition *i = core_index(c, index_id(ch));
+  struct index_definition *i = core_index(c, ch->index_id);
   bson_t spec;
-  if (!i || !doc_doc(&ch->raw, "x", &spec)) return;
+  if (!i || !change_doc_view(ch->index_spec, &spec)) return;
   bson_destroy(i->spec);
   i->spec = bson_copy(&spec);
   catalog_put_index(c, i);
@@ -283,13 +268,13 @@ static void respecify_index(struct store *s, const struct change *ch) {
 }
 
 static void file_index_ready(struct table *t, const struct change *ch) {
-  table_index_ready(t, index_id(ch));
+  table_index_ready(t, ch->index_id);
 }
 
 static void index_ready(struct store *s, const struct change *ch) {
   struct collection_core *c = core_by_uuid(s, ch->uuid);
   if (!c) return;
-  struct index_definition *i = core_index(c, index_id(ch));
+  struct index_definition *i = core_index(c, ch->index_id);
   if (needed(s) && i) {
     i->ready = true;
     catalog_put_index(c, i);
@@ -299,15 +284,15 @@ static void index_ready(struct store *s, const struct change *ch) {
 }
 
 static void file_remove_index(struct table *t, const struct change *ch) {
-  table_remove_index(t, index_id(ch));
+  table_remove_index(t, ch->index_id);
 }
 
 static void remove_index(struct store *s, const struct change *ch) {
   struct collection_core *c = core_by_uuid(s, ch->uuid);
-  if (!c || index_id(ch) == 0) return;
+  if (!c || ch->index_id == 0) return;
   if (needed(s)) {
-    core_remove_index(c, index_id(ch));
-    catalog_remove_index(c, index_id(ch));
+    core_remove_index(c, ch->index_id);
+    catalog_remove_index(c, ch->index_id);
     core_mark_stale(c);
   }
   each_file(c, ch, file_remove_index);
@@ -320,7 +305,7 @@ static void stage_in_catalog(struct collection_core *c, const struct change *ch)
     ignored(ch, c->internal ? "an internal collection has one file" : "the file is there already");
     return;
   }
-  new_file(c, ch->file, FILE_STAGED, field_key(&ch->raw, "min"), field_key(&ch->raw, "max"));
+  new_file(c, ch->file, FILE_STAGED, ch->min, ch->max);
 }
 
 static void stage_file(struct store *s, const struct change *ch) {
@@ -341,7 +326,7 @@ static void adopt_file(struct store *s, const struct change *ch) {
   if (!needed(s) || !c) return;
   struct store_file *f = core_file(c, ch->file);
   if (!f) return;
-  struct key min = field_key(&ch->raw, "min"), max = field_key(&ch->raw, "max");
+  struct key min = ch->min, max = ch->max;
   shard_key_normalize_range(c->shard_key, &min, &max);
   c->adopted = s->last_ts;
   activate(f);
@@ -389,7 +374,7 @@ static void merge_files(struct store *s, const struct change *ch) {
   bson_iter_t it;
   if (!needed(s) || !c) return;
   struct store_file *heir = core_file(c, ch->file);
-  if (!heir || !doc_doc(&ch->raw, "from", &from) || !bson_iter_init(&it, &from)) {
+  if (!heir || !change_doc_view(ch->merged_files, &from) || !bson_iter_init(&it, &from)) {
     ignored(ch, "there is no such file");
     return;
   }
@@ -399,40 +384,60 @@ static void merge_files(struct store *s, const struct change *ch) {
   core_mark_stale(c);
 }
 
-struct kind {
-  const char *name;
-  void (*apply)(struct store *s, const struct change *c);
-  bool each_file;
-};
-
-static const struct kind *kind_of(const struct change *c) {
-  static const struct kind kinds[] = {
-      {"create", create, false},
-      {"drop", drop, false},
-      {"rename", rename_collection, false},
-      {"options", set_options, false},
-      {"shardkey", set_shard_key, true},
-      {"index", add_index, true},
-      {"ready", index_ready, true},
-      {"unindex", remove_index, true},
-      {"respec", respecify_index, false},
-      {"file", stage_file, false},
-      {"adopt", adopt_file, false},
-      {"merge", merge_files, false},
-      {"unfile", unfile, false},
-  };
-  for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-    if (!strcmp(c->kind, kinds[i].name)) return &kinds[i];
-  return NULL;
-}
-
 bool apply_catalog_change(struct store *s, const struct change *c) {
-  const struct kind *k = kind_of(c);
-  if (k) k->apply(s, c);
-  return k != NULL;
+  switch (c->kind) {
+  case CHANGE_CREATE: create(s, c); break;
+  case CHANGE_DROP: drop(s, c); break;
+  case CHANGE_RENAME: rename_collection(s, c); break;
+  case CHANGE_OPTIONS: set_options(s, c); break;
+  case CHANGE_SHARD_KEY: set_shard_key(s, c); break;
+  case CHANGE_INDEX: add_index(s, c); break;
+  case CHANGE_READY: index_ready(s, c); break;
+  case CHANGE_UNINDEX: remove_index(s, c); break;
+  case CHANGE_RESPEC: respecify_index(s, c); break;
+  case CHANGE_FILE: stage_file(s, c); break;
+  case CHANGE_ADOPT: adopt_file(s, c); break;
+  case CHANGE_MERGE: merge_files(s, c); break;
+  case CHANGE_UNFILE: unfile(s, c); break;
+  case CHANGE_PUT:
+  case CHANGE_DELETE:
+  case CHANGE_COPY:
+  case CHANGE_UNCOPY:
+  case CHANGE_SESSION:
+  case CHANGE_NOOP:
+  case CHANGE_BUILD:
+  case CHANGE_RANGE:
+  case CHANGE_DEPART:
+  case CHANGE_UNKNOWN: return false;
+  }
+  return true;
 }
 
 bool changes_each_file(const struct change *c) {
-  const struct kind *k = kind_of(c);
-  return k && k->each_file;
+  switch (c->kind) {
+  case CHANGE_SHARD_KEY:
+  case CHANGE_INDEX:
+  case CHANGE_READY:
+  case CHANGE_UNINDEX: return true;
+  case CHANGE_PUT:
+  case CHANGE_DELETE:
+  case CHANGE_COPY:
+  case CHANGE_UNCOPY:
+  case CHANGE_SESSION:
+  case CHANGE_NOOP:
+  case CHANGE_CREATE:
+  case CHANGE_DROP:
+  case CHANGE_RENAME:
+  case CHANGE_OPTIONS:
+  case CHANGE_BUILD:
+  case CHANGE_RESPEC:
+  case CHANGE_FILE:
+  case CHANGE_ADOPT:
+  case CHANGE_MERGE:
+  case CHANGE_UNFILE:
+  case CHANGE_RANGE:
+  case CHANGE_DEPART:
+  case CHANGE_UNKNOWN: break;
+  }
+  return false;
 }

@@ -2,6 +2,7 @@
 #include "common/store/mvcc/departure.h"
 
 #include "common/bson/doc.h"
+#include "common/store/change_reader.h"
 #include "common/store/internal.h"
 
 // The limit for one range. It is half of the history's usual size, so that a deletion leaves room for other changes.
@@ -13,8 +14,8 @@ static void give_up(struct departures *d) {
 
 void departure_apply(struct store *s, const struct change *c) {
   struct collection_core *core = map_get(s->by_uuid, c->uuid, sizeof c->uuid);
-  uint64_t left_at;
-  if (!core || !doc_timestamp(&c->raw, "left", &left_at)) return;
+  uint64_t left_at = c->left_at;
+  if (!core || !c->has_left_at) return;
   struct departures *d = &core->departures;
   if (d->left_at != left_at) d->bytes = 0;
   d->entry = s->entry;

@@ -16,6 +16,7 @@
 #include "common/repl/writes/redirects.h"
 #include "common/repl/writes/write.h"
 #include "common/store/change.h"
+#include "common/store/change_reader.h"
 #include "common/store/internal.h"
 #include "tests/support/environment.h"
 
@@ -49,16 +50,16 @@ static uint64_t submit(void *ctx, struct entry *e) {
 
 static bool apply_change(void *ctx, const struct change *c) {
   struct world *w = ctx;
-  if (!strcmp(c->kind, "p")) {
+  if (c->kind == CHANGE_PUT) {
     int64_t key = c->rid, version = doc_i64(&c->doc, "v", -1), unique = doc_i64(&c->doc, "u", -1);
     assert_int_equal(version, w->version[key] + 1); // else an update was lost
     for (int i = 0; i < KEYS; i++) assert_false(unique >= 0 && i != key && w->unique_of[i] == unique);
     w->version[key] = version;
     w->unique_of[key] = unique;
-  } else if (!strcmp(c->kind, "session")) {
+  } else if (c->kind == CHANGE_SESSION) {
     bson_t reply;
-    assert_true(doc_doc(&c->raw, "r", &reply));
-    w->effects[doc_i64(&reply, "session", -1)][doc_i64(&c->raw, "t", -1)][doc_i64(&c->raw, "s", -1)]++;
+    assert_true(change_doc_view(c->session.reply, &reply));
+    w->effects[doc_i64(&reply, "session", -1)][c->session.txn_number][c->session.stmt_id]++;
   }
   return true;
 }

@@ -17,6 +17,7 @@
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write.h"
+#include "common/store/change_reader.h"
 #include "common/store/entry_group.h"
 #include "common/store/reads/scan.h"
 #include "tests/support/children.h"
@@ -511,7 +512,7 @@ static void log_part(struct operation *op, struct member_fixture *f, uint64_t fi
 }
 
 static bool count_put(void *ctx, const struct change *c) {
-  *(int *)ctx += !strcmp(c->kind, "p") && !memcmp(c->uuid, uuid, sizeof uuid);
+  *(int *)ctx += c->kind == CHANGE_PUT && !memcmp(c->uuid, uuid, sizeof uuid);
   return true;
 }
 
