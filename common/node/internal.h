@@ -2,6 +2,7 @@
 #ifndef SHARDLET_NODE_INTERNAL_H
 #define SHARDLET_NODE_INTERNAL_H
 
+#include "common/base/arena_map.h"
 #include "common/base/map.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/recent.h"
@@ -102,8 +103,6 @@ bool optional_count(const bson_t *doc, const char *field, int64_t *out, struct e
 bool failed_during(struct error *err, const char *work);
 // Runs unref on the collection when the arena goes, and references it now.
 struct collection *collection_hold(struct arena *a, struct collection *c);
-// A map that goes with the arena; its values are the caller's.
-struct map *map_in_arena(struct arena *a);
 // An arena that goes with `parent`, for memory that is reset row by row.
 struct arena *arena_child(struct arena *parent);
 

@@ -11,6 +11,7 @@
 #include "common/workload/testing/attempts.h"
 #include "common/workload/testing/forced_retries.h"
 #include "common/workload/testing/lost_replies.h"
+#include "common/workload/testing/requests.h"
 #include "mongos/chaos/duplicated_inserts.h"
 #include "mongos/chaos/fault.h"
 #include "mongos/chaos/shelter.h"
@@ -82,12 +83,8 @@ static void follow_settings(struct chaos *c) {
   memset(f->backoff, 0, sizeof f->backoff);
 }
 
-static bool is_get_more(const struct request *r) {
-  return command_counter(r->command) == COUNTER_GETMORE;
-}
-
 static const char *namespace_of(const struct request *r) {
-  const char *coll = is_get_more(r) ? doc_str(r->body, "collection", NULL) : NULL;
+  const char *coll = request_is_get_more(r) ? doc_str(r->body, "collection", NULL) : NULL;
   return coll ? arena_printf(r->op->arena, "%s.%s", r->db, coll) : r->ns;
 }
 
@@ -102,11 +99,11 @@ static bool is_recovered_commit(const struct request *r) {
 static bool is_operation(const struct chaos *c, const struct request *r, enum retry_class class) {
   bool is_retry = !r->autocommit_given && has_lost_reply(c->injector, r);
   if (class == RETRY_NEVER_DEFINITION || is_retry || !testing_is_application(r)) return false;
-  return class != RETRY_NOT_NEEDED || is_get_more(r) || command_is(r->command, TRAIT_QUERIES);
+  return class != RETRY_NOT_NEEDED || request_is_get_more(r) || command_is(r->command, TRAIT_QUERIES);
 }
 
 static enum moment moment_of(const struct request *r) {
-  if (is_get_more(r)) return BETWEEN_BATCHES;
+  if (request_is_get_more(r)) return BETWEEN_BATCHES;
   return r->autocommit_given && !r->starts_transaction ? IN_TRANSACTION : BEFORE_OPERATION;
 }
 

@@ -80,7 +80,7 @@ static bool check_statement(void *search, const struct statement *s) {
   const struct routing *routing = sharded_by_id(x->r, s->ns);
   if (!routing || (!inserts && !upsert_misses_its_document(s, routing))) return true;
   if (!x->found) {
-    x->found = map_owned_by(a);
+    x->found = map_in_arena(a);
     x->victim = victim_of_request(x->r);
   }
   struct finding f = inserts ? describe_insert(a, s) : describe_upsert(a, s);

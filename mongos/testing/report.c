@@ -179,7 +179,7 @@ static void find_patterns(struct report *x) {
   const char **namespaces = arena_zalloc(a, all.n * sizeof *namespaces);
   for (size_t i = 0; i < all.n; i++) namespaces[i] = ((struct collection_record *)all.list[i])->ns;
   const char **patterns = namespace_patterns(a, namespaces, all.n);
-  x->patterns = map_owned_by(a);
+  x->patterns = map_in_arena(a);
   for (size_t i = 0; i < all.n; i++) map_puts(x->patterns, namespaces[i], (void *)patterns[i]);
 }
 

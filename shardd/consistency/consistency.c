@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/arena_map.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
@@ -27,16 +28,6 @@ struct check {
   struct bson_array findings;
 };
 
-static void free_map(void *map) {
-  map_free(map, NULL);
-}
-
-static struct map *new_map(struct arena *a) {
-  struct map *map = map_new();
-  arena_on_free(a, free_map, map);
-  return map;
-}
-
 static const bson_t *part_of(struct arena *a, const bson_t *doc, const char *name) { // {} if it is missing
   bson_t part;
   return doc_doc(doc, name, &part) ? arena_bson_view(a, bson_get_data(&part), part.len) : arena_bson(a);
@@ -54,7 +45,7 @@ static struct map *list(struct operation *op, const struct check *c, size_t shar
     error_set(err, ERR_BSONObjectTooLarge, "%s has too many collections: check them one by one", c->r->db);
     return NULL;
   }
-  struct map *by_name = new_map(op->arena);
+  struct map *by_name = map_in_arena(op->arena);
   for (bool more = bson_iter_init(&it, part_of(op->arena, cursor, "firstBatch")); more && bson_iter_next(&it);) {
     iter_doc(&doc, &it);
     (void)map_puts(by_name, doc_str(&doc, "name", ""), (void *)doc_copy(op->arena, &doc));
@@ -176,7 +167,7 @@ static bool check_tracked(struct operation *op, void *ctx, bool *more, struct er
   struct check *c = ctx;
   *more = c->at < c->n_tracked;
   if (!*more) return true;
-  struct tracked t = {.check = c, .arena = op->arena, .row = c->tracked[c->at++], .owners = new_map(op->arena)};
+  struct tracked t = {.check = c, .arena = op->arena, .row = c->tracked[c->at++], .owners = map_in_arena(op->arena)};
   t.ns = doc_str(t.row, "_id", "");
   t.name = t.ns + strlen(c->r->db) + 1;
   t.indexes = arena_zalloc(t.arena, c->shards.n * sizeof *t.indexes);
@@ -226,7 +217,7 @@ static bool check_database(struct operation *op, struct check *c, struct error *
 }
 
 static void keep_repeated(struct arena *a, struct check *c) {
-  struct map *before = new_map(a);
+  struct map *before = map_in_arena(a);
   bson_iter_t it;
   bson_t doc;
   for (bool more = bson_iter_init(&it, c->found.bson); more && bson_iter_next(&it);) {

@@ -150,7 +150,7 @@ static bool report_run(struct request *r, bson_t *reply, struct error *err) {
   if (!m) return false;
   struct arena *a = r->op->arena;
   struct report_draft x = {.arena = a, .all = records_new(), .notes.bson = arena_bson(a)};
-  struct sources sources = {.ids = map_owned_by(a)};
+  struct sources sources = {.ids = map_in_arena(a)};
   size_t servers = gather(r, &x, &sources);
   BSON_APPEND_UTF8(reply, "topology", "replicaSet");
   draft_append_totals(&x, reply);

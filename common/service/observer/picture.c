@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/arena_map.h"
 #include "common/bson/doc_array.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/service/observer/fault_fields.h"
@@ -29,14 +30,8 @@ struct picture *picture_new(struct arena *a) {
   return p;
 }
 
-static void free_map(void *map) {
-  map_free(map, NULL);
-}
-
 struct map *picture_new_map(const struct picture *p) {
-  struct map *m = map_new();
-  arena_on_free(p->arena, free_map, m);
-  return m;
+  return map_in_arena(p->arena);
 }
 
 static void forget_launcher(struct picture *p) {

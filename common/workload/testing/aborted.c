@@ -96,7 +96,7 @@ void aborted_add(struct aborted_transactions *all, const struct request *r, cons
                         .event = event,
                         .at_commit = is_command(r, "commitTransaction"),
                         .statement_faults = attempt->statement_faults,
-                        .statements = map_owned_by(a)};
+                        .statements = map_in_arena(a)};
   x->victim.origin.newly_counted = newly_counted;
   x->explanation = arena_printf(
       a, "The transaction was aborted during %s, and its session sent no further attempt.%s", fault,

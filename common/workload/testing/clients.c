@@ -22,7 +22,7 @@ struct clients {
 };
 
 struct clients *clients_new(struct arena *a) {
-  return arena_memdup(a, &(struct clients){a, map_owned_by(a), map_owned_by(a)}, sizeof(struct clients));
+  return arena_memdup(a, &(struct clients){a, map_in_arena(a), map_in_arena(a)}, sizeof(struct clients));
 }
 
 static struct pair *pair_of(const struct map *m, uint64_t key) {

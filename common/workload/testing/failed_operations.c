@@ -13,6 +13,7 @@
 #include "common/workload/names.h"
 #include "common/workload/testing/injector.h"
 #include "common/workload/testing/lasting_errors.h"
+#include "common/workload/testing/requests.h"
 #include "common/workload/testing/retries.h"
 
 enum { MAX_ENTRIES = 10000, RETRY_MS = 5000, ACTIVITY_MS = 1000, MARKER_BYTES = 32 };
@@ -129,10 +130,6 @@ static bson_t *entry_for(const struct request *r, const char *type, const struct
 
 // --- operations ---
 
-static bool is_get_more(const struct request *r) {
-  return command_counter(r->command) == COUNTER_GETMORE;
-}
-
 static const bson_t *stream_options(const struct request *r) {
   const bson_t *stage = is_command(r, "aggregate") ? part_at(r->op->arena, r->body, "pipeline.0") : NULL;
   return stage && doc_has(stage, "$changeStream") ? part_at(r->op->arena, stage, "$changeStream") : NULL;
@@ -145,7 +142,7 @@ static bool is_read(const struct request *r) {
 // A drop is no candidate, because suites use it for their clean-up.
 static bool is_candidate(const struct request *r) {
   if (!is_from_application(r) || r->message->flags & MSG_MORE_TO_COME) return false;
-  if (is_get_more(r) || stream_options(r)) return true; // a stream of the whole cluster uses the database admin
+  if (request_is_get_more(r) || stream_options(r)) return true; // a stream of the whole cluster uses the database admin
   return testing_is_application(r) &&
          (is_read(r) || command_is(r->command, TRAIT_WRITES_DOCUMENTS) || is_command(r, "commitTransaction") ||
           is_command(r, "create") || is_command(r, "createIndexes") || is_command(r, "collMod"));
@@ -249,7 +246,7 @@ static void keep_sequel(struct map *map, const void *key, size_t len, const stru
 
 static bool candidate_of(const struct failed_operations *f, const struct request *r, struct candidate *c) {
   bool is_commit = is_command(r, "commitTransaction");
-  if (!is_commit && !is_get_more(r)) return describe(r, false, c);
+  if (!is_commit && !request_is_get_more(r)) return describe(r, false, c);
   int64_t id = doc_i64(r->body, r->name, 0);
   const struct candidate *kept =
       is_commit ? map_get(f->transactions, r->lsid, sizeof r->lsid) : map_get(f->cursors, &id, sizeof id);
@@ -265,7 +262,7 @@ static void follow_transaction(struct failed_operations *f, const struct request
 
 // A cursor that ends without a getMore stays in the map until it is the oldest.
 static void follow_cursor(struct failed_operations *f, const struct request *r, const bson_t *reply) {
-  int64_t open = cursor_id_of_reply(reply), read = is_get_more(r) ? doc_i64(r->body, r->name, 0) : 0;
+  int64_t open = cursor_id_of_reply(reply), read = request_is_get_more(r) ? doc_i64(r->body, r->name, 0) : 0;
   struct candidate c;
   if (read && !open) injector_free_entry(map_remove(f->cursors, &read, sizeof read));
   if (!read && open && describe(r, false, &c)) keep_sequel(f->cursors, &open, sizeof open, &c, "getMore");
@@ -289,7 +286,7 @@ static uint64_t retry_key(const struct request *r) {
 static int32_t retries_of(const struct request *r, const struct candidate *c) {
   enum { RESUMPTION_AND_ITS_RETRY = 2 };
   if (r->autocommit_given) return 0;
-  if (is_get_more(r)) return c->stream ? RESUMPTION_AND_ITS_RETRY : 0;
+  if (request_is_get_more(r)) return c->stream ? RESUMPTION_AND_ITS_RETRY : 0;
   return retry_class_of(r) == RETRY_BY_DRIVER || (is_read(r) && !fails_after_running(r));
 }
 
@@ -327,7 +324,7 @@ static bool select_first(struct failed_operations *f, const struct request *r, s
   if (is_accepted || !f->injects) return false;
   const char *port = strrchr(process_tracker->host.host_port, ':') + 1;
   const char *marker = arena_printf(r->op->arena, "%s-%" PRId64, port, f->failures + 1);
-  bool reads_stream = is_get_more(r) && c.stream, is_unretried = map_gets(f->unretried, name) != NULL;
+  bool reads_stream = request_is_get_more(r) && c.stream, is_unretried = map_gets(f->unretried, name) != NULL;
   int32_t retries = is_unretried ? 0 : retries_of(r, &c);
   bson_t *entry = entry_for(r, "failed", &c);
   BCON_APPEND(entry, "marker", BCON_UTF8(marker), "inTest", BCON_BOOL(c.path.in_test), "retry",
@@ -342,7 +339,7 @@ static bool select_first(struct failed_operations *f, const struct request *r, s
 bool failed_operations_admit(struct failed_operations *f, struct request *r, struct error *err) {
   struct lasting_error e;
   if (!is_candidate(r) || !read_journal(f)) return true;
-  if (!is_get_more(r)) note_activity(f, r); // a driver polls a change stream even if its test hangs
+  if (!request_is_get_more(r)) note_activity(f, r); // a driver polls a change stream even if its test hangs
   if (r->starts_transaction) follow_transaction(f, r);
   bool fails = select_retry(f, r, &e) || (!fails_after_running(r) && select_first(f, r, &e));
   return !fails || lasting_error_reject(r, &e, err);

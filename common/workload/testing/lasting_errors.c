@@ -2,13 +2,10 @@
 
 #include "common/bson/doc_array.h"
 #include "common/service/cursors/cursor_id.h"
+#include "common/workload/testing/requests.h"
 #include "common/workload/testing/retries.h"
 #include "common/workload/testing/tracker.h"
 #include "proto/reply.h"
-
-static bool is_get_more(const struct request *r) {
-  return command_counter(r->command) == COUNTER_GETMORE;
-}
 
 static int32_t code_of(const struct request *r, enum lasting_cause cause) {
   if (cause == LASTING_TIMEOUT) return ERR_MaxTimeMSExpired;
@@ -17,7 +14,8 @@ static int32_t code_of(const struct request *r, enum lasting_cause cause) {
     return r->autocommit_given ? ERR_MaxTimeMSExpired : ERR_InterruptedDueToReplStateChange;
   }
   if (r->autocommit_given) return ERR_FailedToSatisfyReadPreference;
-  return cause == LASTING_INTERRUPTION || is_get_more(r) ? ERR_HostUnreachable : ERR_FailedToSatisfyReadPreference;
+  return cause == LASTING_INTERRUPTION || request_is_get_more(r) ? ERR_HostUnreachable
+                                                                 : ERR_FailedToSatisfyReadPreference;
 }
 
 static const char *text_of(int32_t code) {
@@ -49,7 +47,7 @@ static void inject(const struct request *r, const struct lasting_error *e, struc
     bson_array_end(extra, &labels);
     (void)error_extra(err, r->op->arena, extra);
   }
-  if (is_get_more(r)) process_tracker->host.kill_cursor(r, doc_i64(r->body, r->name, 0));
+  if (request_is_get_more(r)) process_tracker->host.kill_cursor(r, doc_i64(r->body, r->name, 0));
   if (code == ERR_ClientDisconnect) connection_close(r->conn);
 }
 
@@ -84,7 +82,7 @@ static bool reply_with_write_errors(const struct request *r, const struct error 
 
 const struct error *lasting_error_replace(const struct request *r, const struct lasting_error *e, bson_t *reply) {
   struct error *err = arena_zalloc(r->op->arena, sizeof *err);
-  int64_t opened = is_get_more(r) ? 0 : cursor_id_of_reply(reply);
+  int64_t opened = request_is_get_more(r) ? 0 : cursor_id_of_reply(reply);
   if (opened) process_tracker->host.kill_cursor(r, opened);
   inject(r, e, err);
   if (!reply_with_write_errors(r, err, reply)) reply_error(reply, err);

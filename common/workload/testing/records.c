@@ -23,20 +23,10 @@ uint64_t hash_bytes(uint64_t hash, const void *data, size_t len) {
   return fnv1a_64(hash != 0 ? hash : FNV1A_64_BASIS, data, len);
 }
 
-static void free_map(void *map) {
-  map_free(map, NULL);
-}
-
-struct map *map_owned_by(struct arena *a) {
-  struct map *m = map_new();
-  arena_on_free(a, free_map, m);
-  return m;
-}
-
 struct records *records_new(void) {
   struct arena *a = arena_new();
   struct records *all = arena_alloc(a, sizeof *all);
-  *all = (struct records){.arena = a, .collections = map_owned_by(a), .findings = map_owned_by(a)};
+  *all = (struct records){.arena = a, .collections = map_in_arena(a), .findings = map_in_arena(a)};
   return all;
 }
 
@@ -50,7 +40,7 @@ struct collection_record *records_collection(struct records *all, const char *ns
   struct arena *a = all->arena;
   c = arena_alloc(a, sizeof *c);
   *c = (struct collection_record){
-      .ns = arena_strdup(a, ns), .shapes = map_owned_by(a), .fields = map_owned_by(a), .generation = 1};
+      .ns = arena_strdup(a, ns), .shapes = map_in_arena(a), .fields = map_in_arena(a), .generation = 1};
   map_puts(all->collections, ns, c);
   return c;
 }

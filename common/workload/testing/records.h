@@ -3,6 +3,7 @@
 #ifndef SHARDLET_WORKLOAD_TESTING_RECORDS_H
 #define SHARDLET_WORKLOAD_TESTING_RECORDS_H
 
+#include "common/base/arena_map.h"
 #include "common/base/map.h"
 #include "common/workload/finding_kinds.h"
 #include "common/workload/key_traits.h"
@@ -138,7 +139,6 @@ void finding_append(const struct finding *f, bson_t *out);
 
 // Returns the length in bytes to which a label is cut. The cut never divides a UTF-8 sequence.
 size_t label_length(const char *label);
-struct map *map_owned_by(struct arena *a);                        // Returns an empty map that is freed with the arena.
 uint64_t hash_bytes(uint64_t hash, const void *data, size_t len); // continues a hash; the first call passes 0
 
 #endif

@@ -37,7 +37,7 @@ struct work_table {
 struct work_table *work_table_new(void) {
   struct arena *a = arena_new();
   struct work_table *t = arena_alloc(a, sizeof *t);
-  *t = (struct work_table){a, map_owned_by(a), map_owned_by(a), map_owned_by(a)};
+  *t = (struct work_table){a, map_in_arena(a), map_in_arena(a), map_in_arena(a)};
   return t;
 }
 

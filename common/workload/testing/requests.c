@@ -52,3 +52,7 @@ bool is_estimated_count(const struct request *r) {
 bool statements_each(const struct request *r, statement_fn fn, void *ctx) {
   return statements_of_request(r, process_tracker->host.find_view, fn, ctx);
 }
+
+bool request_is_get_more(const struct request *r) {
+  return command_counter(r->command) == COUNTER_GETMORE;
+}

@@ -22,5 +22,6 @@ bool request_is_exempt(const struct request *r);     // its comment contains sha
 bool is_estimated_count(const struct request *r);    // a count without a filter, which has no statement
 // Works like statements_of_request(), and resolves the known views.
 bool statements_each(const struct request *r, statement_fn fn, void *ctx);
+bool request_is_get_more(const struct request *r);
 
 #endif

@@ -27,7 +27,7 @@ static unsigned kinds_mask(const bson_t *names) {
 }
 
 static struct map *set_of(struct arena *a, const bson_t *strings) {
-  struct map *set = map_owned_by(a);
+  struct map *set = map_in_arena(a);
   bson_iter_t it;
   for (bson_iter_init(&it, strings); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) map_puts(set, bson_iter_utf8(&it, NULL), set);
@@ -48,7 +48,7 @@ void testing_settings_apply(struct tracker *t, const bson_t *doc) {
                                  .test_files = array_or_empty(a, doc, "testFiles"),
                                  .chaos = array_or_empty(a, doc, "chaos"),
                                  .spares = set_of(a, part_at(a, doc, "spares")),
-                                 .found_aliases = map_owned_by(a),
+                                 .found_aliases = map_in_arena(a),
                                  .survey = (enum survey)doc_i64(doc, "survey", SURVEY_OFF),
                                  .crash_at = doc_i64(doc, "crashAt", 0),
                                  .crash_in_tests = doc_bool(doc, "crashInTests", false),

@@ -79,10 +79,10 @@ static struct access_log *log_of(struct records *all) {
   if (all->accesses != NULL) return all->accesses;
   all->accesses = arena_alloc(a, sizeof *all->accesses);
   *all->accesses = (struct access_log){.clients = clients_new(a),
-                                       .last_runs = map_owned_by(a),
+                                       .last_runs = map_in_arena(a),
                                        .full_us = INT64_MAX,
-                                       .transactions = map_owned_by(a),
-                                       .reader_indexes = map_owned_by(a)};
+                                       .transactions = map_in_arena(a),
+                                       .reader_indexes = map_in_arena(a)};
   return all->accesses;
 }
 
@@ -409,7 +409,7 @@ bool stale_reads_judge(struct records *all) {
   struct access_log *log = all->accesses;
   if (log == NULL || log->n_readers == 0 || log->n_runs == 0) return false;
   bool may_have_lagged = false;
-  struct judge j = {log, arena_alloc(all->arena, log->n_runs * sizeof *j.runs), map_owned_by(all->arena)};
+  struct judge j = {log, arena_alloc(all->arena, log->n_runs * sizeof *j.runs), map_in_arena(all->arena)};
   for (size_t i = 0; i < log->n_runs; i++) {
     struct write_run *run = &log->runs[i];
     const struct write_run *first = map_get(j.first_runs, &run->sender, sizeof run->sender);

@@ -85,16 +85,6 @@ const char *joined_strings(struct arena *a, const bson_t *doc, const char *name,
   return list.n > limit ? arena_printf(a, "%s and %zu more", text, list.n - limit) : text;
 }
 
-static void free_map(void *map) {
-  map_free(map, NULL);
-}
-
-struct map *map_in_arena(struct arena *a) {
-  struct map *m = map_new();
-  arena_on_free(a, free_map, m);
-  return m;
-}
-
 // --- sites ---
 
 void sites_add(struct arena *a, struct sites *sites, const bson_t *doc) {

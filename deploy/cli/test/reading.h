@@ -2,6 +2,7 @@
 #ifndef SHARDLET_LAUNCHER_READING_H
 #define SHARDLET_LAUNCHER_READING_H
 
+#include "common/base/arena_map.h"
 #include "common/workload/fault_kinds.h"
 #include "deploy/cli/test/report.h"
 
@@ -26,7 +27,6 @@ const bson_t *main_stack(struct arena *a, const bson_t *doc);
 const char *callers_text(struct arena *a, const bson_t *doc);
 // Returns the same text, followed by the other direct callers of that line.
 const char *all_callers_text(struct arena *a, const bson_t *doc);
-struct map *map_in_arena(struct arena *a);
 
 void read_collections(struct report *r); // report_collections.c
 void read_findings(struct report *r);    // report_findings.c; needs the collections

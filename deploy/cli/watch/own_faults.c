@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "deploy/cli/watch/daemon_fields.h"
 #include "deploy/cli/watch/fault_text.h"
 
 struct fault_report {
@@ -11,12 +12,6 @@ struct fault_report {
   const struct daemon_state *daemon;
   const bson_t *before;
 };
-
-static bson_t *new_fields(struct arena *a, const struct daemon_state *d) {
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set));
-  return fields;
-}
 
 static bool contains(const bson_t *doc, const char *array, const bson_t *wanted) {
   bson_t one;
@@ -35,7 +30,7 @@ static bool has_cut_from(struct arena *a, const bson_t *faults, const char *peer
 static void print_client_cut(const struct fault_report *x, const bson_t *cut, bool begins) {
   const char *peer = client_cut_peer(x->arena, cut), *name = x->daemon->name;
   bool closes = doc_bool(cut, "close", false);
-  bson_t *fields = new_fields(x->arena, x->daemon);
+  bson_t *fields = daemon_fields(x->arena, x->daemon);
   BCON_APPEND(fields, "cut", BCON_BOOL(begins), "peers", "[", BCON_UTF8(peer), "]", "close", BCON_BOOL(closes));
   if (begins)
     output_event(x->out, "network", fields, "%s is cut from %s. %s", name, peer,
@@ -56,13 +51,13 @@ static void report_flag(const struct fault_report *x, const char *event, const c
                         const char *end) {
   bool is_set = doc_has(x->daemon->faults, field);
   if (is_set == doc_has(x->before, field)) return;
-  bson_t *fields = new_fields(x->arena, x->daemon);
+  bson_t *fields = daemon_fields(x->arena, x->daemon);
   BSON_APPEND_BOOL(fields, field, is_set);
   output_event(x->out, event, fields, "%s %s", x->daemon->name, is_set ? begin : end);
 }
 
 static void report_fail_command(const struct fault_report *x) {
-  bson_t now, before, *fields = new_fields(x->arena, x->daemon);
+  bson_t now, before, *fields = daemon_fields(x->arena, x->daemon);
   bool is_set = doc_doc(x->daemon->faults, "failCommand", &now), was_set = doc_doc(x->before, "failCommand", &before);
   if (was_set && !is_set)
     output_event(x->out, "failpoint", fields, "failCommand is no longer active on %s.", x->daemon->name);
@@ -101,7 +96,7 @@ void timers_report(struct arena *a, const struct output *out, const struct pictu
   doc_append_array(reported, "timers", picture_timers(a, p, d));
   for (struct array_reader r = array_at(reported, "timers"); array_next_doc(&r, &timer);) {
     if (contains(before, "timers", &timer) || is_reported_by_peer(p, d, &timer)) continue;
-    bson_t *fields = new_fields(a, d);
+    bson_t *fields = daemon_fields(a, d);
     (void)bson_concat(fields, timer_with_remainder(a, &timer));
     if (doc_i64(fields, "remainingMs", 0))
       output_event(out, "timer", fields, "On %s, the %s.", d->name, timer_text(a, fields));

@@ -8,6 +8,7 @@
 #include "common/bson/doc_array.h"
 #include "common/service/observer/observer.h"
 #include "deploy/cli/text.h"
+#include "deploy/cli/watch/daemon_fields.h"
 #include "deploy/cli/watch/health.h"
 
 // A member drops its pending writes before its rollback is durable. The line about their end waits this long for it.
@@ -33,12 +34,6 @@ static const char *files_text(struct arena *a, const bson_t *rollback) {
   return text.len ? arena_strdup(a, buf_str(&text)) : " It had no document to save.";
 }
 
-static bson_t *member_fields(struct arena *a, const struct daemon_state *d) {
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set));
-  return fields;
-}
-
 static int64_t last_rollback_ms(const struct daemon_state *d) {
   int64_t ms = 0;
   bson_t rollback;
@@ -55,7 +50,7 @@ static void report_new_rollbacks(struct arena *a, const struct output *out, cons
     if (reply_date(&rollback, "time") <= reported->last_rollback_ms) continue;
     reported->last_rollback_ms = reply_date(&rollback, "time");
     reported->pending_as = NULL;
-    bson_t *fields = member_fields(a, d);
+    bson_t *fields = daemon_fields(a, d);
     bson_copy_to_excluding_noinit(&rollback, fields, "time", NULL);
     output_event(out, "rollback", fields, "%s has rolled back %s.%s", d->name,
                  text_count(a, doc_i64(&rollback, "writes", 0), "write"), files_text(a, &rollback));
@@ -79,7 +74,7 @@ static void report_pending(struct arena *a, const struct output *out, const stru
   if (reported->ended_ms && clock_mono_ms() - reported->ended_ms < ROLLBACK_WAIT_MS) return;
   if (n ? reported->pending_as && !strcmp(reported->pending_as, role) : !reported->pending_as) return;
   reported->pending_as = n ? role : NULL;
-  bson_t *fields = member_fields(a, d);
+  bson_t *fields = daemon_fields(a, d);
   BSON_APPEND_INT64(fields, "pendingWrites", n);
   if (n && is_primary)
     output_event(out, "pending", fields, "%s is accepting writes that %s. A failover would roll them back.", d->name,

@@ -8,6 +8,7 @@
 #include "common/bson/doc_array.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/client_waits.h"
+#include "deploy/cli/watch/daemon_fields.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/injected.h"
 #include "deploy/cli/watch/lost_links.h"
@@ -65,12 +66,6 @@ static struct reported_daemon *reported_daemon(struct transitions *t, const stru
 static struct reported_set *reported_set(struct transitions *t, const char *name) {
   if (!map_gets(t->sets, name)) map_puts(t->sets, name, arena_zalloc(t->picture->arena, sizeof(struct reported_set)));
   return map_gets(t->sets, name);
-}
-
-static bson_t *daemon_fields(struct arena *a, const struct daemon_state *d) {
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set));
-  return fields;
 }
 
 // --- daemons ---
