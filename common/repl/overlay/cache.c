@@ -90,7 +90,7 @@ static bool add_change(void *ctx, const struct change *c) {
   case CHANGE_UNFILE:
   case CHANGE_RANGE:
   case CHANGE_DEPART:
-  case CHANGE_UNKNOWN: INVARIANT(!"publish.c has published a change of this kind");
+  case CHANGE_UNKNOWN: INVARIANT(false); // such an entry is never published (rule U3)
   }
   return true;
 }
