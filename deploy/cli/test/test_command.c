@@ -290,12 +290,18 @@ static int run_with_errors(struct test_run *t) {
 
 static int run_with_outages(struct test_run *t) {
   (void)setenv(OUTAGE_VARIABLE, "1", 1);
-  int code = begin_run(t);
-  if (code) return code;
-  announce(t);
-  code = outage_run(t->line, &t->cluster, t->run);
-  warn_of_incidents(t);
-  test_cluster_stop(&t->cluster);
+  struct outage_test test = {0};
+  int code;
+  do {
+    char **original = environment_copy(t->arena);
+    code = begin_run(t);
+    if (code) return code;
+    announce(t);
+    code = outage_run(&test, t->line, &t->cluster, t->run);
+    warn_of_incidents(t);
+    test_cluster_stop(&t->cluster);
+    environment_restore(original);
+  } while (test.needs_control);
   return code;
 }
 

@@ -16,7 +16,28 @@ const worker = (reaction, uri = 'process.env.MONGODB_URI') => `
     if (e.name === 'MongoServerSelectionError' && fs.existsSync(process.env.SHARDLET_CLUSTER + '/shardlet-test-run/outage.stop')) ${reaction};
   }), 200);`;
 
-describe('the real stop of --outage', { concurrency: 4 }, () => {
+describe('the real stop of --outage', { concurrency: 5 }, () => {
+  test('a worker that gives up fails the run, although other work returns', async () => {
+    const { output } = await begin([heartbeat, worker('{ clearInterval(timer); hasty.close(); }')], ['--recoveryTime=5s'], { stops }).expect(1);
+    assert.match(output, /after the real stop:\n {2}- Its find on shop\.jobs has stopped[^]*It continued in the control run[^]*The update on shop\.workers by _id returned/);
+  });
+
+  test('an exit with 0 fails the run', async () => {
+    const { output } = await begin([worker('process.exit(0)')], patient, { stops }).expect(1);
+    assert.match(output, /exited with code 0, \d+ s after the real stop/);
+  });
+
+  test('a job that also ends in the control run passes', async () => {
+    // The job ends at the stop, and at the same age in the control run, however slow the machine is.
+    const job = `
+      const start = Date.now(), limit = fs.existsSync('age') ? Number(fs.readFileSync('age')) : Infinity;
+      while (Date.now() - start < limit && !fs.existsSync(process.env.SHARDLET_CLUSTER + '/shardlet-test-run/outage.stop'))
+        await db.collection('jobs').findOne().catch(log).then(() => sleep(50));
+      fs.writeFileSync('age', String(Date.now() - start));`;
+    const { output } = await begin([heartbeat, job], ['--recoveryTime=10s'], { stops }).expect(0);
+    assert.match(output, /The find on shop\.jobs .*also ended in the control run/);
+  });
+
   for (const topology of [['--members=3'], ['--shards=1', '--routers=2']]) {
     test(`a correct service loses every server, and finds its data again with ${topology.join(' ')}`, async () => {
       const { output, errors } = await begin([worker('log(e)')], [...topology, ...patient], { stops }).expect(0);
@@ -36,16 +57,6 @@ describe('the real stop of --outage', { concurrency: 4 }, () => {
       assert.deepEqual(errors, ['MongoServerSelectionError']);
     });
   }
-
-  test('a worker that gives up fails the run, although other work returns', async () => {
-    const { output } = await begin([heartbeat, worker('{ clearInterval(timer); hasty.close(); }')], ['--recoveryTime=5s'], { stops }).expect(1);
-    assert.match(output, /after the real stop:\n {2}- Its find on shop\.jobs has stopped[^]*The update on shop\.workers by _id returned/);
-  });
-
-  test('an exit with 0 fails the run', async () => {
-    const { output } = await begin([worker('process.exit(0)')], patient, { stops }).expect(1);
-    assert.match(output, /exited with code 0, \d+ s after the real stop/);
-  });
 
   test('Ctrl-C ends the run during the stop', async () => {
     const run = begin([heartbeat], patient, { stops, detached: true });

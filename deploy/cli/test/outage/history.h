@@ -14,6 +14,7 @@ struct outage_times {
   int64_t outage_ms;
   int64_t stop_ms;    // 0 if the run has no real stop
   int64_t spacing_ms; // work has returned after two successes that are this far apart
+  int64_t lasting_ms; // work that ends within this time after the stop needs a control run
   int64_t recovery_ms;
   int64_t check_period_ms, check_limit_ms;
 };
@@ -54,7 +55,7 @@ struct outage_stop {
   int64_t ended_ms; // the daemons served requests again
 };
 
-enum { MAX_OUTAGES = 6, CHECKS_IN_A_ROW = 3 };
+enum { MAX_OUTAGES = 6, CHECKS_IN_A_ROW = 3, WINDOW_PARTS = 3 };
 
 struct outage_history {
   struct outage_times times;
@@ -68,6 +69,11 @@ struct outage_history {
   struct outage_round rounds[MAX_OUTAGES];
   size_t n_rounds;
   struct outage_stop stop;
+  const struct outage_history *control; // NULL until the control run begins; the other fields then no longer change
 };
+
+static inline const struct work_event *work_last_event(const struct work *w) {
+  return &w->events[w->n_events - 1];
+}
 
 #endif

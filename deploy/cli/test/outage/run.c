@@ -23,6 +23,7 @@
 
 enum { MIN_OUTAGE_MS = 4000 }; // must outlast a driver's retries on a busy machine
 enum { STOP_SECONDS = 40 };    // outlasts a driver's default search for a server, which takes 30 seconds
+enum { LASTING_SECONDS = 14 }; // with the stop, it must add less than a minute to a run
 enum { POLL_MS = 100, MIN_RECOVERY_MS = 1000, EXIT_NO_VERDICT = 2 };
 
 static bool read_times(const struct command_line *line, struct outage_times *t, struct error *err) {
@@ -33,6 +34,7 @@ static bool read_times(const struct command_line *line, struct outage_times *t, 
                              .aim_ms = 20000,
                              .outage_ms = MAX(10 * second, MIN_OUTAGE_MS),
                              .spacing_ms = second,
+                             .lasting_ms = LASTING_SECONDS * second,
                              .recovery_ms = 60 * second,
                              .check_period_ms = 2 * second,
                              .check_limit_ms = 10000};
@@ -76,7 +78,8 @@ static void name_later_clients(const struct command_line *line, const struct tes
 struct run {
   const struct test_cluster *cluster;
   const char *directory;
-  struct outage_history history;
+  struct outage_test *test;
+  struct outage_history *history; // of this run; a part of `test`
   struct daemon_files *files;
   struct checks *checks; // NULL without --check
   struct child service;
@@ -84,7 +87,7 @@ struct run {
 
 // The exit is noted first, so that the history contains every event that preceded it.
 static void observe(struct run *r) {
-  struct outage_history *h = &r->history;
+  struct outage_history *h = r->history;
   h->now_ms = clock_mono_ms();
   if (child_poll(&r->service)) {
     h->exited_ms = h->now_ms;
@@ -96,7 +99,7 @@ static void observe(struct run *r) {
 
 // Carries out a step, and records it in the history.
 static bool act(struct run *r, const struct outage_decision *d, struct error *err) {
-  struct outage_history *h = &r->history;
+  struct outage_history *h = r->history;
   switch (d->step) {
   case STEP_ORDER: return daemon_files_order(r->files, h, d->target, err);
   case STEP_PLAN_STOP: h->stop.planned_ms = h->now_ms; return true;
@@ -111,17 +114,19 @@ static bool act(struct run *r, const struct outage_decision *d, struct error *er
   }
 }
 
-// Returns true if the run has reached a final step, and false if a signal or an error has ended it. The decision is in `a`.
+// Returns true if the run has reached a final step or needs a control run, and false if a signal or an error has ended
+// it. The decision is in `a`.
 static bool follow(struct run *r, struct arena *a, struct outage_decision *d) {
   struct error err;
   for (int announced = -1;; (void)poll(NULL, 0, POLL_MS)) {
     observe(r);
     if (child_caught_signal()) return false;
     arena_reset(a);
-    *d = outage_decide(a, &r->history);
+    *d = outage_decide(a, &r->test->first);
     if (outage_step_is_final(d->step)) return true;
-    if ((int)d->step != announced) (void)fputs(outage_progress_text(a, &r->history, d), stderr);
+    if ((int)d->step != announced) (void)fputs(outage_progress_text(a, &r->test->first, d), stderr);
     announced = (int)d->step;
+    if (d->step == STEP_CONTROL && !r->test->first.control) return true;
     if (!act(r, d, &err)) {
       if (!child_caught_signal()) (void)print_error(&err);
       return false;
@@ -129,14 +134,17 @@ static bool follow(struct run *r, struct arena *a, struct outage_decision *d) {
   }
 }
 
-int outage_run(const struct command_line *line, const struct test_cluster *cluster, const char *run) {
+int outage_run(struct outage_test *test, const struct command_line *line, const struct test_cluster *cluster,
+               const char *run) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   const char *check = options_string(line->options, "check", NULL);
-  struct run r = {
-      .cluster = cluster, .directory = run, .history = {.has_check = check != NULL, .started_ms = clock_mono_ms()}};
+  struct run r = {.cluster = cluster, .directory = run, .test = test, .history = &test->first};
+  if (test->needs_control) test->first.control = r.history = &test->control;
+  test->needs_control = false;
+  *r.history = (struct outage_history){.has_check = check != NULL, .started_ms = clock_mono_ms()};
   struct outage_decision d;
   struct error err;
-  if (!read_times(line, &r.history.times, &err) || !(r.files = daemon_files_open(line->arena, run, &err))) {
+  if (!read_times(line, &r.history->times, &err) || !(r.files = daemon_files_open(line->arena, run, &err))) {
     (void)print_error(&err);
     return EXIT_NO_VERDICT;
   }
@@ -150,8 +158,11 @@ int outage_run(const struct command_line *line, const struct test_cluster *clust
   if (r.checks) checks_stop(r.checks);
   child_stop(&r.service);
   daemon_files_close(r.files);
+  test->needs_control = is_decided && d.step == STEP_CONTROL;
+  if (test->needs_control) return EXIT_NO_VERDICT;
   if (is_decided) {
-    (void)printf("\n%s", outage_verdict_text(scratch, &r.history, &d, r.checks ? checks_last_failure(r.checks) : NULL));
+    (void)printf("\n%s",
+                 outage_verdict_text(scratch, &test->first, &d, r.checks ? checks_last_failure(r.checks) : NULL));
     return outage_exit_code(d.step);
   }
   (void)puts("\nThere is no verdict. The run was interrupted.");

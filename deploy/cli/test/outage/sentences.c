@@ -60,6 +60,16 @@ static void add_regular_work(struct writer *x) {
   if (listed < n) buf_printf(&x->out, "  and %zu more\n", n - listed);
 }
 
+static void add_suspects(struct writer *x) {
+  size_t listed = 0;
+  buf_printf(&x->out, "shardlet: a control run without outages will show whether %s\n",
+             x->h->exited_ms ? "the service has exited by design." : "this work has ended by design:");
+  for (size_t i = 0; i < x->h->n_works; i++)
+    if (x->d->results[i].control == CONTROL_PENDING && listed++ < MAX_LISTED)
+      buf_printf(&x->out, "  %s%s\n", x->h->works[i].name, source_of(x, &x->h->works[i]));
+  if (listed > MAX_LISTED) buf_printf(&x->out, "  and %zu more\n", listed - MAX_LISTED);
+}
+
 const char *outage_progress_text(struct arena *a, const struct outage_history *h, const struct outage_decision *d) {
   struct writer x = {a, h, d};
   const struct outage_times *t = &h->times;
@@ -83,15 +93,13 @@ const char *outage_progress_text(struct arena *a, const struct outage_history *h
   } else if (d->step == STEP_RECOVERING) {
     buf_printf(&x.out, "shardlet: the %s has ended. Waiting up to %s for the work to return.\n",
                h->stop.began_ms ? "real stop" : "outage", seconds(&x, t->recovery_ms));
+  } else if (d->step == STEP_CONTROL && !h->control) {
+    add_suspects(&x);
   }
   return finish(&x);
 }
 
 // --- the fates of the work ---
-
-static const struct work_event *last_event(const struct work *w) {
-  return &w->events[w->n_events - 1];
-}
 
 static void add_stopped_work(struct writer *x) {
   for (size_t i = 0; i < x->h->n_works; i++) {
@@ -101,7 +109,7 @@ static void add_stopped_work(struct writer *x) {
     if (x->d->results[i].fate != FATE_STOPPED) continue;
     buf_printf(&x->out, "  - Its %s %s%s.\n", w->name, w->is_cursor ? "was not reopened" : "has stopped",
                source_of(x, w));
-    if (!code && last_event(w)->at_ms > x->h->stop.began_ms + x->h->times.stop_ms)
+    if (!code && work_last_event(w)->at_ms > x->h->stop.began_ms + x->h->times.stop_ms)
       buf_printf(&x->out, "    Its requests arrived only for a moment after the restart.\n");
     else if (!code)
       buf_printf(&x->out, "    None of its requests has arrived since the restart.\n");
@@ -109,6 +117,8 @@ static void add_stopped_work(struct writer *x) {
       buf_printf(&x->out, "    Its last request lost its connection.\n");
     else
       buf_printf(&x->out, "    Its last request failed with %s (%d).\n", error_code_name(code, name), code);
+    if (x->d->results[i].control == CONTROL_CONTINUES)
+      buf_printf(&x->out, "    It continued in the control run, which had no outage.\n");
   }
 }
 
@@ -131,18 +141,25 @@ static void add_other_work(struct writer *x, const char *indent) {
     const struct work_result *r = &x->d->results[i];
     if (r->fate == FATE_RETURNED && returned++ < MAX_LISTED)
       buf_printf(&x->out, "%sThe %s returned within %s.\n", indent, w->name, seconds(x, r->return_ms + 499));
-    if (r->fate == FATE_FINISHED)
+    if (r->fate == FATE_FINISHED && r->control == CONTROL_ENDS)
+      buf_printf(&x->out, "%sThe %s%s also ended in the control run, so the real stop has not tested it.\n", indent,
+                 w->name, source_of(x, w));
+    else if (r->fate == FATE_FINISHED)
       buf_printf(&x->out, "%sThe %s%s did not return. Its last request succeeded, so it may have finished.\n", indent,
                  w->name, source_of(x, w));
     if (r->fate == FATE_REPLACED)
       buf_printf(&x->out, "%sThe %s%s did not return, but the %s may have replaced it.\n", indent, w->name,
                  source_of(x, w), x->h->works[r->replacement].name);
+    if (r->control == CONTROL_DIFFERS)
+      buf_printf(&x->out,
+                 "%sThe control run did not repeat the first run, so the reason for the end of the %s is uncertain.\n",
+                 indent, w->name);
   }
   if (returned > MAX_LISTED) buf_printf(&x->out, "%s%zu more kinds of work returned.\n", indent, returned - MAX_LISTED);
 }
 
 static bool is_repeated(const struct outage_history *h, const struct work *w) {
-  return last_event(w)->at_ms - w->events[0].at_ms >= h->times.spacing_ms;
+  return work_last_event(w)->at_ms - w->events[0].at_ms >= h->times.spacing_ms;
 }
 
 // Names the irregular work whose last request has failed. It may be dead, or it may not be due yet.
@@ -150,10 +167,11 @@ static void add_failed_rare_work(struct writer *x) {
   size_t n = 0;
   for (size_t i = 0; i < x->h->n_works; i++) {
     const struct work *w = &x->h->works[i];
-    bool has_met_outage = x->h->n_rounds && last_event(w)->at_ms > x->h->rounds[0].ordered_ms;
-    if (x->d->results[i].is_regular || !last_event(w)->code || !has_met_outage || n++ >= MAX_UNTESTED_LISTED) continue;
+    bool has_met_outage = x->h->n_rounds && work_last_event(w)->at_ms > x->h->rounds[0].ordered_ms;
+    if (x->d->results[i].is_regular || !work_last_event(w)->code || !has_met_outage || n++ >= MAX_UNTESTED_LISTED)
+      continue;
     buf_printf(&x->out, "The %s%s failed %s before the end of the run, and was not seen again. It may have stopped.\n",
-               w->name, source_of(x, w), seconds(x, x->h->now_ms - last_event(w)->at_ms));
+               w->name, source_of(x, w), seconds(x, x->h->now_ms - work_last_event(w)->at_ms));
   }
 }
 
@@ -166,7 +184,7 @@ static bool add_failing_work(struct writer *x) {
     while (failures < w->n_events && w->events[failures].code) failures++;
     if (failures < w->n_events || !is_repeated(x->h, w)) continue;
     buf_printf(&x->out, "The %s%s always fails with %s (%d).\n", w->name, source_of(x, w),
-               error_code_name(last_event(w)->code, name), last_event(w)->code);
+               error_code_name(work_last_event(w)->code, name), work_last_event(w)->code);
     return true;
   }
   return false;
@@ -231,8 +249,6 @@ static void add_failure(struct writer *x, const char *check_failure) {
       &x->out,
       "If the service pauses for longer after an error, or waits for a lock to expire, add --recoveryTime %lldm.\n",
       (long long)MIN(60, (15 * recovery_ms + 59999) / 60000));
-  if (x->h->stop.began_ms && !x->d->check_fails)
-    buf_printf(&x->out, "If this work has a time limit that expired during the stop, raise that limit for the test.\n");
 }
 
 static void add_exit(struct writer *x) {
@@ -278,7 +294,9 @@ static void add_unproven(struct writer *x, const char *check_failure) {
     break;
   case UNPROVEN_CLEAN_EXIT:
     add_exit(x);
-    buf_printf(&x->out, "Unless it had finished its work, it has crashed without saying so. Read its output.\n");
+    buf_printf(&x->out, x->d->exit_control == CONTROL_ENDS
+                            ? "It also exited in the control run, so it must run for longer to be tested.\n"
+                            : "Unless it had finished its work, it has crashed without saying so. Read its output.\n");
     break;
   case UNPROVEN_NO_OUTAGE: buf_printf(&x->out, "The regular work ended before an outage could begin.\n"); break;
   default: buf_printf(&x->out, "No regular work continued after the outage.\n"); add_other_work(x, "  ");
@@ -296,7 +314,10 @@ const char *outage_verdict_text(struct arena *a, const struct outage_history *h,
   } else if (d->step == VERDICT_EXITED) {
     add_exit(&x);
     add_failed_resumption(&x);
-    if (!h->exit_code) buf_printf(&x.out, "Its work had not returned, so the exit is a failure despite its code.\n");
+    if (!h->exit_code)
+      buf_printf(&x.out, "%s, so the exit is a failure despite its code.\n",
+                 d->exit_control == CONTROL_CONTINUES ? "It kept running in the control run"
+                                                      : "Its work had not returned");
     buf_printf(&x.out, "That is acceptable only if a supervisor restarts it. An error listener that only logs would\n"
                        "turn the exit into a silent failure, so repeat this test after a fix.\n");
   } else {

@@ -6,7 +6,6 @@
 #include "common/base/invariant.h"
 
 enum {
-  WINDOW_PARTS = 3,
   BACKLOG_SPACINGS = 4,   // a driver delivers its waiting requests within this multiple of spacing_ms
   ORDER_MARGIN_MS = 1000, // a daemon that has accepted an order at its last moment needs time to say so
 };
@@ -218,8 +217,8 @@ static enum outage_step recover(const struct outage_history *h, const struct rec
 
 // --- the real stop ---
 //
-// No daemon sees a request fail during the stop. Missing work has therefore stopped, unless its requests before or
-// after the stop suggest that it has finished.
+// No daemon sees a request fail during the stop, so the requests before and after it only suggest a fate. If work does
+// not last, a control run decides. The suggested fate stands if that run proves nothing.
 
 // Returns the time by which the next request of regular work is overdue. It is negative if none is due yet.
 static int64_t lateness_ms(const struct work *w, const struct work_result *r, int64_t at_ms) {
@@ -269,25 +268,44 @@ static bool has_completed(const struct work *w, const struct work_result *r, int
   return !w->is_cursor && first < end && !w->events[end - 1].code && !has_burst(w, r, from_ms, to_ms);
 }
 
+// Returns the end of the time in which dying work may still send its backlog and its last writes. It is counted from the
+// planning of the stop, so that a healthy service's run has a bounded duration.
+static int64_t lasting_end_ms(const struct outage_history *h) {
+  return h->stop.planned_ms + h->times.stop_ms + h->times.lasting_ms;
+}
+
+static bool has_lasted(const struct outage_history *h, const struct work *w, const struct work_result *r) {
+  return first_success(w, lasting_end_ms(h) - r->period_ms, h->now_ms) != 0;
+}
+
 // Updates the fate of a kind that has continued after the injected errors.
 static void judge_stopped_work(const struct outage_history *h, const struct work *w, struct work_result *r,
                                struct recovery *recovery) {
   int64_t restart_ms = h->stop.began_ms + h->times.stop_ms, now_ms = h->now_ms;
-  if (outlasts_backlog(h, w, r, restart_ms)) {
+  r->last_code = 0;
+  r->failed_to_resume = false;
+  if (outlasts_backlog(h, w, r, restart_ms) &&
+      (has_lasted(h, w, r) || !find_replacement(h, w, now_ms, &r->replacement))) {
     r->fate = FATE_RETURNED;
     r->return_ms = MAX(r->return_ms, first_success(w, restart_ms, now_ms) - recovery->end_ms);
   } else if (is_silent(h, w, r, h->stop.began_ms) && index_after(w, h->stop.began_ms) == index_after(w, now_ms)) {
     r->fate = FATE_FINISHED;
+    return;
   } else if ((r->fate == FATE_REPLACED && has_returned(h, &h->works[r->replacement], restart_ms, now_ms)) ||
              find_replacement(h, w, now_ms, &r->replacement)) {
     r->fate = FATE_REPLACED;
+    return;
   } else {
     const struct work_event *last = &w->events[index_after(w, now_ms) - 1];
     r->fate = has_completed(w, r, restart_ms, now_ms) ? FATE_FINISHED : FATE_STOPPED;
     r->last_code = last->at_ms > restart_ms ? last->code : 0;
-    r->failed_to_resume = false;
-    if (r->fate == FATE_STOPPED || !is_silent(h, w, r, now_ms)) note_missing(h, w, r->fate, now_ms, recovery);
   }
+  if (r->fate == FATE_RETURNED && has_lasted(h, w, r)) return;
+  // Work that still sends failing requests has not ended.
+  r->is_suspect = !r->last_code || work_last_event(w)->at_ms <= lasting_end_ms(h);
+  note_missing(h, w, r->fate, now_ms, recovery);
+  // A short --recoveryTime must not deny returned work the time to last.
+  recovery->is_returning |= r->fate == FATE_RETURNED && now_ms < lasting_end_ms(h) + h->times.window_ms / WINDOW_PARTS;
 }
 
 static struct recovery judge_stop(const struct outage_history *h, struct outage_decision *d) {
@@ -298,13 +316,29 @@ static struct recovery judge_stop(const struct outage_history *h, struct outage_
   return recovery;
 }
 
+// Corrects the fates of the suspect work by the control run, and returns the resulting step.
+static enum outage_step confirm_fates(const struct outage_history *h, struct outage_decision *d) {
+  bool is_pending = false, has_stopped = false;
+  for (size_t i = 0; i < h->n_works; i++) {
+    struct work_result *r = &d->results[i];
+    if (r->is_suspect) r->control = control_judge_work(h, &h->works[i]);
+    if (r->control == CONTROL_CONTINUES) r->fate = FATE_STOPPED;
+    if (r->control == CONTROL_ENDS && r->fate == FATE_STOPPED) r->fate = FATE_FINISHED;
+    is_pending |= r->control == CONTROL_PENDING;
+    has_stopped |= r->fate == FATE_STOPPED;
+  }
+  if (is_pending) return STEP_CONTROL;
+  if (has_stopped) return VERDICT_NOT_RECOVERED;
+  return any_work_continues(h, d) ? VERDICT_RECOVERED : UNPROVEN_NO_RETURN;
+}
+
 static enum outage_step step_of_stop(const struct outage_history *h, const struct recovery *r,
                                      struct outage_decision *d) {
   if (!h->stop.began_ms) return settle(h, d);
   if (!h->stop.ended_ms) return h->now_ms < h->stop.began_ms + h->times.stop_ms ? STEP_STOPPED : STEP_REVIVE;
   enum outage_step step = recover(h, r, d);
-  if (step != STEP_ORDER) return step;
-  return any_work_continues(h, d) ? VERDICT_RECOVERED : UNPROVEN_NO_RETURN;
+  bool is_over = step == STEP_ORDER || step == VERDICT_NOT_RECOVERED;
+  return is_over && !d->check_fails ? confirm_fates(h, d) : step;
 }
 
 // --- the start and the background ---
@@ -344,14 +378,26 @@ static enum outage_step next_round(const struct outage_history *h, struct outage
   return h->times.stop_ms ? STEP_PLAN_STOP : VERDICT_RECOVERED;
 }
 
+static enum outage_step step_of_exit(const struct outage_history *h, const struct recovery *r,
+                                     struct outage_decision *d) {
+  if (!d->n_outages) return UNPROVEN_EARLY_EXIT;
+  if (h->exit_code) return VERDICT_EXITED;
+  bool was_interrupted = h->exited_ms < r->end_ms || r->has_stopped;
+  if (h->stop.began_ms) d->exit_control = control_judge_exit(h);
+  switch (d->exit_control) {
+  case CONTROL_PENDING: return STEP_CONTROL;
+  case CONTROL_CONTINUES: return VERDICT_EXITED;
+  case CONTROL_ENDS:
+    return !was_interrupted && any_work_continues(h, d) && check_passes(h, r->end_ms) ? VERDICT_RECOVERED
+                                                                                      : UNPROVEN_CLEAN_EXIT;
+  default: return was_interrupted ? VERDICT_EXITED : UNPROVEN_CLEAN_EXIT;
+  }
+}
+
 static enum outage_step step_of(const struct outage_history *h, struct outage_decision *d) {
   struct recovery recovery = judge_rounds(h, d);
   if (h->stop.began_ms) recovery = judge_stop(h, d);
-  if (h->exited_ms && !d->n_outages) return UNPROVEN_EARLY_EXIT;
-  if (h->exited_ms) {
-    bool was_interrupted = h->exited_ms < recovery.end_ms || recovery.has_stopped;
-    return h->exit_code || was_interrupted ? VERDICT_EXITED : UNPROVEN_CLEAN_EXIT;
-  }
+  if (h->exited_ms) return step_of_exit(h, &recovery, d);
   if (h->stop.planned_ms) return step_of_stop(h, &recovery, d);
   if (!h->n_rounds) return learn(h, d);
   const struct outage_round *last = &h->rounds[h->n_rounds - 1];

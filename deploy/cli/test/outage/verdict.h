@@ -3,7 +3,7 @@
 #define SHARDLET_CLI_TEST_OUTAGE_VERDICT_H
 
 #include "common/base/arena.h"
-#include "deploy/cli/test/outage/history.h"
+#include "deploy/cli/test/outage/control.h"
 
 enum outage_step {
   STEP_STARTING, // the service has not connected, or the check has not passed
@@ -16,7 +16,8 @@ enum outage_step {
   STEP_SETTLING,   // the stop waits, because some work is late and may have finished
   STEP_KILL,       // the caller must kill the daemons, and set stop.began_ms to the history's present time
   STEP_STOPPED,
-  STEP_REVIVE, // the caller must start the daemons, and then set stop.ended_ms
+  STEP_REVIVE,  // the caller must start the daemons, and then set stop.ended_ms
+  STEP_CONTROL, // the caller must run the service again without outages, and record that run in `control`
   // The remaining values end the run.
   VERDICT_RECOVERED,
   VERDICT_NOT_RECOVERED, // work has stopped, or the check keeps failing
@@ -36,7 +37,7 @@ enum work_fate {
   FATE_UNTESTED, // no outage has begun
   FATE_RETURNED,
   FATE_STOPPED,  // it is missing, and an outage has interrupted it
-  FATE_FINISHED, // it is missing, and its last request succeeded
+  FATE_FINISHED, // it is missing, and its last request succeeded or it also ends in the control run
   FATE_REPLACED, // it is missing, and new regular work uses its collection
 };
 
@@ -49,14 +50,17 @@ struct work_result {
   int32_t last_code;     // for FATE_STOPPED; 0 if no daemon has seen the work fail
   bool failed_to_resume; // for FATE_STOPPED; the last request was a resumption that met an injected error
   size_t replacement;    // for FATE_REPLACED; an index into the history's works
+  bool is_suspect;       // it has not lasted after the real stop, so a control run may correct its fate
+  enum control_result control;
 };
 
 struct outage_decision {
   enum outage_step step;
-  size_t target;               // for STEP_ORDER; an index into the history's works
-  struct work_result *results; // one for each of the history's works
-  size_t n_regular, n_outages; // n_outages counts the rounds whose errors have begun
-  bool check_fails;            // for VERDICT_NOT_RECOVERED
+  size_t target;                    // for STEP_ORDER; an index into the history's works
+  struct work_result *results;      // one for each of the history's works
+  size_t n_regular, n_outages;      // n_outages counts the rounds whose errors have begun
+  bool check_fails;                 // for VERDICT_NOT_RECOVERED
+  enum control_result exit_control; // for an exit with 0 after the real stop has begun
 };
 
 // Allocates the results from `a`.

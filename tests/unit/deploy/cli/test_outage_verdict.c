@@ -13,7 +13,7 @@
 enum { LOST = ERR_ClientDisconnect };
 
 static struct arena *arena;
-static struct outage_history history;
+static struct outage_history history, control;
 
 static int64_t ms(double seconds) {
   return 1000000 + (int64_t)(seconds * 1000);
@@ -27,6 +27,7 @@ static int set_up(void **state) {
                                               .aim_ms = 20000,
                                               .outage_ms = 10000,
                                               .spacing_ms = 1000,
+                                              .lasting_ms = 14000,
                                               .recovery_ms = 60000,
                                               .check_period_ms = 2000,
                                               .check_limit_ms = 10000},
@@ -42,7 +43,8 @@ static int tear_down(void **state) {
 }
 
 static size_t add_work(const char *method, const char *ns) {
-  history.works[history.n_works] = (struct work){.name = arena_printf(arena, "%s on %s", method, ns), .ns = ns};
+  history.works[history.n_works] =
+      (struct work){.id = (int64_t)history.n_works, .name = arena_printf(arena, "%s on %s", method, ns), .ns = ns};
   return history.n_works++;
 }
 
@@ -355,8 +357,11 @@ static void the_stop_follows_the_last_round(void **state) {
   assert_step(73, STEP_REVIVE);
   history.stop.ended_ms = ms(74);
   assert_step(74, STEP_RECOVERING);
-  succeed(poll, 75, 76, 1);
-  assert_verdict(76, VERDICT_RECOVERED, 0, "from 1 outage.\nIt also recovered from a real stop of 40 s.");
+  succeed(poll, 75, 87, 1);
+  assert_step(86.9, STEP_RECOVERING);
+  history.times.recovery_ms = 1000;
+  assert_step(86.9, STEP_RECOVERING);
+  assert_verdict(87, VERDICT_RECOVERED, 0, "from 1 outage.\nIt also recovered from a real stop of 40 s.");
 }
 
 static void the_stop_waits_a_limited_time_for_late_work(void **state) {
@@ -371,38 +376,106 @@ static void the_stop_waits_a_limited_time_for_late_work(void **state) {
   assert_step(56, STEP_KILL);
 }
 
+enum { CONTROL_START = 1000 };
+
+// Sets a control run that has lasted until `now`, and in which the work has succeeded each second until `last`. Both
+// times are counted from the start of that run.
+static void set_control(size_t work, int last, double now) {
+  struct work *w = arena_alloc(arena, sizeof *w);
+  *w =
+      (struct work){.id = history.works[work].id, .events = arena_alloc(arena, (size_t)(last + 1) * sizeof *w->events)};
+  for (int at = 1; at <= last; at++) w->events[w->n_events++] = (struct work_event){ms(CONTROL_START + at)};
+  control = (struct outage_history){.started_ms = ms(CONTROL_START),
+                                    .connected_ms = ms(CONTROL_START + 1),
+                                    .now_ms = ms(CONTROL_START + now),
+                                    .works = w,
+                                    .n_works = last > 0};
+  history.control = &control;
+}
+
 static void each_kind_must_return_from_the_stop_unless_it_has_finished(void **state) {
+  enum { UNNEEDED = -1, ABSENT = 0, ENDLESS = 200 };
   static const struct {
     double after[3]; // the requests after the stop
-    double decided;  // the first moment with a verdict
+    double decided;  // the end of the first run
     const char *text;
-    int last_before, exit_code;
+    int last_before, last_in_control, exit_code;
     int32_t code;
     bool is_cursor;
   } cases[] = {
-      {{92, 93}, 93, "The find on shop.jobs returned within 1 s", 50, 0},
-      {{149, 150}, 150, "returned within 58 s", 50, 0},
-      {{150, 155}, 155, "returned within 59 s", 50, 0},
-      {{0}, 93, "may have finished", 43, 0},
-      {{92}, 99, "may have finished", 50, 0},
-      {{0}, 151, "after the real stop:\n  - Its find on shop.jobs has stopped.\n    None of its requests", 50, 1},
-      {{92, 92.01}, 151, "only for a moment", 50, 1},
-      {{92, 92.01, 95}, 151, "only for a moment", 50, 1},
-      {{92, 92.01, 96}, 96, "The find on shop.jobs returned within 1 s", 50, 0},
-      {{92}, 151, "was not reopened", 50, 1, .is_cursor = true},
-      {{92, 140}, 151, "failed with CursorNotFound (43)", 50, 1, ERR_CursorNotFound},
+      {{92, 104}, 104, "The find on shop.jobs returned within 1 s", 50, UNNEEDED, 0},
+      {{149, 150}, 150, "returned within 58 s", 50, UNNEEDED, 0},
+      {{150, 155}, 155, "returned within 59 s", 50, UNNEEDED, 0},
+      {{0}, 104, "may have finished", 43, UNNEEDED, 0},
+      {{92, 140}, 151, "failed with CursorNotFound (43)", 50, UNNEEDED, 1, ERR_CursorNotFound},
+      // The work ends by design.
+      {{0}, 151, "also ended in the control run", 50, 40, 0},
+      {{0}, 151, "also ended in the control run", 50, 90, 0},
+      {{92, 92.01}, 151, "also ended in the control run", 50, 80, 0},
+      {{92}, 151, "also ended in the control run", 50, 80, 0, ERR_NotWritablePrimary},
+      {{92, 93, 94}, 151, "The find on shop.jobs returned within 1 s", 50, 44, 0},
+      // The stop has broken the work.
+      {{0}, 151, "Its find on shop.jobs has stopped.\n    None of its requests", 50, ENDLESS, 1},
+      {{0}, 151, "It continued in the control run", 50, 120, 1},
+      {{92}, 151, "only for a moment", 50, ENDLESS, 1},
+      {{130}, 151, "only for a moment", 50, ENDLESS, 1},
+      {{92, 93}, 151, "only for a moment", 50, ENDLESS, 1},
+      {{92, 92.01, 102}, 151, "only for a moment", 50, ENDLESS, 1},
+      // The control run proves nothing.
+      {{0}, 151, "is uncertain", 50, ABSENT, 1},
+      {{0}, 151, "is uncertain", 50, 2, 1},
+      {{92}, 151, "may have finished", 50, ABSENT, 0},
+      {{92, 92.01, 95}, 151, "only for a moment", 50, ABSENT, 1},
+      {{92}, 151, "was not reopened", 50, ABSENT, 1, .is_cursor = true},
   };
   add_stop();
   succeed(add_returned_work("update", "shop.workers", 50), 92, 170, 1);
   for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
     history.n_works = 1;
+    history.control = NULL;
     size_t work = add_returned_work("find", "shop.jobs", cases[i].last_before);
     history.works[work].is_cursor = cases[i].is_cursor;
     for (size_t n = 0; n < 3 && cases[i].after[n] > 0; n++) request(work, cases[i].after[n], cases[i].code);
     assert_step(cases[i].decided - 0.1, STEP_RECOVERING);
+    if (cases[i].last_in_control != UNNEEDED) {
+      assert_step(cases[i].decided, STEP_CONTROL);
+      set_control(work, cases[i].last_in_control, ENDLESS);
+    }
     assert_verdict(cases[i].decided, cases[i].exit_code ? VERDICT_NOT_RECOVERED : VERDICT_RECOVERED, cases[i].exit_code,
                    cases[i].text);
   }
+}
+
+// The limit is at 108: the restart at 91, the work's back-off of 11 seconds, and a tolerance of 6.
+static void the_control_run_lasts_until_its_result_is_certain(void **state) {
+  add_stop();
+  size_t job = add_returned_work("find", "shop.jobs", 50);
+  set_control(job, 0, 60);
+  assert_step(151, STEP_CONTROL);
+  set_control(job, 109, 109);
+  assert_step(151, VERDICT_NOT_RECOVERED);
+  set_control(job, 108, 126);
+  assert_verdict(151, UNPROVEN_NO_RETURN, 2, "also ended in the control run");
+  set_control(job, 108, 125.9);
+  assert_step(151, STEP_CONTROL);
+  control.exited_ms = control.now_ms;
+  assert_verdict(151, VERDICT_NOT_RECOVERED, 1, "is uncertain");
+}
+
+static void the_control_run_judges_an_exit_with_0(void **state) {
+  add_stop();
+  size_t job = add_returned_work("find", "shop.jobs", 50);
+  history.exited_ms = ms(80);
+  assert_step(80, STEP_CONTROL);
+  set_control(job, 87, 87);
+  assert_verdict(80, VERDICT_EXITED, 1, "It kept running in the control run");
+  set_control(job, 85, 85);
+  assert_step(80, STEP_CONTROL);
+  control.exited_ms = control.now_ms;
+  assert_verdict(80, UNPROVEN_CLEAN_EXIT, 2, "It also exited in the control run");
+  succeed(job, 92, 95, 1);
+  history.exited_ms = ms(95);
+  assert_step(95, VERDICT_RECOVERED);
 }
 
 static void a_stop_after_all_work_has_finished_proves_nothing(void **state) {
@@ -417,6 +490,7 @@ static void a_replacement_must_return_from_the_stop(void **state) {
   (void)add_failed_work("change stream", "shop.orders");
   size_t fallback = add_work("find", "shop.orders");
   succeed(fallback, 32, 50, 1);
+  set_control(0, 200, 200);
   assert_step(151, VERDICT_NOT_RECOVERED);
   succeed(fallback, 92, 93, 1);
   assert_verdict(93, VERDICT_RECOVERED, 0, "may have replaced it");
@@ -438,6 +512,8 @@ static void an_exit_with_0_fails_until_the_work_has_succeeded_again(void **state
   } cases[] = {{25, VERDICT_EXITED}, {31, VERDICT_EXITED}, {32, UNPROVEN_CLEAN_EXIT},
                {80, VERDICT_EXITED}, {94, VERDICT_EXITED}, {95, UNPROVEN_CLEAN_EXIT}};
   request(add_returned_work("find", "shop.jobs", 50), 95, 0);
+  control = (struct outage_history){.exited_ms = ms(CONTROL_START), .exit_code = 1}; // proves nothing
+  history.control = &control;
   for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
     if (cases[i].exited > 50) add_stop();
     history.exited_ms = ms(cases[i].exited);
@@ -478,6 +554,8 @@ int main(void) {
       CASE(the_stop_follows_the_last_round),
       CASE(the_stop_waits_a_limited_time_for_late_work),
       CASE(each_kind_must_return_from_the_stop_unless_it_has_finished),
+      CASE(the_control_run_lasts_until_its_result_is_certain),
+      CASE(the_control_run_judges_an_exit_with_0),
       CASE(a_stop_after_all_work_has_finished_proves_nothing),
       CASE(a_replacement_must_return_from_the_stop),
       CASE(the_check_must_pass_after_the_stop),
