@@ -41,7 +41,8 @@ static bool is_broken(const struct roster *r, const struct roster_daemon *one, c
   return is_lost(r, one, other) || is_lost(r, other, one);
 }
 
-// Votes and replication need both directions. An injected cut counts before the members have noticed it.
+// Votes and replication need both directions. An injected cut needs no silence as evidence, because is_cut() reflects
+// the members' own filters (common/net/remote/links.h).
 static bool reaches(const struct electorate *e, const struct roster_daemon *from, const struct roster_daemon *to) {
   return takes_part(from) && takes_part(to) &&
          (from == to || (!e->roster->is_cut(from, to) && !is_broken(e->roster, from, to)));

@@ -237,7 +237,8 @@ static bool search(struct operation *op, struct feed *f) {
 bool feed_improve(struct operation *op, struct feed *f) {
   const struct picture *p = f->picture;
   if (f->plain) return false;
-  size_t handicap = router_handicap(p, p->observer), candidates = picture_is_blind(p);
+  size_t handicap = router_handicap(p, p->observer);
+  size_t candidates = picture_is_blind(p) || observer_minority_set(p); // such a picture may lack routers of the URI
   for (size_t i = 0; handicap && i < p->n; i++)
     candidates += p->daemons[i]->is_router && may_be_better(p, p->daemons[i]);
   bool is_repeated = handicap == f->search.handicap && candidates == f->search.candidates;

@@ -135,13 +135,28 @@ bool set_is_usable(const struct picture *p, const char *set) {
   return serves_clients(p, p->observer) && set_is_writable(p, set) && !router_misses(p, p->observer, set);
 }
 
+// Returns true if the observer reaches only a minority of the set, and the members that it misses may form a majority.
+static bool sees_minority(const struct picture *p, const char *set) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  struct set_verdict v = set_judge(a, p, set);
+  int unseen = 0;
+  for (size_t i = 0; i < v.missing.n; i++) unseen += is_probe_failure(v.missing.items[i]->state);
+  return 2 * unseen > v.voters && !is_out_of_sight(p, set);
+}
+
+const char *observer_minority_set(const struct picture *p) {
+  for (size_t i = 0; p->observer && i < p->n; i++)
+    if (picture_starts_set(p, i) && sees_minority(p, p->daemons[i]->set)) return p->daemons[i]->set;
+  return NULL;
+}
+
 size_t router_handicap(const struct picture *p, const struct daemon_state *router) {
   size_t n = 0;
   if (!serves_clients(p, router)) return SIZE_MAX;
   for (size_t i = 0; i < p->n; i++) {
     const char *set = p->daemons[i]->set;
     if (!picture_starts_set(p, i)) continue;
-    n += router_misses(p, router, set) || (router == p->observer && is_out_of_sight(p, set));
+    n += router_misses(p, router, set) || (router == p->observer && (is_out_of_sight(p, set) || sees_minority(p, set)));
   }
   return n;
 }

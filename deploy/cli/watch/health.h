@@ -37,5 +37,8 @@ size_t router_handicap(const struct picture *p, const struct daemon_state *route
 const char *router_fault_text(struct arena *a, const struct picture *p, const struct daemon_state *router);
 // Does the same for the observing router.
 const char *observer_fault_text(struct arena *a, const struct picture *p);
+// Returns a set of which the observing router reaches only a minority for an unknown reason, or NULL. The router may
+// then be on the smaller side of a partition.
+const char *observer_minority_set(const struct picture *p);
 
 #endif

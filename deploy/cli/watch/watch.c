@@ -90,7 +90,9 @@ static void improve_router(struct operation *op, struct watch *w) {
   struct feed *f = &w->feed;
   const char *previous = f->host;
   if (!f->connected || !picture_is_complete(f->picture)) return;
-  const char *fault = observer_fault_text(op->arena, f->picture);
+  const char *fault = observer_fault_text(op->arena, f->picture), *set = observer_minority_set(f->picture);
+  if (!fault && set)
+    fault = arena_printf(op->arena, "%s reaches only a minority of %s", f->picture->observer->name, set_text(set));
   if (!feed_improve(op, f)) return;
   if (w->writer) watch_writer_leave_router(w->writer, previous);
   if (w->stopped_ms) return;
@@ -99,6 +101,11 @@ static void improve_router(struct operation *op, struct watch *w) {
   BSON_APPEND_UTF8(fields, "router", name);
   output_event(&w->out, "watch", fields, "%s. This command continues on %s.",
                fault ? fault : "Another router reaches more members", name);
+}
+
+// Leaves the smaller side of a partition before an outage is reported, because the set may work for other routers.
+static void leave_minority(struct operation *op, struct watch *w) {
+  if (observer_minority_set(w->feed.picture)) improve_router(op, w);
 }
 
 static void explain_slow_end(struct watch *w) {
@@ -119,6 +126,7 @@ static bool has_ended(struct watch *w) {
 static void follow(struct operation *op, struct watch *w) {
   struct transitions *transitions = transitions_new(w->feed.picture, &w->out);
   struct error err;
+  leave_minority(op, w);
   (void)transitions_report(transitions, op->arena);
   improve_router(op, w);
   if (w->writes && !w->stopped_ms) w->writer = watch_writer_start(op->loop, &w->feed, &w->out, NULL, w->concern);
@@ -126,6 +134,7 @@ static void follow(struct operation *op, struct watch *w) {
     arena_reset(op->arena);
     if (!w->feed.connected || !feed_poll(op, &w->feed, &err)) change_router(op, w);
     explain_slow_end(w);
+    leave_minority(op, w);
     if (w->stopped_ms || (w->feed.connected && transitions_report(transitions, op->arena))) improve_router(op, w);
     if (w->stopped_ms) continue;
     if (w->writer) watch_writer_report(w->writer, op->arena);

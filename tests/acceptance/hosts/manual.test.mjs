@@ -53,7 +53,8 @@ test('the cluster on three machines requires a login, and survives the isolation
   const table = await untilNoError(() => run(laptop, status));
   assert.match(table, /as db[23] sees it[^]*The router db1 cannot reach the primary of sh1\./);
   assert.match(table, /db[23] cannot reach the router db1\. It is unknown whether clients can\./);
-  await w.event('router', { text: 'db2 does not respond to db1.' });
+  await w.event('watch', { router: name => /^db[23]/.test(name) });
+  await w.event('router', { text: text => /^db1 does not respond to db[23]/.test(text) });
   endDrops();
 
   await killDaemons(db1);

@@ -33,6 +33,10 @@ const THREE_MEMBERS = [
 const SETS = {
   'a plain set': { members: 'abc', rows: THREE_MEMBERS },
   'a shard': { members: 'abc', sharded: true, rows: THREE_MEMBERS },
+  // The tools start on the router of the host edge. The client uses the other router, which reaches all members.
+  'a shard with two routers': { members: 'abc', sharded: true, hasEdge: true, rows: [
+    ['isolate a edge', 'writable', /edge (reaches only a minority|cannot reach the primary) of rs/],
+  ] },
   'a set with an arbiter': { members: 'abc', arbiter: 'c', rows: [
     ['cut a b', 'no write majority', /a and b cannot reach each other. Majority writes to rs wait/],
     ['cut a c, cut b c', 'writable', /c cannot reach a and b/],
@@ -66,9 +70,9 @@ async function startClient(host) {
   };
 }
 
-async function start(t, { members, arbiter, sharded }, options = []) {
+async function start(t, { members, arbiter, sharded, hasEdge }, options = []) {
   t.after(stopDaemons);
-  const names = [...members], network = await startHosts([...names, 'app']), { hosts } = network, { app } = hosts, running = {}, repairs = [];
+  const names = [...members], network = await startHosts([...names, 'app', ...hasEdge ? ['edge'] : []]), { hosts } = network, { app } = hosts, running = {}, repairs = [];
   const seeds = names.map(name => `${name}:${PORT}`), uri = sharded ? 'mongodb://127.0.0.1/' : `mongodb://${seeds}/?replicaSet=rs`;
   const daemon = (host, program, ...args) => startDaemon(program, ['--bind_ip_all', '--nounixsocket', ...options, ...args], { wrapper: host.enter });
   const startMember = name => { running[name] = daemon(hosts[name], sharded ? 'shardd' : 'mongod', '--port', PORT, '--replSet', 'rs', '--dbpath', hosts[name].folder); };
@@ -89,6 +93,11 @@ async function start(t, { members, arbiter, sharded }, options = []) {
     daemon(app, 'mongos', '--port', PORT, '--configdb', 'cfg/app:27019', '--addShards', `rs/${seeds}`);
   }
   await succeed(uri, 'app', WRITE);
+  if (hasEdge) {
+    daemon(hosts.edge, 'mongos', '--port', PORT, '--configdb', 'cfg/app:27019', '--liveViewForwarded');
+    await succeed('mongodb://edge/', 'app', WRITE);
+  }
+  const toolUri = hasEdge ? 'mongodb://edge,127.0.0.1/' : uri;
 
   const failures = {
     drop: network.drop,
@@ -109,6 +118,10 @@ async function start(t, { members, arbiter, sharded }, options = []) {
       network.drop(one, other);
       network.drop(other, one);
     },
+    // Separates the hosts from all other members.
+    isolate(...side) {
+      for (const host of side) for (const name of names.filter(other => !side.includes(other))) failures.cut(host, name);
+    },
     kill(name) {
       repairs.push(() => startMember(name));
       return running[name].stop('SIGKILL');
@@ -128,9 +141,9 @@ async function start(t, { members, arbiter, sharded }, options = []) {
     },
   };
   return {
-    page: sharded && startDaemon(process.execPath, [path.join(import.meta.dirname, 'page.mjs'), 'rs'], { wrapper: app.enter }),
-    watch: (...args) => startWatch(t, ['--uri', uri, ...args], {}, app.enter),
-    status: () => status(t, ['--uri', uri], {}, app.enter),
+    page: sharded && !hasEdge && startDaemon(process.execPath, [path.join(import.meta.dirname, 'page.mjs'), 'rs'], { wrapper: app.enter }),
+    watch: (...args) => startWatch(t, ['--uri', toolUri, ...args], {}, app.enter),
+    status: () => status(t, ['--uri', toolUri], {}, app.enter),
     send: (...args) => send(uri, 'app', ...args),
     async fail(list) {
       for (const [failure, ...targets] of list.split(', ').map(words => words.split(' '))) await failures[failure](...targets);
@@ -154,6 +167,7 @@ async function checkFailure(set, w, [failures, condition, statement]) {
     const events = w.lines.slice(known).map(line => JSON.parse(line));
     assert.match(events.map(e => e.text).join('\n'), statement);
     if (condition !== 'writable') assert.equal(events.findLast(e => e.event === 'outage')?.condition, condition);
+    if (failures.startsWith('isolate')) assert.equal(events.findLast(e => /outage|election/.test(e.event))?.event, 'election');
     if (set.page) {
       const shown = JSON.parse(set.page.lines.at(-1));
       assert.match(shown.text, statement);
@@ -164,7 +178,7 @@ async function checkFailure(set, w, [failures, condition, statement]) {
     assert.deepEqual([verdict.condition, verdict.canElect, code], [condition, hasPrimary, hasPrimary ? 0 : 1]);
   });
   await checkClient(set, condition);
-  if (!/cut|drop|block|readdress/.test(failures)) assert.deepEqual(w.lines.slice(known).filter(line => JSON.parse(line).reported), []);
+  if (!/cut|isolate|drop|block|readdress/.test(failures)) assert.deepEqual(w.lines.slice(known).filter(line => JSON.parse(line).reported), []);
 }
 
 /** Returns the lost links and full disks whose end `watch` has not reported. */
