@@ -10,6 +10,7 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/creations.h"
 #include "common/query/index/wildcard.h"
+#include "common/service/faults/fail_points.h"
 #include "common/store/tables/rebuild.h"
 
 struct validation {
@@ -41,9 +42,9 @@ static bool count_by_index(struct request *r, struct collection *c, const struct
   struct scan_row row;
   for (*n = 0; scan_next(s, &row, err);) {
     *n += scan_document(s, &row) != NULL;
-    if (!op_yield_due(r->op)) continue;
+    if (!op_yield_due(r->op) && !fail_point_data(FAIL_hangDuringValidationScan)) continue;
     scan_save(s);
-    if (!op_yield(r->op, err)) return false;
+    if (!fail_point_pause(r->op, FAIL_hangDuringValidationScan, err) || !op_yield(r->op, err)) return false;
   }
   return !err->code;
 }

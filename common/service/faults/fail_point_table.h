@@ -61,6 +61,8 @@
     "Pauses a merge of range files before it copies the documents.") \
   X(hangRangeFileMergeAfterCopy, NULL, ON_SHARD, "Range deletion and range files", \
     "Pauses a merge of range files after it has copied the documents.") \
+  X(hangDuringValidationScan, NULL, ON_SHARD, "Range deletion and range files", \
+    "Pauses a `validate` without `full` after it has counted a document.") \
   X(hangBeforeWritingParticipantList, NULL, ON_SHARD, "Two-phase commit", \
     "Pauses the coordinator before the commit has any effect. shardlet stores no participant list.") \
   X(hangBeforeSendingPrepare, NULL, ON_SHARD, "Two-phase commit", \

@@ -101,6 +101,15 @@ scenario('a merge finishes although transactions change documents faster than it
   assert.equal(await c.countDocuments({ ...hot, n }), 200);
 });
 
+scenario('a validation starts again if a merge removes a file during its scan', async c => {
+  const point = 'hangDuringValidationScan', { count } = await failPoint(sh2, point, 'alwaysOn');
+  const [{ valid, nrecords, keysPerIndex }] = await Promise.all([
+    sh2.db('app').command({ validate: c.collectionName }),
+    run(sh2, { waitForFailPoint: point, timesEntered: count + 1, maxTimeMS: 60000 }).then(() => merge(c)).finally(() => failPoint(sh2, point, 'off')),
+  ]);
+  assert.deepEqual([valid, nrecords, keysPerIndex], [true, 40, { _id_: 40, k_1: 40 }]);
+});
+
 scenario('a range deletion finishes beside an open transaction', async (c, expected) => {
   await failPoint(sh2, 'suspendRangeDeletion', 'alwaysOn');
   await move(c, 20, 'sh1');

@@ -210,7 +210,7 @@ for (const [protocol, point] of LAST_POINTS_BEFORE_BLOCKING) {
 
 test('the trials use every fail point of the protocols', async () => {
   const used = [...heldProtocols, ...heldWrites].flatMap(trial => [trial.point, trial.also?.[1]]);
-  const elsewhere = ['failCommand', 'failGetMoreAfterCursorCheckout', 'onPrimaryTransactionalWrite', 'stopReplProducer'];
+  const elsewhere = ['failCommand', 'failGetMoreAfterCursorCheckout', 'onPrimaryTransactionalWrite', 'hangDuringValidationScan', 'stopReplProducer'];
   const { failPoints } = await sh1.run({ listFailPoints: 1 });
   assert.deepEqual(failPoints.map(point => point.name).filter(name => !used.includes(name)), elsewhere);
 });
