@@ -1,5 +1,4 @@
-// Differences between the two servers' answers to a random statement that have a reason: those of deploy/docs/reference/differences.md
-// and of "Rare differences" in README.md.
+// Differences between the two servers' answers to a random statement that have a reason: those of deploy/docs/reference/differences.md.
 // They are counted by reason, and do not fail a run. A reason either says exactly how the answers differ, or is shown by asking again.
 import { faultOf, isConfirmed, withoutParts, withoutSteps, withPartsMended } from './faults.mjs';
 import { codeOf, settings, written } from './pair.mjs';

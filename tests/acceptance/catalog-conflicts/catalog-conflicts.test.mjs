@@ -10,7 +10,7 @@ const recorded = JSON.parse(fs.readFileSync(RECORD, 'utf8'));
 const QUICK_CHANGES = ['create', 'createIndexes', 'createIndexes again', 'drop'];
 const WAITING_MS = 100;
 
-/** Returns true for the differences that reference/differences.md and tests/oracle/README.md list. */
+/** Returns true for the differences that reference/differences.md lists. */
 function isListed(topology, name, part, statement, outcome) {
   const routed = topology !== 'set', transient = outcome.startsWith('transient');
   if (name === 'create a view') return !routed || statement === 'create' || part === 'used';

@@ -12,8 +12,8 @@ function tableOf(file, heading) {
 }
 
 test('every row of the manual has examples with its codes', () => {
-  const rows = [...tableOf('../../../deploy/docs/reference/differences.md', '## Rejected requests'),
-    ...tableOf('../../oracle/README.md', '### Rare requests that MongoDB rejects')];
+  const rows = ['## Rejected requests', '### Rare requests that MongoDB rejects']
+    .flatMap(heading => tableOf('../../../deploy/docs/reference/differences.md', heading));
   assert.equal(rows.length, Object.keys(ROWS).length);
   for (const [i, [beginning, examples]] of Object.entries(ROWS).entries()) {
     assert.ok(rows[i].startsWith(`| ${beginning}`), rows[i]);
