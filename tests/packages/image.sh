@@ -207,6 +207,14 @@ case_libraries() {
   ! grep -v /usr/lib/shardlet/lib/ <<<"$maps" | grep '\.so' || fail "the server has loaded a library of the base image"
 }
 
+case_copied_program() {
+  local version
+  printf '%s\n' 'FROM scratch' "COPY --from=$slim /usr/lib/shardlet/ /usr/lib/shardlet/" | docker build -q -t "$name" - >/dev/null
+  version=$(docker run --rm "$name" /usr/lib/shardlet/bin/mongod --version) || true
+  docker rmi "$name" >/dev/null
+  [[ $version == 'db version'* ]] || fail "the program does not run in another image"
+}
+
 case_slim() {
   [[ $(docker image inspect -f '{{.Size}}' "$slim") -le 70000000 ]] || fail "the slim image is larger than 70 MB"
   start --user 1234 -v "$name:/data/db" "$slim" --replSet rs0
@@ -320,7 +328,7 @@ case_bitnami() {
   [[ $(docker logs "$name" 2>&1) == *'MONGODB_ROOT_PASSWORD is ignored'* ]] || fail "a password was ignored without a warning"
 }
 
-[[ $# -gt 0 ]] || set -- legacy_shell paths bitnami health small_container tools interrupted_initialization users libraries slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster plain_set realistic
+[[ $# -gt 0 ]] || set -- legacy_shell paths bitnami health small_container tools interrupted_initialization users libraries copied_program slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster plain_set realistic
 for case; do
   reset
   "case_$case"
