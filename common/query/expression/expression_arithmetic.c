@@ -76,7 +76,25 @@ static bool add_to_date(const struct expr_call *c, const bson_value_t *date, con
   return true;
 }
 
+static bool is_plain_number(const bson_value_t *v) {
+  return v->value_type == BSON_TYPE_INT32 || v->value_type == BSON_TYPE_DOUBLE;
+}
+
+// Handles the most frequent call, which has two int32 values or doubles. Returns false for any other arguments.
+static inline bool combine_pair(const struct expr_call *c, bool product, bson_value_t *out) {
+  if (c->n != 2 || !is_plain_number(&c->args[0]) || !is_plain_number(&c->args[1])) return false;
+  const bson_value_t *a = &c->args[0], *b = &c->args[1];
+  if (a->value_type == BSON_TYPE_INT32 && b->value_type == BSON_TYPE_INT32) {
+    int64_t x = a->value.v_int32, y = b->value.v_int32;
+    *out = value_number(product ? x * y : x + y);
+  } else { // a sum starts at 0, so it is never -0
+    *out = value_real(product ? value_double(a) * value_double(b) : 0.0 + value_double(a) + value_double(b));
+  }
+  return true;
+}
+
 static bool call_add(const struct expr_call *c, bson_value_t *out) {
+  if (combine_pair(c, false, out)) return true;
   struct running sum = running_from(0);
   *out = value_null();
   for (size_t i = 0; i < c->n; i++) {
@@ -133,6 +151,7 @@ static bool call_subtract(const struct expr_call *c, bson_value_t *out) {
 }
 
 static bool call_multiply(const struct expr_call *c, bson_value_t *out) {
+  if (combine_pair(c, true, out)) return true;
   struct running product = running_from(1);
   *out = value_null();
   for (size_t i = 0; i < c->n; i++) {

@@ -1,5 +1,4 @@
 // Parts of dates ($year...) and their text ($dateToString).
-#include <stdio.h>
 #include <string.h>
 
 #include "common/query/dates.h"
@@ -192,26 +191,31 @@ static const char *const MONTHS[] = {"January", "February", "March",     "April"
 
 struct specifier {
   char letter;
-  const char *format;
+  int width; // the least number of characters
   enum part part;
 };
 
 static const struct specifier SPECIFIERS[] = {
-    {'Y', "%04lld", YEAR},      {'m', "%02lld", MONTH},  {'d', "%02lld", DAY},         {'H', "%02lld", HOUR},
-    {'M', "%02lld", MINUTE},    {'S', "%02lld", SECOND}, {'L', "%03lld", MILLISECOND}, {'j', "%03lld", YEAR_DAY},
-    {'w', "%lld", WEEKDAY},     {'U', "%02lld", WEEK},   {'V', "%02lld", ISO_WEEK},    {'G', "%04lld", ISO_YEAR},
-    {'u', "%lld", ISO_WEEKDAY},
+    {'Y', 4, YEAR},     {'m', 2, MONTH},       {'d', 2, DAY},         {'H', 2, HOUR},    {'M', 2, MINUTE},
+    {'S', 2, SECOND},   {'L', 3, MILLISECOND}, {'j', 3, YEAR_DAY},    {'w', 1, WEEKDAY}, {'U', 2, WEEK},
+    {'V', 2, ISO_WEEK}, {'G', 4, ISO_YEAR},    {'u', 1, ISO_WEEKDAY},
 };
+
+// Appends a number with leading zeros. It avoids printf(), which would take most of the time of $dateToString.
+static void add_padded(struct buf *to, int64_t n, int width) {
+  if (n < 0) { // the ISO year of the first days of the year 0
+    buf_add_byte(to, '-');
+    add_padded(to, -n, width - 1);
+    return;
+  }
+  if (n >= 10 || width > 1) add_padded(to, n / 10, width - 1);
+  buf_add_byte(to, (uint8_t)('0' + n % 10));
+}
 
 static void add_specifier(struct buf *to, char letter, const struct date_parts *p, int64_t offset) {
   for (size_t i = 0; i < sizeof SPECIFIERS / sizeof *SPECIFIERS; i++) {
     if (SPECIFIERS[i].letter != letter) continue;
-    char text[32];
-    // Formats are those of the table above, of one long long each.
-    const char *format = SPECIFIERS[i].format;
-    int width = format[1] == '0' ? format[2] - '0' : 0;
-    (void)snprintf(text, sizeof text, "%0*lld", width, (long long)part_value(p, SPECIFIERS[i].part));
-    buf_printf(to, "%s", text);
+    add_padded(to, part_value(p, SPECIFIERS[i].part), SPECIFIERS[i].width);
     return;
   }
   int64_t minutes = offset / MS_PER_MINUTE, magnitude = minutes < 0 ? -minutes : minutes;

@@ -88,23 +88,24 @@ static bool call_concat(const struct expr_call *c, bson_value_t *out) {
 }
 
 // Only ASCII letters change case, as in MongoDB.
-static bool change_case(const struct expr_call *c, int (*change)(int), bson_value_t *out) {
+// Changes the case of the ASCII letters from `first` to `last`.
+static bool change_case(const struct expr_call *c, char first, char last, bson_value_t *out) {
   bson_value_t v;
   if (!coerce(c, &c->args[0], &v)) return false;
   char *s = arena_strndup(c->v->scratch, v.value.v_utf8.str, v.value.v_utf8.len);
   for (size_t i = 0; i < v.value.v_utf8.len; i++) {
-    if ((unsigned char)s[i] < 0x80) s[i] = (char)change(s[i]);
+    if (s[i] >= first && s[i] <= last) s[i] ^= 'a' ^ 'A';
   }
   *out = value_strn(s, v.value.v_utf8.len);
   return true;
 }
 
 static bool call_to_upper(const struct expr_call *c, bson_value_t *out) {
-  return change_case(c, toupper, out);
+  return change_case(c, 'a', 'z', out);
 }
 
 static bool call_to_lower(const struct expr_call *c, bson_value_t *out) {
-  return change_case(c, tolower, out);
+  return change_case(c, 'A', 'Z', out);
 }
 
 static bool call_str_len_bytes(const struct expr_call *c, bson_value_t *out) {

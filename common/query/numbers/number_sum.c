@@ -52,7 +52,10 @@ void number_sum_add(struct number_sum *s, const bson_value_t *v) {
   switch (v->value_type) {
   case BSON_TYPE_INT32:
     s->integers += v->value.v_int32;
-    add_in_order(s, v->value.v_int32);
+    if (s->widest == BSON_TYPE_INT32 && s->owed == 0 && fabs(s->running) < 0x1p52)
+      s->running += v->value.v_int32; // this sum is exact, so it needs no compensation
+    else
+      add_in_order(s, v->value.v_int32);
     break;
   case BSON_TYPE_INT64: add_long(s, v->value.v_int64); break;
   case BSON_TYPE_DOUBLE:

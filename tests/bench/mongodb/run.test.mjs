@@ -21,9 +21,9 @@ async function benchmark(variables, standIn, expectedCode = 0) {
 }
 
 test('every table of a debug build is marked', async () => {
-  const { stdout, headings } = await benchmark({ SHAPES: 'set', ROWS: 'scan footprint count-of-null' }, { debug: true });
+  const { stdout, headings } = await benchmark({ SHAPES: 'set operators', ROWS: 'scan footprint count-of-null array-in-constant' }, { debug: true });
   assert.match(stdout, /MongoDB 7\.1\.2 \(a debug build\)/);
-  assert.deepEqual(headings.map(heading => heading.includes('debug build')), [true, true, true]);
+  assert.deepEqual(headings.map(heading => heading.includes('debug build')), [true, true, true, true]);
 });
 
 const rejections = {
@@ -43,6 +43,9 @@ const rejections = {
   },
   'an everyday request': {
     variables: { SHAPES: 'set', ROWS: 'count-of-null prefix-search' }, command: 'aggregate', code: 168, skipped: ['Count of null'], measured: ['Prefix search'],
+  },
+  'a row of the operators': {
+    variables: { SHAPES: 'operators', ROWS: 'array-in-constant' }, command: 'aggregate', code: 168, skipped: ['array-in-constant'], measured: [],
   },
   'the preparation of a shape': {
     variables: { SHAPES: 'pauses set', ROWS: 'pause-insert prefix-search' }, command: 'moveRange', code: 59, skipped: ['Insert'], measured: ['Prefix search'],

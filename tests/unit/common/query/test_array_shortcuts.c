@@ -271,6 +271,21 @@ static void skipping_agrees_with_walking(void **state) {
   }
 }
 
+// A neutral third argument selects the general arithmetic.
+static void pairs_agree_with_longer_lists(void **state) {
+  static const char *const numbers[] = {"0", "-3", "2147483647", "-2147483648", "-0.0", "0.1", "1e308", "4294967296"};
+  begin_round(1);
+  const struct expression *pair =
+      compile("[{'$add': ['$x', '$y']}, {'$multiply': ['$x', '$y']}]", variables_with(NULL));
+  const struct expression *list =
+      compile("[{'$add': ['$zero', '$x', '$y']}, {'$multiply': ['$one', '$x', '$y']}]", variables_with(NULL));
+  for (int i = 0; i < COUNT(numbers) * COUNT(numbers); i++) {
+    const char *text =
+        TEXT("{'zero': 0, 'one': 1, 'x': %s, 'y': %s}", numbers[i / COUNT(numbers)], numbers[i % COUNT(numbers)]);
+    assert_same_doc(a, text, outcome(pair, json(a, text)), outcome(list, json(a, text)));
+  }
+}
+
 // --- loops ---
 //
 // The variables p and q are numbers, and l is an array. Each leaf is written as {$cond: [@, leaf, 0]}. With a condition
@@ -451,10 +466,15 @@ static void windows_agree_with_groups(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(operators_agree_with_the_model),       cmocka_unit_test(skipping_agrees_with_walking),
-      cmocka_unit_test(loops_agree_with_repeated_evaluation), cmocka_unit_test(random_values_are_drawn_in_every_round),
-      cmocka_unit_test(an_invariant_outlives_the_rounds),     cmocka_unit_test(an_interruption_leaves_the_caches_valid),
-      cmocka_unit_test(groups_agree_with_the_model),          cmocka_unit_test(windows_agree_with_groups),
+      cmocka_unit_test(operators_agree_with_the_model),
+      cmocka_unit_test(skipping_agrees_with_walking),
+      cmocka_unit_test(pairs_agree_with_longer_lists),
+      cmocka_unit_test(loops_agree_with_repeated_evaluation),
+      cmocka_unit_test(random_values_are_drawn_in_every_round),
+      cmocka_unit_test(an_invariant_outlives_the_rounds),
+      cmocka_unit_test(an_interruption_leaves_the_caches_valid),
+      cmocka_unit_test(groups_agree_with_the_model),
+      cmocka_unit_test(windows_agree_with_groups),
   };
   a = arena_new();
   int failures = cmocka_run_group_tests(tests, NULL, NULL);
