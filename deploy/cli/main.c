@@ -98,9 +98,10 @@ static const struct launcher_command commands[] = {
      .example = "--shardKey 'shop.orders={customerId: 1}' --failOn broadcast-write -- npm test",
      .page = "testing-applications.md",
      .details = "The command records operations, and it implies --strict. If no rule gives a shard key, it also "
-                "implies --shardAll. With --shards 0, the suite runs on a plain replica set, which records operations "
-                "only for --chaos or an option of the report. --errors and --outage use a plain set of one member "
-                "unless you ask for shards.",
+                "implies --shardAll. With --shards 0, the suite runs on a plain replica set, which has a report only "
+                "with --chaos or an option of the report. Without a report, a set of several members still records "
+                "operations to explain a failed suite, unless you pass --record=false. --errors and --outage use a "
+                "plain set of one member unless you ask for shards.",
      .listing = {.common = "errors outage check chaos shardKey failOn report baseline config env shards",
                  .ignored = "record clusterAuthMode"}},
     {"report", "", "Print the report of a running cluster or replica set.", report_groups, 0, command_report,

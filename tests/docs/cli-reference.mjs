@@ -8,7 +8,7 @@ const list = names => new Intl.ListFormat('en-GB').format(names.map(code));
 
 // Formats the options, variables, documents and quoted examples in a sentence of the help as code.
 const markUp = text => text.replace(/\[(SHARDLET_\w+)\]/, 'Variable: $1.')
-  .replace(/(?<= )'([^']+)'|--\w+(?: (?:\$\$|\d+|clients|app:NAME))?|\$\w+|\{.*?\}|\b[A-Z]+_[A-Z_]+/g, (all, quoted) => code(quoted ?? all));
+  .replace(/(?<= )'([^']+)'|--\w+(?:=\w+| (?:\$\$|\d+|clients|app:NAME))?|\$\w+|\{.*?\}|\b[A-Z]+_[A-Z_]+/g, (all, quoted) => code(quoted ?? all));
 
 function commandSection(commands) {
   const rows = commands.map(c => [`[${code(c.usage)}](${path.relative('deploy/docs/reference', c.page)})`, markUp(c.description)]);
