@@ -9,6 +9,7 @@
 #include "common/bson/doc.h"
 #include "common/store/tables/build_buffer.h"
 #include "common/store/tables/index_reader.h"
+#include "common/store/tables/spare_statements.h"
 
 // --- names of its SQL tables and meta rows ---
 
@@ -72,6 +73,7 @@ static void index_finalize(struct table_index *i) {
   for (int k = 0; k < CURSOR_KINDS; k++) {
     sqlite3_finalize(i->idle[k]);
     i->idle[k] = NULL;
+    spare_statements_discard(&i->idle[k]);
   }
   i->highest.len = 0;
   i->highest_known = false;
@@ -311,6 +313,7 @@ void table_finalize(struct table *t) {
   for (int k = 0; k < CURSOR_KINDS; k++) {
     sqlite3_finalize(t->idle[k]);
     t->idle[k] = NULL;
+    spare_statements_discard(&t->idle[k]);
   }
   for (size_t i = 0; i < t->n_indexes; i++) index_finalize(t->indexes[i]);
 }
@@ -336,14 +339,14 @@ void table_reset_index(struct table *t, struct table_index *i, bool duplicates) 
 static sqlite3_stmt *take(sqlite3_stmt **idle) {
   sqlite3_stmt *s = *idle;
   *idle = NULL;
-  return s;
+  return s ? s : spare_statements_take(idle);
 }
 
 static void give_back(sqlite3_stmt **idle, sqlite3_stmt *s) {
   if (!s) return;
   sqlite3_reset(s);
   if (*idle) {
-    sqlite3_finalize(s);
+    spare_statements_add(idle, s);
   } else {
     *idle = s;
   }
