@@ -1,4 +1,5 @@
 // Sort patterns and the sort keys of documents.
+#include "common/bson/elements.h"
 #include "common/query/sort_internal.h"
 
 #include <string.h>
@@ -120,7 +121,7 @@ static bool is_ambiguous(const bson_value_t *array, const char *name, size_t len
 static const uint8_t *walk(struct cursor *c, bool *ambiguous) {
   const uint8_t *indexed = NULL;
   while (c->rest) {
-    bson_iter_t it;
+    bson_value_t field;
     bool array = value_is_array(&c->value), digits = true;
     size_t len = array || value_is_doc(&c->value) ? path_part_length(c->rest, c->value.value.v_doc.data_len) : 0;
     for (size_t i = 0; array && digits && i < len; i++) digits = c->rest[i] >= '0' && c->rest[i] <= '9';
@@ -129,11 +130,12 @@ static const uint8_t *walk(struct cursor *c, bool *ambiguous) {
       arrive(c, value_null());
       return indexed;
     }
-    bool found = value_iter(&c->value, &it) && bson_iter_find_w_len(&it, c->rest, (int)len);
+    struct elements e = elements_in(c->value.value.v_doc.data, c->value.value.v_doc.data_len);
+    bool found = elements_find(&e, c->rest, len) && elements_value(&e, &field);
     if (!found && array) return indexed;
     if (array && !indexed) indexed = c->value.value.v_doc.data;
     if (array) *ambiguous |= is_ambiguous(&c->value, c->rest, len);
-    c->value = found ? *bson_iter_value(&it) : value_null();
+    c->value = found ? field : value_null();
     c->rest = found && c->rest[len] ? c->rest + len + 1 : NULL;
     c->picked = array;
   }

@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/transactions/creations.h"
 #include "common/service/aggregation/catalog_listing.h"
@@ -29,14 +30,11 @@ struct stage_request {
   const bson_t *argument; // {} unless it is a document
   const bson_value_t *value;
   struct variables *vars;
-  bson_t *docs;
+  struct bson_array docs;
 };
 
 static void append_doc(struct stage_request *s, const bson_t *doc) {
-  char text[16];
-  const char *key;
-  bson_uint32_to_string(bson_count_keys(s->docs), &key, text, sizeof text);
-  BSON_APPEND_DOCUMENT(s->docs, key, doc);
+  bson_array_add(&s->docs, doc);
 }
 
 static bool needs_collection(const struct stage_request *s, const char *stage, struct error *err) {
@@ -164,17 +162,18 @@ static bool current_op(struct stage_request *s, struct error *err) {
   struct current_ops_wanted wanted = {.internal = doc_bool(s->argument, "idleConnections", false),
                                       .idle_cursors = doc_bool(s->argument, "idleCursors", false),
                                       .idle_sessions = doc_bool(s->argument, "idleSessions", true)};
-  current_ops(request_node(s->r), &wanted, s->docs);
+  current_ops(request_node(s->r), &wanted, s->docs.bson);
   return true;
 }
 
 static bool query_stats(struct stage_request *s, struct error *err) {
-  return query_stats_list(dispatcher_profile(request_node(s->r)->dispatcher)->queries, s->r, s->value, s->docs, err);
+  return query_stats_list(dispatcher_profile(request_node(s->r)->dispatcher)->queries, s->r, s->value, s->docs.bson,
+                          err);
 }
 
 static bool local_sessions(struct stage_request *s, struct error *err) {
   if (!needs_database(s, "$listLocalSessions", err)) return false;
-  logical_sessions_append(request_node(s->r)->sessions, s->docs);
+  logical_sessions_append(request_node(s->r)->sessions, s->docs.bson);
   return true;
 }
 
@@ -206,7 +205,7 @@ static bool documents(struct stage_request *s, struct error *err) {
 
 static bool cluster_catalog(struct stage_request *s, struct error *err) {
   struct node *n = request_node(s->r);
-  struct catalog_listing l = {.r = s->r, .dispatcher = n->dispatcher, .rows = {.bson = s->docs}};
+  struct catalog_listing l = {.r = s->r, .dispatcher = n->dispatcher, .rows = {.bson = s->docs.bson}};
   if (node_cluster_role(n, s->arena))
     return error_set(err, ERR_CommandNotSupported, "In a sharded cluster, send $listClusterCatalog to a router");
   return needs_database(s, "$listClusterCatalog", err) && catalog_listing_run(&l, s->value, err);
@@ -225,7 +224,7 @@ static const struct initial_stage stages[] = {
 
 bool initial_stage_documents(struct request *r, struct arena *a, const char *ns, const char *stage,
                              const bson_value_t *argument, struct variables *vars, bson_t *docs, struct error *err) {
-  struct stage_request s = {.r = r, .arena = a, .ns = ns, .value = argument, .vars = vars, .docs = docs};
+  struct stage_request s = {.r = r, .arena = a, .ns = ns, .value = argument, .vars = vars, .docs.bson = docs};
   s.collectionless = strstr(ns, ".$cmd.aggregate") != NULL;
   s.argument = value_child(a, argument);
   for (size_t i = 0; i < sizeof stages / sizeof *stages; i++) {

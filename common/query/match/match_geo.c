@@ -1,6 +1,7 @@
 // $geoWithin, $geoIntersects and $near.
 #include <string.h>
 
+#include "common/bson/elements.h"
 #include "common/query/geo/complexity.h"
 #include "common/query/match/match_internal.h"
 #include "common/query/metadata.h"
@@ -131,14 +132,21 @@ void match_tell(const struct match *m, struct arena *a, const bson_t *doc, struc
   if (near_distance(near, a, doc, &distance, &out->value[META_PLACE])) out->value[META_DISTANCE] = value_real(distance);
 }
 
-static bool looks_deep(const struct match_node *n) {
-  if (n->kind == MATCH_GEO || n->kind == MATCH_NEAR || n->kind == MATCH_TEXT) return true;
+// Returns true if the top-level field of the path is large.
+static bool is_large(const bson_t *doc, const char *path) {
+  struct elements e = elements_of(doc);
+  return elements_find(&e, path, strcspn(path, ".")) && e.next - e.value > GEOMETRY_LARGE;
+}
+
+static bool looks_deep(const struct match_node *n, const bson_t *doc) {
+  if (n->kind == MATCH_NEAR) return is_large(doc, n->near->path); // a filter has at most one, at its top level
+  if (n->kind == MATCH_GEO || n->kind == MATCH_TEXT) return true;
   for (size_t i = 0; i < n->n; i++) {
-    if (looks_deep(n->children[i])) return true;
+    if (looks_deep(n->children[i], doc)) return true;
   }
   return false;
 }
 
 bool match_measures_long(const struct match *m, const bson_t *doc) {
-  return doc->len > GEOMETRY_LARGE && looks_deep(m->root) && !m->runtime->scripts; // scripts need the loop
+  return doc->len > GEOMETRY_LARGE && looks_deep(m->root, doc) && !m->runtime->scripts; // scripts need the loop
 }

@@ -16,9 +16,12 @@ struct subject {
   const uint8_t *data; // OF_DOCUMENT
   size_t len;
   const bson_value_t *value; // OF_VALUE: itself, not looked into; OF_BOUND: stands for the first component of paths
+  // OF_DOCUMENT: the last field that a condition has found. A range or a list of alternatives names one field repeatedly.
+  struct path_part found;
+  bson_value_t found_value;
 };
 
-static bool evaluate(const struct match_node *n, const struct subject *s, int *position);
+static bool evaluate(const struct match_node *n, struct subject *s, int *position);
 static bool walk_doc(const struct match_node *n, size_t part, const uint8_t *data, size_t len, int *position);
 
 // One element of an array against an $elemMatch.
@@ -60,10 +63,10 @@ static bool test_leaf(const struct match_node *n, const bson_value_t *v, int *po
   // $elemMatch and $size speak of the array; for $exists its elements say nothing new.
   bool looks_into = !is_elem_match(n) && n->kind != MATCH_SIZE && n->kind != MATCH_EXISTS;
   if (looks_into && value_is_array(v)) {
-    bson_iter_t it;
-    int i = 0;
-    for (value_iter(v, &it); bson_iter_next(&it) && match_spend(n->runtime); i++) {
-      if (!n->test(n, bson_iter_value(&it))) continue;
+    struct elements e = elements_in(v->value.v_doc.data, v->value.v_doc.data_len);
+    bson_value_t element;
+    for (int i = 0; elements_next(&e) && elements_value(&e, &element) && match_spend(n->runtime); i++) {
+      if (!n->test(n, &element)) continue;
       if (position) *position = i;
       return true;
     }
@@ -139,29 +142,49 @@ static bool evaluate_schema(const struct match_node *n, const struct subject *s)
   return yes;
 }
 
-static bool evaluate_whole(const struct match_node *n, const struct subject *s) {
+// It is not inlined, because a bson_t needs an aligned stack frame.
+__attribute__((noinline)) static bool evaluate_whole(const struct match_node *n, const struct subject *s) {
   bson_t doc;
   if (s->mode != OF_DOCUMENT) return false;
   doc_view(&doc, s->data, s->len);
   return n->kind == MATCH_NEAR ? match_test_near(n, &doc) : match_test_text(n, &doc);
 }
 
-static bool evaluate_leaf(const struct match_node *n, const struct subject *s, int *position) {
+static inline bool is_same_part(const struct path_part *a, const struct path_part *b) {
+  if (a->len != b->len || !a->name) return false;
+  size_t same = 0;
+  while (same < a->len && a->name[same] == b->name[same]) same++;
+  return same == a->len;
+}
+
+static bool walk_subject(const struct match_node *n, struct subject *s, int *position) {
+  if (!is_same_part(&s->found, n->parts)) {
+    struct elements e = elements_in(s->data, s->len);
+    s->found.name = NULL;
+    if (!elements_find(&e, n->parts->name, n->parts->len) || !elements_value(&e, &s->found_value))
+      return test_value(n, NULL, position);
+    s->found = *n->parts;
+  }
+  if (n->n_parts == 1 && n->test && !value_is_array(&s->found_value)) return n->test(n, &s->found_value);
+  return walk_value(n, 1, &s->found_value, position);
+}
+
+static bool evaluate_leaf(const struct match_node *n, struct subject *s, int *position) {
   switch (s->mode) {
-  case OF_DOCUMENT: return walk_doc(n, 0, s->data, s->len, position);
+  case OF_DOCUMENT: return walk_subject(n, s, position);
   case OF_BOUND: return walk_value(n, 1, s->value, position);
   default: return test_value(n, s->value, position);
   }
 }
 
-static bool evaluate_any(const struct match_node *n, const struct subject *s, int *position) {
+static bool evaluate_any(const struct match_node *n, struct subject *s, int *position) {
   for (size_t i = 0; i < n->n; i++) {
     if (evaluate(n->children[i], s, position)) return true;
   }
   return false;
 }
 
-static bool evaluate(const struct match_node *n, const struct subject *s, int *position) {
+static bool evaluate(const struct match_node *n, struct subject *s, int *position) {
   if (!match_spend(n->runtime)) return false;
   switch (n->kind) {
   case MATCH_AND:
