@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/bson/structure.h"
 
 static uint32_t read_u32(const uint8_t *p) {
@@ -209,7 +210,9 @@ static void skip_plain_elements(struct walk *w, size_t end) {
   w->at = at;
 }
 
-static bool validate(const uint8_t *data, size_t len, size_t max_depth, bool checks_text, struct error *err) {
+// It is not inlined, because its large frame must stay out of the recursion of doc_nests_within().
+__attribute__((noinline)) static bool validate(const uint8_t *data, size_t len, size_t max_depth, bool checks_text,
+                                               struct error *err) {
   struct walk w;
   w.data = data;
   w.at = w.depth = 0;
@@ -242,5 +245,12 @@ bool doc_validate_structure(const uint8_t *data, size_t len, struct error *err) 
 
 bool doc_nests_within(const uint8_t *data, size_t len, size_t depth) {
   enum { LEAST_BYTES = 7 }; // of a level: type, the end of a name, length, the end of the document
-  return len <= depth * LEAST_BYTES || validate(data, len, depth, true, NULL);
+  if (len <= depth * LEAST_BYTES) return true;
+  for (struct elements e = elements_in(data, len); elements_next(&e);) {
+    uint8_t type = data[e.at];
+    if (type == BSON_TYPE_CODEWSCOPE) return validate(data, len, depth, false, NULL);
+    if (type != BSON_TYPE_DOCUMENT && type != BSON_TYPE_ARRAY) continue;
+    if (!depth || !doc_nests_within(data + e.value, e.next - e.value, depth - 1)) return false;
+  }
+  return true;
 }

@@ -1,4 +1,5 @@
 // Parses projections into a tree of fields.
+#include "common/bson/field_subset.h"
 #include "common/query/projection_internal.h"
 
 #include <string.h>
@@ -67,6 +68,7 @@ static struct projection_node *add_child(struct parser *p, struct projection_nod
   struct projection_node *child = arena_zalloc(p->arena, sizeof *child);
   child->name = arena_strndup(p->arena, name, len);
   child->place = to->n;
+  to->hashes |= UINT64_C(1) << field_name_hash(child->name, len);
   to->children[to->n++] = child;
   remember_place(p->arena, to, child->place);
   return child;
@@ -118,12 +120,21 @@ static bool is_boolean_like(const bson_value_t *v) {
   return v->value_type == BSON_TYPE_BOOL || value_is_number(v);
 }
 
+// Returns true for a field path, and for a constant that fits into a result.
+static bool keeps_depth(const struct expression *expr, const bson_value_t *spec) {
+  bson_value_t v;
+  if (!expression_is_constant(expr, &v)) return value_is_string(spec) && strncmp(spec->value.v_utf8.str, "$$", 2) != 0;
+  return (value_is_doc(&v) || value_is_array(&v)) &&
+         doc_nests_within(v.value.v_doc.data, v.value.v_doc.data_len, DOC_MAX_RESULT_DEPTH - 1);
+}
+
 static bool compute(struct parser *p, struct projection_node *from, const char *path, const bson_value_t *v) {
   struct expression *expr = expression_parse(p->arena, v, p->vars, p->err);
   struct projection_node *leaf = expr ? leaf_at(p, from, path) : NULL;
   if (!leaf) return false;
   leaf->kind = NODE_COMPUTED;
   leaf->expr = expr;
+  leaf->keeps_depth = keeps_depth(expr, v);
   p->out->simple = false;
   return true;
 }
@@ -345,11 +356,6 @@ static bool parse_fields(struct parser *p, struct error *err) {
   bool mentions_id = p->id_excluded || p->id_included || projection_child(p->out->root, "_id", 3);
   if (p->out->mode == PROJECT_INCLUDE && !mentions_id) add_child(p, p->out->root, "_id", 3)->kind = NODE_INCLUDE;
   mark_adds(p->out->root);
-  p->out->top_level = p->out->simple;
-  for (size_t i = 0; i < p->out->root->n; i++) {
-    enum projection_kind kind = p->out->root->children[i]->kind;
-    if (kind != NODE_INCLUDE && kind != NODE_EXCLUDE) p->out->top_level = false;
-  }
   return true;
 }
 

@@ -4,7 +4,9 @@
 // of the specification. Below an array a nested projection applies to each element that is a document.
 #include <string.h>
 
+#include "common/bson/edit.h"
 #include "common/bson/elements.h"
+#include "common/bson/field_subset.h"
 #include "common/query/projection_internal.h"
 #include "common/query/values.h"
 
@@ -13,59 +15,52 @@ struct application {
   struct arena *scratch;
   const bson_t *doc; // what expressions see
   struct error *err;
+  struct buf *out;
+  bool *too_deep;    // may be NULL
   int nested_arrays; // the number of arrays directly inside arrays around the current value; $slice does not enter them
 };
 
-static bool apply_document(struct application *x, const struct projection_node *n, const bson_value_t *doc,
-                           bson_t *out);
+static bool apply_document(struct application *x, const struct projection_node *n, const bson_value_t *doc);
 
-static bool append_computed(struct application *x, const struct projection_node *n, bson_t *out) {
+static bool append_computed(struct application *x, const struct projection_node *n) {
+  enum { MAX_BYTES = 1 << 30 }; // the length of a document must fit an int32
   bson_value_t v;
   if (!expression_eval(n->expr, x->scratch, x->doc, &v, x->err)) return false;
-  if (!value_is_missing(&v)) doc_append_value(out, n->name, &v);
-  return true;
+  writer_value(x->out, n->name, &v);
+  return x->out->len <= MAX_BYTES ||
+         error_set(x->err, ERR_ExceededMemoryLimit, "The result of a projection exceeds %d bytes", MAX_BYTES);
 }
 
 // --- nested fields ---
 
-// *result: missing when nothing is left of the value.
-static bool apply_value(struct application *x, const struct projection_node *n, const bson_value_t *v,
-                        bson_value_t *result) {
+// Appends the projected value under the name, unless nothing is left of it.
+static bool apply_value(struct application *x, const struct projection_node *n, const char *name,
+                        const bson_value_t *v) {
+  static uint8_t empty[] = {5, 0, 0, 0, 0};
+  static const bson_value_t no_fields = {BSON_TYPE_DOCUMENT, .value.v_doc = {.data = empty, .data_len = sizeof empty}};
   if (!n->adds && !value_is_doc(v) && !value_is_array(v)) {
-    *result = x->p->mode == PROJECT_INCLUDE ? value_missing() : *v;
+    if (x->p->mode != PROJECT_INCLUDE) writer_value(x->out, name, v);
     return true;
   }
-  bson_t *out = arena_bson(x->scratch);
-  if (value_is_doc(v)) {
-    if (!apply_document(x, n, v, out)) return false;
-    *result = value_doc(out);
-    return true;
+  if (!value_is_array(v)) { // a computed field below a scalar replaces that scalar
+    (void)writer_field(x->out, BSON_TYPE_DOCUMENT, name, 0);
+    return apply_document(x, n, value_is_doc(v) ? v : &no_fields);
   }
-  if (!value_is_array(v)) {
-
-    // A computed field below takes the scalar's place.
-    bson_value_t none = value_doc(arena_bson(x->scratch));
-    if (!apply_document(x, n, &none, out)) return false;
-    *result = value_doc(out);
-    return true;
+  size_t start = writer_begin_field(x->out, BSON_TYPE_ARRAY, name);
+  struct elements e = elements_in(v->value.v_doc.data, v->value.v_doc.data_len);
+  bson_value_t element;
+  for (uint32_t i = 0; elements_next(&e) && elements_value(&e, &element);) {
+    char text[16], *key = text + sizeof text - 1;
+    size_t before = x->out->len;
+    *key = 0;
+    for (uint32_t rest = i; rest || !*key; rest /= 10) *--key = (char)('0' + rest % 10);
+    x->nested_arrays += value_is_array(&element);
+    if (!budget_check(x->p->budget, x->err) || !apply_value(x, n, key, &element)) return false;
+    x->nested_arrays -= value_is_array(&element);
+    i += x->out->len > before;
   }
-  bson_iter_t it;
-  uint32_t i = 0;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
-    bson_value_t kept;
-    char text[16];
-    const char *key;
-    bool nested = BSON_ITER_HOLDS_ARRAY(&it);
-    if (!budget_check(x->p->budget, x->err)) return false;
-    x->nested_arrays += nested;
-    if (!apply_value(x, n, bson_iter_value(&it), &kept)) return false;
-    x->nested_arrays -= nested;
-    if (value_is_missing(&kept)) continue;
-    bson_uint32_to_string(i++, &key, text, sizeof text);
-    doc_append_value(out, key, &kept);
-  }
-  *result = value_array(out);
-  return budget_check(x->p->budget, x->err);
+  writer_end(x->out, start);
+  return true;
 }
 
 // --- arrays cut down ---
@@ -101,8 +96,7 @@ static bson_value_t apply_slice(struct application *x, const struct projection_n
 }
 
 // The first element that matches, as an array of one; nothing when none does.
-static bool append_elem_match(struct application *x, const struct projection_node *n, const bson_value_t *v,
-                              bson_t *out) {
+static bool append_elem_match(struct application *x, const struct projection_node *n, const bson_value_t *v) {
   if (!value_is_array(v)) return true;
   bson_iter_t it;
   for (value_iter(v, &it); bson_iter_next(&it);) {
@@ -111,7 +105,7 @@ static bool append_elem_match(struct application *x, const struct projection_nod
     doc_append_value(&one, "0", bson_iter_value(&it));
     bson_value_t array = value_array(&one);
     bool found = match_value(n->match, &array);
-    if (found) doc_append_value(out, n->name, &array);
+    if (found) writer_value(x->out, n->name, &array);
     bson_destroy(&one);
     if (found) return true;
     if (!match_ok(n->match, x->err)) return false;
@@ -121,70 +115,72 @@ static bool append_elem_match(struct application *x, const struct projection_nod
 
 // --- documents ---
 
-// A field that the document has and the projection speaks of. *done: it needs no second look behind the others.
-static bool apply_field(struct application *x, const struct projection_node *n, const bson_value_t *v, bson_t *out,
-                        bool *done) {
-  bson_value_t result;
-  *done = true;
-  switch (n->kind) {
-  case NODE_INCLUDE: doc_append_value(out, n->name, v); return true;
-  case NODE_EXCLUDE: return true;
-  case NODE_SLICE:
-    result = apply_slice(x, n, v);
-    doc_append_value(out, n->name, &result);
-    return true;
-  case NODE_COMPUTED:
-    if (x->p->mode == PROJECT_ADD) return append_computed(x, n, out);
-    *done = false;
-    return true;
-  case NODE_ELEM_MATCH: *done = x->p->mode == PROJECT_EXCLUDE; return !*done || append_elem_match(x, n, v, out);
-  default: break;
-  }
-  if (!apply_value(x, n, v, &result)) return false;
-  *done = !value_is_missing(&result);
-  if (*done) doc_append_value(out, n->name, &result);
-  return true;
+// Checks the depth of the top-level field that was written from offset `from` on, if there is one.
+static void check_depth(struct application *x, size_t from) {
+  enum { SHALLOW_BYTES = 1024 }; // a level takes at least 7 bytes
+  if (!x->too_deep || x->out->len - from <= SHALLOW_BYTES) return;
+  // The field is framed as a document for the check. The buffer always has a zero after its last byte.
+  uint8_t saved[sizeof(uint32_t)], *frame = x->out->data + from - sizeof saved;
+  size_t len = sizeof saved + x->out->len - from + 1;
+  memcpy(saved, frame, sizeof saved);
+  writer_set_u32(frame, len);
+  *x->too_deep |= !doc_nests_within(frame, len, DOC_MAX_RESULT_DEPTH);
+  memcpy(frame, saved, sizeof saved);
 }
 
-// What comes behind the document's own fields.
-static bool append_rest(struct application *x, const struct projection_node *n, const bson_value_t *doc,
-                        const bool *done, bson_t *out) {
-  bson_t view;
+// Handles a field that the projection changes. Clears *done if the field belongs after the document's own fields.
+static bool apply_field(struct application *x, const struct projection_node *n, struct elements field, bool *done) {
   bson_value_t v;
-  for (size_t i = 0; i < n->n; i++) {
-    const struct projection_node *child = n->children[i];
-    if (done[i] || !child->adds) continue;
-    if (!budget_check(x->p->budget, x->err)) return false;
-    if (child->kind == NODE_COMPUTED) {
-      if (!append_computed(x, child, out)) return false;
-    } else if (child->kind == NODE_ELEM_MATCH) {
-      doc_view(&view, doc->value.v_doc.data, doc->value.v_doc.data_len);
-      if (doc_value(&view, child->name, &v) && !append_elem_match(x, child, &v, out)) return false;
-    } else {
-      bson_value_t none = value_doc(arena_bson(x->scratch));
-      if (!apply_value(x, child, &none, &v)) return false;
-      doc_append_value(out, child->name, &v);
-    }
+  *done = true;
+  if (n->kind == NODE_EXCLUDE || !elements_value(&field, &v)) return true;
+  switch (n->kind) {
+  case NODE_SLICE:
+    v = apply_slice(x, n, &v);
+    writer_value(x->out, n->name, &v);
+    return true;
+  case NODE_COMPUTED: *done = x->p->mode == PROJECT_ADD; return !*done || append_computed(x, n);
+  case NODE_ELEM_MATCH: *done = x->p->mode == PROJECT_EXCLUDE; return !*done || append_elem_match(x, n, &v);
+  default: return apply_value(x, n, n->name, &v);
   }
-  return true;
 }
 
-static bool apply_document(struct application *x, const struct projection_node *n, const bson_value_t *doc,
-                           bson_t *out) {
-  bson_iter_t it;
+// Appends a field that belongs after the document's own fields.
+static bool append_new(struct application *x, const struct projection_node *n, const bson_value_t *doc) {
+  bson_value_t v = value_missing();
+  if (n->kind == NODE_COMPUTED) return append_computed(x, n);
+  if (n->kind != NODE_ELEM_MATCH) return apply_value(x, n, n->name, &v);
+  struct elements e = elements_in(doc->value.v_doc.data, doc->value.v_doc.data_len);
+  return !elements_find(&e, n->name, strlen(n->name)) || !elements_value(&e, &v) || append_elem_match(x, n, &v);
+}
+
+static bool apply_document(struct application *x, const struct projection_node *n, const bson_value_t *doc) {
   // Without computed fields nothing follows, so the work does not depend on the number of children.
-  bool ignored, *done = n->adds ? arena_zalloc(x->scratch, n->n) : NULL;
-  for (value_iter(doc, &it); bson_iter_next(&it);) {
-    if (!budget_check(x->p->budget, x->err)) return false;
-    const struct projection_node *child = projection_child(n, bson_iter_key(&it), bson_iter_key_len(&it));
-    if (!child) {
-      if (x->p->mode != PROJECT_INCLUDE) doc_append_value(out, bson_iter_key(&it), bson_iter_value(&it));
-    } else if (!apply_field(x, child, bson_iter_value(&it), out, done ? &done[child->place] : &ignored)) {
-      return false;
+  bool ignored, *done = n->adds ? arena_zalloc(x->scratch, n->n) : NULL, keeps_others = x->p->mode != PROJECT_INCLUDE;
+  struct elements e = elements_in(doc->value.v_doc.data, doc->value.v_doc.data_len);
+  size_t start = writer_begin(x->out), run = e.next; // the unchanged fields from `run` on are not copied yet
+  while (elements_next(&e)) {
+    const struct projection_node *child = NULL;
+    if (n->hashes >> field_name_hash(elements_name(&e), elements_name_length(&e)) & 1) {
+      if (!budget_check(x->p->budget, x->err)) return false;
+      child = projection_child(n, elements_name(&e), elements_name_length(&e));
     }
+    if (child ? child->kind == NODE_INCLUDE : keeps_others) continue;
+    writer_span(x->out, e.data, run, e.at);
+    run = e.next;
+    if (!child) continue;
+    size_t from = x->out->len;
+    if (!apply_field(x, child, e, done ? &done[child->place] : &ignored)) return false;
+    if (!start && child->adds && !child->keeps_depth) check_depth(x, from);
   }
-  // Each level of a nested result is copied into the level above, which can take long for a deep and large document.
-  return (!done || append_rest(x, n, doc, done, out)) && budget_check(x->p->budget, x->err);
+  writer_span(x->out, e.data, run, e.at);
+  for (size_t i = 0; done && i < n->n; i++) {
+    size_t from = x->out->len;
+    if (done[i] || !n->children[i]->adds) continue;
+    if (!budget_check(x->p->budget, x->err) || !append_new(x, n->children[i], doc)) return false;
+    if (!start && !n->children[i]->keeps_depth) check_depth(x, from);
+  }
+  writer_end(x->out, start);
+  return true;
 }
 
 // --- the positional operator ---
@@ -213,26 +209,28 @@ static bool cut_down(struct application *x, const char *path, int position, cons
   return true;
 }
 
-static bool omits_field(const char *name, const void *ctx) {
-  const struct projection *p = ctx;
-  const struct projection_node *child = projection_child(p->root, name, strlen(name));
-  return child ? child->kind == NODE_EXCLUDE : p->mode == PROJECT_INCLUDE;
-}
-
-bool projection_apply(const struct projection *p, struct arena *scratch, const bson_t *doc, bson_t *out,
-                      struct error *err) {
-  enum { COPIED_AT_ONCE = 16 << 10 }; // bytes; a larger document needs checks of the budget between its fields
-  if (p->top_level && doc->len <= COPIED_AT_ONCE) {
-    elements_append(out, doc, omits_field, p);
-    return budget_spend(p->budget, 1, err);
-  }
+bool projection_build(const struct projection *p, struct arena *scratch, const bson_t *doc, const bson_t *passed_on,
+                      const bson_t **out, bool *too_deep, struct error *err) {
+  enum { NEW_BYTES = 32, FIRST_BYTES = 100 };
   struct application x = {.p = p, .scratch = scratch, .doc = doc, .err = err};
-  bson_value_t whole = value_doc(doc);
+  x.too_deep = too_deep;
+  x.out = arena_buf(scratch, p->mode == PROJECT_ADD ? passed_on->len + NEW_BYTES : FIRST_BYTES);
+  bson_value_t whole = value_doc(passed_on);
   if (p->positional) {
     int position;
     match_doc_position(p->match, doc, &position);
     if (!cut_down(&x, p->positional, position, &whole, &whole)) return false;
   }
+  if (!apply_document(&x, p->root, &whole)) return false;
+  *out = arena_bson_view(scratch, x.out->data, x.out->len);
   // Conditions that the budget ended are simply false: it says so once more.
-  return apply_document(&x, p->root, &whole, out) && budget_spend(p->budget, 1, err);
+  return budget_spend(p->budget, 1, err);
+}
+
+bool projection_apply(const struct projection *p, struct arena *scratch, const bson_t *doc, bson_t *out,
+                      struct error *err) {
+  const bson_t *result;
+  if (!projection_build(p, scratch, doc, doc, &result, NULL, err)) return false;
+  bson_concat(out, result);
+  return true;
 }

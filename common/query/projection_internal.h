@@ -30,6 +30,8 @@ struct projection_node {
   size_t n;
   size_t place;       // among its parent's children
   struct map *places; // of the children by name; NULL while there are few
+  uint64_t hashes;    // has the bit field_name_hash() of each child's name
+  bool keeps_depth;   // COMPUTED: as a top-level field, the value is too deep only if the document already is
   bool adds;          // a computed field is at or below this node
 };
 
@@ -40,11 +42,15 @@ struct projection {
   struct budget *budget;     // may be NULL
   const char *positional;    // "a.b" of {"a.b.$": 1}, NULL = none
   bool simple;               // fields are only included or excluded
-  bool top_level;            // it is simple, and it names no nested field
   const bson_t *spec;
 };
 
 struct projection_node *projection_child(const struct projection_node *n, const char *name, size_t len);
+
+// Works like projection_apply(), but takes the unchanged fields from `passed_on`, which is `doc` or a part of it. *out
+// lives in `scratch`. If `too_deep` is not NULL, it is set if a changed field exceeds DOC_MAX_RESULT_DEPTH.
+bool projection_build(const struct projection *p, struct arena *scratch, const bson_t *doc, const bson_t *passed_on,
+                      const bson_t **out, bool *too_deep, struct error *err);
 
 // $addFields, $set.
 struct projection *projection_parse_add(struct arena *a, const bson_t *spec, struct variables *vars, struct error *err);

@@ -103,13 +103,8 @@ const struct projection *transform_projection(const struct transform *t) {
   return t->projection;
 }
 
-static bool make(const struct transform *t, struct arena *scratch, const bson_t *doc, const bson_t **out,
-                 struct error *err) {
-  if (t->projection) {
-    bson_t *projected = arena_bson(scratch);
-    *out = projected;
-    return projection_apply(t->projection, scratch, doc, projected, err);
-  }
+static bool replace_root(const struct transform *t, struct arena *scratch, const bson_t *doc, const bson_t **out,
+                         struct error *err) {
   bson_value_t v;
   if (!expression_eval(t->root, scratch, doc, &v, err)) return false;
   if (!value_is_doc(&v)) {
@@ -125,9 +120,18 @@ static bool make(const struct transform *t, struct arena *scratch, const bson_t 
 
 bool transform_apply(const struct transform *t, struct arena *scratch, const bson_t *doc, const bson_t **out,
                      struct error *err) {
-  if (!make(t, scratch, doc, out, err)) return false;
-  return doc_nests_within(bson_get_data(*out), (*out)->len, DOC_MAX_RESULT_DEPTH) ||
-         error_set(err, ERR_Overflow,
-                   "cannot convert document to BSON because it exceeds the limit of %d levels of nesting",
-                   DOC_MAX_DEPTH);
+  return transform_apply_part(t, scratch, doc, doc, false, out, err);
+}
+
+bool transform_apply_part(const struct transform *t, struct arena *scratch, const bson_t *doc, const bson_t *passed_on,
+                          bool depth_is_checked, const bson_t **out, struct error *err) {
+  bool too_deep = false, checks_changes = depth_is_checked && t->projection;
+  if (t->projection
+          ? !projection_build(t->projection, scratch, doc, passed_on, out, checks_changes ? &too_deep : NULL, err)
+          : !replace_root(t, scratch, doc, out, err))
+    return false;
+  if (!checks_changes) too_deep = !doc_nests_within(bson_get_data(*out), (*out)->len, DOC_MAX_RESULT_DEPTH);
+  return !too_deep || error_set(err, ERR_Overflow,
+                                "cannot convert document to BSON because it exceeds the limit of %d levels of nesting",
+                                DOC_MAX_DEPTH);
 }

@@ -14,5 +14,9 @@ const struct projection *transform_projection(const struct transform *t); // NUL
 // *out belongs to scratch.
 bool transform_apply(const struct transform *t, struct arena *scratch, const bson_t *doc, const bson_t **out,
                      struct error *err);
+// Works like transform_apply(). A projection takes the unchanged fields from `passed_on`, which is `doc` or a part of it.
+// If `depth_is_checked` is true, the caller guarantees that `doc` nests within DOC_MAX_RESULT_DEPTH.
+bool transform_apply_part(const struct transform *t, struct arena *scratch, const bson_t *doc, const bson_t *passed_on,
+                          bool depth_is_checked, const bson_t **out, struct error *err);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/query/pipeline/view_query.h"
+#include "common/service/aggregation/foreign_reads.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/forward.h"
 #include "mongos/testing/testing.h"
@@ -38,6 +39,7 @@ bool views_read(struct request *r, bool (*run)(struct request *r, bson_t *reply,
     return true;
   }
   view_reply(r->body, r->ns, answer, reply);
+  foreign_reads_note_view(r, v.pipeline, reply);
   router_cursor_rename(router_of(r), answer, r->ns);
   return true;
 }

@@ -1,4 +1,5 @@
 // The aggregate command: a plan answers the leading $match and $sort, the pipeline does the rest.
+#include "common/node/aggregation/collection_source.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/crud/crud.h"
 
@@ -9,7 +10,6 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/expected_uuid.h"
-#include "common/node/crud/row_metadata.h"
 #include "common/query/match/random_seed.h"
 #include "common/query/sort_internal.h"
 #include "common/service/aggregation/file_md5.h"
@@ -40,7 +40,6 @@ struct aggregation {
   bool own_source;      // the first stage makes its own documents
   bson_iter_t made;     // over them
   struct arena *row;    // the present one of them
-  const bson_t *blank;  // stands for every document where no stage looks into them; NULL = one does
 };
 
 struct reading *aggregation_reading(struct aggregation *g) {
@@ -49,21 +48,6 @@ struct reading *aggregation_reading(struct aggregation *g) {
 
 struct pipeline *aggregation_pipeline(struct aggregation *g) {
   return g->pipeline;
-}
-
-static bool next_read(void *ctx, const bson_t **doc, struct error *err) {
-  struct aggregation *g = ctx;
-  if (!reading_next(g->op, &g->reading, doc, err)) return false;
-  if (!*doc) return true;
-  if (g->blank) {
-    *doc = g->blank;
-    return true;
-  }
-  // A stage that takes long lets others run: it gets a copy, for the document may stand in an active scan.
-  arena_reset(g->row);
-  *doc = doc_copy(g->row, *doc);
-  row_describe(&g->reading, g->row, *doc);
-  return true;
 }
 
 static bool next_made(void *ctx, const bson_t **doc, struct error *err) {
@@ -124,6 +108,7 @@ static bool open_initial(struct request *r, struct arena *a, const char *ns, con
   if (!initial_stage_documents(r, a, ns, stage, argument, vars, docs, err) || !expected_uuid_check_request(r, ns, err))
     return false;
   g->own_source = true;
+  g->row = arena_child(a);
   bson_iter_init(&g->made, docs);
   pipeline_start(g->pipeline, (struct doc_source){.next = next_made, .ctx = g});
   return true;
@@ -214,7 +199,6 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   }
   struct pipeline_demand demand = pipeline_demand(a, g->pipeline);
   q->needs = needs_keys ? NULL : demand.paths;
-  if (q->needs && bson_empty(q->needs) && !metadata_asked(q->options.metadata)) g->blank = q->needs;
   q->distinct = demand.first_of;
   q->sample = pipeline_leading_sample(g->pipeline);
   // The query may return empty documents for the $skip stage to discard. They would have no metadata.
@@ -223,7 +207,7 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   q->limit = limit ? limit - q->skip : demand.limit;
   if (!reading_open(r, a, ns, &g->reading, err)) return false;
   if (g->reading.executor && q->sort) executor_limit(g->reading.executor, limit);
-  pipeline_start(g->pipeline, (struct doc_source){.next = next_read, .ctx = g});
+  pipeline_start(g->pipeline, collection_source(a, &g->reading, &g->op, &demand));
   return true;
 }
 
@@ -244,7 +228,6 @@ static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *
   if (!vars) return false;
   variables_collate(vars, collation);
   work_yields(r->op, variables_budget(vars), NULL, NULL); // for what the first stage evaluates
-  g->row = arena_child(a);
   g->pipeline = pipeline_parse(a, stages, vars, err);
   if (!g->pipeline) return false;
   pipeline_set_spilling(g->pipeline, spill_files_for(request_node(r)->spill_files, command));

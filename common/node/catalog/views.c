@@ -15,6 +15,7 @@
 #include "common/query/expression/expression.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/variables.h"
+#include "common/service/aggregation/foreign_reads.h"
 
 enum { MAX_DEPTH = 20 };
 
@@ -216,6 +217,7 @@ bool views_run(struct request *r, bson_t *reply, struct error *err,
     return false;
   bson_reinit(reply);
   view_reply(r->body, r->ns, answer, reply);
+  foreign_reads_note_view(r, v.pipeline, reply);
   cursor_rename(n, answer, r->ns);
   return true;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/base/strict.h"
 #include "common/net/loop/steps.h"
 #include "common/net/loop/work.h"
@@ -46,7 +47,7 @@ static void close_executor(void *arg) {
 }
 
 static void count_use(const struct executor *e, const struct plan *p) {
-  if (p->index_name)
+  if (p->index_name && !p->series_filter)
     usage_count_index(e->node, e->x.collection->uuid, p->index_id);
   else if (!p->empty && !p->n_branches)
     usage_count_index(e->node, e->x.collection->uuid, USAGE_SCANS);
@@ -372,6 +373,19 @@ enum exec_status executor_next(struct executor *e, const struct operation *op, s
   if (from) e->run->counters.micros += clock_mono_us() - from;
   tell_effort(e, operation_effort(op));
   return store_all_read(e->node->store, unread, err) ? status : EXEC_ERROR;
+}
+
+bool executor_read_ahead(struct executor *e, const struct operation *op, struct row_sink to, struct error *err) {
+  if (e->plan->needs_sort || e->near || e->names_rows || e->x.query->explained ||
+      (e->trial && trial_has_rows(e->trial)))
+    return true;
+  INVARIANT(!e->saved);
+  uint64_t unread = store_unread(e->node->store);
+  int64_t examined = e->run->counters.docs;
+  bool ok = plan_run_read_ahead(e->run, op, to, err);
+  if (e->run->counters.docs > examined) e->steps = 0; // this step was long, so the next one reads the clock
+  work_rests(e->x.query->options.budget);
+  return store_all_read(e->node->store, unread, err) && ok;
 }
 
 void executor_counters(const struct executor *e, struct exec_counters *out) {

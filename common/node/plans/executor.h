@@ -23,6 +23,9 @@ struct trial;
 const struct trial *executor_trial(const struct executor *e); // NULL: there were no rivals
 // op NULL: never EXEC_PAUSE. want: how many rows of a blocking sort are needed at most, see executor_limit().
 enum exec_status executor_next(struct executor *e, const struct operation *op, struct exec_row *row, struct error *err);
+// Passes the matches among the next rows to the sink if the plan is a long collection scan. Call it directly after
+// executor_next() has returned a row, which becomes invalid. Does not yield.
+bool executor_read_ahead(struct executor *e, const struct operation *op, struct row_sink to, struct error *err);
 // Gives each document its record id, as a last field of this name.
 #define EXECUTOR_ROW "$recordId"
 void executor_name_rows(struct executor *e);

@@ -22,7 +22,8 @@ size_t plan_field(const struct plan *p, const char *path) {
 void plan_note(struct request *r, const struct plan *p) {
   for (size_t i = 0; !p->index_name && i < p->n_branches; i++) plan_note(r, &p->branches[i]);
   if (!p->index_name && p->n_branches) return;
-  request_note_plan(r, p->empty ? "EOF" : p->index_name ? p->summary : p->drawn ? "MULTI_ITERATOR" : "COLLSCAN");
+  bool indexed = p->index_name && !p->series_filter;
+  request_note_plan(r, p->empty ? "EOF" : indexed ? p->summary : p->drawn ? "MULTI_ITERATOR" : "COLLSCAN");
 }
 
 bool plan_scan(const struct collection *c, const struct plan *p, struct scan_spec *out, struct error *err) {

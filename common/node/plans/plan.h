@@ -53,6 +53,7 @@ struct plan {
   bool covers_filter;      // the bounds say all that the filter says
   enum ownership_filter ownership;
   struct key_use keys;
+  const struct match *series_filter; // a measurement that fails it excludes its series (series_plan.h); may be NULL
   // Read in its place: the alternatives of an $or, each by an index, or parts of its own index. One after the other;
   // merged if it gives the sort. n_branches 0 = there are none.
   struct plan *branches;

@@ -1,6 +1,7 @@
 #include "common/node/plans/plan_rows.h"
 
 #include "common/node/plans/plan_order.h"
+#include "common/store/reads/scan_count.h"
 #include "common/store/reads/scan_tail.h"
 #include "common/store/mvcc/view.h"
 #include "common/store/reads/relocation.h"
@@ -155,6 +156,12 @@ enum rows_step plan_rows_next(struct plan_rows *r, struct plan_row *row, struct 
   if (r->heads) return next_merged(r, row, err);
   enum rows_step got = step(r, row, err);
   return got == ROWS_END && ++r->at < r->n ? ROWS_AGAIN : got;
+}
+
+const bson_t *plan_rows_next_in_file(struct plan_rows *r, uint32_t *file, int64_t *rid) {
+  const bson_t *doc = scan_next_in_file(r->branches->scan, file, rid);
+  r->counters->rows += doc != NULL;
+  return doc;
 }
 
 const bson_t *document_again(struct arena *a, const struct collection *c, struct view *v, uint32_t *file, int64_t rid) {

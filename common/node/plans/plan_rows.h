@@ -29,6 +29,8 @@ struct plan_rows *plan_rows_open(struct arena *a, struct collection *c, struct v
 // Of a plan without branches: begins anew over these ranges, and goes on counting. A plan by distance has none before.
 bool plan_rows_restart(struct plan_rows *r, const struct key_range *ranges, size_t n, struct error *err);
 enum rows_step plan_rows_next(struct plan_rows *r, struct plan_row *row, struct error *err);
+// Works like scan_next_in_file(). The plan must be a collection scan without a view.
+const bson_t *plan_rows_next_in_file(struct plan_rows *r, uint32_t *file, int64_t *rid);
 // Of the row given last; NULL: it is gone. Valid until the next call, and no longer than `a`.
 const bson_t *plan_rows_document(struct plan_rows *r, struct arena *a, const struct plan_row *row);
 // A document as it is now, by where it was; *file becomes where it is. NULL: it is gone.

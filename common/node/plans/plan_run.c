@@ -12,6 +12,7 @@
 #include "common/store/reads/scan_count.h"
 
 enum { PASSED_ROWS = 2048, ROWS_BEFORE_PASS = 1024 }; // see pass_rows()
+enum { STEP_ROWS = 15, BATCH_ROWS = 128 };            // see scan_further()
 
 // A query for one _id needs no scan: the store finds it directly.
 static bool is_id_lookup(const struct plan *p) {
@@ -153,6 +154,15 @@ static bool is_repeated(const struct plan_run *r, struct key key) {
   return r->value.len && key.len >= r->value.len && memcmp(key.data, r->value.data, r->value.len) == 0;
 }
 
+// Excludes the series of a measurement that fails the conditions on the meta field. The scan leaps only when it meets a
+// second key of that series, because a seek costs several steps.
+static void exclude_series(struct plan_run *r, struct key key, const bson_t *doc) {
+  const struct match *filter = r->plan->series_filter;
+  if (match_doc(filter, doc) || !match_ok(filter, NULL)) return;
+  buf_clear(&r->value);
+  buf_add(&r->value, key.data, key_field_length(key, r->plan->bounds.fields[0].direction < 0));
+}
+
 // --- keys ---
 
 enum verdict { VERDICT_NO, VERDICT_OPEN, VERDICT_YES };
@@ -219,6 +229,7 @@ static enum exec_status accept_row(struct plan_run *r, const struct operation *o
   bool proved = by_key || (verdict == VERDICT_YES && !r->plan->n_branches && !r->x->view && !r->x->writes);
   enum exec_status status = proved ? accept_match(r, row, owned) : accept_document(r, op, row, owned, err);
   if (status == EXEC_ROW && trusted && r->plan->keys.value_fields) note_value(r, at->at.key, row->doc);
+  if (status == EXEC_END && trusted && !proved && r->plan->series_filter) exclude_series(r, at->at.key, row->doc);
   return status;
 }
 
@@ -236,23 +247,31 @@ static bool is_long_scan(const struct plan_run *r) {
          !match_runs_scripts(r->x->query->match);
 }
 
-// Continues a long scan after a row that did not match, until a row matches. The shard must own all documents.
-static enum exec_status scan_further(struct plan_run *r, const struct operation *op, struct scan_counters *counters,
+// Continues a long scan until a row matches, or until it has examined *rows_left rows. The shard must own all documents.
+static enum exec_status scan_further(struct plan_run *r, const struct operation *op, int *rows_left,
                                      struct exec_row *row, struct error *err) {
-  enum { MOST_ROWS = 15 };
-  struct scan *scan = plan_rows_scan(r->rows);
-  for (int n = 0; n < MOST_ROWS && !step_ticks; n++) {
-    struct scan_row at;
-    if (!scan_next(scan, &at, err)) return err->code ? EXEC_ERROR : EXEC_END; // the next step notices the end
-    counters->rows++;
+  enum { ROW_BYTES = 2048 }; // a larger document counts as several rows
+  while (*rows_left > 0 && !step_ticks) {
+    row->doc = plan_rows_next_in_file(r->rows, &row->file, &row->rid);
+    if (!row->doc) break;
+    *rows_left -= 1 + (int)(row->doc->len / ROW_BYTES);
     r->counters.scanned_rows++;
-    *row = (struct exec_row){scan_document(scan, &at), at.file, at.rid};
-    if (!row->doc) continue;
     r->counters.docs++;
-    enum exec_status status = accept_document(r, op, row, true, err);
+    enum exec_status status =
+        r->plan->covers_filter ? accept_match(r, row, true) : accept_document(r, op, row, true, err);
     if (status != EXEC_END) return status;
   }
   return EXEC_END;
+}
+
+bool plan_run_read_ahead(struct plan_run *r, const struct operation *op, struct row_sink to, struct error *err) {
+  if (r->done || r->held || !is_long_scan(r) || !owns_all(r)) return true;
+  for (int rows_left = BATCH_ROWS;;) {
+    struct exec_row row;
+    enum exec_status status = scan_further(r, op, &rows_left, &row, err);
+    if (status == EXEC_PAUSE) r->x->judge.doc = NULL; // the row is held, so the next step starts its test again
+    if (status != EXEC_ROW || !to.take(to.ctx, row.doc)) return status != EXEC_ERROR;
+  }
 }
 
 // Lets SQLite count the next rows if only their number matters and all of them match. The shard must own all documents.
@@ -287,7 +306,7 @@ enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, s
   if (got == ROWS_ROW) {
     enum exec_status status = accept_row(r, op, &at, owned, row, err);
     if (status == EXEC_ROW && owned && r->counters.matched >= r->next_pass) pass_rows(r, &at);
-    return status == EXEC_END && owned && is_long_scan(r) ? scan_further(r, op, at.counters, row, err) : status;
+    return status == EXEC_END && owned && is_long_scan(r) ? scan_further(r, op, &(int){STEP_ROWS}, row, err) : status;
   }
   r->done = got == ROWS_END;
   return got == ROWS_ERROR ? EXEC_ERROR : EXEC_END;

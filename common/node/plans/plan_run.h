@@ -51,7 +51,7 @@ struct plan_run {
   struct exec_row held_row;
   struct draws *draws; // of a plan that is drawn
   struct id_set given; // by the branches, or by the draws
-  struct buf value;    // the leading fields of the last key whose value was given; empty = none
+  struct buf value;    // the leading fields of the last key whose value was given or excluded; empty = none
   bool leaps;          // ... the next step goes behind them
   int64_t passed;      // matching rows that a count has passed in the index, and that the executor has yet to return
   int64_t next_pass;   // the number of matches from which a count tries to pass rows again
@@ -62,6 +62,13 @@ bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan 
 // Examines one row, or a few rows of a long collection scan. Returns EXEC_END if no row has passed, and sets r->done at
 // the end of the rows. Returns EXEC_PAUSE if the judge has work.
 enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, struct exec_row *row, struct error *err);
+// take() must copy the document, and it must not yield. It returns false if it wants no further document for now.
+struct row_sink {
+  bool (*take)(void *ctx, const bson_t *doc);
+  void *ctx;
+};
+// Examines a batch of rows if the plan is a long collection scan, and passes the matches to the sink.
+bool plan_run_read_ahead(struct plan_run *r, const struct operation *op, struct row_sink to, struct error *err);
 // Takes back a row that was given: the next step looks at it as it is then.
 void plan_run_again(struct plan_run *r, const struct exec_row *row);
 // Makes the next step fetch and test a row that the caller has read from r->rows itself.

@@ -8,6 +8,7 @@ enum {
   MOST_KEPT_BYTES = 4 << 20,
   LEAST_PATIENCE = 10000, // steps of each plan; between these, a third of the collection
   MOST_PATIENCE = 100000,
+  FETCH_STEPS = 2, // the extra cost of a fetch, if the rival is a collection scan
 };
 
 static int64_t patience(const struct collection *c) {
@@ -74,6 +75,7 @@ enum exec_status trial_run(struct trial *t, const struct operation *op, struct e
     if (status == EXEC_PAUSE || status == EXEC_ERROR) return status;
     if (status == EXEC_ROW) keep(t, e, &row);
     e->wasted += status != EXEC_ROW || e->blocks;
+    if (status == EXEC_ROW && e->plan.series_filter) e->wasted += FETCH_STEPS;
     next_turn(t);
   }
   for (struct entrant *e = t->entrants; e < t->entrants + t->n; e++) {

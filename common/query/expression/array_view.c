@@ -4,6 +4,7 @@
 #include "common/base/arena_held.h"
 #include "common/base/memory.h"
 #include "common/bson/compare.h"
+#include "common/bson/splice.h"
 #include "common/query/variables.h"
 
 enum {
@@ -22,6 +23,7 @@ struct array_cache {
   size_t length;                // of the previous array, in bytes
   uint8_t sample[SAMPLE_BYTES]; // its last bytes
   struct buf copy;              // the described array, unless the cache is pinned
+  struct splice_origin origin;  // of the array that was last found to equal `copy`
   size_t walks;
   uint32_t *offsets; // NULL until they are needed
   size_t n;
@@ -73,7 +75,12 @@ static bool reserve(struct array_cache *cache, size_t bytes) {
 // The sample avoids the copy if every call has a different array.
 static bool recognize(struct array_cache *cache, const uint8_t *data, size_t length) {
   if (cache->pinned) return reserve(cache, length);
-  if (cache->copy.len == length && memcmp(cache->copy.data, data, length) == 0) return true;
+  struct splice_origin origin = splice_origin_of(data);
+  bool is_known = origin.series && origin.series == cache->origin.series && origin.offset == cache->origin.offset;
+  if (cache->copy.len == length && (is_known || memcmp(cache->copy.data, data, length) == 0)) {
+    cache->origin = origin;
+    return true;
+  }
   if (cache->copy.len) clear(cache);
   const uint8_t *sample = data + length - SAMPLE_BYTES;
   if (cache->length == length && memcmp(cache->sample, sample, SAMPLE_BYTES) == 0 && reserve(cache, length)) {

@@ -20,15 +20,22 @@ static bool stays_within(const struct match_node *n, const struct index_bounds *
   return false;
 }
 
+// Returns an empty copy of a conjunction, to which the caller can add any of its conditions.
+static struct match *without_conditions(struct arena *a, const struct match *m) {
+  struct match *part = arena_memdup(a, m, sizeof *m);
+  struct match_node *all = part->root = arena_memdup(a, m->root, sizeof *all);
+  all->children = arena_alloc(a, all->n * sizeof(struct match_node *));
+  all->n = 0;
+  return part;
+}
+
 struct match_part match_part_of(struct arena *a, const struct match *m, const struct index_bounds *b, uint32_t fields) {
   uint32_t used = 0;
   if (stays_within(m->root, b, fields, &used)) return (struct match_part){m, used, true};
   struct match_part out = {0};
   if (m->root->kind != MATCH_AND) return out;
-  struct match *part = arena_memdup(a, m, sizeof *m);
-  struct match_node *all = part->root = arena_memdup(a, m->root, sizeof *all);
-  all->children = arena_alloc(a, all->n * sizeof(struct match_node *));
-  all->n = 0;
+  struct match *part = without_conditions(a, m);
+  struct match_node *all = part->root;
   for (size_t i = 0; i < m->root->n; i++) {
     used = 0;
     if (!stays_within(m->root->children[i], b, fields, &used)) continue;
@@ -37,6 +44,27 @@ struct match_part match_part_of(struct arena *a, const struct match *m, const st
     out.match = part;
   }
   return out;
+}
+
+static bool compares_inside(const struct match_node *n, const char *field) {
+  if (n->kind == MATCH_AND || n->kind == MATCH_OR || n->kind == MATCH_NOR || n->kind == MATCH_NOT) {
+    for (size_t i = 0; i < n->n; i++) {
+      if (!compares_inside(n->children[i], field)) return false;
+    }
+    return n->n > 0;
+  }
+  bool compares = (n->kind >= MATCH_EQ && n->kind <= MATCH_REGEX) || n->kind == MATCH_EXISTS || n->kind == MATCH_IN;
+  return compares && !strncmp(n->path, field, strlen(field)) && n->path[strlen(field)] == '.';
+}
+
+const struct match *match_part_inside(struct arena *a, const struct match *m, const char *field) {
+  if (compares_inside(m->root, field)) return m;
+  if (m->root->kind != MATCH_AND) return NULL;
+  struct match *part = without_conditions(a, m);
+  for (size_t i = 0; i < m->root->n; i++) {
+    if (compares_inside(m->root->children[i], field)) part->root->children[part->root->n++] = m->root->children[i];
+  }
+  return part->root->n ? part : NULL;
 }
 
 static bool demands(const struct match_node *n, const char *path) {

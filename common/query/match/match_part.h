@@ -12,6 +12,9 @@ struct match_part {
 
 // Those that look at nothing but the values of `fields`: bit i is field i of `b`.
 struct match_part match_part_of(struct arena *a, const struct match *m, const struct index_bounds *b, uint32_t fields);
+// Returns the required conditions on paths inside a top-level field, or NULL if there are none. They have the same result
+// for all values of the field that have the same index key, such as {a: 1} and {a: 1.0}.
+const struct match *match_part_inside(struct arena *a, const struct match *m, const char *field);
 // false: an index that begins with this path gets no bounds from the filter. Cheaper than making them.
 bool match_may_bound(const struct match *m, const char *path);
 // Whether the filter has {path: {$exists: true}} among what it demands.

@@ -23,11 +23,21 @@ static const char *first_of(const struct stage *s) {
   return path_of(stage_option(s, "_id"));
 }
 
+static bool takes_all(const struct pipeline *p) {
+  for (size_t i = p->first; i < p->n; i++) {
+    enum stage_placement placement = p->stages[i]->type->placement;
+    if (placement != PLACE_SHARDS)
+      return placement == PLACE_GROUP || placement == PLACE_SORT || placement == PLACE_FACET;
+  }
+  return false;
+}
+
 struct pipeline_demand pipeline_demand(struct arena *a, const struct pipeline *p) {
   struct pipeline_demand out = {0};
   if (p->first == p->n) return out;
   const struct stage *s = p->stages[p->first];
   out.first_of = first_of(s);
+  out.takes_all = takes_all(p);
   if (stage_is(s, "$limit")) out.limit = value_i64(&s->spec);
   if (stage_is(s, "$skip")) out.skip = value_i64(&s->spec);
   struct dependencies d = dependencies_of(a, p->stages + p->first, p->n - p->first);
@@ -35,5 +45,6 @@ struct pipeline_demand pipeline_demand(struct arena *a, const struct pipeline *p
   bson_t *paths = arena_bson(a);
   for (size_t i = 0; i < d.n; i++) BSON_APPEND_INT32(paths, d.paths[i], 1);
   out.paths = paths;
+  out.fields = dependencies_fields(&d);
   return out;
 }

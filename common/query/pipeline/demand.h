@@ -5,10 +5,12 @@
 #include "common/query/pipeline/pipeline.h"
 
 struct pipeline_demand {
-  const bson_t *paths;  // only those that are this one's names; NULL: whole documents
-  int64_t limit;        // it takes no more documents; 0 = all
-  int64_t skip;         // it discards this many documents first, without reading their fields
-  const char *first_of; // only the first document for each value of this path; NULL = all
+  const bson_t *paths;               // only those that are this one's names; NULL: whole documents
+  int64_t limit;                     // it takes no more documents; 0 = all
+  int64_t skip;                      // it discards this many documents first, without reading their fields
+  const char *first_of;              // only the first document for each value of this path; NULL = all
+  const struct field_subset *fields; // the top-level fields of `paths`; NULL = all
+  bool takes_all;                    // it reads all documents before it returns a result
 };
 
 // Of the stages that the caller has not taken over.

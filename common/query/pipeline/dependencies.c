@@ -5,6 +5,7 @@
 // `a` do: they depend on all of `a`.
 #include "common/query/pipeline/dependencies.h"
 
+#include "common/bson/field_subset.h"
 #include "common/bson/path.h"
 #include "common/query/projection_internal.h"
 
@@ -29,7 +30,7 @@ static void depend_on_path(struct dependencies *d, const char *path) {
   depend_on(d, path, strlen(path));
 }
 
-static void depend_on_top(struct dependencies *d, const char *path) {
+void depend_on_top(struct dependencies *d, const char *path) {
   depend_on(d, path, strcspn(path, "."));
 }
 
@@ -175,6 +176,14 @@ static void through_window(struct dependencies *d, const struct stage *s) {
   for (value_iter(&output, &it); bson_iter_next(&it);) depend_on_written(d, bson_iter_key(&it));
 }
 
+static void through_densify(struct dependencies *d, const struct stage *s) {
+  bson_value_t partitions = stage_option(s, "partitionByFields");
+  bson_iter_t it;
+  depend_on_top(d, stage_option(s, "field").value.v_utf8.str);
+  if (!value_is_array(&partitions)) return;
+  for (value_iter(&partitions, &it); bson_iter_next(&it);) depend_on_top(d, bson_iter_utf8(&it, NULL));
+}
+
 static void through_facet(struct dependencies *d, const struct stage *s) {
   begin_anew(d);
   for (const struct facet *f = stage_facets_of(s); f; f = f->next) {
@@ -208,6 +217,7 @@ void depend_through(struct dependencies *d, const struct stage *s) {
       {"$lookup", through_lookup},
       {"$graphLookup", through_lookup},
       {"$_internalSetWindowFields", through_window},
+      {"$_internalDensify", through_densify},
       {"$facet", through_facet},
       {"$_internalFacetParts", through_facet},
   };
@@ -247,4 +257,8 @@ const bson_t *dependencies_projection(const struct dependencies *d) {
   if (!d->n) BSON_APPEND_BOOL(spec, "noFieldsNeeded", true); // it has to name one
   if (!id) BSON_APPEND_BOOL(spec, "_id", false);
   return spec;
+}
+
+const struct field_subset *dependencies_fields(const struct dependencies *d) {
+  return d->whole ? NULL : field_subset_new(d->arena, d->paths, d->n);
 }

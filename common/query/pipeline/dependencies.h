@@ -18,6 +18,7 @@ struct dependencies {
 
 bool path_begins(const char *path, const char *with); // it is that path, or leads on from it
 
+void depend_on_top(struct dependencies *d, const char *path); // Adds the first component of the path.
 void depend_on_expression(struct dependencies *d, const bson_value_t *spec);
 // One field of a filter, {name: operand}. The paths are given as it has them.
 void depend_on_condition(struct dependencies *d, const char *name, const bson_value_t *operand);
@@ -31,5 +32,7 @@ struct dependencies dependencies_of(struct arena *a, struct stage *const *stages
 
 // The specification of a $project that leaves what is needed; NULL: all is.
 const bson_t *dependencies_projection(const struct dependencies *d);
+// Returns the top-level fields that are needed, or NULL if all may be.
+const struct field_subset *dependencies_fields(const struct dependencies *d);
 
 #endif

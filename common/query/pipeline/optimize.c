@@ -1,7 +1,6 @@
-// Applies the rewrites to a parsed pipeline, and limits the fields that its blocking stages hold.
-#include "common/query/pipeline/dependencies.h"
+// Applies the rewrites to a parsed pipeline, and limits the fields that its stages hold or copy.
+#include "common/query/pipeline/narrowing.h"
 #include "common/query/pipeline/rewrite/rewrite.h"
-#include "common/query/transform.h"
 
 static bool rewrite_stages(struct pipeline *p, struct optimize_options o, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -30,30 +29,6 @@ static bool rewrite_stages(struct pipeline *p, struct optimize_options o, struct
   return true;
 }
 
-static bool holds_documents(const struct stage *s) {
-  int64_t limit;
-  if (stage_sort_of(s, &limit)) return !limit;
-  return stage_facets_of(s) || stage_is(s, "$bucketAuto") || stage_is(s, "$_internalGroupEnds") ||
-         stage_is(s, "$_internalSetWindowFields");
-}
-
-// Stages that hold their input hold only the fields that are needed.
-static bool narrow_inputs(struct pipeline *p, struct error *err) {
-  size_t first = 0;
-  while (first < p->n && !holds_documents(p->stages[first])) first++;
-  struct dependencies d = {.arena = p->arena, .whole = true};
-  for (size_t i = p->n; i-- > first;) {
-    struct stage *s = p->stages[i];
-    depend_through(&d, s);
-    const bson_t *projection = holds_documents(s) ? dependencies_projection(&d) : NULL;
-    if (!projection) continue;
-    bson_value_t spec = value_doc(projection);
-    s->narrow = transform_parse(p->arena, "$project", &spec, p->vars, err);
-    if (!s->narrow) return false;
-  }
-  return true;
-}
-
 bool pipeline_optimize(struct pipeline *p, struct optimize_options o, struct error *err) {
   if ((p->n > 1 || o.routing) && !rewrite_stages(p, o, err)) return false;
   struct optimize_options of_facets = {.knows_collation = o.knows_collation};
@@ -62,5 +37,5 @@ bool pipeline_optimize(struct pipeline *p, struct optimize_options o, struct err
       if (!pipeline_optimize(f->pipeline, of_facets, err)) return false;
     }
   }
-  return narrow_inputs(p, err);
+  return narrowing_plan(p, o.has_plain_ids, err);
 }

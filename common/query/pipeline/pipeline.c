@@ -3,6 +3,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/arena_held.h"
+#include "common/query/pipeline/narrowing.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/transform.h"
 #include "common/query/variables.h"
@@ -98,7 +99,9 @@ bool stage_pull(struct stage *s, const bson_t **doc, struct error *err) {
   struct metadata *m = pipeline_metadata(s->pipeline);
   arena_reset(s->scratch);
   if (!(metadata_asked(m) ? pull_described(s, m, doc, err) : pull_from(s->pipeline, s->at, doc, err))) return false;
-  return !s->narrow || !*doc || transform_apply(s->narrow, s->scratch, *doc, doc, err);
+  if (!*doc) return true;
+  if (s->fields.needed || s->fields.visible) *doc = narrowing_input(s, *doc);
+  return !s->narrow || transform_apply_part(s->narrow, s->scratch, *doc, *doc, s->fields.depth_is_checked, doc, err);
 }
 
 bool pipeline_next(struct pipeline *p, const bson_t **doc, struct error *err) {

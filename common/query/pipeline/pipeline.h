@@ -29,6 +29,9 @@ struct pipeline_host {
   // Returns the next document, which is valid until the next call, or NULL at the end. May yield.
   bool (*next)(struct foreign_read *f, const bson_t **doc, struct error *err);
   void (*end)(struct foreign_read *f); // Closes the read at any time. Never yields.
+  // Returns false if the collection is a view with random results. The hook may be NULL. Never yields.
+  bool (*is_repeatable)(const struct foreign_read *f);
+  bool in_transaction; // a failed read aborts the client's transaction
 };
 
 // Parses an array of stages. Fails with error 40324 for an unknown stage, or with a stage's own error. For some first
@@ -44,7 +47,7 @@ struct pipeline_routing {
 // A zeroed struct is always correct.
 struct optimize_options {
   bool knows_collation;             // the variables have the collation that will apply
-  bool has_plain_ids;               // no document of the source has an array as its _id
+  bool has_plain_ids;               // the source is an ordinary collection, so no _id is an array
   struct pipeline_routing *routing; // receives the results for a router; may be NULL
 };
 

@@ -48,6 +48,16 @@ struct stage_type {
   bool foreign; // reads other collections
 };
 
+// The fields that a stage can do without (narrowing.h). A zeroed struct is always correct.
+struct stage_fields {
+  const struct field_subset *needed;    // the input is reduced to these fields
+  const struct field_subset *passed_on; // a projection copies only these fields
+  const struct field_subset *visible;   // the first stage of a run hides all other fields
+  const bson_t *original;               // the document whose fields it has hidden, or NULL
+  const struct stage *run_start;        // in the last stage of a run, the first one
+  bool depth_is_checked;                // no input document exceeds DOC_MAX_RESULT_DEPTH
+};
+
 struct stage {
   const struct stage_type *type;
   struct pipeline *pipeline;
@@ -57,7 +67,8 @@ struct stage {
   size_t at;                      // in the pipeline
   bool absorbed;                  // the stage before does its work
   const struct transform *narrow; // leaves what is needed of the documents that it pulls; NULL: all is
-  struct spill spill;             // see stage_spill()
+  struct stage_fields fields;
+  struct spill spill; // see stage_spill()
   struct stage_effort effort;
   bson_value_t pulled[META_KINDS]; // the metadata of the document that it pulled last
 };
@@ -146,15 +157,14 @@ const struct facet *stage_facets_of(const struct stage *s); // NULL: no $facet, 
 
 // Where an $unwind leads; *index_path NULL: no index is wanted. false: no $unwind.
 bool stage_unwind_of(const struct stage *s, const char **path, const char **index_path, bool *preserve);
-// Appends a document's fields to *out, with the value at a dotted path replaced (missing: removed), or created where it
-// is not there.
-void append_with(bson_t *out, const uint8_t *data, size_t len, const char *path, const bson_value_t *v);
 
 // Gives a $lookup the work of the $unwind of its results right behind it.
 void stage_lookup_absorb(struct stage *s, struct stage *behind);
 // Each appends a $match to the stage's sub-pipeline, and copies the filter. Only a $unionWith changes its specification.
 void stage_lookup_restrict(struct stage *s, const bson_t *filter);
 void stage_union_restrict(struct stage *s, const bson_t *filter);
+// Makes a $unionWith read only the fields of the projection, which must outlive it. NULL means all fields.
+void stage_union_narrow(struct stage *s, const bson_t *projection);
 
 // The two halves of a $group, as specifications.
 const bson_t *stage_group_partial(struct arena *a, const struct stage *s);

@@ -2,6 +2,8 @@
 // each column keeps those that it read last.
 #include "common/query/spill/column.h"
 
+#include "common/bson/elements.h"
+#include "common/bson/writer.h"
 #include "common/query/spill/tape.h"
 #include "common/query/values.h"
 
@@ -31,7 +33,7 @@ struct columns {
 };
 
 struct column {
-  bson_t values; // of the page that is being filled
+  struct buf values; // of the page that is being filled, without the closing zero
   struct buf places;
   size_t first, n; // its first row; all rows
   struct columns *all;
@@ -60,7 +62,7 @@ bool columns_ok(const struct columns *all, struct error *err) {
 
 static void free_column(void *arg) {
   struct column *c = arg;
-  bson_destroy(&c->values);
+  buf_free(&c->values);
   buf_free(&c->places);
   for (size_t i = 0; i < CACHED_PAGES; i++) buf_free(&c->cache[i].reader.buffer);
 }
@@ -68,7 +70,7 @@ static void free_column(void *arg) {
 struct column *column_new(struct columns *all) {
   struct column *c = arena_zalloc(all->arena, sizeof *c);
   c->all = all;
-  bson_init(&c->values);
+  buf_add_u32le(&c->values, 0); // no reader needs the length
   arena_on_free(all->arena, free_column, c);
   return c;
 }
@@ -83,7 +85,7 @@ static bool spend(struct columns *all, size_t work) {
 }
 
 static struct tape_record open_page(const struct column *c) {
-  return (struct tape_record){{c->places.data, c->places.len}, {bson_get_data(&c->values), c->values.len}};
+  return (struct tape_record){{c->places.data, c->places.len}, {c->values.data, c->values.len + 1}};
 }
 
 static uint32_t place_in(struct tape_record content, size_t row) {
@@ -124,9 +126,10 @@ static bool fetch(struct column *c, size_t page) {
 
 static bson_value_t value_in(struct tape_record content, size_t row) {
   uint32_t place = place_in(content, row);
-  bson_iter_t it;
-  bool there = place && bson_iter_init_from_data_at_offset(&it, content.value.data, content.value.len, place, 0);
-  return there ? *bson_iter_value(&it) : value_missing();
+  struct elements e = elements_in(content.value.data, content.value.len);
+  bson_value_t v;
+  e.next = place;
+  return place && elements_next(&e) && elements_value(&e, &v) ? v : value_missing();
 }
 
 bson_value_t column_at(struct column *c, size_t i) {
@@ -169,7 +172,8 @@ static void close_page(struct column *c) {
   *p = (struct page){.first = c->first};
   c->all->failed = !store_page(c->all, p, open_page(c));
   c->first = c->n;
-  bson_reinit(&c->values);
+  buf_clear(&c->values);
+  buf_add_u32le(&c->values, 0);
   buf_clear(&c->places);
 }
 
@@ -188,8 +192,8 @@ bool column_add(struct column *c, bson_value_t v) {
   if (c->all->failed) return false;
   if (c->places.len && c->values.len + c->places.len > page_bytes(c)) close_page(c);
   if (value_is_missing(&v)) return add_place(c, 0, 1);
-  uint32_t place = c->values.len - 1;
-  doc_append_value(&c->values, "", &v);
+  uint32_t place = (uint32_t)c->values.len;
+  writer_value(&c->values, "", &v);
   return add_place(c, place, 1 + (c->values.len - place) / 128);
 }
 

@@ -9,6 +9,9 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/query/expression/expression.h"
+#include "common/query/pipeline/stages/foreign.h"
+
+#define RANDOM_VIEW "$randomView" // a field of the replies to the daemon's own commands
 
 struct foreign_reads {
   struct pipeline_host host;
@@ -25,6 +28,7 @@ struct foreign_read {
   char *collection;    // as the reply names it
   int64_t id;          // the cursor, 0 = there is no more than the batch
   struct buf batch;    // the bytes of the reply's array
+  bool is_random;
   bson_iter_t at;
   bson_t doc; // view into batch
 };
@@ -45,6 +49,7 @@ static bool take_batch(struct foreign_read *f, const bson_t *reply, struct error
       (!doc_doc(&cursor, "firstBatch", &batch) && !doc_doc(&cursor, "nextBatch", &batch))) {
     return error_set(err, ERR_CommandResultSchemaViolation, "the reply to an aggregate has no cursor");
   }
+  f->is_random |= doc_has(reply, RANDOM_VIEW);
   f->id = doc_i64(&cursor, "id", 0);
   const char *ns = doc_str(&cursor, "ns", ""), *dot = strchr(ns, '.');
   if (!f->collection) f->collection = string_new("%s", dot ? dot + 1 : ns);
@@ -171,6 +176,14 @@ static bool next_read(struct foreign_read *f, const bson_t **doc, struct error *
   return true;
 }
 
+void foreign_reads_note_view(const struct request *r, const bson_t *stages, bson_t *reply) {
+  if (!r->conn && !stages_are_repeatable(stages)) BSON_APPEND_BOOL(reply, RANDOM_VIEW, true);
+}
+
+static bool is_repeatable(const struct foreign_read *f) {
+  return !f->is_random;
+}
+
 // Always one, for other collections may have defaults of their own.
 static void append_collation(bson_t *to, const bson_t *holder) {
   bson_t collation;
@@ -187,7 +200,7 @@ const struct pipeline_host *foreign_reads_new(struct arena *a, const struct requ
                                               const struct foreign_reads_options *o) {
   static const char *const repeated[] = {"lsid", "readConcern", "allowDiskUse"};
   struct foreign_reads *all = arena_zalloc(a, sizeof *all);
-  all->host = (struct pipeline_host){all, open_read, next_read, end_read};
+  all->host = (struct pipeline_host){all, open_read, next_read, end_read, is_repeatable, r->autocommit_given};
   all->o = *o;
   all->loop = r->op->loop;
   all->daemon = r->daemon;

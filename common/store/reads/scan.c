@@ -222,6 +222,22 @@ bool scan_pass_rows(struct scan *s, int64_t n) {
   return found;
 }
 
+const bson_t *scan_next_in_file(struct scan *s, uint32_t *file, int64_t *rid) {
+  if (s->indexed || s->by_order || s->at == s->n_sources || scan_met_relocation(s)) return NULL;
+  struct source *x = &s->sources[s->at];
+  if (!x->stmt || x->file->heir) return NULL;
+  if (!db_step(x->pinned, x->stmt)) {
+    source_save(x, false); // scan_next() finds the end again
+    return NULL;
+  }
+  s->keys++;
+  *file = x->file_id;
+  *rid = x->rid = sqlite3_column_int64(x->stmt, 0);
+  struct key bytes = column_document(x->pinned, x->stmt);
+  doc_view(s->doc, bytes.data, bytes.len);
+  return s->doc;
+}
+
 void scan_every_key(struct scan *s) {
   s->every_key = true;
 }

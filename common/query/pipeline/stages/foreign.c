@@ -2,6 +2,7 @@
 #include "common/query/pipeline/stages/foreign.h"
 
 #include "common/bson/doc_array.h"
+#include "common/bson/elements.h"
 #include "common/bson/path.h"
 #include "common/query/path_value.h"
 #include "common/query/type_names.h"
@@ -59,6 +60,27 @@ bool stages_make_documents(const bson_t *stages) {
   bson_iter_t it, stage;
   return bson_iter_init(&it, stages) && bson_iter_next(&it) && BSON_ITER_HOLDS_DOCUMENT(&it) &&
          bson_iter_recurse(&it, &stage) && bson_iter_next(&stage) && strcmp(bson_iter_key(&stage), "$documents") == 0;
+}
+
+static bool has_operator(struct elements e, const char *const *names) {
+  while (elements_next(&e)) {
+    for (size_t i = 0; *elements_name(&e) == '$' && names[i]; i++) {
+      if (!strcmp(elements_name(&e), names[i])) return true;
+    }
+    bool nests = e.data[e.at] == BSON_TYPE_DOCUMENT || e.data[e.at] == BSON_TYPE_ARRAY;
+    if (nests && has_operator(elements_in(e.data + e.value, e.next - e.value), names)) return true;
+  }
+  return false;
+}
+
+bool stages_are_random(const bson_t *stages) {
+  static const char *const names[] = {"$sample", "$sampleRate", "$rand", NULL};
+  return has_operator(elements_of(stages), names);
+}
+
+bool stages_are_repeatable(const bson_t *stages) {
+  static const char *const names[] = {"$function", "$accumulator", "$meta", NULL};
+  return !stages_are_random(stages) && !has_operator(elements_of(stages), names);
 }
 
 const bson_t *stages_with_match(struct arena *a, const bson_t *stages, const bson_t *filter) {

@@ -18,6 +18,10 @@ bool stage_take_collection(struct stage_parser *p, const char *stage, const char
 bool stage_check_path(const bson_value_t *path, struct error *err);
 // Whether a sub-pipeline begins with $documents and needs no collection.
 bool stages_make_documents(const bson_t *stages);
+// Returns true if the stages, or a part of a stage, contain $sample, $sampleRate or $rand.
+bool stages_are_random(const bson_t *stages);
+// Returns false if they are random, or if they contain a script or $meta, which can be random too.
+bool stages_are_repeatable(const bson_t *stages);
 
 // [{$match: filter}]
 const bson_t *match_stages(struct arena *a, const bson_t *filter);

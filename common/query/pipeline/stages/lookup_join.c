@@ -7,6 +7,7 @@
 #include "common/base/memory.h"
 #include "common/base/memory_shares.h"
 #include "common/bson/doc_array.h"
+#include "common/bson/elements.h"
 #include "common/bson/key.h"
 #include "common/bson/path.h"
 #include "common/query/pipeline/stages/foreign.h"
@@ -34,8 +35,9 @@ static void add_last(struct bson_array *l, const bson_value_t *v) {
 static void collect(struct bson_array *l, const uint8_t *data, size_t len, const char *path) {
   size_t part = path_part_length(path, len);
   bson_iter_t it;
-  if (!bson_iter_init_from_data(&it, data, len) || !bson_iter_find_w_len(&it, path, (int)part)) return;
-  bson_value_t v = *bson_iter_value(&it);
+  bson_value_t v;
+  struct elements e = elements_in(data, len);
+  if (!elements_find(&e, path, part) || !elements_value(&e, &v)) return;
   for (path += part;
        *path == '.' && value_is_array(&v) && path_part_is_digits(path + 1, path_part_length(path + 1, len));) {
     part = path_part_length(++path, len);

@@ -1,6 +1,7 @@
 // $geoNear: the caller reads the documents by their distance (pipeline_near_filter()); the stage writes it into them.
 #include <string.h>
 
+#include "common/bson/edit.h"
 #include "common/query/geo/near.h"
 #include "common/query/path_value.h"
 #include "common/query/pipeline/dependencies.h"
@@ -141,13 +142,8 @@ static bool next_geo_near(struct stage *s, const bson_t **doc, struct error *err
   struct metadata *m = s->pipeline->vars->metadata;
   m->value[META_DISTANCE] = multiplied;
   m->value[META_PLACE] = place;
-  bson_t *out = arena_bson(s->scratch);
-  append_with(out, bson_get_data(*doc), (*doc)->len, g->distance_field, &multiplied);
-  *doc = out;
-  if (!g->place_field) return true;
-  bson_t *placed = arena_bson(s->scratch);
-  append_with(placed, bson_get_data(out), out->len, g->place_field, &place);
-  *doc = placed;
+  *doc = doc_with_path(s->scratch, *doc, g->distance_field, &multiplied);
+  if (g->place_field) *doc = doc_with_path(s->scratch, *doc, g->place_field, &place);
   return true;
 }
 

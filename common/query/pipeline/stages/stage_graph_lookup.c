@@ -1,22 +1,36 @@
 // $graphLookup: the documents of another collection that can be reached from each document, breadth first.
 #include "common/base/map.h"
+#include "common/base/memory_shares.h"
 #include "common/bson/doc_array.h"
+#include "common/bson/edit.h"
 #include "common/bson/key.h"
 #include "common/query/pipeline/stages/foreign.h"
 #include "common/query/pipeline/stages/lookup_join.h"
 #include "common/query/type_names.h"
+
+enum { CACHE_BYTES = 32 << 20, CACHE_ENTRY_BYTES = 256 };
+
+// The results of one query.
+struct cached {
+  struct key *docs;
+  size_t n, capacity;
+};
 
 struct graph_lookup {
   const char *from, *as, *connect_from, *connect_to, *depth_field;
   struct expression *start;
   const bson_t *restriction; // NULL = none
   int64_t max_depth;         // < 0 = none
+  // The searches for different input documents often repeat a query, such as that for a common ancestor.
+  struct map *cache; // by the bytes of the stages; NULL for the first input document, or if the restriction is random
+  struct arena *cache_arena;
+  size_t cache_bytes, inputs;
 };
 
 // One search.
 struct search {
   struct stage *stage;
-  const struct graph_lookup *g;
+  struct graph_lookup *g;
   struct arena *arena;
   struct map *asked, *found; // values asked for; documents by _id
   struct buf key;
@@ -127,9 +141,7 @@ static bool found(struct search *x, const bson_t *doc, int64_t depth, struct err
   const bson_t *next = deeper ? path_values(x->arena, doc, x->g->connect_from) : NULL;
   if (x->g->depth_field) {
     bson_value_t n = value_int64(depth);
-    bson_t *with_depth = arena_bson(x->arena);
-    append_with(with_depth, bson_get_data(doc), doc->len, x->g->depth_field, &n);
-    doc = with_depth;
+    doc = doc_with_path(x->arena, doc, x->g->depth_field, &n);
   }
   if ((size_t)x->results.bson->len + doc->len > PIPELINE_STAGE_MAX_BYTES) {
     return error_set(err, 40099, "$graphLookup reached maximum memory consumption");
@@ -160,20 +172,52 @@ static const bson_t *stages_for(const struct search *x, struct error *err) {
   return match_stages(x->arena, x->g->restriction ? join_two(x->arena, "$and", filter, x->g->restriction) : filter);
 }
 
-static bool search_at(struct search *x, int64_t depth, struct error *err) {
+static bool take_result(struct search *x, const bson_t *doc, int64_t depth, struct error *err) {
+  size_t work = 20 + doc->len / 64;
+  return found(x, doc, depth, err) && budget_spend(pipeline_budget(x->stage->pipeline), work, err);
+}
+
+// Counts the bytes for the cache. Returns false if the cache is full, and it then stays as it is.
+static bool cache_admits(struct graph_lookup *g, size_t bytes) {
+  g->cache_bytes += bytes + CACHE_ENTRY_BYTES;
+  return g->cache_bytes <= memory_for_buffer(CACHE_BYTES);
+}
+
+static bool run_query(struct search *x, const bson_t *stages, int64_t depth, struct error *err) {
   const struct pipeline_host *host = stage_host(x->stage);
-  const bson_t *stages = stages_for(x, err), *doc = NULL;
+  struct graph_lookup *g = x->g;
+  struct cached c = {0};
   struct foreign_read *read;
-  if (!stages || !host->open(host->ctx, x->g->from, stages, stage_let(x->stage), &read, err)) return false;
-  begin_frontier(x);
+  const bson_t *doc = NULL;
+  if (!host->open(host->ctx, g->from, stages, stage_let(x->stage), &read, err)) return false;
+  bool caches = g->cache && (!host->is_repeatable || host->is_repeatable(read)) && cache_admits(g, stages->len);
   bool ok = host->next(read, &doc, err);
   while (ok && doc) {
-    size_t work = 20 + doc->len / 64;
-    ok = found(x, doc, depth, err) && budget_spend(pipeline_budget(x->stage->pipeline), work, err) &&
-         host->next(read, &doc, err);
+    caches = caches && cache_admits(g, doc->len);
+    if (caches) {
+      c.docs = arena_grow(g->cache_arena, c.docs, c.n, &c.capacity, sizeof *c.docs);
+      c.docs[c.n++] = (struct key){arena_memdup(g->cache_arena, bson_get_data(doc), doc->len), doc->len};
+    }
+    ok = take_result(x, doc, depth, err) && host->next(read, &doc, err);
   }
   host->end(read);
+  if (ok && caches)
+    (void)map_put(g->cache, bson_get_data(stages), stages->len, arena_memdup(g->cache_arena, &c, sizeof c));
   return ok;
+}
+
+static bool search_at(struct search *x, int64_t depth, struct error *err) {
+  const bson_t *stages = stages_for(x, err);
+  if (!stages) return false;
+  begin_frontier(x);
+  const struct cached *c = x->g->cache ? map_get(x->g->cache, bson_get_data(stages), stages->len) : NULL;
+  if (!c) return run_query(x, stages, depth, err);
+  for (size_t i = 0; i < c->n; i++) {
+    bson_t doc;
+    doc_view(&doc, c->docs[i].data, c->docs[i].len);
+    if (!take_result(x, &doc, depth, err)) return false;
+  }
+  return true;
 }
 
 static bool search(struct search *x, const bson_t *doc, struct error *err) {
@@ -193,10 +237,19 @@ static bool search(struct search *x, const bson_t *doc, struct error *err) {
   return true;
 }
 
+static void free_cache(void *map) {
+  map_free(map, NULL);
+}
+
 static bool next_graph_lookup(struct stage *s, const bson_t **doc, struct error *err) {
-  const struct graph_lookup *g = s->state;
+  struct graph_lookup *g = s->state;
   if (!stage_pull(s, doc, err)) return false;
   if (!*doc) return true;
+  if (++g->inputs == 2 && (!g->restriction || stages_are_repeatable(g->restriction))) {
+    g->cache = map_new();
+    g->cache_arena = stage_arena(s);
+    arena_on_free(s->pipeline->arena, free_cache, g->cache);
+  }
   const bson_t *from = arena_bson_copy(s->scratch, bson_get_data(*doc), (*doc)->len);
   struct search x = {.stage = s, .g = g, .arena = arena_new(), .asked = map_new(), .found = map_new()};
   x.results.bson = arena_bson(s->scratch);
@@ -207,9 +260,7 @@ static bool next_graph_lookup(struct stage *s, const bson_t **doc, struct error 
   arena_free(x.arena);
   if (!ok) return false;
   bson_value_t v = value_array(x.results.bson);
-  bson_t *out = arena_bson(s->scratch);
-  append_with(out, bson_get_data(from), from->len, g->as, &v);
-  *doc = out;
+  *doc = doc_with_path(s->scratch, from, g->as, &v);
   return true;
 }
 

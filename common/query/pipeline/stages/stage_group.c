@@ -7,13 +7,18 @@
 #include <string.h>
 
 #include "common/base/arena_held.h"
+#include "common/base/fast_hash.h"
 #include "common/base/map.h"
 #include "common/base/memory_shares.h"
+#include "common/bson/edit.h"
 #include "common/bson/key.h"
 #include "common/query/pipeline/accumulators/accumulators.h"
 #include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/pipeline/stages/bucket_key.h"
 #include "common/query/spill/runs.h"
 #include "common/query/variables.h"
+
+enum { RECENT_BITS = 10, DOCUMENTS_BEFORE_RECENT = 64, MAX_RECENT_BYTES = 64 };
 
 struct group_field {
   const char *name;
@@ -41,6 +46,10 @@ struct group_stage {
   struct buf key;                  // of the document at hand
   size_t bytes;                    // that the groups have besides `held`
   bool collected;
+  bool has_one_group; // the _id is a constant
+  // Finds a group by the bytes of its _id, which saves encoding a key. It is NULL for the first documents.
+  struct group **recent;
+  size_t documents;
 };
 
 // --- parsing ---
@@ -113,10 +122,13 @@ static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
     }
     if (g->id) return error_set(p->err, 15948, "a group's _id may only be specified once");
     if (!g->merging && !check_id(p, bson_iter_value(&it))) return false;
-    g->id = parse_id(p, bson_iter_value(&it));
+    bson_value_t id = bucket_key_search(p->pipeline, *bson_iter_value(&it));
+    g->id = parse_id(p, &id);
     if (!g->id) return false;
   }
   if (!g->id) return error_set(p->err, 15955, "a group specification must include an _id");
+  bson_value_t constant;
+  g->has_one_group = expression_is_constant(g->id, &constant);
   g->by_key = map_new();
   g->held = stage_arena(s);
   arena_on_free(p->arena, free_groups, g);
@@ -157,33 +169,73 @@ static const bson_t *finish_group(struct stage *s, struct group_stage *g, struct
                                   struct error *err) {
   map_remove(g->by_key, group->key.data, group->key.len); // one by one, for freeing a large map holds the thread
   arena_reset(s->scratch);
-  bson_t *out = arena_bson(s->scratch);
-  doc_append_value(out, "_id", &group->id);
+  struct buf *out = arena_buf(s->scratch, 0);
+  size_t start = writer_begin(out);
+  writer_value(out, "_id", &group->id);
   for (size_t i = 0; i < g->n_fields; i++) {
     bson_value_t v;
     if (!accumulator_finish(&group->accumulators[i], partial, s->scratch, &v, err)) return NULL;
     if (value_is_missing(&v)) v = value_null();
-    doc_append_value(out, g->fields[i].name, &v);
+    writer_value(out, g->fields[i].name, &v);
+    if (out->len > INT32_MAX / 2 && !stage_memory_exceeded(s, err)) return NULL; // a length must fit an int32
   }
-  return out;
+  writer_end(out, start);
+  return arena_bson_view(s->scratch, out->data, out->len);
 }
 
-bool stage_group_key(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id, struct buf *key,
-                     struct error *err) {
+static bool evaluate_id(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id,
+                        struct error *err) {
   if (!expression_eval(by, s->scratch, doc, id, err)) {
     if (err && err->code == 40066) err->code = 7158303; // a $switch without a match, which is what $bucket makes
     return false;
   }
   if (value_is_missing(id)) *id = value_null();
+  return true;
+}
+
+static void encode_id(const struct stage *s, const bson_value_t *id, struct buf *key) {
   buf_clear(key);
   key_append_by(pipeline_collation(s->pipeline), key, id, false);
+}
+
+bool stage_group_key(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id, struct buf *key,
+                     struct error *err) {
+  if (!evaluate_id(s, by, doc, id, err)) return false;
+  encode_id(s, id, key);
   return true;
+}
+
+// Returns bytes that identify the value among those of its type. Returns no bytes for a rare type.
+static inline struct key bytes_of(const bson_value_t *v) {
+  const uint8_t *own = (const uint8_t *)&v->value;
+  switch (v->value_type) {
+  case BSON_TYPE_INT32: return (struct key){own, sizeof(int32_t)};
+  case BSON_TYPE_INT64:
+  case BSON_TYPE_DOUBLE:
+  case BSON_TYPE_DATE_TIME: return (struct key){own, sizeof(int64_t)};
+  case BSON_TYPE_OID: return (struct key){own, sizeof(bson_oid_t)};
+  case BSON_TYPE_UTF8: return (struct key){(const uint8_t *)v->value.v_utf8.str, v->value.v_utf8.len};
+  case BSON_TYPE_DOCUMENT: return (struct key){v->value.v_doc.data, v->value.v_doc.data_len};
+  default: return (struct key){0};
+  }
 }
 
 static struct group *group_for(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
   bson_value_t id;
-  if (g->n && expression_is_constant(g->id, &id)) return g->groups[0]; // counts and totals need no key
-  return stage_group_key(s, g->id, doc, &id, &g->key, err) ? group_of(s, g, &id, err) : NULL;
+  if (g->n && g->has_one_group) return g->groups[0]; // counts and totals need no key
+  if (!evaluate_id(s, g->id, doc, &id, err)) return NULL;
+  if (++g->documents == DOCUMENTS_BEFORE_RECENT)
+    g->recent = arena_zalloc(s->pipeline->arena, sizeof(struct group *) << RECENT_BITS);
+  struct key bytes = bytes_of(&id);
+  struct group *uncached = NULL, **slot = &uncached;
+  if (g->recent && g->n <= 2 << RECENT_BITS && bytes.len && bytes.len <= MAX_RECENT_BYTES) {
+    slot = &g->recent[hash_mix(fnv1a_32(bytes.data, bytes.len)) >> (64 - RECENT_BITS)];
+    struct key known = *slot && (*slot)->id.value_type == id.value_type ? bytes_of(&(*slot)->id) : (struct key){0};
+    if (known.len == bytes.len && !memcmp(known.data, bytes.data, bytes.len)) return *slot;
+  }
+  encode_id(s, &id, &g->key);
+  *slot = group_of(s, g, &id, err);
+  return *slot;
 }
 
 static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
@@ -213,6 +265,7 @@ static bool write_run(struct stage *s, struct group_stage *g, struct error *err)
   }
   runs_end_one(g->runs);
   g->n = g->bytes = 0;
+  if (g->recent) memset(g->recent, 0, sizeof(struct group *) << RECENT_BITS);
   arena_reset(g->held);
   return true;
 }

@@ -2,13 +2,17 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/bson/edit.h"
+#include "common/bson/splice.h"
 #include "common/query/pipeline/stages/lookup_join.h"
 #include "common/query/pipeline/stages/foreign.h"
+#include "common/query/pipeline/stages/lookup_prefix.h"
 #include "common/query/type_names.h"
 #include "common/query/variables.h"
 
 // What one document's results may take together; the documents of a reply have a limit of their own.
 enum { RESULT_MAX_BYTES = 100 * 1024 * 1024 };
+enum { KEPT_ARRAY_BYTES = 1 << 20 };
 
 struct let_variable {
   const char *name;
@@ -20,8 +24,9 @@ struct kept {
   struct arena *arena;
   const bson_t **docs;
   size_t n, cap, bytes;
-  bool whole;   // all of them are here
-  bool refused; // they are too many to be kept, or not the same
+  const bson_t *array; // of all of them, in the arena; NULL until it is needed, or if they are large
+  bool whole;          // all of them are here
+  bool refused;        // they are too many to be kept, or not the same
 };
 
 struct lookup {
@@ -33,12 +38,15 @@ struct lookup {
   // An $unwind of the results right behind: its documents are given one by one and need no array.
   bool unwinds, preserve;
   const char *index_path;
+  struct splice *splice; // NULL until the stage runs
 
   struct join *join;  // by the fields alone
   struct arena *held; // else: the document at hand, its pipeline
   struct foreign_read *read;
   struct kept kept;
   size_t next_kept;
+  struct lookup_prefix *prefix; // NULL if no stage can be constant, or if all are
+  struct pipeline *rest;        // in `held`; replaces `read` if the results of the prefix are cached
 
   const bson_t *doc; // whose results are being given, NULL = none
   int64_t given;
@@ -111,20 +119,6 @@ static bool check_options(struct stage_parser *p, const struct lookup *l) {
   return !l->let || error_set(p->err, ERR_FailedToParse, "$lookup with a 'let' argument must also specify 'pipeline'");
 }
 
-// $sample and $rand give others each time.
-static bool is_random(const bson_t *doc) {
-  bson_iter_t it;
-  for (bool more = bson_iter_init(&it, doc); more && bson_iter_next(&it);) {
-    const char *name = bson_iter_key(&it);
-    if (strcmp(name, "$sample") == 0 || strcmp(name, "$rand") == 0 || strcmp(name, "$sampleRate") == 0) return true;
-    bson_t inner;
-    if (!BSON_ITER_HOLDS_DOCUMENT(&it) && !BSON_ITER_HOLDS_ARRAY(&it)) continue;
-    iter_doc(&inner, &it);
-    if (is_random(&inner)) return true;
-  }
-  return false;
-}
-
 static void end_read(struct stage *s, struct lookup *l) {
   if (l->read) stage_host(s)->end(l->read);
   l->read = NULL;
@@ -157,9 +151,10 @@ static bool parse_lookup(struct stage_parser *p, struct stage *s, bool *added) {
     l->join = join_new(s, l->from, l->local, l->foreign);
     return true;
   }
-  l->kept.refused = l->n_let || l->local || is_random(l->stages);
+  l->kept.refused = l->n_let || l->local || stages_are_random(l->stages);
   bson_t *names = arena_bson(p->arena);
   for (size_t i = 0; i < l->n_let; i++) bson_append_null(names, l->let[i].name, -1);
+  if (l->kept.refused && l->from && !l->local) l->prefix = lookup_prefix_new(s, l->from, names);
   return stage_check_sub_pipeline(p, "$lookup", l->stages, names);
 }
 
@@ -238,7 +233,9 @@ static bool next_by_pipeline(struct stage *s, struct lookup *l, struct error *er
   if (l->kept.whole) return true;
   l->kept.n = 0;
   const bson_t *stages = stages_for(l, err);
-  return stages && evaluate_let(s, l, &let, err) && host->open(host->ctx, l->from, stages, let, &l->read, err);
+  if (!stages || !evaluate_let(s, l, &let, err)) return false;
+  if (l->prefix && !lookup_prefix_start(l->prefix, l->held, stages, let, &l->rest, err)) return false;
+  return l->rest || host->open(host->ctx, l->from, stages, let, &l->read, err);
 }
 
 static void keep(struct kept *k, const bson_t *doc) {
@@ -254,6 +251,7 @@ static void keep(struct kept *k, const bson_t *doc) {
 }
 
 static bool result_of_pipeline(struct stage *s, struct lookup *l, const bson_t **result, struct error *err) {
+  if (l->rest) return pipeline_next(l->rest, result, err);
   if (l->kept.whole) {
     *result = l->next_kept < l->kept.n ? l->kept.docs[l->next_kept++] : NULL;
     return true;
@@ -279,38 +277,27 @@ static bool next_result(struct stage *s, struct lookup *l, const bson_t **result
   return l->join ? join_partner(l->join, result, err) : result_of_pipeline(s, l, result, err);
 }
 
-static const bson_t *with_results(struct stage *s, const struct lookup *l, const bson_value_t *results,
-                                  const bson_value_t *index) {
-  bson_t *out = arena_bson(s->scratch);
-  append_with(out, bson_get_data(l->doc), l->doc->len, l->as, results);
-  if (!index || !l->index_path) return out;
-  bson_t *numbered = arena_bson(s->scratch);
-  append_with(numbered, bson_get_data(out), out->len, l->index_path, index);
-  return numbered;
-}
-
 static bool next_unwound(struct stage *s, struct lookup *l, const bson_t **doc, struct error *err) {
-  for (;;) {
+  bson_value_t missing = value_missing(), null = value_null();
+  if (!l->splice) l->splice = splice_new(s->pipeline->arena, l->as, l->index_path);
+  for (*doc = NULL; !*doc; l->doc = NULL) {
     if (!l->doc && !next_doc(s, l, err)) return false;
-    *doc = NULL;
     if (!l->doc) return true;
     const bson_t *result;
     if (!next_result(s, l, &result, err)) return false;
-    arena_reset(s->scratch);
+    if (!l->given) arena_reset(s->scratch);
     if (result) {
-      bson_value_t v = value_doc(result), index = value_int64(l->given++);
-      *doc = with_results(s, l, &v, &index);
+      if (!l->given++) (void)splice_begin(l->splice, doc_with_path(s->scratch, l->doc, l->as, &null));
+      *doc = splice_next(l->splice, BSON_TYPE_DOCUMENT, bson_get_data(result), result->len);
       return true;
     }
-    if (!l->given && l->preserve) {
-      bson_value_t missing = value_missing(), null = value_null();
-      if (strchr(l->as, '.')) l->doc = with_results(s, l, &null, NULL); // a separate $lookup would create the parents
-      *doc = with_results(s, l, &missing, &null);
-      l->doc = NULL;
-      return true;
-    }
-    l->doc = NULL;
+    if (l->given || !l->preserve) continue;
+    // A separate $lookup would create the parents.
+    if (strchr(l->as, '.')) l->doc = doc_with_path(s->scratch, l->doc, l->as, &null);
+    *doc = doc_with_path(s->scratch, l->doc, l->as, &missing);
+    if (l->index_path) *doc = doc_with_path(s->scratch, *doc, l->index_path, &null);
   }
+  return true;
 }
 
 static bool next_lookup(struct stage *s, const bson_t **doc, struct error *err) {
@@ -322,7 +309,7 @@ static bool next_lookup(struct stage *s, const bson_t **doc, struct error *err) 
   arena_reset(s->scratch);
   struct bson_array list = {.bson = arena_bson(s->scratch)};
   const bson_t *result;
-  for (;;) {
+  while (!l->kept.array) {
     if (!next_result(s, l, &result, err)) return false;
     if (!result) break;
     if ((size_t)list.bson->len + result->len > RESULT_MAX_BYTES) {
@@ -331,8 +318,10 @@ static bool next_lookup(struct stage *s, const bson_t **doc, struct error *err) 
     }
     bson_array_add(&list, result);
   }
-  bson_value_t v = value_array(list.bson);
-  *doc = with_results(s, l, &v, NULL);
+  if (l->kept.whole && !l->kept.array && list.bson->len <= KEPT_ARRAY_BYTES)
+    l->kept.array = doc_copy(l->kept.arena, list.bson);
+  bson_value_t v = value_array(l->kept.array ? l->kept.array : list.bson);
+  *doc = doc_with_path(s->scratch, l->doc, l->as, &v);
   return true;
 }
 

@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/bson/edit.h"
+#include "common/bson/elements.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/variables.h"
 
@@ -30,8 +32,38 @@ struct redaction {
 
 static bool redact(const struct redaction *r, const bson_value_t *v, bson_value_t *out);
 
-// The fields or elements of v that are left.
-static bool redact_inside(const struct redaction *r, const bson_value_t *v, bson_value_t *out) {
+static bool nests(const struct elements *e) {
+  return e->data[e->at] == BSON_TYPE_DOCUMENT || e->data[e->at] == BSON_TYPE_ARRAY;
+}
+
+// Redacts the embedded documents and arrays. Sets *out to the document itself if none of them changes.
+static bool redact_fields(const struct redaction *r, const bson_value_t *v, bson_value_t *out) {
+  struct elements e = elements_in(v->value.v_doc.data, v->value.v_doc.data_len);
+  struct buf *made = NULL;
+  size_t run = 0;
+  for (bson_value_t field; elements_next(&e);) {
+    if (!nests(&e) || !elements_value(&e, &field)) continue;
+    if (!budget_check(r->budget, r->err) || !redact(r, &field, &field)) return false;
+    if (!value_is_missing(&field) && field.value.v_doc.data == e.data + e.value) continue;
+    if (!made) made = arena_buf(r->scratch, e.end);
+    writer_span(made, e.data, run, e.at);
+    writer_value(made, elements_name(&e), &field);
+    run = e.next;
+  }
+  *out = *v;
+  if (!made) return true;
+  writer_span(made, e.data, run, e.end);
+  writer_end(made, 0);
+  *out = value_doc(arena_bson_view(r->scratch, made->data, made->len));
+  return true;
+}
+
+static bool redact_elements(const struct redaction *r, const bson_value_t *v, bson_value_t *out) {
+  bool is_flat = true;
+  for (struct elements e = elements_in(v->value.v_doc.data, v->value.v_doc.data_len); is_flat && elements_next(&e);)
+    is_flat = !nests(&e);
+  *out = *v;
+  if (is_flat) return true;
   bson_t *made = arena_bson(r->scratch);
   bson_iter_t it;
   struct bson_array elements = {.bson = made};
@@ -42,19 +74,19 @@ static bool redact_inside(const struct redaction *r, const bson_value_t *v, bson
       if (value_is_missing(&field)) continue;
     }
     if (!budget_check(r->budget, r->err)) return false;
-    doc_append_value(made, value_is_array(v) ? bson_array_next_key(&elements) : bson_iter_key(&it), &field);
+    bson_array_add_value(&elements, field);
   }
-  *out = value_is_array(v) ? value_array(made) : value_doc(made);
+  *out = value_array(made);
   return true;
 }
 
 // *out missing: nothing is left. Recurses as deep as documents nest.
 static bool redact(const struct redaction *r, const bson_value_t *v, bson_value_t *out) {
-  if (value_is_array(v)) return redact_inside(r, v, out);
+  if (value_is_array(v)) return redact_elements(r, v, out);
   const bson_t *doc = arena_bson_view(r->scratch, v->value.v_doc.data, v->value.v_doc.data_len);
   bson_value_t answer;
   if (!expression_eval_within(r->expr, r->scratch, r->root, doc, &answer, r->err)) return false;
-  if (value_equals_text(&answer, "descend")) return redact_inside(r, v, out);
+  if (value_equals_text(&answer, "descend")) return redact_fields(r, v, out);
   if (value_equals_text(&answer, "keep")) {
     *out = *v;
     return true;

@@ -6,6 +6,7 @@
 struct union_with {
   const char *collection; // NULL: the pipeline makes its own documents
   const bson_t *stages;
+  const bson_t *projection; // of the fields that later stages need; NULL = all
   bool source_ended, ended;
   struct foreign_read *read;
 };
@@ -69,15 +70,24 @@ void stage_union_restrict(struct stage *s, const bson_t *filter) {
   s->spec = value_doc(spec);
 }
 
+void stage_union_narrow(struct stage *s, const bson_t *projection) {
+  struct union_with *u = s->state;
+  // A view adds its own stages, so a long pipeline must not grow.
+  u->projection = bson_count_keys(u->stages) < PIPELINE_MAX_STAGES / 2 ? projection : NULL;
+}
+
 static const bson_t *stages_to_run(const struct stage *s, const struct union_with *u) {
   struct arena *a = s->pipeline->arena;
   int kinds = metadata_asked(pipeline_metadata(s->pipeline));
-  if (!kinds) return u->stages;
-  bson_t *stages = arena_bson(a), *carry = arena_bson(a);
-  BSON_APPEND_INT32(carry, STAGE_CARRY_METADATA, kinds);
+  if (!kinds && !u->projection) return u->stages;
+  bson_t *stages = arena_bson(a), *last = arena_bson(a);
+  if (kinds)
+    BSON_APPEND_INT32(last, STAGE_CARRY_METADATA, kinds);
+  else
+    BSON_APPEND_DOCUMENT(last, "$project", u->projection);
   bson_concat(stages, u->stages);
   struct bson_array list = bson_array_resume(stages);
-  bson_array_add(&list, carry);
+  bson_array_add(&list, last);
   return stages;
 }
 

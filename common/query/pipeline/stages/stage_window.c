@@ -4,6 +4,8 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc_array.h"
+#include "common/bson/edit.h"
+#include "common/bson/field_subset.h"
 #include "common/query/pipeline/windows/window.h"
 #include "common/query/transform.h"
 #include "common/query/type_names.h"
@@ -22,7 +24,8 @@ struct window_stage {
   const bson_t *sort;    // NULL: none
   struct output *outputs;
   size_t n_outputs;
-  struct transform *set, *clean; // the results into their places, and away from where they come
+  const struct field_subset *names; // of the outputs; NULL if they are many, or if a path has a dot
+  struct transform *set, *clean;    // the results into their places, and away from where they come
   // Running.
   struct window_rows rows;
   size_t at;
@@ -145,7 +148,14 @@ static bool parse_computing(struct stage_parser *p, struct stage *s, bool *added
       w->rows.sort_path = bson_iter_key(&it);
     }
   }
-  return parse_outputs(p, w, &spec.output);
+  if (!parse_outputs(p, w, &spec.output)) return false;
+  const char **paths = arena_alloc(p->arena, w->n_outputs * sizeof *paths);
+  for (size_t i = 0; i < w->n_outputs; i++) {
+    paths[i] = w->outputs[i].path;
+    if (strchr(paths[i], '.')) return true;
+  }
+  w->names = field_subset_new(p->arena, paths, w->n_outputs);
+  return true;
 }
 
 // A path that sorts as the expression does.
@@ -243,20 +253,20 @@ static bool read_partition(struct stage *s, struct window_stage *w, struct error
   return true;
 }
 
-// Returns the document with the results of row `at` appended. Returns NULL unless they are a few new top-level fields.
-static const bson_t *append_results(const struct window_stage *w, struct arena *a, const bson_t *doc, size_t at) {
-  enum { FEW_OUTPUTS = 8 }; // each one searches the whole document
-  if (w->n_outputs > FEW_OUTPUTS) return NULL;
+// Returns the document with the results of row `at`. Returns NULL if it may be too deep, or if several results are
+// large, because each result copies the earlier ones.
+static const bson_t *with_results(const struct stage *s, const bson_t *doc, size_t at) {
+  enum { MAX_COPIED_BYTES = 64 << 10 };
+  const struct window_stage *w = s->state;
+  const bson_t *with = field_subset_hide_others(w->names, s->scratch, doc);
   for (size_t i = 0; i < w->n_outputs; i++) {
-    if (strchr(w->outputs[i].path, '.') || doc_has(doc, w->outputs[i].path)) return NULL;
-  }
-  bson_t *with = arena_bson(a);
-  bson_concat(with, doc);
-  for (size_t i = 0; i < w->n_outputs; i++) {
+    if (i && with->len > MAX_COPIED_BYTES) return NULL;
     bson_value_t v = column_at(w->outputs[i].results, at);
-    if (!value_is_missing(&v)) doc_append_value(with, w->outputs[i].path, &v);
+    with = doc_with_path(s->scratch, with, w->outputs[i].path, &v);
   }
-  return doc_nests_within(bson_get_data(with), with->len, DOC_MAX_RESULT_DEPTH) ? with : NULL;
+  if (!doc_nests_within(bson_get_data(with), with->len, DOC_MAX_RESULT_DEPTH)) return NULL;
+  bool fits = s->fields.depth_is_checked || doc_nests_within(bson_get_data(doc), doc->len, DOC_MAX_RESULT_DEPTH);
+  return fits ? field_subset_restore(s->scratch, with, doc) : NULL;
 }
 
 static bool next_window(struct stage *s, const bson_t **doc, struct error *err) {
@@ -271,9 +281,9 @@ static bool next_window(struct stage *s, const bson_t **doc, struct error *err) 
   size_t at = w->at++;
   *doc = window_row(&w->rows, at, arena_alloc(s->scratch, sizeof(bson_t)));
   if (!w->n_outputs) return columns_ok(w->rows.columns, err);
-  const bson_t *appended = append_results(w, s->scratch, *doc, at);
-  if (appended) {
-    *doc = appended;
+  const bson_t *direct = w->names ? with_results(s, *doc, at) : NULL;
+  if (direct) {
+    *doc = direct;
     return columns_ok(w->rows.columns, err) && budget_spend(w->rows.budget, 1, err);
   }
   bson_t *with = arena_bson(s->scratch), results;

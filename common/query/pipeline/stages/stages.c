@@ -1,7 +1,10 @@
 // The plain stages: $match, $sort, $limit, $skip, and those that make one document of each.
 #include <string.h>
 
+#include "common/bson/edit.h"
+#include "common/query/pipeline/narrowing.h"
 #include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/sort_internal.h"
 #include "common/query/transform.h"
 #include "common/query/variables.h"
 
@@ -34,9 +37,12 @@ static bool next_match(struct stage *s, const bson_t **doc, struct error *err) {
   const struct match *m = s->state;
   for (;;) {
     if (!stage_pull(s, doc, err)) return false;
-    if (!*doc || match_doc(m, *doc)) return true;
+    if (!*doc) return true;
+    if (match_doc(m, *doc)) break;
     if (!match_ok(m, err)) return false;
   }
+  *doc = narrowing_restore(s, *doc);
+  return true;
 }
 
 // --- $sort: blocking ---
@@ -77,14 +83,24 @@ static bool parse_sort(struct stage_parser *p, struct stage *s, bool *added) {
   return sort_describe_by(state->sort, p->vars->metadata, p->err);
 }
 
+static bool add_to_sort(struct stage *s, struct sorter *sorter, struct buf *key, const bson_t *doc, struct error *err) {
+  const struct sort_stage *state = s->state;
+  buf_clear(key);
+  if (!sort_key_append_checked(state->sort, doc, key, err)) return false;
+  struct key bytes = {key->data, key->len};
+  if (s->fields.run_start && sorter_excludes(sorter, bytes)) return true;
+  return sorter_add_by(sorter, bytes, narrowing_restore(s, doc), err) && sorter_work(sorter, err);
+}
+
 static bool next_sort(struct stage *s, const bson_t **doc, struct error *err) {
   struct sort_stage *state = s->state;
   if (!state->sorter) {
     struct sorter *sorter = stage_sorter(s, s->pipeline->arena, state->sort, state->limit);
+    struct buf *key = arena_buf(s->pipeline->arena, 0);
     for (;;) {
       if (!stage_pull(s, doc, err)) return false;
       if (!*doc) break;
-      if (!sorter_add(sorter, *doc, err) || !sorter_work(sorter, err)) return false;
+      if (!add_to_sort(s, sorter, key, *doc, err)) return false;
     }
     if (!sorter_finish(sorter, pipeline_budget(s->pipeline), err)) return false;
     state->sorter = sorter;
@@ -196,7 +212,11 @@ static bool parse_transform(struct stage_parser *p, struct stage *s, bool *added
 
 static bool next_transform(struct stage *s, const bson_t **doc, struct error *err) {
   if (!stage_pull(s, doc, err)) return false;
-  return !*doc || transform_apply(s->state, s->scratch, *doc, doc, err);
+  if (!*doc) return true;
+  const bson_t *passed_on = narrowing_passed_on(s, *doc);
+  if (!transform_apply_part(s->state, s->scratch, *doc, passed_on, s->fields.depth_is_checked, doc, err)) return false;
+  *doc = narrowing_restore(s, *doc);
+  return true;
 }
 
 const struct projection *stage_projection_of(const struct stage *s) {

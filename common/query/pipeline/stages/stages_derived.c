@@ -4,6 +4,7 @@
 #include "common/base/strict.h"
 #include "common/bson/compare.h"
 #include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/pipeline/stages/bucket_key.h"
 
 // --- $count: {$group: {_id: null, name: {$sum: 1}}}, {$project: {_id: 0}} ---
 
@@ -139,53 +140,6 @@ static bool read_boundaries(struct stage_parser *p, const struct bucket *b, bson
                               "or equal to the highest boundary.");
 }
 
-static void append_comparison(bson_t *list, const char *key, const char *op, const bson_value_t *what,
-                              const bson_value_t *bound) {
-  bson_t comparison, args, literal;
-  bson_append_document_begin(list, key, -1, &comparison);
-  bson_append_array_begin(&comparison, op, -1, &args);
-  doc_append_value(&args, "0", what);
-  bson_append_document_begin(&args, "1", -1, &literal);
-  doc_append_value(&literal, "$literal", bound);
-  bson_append_document_end(&args, &literal);
-  bson_append_array_end(&comparison, &args);
-  bson_append_document_end(list, &comparison);
-}
-
-static void append_literal(bson_t *to, const char *name, const bson_value_t *v) {
-  bson_t literal;
-  bson_append_document_begin(to, name, -1, &literal);
-  doc_append_value(&literal, "$literal", v);
-  bson_append_document_end(to, &literal);
-}
-
-// {$switch: {branches: [{case: {$and: [{$gte: [x, b0]}, {$lt: [x, b1]}]}, then: b0}, ...], default: d}}
-static void append_switch(bson_t *group, struct budget *budget, const struct bucket *b, const bson_value_t *bounds,
-                          size_t n) {
-  bson_t id, inside, branches, branch, cond, both;
-  bson_append_document_begin(group, "_id", -1, &id);
-  bson_append_document_begin(&id, "$switch", -1, &inside);
-  bson_append_array_begin(&inside, "branches", -1, &branches);
-  for (size_t i = 0; i + 1 < n && budget_check(budget, NULL); i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_document_begin(&branches, key, -1, &branch);
-    bson_append_document_begin(&branch, "case", -1, &cond);
-    bson_append_array_begin(&cond, "$and", -1, &both);
-    append_comparison(&both, "0", "$gte", &b->group_by, &bounds[i]);
-    append_comparison(&both, "1", "$lt", &b->group_by, &bounds[i + 1]);
-    bson_append_array_end(&cond, &both);
-    bson_append_document_end(&branch, &cond);
-    append_literal(&branch, "then", &bounds[i]);
-    bson_append_document_end(&branches, &branch);
-  }
-  bson_append_array_end(&inside, &branches);
-  if (!value_is_missing(&b->otherwise)) append_literal(&inside, "default", &b->otherwise);
-  bson_append_document_end(&id, &inside);
-  bson_append_document_end(group, &id);
-}
-
 static bool parse_bucket(struct stage_parser *p, struct stage *s, bool *added) {
   struct bucket b;
   bson_value_t *bounds = NULL;
@@ -194,7 +148,8 @@ static bool parse_bucket(struct stage_parser *p, struct stage *s, bool *added) {
   if (!read_bucket(p, &s->spec, &b) || !evaluate_default(p, &b.otherwise) || !read_boundaries(p, &b, &bounds, &n))
     return false;
   bson_t *group = arena_bson(p->arena), sum, *sort = arena_bson(p->arena);
-  append_switch(group, pipeline_budget(p->pipeline), &b, bounds, n); // if the budget ends it, adding the stage fails
+  bson_value_t id = bucket_key_switch(p->pipeline, &(struct bucket_key){b.group_by, b.otherwise, bounds, n});
+  doc_append_value(group, "_id", &id);
   if (value_is_missing(&b.output)) {
     bson_append_document_begin(group, "count", -1, &sum);
     bson_append_int32(&sum, "$sum", -1, 1);

@@ -1,0 +1,218 @@
+// The shortcuts of stages and scans return the same results as the plain evaluation.
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { Double, Long } from 'mongodb';
+import { launchCluster } from '../../support/cluster.mjs';
+import { seed } from '../../support/environment.mjs';
+import { newMember } from '../../support/member.mjs';
+import { connect, inTransaction } from './connection.mjs';
+import { drawDocuments, drawPipeline } from './pipeline-cases.mjs';
+import { generatedTest, times } from './rounds.mjs';
+
+const ANY_CASE = { locale: 'en', strength: 2 }, BARRIER = { $_internalInhibitOptimization: {} };
+const member = connect((await newMember()).host, {});
+const cluster = await launchCluster({ shards: 2 }), router = connect(`127.0.0.1:${cluster.port}`, {});
+after(() => cluster.stop());
+await router('admin', { balancerStop: 1 });
+await router('admin', { enableSharding: 'db', primaryShard: 'sh1' });
+await router('admin', { shardCollection: 'db.c', key: { _id: 1 } });
+await router('admin', { moveRange: 'db.c', min: { _id: 8 }, max: { _id: 500 }, toShard: 'sh2' });
+
+async function fill(name, documents, runs = [member, router]) {
+  await Promise.all(runs.flatMap(run => [run('db', { delete: name, deletes: [{ q: {}, limit: 0 }] }), run('db', { insert: name, documents })]));
+}
+
+const aggregate = async (run, name, pipeline, options) =>
+  (await run('db', { aggregate: name, pipeline, let: { one: 1 }, cursor: { batchSize: 100000 }, ...options })).cursor.firstBatch;
+const texts = (documents, ordered) => ordered ? documents.map(doc => JSON.stringify(doc)) : texts(documents, true).sort();
+const examined = async () => (await member('admin', { serverStatus: 1 })).metrics.queryExecutor.scannedObjects;
+
+/** A barrier needs whole documents, so no stage before it drops or hides a field. */
+const plain = stages => stages.flatMap(stage => [BARRIER, stage]);
+
+/** Shuffles the fields, and adds unused ones. Some documents stay too small for the shortcuts. */
+const widen = (r, doc) => Object.fromEntries(r.shuffle([...Object.entries(doc),
+  ...['', 'aa', 'p', 'q'].filter(() => r.chance(0.7)).map(name => [name, 'x'.repeat(r.below(700))])]));
+
+async function compare(r, name, pipeline, expected, { ordered, options, runs = [member, router] }) {
+  for (const run of runs) {
+    const actual = await aggregate(run, name, pipeline, options).then(found => texts(found, ordered), error => [error.message]);
+    if (actual.join() !== texts(expected, ordered).join()) r.note({ sharded: run === router, options, pipeline });
+    assert.deepEqual(actual, texts(expected, ordered));
+  }
+}
+
+// --- unused fields ---
+
+const EDITS = [{ $set: { a: '$$REMOVE' } }, { $set: { a: '$k', n: '$b' } }, { $unset: ['b', 'o.a'] }, { $set: { 'o.n': '$n', p: 1 } },
+  { $set: { n: { $bsonSize: '$$ROOT' } } }, { $set: { n: { $getField: 'q' } } }, { $match: { n: { $ne: 1 } } }, { $match: { '': { $ne: null } } },
+  { $unwind: { path: '$b', includeArrayIndex: 'q', preserveNullAndEmptyArrays: true } }];
+const ENDINGS = [[], [], [{ $project: { a: 1, n: 1, q: 1 } }], [{ $replaceWith: { x: '$o', y: '$p' } }], [{ $count: 'n' }],
+  [{ $unionWith: 'other' }, { $project: { 'o.a': 1, p: 1 } }]];
+const ORDERED_ENDINGS = [[{ $sort: { k: 1, u: -1 } }, { $limit: 5 }], [{ $densify: { field: 'u', range: { step: 0.5, bounds: 'full' } } }, { $project: { k: 1 } }]];
+
+generatedTest('unused fields do not change the results of stages', { seed: seed(), rounds: 3 }, async r => {
+  for (const [name, firstId, n] of [['c', 0, 16], ['other', 100, 4], ['joined', 0, 3]])
+    await fill(name, drawDocuments(r, firstId, n).map(doc => widen(r, doc)));
+  await Promise.all(times(80, async () => {
+    const edits = times(r.below(5), () => r.pick(EDITS));
+    const pipeline = r.chance(0.6) ? [...drawPipeline(r).pipeline, ...edits, ...r.pick(ENDINGS)] : [...edits, ...r.pick([...ENDINGS, ...ORDERED_ENDINGS, ...ORDERED_ENDINGS])];
+    // The type of a group's key depends on the order of the documents, and the size reveals it.
+    if (pipeline.some(stage => stage.$group) && pipeline.includes(EDITS[4])) return;
+    const expected = await aggregate(member, 'c', plain(pipeline)).catch(error => assert([2, 16746].includes(error.code), error));
+    if (expected) await compare(r, 'c', pipeline, expected, {});
+  }));
+});
+
+test('a projection rejects a result that is too deep, whichever stage has nested it', async () => {
+  const nest = (levels, value) => levels ? { x: nest(levels - 1, value) } : value, edit = { $set: { z: 1 } };
+  await fill('deep', [{ _id: 1, a: nest(150, 1) }], [member]);
+  for (const deepen of [n => [{ $set: { a: nest(n, '$a') } }], n => [edit, { $set: { b: nest(n, '$a') } }],
+    n => [{ $group: { _id: 0, a: { $first: nest(n, '$a') } } }, edit, edit]]) {
+    await aggregate(member, 'deep', deepen(47));
+    await assert.rejects(aggregate(member, 'deep', deepen(48)), { code: 15 });
+  }
+});
+
+// --- $unwind ---
+
+function withPath(doc, path, value) {
+  const [name, ...rest] = path.split('.'), parent = doc[name]?.constructor === Object ? doc[name] : {};
+  return { ...doc, [name]: rest.length ? withPath(parent, rest.join('.'), value) : value };
+}
+
+generatedTest('unwound documents equal those of a model', { seed: seed(), rounds: 30 }, async r => {
+  const numbers = () => times(r.pick([2, 40, 40, 90]), () => r.below(3));
+  const elements = () => times(1 + r.below(8), () => r.pick([1, 2, null, 'x'.repeat(r.below(400)), { i: 'a' }, numbers(), numbers()]));
+  const documents = times(4, _id => ({ _id, ...widen(r, { a: elements(), list: numbers(), o: widen(r, { a: elements() }) }) }));
+  const path = r.pick(['a', 'o.a']), index = r.pick([undefined, 'i', 'p', 'o.q', 'o', 'a', 'a.i', 'q.i']), options = { ordered: true, runs: [member] };
+  const unwind = { $unwind: { path: `$${path}`, includeArrayIndex: index } };
+  const model = values => documents.flatMap(doc => values(doc).map(value => withPath(doc, path, value))
+    .map((result, i) => index ? withPath(result, index, i) : result));
+  await fill('arrays', documents, [member]);
+  const expected = model(doc => (path === 'a' ? doc : doc.o).a);
+  await compare(r, 'arrays', [unwind], expected, options);
+  await compare(r, 'arrays', [{ $lookup: { from: 'arrays', pipeline: [], as: path } }, unwind], model(() => documents), options);
+  const read = array => ({ $cond: [{ $isArray: array }, [{ $size: array }, { $indexOfArray: [array, 2] }], 0] });
+  await compare(r, 'arrays', [unwind, { $replaceWith: { x: [read('$list'), read('$a')] } }],
+    expected.map(doc => ({ x: [doc.list, doc.a].map(array => Array.isArray(array) ? [array.length, array.indexOf(2)] : 0) })), options);
+});
+
+// --- the constant stages of a $lookup ---
+
+function drawJoin(r) {
+  const field = () => r.pick(['$a', '$a', '$k', '$o.a', { $ifNull: ['$a', '$$one'] }]), variable = () => r.pick(['$$v', '$$v', '$$w.a', '$$one']);
+  const comparison = () => r.pick([{ $eq: r.shuffle([field(), variable()]) }, { $eq: [field(), variable()] }, { $gt: [field(), variable()] },
+    { $in: [field(), [variable(), variable(), 'A']] }, { $eq: [field(), { $ifNull: [variable(), '$b'] }] }, { $ne: ['$b', 1] }]);
+  const match = () => ({ $match: { ...r.chance(0.3) && { u: { $gt: 2 } },
+    $expr: r.chance(0.6) ? comparison() : { [r.pick(['$and', '$and', '$or'])]: times(2, comparison) } } });
+  const page = n => [{ $sort: { u: -1 } }, { $limit: n }];
+  const constant = () => r.pick([{ $set: { a: { $ifNull: ['$b', '$k'] } } }, page(12), { $match: { b: { $ne: 2 } } }, { $set: { b: { $literal: '$$v' } } },
+    { $set: { a: { $let: { vars: { v: '$k' }, in: '$$v' } } } }, { $set: { k: '$$one' } },
+    [{ $sort: { u: 1 } }, { $group: { _id: '$k', u: { $min: '$u' } } }, { $project: { u: 1, a: '$_id' } }],
+    { $setWindowFields: { sortBy: { u: 1 }, output: { a: { $shift: { output: '$k', by: 1 } } } } }]);
+  const varying = () => r.chance(0.6) ? match() : r.pick([{ $set: { b: variable() } }, { $redact: { $cond: [comparison(), '$$KEEP', '$$PRUNE'] } },
+    { $lookup: { from: 'joined', let: { w: '$o' }, pipeline: [...page(2), match()], as: 'j' } },
+    { $graphLookup: { from: 'joined', startWith: 1, connectFromField: 'z', connectToField: '_id', as: 'j', restrictSearchWithMatch: match().$match } }]);
+  const ending = r.pick([[], page(2), { $count: 'n' }, { $project: { u: 1, b: 1 } }, [{ $limit: 2 }, { $count: 'n' }]]);
+  return [...times(1 + r.below(2), constant), ...times(r.pick([0, 1, 1, 1, 2]), varying), ending].flat();
+}
+
+const join = (from, variables, pipeline) => [{ $lookup: { from, let: variables, pipeline, as: 'found' } }, { $unwind: '$found' }];
+
+/** A first stage that reads a variable leaves no constant stages. */
+const uncached = stages => [{ $match: { $expr: { $type: '$$w' } } },
+  ...stages.map(stage => stage.$lookup ? { $lookup: { ...stage.$lookup, pipeline: uncached(stage.$lookup.pipeline) } } : stage)];
+
+generatedTest('the cache of a $lookup keeps its results', { seed: seed(), rounds: 2, mustReach: ['cached', 'not cached'] }, async r => {
+  const options = r.number % 2 ? { collation: ANY_CASE } : {};
+  for (const [name, n] of [['c', 16], ['other', 6], ['joined', 3]]) await fill(name, drawDocuments(r, 0, n));
+  for (let i = 0; i < 30; i++) {
+    const stages = drawJoin(r), variables = { v: r.pick(['$k', '$a']), w: '$o', ...r.chance(0.3) && { one: '$b' } };
+    const expected = await aggregate(member, 'other', join('c', variables, uncached(stages)), options), before = await examined();
+    await compare(r, 'other', join('c', variables, stages), expected, { options });
+    r.reach(await examined() - before <= 6 + 2 * 16 ? 'cached' : 'not cached');
+  }
+});
+
+const EQUALS_V = { $match: { $expr: { $eq: ['$n', '$$v'] } } };
+
+test('a $lookup draws again for each document, also through a view', async () => {
+  await fill('c', times(30, _id => ({ _id })));
+  const draw = { $set: { n: { $rand: {} } } }, first = { $limit: 1 };
+  for (const run of [member, router]) {
+    await run('db', { create: 'random', viewOn: 'c', pipeline: [draw] });
+    for (const [from, stages] of [['c', [first, draw]], ['c', [{ $sort: { _id: 1 } }, { $sample: { size: 1 } }]], ['random', [first]]]) {
+      const results = await aggregate(run, 'c', join(from, { v: '$_id' }, stages));
+      assert(new Set(texts(results.map(doc => doc.found))).size > 2, JSON.stringify(stages));
+    }
+    assert(!('$randomView' in await run('db', { find: 'random' })));
+  }
+});
+
+test('the cache of a $lookup neither causes nor hides errors', async () => {
+  await fill('texts', times(1000, _id => ({ _id, text: _id === 999 ? 'none' : `${_id}` })), [member]);
+  const convert = { $set: { n: { $toInt: '$text' } } }, copy = { $set: { n: { $abs: '$_id' } } }, transaction = inTransaction(member);
+  const count = async (run, ...stages) => (await aggregate(run, 'texts', [{ $limit: 40 }, ...join('texts', { v: { $multiply: ['$_id', 20] } }, stages)])).length;
+  for (const run of [member, transaction]) for (const first of [convert, copy]) assert.equal(await count(run, first, EQUALS_V, { $limit: 1 }), 40);
+  assert.equal(await count(transaction, copy, EQUALS_V), 40);
+  await transaction('admin', { commitTransaction: 1 });
+  await assert.rejects(count(member, { $sort: { text: 1 } }, convert, EQUALS_V), { code: 241 });
+  await assert.rejects(count(member, { $sort: { text: 1 } }, copy, { $match: { $expr: { $and: [convert.$set.n, EQUALS_V.$match.$expr] } } }), { code: 241 });
+  const tooLarge = [{ $group: { _id: 0, all: { $push: 'x'.repeat(17000) } } }, { $project: { n: [{ $size: '$all' }, '$$v'] } }];
+  assert.equal((await aggregate(member, 'texts', [{ $limit: 1 }, ...join('texts', { v: 1 }, tooLarge)])).length, 1);
+});
+
+generatedTest('the cache of a $graphLookup keeps its results', { seed: seed(), rounds: 6 }, async r => {
+  const node = () => r.below(12), documents = times(12, _id => ({ _id, next: r.pick([node(), node(), node(), null, times(2, node)]) }));
+  const search = [{ $graphLookup: { from: 'c', startWith: '$next', connectFromField: 'next', connectToField: '_id', as: 'found', depthField: 'depth',
+    maxDepth: r.pick([1, 9]) } }, { $unwind: '$found' }];
+  await fill('c', documents);
+  const singly = await Promise.all(documents.map(({ _id }) => aggregate(member, 'c', [{ $match: { _id } }, ...search])));
+  await compare(r, 'c', search, singly.flat(), {});
+});
+
+// --- scans and groups ---
+
+const KEYS = [0, 1, new Double(1), Long.ONE, new Date(1), 2, 'a', 'A', 'ab', '', null, undefined, { x: 1 }, { x: new Double(1) }, [1]];
+
+generatedTest('long scans, groups and merged ranges equal a model', { seed: seed(), rounds: 3 }, async r => {
+  const documents = times(900 + r.below(300), _id => ({ _id, n: r.below(150), k: r.chance(0.5) ? r.pick(KEYS) : r.below(500) }));
+  await fill('c', documents.map(doc => r.chance(0.1) ? widen(r, doc) : doc));
+  for (const least of [0, r.below(150), 148]) {
+    const matching = documents.filter(doc => doc.n >= least), $match = least ? { n: { $gte: least } } : {}, sums = new Map();
+    for (const { _id, k = null } of matching) {
+      const key = JSON.stringify(k === Long.ONE ? 1 : k);
+      sums.set(key, (sums.get(key) ?? 0) + _id);
+    }
+    await compare(r, 'c', [{ $match }, { $group: { _id: '$k', sum: { $sum: '$_id' } } }], [...sums].map(([key, sum]) => ({ _id: JSON.parse(key), sum })), {});
+    await compare(r, 'c', [{ $match }, { $count: 'n' }], matching.length ? [{ n: matching.length }] : [], {});
+  }
+  const boundaries = [...new Set(times(4 + r.below(30), () => r.below(150)))].sort((x, y) => x - y);
+  const buckets = documents.map(({ n }) => n < boundaries.at(-1) ? boundaries.findLast(bound => bound <= n) ?? 'other' : 'other');
+  await compare(r, 'c', [{ $bucket: { groupBy: '$n', boundaries, default: 'other' } }],
+    [...new Set(buckets)].map(_id => ({ _id, count: buckets.filter(bucket => bucket === _id).length })), {});
+  // Together, these merges leave more idle statements than the member keeps.
+  await member('db', { createIndexes: 'c', indexes: [1, -1].map(_id => ({ key: { n: 1, _id }, name: `${_id}` })) });
+  for (const hint of ['1', '-1', '1']) for (const _id of [1, -1]) {
+    await compare(r, 'c', [{ $match: { n: { $in: times(150, i => i) } } }, { $sort: { _id } }, { $limit: 9 }, { $project: { _id: 1 } }],
+      times(9, i => ({ _id: _id > 0 ? i : documents.length - 1 - i })), { ordered: true, options: { hint }, runs: [member] });
+  }
+  await member('db', { dropIndexes: 'c', index: '*' });
+});
+
+generatedTest('skipping series keeps the results', { seed: seed(), rounds: 2, mustReach: ['skipped', 'scanned'] }, async r => {
+  const name = `series${r.number}`, total = 1500, series = [...KEYS.map(id => ({ id, zone: 1 })), ...times(9, zone => ({ id: 3, zone })), null, undefined, 1];
+  const condition = () => r.pick([...times(4, () => ({ 'm.id': r.pick(KEYS) ?? null })), { 'm.id': { [r.pick(['$gt', '$ne', '$lte'])]: 1 } },
+    { 'm.id': { $type: 'double' } }, { 'm.id': /^a/ }, { 'm.id': { $exists: false } }, { 'm.zone': { $in: [2, 3] } }, { n: { $mod: [3, 1] } },
+    { at: { $gt: new Date(r.below(total)) } }]);
+  await member('db', { create: name, timeseries: { timeField: 'at', metaField: 'm' } });
+  await member('db', { insert: name, documents: times(total, n => ({ at: new Date(n), m: r.pick(series), n })) });
+  for (let i = 0; i < 40; i++) {
+    const $match = { [r.pick(['$and', '$and', '$or'])]: times(1 + r.below(2), condition) }, options = r.chance(0.3) ? { collation: ANY_CASE } : {};
+    const pipeline = [{ $match }, ...r.pick([[{ $group: { _id: 0, n: { $sum: '$n' } } }], [{ $sort: { at: -1 } }, { $skip: 1 }, { $limit: 3 }]])];
+    const expected = await aggregate(member, name, plain(pipeline), options), before = await examined();
+    await compare(r, name, pipeline, expected, { ordered: true, options, runs: [member] });
+    r.reach(await examined() - before < total / 2 ? 'skipped' : 'scanned');
+  }
+});
