@@ -137,6 +137,16 @@ generatedTest('the cache of a $lookup keeps its results', { seed: seed(), rounds
 
 const EQUALS_V = { $match: { $expr: { $eq: ['$n', '$$v'] } } };
 
+test('the index of a $lookup finds all equal values', async () => {
+  const values = [1, new Double(1), Long.ONE, 'a', 'A', null, undefined, [1], ['a'], { x: 'a' }, { x: 'A' }];
+  await fill('c', values.map((n, _id) => ({ _id, n })));
+  for (const options of [{}, { collation: ANY_CASE }]) for (const match of [EQUALS_V, { $match: { $expr: { $in: ['$n', ['$$v', 'a']] } } }]) {
+    const stages = [{ $limit: 99 }, match], variables = { v: '$n', w: 1 };
+    const expected = texts(await aggregate(member, 'c', join('c', variables, uncached(stages)), options));
+    for (const run of [member, router]) assert.deepEqual(texts(await aggregate(run, 'c', join('c', variables, stages), options)), expected);
+  }
+});
+
 test('a $lookup draws again for each document, also through a view', async () => {
   await fill('c', times(30, _id => ({ _id })));
   const draw = { $set: { n: { $rand: {} } } }, first = { $limit: 1 };
