@@ -1,8 +1,8 @@
 // Validation of documents that come from outside: everything behind it may trust a document's structure.
 #include <string.h>
 
+#include "common/bson/array_walk.h"
 #include "common/bson/doc.h"
-#include "common/bson/elements.h"
 #include "common/bson/structure.h"
 
 static uint32_t read_u32(const uint8_t *p) {
@@ -210,7 +210,7 @@ static void skip_plain_elements(struct walk *w, size_t end) {
   w->at = at;
 }
 
-// It is not inlined, because its large frame must stay out of the recursion of doc_nests_within().
+// It is not inlined, because its large frame must stay out of the recursion of nests_within().
 __attribute__((noinline)) static bool validate(const uint8_t *data, size_t len, size_t max_depth, bool checks_text,
                                                struct error *err) {
   struct walk w;
@@ -243,14 +243,57 @@ bool doc_validate_structure(const uint8_t *data, size_t len, struct error *err) 
   return validate(data, len, DOC_MAX_DEPTH, false, err);
 }
 
-bool doc_nests_within(const uint8_t *data, size_t len, size_t depth) {
+// Returns true if `len` bytes are too few to nest deeper than `depth`.
+static bool is_too_short(size_t len, size_t depth) {
   enum { LEAST_BYTES = 7 }; // of a level: type, the end of a name, length, the end of the document
-  if (len <= depth * LEAST_BYTES) return true;
-  for (struct elements e = elements_in(data, len); elements_next(&e);) {
+  return len <= depth * LEAST_BYTES;
+}
+
+static inline uint8_t levels_of_type(uint8_t type) {
+  return (uint8_t)((type == BSON_TYPE_DOCUMENT || type == BSON_TYPE_ARRAY) + 2 * (type == BSON_TYPE_CODEWSCOPE));
+}
+
+// Returns true if the bytes would open at most `depth` levels even if each of them were the type of an element. The
+// compiler vectorizes the count, so it is several times faster than a walk over short fields.
+static bool opens_few_levels(const uint8_t *data, size_t len, size_t depth) {
+  enum { BLOCK_BYTES = 112 }; // the count of a block must fit a byte
+  size_t levels = 0;
+  for (; len >= BLOCK_BYTES; data += BLOCK_BYTES, len -= BLOCK_BYTES) {
+    uint8_t in_block = 0;
+    for (size_t i = 0; i < BLOCK_BYTES; i++) in_block += levels_of_type(data[i]);
+    levels += in_block;
+    if (levels > depth) return false;
+  }
+  for (size_t i = 0; i < len; i++) levels += levels_of_type(data[i]);
+  return levels <= depth;
+}
+
+// Walks a document or an array. `may_count` is false if opens_few_levels() has already failed for these bytes, so that
+// no byte is counted twice.
+static bool nests_within(const uint8_t *data, size_t len, size_t depth, bool may_count) {
+  enum { WIDE_FIELDS = 24, MAX_COUNTED_BYTES = 32 << 10 };
+  struct elements e = elements_in(data, len);
+  bool is_array = len > e.next + 1 && data[e.next + 1] == '0'; // a wrong guess only costs time
+  for (size_t n = 1; elements_next(&e); n++) {
     uint8_t type = data[e.at];
+    if (n == WIDE_FIELDS && !is_array && may_count && len <= MAX_COUNTED_BYTES) {
+      if (opens_few_levels(data + e.at, len - e.at, depth)) return true;
+      may_count = false;
+    }
     if (type == BSON_TYPE_CODEWSCOPE) return validate(data, len, depth, false, NULL);
-    if (type != BSON_TYPE_DOCUMENT && type != BSON_TYPE_ARRAY) continue;
-    if (!depth || !doc_nests_within(data + e.value, e.next - e.value, depth - 1)) return false;
+    if (type == BSON_TYPE_DOCUMENT || type == BSON_TYPE_ARRAY) {
+      size_t size = e.next - e.value;
+      if (!depth || !(is_too_short(size, depth - 1) || nests_within(data + e.value, size, depth - 1, may_count)))
+        return false;
+    } else if (is_array && element_sizes[type] < ELEMENT_COUNTED) {
+      struct elements similar = e; // the copy lets `e` stay in registers
+      (void)array_walk_skip_similar(&similar, SIZE_MAX);
+      e.next = similar.next;
+    }
   }
   return true;
+}
+
+bool doc_nests_within(const uint8_t *data, size_t len, size_t depth) {
+  return is_too_short(len, depth) || nests_within(data, len, depth, true);
 }

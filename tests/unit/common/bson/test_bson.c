@@ -190,6 +190,41 @@ static void code_with_scope_nests(void **state) {
   arena_free(a);
 }
 
+// Returns 150 fields, of which all except the one at `position` are numbers.
+static const bson_t *among_numbers(struct arena *a, const char *prefix, int position, const bson_t *inner, int type) {
+  bson_t *doc = arena_bson(a);
+  for (int i = 0; i < 150; i++) {
+    const char *name = arena_printf(a, "%s%d", prefix, i);
+    if (i != position)
+      BSON_APPEND_INT32(doc, name, 1);
+    else if (type == BSON_TYPE_CODEWSCOPE)
+      BSON_APPEND_CODE_WITH_SCOPE(doc, name, "f", inner);
+    else if (type == BSON_TYPE_ARRAY && doc_has(inner, "0"))
+      BSON_APPEND_ARRAY(doc, name, inner);
+    else
+      BSON_APPEND_DOCUMENT(doc, name, inner);
+  }
+  return doc;
+}
+
+// The shortcuts for wide documents and long arrays must find a nested value at every position.
+static void depth_of_wide_documents(void **state) {
+  static const int types[] = {BSON_TYPE_DOCUMENT, BSON_TYPE_ARRAY, BSON_TYPE_CODEWSCOPE};
+  struct arena *a = arena_new();
+  for (int position = 0; position < 150; position++) {
+    for (int shape = 0; shape < 6; shape++, arena_reset(a)) {
+      const bson_t *doc = json(a, "{\"0\": 1}");
+      for (size_t depth = 0; depth < 4;) {
+        doc = among_numbers(a, shape % 2 ? "f" : "", position, doc, types[shape / 2]);
+        depth += types[shape / 2] == BSON_TYPE_CODEWSCOPE ? 2 : 1;
+        assert_true(doc_nests_within(bson_get_data(doc), doc->len, depth));
+        assert_false(doc_nests_within(bson_get_data(doc), doc->len, depth - 1));
+      }
+    }
+  }
+  arena_free(a);
+}
+
 struct collected {
   struct arena *a;
   char *text;
@@ -396,6 +431,7 @@ int main(void) {
       cmocka_unit_test(equal_numbers_hash_alike),
       cmocka_unit_test(validation_never_trusts),
       cmocka_unit_test(code_with_scope_nests),
+      cmocka_unit_test(depth_of_wide_documents),
       cmocka_unit_test(paths),
       cmocka_unit_test(finding_fields),
       cmocka_unit_test(index_keys),
