@@ -64,6 +64,20 @@ generatedTest('unused fields do not change the results of stages', { seed: seed(
   }));
 });
 
+const ACCUMULATORS = [{ $sum: '$k' }, { $push: '$o.a' }, { $last: { x: '$b', y: '$$ROOT.q' } }, { $max: { $getField: 'p' } }, { $count: {} },
+  { $push: { $bsonSize: '$$CURRENT' } }, { $top: { output: '$a', sortBy: { u: -1 } } }, { $lastN: { input: '$aa', n: 2 } }];
+
+generatedTest('a group that keeps whole documents finds the fields of its other expressions', { seed: seed(), rounds: 2 }, async r => {
+  await fill('grouped', drawDocuments(r, 0, 16).map(doc => widen(r, doc)), [member]);
+  await Promise.all(times(20, async () => {
+    const _id = r.pick([null, '$k', '$o.a', { $type: '$q' }]);
+    const fields = Object.fromEntries(r.shuffle([{ $last: '$$ROOT' }, ...times(3, () => r.pick(ACCUMULATORS))]).map((call, i) => [`f${i}`, call]));
+    // An _id that reads the whole document prevents the shortcut.
+    const expected = await aggregate(member, 'grouped', [{ $group: { _id: { $cond: [{ $bsonSize: '$$ROOT' }, _id, 0] }, ...fields } }]);
+    await compare(r, 'grouped', [{ $group: { _id, ...fields } }], expected, { runs: [member] });
+  }));
+});
+
 test('a projection rejects a result that is too deep, whichever stage has nested it', async () => {
   const nest = (levels, value) => levels ? { x: nest(levels - 1, value) } : value, edit = { $set: { z: 1 } };
   await fill('deep', [{ _id: 1, a: nest(150, 1) }], [member]);

@@ -11,8 +11,10 @@
 #include "common/base/map.h"
 #include "common/base/memory_shares.h"
 #include "common/bson/edit.h"
+#include "common/bson/field_subset.h"
 #include "common/bson/key.h"
 #include "common/query/pipeline/accumulators/accumulators.h"
+#include "common/query/pipeline/dependencies.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/pipeline/stages/bucket_key.h"
 #include "common/query/spill/runs.h"
@@ -23,6 +25,7 @@ enum { RECENT_BITS = 10, DOCUMENTS_BEFORE_RECENT = 64, MAX_RECENT_BYTES = 64 };
 struct group_field {
   const char *name;
   struct accumulator_call call;
+  bool reads_subset; // its input depends only on the stage's `subset`
 };
 
 struct group {
@@ -36,6 +39,7 @@ struct group_stage {
   struct group_field *fields;
   size_t n_fields;
   bool partial, merging;
+  const struct field_subset *subset; // see plan_subset(); NULL = all expressions read the document itself
   // Running.
   struct arena *held; // the groups in memory
   struct map *by_key;
@@ -102,6 +106,27 @@ static struct expression *parse_id(struct stage_parser *p, const bson_value_t *s
   return expression_parse(p->arena, &or_null, p->vars, p->err);
 }
 
+// An accumulator of $$ROOT keeps the input wide, so each other expression would walk over the unused fields. If several
+// expressions read fields, this function selects those fields, which accumulate() then extracts in one walk.
+static void plan_subset(struct stage *s, struct group_stage *g) {
+  enum { MAX_ACCUMULATORS = 64 };
+  struct dependencies all = {.arena = s->pipeline->arena};
+  bson_value_t id = stage_option(s, "_id");
+  if (g->merging || g->n_fields < 2 || g->n_fields > MAX_ACCUMULATORS) return;
+  depend_on_expression(&all, &id);
+  size_t readers = all.n > 0;
+  bool stays_wide = false;
+  for (struct group_field *f = g->fields; f < g->fields + g->n_fields; f++) {
+    struct dependencies own = {.arena = all.arena};
+    depend_on_expression(&own, &f->call.argument);
+    stays_wide |= own.whole;
+    f->reads_subset = !own.whole && own.n;
+    for (size_t i = 0; f->reads_subset && i < own.n; i++) depend_on_top(&all, own.paths[i]);
+    readers += f->reads_subset;
+  }
+  if (stays_wide && readers > 1) g->subset = dependencies_fields(&all);
+}
+
 static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
   struct group_stage *g = arena_zalloc(p->arena, sizeof *g);
   bson_iter_t it;
@@ -129,6 +154,7 @@ static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
   if (!g->id) return error_set(p->err, 15955, "a group specification must include an _id");
   bson_value_t constant;
   g->has_one_group = expression_is_constant(g->id, &constant);
+  plan_subset(s, g);
   g->by_key = map_new();
   g->held = stage_arena(s);
   arena_on_free(p->arena, free_groups, g);
@@ -239,12 +265,15 @@ static struct group *group_for(struct stage *s, struct group_stage *g, const bso
 }
 
 static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
-  struct group *group = group_for(s, g, doc, err);
+  enum { MIN_BYTES = 1024, MAX_BYTES = 16 << 10 }; // a larger document mostly has large values, which are slow to copy
+  bool extracts = g->subset && doc->len >= MIN_BYTES && doc->len <= MAX_BYTES;
+  const bson_t *subset = extracts ? field_subset_copy(g->subset, s->scratch, doc) : doc;
+  struct group *group = group_for(s, g, subset, err);
   if (!group) return false;
   for (size_t i = 0; i < g->n_fields; i++) {
     struct accumulator *a = &group->accumulators[i];
     size_t before = a->bytes;
-    if (!accumulator_take(a, doc, g->merging, s->scratch, err)) return false;
+    if (!accumulator_take(a, g->fields[i].reads_subset ? subset : doc, g->merging, s->scratch, err)) return false;
     g->bytes += a->bytes - before;
   }
   return true;
