@@ -39,7 +39,7 @@ bool views_read(struct request *r, bool (*run)(struct request *r, bson_t *reply,
     return true;
   }
   view_reply(r->body, r->ns, answer, reply);
-  foreign_reads_note_view(r, v.pipeline, reply);
+  foreign_reads_note_view(r, v.pipeline);
   router_cursor_rename(router_of(r), answer, r->ns);
   return true;
 }

@@ -25,7 +25,7 @@ struct operation_block {
   uint64_t event_time;
   struct concern_state concern;
   struct running_command command;
-  bool has_connection;
+  bool has_connection, has_random_input;
   char *wait_reason; // see wait_reason.h; NULL = none
   char what[];
 };
@@ -91,6 +91,14 @@ void operation_note_connection(struct operation *op) {
 bool operation_serves_client(const struct operation *op) {
   while (op->parent) op = op->parent;
   return ((const struct operation_block *)op)->has_connection && !op->control;
+}
+
+void operation_note_random_input(struct operation *op) {
+  for (; op; op = op->parent) ((struct operation_block *)op)->has_random_input = true;
+}
+
+bool operation_has_random_input(const struct operation *op) {
+  return ((const struct operation_block *)op)->has_random_input;
 }
 
 struct effort *operation_effort(const struct operation *op) {

@@ -28,6 +28,10 @@ void operation_note_connection(struct operation *op);
 // Returns true if the operation or one of its ancestors runs a request from a connection that is not a control connection.
 bool operation_serves_client(const struct operation *op);
 
+// Records in the operation and in its ancestors that their results depend on random input, so they must not be cached.
+void operation_note_random_input(struct operation *op);
+bool operation_has_random_input(const struct operation *op);
+
 // event_wait() that neither a kill nor a deadline ends: for ends that must not be left half done.
 void event_await(struct operation *op, struct event *e);
 

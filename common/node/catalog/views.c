@@ -217,7 +217,7 @@ bool views_run(struct request *r, bson_t *reply, struct error *err,
     return false;
   bson_reinit(reply);
   view_reply(r->body, r->ns, answer, reply);
-  foreign_reads_note_view(r, v.pipeline, reply);
+  foreign_reads_note_view(r, v.pipeline);
   cursor_rename(n, answer, r->ns);
   return true;
 }

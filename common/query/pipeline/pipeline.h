@@ -29,7 +29,7 @@ struct pipeline_host {
   // Returns the next document, which is valid until the next call, or NULL at the end. May yield.
   bool (*next)(struct foreign_read *f, const bson_t **doc, struct error *err);
   void (*end)(struct foreign_read *f); // Closes the read at any time. Never yields.
-  // Returns false if the collection is a view with random results. The hook may be NULL. Never yields.
+  // Returns false if the read has met a random view so far, also in a nested join. The hook may be NULL. Never yields.
   bool (*is_repeatable)(const struct foreign_read *f);
   bool in_transaction; // a failed read aborts the client's transaction
 };

@@ -11,8 +11,6 @@
 #include "common/query/expression/expression.h"
 #include "common/query/pipeline/stages/foreign.h"
 
-#define RANDOM_VIEW "$randomView" // a field of the replies to the daemon's own commands
-
 struct foreign_reads {
   struct pipeline_host host;
   struct foreign_reads_options o;
@@ -49,7 +47,6 @@ static bool take_batch(struct foreign_read *f, const bson_t *reply, struct error
       (!doc_doc(&cursor, "firstBatch", &batch) && !doc_doc(&cursor, "nextBatch", &batch))) {
     return error_set(err, ERR_CommandResultSchemaViolation, "the reply to an aggregate has no cursor");
   }
-  f->is_random |= doc_has(reply, RANDOM_VIEW);
   f->id = doc_i64(&cursor, "id", 0);
   const char *ns = doc_str(&cursor, "ns", ""), *dot = strchr(ns, '.');
   if (!f->collection) f->collection = string_new("%s", dot ? dot + 1 : ns);
@@ -69,6 +66,7 @@ static void run_call(struct operation *op, size_t i, void *ctx) {
   op->arena = arena_new();
   c->ok = dispatch_local(all->o.dispatcher, op, all->db, c->body, &reply, &err) && take_batch(c->read, &reply, &err);
   if (!c->ok) error_copy(&c->err, &err, c->errors);
+  c->read->is_random |= operation_has_random_input(op);
   bson_destroy(&reply);
   arena_free(op->arena);
   op->arena = outer;
@@ -176,8 +174,8 @@ static bool next_read(struct foreign_read *f, const bson_t **doc, struct error *
   return true;
 }
 
-void foreign_reads_note_view(const struct request *r, const bson_t *stages, bson_t *reply) {
-  if (!r->conn && !stages_are_repeatable(stages)) BSON_APPEND_BOOL(reply, RANDOM_VIEW, true);
+void foreign_reads_note_view(const struct request *r, const bson_t *stages) {
+  if (!r->conn && !stages_are_repeatable(stages)) operation_note_random_input(r->op);
 }
 
 static bool is_repeatable(const struct foreign_read *f) {

@@ -27,8 +27,8 @@ const struct pipeline_host *foreign_reads_new(struct arena *a, const struct requ
 bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, struct foreign_read **out,
                           struct error *err);
 
-// Marks the reply to one of the daemon's own reads if it comes from a view whose `stages` are not repeatable. A $lookup
-// must not cache such results. Does not yield.
-void foreign_reads_note_view(const struct request *r, const bson_t *stages, bson_t *reply);
+// Notes that the request has read a view. If the view's `stages` are not repeatable, neither is any foreign read that has
+// led to this request. Does not yield.
+void foreign_reads_note_view(const struct request *r, const bson_t *stages);
 
 #endif

@@ -163,28 +163,32 @@ test('the index of a $lookup finds all equal values', async () => {
 
 test('a $lookup draws again for each document, also through a view', async () => {
   await fill('c', times(30, _id => ({ _id })));
-  const draw = { $set: { n: { $rand: {} } } }, first = { $limit: 1 };
+  const draw = { $set: { n: { $rand: {} } } }, first = { $limit: 1 }, nested = { $lookup: { from: 'random', pipeline: [first], as: 'drawn' } };
   for (const run of [member, router]) {
     await run('db', { create: 'random', viewOn: 'c', pipeline: [draw] });
-    for (const [from, stages] of [['c', [first, draw]], ['c', [{ $sort: { _id: 1 } }, { $sample: { size: 1 } }]], ['random', [first]]]) {
+    await run('db', { create: 'joinsRandom', viewOn: 'c', pipeline: [nested] });
+    for (const [from, stages] of [['c', [first, draw]], ['c', [{ $sort: { _id: 1 } }, { $sample: { size: 1 } }]], ['random', [first]],
+      ['c', [{ $sort: { _id: 1 } }, first, nested]], ['joinsRandom', [{ $sort: { _id: 1 } }, first]]]) {
       const results = await aggregate(run, 'c', join(from, { v: '$_id' }, stages));
       assert(new Set(texts(results.map(doc => doc.found))).size > 2, JSON.stringify(stages));
     }
-    assert(!('$randomView' in await run('db', { find: 'random' })));
+    const search = { $graphLookup: { from: 'joinsRandom', startWith: 1, connectFromField: 'none', connectToField: '_id', as: 'found' } };
+    assert.equal((await aggregate(run, 'c', [{ $limit: 5 }, search, { $group: { _id: '$found' } }])).length, 5);
   }
 });
 
 test('the cache of a $lookup neither causes nor hides errors', async () => {
-  await fill('texts', times(1000, _id => ({ _id, text: _id === 999 ? 'none' : `${_id}` })), [member]);
+  await fill('texts', times(1000, _id => ({ _id, text: _id === 999 ? 'none' : `${_id}` })));
   const convert = { $set: { n: { $toInt: '$text' } } }, copy = { $set: { n: { $abs: '$_id' } } }, transaction = inTransaction(member);
   const count = async (run, ...stages) => (await aggregate(run, 'texts', [{ $limit: 40 }, ...join('texts', { v: { $multiply: ['$_id', 20] } }, stages)])).length;
   for (const run of [member, transaction]) for (const first of [convert, copy]) assert.equal(await count(run, first, EQUALS_V, { $limit: 1 }), 40);
   assert.equal(await count(transaction, copy, EQUALS_V), 40);
-  await transaction('admin', { commitTransaction: 1 });
   await assert.rejects(count(member, { $sort: { text: 1 } }, convert, EQUALS_V), { code: 241 });
   await assert.rejects(count(member, { $sort: { text: 1 } }, copy, { $match: { $expr: { $and: [convert.$set.n, EQUALS_V.$match.$expr] } } }), { code: 241 });
   const tooLarge = [{ $group: { _id: 0, all: { $push: 'x'.repeat(17000) } } }, { $project: { n: [{ $size: '$all' }, '$$v'] } }];
-  assert.equal((await aggregate(member, 'texts', [{ $limit: 1 }, ...join('texts', { v: 1 }, tooLarge)])).length, 1);
+  const transactions = [transaction, inTransaction(router)];
+  for (const run of [member, ...transactions]) assert.equal((await aggregate(run, 'texts', [{ $limit: 1 }, ...join('texts', { v: 1 }, tooLarge)])).length, 1);
+  for (const run of transactions) await run('admin', { commitTransaction: 1 });
 });
 
 generatedTest('the cache of a $graphLookup keeps its results', { seed: seed(), rounds: 6 }, async r => {

@@ -8,6 +8,8 @@
 #include "common/query/pipeline/stages/lookup_index.h"
 #include "common/query/variables.h"
 
+#define OVERSIZED_FIELD "tooLargeForLookupCache"
+
 enum {
   // The remaining stages run on the stack of the stages around them, so their total number is limited.
   MAX_STACKED_STAGES = PIPELINE_MAX_STAGES / 2,
@@ -129,6 +131,14 @@ static bool may_end_early(const struct pipeline *p, size_t from) {
 
 // --- the cache ---
 
+// Returns a stage that replaces a document by a marker if it cannot fit into a reply. The read would fail otherwise.
+static const bson_t *size_guard(struct arena *a) {
+  bson_t *stage = arena_bson(a);
+  BCON_APPEND(stage, "$replaceWith", "{", "$cond", "[", "{", "$gt", "[", "{", "$bsonSize", "$$ROOT", "}",
+              BCON_INT32(DOC_MAX_BYTES), "]", "}", "{", OVERSIZED_FIELD, BCON_BOOL(true), "}", "$$ROOT", "]", "}");
+  return stage;
+}
+
 // Reads the results of the stages. Sets *complete unless they are too large or come from a random view.
 static bool read_results(struct lookup_prefix *c, const bson_t *stages, const bson_t *let, bool *complete,
                          struct error *err) {
@@ -139,11 +149,12 @@ static bool read_results(struct lookup_prefix *c, const bson_t *stages, const bs
   c->docs = NULL;
   c->n = 0;
   if (!host->open(host->ctx, c->from, stages, let, &read, err)) return false;
-  bool ok = true, repeatable = !host->is_repeatable || host->is_repeatable(read);
-  while (ok && repeatable && arena_bytes(c->arena) + c->n * LOOKUP_INDEX_BYTES <= max_bytes) {
+  bool ok = true;
+  while (arena_bytes(c->arena) + c->n * LOOKUP_INDEX_BYTES <= max_bytes) {
     ok = budget_spend(pipeline_budget(c->stage->pipeline), 2, err) && host->next(read, &doc, err);
-    *complete = ok && !doc;
-    if (!ok || !doc) break;
+    if (!ok || (host->is_repeatable && !host->is_repeatable(read))) break;
+    *complete = !doc;
+    if (!doc || (host->in_transaction && doc_has(doc, OVERSIZED_FIELD))) break;
     c->docs = arena_grow(c->arena, c->docs, c->n, &capacity, sizeof *c->docs);
     c->docs[c->n++] = (struct key){arena_memdup(c->arena, bson_get_data(doc), doc->len), doc->len};
   }
@@ -168,6 +179,7 @@ static bool fill(struct lookup_prefix *c, const struct pipeline *p, struct error
   const bson_t *unlimited = doc_copy(c->arena, stages.bson);
   int64_t limit = ends_early ? c->inputs * DOCUMENTS_PER_INPUT : INT64_MAX;
   if (ends_early) bson_array_add(&stages, specification(p->arena, "$limit", value_int64(limit)));
+  if (errors_abort) bson_array_add(&stages, size_guard(p->arena));
   struct error failure = {0};
   bool ok = read_results(c, stages.bson, constants->let, &complete, &failure);
   if (complete && (int64_t)c->n < limit) {

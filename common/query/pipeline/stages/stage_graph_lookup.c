@@ -190,7 +190,7 @@ static bool run_query(struct search *x, const bson_t *stages, int64_t depth, str
   struct foreign_read *read;
   const bson_t *doc = NULL;
   if (!host->open(host->ctx, g->from, stages, stage_let(x->stage), &read, err)) return false;
-  bool caches = g->cache && (!host->is_repeatable || host->is_repeatable(read)) && cache_admits(g, stages->len);
+  bool caches = g->cache && cache_admits(g, stages->len);
   bool ok = host->next(read, &doc, err);
   while (ok && doc) {
     caches = caches && cache_admits(g, doc->len);
@@ -200,6 +200,7 @@ static bool run_query(struct search *x, const bson_t *stages, int64_t depth, str
     }
     ok = take_result(x, doc, depth, err) && host->next(read, &doc, err);
   }
+  caches = caches && (!host->is_repeatable || host->is_repeatable(read));
   host->end(read);
   if (ok && caches)
     (void)map_put(g->cache, bson_get_data(stages), stages->len, arena_memdup(g->cache_arena, &c, sizeof c));
