@@ -117,7 +117,7 @@ bool narrowing_plan(struct pipeline *p, bool reads_stored, struct error *err) {
     if (!budget_check(pipeline_budget(p), err)) return false;
     if (d.whole && first < i && i < run_start && may_end_run(s)) run_start = plan_run(p, i);
     if (s->type == STAGES_UNION) stage_union_narrow(s, dependencies_projection(&d));
-    if (edits(s)) s->fields.passed_on = passed_on_by(s, d);
+    if (edits(s) || stage_is(s, "$_internalSetWindowFields")) s->fields.passed_on = passed_on_by(s, d);
     depend_through(&d, s);
     if (enlarges(s)) s->fields.needed = dependencies_fields(&d);
     const bson_t *projection = holds_documents(s) ? dependencies_projection(&d) : NULL;

@@ -12,7 +12,7 @@ bool narrowing_plan(struct pipeline *p, bool reads_stored, struct error *err);
 //
 // Returns the part of a pulled document that the stage works on.
 const bson_t *narrowing_input(struct stage *s, const bson_t *doc);
-// Returns the part of a pulled document that a projection must pass on.
+// Returns the part of a pulled document that a projection or a window stage must pass on.
 const bson_t *narrowing_passed_on(struct stage *s, const bson_t *doc);
 // Adds the hidden fields to a result if the stage is the last one of a run.
 const bson_t *narrowing_restore(struct stage *s, const bson_t *doc);

@@ -64,6 +64,15 @@ generatedTest('unused fields do not change the results of stages', { seed: seed(
   }));
 });
 
+generatedTest('a window over whole documents passes on the fields that later stages need', { seed: seed(), rounds: 2 }, async r => {
+  await fill('c', drawDocuments(r, 0, 16).map(doc => widen(r, doc)));
+  await Promise.all(times(15, async () => {
+    const output = { [r.pick(['a', 'n', 'o.a', 'unused'])]: { $shift: { output: '$$ROOT', by: 1 } }, [r.pick(['p', 'q'])]: { $documentNumber: {} } };
+    const pipeline = [{ $setWindowFields: { sortBy: { _id: 1 }, output } }, ...times(r.below(2), () => r.pick(EDITS)), ...r.pick(ENDINGS)];
+    await compare(r, 'c', pipeline, await aggregate(member, 'c', plain(pipeline)), {});
+  }));
+});
+
 const ACCUMULATORS = [{ $sum: '$k' }, { $push: '$o.a' }, { $last: { x: '$b', y: '$$ROOT.q' } }, { $max: { $getField: 'p' } }, { $count: {} },
   { $push: { $bsonSize: '$$CURRENT' } }, { $top: { output: '$a', sortBy: { u: -1 } } }, { $lastN: { input: '$aa', n: 2 } }];
 

@@ -6,6 +6,7 @@
 #include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
 #include "common/bson/field_subset.h"
+#include "common/query/pipeline/narrowing.h"
 #include "common/query/pipeline/windows/window.h"
 #include "common/query/transform.h"
 #include "common/query/type_names.h"
@@ -256,15 +257,17 @@ static bool read_partition(struct stage *s, struct window_stage *w, struct error
 // Returns the document with the results of row `at`. Returns NULL if it may be too deep, or if several results are
 // large, because each result copies the earlier ones.
 static const bson_t *with_results(const struct stage *s, const bson_t *doc, size_t at) {
-  enum { MAX_COPIED_BYTES = 64 << 10 };
+  enum { MAX_COPIED_BYTES = 64 << 10, MIN_HIDDEN_BYTES = 256 };
   const struct window_stage *w = s->state;
-  const bson_t *with = field_subset_hide_others(w->names, s->scratch, doc);
+  bool hides = doc->len >= MIN_HIDDEN_BYTES; // restoring the hidden fields copies the results again
+  const bson_t *with = hides ? field_subset_hide_others(w->names, s->scratch, doc) : doc;
   for (size_t i = 0; i < w->n_outputs; i++) {
     if (i && with->len > MAX_COPIED_BYTES) return NULL;
     bson_value_t v = column_at(w->outputs[i].results, at);
     with = doc_with_path(s->scratch, with, w->outputs[i].path, &v);
   }
   if (!doc_nests_within(bson_get_data(with), with->len, DOC_MAX_RESULT_DEPTH)) return NULL;
+  if (!hides) return with;
   bool fits = s->fields.depth_is_checked || doc_nests_within(bson_get_data(doc), doc->len, DOC_MAX_RESULT_DEPTH);
   return fits ? field_subset_restore(s->scratch, with, doc) : NULL;
 }
@@ -281,7 +284,7 @@ static bool next_window(struct stage *s, const bson_t **doc, struct error *err) 
   size_t at = w->at++;
   *doc = window_row(&w->rows, at, arena_alloc(s->scratch, sizeof(bson_t)));
   if (!w->n_outputs) return columns_ok(w->rows.columns, err);
-  const bson_t *direct = w->names ? with_results(s, *doc, at) : NULL;
+  const bson_t *direct = w->names ? with_results(s, s->narrow ? *doc : narrowing_passed_on(s, *doc), at) : NULL;
   if (direct) {
     *doc = direct;
     return columns_ok(w->rows.columns, err) && budget_spend(w->rows.budget, 1, err);
