@@ -14,6 +14,7 @@
 enum {
   FIRST_REPLY_MS = 5000,
   REPLY_MS = 2500,
+  HURRIED_REPLY_MS = 500,
   OPEN_MS = 30000,
   TRIAL_MS = 8000,
   CONFIRMING_POLLS = 4,
@@ -117,6 +118,7 @@ static bool try_router(struct operation *op, struct feed *f, const char *host, c
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT32(body, "shardletWatch", 1);
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = f->host ? REPLY_MS : FIRST_REPLY_MS};
+  if (f->hurries) command.timeout_ms = HURRIED_REPLY_MS;
   const bson_t *reply;
   // An idle connection can lead to a daemon that has taken the router's former address.
   remotes_forget(f->remotes, host);
@@ -202,7 +204,7 @@ static bool has_more_primaries(const struct picture *trial, const struct picture
 static bool change_if_better(struct operation *op, struct feed *f, const char *host, const char *expected,
                              picture_comparison *is_better) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  struct feed trial = {.arena = a, .uri = f->uri, .host = f->host};
+  struct feed trial = {.arena = a, .uri = f->uri, .host = f->host, .hurries = f->hurries};
   struct error ignored;
   int64_t until = loop_now_ms(op->loop) + TRIAL_MS;
   feed_init(&trial, op->loop);
@@ -244,9 +246,9 @@ bool feed_improve(struct operation *op, struct feed *f) {
   bool is_repeated = handicap == f->search.handicap && candidates == f->search.candidates;
   f->search.handicap = handicap;
   f->search.candidates = candidates;
-  if (!candidates || (is_repeated && loop_now_ms(op->loop) < f->search.next_ms)) return false;
+  if (!candidates || (is_repeated && (f->hurries || loop_now_ms(op->loop) < f->search.next_ms))) return false;
   bool found = search(op, f);
-  f->search.next_ms = found ? 0 : loop_now_ms(op->loop) + SEARCH_PAUSE_MS;
+  f->search.next_ms = found || f->hurries ? 0 : loop_now_ms(op->loop) + SEARCH_PAUSE_MS;
   return found;
 }
 

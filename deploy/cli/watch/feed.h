@@ -24,7 +24,8 @@ struct feed {
   struct {
     size_t handicap, candidates;
     int64_t next_ms;
-  } search; // the last call of feed_improve()
+  } search;     // the last call of feed_improve()
+  bool hurries; // feed_improve() waits only briefly for a silent router, and leaves repeated searches to other calls
   // Receives every event, and may be NULL. Must not yield. After a change of routers, an incident can arrive again.
   void (*on_event)(void *ctx, const bson_t *event);
   void *ctx;

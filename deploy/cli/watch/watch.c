@@ -105,7 +105,10 @@ static void improve_router(struct operation *op, struct watch *w) {
 
 // Leaves the smaller side of a partition before an outage is reported, because the set may work for other routers.
 static void leave_minority(struct operation *op, struct watch *w) {
-  if (observer_minority_set(w->feed.picture)) improve_router(op, w);
+  if (!observer_minority_set(w->feed.picture)) return;
+  w->feed.hurries = true; // the report of a real outage is waiting
+  improve_router(op, w);
+  w->feed.hurries = false;
 }
 
 static void explain_slow_end(struct watch *w) {
