@@ -127,8 +127,9 @@ void pending_add(struct pending_versions *p, const bson_t *doc) {
 
 bool pending_may_match(struct pending_versions *p, const struct operation *op, const struct query *q) {
   if ((!p->n_copies && !p->copies_incomplete) || is_excluded(p, q)) return false;
-  if (p->copies_incomplete) return true;
-  bool matches = false;
+  bool matches = false, in_or;
+  // $text matches nothing until the planner has bound it to its index.
+  if (p->copies_incomplete || match_text(q->match, &in_or)) return true;
   work_pauses(op, q->options.budget);
   for (size_t i = 0; i < p->n_copies && !matches; i++)
     matches = match_doc(q->match, p->copies[i]) || q->options.budget->paused || !match_ok(q->match, NULL);

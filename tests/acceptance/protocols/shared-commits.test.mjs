@@ -56,6 +56,13 @@ test('W1: concurrent batches and single writes lose no update of a document', as
   assert.deepEqual(await contents(secondary, name), times(2, _id => ({ _id, n: 1510 })));
 });
 
+test('W1: a text search finds the change of an earlier statement', async () => {
+  const { name } = await create([{ _id: 0, text: 'cat' }]);
+  await run({ createIndexes: name, indexes: [{ key: { text: 'text' }, name: 'text' }] });
+  await run(batch('update', name, [{ q: { _id: 0 }, u: { $set: { text: 'dog' } } }, { q: { $text: { $search: 'dog' } }, u: INC }]));
+  assert.deepEqual(await contents(primary, name), [{ _id: 0, text: 'dog', n: 1 }]);
+});
+
 function drawStatement({ below, chance, pick }, kind, isRetryable) {
   const q = pick([{ _id: below(8) }, { _id: below(8) }, { u: below(8) }, { g: below(3) }, { n: { $lt: below(4) } }, { g: below(3), n: below(3) }]);
   const multi = !isRetryable && chance(0.3);
