@@ -145,23 +145,25 @@ static bool read_settings(int argc, char **argv, struct settings *s) {
 
 int main(int argc, char **argv) {
   struct settings s = {
-      .rounds = {
-          .what = "combinations",
-          .prefix = "combinations",
-          .size = sizeof(struct model),
-          .work = work,
-          .ctx = &s,
-          .seconds = 60,
-          .round = ROUND_S,
-          .least = LEAST_ROUND_S,
-          .seed = 1,
-          .plan = {.shards = 2,
-                   .members = 3,
-                   .config_members = 1,
-                   .tuned_percent = ROUNDS_TUNED_PERCENT,
-                   .lone_last_shard = true,
-                   .shard_arguments = "--setParameter ttlMonitorSleepSecs=1 --setParameter logPatchMinDocumentBytes=0"},
-          .folder = "build/chaos-runs"}};
+      .rounds = {.what = "combinations",
+                 .prefix = "combinations",
+                 .size = sizeof(struct model),
+                 .work = work,
+                 .ctx = &s,
+                 .seconds = 60,
+                 .round = ROUND_S,
+                 .least = LEAST_ROUND_S,
+                 .seed = 1,
+                 .plan = {.shards = 2,
+                          .members = 3,
+                          .config_members = 1,
+                          .tuned_percent = ROUNDS_TUNED_PERCENT,
+                          .lone_last_shard = true,
+                          .shard_arguments =
+                              "--setParameter ttlMonitorSleepSecs=1 --setParameter logPatchMinDocumentBytes=0 "
+                              // With a lower limit, a prepared transaction may block the reads of outage_run().
+                              "--setParameter internalPreparedListedBytes=16777216"},
+                 .folder = "build/chaos-runs"}};
   if (!read_settings(argc, argv, &s)) {
     (void)fprintf(stderr, "combinations " ROUNDS_USAGE " [--round N] [--calm] [--every-pair]\n");
     return 2;
