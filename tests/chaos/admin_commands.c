@@ -50,13 +50,29 @@ static void unlock_databases(struct office *o, int a, int b) {
   if (a != b) (void)pthread_mutex_unlock(&o->databases[b]);
 }
 
-// One change of the catalog after the other runs in a database: when this one is done, none of before is under way.
+// Returns true if the worker's router confirms that it runs no drop or rename. With realisticFailures, a router continues
+// such a command after its client has left, and it holds no lock between two attempts.
+static bool router_has_finished(struct worker *w) {
+  bson_t *cmd = json("{'aggregate':1,'cursor':{},'pipeline':[{'$currentOp':{'allUsers':true,'localOps':true}},"
+                     "{'$match':{'$or':[{'command.drop':{'$exists':true}},{'command.dropDatabase':{'$exists':true}},"
+                     "{'command.renameCollection':{'$exists':true}}]}}]}");
+  bson_t reply;
+  bson_iter_t it, first;
+  bool finished = mongoc_client_command_simple(w->client, "admin", cmd, NULL, &reply, NULL) &&
+                  bson_iter_init(&it, &reply) && !bson_iter_find_descendant(&it, "cursor.firstBatch.0", &first);
+  bson_destroy(&reply);
+  bson_destroy(cmd);
+  return finished;
+}
+
+// Waits until the worker's earlier changes of a database's catalog can no longer take effect.
 static void wait_behind(struct clerk *c, int database) {
   int64_t end = now_ms() + BARRIER_MS;
   const char *db = database_of(database * NAMES_OF_DATABASE);
   while (now_ms() < end) {
     int code;
-    bool made = run(&c->worker, "barrier", db, &code, "{'create':'barrier'}") || code == NAMESPACE_EXISTS;
+    bool made = router_has_finished(&c->worker) &&
+                (run(&c->worker, "barrier", db, &code, "{'create':'barrier'}") || code == NAMESPACE_EXISTS);
     if (made && run(&c->worker, "barrier", db, &code, "{'drop':'barrier'}")) return;
     wait_ms(200);
   }
