@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/sharding/catalog_scan.h"
 
 enum {
   INCONSISTENT_READS_MAX = 3, // a collection that is changed (dropped, created anew) between two reads of it
-  BUILD_IN_POOL_CHUNKS = 4096,
 };
 
 struct routing *routing_ref(struct routing *r) {
@@ -167,7 +167,7 @@ static struct chunk_map *make_map(struct operation *op, const struct collection_
   struct build_job job = {coll, known, l, NULL, {0}};
   // A large table takes a second to build, which is not for the loop's thread. An update shares blocks with maps in
   // use there, and is fast.
-  if (!known && l->n > BUILD_IN_POOL_CHUNKS) {
+  if (!known && l->n > (size_t)tunables.threaded_table_chunks) {
     op_run_in_pool(op, build_map, &job);
   } else {
     build_map(&job);

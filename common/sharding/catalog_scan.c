@@ -4,9 +4,8 @@
 // primary, and the whole read fails with what happened (the callers retry, from the start).
 #include "common/sharding/catalog_scan.h"
 
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
-
-enum { BATCH_DOCUMENTS = 100000 }; // the 16 MiB of a reply come first
 
 struct scan {
   struct replica_set *config;
@@ -50,7 +49,7 @@ static void build_find(bson_t *find, const struct catalog_query *q) {
   bson_append_document(find, "filter", -1, q->filter);
   if (q->sort) bson_append_document(find, "sort", -1, q->sort);
   if (q->limit > 0) bson_append_int64(find, "limit", -1, q->limit);
-  bson_append_int32(find, "batchSize", -1, BATCH_DOCUMENTS);
+  bson_append_int32(find, "batchSize", -1, (int32_t)tunables.catalog_batch_documents);
   bson_append_document_begin(find, "readConcern", -1, &concern);
   bson_append_utf8(&concern, "level", -1, "majority", -1);
   bson_append_document_end(find, &concern);
@@ -74,7 +73,7 @@ static bool scan_batch(struct operation *op, void *ctx, bool *more, struct error
   } else {
     bson_append_int64(body, "getMore", -1, s->cursor_id);
     bson_append_utf8(body, "collection", -1, s->q->collection, -1);
-    bson_append_int32(body, "batchSize", -1, BATCH_DOCUMENTS);
+    bson_append_int32(body, "batchSize", -1, (int32_t)tunables.catalog_batch_documents);
   }
   const bson_t *reply;
   if (!call(op, s, body, first, &reply, err) || !each_of_batch(op, s, reply, first ? "firstBatch" : "nextBatch", err))

@@ -6,6 +6,7 @@
 
 #include "common/base/invariant.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/store/catalog/successor.h"
@@ -276,7 +277,7 @@ static bool has_become_excepted(const struct session_scan *x, const struct sessi
 }
 
 // A page takes about a millisecond. A record counts with at least ROW_BYTES.
-enum { PAGE_BYTES = 256 * 1024, ROW_BYTES = 256 };
+enum { ROW_BYTES = 256 };
 
 // Continues with the current session, and adds to *bytes. Returns false if the page is full before its last record.
 static bool read_session(struct session_scan *x, sqlite3_stmt *q, size_t *bytes, struct bson_array *out) {
@@ -286,7 +287,7 @@ static bool read_session(struct session_scan *x, sqlite3_stmt *q, size_t *bytes,
   bind_blob(q, 1, r.session->lsid, sizeof r.session->lsid);
   sqlite3_bind_int64(q, 2, x->last_stmt);
   sqlite3_bind_int64(q, 3, r.session->txn);
-  while (*bytes < PAGE_BYTES) {
+  while (*bytes < (size_t)tunables.records_batch_bytes) {
     if (!db_step(&x->store->catalog, q)) return true;
     x->last_stmt = r.stmt = sqlite3_column_int(q, 0);
     r.has_key = sqlite3_column_type(q, 2) != SQLITE_NULL;

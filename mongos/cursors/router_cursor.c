@@ -8,6 +8,7 @@
 #include "common/base/arena_held.h"
 #include "common/base/clock.h"
 #include "common/base/map.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
 #include "common/bson/writer.h"
@@ -168,11 +169,10 @@ struct fetch_job {
 // Returns the batch size for a shard's getMore, or -1 for none. Each shard of a sorted merge could supply the whole limit,
 // but it usually supplies only its share, so it is first asked for a little more than that.
 static int64_t shard_batch_size(const struct router_cursor *c, size_t fetching) {
-  enum { MIN_DOCUMENTS = 1000 }; // keeps the round trips few if one shard has all the documents
   if (c->fetch_size > 0 || !c->merge || c->pipeline || c->limit < 0) return c->fetch_size;
   if (c->skip > INT32_MAX || c->limit > INT32_MAX) return -1;
   int64_t share = (c->skip + c->limit) / (int64_t)(merge_count(c->merge) + fetching);
-  return share + MIN_DOCUMENTS;
+  return share + tunables.extra_batch_documents;
 }
 
 static void fetch_branch(struct operation *op, size_t i, void *ctx) {

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/remote/failover_time.h"
@@ -17,12 +18,11 @@
 
 enum {
   REACH_TIMEOUT_MS = 5000,
-  REOPEN_MS = 20000,    // how long a source may be away
-  OPEN_MS = 500,        // an attempt has at least so long
-  REMOVED_MS = 5000,    // for the first answer of a shard that may be switched off for good
-  PLACES_BYTES = 16384, // of tokens for each feed, after which their memory is renewed
-  PAUSE_MS = 100,       // before it is tried again
-  BEHIND_S = 10, // the maximum lag of an idle shard's time, so that its log still contains a stream's resume point
+  REOPEN_MS = 20000, // how long a source may be away
+  OPEN_MS = 500,     // an attempt has at least so long
+  REMOVED_MS = 5000, // for the first answer of a shard that may be switched off for good
+  PAUSE_MS = 100,    // before it is tried again
+  BEHIND_S = 10,     // the maximum lag of an idle shard's time, so that its log still contains a stream's resume point
 };
 
 static const char config_source[] = "config";
@@ -77,7 +77,7 @@ static void renew_places(struct change_stream *s) {
 
 static bool read_place(struct change_stream *s, const bson_t *token, struct stream_place *out, struct error *err) {
   struct stream_place p;
-  if (s->places_read > PLACES_BYTES * s->n) renew_places(s);
+  if (s->places_read > (size_t)tunables.stream_token_bytes * s->n) renew_places(s);
   s->places_read += token->len;
   if (!place_of_token(s->places, token, &p, err)) return false;
   *out = p;

@@ -5,13 +5,12 @@
 
 #include "common/base/log.h"
 #include "common/base/map.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/store/session_names.h"
 #include "common/store/session_scan.h"
 #include "common/store/session_time.h"
 #include "shardd/peer.h"
-
-enum { BATCH_BYTES = 256 * 1024 };
 
 // --- sending ---
 
@@ -40,7 +39,7 @@ static bool send_batch(struct operation *op, void *sending, bool *more, struct e
   do {
     *more = session_scan_next(x->scan, records);
     if (!op_yield_if_due(op, err)) return false;
-  } while (*more && records->len < BATCH_BYTES);
+  } while (*more && records->len < tunables.records_batch_bytes);
   if (bson_empty(records) || deliver(op, x, records, err)) return true;
   if (err->code != ERR_CommandNotFound) return false; // an older release must not block the command
   log_warn("SHARDING", "Failed to copy records of retryable writes; a retry of these writes may be applied again",

@@ -9,6 +9,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/repl/pause.h"
 #include "shardd/background.h"
@@ -16,7 +17,6 @@
 
 enum {
   ENTRY_ROWS = 64, // changed chunks that still go into one entry, with whatever else is in it
-  BATCH_ROWS = 1000,
 };
 
 // --- what is written, and what is newer ---
@@ -173,8 +173,8 @@ static bool write_marker(struct operation *op, struct shard *sh, const struct ro
 static bool write_in_batches(struct operation *op, struct shard *sh, const struct routing *r, const struct rows *l,
                              bool fresh, struct error *err) {
   if (!write_marker(op, sh, r, true, fresh, err)) return false;
-  for (size_t at = 0; at < l->n; at += BATCH_ROWS) {
-    size_t n = l->n - at < BATCH_ROWS ? l->n - at : BATCH_ROWS;
+  for (size_t at = 0, batch = (size_t)tunables.cached_chunk_rows; at < l->n; at += batch) {
+    size_t n = BSON_MIN(l->n - at, batch);
     struct write *w = write_begin(op, sh->node.repl);
     if (!put_rows(op, sh, w, r->ns, l->rows + at, n, fresh, err) || !write_commit(op, w, err)) return false;
   }
@@ -188,7 +188,8 @@ static bool flush_routing(struct operation *op, struct shard *sh, const struct r
   struct chunk_version v = chunk_map_version(r->chunks);
   if (!fresh && c.version >= chunk_version_lastmod(&v)) return true;
   struct rows l = newer_rows(op->arena, r, fresh ? 0 : c.version);
-  return fresh || l.n > BATCH_ROWS ? write_in_batches(op, sh, r, &l, fresh, err) : write_at_once(op, sh, r, &l, err);
+  return fresh || l.n > (size_t)tunables.cached_chunk_rows ? write_in_batches(op, sh, r, &l, fresh, err)
+                                                           : write_at_once(op, sh, r, &l, err);
 }
 
 // A secondary asks for these rows if it does not know the table of a sharded collection. If there are none, only a former

@@ -17,7 +17,6 @@ enum {
   // A reply of the clone. They grow with what was sent, so that both sides of a small range work at the same time and a
   // round trip does not matter to a large one.
   CLONE_BATCH_MIN_BYTES = 192 * 1024,
-  RECORDS_BATCH_BYTES = 256 * 1024,
 };
 
 struct cloner {
@@ -205,7 +204,7 @@ bool cloner_mods(struct operation *op, struct cloner *c, bson_t *reply, struct e
 static bool read_records(struct operation *op, struct cloner *c, bson_t *records, struct error *err) {
   capture_records(c->capture); // invariant: before the first page is read
   if (!c->records) c->records = session_scan_range(c->arena, c->sh->node.store, c->collection, c->min, c->max);
-  while (!c->records_read && records->len < RECORDS_BATCH_BYTES) {
+  while (!c->records_read && records->len < (size_t)tunables.records_batch_bytes) {
     c->records_read = !session_scan_next(c->records, records);
     if (!op_yield_if_due(op, err)) return false;
   }
@@ -217,7 +216,8 @@ bool cloner_sessions(struct operation *op, struct cloner *c, bson_t *reply, stru
   if (!mutex_lock(op, &c->busy, err)) return false;
   bool ok = read_records(op, c, records, err);
   struct bson_array out = {.bson = records, .n = bson_count_keys(records), .bytes = records->len};
-  while (ok && c->records_read && out.bytes < RECORDS_BATCH_BYTES && (next = capture_take_record(c->capture))) {
+  while (ok && c->records_read && out.bytes < (size_t)tunables.records_batch_bytes &&
+         (next = capture_take_record(c->capture))) {
     bson_array_add(&out, next);
     bson_destroy(next);
   }

@@ -19,6 +19,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/service/faults/fail_points.h"
 #include "shardd/background.h"
@@ -29,7 +30,6 @@
 
 enum {
   STEADY_POLL_MS = 20,     // frequent polls leave few changes for the critical section
-  FLUSH_BYTES = 4 << 20,   // a clone of this size is flushed before the critical section
   DECISION_WAIT_MS = 2000, // after this time, the recipient queries the decision
   REFRESH_RETRY_MS = 200,
   REFRESH_ATTEMPTS = 25, // after these, the next request must refresh the metadata
@@ -63,7 +63,7 @@ static bool wait_for_deletions(struct operation *op, struct migration_recipient 
 static bool clone_range(struct operation *op, struct migration_recipient *r, struct error *err) {
   recipient_set_state(r, RECIPIENT_CLONE);
   if (!recipient_clone(op, r, err) || !recipient_records(op, r, err)) return false;
-  if (r->cloned_bytes >= FLUSH_BYTES) (void)store_snapshot(op, r->sh->node.store);
+  if (r->cloned_bytes >= tunables.clone_flush_bytes) (void)store_snapshot(op, r->sh->node.store);
   return op_check(op, err);
 }
 

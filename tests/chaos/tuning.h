@@ -4,7 +4,7 @@
 
 #include "tests/chaos/rng.h"
 
-enum { TUNING_BYTES = 3072 };
+enum { TUNING_BYTES = 6144 };
 
 struct tuning { // command line arguments, each with a leading space
   char members[TUNING_BYTES], routers[TUNING_BYTES];

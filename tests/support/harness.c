@@ -23,7 +23,7 @@
 #include "tests/support/children.h"
 #include "tests/support/evidence.h"
 
-enum { MAX_ARGUMENTS = 200 };
+enum { MAX_ARGUMENTS = 300 };
 
 static void run_daemon(struct process *p, const char *out) {
   char program[300], port[16], log[320], dbpath[320], rest[sizeof p->arguments];

@@ -25,7 +25,7 @@ struct process {
   const char *program;  // "shardd" ...
   char name[32];        // of its folder and log
   char folder[256];     // the cluster's
-  char arguments[4096]; // besides port, log and dbpath
+  char arguments[8192]; // besides port, log and dbpath
   int port;
   pid_t pid; // 0 = not running
 };

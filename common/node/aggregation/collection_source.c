@@ -1,17 +1,13 @@
 // See collection_source.h.
 #include "common/node/aggregation/collection_source.h"
 
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/bson/edit.h"
 #include "common/bson/field_subset.h"
 #include "common/node/crud/row_metadata.h"
 #include "common/node/internal.h"
 #include "common/query/metadata.h"
-
-enum {
-  LARGE_BYTES = 1024, // a smaller document is cheaper to copy than to reduce
-  BATCH_BYTES = 16 << 10,
-};
 
 struct collection_source {
   bson_t view;
@@ -25,7 +21,7 @@ struct collection_source {
 };
 
 static bool is_reduced(const struct collection_source *s, const bson_t *doc) {
-  return s->fields && doc->len >= LARGE_BYTES;
+  return s->fields && doc->len >= tunables.subset_from_bytes;
 }
 
 static bool add_to_batch(void *ctx, const bson_t *doc) {
@@ -37,7 +33,7 @@ static bool add_to_batch(void *ctx, const bson_t *doc) {
     doc = field_subset_copy(s->fields, s->row, doc);
   }
   writer_span(s->batch, bson_get_data(doc), 0, doc->len);
-  return s->batch->len < BATCH_BYTES;
+  return s->batch->len < (size_t)tunables.source_batch_bytes;
 }
 
 static const bson_t *take_from_batch(struct collection_source *s) {

@@ -1,7 +1,7 @@
 // Supplies a pipeline with the results of a query.
 //
-// A stage may yield, so it gets a copy of each document. Of a large document, only the needed fields are copied. If the
-// pipeline reads all documents anyway, a long collection scan is read in batches.
+// The source copies each document, because a stage may yield while it uses the document. If the document is large, the
+// copy has only the needed fields. If the pipeline reads all documents anyway, a long scan is read in batches.
 #ifndef SHARDLET_NODE_COLLECTION_SOURCE_H
 #define SHARDLET_NODE_COLLECTION_SOURCE_H
 

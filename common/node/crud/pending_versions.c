@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/fast_hash.h"
 #include "common/base/id_set.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/net/loop/work.h"
@@ -13,7 +14,6 @@
 
 enum {
   MAX_COPIES = 200, // a filter may have to be tested against all of them
-  MAX_COPY_BYTES = 4 << 20,
   MAX_HASHES = 100000,
   MAX_PATHS = 4,
   MAX_HASHED_BYTES = 4096, // of an embedded document
@@ -121,7 +121,8 @@ static bool is_excluded(struct pending_versions *p, const struct query *q) {
 
 void pending_add(struct pending_versions *p, const bson_t *doc) {
   if (p->hashing == HASHING_COMPLETE) add_hash(p, doc);
-  p->copies_incomplete |= p->n_copies == MAX_COPIES || arena_bytes(p->arena) + doc->len > MAX_COPY_BYTES;
+  p->copies_incomplete |=
+      p->n_copies == MAX_COPIES || arena_bytes(p->arena) + doc->len > (size_t)tunables.pending_copy_bytes;
   if (!p->copies_incomplete) p->copies[p->n_copies++] = doc_copy(p->arena, doc);
 }
 

@@ -15,6 +15,7 @@
 
 #include "common/base/fast_hash.h"
 #include "common/base/map.h"
+#include "common/base/tunables.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/key_fields.h"
@@ -31,7 +32,6 @@ enum {
   LISTED_BYTES = 512 << 10, // of each list of entries in the reply
   SHOWN_VALUE_BYTES = 1024, // of a key or an _id in such an entry
   CACHED_FROM_KEYS = 16,    // pass 4 remembers the keys of a document that has this many
-  CACHE_BYTES = 32 << 20,
 };
 
 struct checker {
@@ -260,7 +260,7 @@ static void clear_cache(struct checker *x) {
 // Without the cache, the keys of a document with a large array would be computed again for each of its rows.
 static void cache_keys(struct checker *x, const struct index *i, int64_t rid, const struct index_keys *keys) {
   if (keys->n < CACHED_FROM_KEYS) return;
-  if (arena_bytes(x->cache) > CACHE_BYTES) clear_cache(x);
+  if (arena_bytes(x->cache) > (size_t)tunables.validate_cache_bytes) clear_cache(x);
   struct row_hashes *h = arena_alloc(x->cache, sizeof *h + keys->n * sizeof *h->sorted);
   h->n = keys->n;
   for (size_t k = 0; k < keys->n; k++) h->sorted[k] = row_hash(i, keys->keys[k], rid);

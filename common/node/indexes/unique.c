@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/breath.h"
+#include "common/base/tunables.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
@@ -372,8 +373,6 @@ static enum step check_index(struct batch *b, struct arena *a, struct collection
   return STEP_DONE;
 }
 
-enum { KEPT_KEY_BYTES = 1 << 20 };
-
 enum step unique_check(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after, int64_t rid,
                        struct error *err) {
   enum step step = STEP_DONE;
@@ -387,7 +386,7 @@ enum step unique_check(struct batch *b, struct collection *c, const bson_t *befo
     if (!i->unique && !i->prepare_unique && (!after || !index_form_may_refuse(i->form, after))) continue;
     // Large keys are freed after each index, so that their memory does not add up.
     struct arena *own __attribute__((cleanup(arena_cleanup))) =
-        arena_bytes(b->scratch) > KEPT_KEY_BYTES ? arena_new() : NULL;
+        arena_bytes(b->scratch) > (size_t)tunables.unique_key_bytes ? arena_new() : NULL;
     step = check_index(b, own ? own : b->scratch, c, i, before, after, rid, err);
   }
   breath = (struct breath){0};

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/base/tunables.h"
 #include "common/bson/path.h"
 #include "common/net/loop/steps.h"
 #include "common/net/loop/work.h"
@@ -11,8 +12,7 @@
 #include "common/store/mvcc/view.h"
 #include "common/store/reads/scan_count.h"
 
-enum { PASSED_ROWS = 2048, ROWS_BEFORE_PASS = 1024 }; // see pass_rows()
-enum { STEP_ROWS = 15, BATCH_ROWS = 128 };            // see scan_further()
+enum { STEP_ROWS = 15, BATCH_ROWS = 128 }; // see scan_further()
 
 // A query for one _id needs no scan: the store finds it directly.
 static bool is_id_lookup(const struct plan *p) {
@@ -22,7 +22,7 @@ static bool is_id_lookup(const struct plan *p) {
 
 bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan *p, struct error *err) {
   *r = (struct plan_run){.x = x, .plan = p, .indexed = p->index_name || p->n_branches, .done = p->empty};
-  r->next_pass = ROWS_BEFORE_PASS;
+  r->next_pass = tunables.passed_rows / 2;
   if (p->empty || is_id_lookup(p)) return true;
   if (p->drawn) r->draws = draws_new(x->arena, x->collection);
   r->rows = plan_rows_open(x->arena, x->collection, x->view, p, x->query->sort_spec, err);
@@ -280,14 +280,14 @@ static void pass_rows(struct plan_run *r, const struct plan_row *at) {
   const struct plan *p = r->plan;
   bool only_counts = q->needs && bson_empty(q->needs) && !q->sort && !q->limit && !r->x->writes && !r->x->view;
   if (!only_counts || !p->covers_filter || p->n_branches || p->keys.value_fields || !plan_trusts(p, &at->at) ||
-      !scan_pass_rows(plan_rows_scan(r->rows), PASSED_ROWS)) {
-    r->next_pass = r->counters.matched + ROWS_BEFORE_PASS;
+      !scan_pass_rows(plan_rows_scan(r->rows), (int)tunables.passed_rows)) {
+    r->next_pass = r->counters.matched + tunables.passed_rows / 2;
     return;
   }
-  r->passed += PASSED_ROWS;
-  at->counters->rows += PASSED_ROWS;
-  r->counters.scanned_rows += PASSED_ROWS;
-  r->counters.matched += PASSED_ROWS;
+  r->passed += tunables.passed_rows;
+  at->counters->rows += tunables.passed_rows;
+  r->counters.scanned_rows += tunables.passed_rows;
+  r->counters.matched += tunables.passed_rows;
 }
 
 enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, struct exec_row *row,

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/tunables.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/query/index/index_form.h"
 #include "common/query/metadata.h"
@@ -15,7 +16,6 @@ static bool orders_series(const struct index *i, const char *meta_field) {
 }
 
 bool series_plan_consider(const struct planning *g, struct candidate *out) {
-  enum { MIN_MEASUREMENTS = 1000 }; // a shorter scan is not worth a trial
   const struct collection *c = g->collection;
   const struct query *q = g->query;
   struct time_series t;
@@ -25,7 +25,7 @@ bool series_plan_consider(const struct planning *g, struct candidate *out) {
     return false;
   for (size_t i = 0; i < c->n_files; i++) measurements += c->files[i]->count;
   const struct match *filter =
-      measurements < MIN_MEASUREMENTS ? NULL : match_part_inside(g->arena, q->match, t.meta_field);
+      measurements < tunables.series_plan_from ? NULL : match_part_inside(g->arena, q->match, t.meta_field);
   for (size_t i = 0; filter && i < c->n_indexes; i++) {
     if (!orders_series(c->indexes[i], t.meta_field) || !candidate_consider(g, c->indexes[i], true, 0, out)) continue;
     out->plan.series_filter = filter;

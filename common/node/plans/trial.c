@@ -1,11 +1,11 @@
 #include "common/node/plans/trial.h"
 
 #include "common/base/clock.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 
 enum {
-  MOST_ROWS = 101, // a first batch
-  MOST_KEPT_BYTES = 4 << 20,
+  MOST_ROWS = 101,        // a first batch
   LEAST_PATIENCE = 10000, // steps of each plan; between these, a third of the collection
   MOST_PATIENCE = 100000,
   FETCH_STEPS = 2, // the extra cost of a fetch, if the rival is a collection scan
@@ -41,8 +41,8 @@ static void keep(struct trial *t, struct entrant *e, const struct exec_row *row)
   struct arena *a = t->x->arena;
   t->kept_bytes += row->doc->len + sizeof(bson_t);
   e->kept = arena_grow(a, e->kept, e->n_kept, &e->room, sizeof *e->kept);
-  e->kept[e->n_kept++] =
-      (struct exec_row){t->kept_bytes <= MOST_KEPT_BYTES ? doc_copy(a, row->doc) : NULL, row->file, row->rid};
+  e->kept[e->n_kept++] = (struct exec_row){
+      t->kept_bytes <= (size_t)tunables.trial_kept_bytes ? doc_copy(a, row->doc) : NULL, row->file, row->rid};
 }
 
 static size_t useful_rows(const struct entrant *e) {

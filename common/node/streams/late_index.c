@@ -4,9 +4,8 @@
 #include <stdlib.h>
 
 #include "common/base/buf.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
-
-enum { BLOCK_ENTRIES = 1024 };
 
 struct late_index {
   struct node *node;
@@ -36,17 +35,21 @@ struct block {
   uint64_t number, earliest;
 };
 
+static uint64_t block_of(uint64_t index) {
+  return index / (uint64_t)tunables.late_block_entries;
+}
+
 static bool drop_if_cut(void *ctx, const void *key, size_t len, void *value) {
   struct late_index *x = ctx;
   const struct block *b = value;
   uint64_t first, last;
   repl_log_bounds(x->node->repl, &first, &last);
-  if (b->number < first / BLOCK_ENTRIES) free(map_remove(x->earliest, key, len));
+  if (b->number < block_of(first)) free(map_remove(x->earliest, key, len));
   return true;
 }
 
 static void note(struct late_index *x, uint64_t index, const bson_t *entry) {
-  uint64_t decided, number = index / BLOCK_ENTRIES;
+  uint64_t decided, number = block_of(index);
   if (!doc_timestamp(entry, "at", &decided)) return;
   struct block *b = map_get(x->earliest, &number, sizeof number);
   if (!b) {
@@ -77,9 +80,9 @@ bool late_index_end(struct operation *op, struct late_index *x, uint64_t from, u
   if (from < x->known_from && !repl_read_log(op, x->node->repl, from, note_older, x, err)) return false;
   if (from < x->known_from) x->known_from = from;
   *end = from;
-  for (uint64_t number = from / BLOCK_ENTRIES; number <= last / BLOCK_ENTRIES; number++) {
+  for (uint64_t number = block_of(from); number <= block_of(last); number++) {
     const struct block *b = map_get(x->earliest, &number, sizeof number);
-    if (b && b->earliest <= time) *end = (number + 1) * BLOCK_ENTRIES;
+    if (b && b->earliest <= time) *end = (number + 1) * (uint64_t)tunables.late_block_entries;
   }
   return true;
 }

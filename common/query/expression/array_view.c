@@ -3,13 +3,13 @@
 
 #include "common/base/arena_held.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/bson/compare.h"
 #include "common/bson/splice.h"
 #include "common/query/variables.h"
 
 enum {
-  MIN_BYTES = 128,            // a shorter array is walked faster than it is looked up
-  MAX_CACHED_BYTES = 8 << 20, // of the arrays in all caches that share their variables
+  MIN_BYTES = 128, // a shorter array is walked faster than it is looked up
   SAMPLE_BYTES = 32,
   WALKS_BEFORE_OFFSETS = 2,
   SCANS_BEFORE_HASHING = 3, // building the table costs several scans
@@ -65,7 +65,7 @@ static void count_memory(struct array_cache *cache) {
 static bool reserve(struct array_cache *cache, size_t bytes) {
   if (bytes <= cache->reserved) return true;
   size_t total = cache->vars->cached_array_bytes + bytes - cache->reserved;
-  if (total > MAX_CACHED_BYTES) return false;
+  if (total > (size_t)tunables.array_cache_bytes) return false;
   cache->vars->cached_array_bytes = total;
   cache->reserved = bytes;
   return true;

@@ -4,6 +4,7 @@
 // operators evaluate for every element is bounded by the array's length.
 #include <string.h>
 
+#include "common/base/tunables.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/type_names.h"
 
@@ -66,8 +67,6 @@ struct rounds {
   size_t array_bytes; // when the intermediate values were last freed
 };
 
-enum { ROUND_BYTES = 256 * 1024 };
-
 static struct rounds rounds_begin(struct evaluation *v) {
   struct rounds r = {v, v->scratch, v->produced, v->array_bytes};
   v->scratch = arena_new();
@@ -75,7 +74,7 @@ static struct rounds rounds_begin(struct evaluation *v) {
 }
 
 static bool rounds_are_much(const struct rounds *r, size_t kept) {
-  size_t limit = ROUND_BYTES + 4 * kept;
+  size_t limit = (size_t)tunables.loop_garbage_bytes + 4 * kept;
   return arena_bytes(r->v->scratch) + r->v->produced - r->produced > limit ||
          r->v->array_bytes - r->array_bytes > limit;
 }

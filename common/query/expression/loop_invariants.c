@@ -2,10 +2,9 @@
 // cannot fail. Its value is then kept until the outermost loop on which it does not depend has ended.
 #include "common/query/expression/loop_invariants.h"
 
+#include "common/base/tunables.h"
 #include "common/query/expression/array_view.h"
 #include "common/query/variables.h"
-
-enum { MAX_KEPT_BYTES = 16 << 20 }; // of the copies in one evaluation
 
 struct invariant {
   struct loop *loop;
@@ -40,7 +39,7 @@ static bool outlives_rounds(const struct evaluation *v, const bson_value_t *valu
 
 // Returns false if the copies already use too much memory.
 static bool copy_into(struct loop *loop, struct evaluation *v, bson_value_t *value) {
-  if (v->kept_bytes + expr_value_bytes(value) > MAX_KEPT_BYTES) return false;
+  if (v->kept_bytes + expr_value_bytes(value) > (size_t)tunables.loop_invariant_bytes) return false;
   if (!loop->copies) loop->copies = arena_new();
   *value = value_copy(loop->copies, value);
   v->kept_bytes += arena_bytes(loop->copies) - loop->copied_bytes;

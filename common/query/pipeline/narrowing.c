@@ -1,14 +1,13 @@
 // Reduces and restores the documents of a running pipeline. See narrowing.h.
 #include "common/query/pipeline/narrowing.h"
 
+#include "common/base/tunables.h"
 #include "common/bson/field_subset.h"
-
-enum { MIN_BYTES = 512 }; // a smaller document is cheaper to copy than to reduce
 
 const bson_t *narrowing_input(struct stage *s, const bson_t *doc) {
   struct stage_fields *f = &s->fields;
   f->original = NULL;
-  if (doc->len < MIN_BYTES) return doc;
+  if (doc->len < tunables.narrow_from_bytes) return doc;
   if (f->needed) return field_subset_copy(f->needed, s->scratch, doc);
   // The projections of the run must see a field that is too deep, so that they reject it.
   if (!f->depth_is_checked && !doc_nests_within(bson_get_data(doc), doc->len, DOC_MAX_RESULT_DEPTH)) return doc;
@@ -17,7 +16,9 @@ const bson_t *narrowing_input(struct stage *s, const bson_t *doc) {
 }
 
 const bson_t *narrowing_passed_on(struct stage *s, const bson_t *doc) {
-  return s->fields.passed_on && doc->len >= MIN_BYTES ? field_subset_copy(s->fields.passed_on, s->scratch, doc) : doc;
+  return s->fields.passed_on && doc->len >= tunables.narrow_from_bytes
+             ? field_subset_copy(s->fields.passed_on, s->scratch, doc)
+             : doc;
 }
 
 const bson_t *narrowing_restore(struct stage *s, const bson_t *doc) {

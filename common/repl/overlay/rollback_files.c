@@ -16,11 +16,12 @@
 #include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/base/map.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc_array.h"
 #include "common/repl/overlay/internal.h"
 #include "common/store/change_reader.h"
 
-enum { MAX_LISTED_FILES = 100, WRITE_BYTES = 256 << 10 };
+enum { MAX_LISTED_FILES = 100 };
 
 struct lost_collection {
   const char *ns;
@@ -112,7 +113,7 @@ static bool write_document(void *output, const void *rid, size_t len, void *valu
   struct output *o = output;
   const bson_t *doc = value;
   buf_add(&o->unwritten, bson_get_data(doc), doc->len);
-  return o->unwritten.len < WRITE_BYTES || flush(o);
+  return o->unwritten.len < (size_t)tunables.rollback_write_bytes || flush(o);
 }
 
 static bool sync_and_close(int fd, bool ok) {

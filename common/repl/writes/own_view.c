@@ -11,9 +11,6 @@
 #include "common/store/change_reader.h"
 #include "common/store/mvcc/view.h"
 
-// Every applied entry can cause another build, which must therefore stay short.
-enum { MAX_BUILT_CHANGES = 2048 };
-
 struct own_view {
   struct arena *arena;
   struct write *write;
@@ -43,7 +40,7 @@ static bool add_document(struct own_view *v, const struct change *change) {
     doc = change->patch.data ? patched_version(v, c, change) : doc_copy(v->arena, &change->doc);
   if (!doc && change->kind != CHANGE_DELETE) return false;
   view_put_borrowed(v->view, c, change->file, change->rid, doc);
-  return ++v->changes <= MAX_BUILT_CHANGES && arena_bytes(v->arena) <= max_bytes();
+  return ++v->changes <= (size_t)tunables.own_view_changes && arena_bytes(v->arena) <= max_bytes();
 }
 
 static bool add_change(void *view, const struct change *change) {

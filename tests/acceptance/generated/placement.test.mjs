@@ -16,7 +16,8 @@ const HASHED_KEYS = [{ k: 1, j: 'hashed' }, { k: 1, j: 'hashed', m: 1 }, { k: 1,
 const VALUES = [-1n, 0n, 1n], HASH_STEP = 2n ** 62n;
 const DOCUMENTS = times(30, _id => ({ _id, k: _id % 5 - 2, j: _id % 3 - 1, m: _id % 2 }));
 
-const setParameter = { balancerRoundIntervalMs: 20, balancerMigrationsThrottlingMs: 0, orphanCleanupDelaySecs: 0, minSnapshotHistoryWindowInSeconds: 0 };
+const setParameter = { balancerRoundIntervalMs: 20, balancerMigrationsThrottlingMs: 0, orphanCleanupDelaySecs: 0, minSnapshotHistoryWindowInSeconds: 0,
+  internalCatalogBatchDocuments: 5, internalThreadedTableChunks: 2, internalCachedChunkRows: 2 };
 const cluster = await launchCluster({ shards: SHARDS.length, setParameter }), run = connect(`127.0.0.1:${cluster.port}`);
 after(() => cluster.stop());
 await run('admin', { balancerStop: 1 });

@@ -224,7 +224,8 @@ async function playLargeEvents(r, run, isSharded) {
 }
 
 // With these limits, small transactions span several log entries, and a stream reads the log in several steps.
-const setParameter = { transactionPartSizeBytes: 1024, internalStreamEvents: 4, internalStreamWindowEntries: 3 };
+const setParameter = { transactionPartSizeBytes: 1024, internalStreamEvents: 4, internalStreamWindowEntries: 3,
+  internalLateBlockEntries: 2, internalStreamTokenBytes: 200 };
 const topologies = await Promise.all([['a replica set', 0], ['a sharded cluster', 2]].map(async ([name, shards]) => {
   const cluster = await launchCluster({ shards, members: 1, setParameter }), run = connect(`127.0.0.1:${cluster.port}`);
   after(() => cluster.stop());

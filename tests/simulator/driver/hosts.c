@@ -6,7 +6,7 @@
 #include "tests/simulator/driver/driver.h"
 #include "tests/simulator/driver/rollbacks.h"
 
-enum { FIRST_PORT = 20000, MAX_ARGUMENTS = 200, LAST_LINES = 8, LINE_BYTES = 700 };
+enum { FIRST_PORT = 20000, MAX_ARGUMENTS = 300, LAST_LINES = 8, LINE_BYTES = 700 };
 
 struct proxies {
   struct machine *machines[MAX_DAEMONS];

@@ -6,6 +6,7 @@
 #include "common/base/map.h"
 #include "common/base/memory.h"
 #include "common/base/memory_shares.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc_array.h"
 #include "common/bson/elements.h"
 #include "common/bson/key.h"
@@ -15,9 +16,6 @@
 enum {
   FIRST_BATCH = 100,
   LARGEST_BATCH = 1600,
-  BATCH_BYTES = 4 * 1024 * 1024,
-  // Partners of a batch that are kept. With more of them each document asks for its own, which need not be kept.
-  PARTNER_BYTES = 32 * 1024 * 1024,
 };
 
 // --- values ---
@@ -237,7 +235,7 @@ static void begin_batch(struct join *j) {
 }
 
 static bool take_docs(struct join *j, struct error *err) {
-  for (size_t bytes = 0; j->n_docs < j->want && bytes < memory_for_batch(BATCH_BYTES);) {
+  for (size_t bytes = 0; j->n_docs < j->want && bytes < memory_for_batch((size_t)tunables.join_batch_bytes);) {
     const bson_t *doc;
     if (!stage_pull(j->stage, &doc, err)) return false;
     if (!doc) {
@@ -318,7 +316,7 @@ static bool take_partners(struct join *j, struct error *err) {
     size_t work = 20 + doc->len / 64;
     add_partner(j, doc);
     if (!budget_spend(pipeline_budget(j->stage->pipeline), work, err)) return false;
-    if (j->partner_bytes > memory_for_buffer(PARTNER_BYTES)) {
+    if (j->partner_bytes > memory_for_buffer((size_t)tunables.join_cache_bytes)) {
       j->apart = true;
       break;
     }

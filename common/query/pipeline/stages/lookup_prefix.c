@@ -2,6 +2,7 @@
 #include "common/query/pipeline/stages/lookup_prefix.h"
 
 #include "common/base/memory_shares.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc_array.h"
 #include "common/query/pipeline/dependencies.h"
 #include "common/query/pipeline/stages/foreign.h"
@@ -13,8 +14,6 @@
 enum {
   // The remaining stages run on the stack of the stages around them, so their total number is limited.
   MAX_STACKED_STAGES = PIPELINE_MAX_STAGES / 2,
-  // If a $limit can end the pipeline early, the cache may read only this many documents for each input document so far.
-  DOCUMENTS_PER_INPUT = 200,
   RETRY_FACTOR = 4,
 };
 
@@ -177,7 +176,7 @@ static bool fill(struct lookup_prefix *c, const struct pipeline *p, struct error
   }
   struct bson_array stages = prefix_stages(p, c->length);
   const bson_t *unlimited = doc_copy(c->arena, stages.bson);
-  int64_t limit = ends_early ? c->inputs * DOCUMENTS_PER_INPUT : INT64_MAX;
+  int64_t limit = ends_early ? c->inputs * tunables.lookup_ahead_documents : INT64_MAX;
   if (ends_early) bson_array_add(&stages, specification(p->arena, "$limit", value_int64(limit)));
   if (errors_abort) bson_array_add(&stages, size_guard(p->arena));
   struct error failure = {0};

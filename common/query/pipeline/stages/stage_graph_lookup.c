@@ -1,6 +1,7 @@
 // $graphLookup: the documents of another collection that can be reached from each document, breadth first.
 #include "common/base/map.h"
 #include "common/base/memory_shares.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
 #include "common/bson/key.h"
@@ -8,7 +9,7 @@
 #include "common/query/pipeline/stages/lookup_join.h"
 #include "common/query/type_names.h"
 
-enum { CACHE_BYTES = 32 << 20, CACHE_ENTRY_BYTES = 256 };
+enum { CACHE_ENTRY_BYTES = 256 };
 
 // The results of one query.
 struct cached {
@@ -180,7 +181,7 @@ static bool take_result(struct search *x, const bson_t *doc, int64_t depth, stru
 // Counts the bytes for the cache. Returns false if the cache is full, and it then stays as it is.
 static bool cache_admits(struct graph_lookup *g, size_t bytes) {
   g->cache_bytes += bytes + CACHE_ENTRY_BYTES;
-  return g->cache_bytes <= memory_for_buffer(CACHE_BYTES);
+  return g->cache_bytes <= memory_for_buffer((size_t)tunables.join_cache_bytes);
 }
 
 static bool run_query(struct search *x, const bson_t *stages, int64_t depth, struct error *err) {

@@ -10,6 +10,7 @@
 #include "common/base/fast_hash.h"
 #include "common/base/map.h"
 #include "common/base/memory_shares.h"
+#include "common/base/tunables.h"
 #include "common/bson/edit.h"
 #include "common/bson/field_subset.h"
 #include "common/bson/key.h"
@@ -20,7 +21,7 @@
 #include "common/query/spill/runs.h"
 #include "common/query/variables.h"
 
-enum { RECENT_BITS = 10, DOCUMENTS_BEFORE_RECENT = 64, MAX_RECENT_BYTES = 64 };
+enum { RECENT_BITS = 10, MAX_RECENT_BYTES = 64 };
 
 struct group_field {
   const char *name;
@@ -250,7 +251,7 @@ static struct group *group_for(struct stage *s, struct group_stage *g, const bso
   bson_value_t id;
   if (g->n && g->has_one_group) return g->groups[0]; // counts and totals need no key
   if (!evaluate_id(s, g->id, doc, &id, err)) return NULL;
-  if (++g->documents == DOCUMENTS_BEFORE_RECENT)
+  if (++g->documents == (size_t)tunables.recent_groups_from)
     g->recent = arena_zalloc(s->pipeline->arena, sizeof(struct group *) << RECENT_BITS);
   struct key bytes = bytes_of(&id);
   struct group *uncached = NULL, **slot = &uncached;
@@ -265,8 +266,8 @@ static struct group *group_for(struct stage *s, struct group_stage *g, const bso
 }
 
 static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
-  enum { MIN_BYTES = 1024, MAX_BYTES = 16 << 10 }; // a larger document mostly has large values, which are slow to copy
-  bool extracts = g->subset && doc->len >= MIN_BYTES && doc->len <= MAX_BYTES;
+  enum { MAX_BYTES = 16 << 10 }; // a larger document mostly has large values, which are slow to copy
+  bool extracts = g->subset && doc->len >= tunables.subset_from_bytes && doc->len <= MAX_BYTES;
   const bson_t *subset = extracts ? field_subset_copy(g->subset, s->scratch, doc) : doc;
   struct group *group = group_for(s, g, subset, err);
   if (!group) return false;

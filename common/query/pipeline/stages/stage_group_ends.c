@@ -4,10 +4,9 @@
 //
 // Letting more through is never wrong. So it works in rounds of bounded memory, each of which begins anew.
 #include "common/base/map.h"
+#include "common/base/tunables.h"
 #include "common/bson/key.h"
 #include "common/query/pipeline/pipeline_internal.h"
-
-enum { ROUND_BYTES = 8 << 20 };
 
 struct group_end {
   bson_value_t doc;
@@ -36,7 +35,7 @@ static bool parse_ends(struct stage_parser *p, struct stage *s, bool *added) {
 static bool read_round(struct stage *s, struct group_ends *g, struct map *latest, struct error *err) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   struct group_end **tail = &g->to_give;
-  for (size_t bytes = 0; bytes < ROUND_BYTES;) {
+  for (size_t bytes = 0; bytes < (size_t)tunables.group_round_bytes;) {
     const bson_t *doc;
     bson_value_t id;
     if (!stage_pull(s, &doc, err)) return false;

@@ -1,6 +1,7 @@
 // $lookup: an array of what another collection has for each document, by equal fields, by a pipeline, or by both.
 #include <string.h>
 
+#include "common/base/tunables.h"
 #include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
 #include "common/bson/splice.h"
@@ -12,7 +13,6 @@
 
 // What one document's results may take together; the documents of a reply have a limit of their own.
 enum { RESULT_MAX_BYTES = 100 * 1024 * 1024 };
-enum { KEPT_ARRAY_BYTES = 1 << 20 };
 
 struct let_variable {
   const char *name;
@@ -318,7 +318,7 @@ static bool next_lookup(struct stage *s, const bson_t **doc, struct error *err) 
     }
     bson_array_add(&list, result);
   }
-  if (l->kept.whole && !l->kept.array && list.bson->len <= KEPT_ARRAY_BYTES)
+  if (l->kept.whole && !l->kept.array && list.bson->len <= tunables.lookup_array_bytes)
     l->kept.array = doc_copy(l->kept.arena, list.bson);
   bson_value_t v = value_array(l->kept.array ? l->kept.array : list.bson);
   *doc = doc_with_path(s->scratch, l->doc, l->as, &v);

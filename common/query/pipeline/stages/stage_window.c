@@ -2,6 +2,7 @@
 // time. What is partitioned by is a field of its own meanwhile, unless it is a field of the document.
 #include <string.h>
 
+#include "common/base/tunables.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
@@ -257,12 +258,11 @@ static bool read_partition(struct stage *s, struct window_stage *w, struct error
 // Returns the document with the results of row `at`. Returns NULL if it may be too deep, or if several results are
 // large, because each result copies the earlier ones.
 static const bson_t *with_results(const struct stage *s, const bson_t *doc, size_t at) {
-  enum { MAX_COPIED_BYTES = 64 << 10, MIN_HIDDEN_BYTES = 256 };
   const struct window_stage *w = s->state;
-  bool hides = doc->len >= MIN_HIDDEN_BYTES; // restoring the hidden fields copies the results again
+  bool hides = doc->len >= tunables.window_hide_from_bytes; // restoring the hidden fields copies the results again
   const bson_t *with = hides ? field_subset_hide_others(w->names, s->scratch, doc) : doc;
   for (size_t i = 0; i < w->n_outputs; i++) {
-    if (i && with->len > MAX_COPIED_BYTES) return NULL;
+    if (i && with->len > tunables.window_copy_bytes) return NULL;
     bson_value_t v = column_at(w->outputs[i].results, at);
     with = doc_with_path(s->scratch, with, w->outputs[i].path, &v);
   }

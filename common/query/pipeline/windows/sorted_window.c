@@ -5,11 +5,10 @@
 
 #include "common/base/invariant.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc_array.h"
 #include "common/bson/key.h"
 #include "common/query/pipeline/accumulators/quantiles.h"
-
-enum { MAX_BYTES = 16 << 20 }; // of the entries, which cannot spill to disk
 
 // LEAST and GREATEST order by the accumulator's sortBy, or by its input if it has none.
 enum kind { LEAST, GREATEST, DISTINCT, QUANTILES };
@@ -93,7 +92,7 @@ static void remove_oldest(struct sorted_window *s) {
 // Adds an entry with the key in s->key. Returns false if it does not fit.
 static bool insert(struct sorted_window *s, size_t row, double number) {
   s->bytes += sizeof(struct entry) + s->key.len;
-  if (s->bytes > MAX_BYTES) return false;
+  if (s->bytes > (size_t)tunables.sorted_window_bytes) return false;
   struct entry *e = memory_resize(NULL, sizeof *e + s->key.len);
   *e = (struct entry){.row = row, .length = s->key.len, .number = number};
   if (e->length) memcpy(e->key, s->key.data, e->length);
