@@ -1,5 +1,5 @@
 // `make bench-mongodb`: runs the same workloads on shardlet and on MongoDB in turn, through the official Node.js driver.
-// tests/bench/README.md describes the method and the variables.
+// deploy/docs/reference/benchmarks.md describes the method and the variables.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
