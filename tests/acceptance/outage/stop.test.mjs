@@ -38,6 +38,22 @@ describe('the real stop of --outage', { concurrency: 5 }, () => {
     assert.match(output, /The find on shop\.jobs .*also ended in the control run/);
   });
 
+  // The job ends at its first error. If it is finite, it ends at the same age in the control run.
+  const endingJob = isFinite => `
+    const start = Date.now(), limit = ${isFinite} && fs.existsSync('age') ? Number(fs.readFileSync('age')) : Infinity;
+    while (Date.now() - start < limit && await db.collection('jobs').findOne().then(() => true, log)) await sleep(50);
+    fs.writeFileSync('age', String(Date.now() - start));`;
+
+  for (const [subject, lines, code, text] of [
+    ['a finite job', [heartbeat, endingJob(true)], 0, /also recovered from a real stop[^]*also ended in the control run, so outage 1/],
+    ['an endless job', [heartbeat, endingJob(false)], 1, /It continued in the control run[^]*This was outage 1/],
+    ['a finite service', [endingJob(true), 'process.exit(0);'], 2, /It also exited in the control run/],
+  ]) {
+    test(`the control run judges ${subject} that ends during the injected errors`, async () => {
+      assert.match((await begin(lines, ['--recoveryTime=10s'], { stops }).expect(code)).output, text);
+    });
+  }
+
   for (const topology of [['--members=3'], ['--shards=1', '--routers=2']]) {
     test(`a correct service loses every server, and finds its data again with ${topology.join(' ')}`, async () => {
       const { output, errors } = await begin([worker('log(e)')], [...topology, ...patient], { stops }).expect(0);

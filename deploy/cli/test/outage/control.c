@@ -9,13 +9,23 @@ static int64_t tolerance_ms(const struct outage_history *h) {
   return h->times.window_ms / WINDOW_PARTS;
 }
 
-// Returns the greatest age at which the work can have reached a limit without sending another request. The longest
-// pause before the stop includes the work's back-off after an error.
-static int64_t latest_end_ms(const struct outage_history *h, const struct work *w) {
+static int64_t longest_pause_ms(const struct work *w, int64_t until_ms) {
   int64_t pause_ms = 0;
-  for (size_t i = 1; i < w->n_events && w->events[i].at_ms <= h->stop.began_ms; i++)
+  for (size_t i = 1; i < w->n_events && w->events[i].at_ms <= until_ms; i++)
     pause_ms = MAX(pause_ms, w->events[i].at_ms - w->events[i - 1].at_ms);
-  return MAX(work_last_event(w)->at_ms, h->stop.ended_ms) + pause_ms + tolerance_ms(h) - w->events[0].at_ms;
+  return pause_ms;
+}
+
+// Returns the greatest age at which the work can have reached a limit without sending another request. Work that has
+// not succeeded after the outage may have backed off for the whole recovery time, and noticed its limit only then.
+static int64_t latest_end_ms(const struct outage_history *h, const struct work *w, size_t outage) {
+  bool is_stop = outage == outage_number_of_stop(h);
+  int64_t began_ms = is_stop ? h->stop.began_ms : h->rounds[outage - 1].began_ms;
+  int64_t ended_ms = is_stop ? h->stop.ended_ms : began_ms + h->times.outage_ms;
+  const struct work_event *last = work_last_event(w);
+  bool has_resumed = is_stop && !last->code && last->at_ms > began_ms + h->times.stop_ms;
+  int64_t pause_ms = MAX(longest_pause_ms(w, began_ms), has_resumed ? 0 : h->times.recovery_ms);
+  return MAX(last->at_ms, ended_ms) + pause_ms - w->events[0].at_ms;
 }
 
 static const struct work *find_work(const struct outage_history *h, int64_t id) {
@@ -31,18 +41,24 @@ static enum control_result await_start(const struct outage_history *h, int64_t a
   return is_overdue || c->exited_ms ? CONTROL_DIFFERS : CONTROL_PENDING;
 }
 
-enum control_result control_judge_work(const struct outage_history *h, const struct work *w) {
+enum control_result control_judge_work(const struct outage_history *h, const struct work *w, size_t outage) {
   const struct outage_history *c = h->control;
   if (!c) return CONTROL_PENDING;
   const struct work *repeated = find_work(c, w->id);
   if (!repeated) return await_start(h, w->events[0].at_ms);
   const struct work_event *first = repeated->events, *last = work_last_event(repeated);
-  int64_t limit_ms = first->at_ms + latest_end_ms(h, w);
+  int64_t end_ms = first->at_ms + latest_end_ms(h, w, outage), limit_ms = end_ms + tolerance_ms(h);
   if (last->at_ms > limit_ms) return CONTROL_CONTINUES;
-  if (c->exited_ms) return CONTROL_DIFFERS;
-  if (c->now_ms < limit_ms + h->times.window_ms) return CONTROL_PENDING;
-  // Work that fails or ends at once has met something that the first run has left behind, such as a lock.
-  return last->code || last->at_ms - first->at_ms < tolerance_ms(h) ? CONTROL_DIFFERS : CONTROL_ENDS;
+  if (c->now_ms < limit_ms + h->times.window_ms) {
+    if (!c->exited_ms) return CONTROL_PENDING;
+    // If the service exits as soon as this work is done, it should also have exited in the first run.
+    bool has_missed_exit = !h->exited_ms && c->exited_ms < MIN(end_ms, last->at_ms + h->times.window_ms);
+    if (c->exit_code || has_missed_exit) return CONTROL_DIFFERS;
+  }
+  // Work that fails or ends at once has met something that the first run has left behind, such as a lock. The last
+  // request of a cursor can also fail because the service closes that cursor.
+  bool has_failed = last->code && !w->is_cursor;
+  return has_failed || last->at_ms - first->at_ms < tolerance_ms(h) ? CONTROL_DIFFERS : CONTROL_ENDS;
 }
 
 enum control_result control_judge_exit(const struct outage_history *h) {
@@ -50,6 +66,7 @@ enum control_result control_judge_exit(const struct outage_history *h) {
   if (!c) return CONTROL_PENDING;
   if (!c->connected_ms) return await_start(h, h->connected_ms);
   int64_t age_ms = c->now_ms - c->connected_ms;
-  if (c->exited_ms) return c->exit_code || age_ms < tolerance_ms(h) ? CONTROL_DIFFERS : CONTROL_ENDS;
-  return age_ms > h->exited_ms - h->connected_ms + tolerance_ms(h) ? CONTROL_CONTINUES : CONTROL_PENDING;
+  if (age_ms > h->exited_ms - h->connected_ms + tolerance_ms(h)) return CONTROL_CONTINUES;
+  if (!c->exited_ms) return CONTROL_PENDING;
+  return c->exit_code || age_ms < tolerance_ms(h) ? CONTROL_DIFFERS : CONTROL_ENDS;
 }

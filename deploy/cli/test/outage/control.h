@@ -1,5 +1,5 @@
 // Compares a run with its control run, in which the service meets no outage. The requests of a single run cannot show
-// whether the real stop has ended some work, or whether that work has reached its own limit. These functions are pure.
+// whether an outage has ended some work, or whether that work has reached its own limit. These functions are pure.
 #ifndef SHARDLET_CLI_TEST_OUTAGE_CONTROL_H
 #define SHARDLET_CLI_TEST_OUTAGE_CONTROL_H
 
@@ -13,8 +13,8 @@ enum control_result {
   CONTROL_DIFFERS,   // the control run has not repeated the first run, so it proves nothing
 };
 
-// Judges the end of `w`, which is one of the works of `h`. The real stop of `h` must have ended.
-enum control_result control_judge_work(const struct outage_history *h, const struct work *w);
+// Judges the end of `w`, which is one of the works of `h`, at the outage with that number. The outage must have ended.
+enum control_result control_judge_work(const struct outage_history *h, const struct work *w, size_t outage);
 // Judges the exit of the service of `h`, whose exit code must be 0.
 enum control_result control_judge_exit(const struct outage_history *h);
 

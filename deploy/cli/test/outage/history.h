@@ -12,9 +12,9 @@ struct outage_times {
   int64_t learning_ms; // the longest search for regular work
   int64_t aim_ms;      // a kind that sends nothing for this time gets no outage
   int64_t outage_ms;
-  int64_t stop_ms;    // 0 if the run has no real stop
+  int64_t stop_ms;    // 0 if the run has neither a real stop nor a control run
   int64_t spacing_ms; // work has returned after two successes that are this far apart
-  int64_t lasting_ms; // work that ends within this time after the stop needs a control run
+  int64_t lasting_ms; // work that ends within this time after an outage needs a control run
   int64_t recovery_ms;
   int64_t check_period_ms, check_limit_ms;
 };
@@ -74,6 +74,16 @@ struct outage_history {
 
 static inline const struct work_event *work_last_event(const struct work *w) {
   return &w->events[w->n_events - 1];
+}
+
+// Returns the number of the real stop. The outages are numbered from 1, and the rounds come first.
+static inline size_t outage_number_of_stop(const struct outage_history *h) {
+  return h->n_rounds + 1;
+}
+
+// Returns true if the run has finished waiting for the recovery from an outage, and has moved on to another outage.
+static inline bool outage_is_past(const struct outage_history *h, size_t number) {
+  return number < (h->stop.planned_ms ? outage_number_of_stop(h) : h->n_rounds);
 }
 
 #endif

@@ -60,13 +60,24 @@ static void add_regular_work(struct writer *x) {
   if (listed < n) buf_printf(&x->out, "  and %zu more\n", n - listed);
 }
 
+// Names the work that has ended at the last round, because its verdict comes only at the end of the run.
+static void add_postponed_work(struct writer *x) {
+  for (size_t i = 0, listed = 0; i < x->h->n_works; i++)
+    if (x->d->results[i].is_suspect && x->d->results[i].outage == x->h->n_rounds && listed++ < MAX_LISTED)
+      buf_printf(&x->out, "shardlet: the %s has not returned. The test continues with the other work.\n",
+                 x->h->works[i].name);
+}
+
 static void add_suspects(struct writer *x) {
+  static const char introduction[] = "shardlet: a control run without outages will show whether";
   size_t listed = 0;
-  buf_printf(&x->out, "shardlet: a control run without outages will show whether %s\n",
-             x->h->exited_ms ? "the service has exited by design." : "this work has ended by design:");
-  for (size_t i = 0; i < x->h->n_works; i++)
-    if (x->d->results[i].control == CONTROL_PENDING && listed++ < MAX_LISTED)
-      buf_printf(&x->out, "  %s%s\n", x->h->works[i].name, source_of(x, &x->h->works[i]));
+  if (x->d->exit_control == CONTROL_PENDING)
+    buf_printf(&x->out, "%s the service has exited by design.\n", introduction);
+  for (size_t i = 0; i < x->h->n_works; i++) {
+    if (x->d->results[i].control != CONTROL_PENDING) continue;
+    if (!listed) buf_printf(&x->out, "%s this work has ended by design:\n", introduction);
+    if (listed++ < MAX_LISTED) buf_printf(&x->out, "  %s%s\n", x->h->works[i].name, source_of(x, &x->h->works[i]));
+  }
   if (listed > MAX_LISTED) buf_printf(&x->out, "  and %zu more\n", listed - MAX_LISTED);
 }
 
@@ -85,6 +96,8 @@ const char *outage_progress_text(struct arena *a, const struct outage_history *h
   } else if (d->step == STEP_ORDER && !last->began_ms) {
     buf_printf(&x.out, "shardlet: the %s sent nothing for %s, so it gets no outage.\n", h->works[last->work].name,
                seconds(&x, t->aim_ms));
+  } else if (d->step == STEP_ORDER || d->step == STEP_PLAN_STOP) {
+    add_postponed_work(&x);
   } else if (d->step == STEP_OUTAGE) {
     buf_printf(&x.out, "shardlet: outage %zu of %zu begins at the %s, and lasts %s.\n", h->n_rounds,
                MIN(d->n_regular, (size_t)MAX_OUTAGES), last_target(h)->name, seconds(&x, t->outage_ms));
@@ -101,12 +114,16 @@ const char *outage_progress_text(struct arena *a, const struct outage_history *h
 
 // --- the fates of the work ---
 
-static void add_stopped_work(struct writer *x) {
+static const char *outage_name(const struct writer *x, size_t outage) {
+  return outage == outage_number_of_stop(x->h) ? "the real stop" : arena_printf(x->arena, "outage %zu", outage);
+}
+
+static void add_stopped_work(struct writer *x, size_t outage) {
   for (size_t i = 0; i < x->h->n_works; i++) {
     const struct work *w = &x->h->works[i];
     int32_t code = x->d->results[i].last_code;
     char name[24];
-    if (x->d->results[i].fate != FATE_STOPPED) continue;
+    if (x->d->results[i].fate != FATE_STOPPED || x->d->results[i].outage != outage) continue;
     buf_printf(&x->out, "  - Its %s %s%s.\n", w->name, w->is_cursor ? "was not reopened" : "has stopped",
                source_of(x, w));
     if (!code && work_last_event(w)->at_ms > x->h->stop.began_ms + x->h->times.stop_ms)
@@ -142,8 +159,8 @@ static void add_other_work(struct writer *x, const char *indent) {
     if (r->fate == FATE_RETURNED && returned++ < MAX_LISTED)
       buf_printf(&x->out, "%sThe %s returned within %s.\n", indent, w->name, seconds(x, r->return_ms + 499));
     if (r->fate == FATE_FINISHED && r->control == CONTROL_ENDS)
-      buf_printf(&x->out, "%sThe %s%s also ended in the control run, so the real stop has not tested it.\n", indent,
-                 w->name, source_of(x, w));
+      buf_printf(&x->out, "%sThe %s%s also ended in the control run, so %s has not tested it.\n", indent, w->name,
+                 source_of(x, w), outage_name(x, r->outage));
     else if (r->fate == FATE_FINISHED)
       buf_printf(&x->out, "%sThe %s%s did not return. Its last request succeeded, so it may have finished.\n", indent,
                  w->name, source_of(x, w));
@@ -224,26 +241,51 @@ static void add_recovery(struct writer *x) {
              x->h->has_check ? "" : " If it needs requests, add --check COMMAND.");
 }
 
-// Names the outage after which the service failed.
-static void add_last_outage(struct writer *x) {
+static bool has_broken_check(const struct writer *x, size_t outage) {
+  return x->d->check_fails && outage == (x->h->stop.began_ms ? outage_number_of_stop(x->h) : x->h->n_rounds);
+}
+
+// Returns the number of the next outage after `previous` from which the service has not recovered in time, or 0.
+static size_t next_failed_outage(const struct writer *x, size_t previous) {
+  for (size_t outage = previous + 1; outage <= outage_number_of_stop(x->h); outage++) {
+    if (x->h->exited_ms && !outage_is_past(x->h, outage)) break; // the exit has cut the recovery short
+    if (has_broken_check(x, outage)) return outage;
+    for (size_t i = 0; i < x->h->n_works; i++)
+      if (x->d->results[i].fate == FATE_STOPPED && x->d->results[i].outage == outage) return outage;
+  }
+  return 0;
+}
+
+static void add_damage(struct writer *x, size_t outage, const char *check_failure) {
+  add_stopped_work(x, outage);
+  if (has_broken_check(x, outage)) buf_printf(&x->out, "  - The check keeps failing.\n%s", check_failure);
+}
+
+static void add_further_failures(struct writer *x, size_t previous, const char *check_failure) {
+  for (size_t outage = previous; (outage = next_failed_outage(x, outage));) {
+    buf_printf(&x->out, "The service also did not recover from %s:\n", outage_name(x, outage));
+    add_damage(x, outage, check_failure);
+  }
+}
+
+static void add_failure(struct writer *x, const char *check_failure) {
   const struct outage_history *h = x->h;
-  if (h->stop.began_ms)
+  int64_t recovery_ms = h->times.recovery_ms;
+  size_t first = next_failed_outage(x, 0);
+  INVARIANT(first > 0);
+  bool is_stop = first == outage_number_of_stop(h);
+  buf_printf(&x->out, "The service %sdid not recover. %s after the %s:\n", h->exited_ms ? "" : "runs, but it ",
+             seconds(x, recovery_ms), is_stop ? "real stop" : "outage");
+  add_damage(x, first, check_failure);
+  add_other_work(x, "");
+  if (is_stop)
     buf_printf(&x->out,
                "The service had survived the injected errors. In the real stop, its driver found no server for %s.\n",
                seconds(x, h->times.stop_ms));
   else
-    buf_printf(&x->out, "This was outage %zu, whose injected errors began at the %s.\n", last_round(h),
-               last_target(h)->name);
-}
-
-static void add_failure(struct writer *x, const char *check_failure) {
-  int64_t recovery_ms = x->h->times.recovery_ms;
-  buf_printf(&x->out, "The service runs, but it did not recover. %s after the %s:\n", seconds(x, recovery_ms),
-             x->h->stop.began_ms ? "real stop" : "outage");
-  add_stopped_work(x);
-  if (x->d->check_fails) buf_printf(&x->out, "  - The check keeps failing.\n%s", check_failure);
-  add_other_work(x, "");
-  add_last_outage(x);
+    buf_printf(&x->out, "This was outage %zu, whose injected errors began at the %s.\n", first,
+               h->works[h->rounds[first - 1].work].name);
+  add_further_failures(x, first, check_failure);
   add_failed_resumption(x);
   buf_printf(
       &x->out,
@@ -320,6 +362,7 @@ const char *outage_verdict_text(struct arena *a, const struct outage_history *h,
                                                       : "Its work had not returned");
     buf_printf(&x.out, "That is acceptable only if a supervisor restarts it. An error listener that only logs would\n"
                        "turn the exit into a silent failure, so repeat this test after a fix.\n");
+    add_further_failures(&x, 0, check_failure);
   } else {
     add_unproven(&x, check_failure);
   }

@@ -146,19 +146,24 @@ static void judge_work(const struct outage_history *h, struct outage_decision *d
     r->fate = FATE_REPLACED;
   else
     r->fate = r->last_code ? FATE_STOPPED : FATE_FINISHED;
+  // Work that keeps failing, or that returns too late, has not reached a limit of its own.
+  bool has_ended = index_after(w, MIN(at_ms, end_ms + h->times.lasting_ms)) == index_after(w, h->now_ms);
+  r->is_suspect = h->times.stop_ms && r->fate == FATE_STOPPED && has_ended;
 }
 
 // The work that the last outage has met.
 struct recovery {
   int64_t end_ms;
   bool is_missing, has_stopped;
+  bool has_failed;   // work has stopped, and no control run could excuse it
   bool is_returning; // missing work has just succeeded once
 };
 
-static void note_missing(const struct outage_history *h, const struct work *w, enum work_fate fate, int64_t at_ms,
-                         struct recovery *r) {
+static void note_missing(const struct outage_history *h, const struct work *w, const struct work_result *result,
+                         int64_t at_ms, struct recovery *r) {
   r->is_missing = true;
-  r->has_stopped |= fate == FATE_STOPPED;
+  r->has_stopped |= result->fate == FATE_STOPPED;
+  r->has_failed |= result->fate == FATE_STOPPED && !result->is_suspect;
   r->is_returning |= first_success(w, MAX(r->end_ms, at_ms - h->times.window_ms / WINDOW_PARTS), at_ms) != 0;
 }
 
@@ -190,16 +195,19 @@ static struct recovery judge_rounds(const struct outage_history *h, struct outag
     last = (struct recovery){.end_ms = round->began_ms + h->times.outage_ms};
     for (size_t i = 0; i < h->n_works; i++) {
       const struct work *w = &h->works[i];
-      if (!d->results[i].is_regular || (previous_end_ms && !has_returned(h, w, previous_end_ms, round->began_ms)))
-        continue;
+      struct work_result *r = &d->results[i];
+      if (!r->is_regular || r->fate == FATE_STOPPED) continue;
+      if (previous_end_ms && !has_returned(h, w, previous_end_ms, round->began_ms)) continue;
+      r->outage = n + 1;
       judge_work(h, d, i, last.end_ms, at_ms);
-      if (d->results[i].fate != FATE_RETURNED) note_missing(h, w, d->results[i].fate, at_ms, &last);
+      if (r->fate != FATE_RETURNED) note_missing(h, w, r, at_ms, &last);
     }
   }
   return last;
 }
 
-// Returns STEP_ORDER if the outage is over without a failure.
+// Returns STEP_ORDER if the outage is over without a certain failure. Suspect work does not end the run, because
+// the other work must still be tested if the control run excuses it.
 static enum outage_step recover(const struct outage_history *h, const struct recovery *r, struct outage_decision *d) {
   const struct outage_times *t = &h->times;
   int64_t deadline_ms = r->end_ms + t->recovery_ms;
@@ -212,7 +220,7 @@ static enum outage_step recover(const struct outage_history *h, const struct rec
   if (is_pending && h->now_ms < deadline_ms + t->check_limit_ms + CHECKS_IN_A_ROW * t->check_period_ms)
     return STEP_RECOVERING;
   d->check_fails = check_fails;
-  return r->has_stopped || check_fails ? VERDICT_NOT_RECOVERED : STEP_ORDER;
+  return r->has_failed || check_fails ? VERDICT_NOT_RECOVERED : STEP_ORDER;
 }
 
 // --- the real stop ---
@@ -282,6 +290,7 @@ static bool has_lasted(const struct outage_history *h, const struct work *w, con
 static void judge_stopped_work(const struct outage_history *h, const struct work *w, struct work_result *r,
                                struct recovery *recovery) {
   int64_t restart_ms = h->stop.began_ms + h->times.stop_ms, now_ms = h->now_ms;
+  r->outage = outage_number_of_stop(h);
   r->last_code = 0;
   r->failed_to_resume = false;
   if (outlasts_backlog(h, w, r, restart_ms) &&
@@ -303,7 +312,7 @@ static void judge_stopped_work(const struct outage_history *h, const struct work
   if (r->fate == FATE_RETURNED && has_lasted(h, w, r)) return;
   // Work that still sends failing requests has not ended.
   r->is_suspect = !r->last_code || work_last_event(w)->at_ms <= lasting_end_ms(h);
-  note_missing(h, w, r->fate, now_ms, recovery);
+  note_missing(h, w, r, now_ms, recovery);
   // A short --recoveryTime must not deny returned work the time to last.
   recovery->is_returning |= r->fate == FATE_RETURNED && now_ms < lasting_end_ms(h) + h->times.window_ms / WINDOW_PARTS;
 }
@@ -316,29 +325,13 @@ static struct recovery judge_stop(const struct outage_history *h, struct outage_
   return recovery;
 }
 
-// Corrects the fates of the suspect work by the control run, and returns the resulting step.
-static enum outage_step confirm_fates(const struct outage_history *h, struct outage_decision *d) {
-  bool is_pending = false, has_stopped = false;
-  for (size_t i = 0; i < h->n_works; i++) {
-    struct work_result *r = &d->results[i];
-    if (r->is_suspect) r->control = control_judge_work(h, &h->works[i]);
-    if (r->control == CONTROL_CONTINUES) r->fate = FATE_STOPPED;
-    if (r->control == CONTROL_ENDS && r->fate == FATE_STOPPED) r->fate = FATE_FINISHED;
-    is_pending |= r->control == CONTROL_PENDING;
-    has_stopped |= r->fate == FATE_STOPPED;
-  }
-  if (is_pending) return STEP_CONTROL;
-  if (has_stopped) return VERDICT_NOT_RECOVERED;
-  return any_work_continues(h, d) ? VERDICT_RECOVERED : UNPROVEN_NO_RETURN;
-}
-
 static enum outage_step step_of_stop(const struct outage_history *h, const struct recovery *r,
                                      struct outage_decision *d) {
   if (!h->stop.began_ms) return settle(h, d);
   if (!h->stop.ended_ms) return h->now_ms < h->stop.began_ms + h->times.stop_ms ? STEP_STOPPED : STEP_REVIVE;
   enum outage_step step = recover(h, r, d);
-  bool is_over = step == STEP_ORDER || step == VERDICT_NOT_RECOVERED;
-  return is_over && !d->check_fails ? confirm_fates(h, d) : step;
+  if (step != STEP_ORDER) return step;
+  return any_work_continues(h, d) ? VERDICT_RECOVERED : UNPROVEN_NO_RETURN;
 }
 
 // --- the start and the background ---
@@ -383,13 +376,13 @@ static enum outage_step step_of_exit(const struct outage_history *h, const struc
   if (!d->n_outages) return UNPROVEN_EARLY_EXIT;
   if (h->exit_code) return VERDICT_EXITED;
   bool was_interrupted = h->exited_ms < r->end_ms || r->has_stopped;
-  if (h->stop.began_ms) d->exit_control = control_judge_exit(h);
+  if (h->times.stop_ms) d->exit_control = control_judge_exit(h);
   switch (d->exit_control) {
   case CONTROL_PENDING: return STEP_CONTROL;
   case CONTROL_CONTINUES: return VERDICT_EXITED;
   case CONTROL_ENDS:
-    return !was_interrupted && any_work_continues(h, d) && check_passes(h, r->end_ms) ? VERDICT_RECOVERED
-                                                                                      : UNPROVEN_CLEAN_EXIT;
+    if (!h->stop.began_ms || was_interrupted) return UNPROVEN_CLEAN_EXIT;
+    return any_work_continues(h, d) && check_passes(h, r->end_ms) ? VERDICT_RECOVERED : UNPROVEN_CLEAN_EXIT;
   default: return was_interrupted ? VERDICT_EXITED : UNPROVEN_CLEAN_EXIT;
   }
 }
@@ -405,11 +398,29 @@ static enum outage_step step_of(const struct outage_history *h, struct outage_de
   return h->now_ms < last->ordered_ms + h->times.aim_ms + ORDER_MARGIN_MS ? STEP_AIMING : STEP_ORDER;
 }
 
+// Corrects the fates of the suspect work by the control run, and returns the resulting step. If the service has exited
+// or the check fails, that already decides the last outage.
+static enum outage_step confirm_fates(const struct outage_history *h, struct outage_decision *d) {
+  bool is_pending = d->step == STEP_CONTROL, has_stopped = false;
+  for (size_t i = 0; i < h->n_works; i++) {
+    struct work_result *r = &d->results[i];
+    if ((h->exited_ms || d->check_fails) && !outage_is_past(h, r->outage)) continue;
+    if (r->is_suspect) r->control = control_judge_work(h, &h->works[i], r->outage);
+    if (r->control == CONTROL_CONTINUES) r->fate = FATE_STOPPED;
+    if (r->control == CONTROL_ENDS && r->fate == FATE_STOPPED) r->fate = FATE_FINISHED;
+    is_pending |= r->control == CONTROL_PENDING;
+    has_stopped |= r->fate == FATE_STOPPED;
+  }
+  if (is_pending) return STEP_CONTROL;
+  return has_stopped && d->step != VERDICT_EXITED ? VERDICT_NOT_RECOVERED : d->step;
+}
+
 struct outage_decision outage_decide(struct arena *a, const struct outage_history *h) {
   struct outage_decision d = {.results = arena_zalloc(a, (h->n_works + 1) * sizeof *d.results)};
   find_regular_work(h, h->n_rounds ? h->rounds[0].ordered_ms : h->now_ms, &d);
   d.step = step_of(h, &d);
   if (d.step == STEP_ORDER) d.step = next_round(h, &d);
+  if (d.step == STEP_CONTROL || outage_step_is_final(d.step)) d.step = confirm_fates(h, &d);
   return d;
 }
 

@@ -21,7 +21,7 @@ enum outage_step {
   // The remaining values end the run.
   VERDICT_RECOVERED,
   VERDICT_NOT_RECOVERED, // work has stopped, or the check keeps failing
-  VERDICT_EXITED,        // with an error after an outage had begun, or with 0 while its work was interrupted
+  VERDICT_EXITED,        // with an error after an outage had begun, or with 0 because of an outage
   // These results prove nothing.
   UNPROVEN_NO_CONNECTION,
   UNPROVEN_NO_PASSED_CHECK,
@@ -46,11 +46,12 @@ struct work_result {
   bool was_aimed_at, began_outage;
   int64_t period_ms; // the longest time between two successes in the last window of the learning
   enum work_fate fate;
+  size_t outage;         // the number of the outage to which the fate refers
   int64_t return_ms;     // the longest time from the end of an outage to the first success
   int32_t last_code;     // for FATE_STOPPED; 0 if no daemon has seen the work fail
   bool failed_to_resume; // for FATE_STOPPED; the last request was a resumption that met an injected error
   size_t replacement;    // for FATE_REPLACED; an index into the history's works
-  bool is_suspect;       // it has not lasted after the real stop, so a control run may correct its fate
+  bool is_suspect;       // it has ended at that outage, so a control run may correct its fate
   enum control_result control;
 };
 
@@ -60,7 +61,7 @@ struct outage_decision {
   struct work_result *results;      // one for each of the history's works
   size_t n_regular, n_outages;      // n_outages counts the rounds whose errors have begun
   bool check_fails;                 // for VERDICT_NOT_RECOVERED
-  enum control_result exit_control; // for an exit with 0 after the real stop has begun
+  enum control_result exit_control; // for an exit with 0 after an outage has begun
 };
 
 // Allocates the results from `a`.

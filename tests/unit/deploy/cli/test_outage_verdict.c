@@ -416,7 +416,7 @@ static void each_kind_must_return_from_the_stop_unless_it_has_finished(void **st
       {{92, 93, 94}, 151, "The find on shop.jobs returned within 1 s", 50, 44, 0},
       // The stop has broken the work.
       {{0}, 151, "Its find on shop.jobs has stopped.\n    None of its requests", 50, ENDLESS, 1},
-      {{0}, 151, "It continued in the control run", 50, 120, 1},
+      {{0}, 151, "It continued in the control run", 50, 160, 1},
       {{92}, 151, "only for a moment", 50, ENDLESS, 1},
       {{130}, 151, "only for a moment", 50, ENDLESS, 1},
       {{92, 93}, 151, "only for a moment", 50, ENDLESS, 1},
@@ -446,19 +446,25 @@ static void each_kind_must_return_from_the_stop_unless_it_has_finished(void **st
   }
 }
 
-// The limit is at 108: the restart at 91, the work's back-off of 11 seconds, and a tolerance of 6.
+// The limit is at 157: the restart at 91, the recovery time of 60 seconds, and a tolerance of 6.
 static void the_control_run_lasts_until_its_result_is_certain(void **state) {
   add_stop();
   size_t job = add_returned_work("find", "shop.jobs", 50);
   set_control(job, 0, 60);
   assert_step(151, STEP_CONTROL);
-  set_control(job, 109, 109);
+  set_control(job, 158, 158);
   assert_step(151, VERDICT_NOT_RECOVERED);
-  set_control(job, 108, 126);
+  set_control(job, 157, 175);
   assert_verdict(151, UNPROVEN_NO_RETURN, 2, "also ended in the control run");
-  set_control(job, 108, 125.9);
+  control.works->events[control.works->n_events - 1].code = ERR_CursorNotFound;
+  assert_step(151, VERDICT_NOT_RECOVERED);
+  history.works[job].is_cursor = true;
+  assert_step(151, UNPROVEN_NO_RETURN);
+  set_control(job, 157, 174.9);
   assert_step(151, STEP_CONTROL);
   control.exited_ms = control.now_ms;
+  assert_step(151, UNPROVEN_NO_RETURN);
+  control.exit_code = 1;
   assert_verdict(151, VERDICT_NOT_RECOVERED, 1, "is uncertain");
 }
 
