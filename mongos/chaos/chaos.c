@@ -253,7 +253,7 @@ static void note_chances(struct chaos *c, const struct request *r, enum retry_cl
 }
 
 static void after_retryable_write(struct chaos *c, struct request *r, bson_t *reply, bool is_accepted) {
-  if (is_retried_write(c->injector, r, reply)) return;
+  if (!scheduled(c->injector->kinds) || is_retried_write(c->injector, r, reply)) return;
   if (is_accepted || (r->autocommit_given && injector_victim_of(c->injector, r).origin.started_by_test))
     fault_chances_note(&c->injector->history.chances, 1u << FAULT_LOST_REPLY, true);
   else if (reply_loss_is_due(c))
