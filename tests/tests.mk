@@ -58,16 +58,20 @@ unit_layer = $(patsubst tests/unit/%/,%,$(dir $(1)))
 unit_link = $(if $(filter $(call unit_layer,$(1)),$(LAYERS)),$(call link_upto,$(call unit_layer,$(1))),$(call program_parts,$(call unit_layer,$(1))) $(LINK))
 # The program `shardlet` is linked as a library, because some of its functions have the same names as the harness's.
 program_parts = $(if $(filter deploy/cli,$(1)),$(call library,$(1)),$(filter-out %/main.o,$(call objects,$(1))))
-# Its print_error() would replace cmocka's, so the library has that function under another name.
+# The library renames those that a test needs, and print_error(), which would replace cmocka's.
 $(call library,deploy/cli): $(call objects,deploy/cli) | $(FETCHED_ARCHIVES)
 	$(archive)
-	$(Q)objcopy --redefine-sym print_error=cli_print_error $@
+	$(Q)objcopy $(foreach name,print_error folder_make folder_remove,--redefine-sym $(name)=cli_$(name)) $@
+
+# A unit test NAME.c replaces the functions in REPLACED_NAME with its own symbols, which have the prefix __wrap_.
+REPLACED_test_watch_verdicts := clock_mono_ms feed_run feed_open feed_improve feed_find_primaries output_json output_event
+wrapped = $(foreach name,$(REPLACED_$(basename $(notdir $(1)))),-Xlinker --wrap=$(name))
 
 define unit_rule
 $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(CASE_RUNNER) $(TEST_SUPPORT) $(call unit_support,$(call unit_layer,$(1))) $(call unit_link,$(1))
 	@mkdir -p $$(@D)
 	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) $$(TEST_LINKER) -o $$@ $$^ $(LDLIBS_ALL) $(LIBS_$(call unit_layer,$(1))) $(CMOCKA_LIBS)
+	@$(CC) $(LDFLAGS) $$(TEST_LINKER) -o $$@ $$^ $(LDLIBS_ALL) $(LIBS_$(call unit_layer,$(1))) $(CMOCKA_LIBS) $(call wrapped,$(1))
 endef
 $(foreach t,$(UNIT_SOURCES),$(eval $(call unit_rule,$(t))))
 

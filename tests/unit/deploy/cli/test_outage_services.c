@@ -44,7 +44,7 @@ static const struct design heartbeat = {"heartbeat", 1};
 static const struct design designs[] = {
     {"slow", 5},
     {"rare", 25},
-    {"patient", 2, .error_sleep = 55, .stop_sleep = 55},
+    {"patient", 5, .error_sleep = RECOVERY, .stop_sleep = RECOVERY},
     {"fallback", 1, .falls_back = true},
     {"brief", 1, .limit = 25},
     {"sleepy", 1, .error_sleep = 50, .limit = 60},
@@ -204,13 +204,17 @@ static void expect_that(bool holds, const char *condition) {
 // Checks that the result blames exactly the broken workers, each for the outage that has broken it.
 static void check_workers(void) {
   const struct outage_history *h = &first.history;
+  size_t last_outage = h->n_rounds + (h->stop.began_ms != 0);
   for (size_t i = 0; i < first.n_workers; i++) {
     const struct worker *w = &first.workers[i];
     size_t index = find_work(h, i);
     const struct work_result *r = &decision.results[index];
-    if (h->exited_ms && r->outage == h->n_rounds + (h->stop.began_ms != 0)) continue; // it had no time to recover
+    if (h->exited_ms && r->outage == last_outage) continue; // it had no time to recover
     expect((r->fate == FATE_STOPPED) == (w->broken_by != 0));
     if (w->broken_by) expect(r->outage == w->broken_by);
+    if (w->broken_by && w->design.effect == KEEPS_FAILING) expect(w->broken_by == last_outage);
+    if (r->is_regular && !w->broken_by && !w->design.limit && !w->design.steps)
+      expect(r->fate == (w->has_fallen_back ? FATE_REPLACED : FATE_RETURNED));
     if (w->broken_by || (r->is_regular && !h->exited_ms)) expect(strstr(text, h->works[index].name));
   }
 }
@@ -272,6 +276,15 @@ static void a_service_may_exit_at_any_time_after_its_job(void **state) {
   }
 }
 
+static void finished_work_does_not_excuse_an_exit_without_a_control_run(void **state) {
+  for (int steps = 18; steps < 25; steps++) {
+    struct design timer = {"timer", 50, .limit = 50, .exits_at_end = true};
+    struct design job = {"counted", 1, .steps = steps}, fragile = {"fragile", 1, .trigger = ANY_ERROR};
+    expect(test_service((struct design[]){fragile, job, timer}, 3, false) == 1);
+    expect(test_service((struct design[]){job, fragile, timer}, 3, false) == 1);
+  }
+}
+
 // The injected errors end at about 30, and the stop ends at about 75.
 static void a_broken_job_fails_if_no_back_off_explains_its_end(void **state) {
   static const struct design jobs[] = {
@@ -300,6 +313,7 @@ int main(void) {
       cmocka_unit_test(each_worker_keeps_its_result_beside_any_other_in_every_order),
       cmocka_unit_test(a_correct_job_may_end_at_any_time),
       cmocka_unit_test(a_service_may_exit_at_any_time_after_its_job),
+      cmocka_unit_test(finished_work_does_not_excuse_an_exit_without_a_control_run),
       cmocka_unit_test(a_broken_job_fails_if_no_back_off_explains_its_end),
       cmocka_unit_test(the_stop_adds_at_most_a_minute_to_a_healthy_run),
   };
