@@ -181,12 +181,25 @@ static void delete_many(struct writer *w) {
          actor_call_until_known(a, STORAGE_DB, command, 0) ? OUTCOME_OK : OUTCOME_UNKNOWN);
 }
 
+static bool is_older(const bson_t *reply, uint64_t time) {
+  uint64_t of_reply;
+  return doc_timestamp(reply, "operationTime", &of_reply) && of_reply < time;
+}
+
+// A deposed primary can run statements on outdated data, as on MongoDB, but it cannot commit them. A reply that is
+// older than the writer's earlier operations is therefore checked only if the transaction commits.
 static void write_transaction(struct writer *w) {
   struct actor *a = &w->actor;
   const struct storage_run *s = run_of(w);
   struct change changes[MAX_CHANGES];
+  struct statement {
+    const char *command;
+    int count;
+    const bson_t *reply;
+  } old[MAX_CHANGES];
+  uint64_t known_time = a->operation_time;
   const char *fields = TEXT(a, "%s,'autocommit':false", session_next(a, &a->session));
-  int first = rng_below(&a->rng, s->collections), n = 0;
+  int first = rng_below(&a->rng, s->collections), n = 0, n_old = 0;
   int collections = rng_chance(&a->rng, 15) ? s->collections : rng_between(&a->rng, 1, BSON_MIN(s->collections, 3));
   for (int i = 0; i < collections; i++) {
     int count = plan_batch(w, (first + i) % s->collections, BSON_MAX(1, s->most_changes / collections), changes + n);
@@ -200,13 +213,18 @@ static void write_transaction(struct writer *w) {
       report_count(&a->run->report, "transaction", OUTCOME_FAILED);
       return wait_ms(ERROR_PAUSE_MS);
     }
-    check_reply(w, command, count, reply);
+    if (is_older(reply, known_time))
+      old[n_old++] = (struct statement){command, count, reply};
+    else
+      check_reply(w, command, count, reply);
     n += count;
   }
   if (!n) return;
   if (rng_chance(&a->rng, PERCENT_OTHER_MEMBER)) actor_switch_router(a); // as after a failure to send the commit
   const char *commit = TEXT(a, "'commitTransaction':1,%s,'writeConcern':{'w':'majority'}", fields);
   const bson_t *reply = actor_call_until_known(a, "admin", commit, ERR_NoSuchTransaction);
+  if (reply && !reply_code(reply))
+    for (int i = 0; i < n_old; i++) check_reply(w, old[i].command, old[i].count, old[i].reply);
   settle(w, "transaction", changes, n, !reply ? OUTCOME_UNKNOWN : reply_code(reply) ? OUTCOME_FAILED : OUTCOME_OK);
 }
 
