@@ -82,6 +82,8 @@ struct member_daemon *observer_last_sender(void);
 struct machine *observer_hold_step(int point, int timeout_ms);
 int observer_placement_changes(void); // counts the migrations, reshardings and moves of a database
 int observer_failovers(void);
+// Returns true if a replaced primary has neither stepped down nor restarted yet.
+bool observer_has_deposed_primary(void);
 // Waits until the sender of the last request sends that command again. Returns as observer_await_request() does.
 struct endpoint *observer_await_retry(int timeout_ms);
 // Waits for the machine's next moment of this kind, or for the timeout.

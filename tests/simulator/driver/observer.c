@@ -64,6 +64,7 @@ static struct {
   struct kind *found_kind;
   struct machine *primaries[MAX_SETS][MAX_TERMS], *last_primary[MAX_SETS];
   long last_term[MAX_SETS];
+  const struct machine *in_office[MAX_SETS][MAX_MEMBERS]; // NULL unless the last logged state is PRIMARY
   int elections, migrations, other_placement_changes;
   bool wakes_at_election;
   const struct machine *next_of; // see observer_await_next()
@@ -90,6 +91,11 @@ static void note_primary(const struct moment *m) {
   observer.last_term[set] = term;
 }
 
+static void note_state(const struct moment *m) {
+  const struct member_daemon *d = daemon_on(&observer.run->fleet, m->machine);
+  observer.in_office[d->set][d->member] = after(m, "\"newState\":\"PRIMARY") ? m->machine : NULL;
+}
+
 static void check_entry(const struct moment *m) {
   if (m->index >= MAX_ENTRIES) return;
   struct applied *log = entries[daemon_on(&observer.run->fleet, m->machine)->set], *e = &log[m->index];
@@ -112,6 +118,7 @@ static void check_line(const struct moment *m) {
   for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
     if (after(m, signs[i])) run_fail("%s logged %.*s", m->machine->name, (int)m->length - 1, m->data);
   if (after(m, "\"msg\":\"Transition to primary complete")) note_primary(m);
+  if (after(m, "\"msg\":\"Replica set state transition")) note_state(m);
   observer.migrations += after(m, "\"msg\":\"Migration finished") != NULL;
   observer.other_placement_changes += after(m, "The shard key has changed") || after(m, "Changed the primary shard");
   situations_scan(m->data, m->length);
@@ -124,6 +131,13 @@ static void check_message(const struct moment *m) {
   if (memcmp(m->data + COMMAND_NAME_OFFSET, commit, sizeof commit) != 0) return;
   int set = daemon_on(&observer.run->fleet, m->machine)->set;
   if (m->machine == observer.last_primary[set]) rules_commit_sent(set);
+}
+
+bool observer_has_deposed_primary(void) {
+  for (int set = 0; set < MAX_SETS; set++)
+    for (int i = 0; i < MAX_MEMBERS; i++)
+      if (observer.in_office[set][i] && observer.in_office[set][i] != observer.last_primary[set]) return true;
+  return false;
 }
 
 int observer_failovers(void) {

@@ -186,8 +186,8 @@ static bool is_older(const bson_t *reply, uint64_t time) {
   return doc_timestamp(reply, "operationTime", &of_reply) && of_reply < time;
 }
 
-// A deposed primary can run statements on outdated data, as on MongoDB, but it cannot commit them. A reply that is
-// older than the writer's earlier operations is therefore checked only if the transaction commits.
+// A deposed primary can run statements on outdated data, as on MongoDB, but it cannot commit them. If such a primary
+// exists, a reply that is older than the writer's earlier operations is checked only if the transaction commits.
 static void write_transaction(struct writer *w) {
   struct actor *a = &w->actor;
   const struct storage_run *s = run_of(w);
@@ -197,7 +197,7 @@ static void write_transaction(struct writer *w) {
     int count;
     const bson_t *reply;
   } old[MAX_CHANGES];
-  uint64_t known_time = a->operation_time;
+  uint64_t known_time = observer_has_deposed_primary() ? a->operation_time : 0;
   const char *fields = TEXT(a, "%s,'autocommit':false", session_next(a, &a->session));
   int first = rng_below(&a->rng, s->collections), n = 0, n_old = 0;
   int collections = rng_chance(&a->rng, 15) ? s->collections : rng_between(&a->rng, 1, BSON_MIN(s->collections, 3));
