@@ -17,14 +17,14 @@ static int64_t longest_pause_ms(const struct work *w, int64_t until_ms) {
 }
 
 // Returns the greatest age at which the work can have reached a limit without sending another request. Work that has
-// not succeeded after the outage may have backed off for the whole recovery time, and noticed its limit only then.
-static int64_t latest_end_ms(const struct outage_history *h, const struct work *w, size_t outage) {
+// not succeeded after the outage may have backed off for `back_off_ms`, and noticed its limit only then.
+static int64_t latest_end_ms(const struct outage_history *h, const struct work *w, size_t outage, int64_t back_off_ms) {
   bool is_stop = outage == outage_number_of_stop(h);
   int64_t began_ms = is_stop ? h->stop.began_ms : h->rounds[outage - 1].began_ms;
   int64_t ended_ms = is_stop ? h->stop.ended_ms : began_ms + h->times.outage_ms;
   const struct work_event *last = work_last_event(w);
   bool has_resumed = is_stop && !last->code && last->at_ms > began_ms + h->times.stop_ms;
-  int64_t pause_ms = MAX(longest_pause_ms(w, began_ms), has_resumed ? 0 : h->times.recovery_ms);
+  int64_t pause_ms = MAX(longest_pause_ms(w, began_ms), has_resumed ? 0 : back_off_ms);
   return MAX(last->at_ms, ended_ms) + pause_ms - w->events[0].at_ms;
 }
 
@@ -47,7 +47,8 @@ enum control_result control_judge_work(const struct outage_history *h, const str
   const struct work *repeated = find_work(c, w->id);
   if (!repeated) return await_start(h, w->events[0].at_ms);
   const struct work_event *first = repeated->events, *last = work_last_event(repeated);
-  int64_t end_ms = first->at_ms + latest_end_ms(h, w, outage), limit_ms = end_ms + tolerance_ms(h);
+  int64_t end_ms = first->at_ms + latest_end_ms(h, w, outage, h->times.recovery_ms);
+  int64_t limit_ms = end_ms + tolerance_ms(h);
   if (last->at_ms > limit_ms) return CONTROL_CONTINUES;
   if (c->now_ms < limit_ms + h->times.window_ms) {
     if (!c->exited_ms) return CONTROL_PENDING;
@@ -58,7 +59,9 @@ enum control_result control_judge_work(const struct outage_history *h, const str
   // Work that fails or ends at once has met something that the first run has left behind, such as a lock. The last
   // request of a cursor can also fail because the service closes that cursor.
   bool has_failed = last->code && !w->is_cursor;
-  return has_failed || last->at_ms - first->at_ms < tolerance_ms(h) ? CONTROL_DIFFERS : CONTROL_ENDS;
+  int64_t age_ms = last->at_ms - first->at_ms;
+  if (has_failed || age_ms < tolerance_ms(h)) return CONTROL_DIFFERS;
+  return age_ms > latest_end_ms(h, w, outage, 0) + tolerance_ms(h) ? CONTROL_ENDS_LATER : CONTROL_ENDS;
 }
 
 enum control_result control_judge_exit(const struct outage_history *h) {

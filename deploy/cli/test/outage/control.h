@@ -7,10 +7,11 @@
 
 enum control_result {
   CONTROL_NOT_NEEDED,
-  CONTROL_PENDING,   // the control run must begin or continue
-  CONTROL_CONTINUES, // the end does not occur without an outage
-  CONTROL_ENDS,      // the end occurs by design
-  CONTROL_DIFFERS,   // the control run has not repeated the first run, so it proves nothing
+  CONTROL_PENDING,    // the control run must begin or continue
+  CONTROL_CONTINUES,  // the end does not occur without an outage
+  CONTROL_ENDS,       // the end occurs by design
+  CONTROL_ENDS_LATER, // the end occurs by design only if the work backs off for longer than it was ever seen to
+  CONTROL_DIFFERS,    // the control run has not repeated the first run, so it proves nothing
 };
 
 // Judges the end of `w`, which is one of the works of `h`, at the outage with that number. The outage must have ended.

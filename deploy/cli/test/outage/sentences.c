@@ -158,7 +158,10 @@ static void add_other_work(struct writer *x, const char *indent) {
     const struct work_result *r = &x->d->results[i];
     if (r->fate == FATE_RETURNED && returned++ < MAX_LISTED)
       buf_printf(&x->out, "%sThe %s returned within %s.\n", indent, w->name, seconds(x, r->return_ms + 499));
-    if (r->fate == FATE_FINISHED && r->control == CONTROL_ENDS)
+    if (r->control == CONTROL_ENDS_LATER)
+      buf_printf(&x->out, "%sThe %s%s ended at %s. It lasted longer in the control run, but it ended there too.\n",
+                 indent, w->name, source_of(x, w), outage_name(x, r->outage));
+    else if (r->fate == FATE_FINISHED && r->control == CONTROL_ENDS)
       buf_printf(&x->out, "%sThe %s%s also ended in the control run, so %s has not tested it.\n", indent, w->name,
                  source_of(x, w), outage_name(x, r->outage));
     else if (r->fate == FATE_FINISHED)
@@ -224,10 +227,15 @@ static void add_untested_work(struct writer *x, bool regular, const char *introd
 // --- verdicts ---
 
 static void add_recovery(struct writer *x) {
-  bool is_whole = true;
-  for (size_t i = 0; i < x->h->n_works; i++) is_whole &= x->d->results[i].fate != FATE_FINISHED;
+  bool is_whole = true, is_excused = false;
+  for (const struct work_result *r = x->d->results; r < x->d->results + x->h->n_works; r++) {
+    is_whole &= r->fate != FATE_FINISHED;
+    is_excused |= r->fate == FATE_FINISHED && r->control == CONTROL_ENDS;
+  }
+  const char *reservation =
+      is_excused ? ", but some work ended too early to be tested" : ", but some work ended without an error";
   buf_printf(&x->out, "The service recovered from %s%s.\n", text_count(x->arena, (int64_t)x->d->n_outages, "outage"),
-             is_whole ? "" : ", but some work ended without an error");
+             is_whole ? "" : reservation);
   if (x->h->stop.began_ms)
     buf_printf(&x->out, "It also recovered from a real stop of %s.\n", seconds(x, x->h->times.stop_ms));
   else
@@ -341,6 +349,12 @@ static void add_unproven(struct writer *x, const char *check_failure) {
                             : "Unless it had finished its work, it has crashed without saying so. Read its output.\n");
     break;
   case UNPROVEN_NO_OUTAGE: buf_printf(&x->out, "The regular work ended before an outage could begin.\n"); break;
+  case UNPROVEN_SILENT_JOB:
+    buf_printf(&x->out, "A job has either died, or paused after an error until its time limit.\n");
+    add_other_work(x, "  ");
+    buf_printf(&x->out,
+               "Make the job run longer, or lower --recoveryTime to the job's longest pause after an error.\n");
+    break;
   default: buf_printf(&x->out, "No regular work continued after the outage.\n"); add_other_work(x, "  ");
   }
 }

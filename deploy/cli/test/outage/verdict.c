@@ -401,18 +401,21 @@ static enum outage_step step_of(const struct outage_history *h, struct outage_de
 // Corrects the fates of the suspect work by the control run, and returns the resulting step. If the service has exited
 // or the check fails, that already decides the last outage.
 static enum outage_step confirm_fates(const struct outage_history *h, struct outage_decision *d) {
-  bool is_pending = d->step == STEP_CONTROL, has_stopped = false;
+  bool is_pending = d->step == STEP_CONTROL, has_stopped = false, is_doubtful = false;
   for (size_t i = 0; i < h->n_works; i++) {
     struct work_result *r = &d->results[i];
     if ((h->exited_ms || d->check_fails) && !outage_is_past(h, r->outage)) continue;
     if (r->is_suspect) r->control = control_judge_work(h, &h->works[i], r->outage);
     if (r->control == CONTROL_CONTINUES) r->fate = FATE_STOPPED;
-    if (r->control == CONTROL_ENDS && r->fate == FATE_STOPPED) r->fate = FATE_FINISHED;
+    bool is_finite = r->control == CONTROL_ENDS || r->control == CONTROL_ENDS_LATER;
+    if (is_finite && r->fate == FATE_STOPPED) r->fate = FATE_FINISHED;
+    is_doubtful |= r->control == CONTROL_ENDS_LATER;
     is_pending |= r->control == CONTROL_PENDING;
     has_stopped |= r->fate == FATE_STOPPED;
   }
   if (is_pending) return STEP_CONTROL;
-  return has_stopped && d->step != VERDICT_EXITED ? VERDICT_NOT_RECOVERED : d->step;
+  if (has_stopped && d->step != VERDICT_EXITED) return VERDICT_NOT_RECOVERED;
+  return is_doubtful && d->step == VERDICT_RECOVERED ? UNPROVEN_SILENT_JOB : d->step;
 }
 
 struct outage_decision outage_decide(struct arena *a, const struct outage_history *h) {

@@ -28,8 +28,9 @@ enum outage_step {
   UNPROVEN_NO_REGULAR_WORK,
   UNPROVEN_EARLY_EXIT,
   UNPROVEN_CLEAN_EXIT,
-  UNPROVEN_NO_OUTAGE, // no regular work sent another request
-  UNPROVEN_NO_RETURN, // all regular work has ended without an error
+  UNPROVEN_NO_OUTAGE,  // no regular work sent another request
+  UNPROVEN_NO_RETURN,  // all regular work has ended without an error
+  UNPROVEN_SILENT_JOB, // a finite job has either died or backed off until its end
 };
 
 // The state of a regular kind of work after the last outage that it has met.

@@ -220,14 +220,16 @@ static void check_workers(void) {
 }
 
 static void check_service(const struct design *service, size_t n, bool has_stop) {
-  bool has_bug = false, has_end = false, ends_run = !has_stop;
+  bool has_bug = false, has_end = false, may_sleep_to_end = false, ends_run = !has_stop;
   for (const struct design *d = service; d < service + n; d++) {
     if (d->limit && !has_stop) return; // only a control run can excuse a time limit
     has_bug |= d->trigger != NO_BUG && (has_stop || d->trigger != REAL_STOP);
     has_end |= d->limit || d->steps;
+    may_sleep_to_end |= d->limit && (d->error_sleep || d->stop_sleep);
     ends_run |= d->trigger != REAL_STOP && (d->effect == KEEPS_FAILING || d->effect == EXITS);
   }
-  expect(test_service(service, n, has_stop) == has_bug);
+  int code = test_service(service, n, has_stop);
+  expect(code == has_bug || (!has_bug && may_sleep_to_end && decision.step == UNPROVEN_SILENT_JOB));
   check_workers();
   if (!has_stop) expect(!first.history.stop.planned_ms);
   if (!has_stop || (!has_bug && !has_end)) expect(!first.history.control);
@@ -298,6 +300,18 @@ static void a_broken_job_fails_if_no_back_off_explains_its_end(void **state) {
   for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) expect(test_service(&jobs[i], 1, true) == 1);
 }
 
+static void a_broken_job_never_passes_if_it_outlasts_its_outage(void **state) {
+  for (int rest = 0; rest < 2 * RECOVERY; rest += 5) {
+    const struct design jobs[] = {{"fragile", 1, .limit = 40 + rest, .trigger = ANY_ERROR},
+                                  {"quitter", 1, .limit = 100 + rest, .trigger = REAL_STOP}};
+    for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
+      int code = test_service((struct design[]){jobs[i], heartbeat}, 2, true);
+      expect(code == 1 || (code == 2 && rest < RECOVERY));
+      expect(strstr(text, jobs[i].name));
+    }
+  }
+}
+
 static void the_stop_adds_at_most_a_minute_to_a_healthy_run(void **state) {
   for (int period = 1; period <= 6; period++) {
     struct design service[] = {heartbeat, {"poller", period}};
@@ -315,6 +329,7 @@ int main(void) {
       cmocka_unit_test(a_service_may_exit_at_any_time_after_its_job),
       cmocka_unit_test(finished_work_does_not_excuse_an_exit_without_a_control_run),
       cmocka_unit_test(a_broken_job_fails_if_no_back_off_explains_its_end),
+      cmocka_unit_test(a_broken_job_never_passes_if_it_outlasts_its_outage),
       cmocka_unit_test(the_stop_adds_at_most_a_minute_to_a_healthy_run),
   };
   arena = arena_new();

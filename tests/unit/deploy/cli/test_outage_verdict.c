@@ -455,7 +455,7 @@ static void the_control_run_lasts_until_its_result_is_certain(void **state) {
   set_control(job, 158, 158);
   assert_step(151, VERDICT_NOT_RECOVERED);
   set_control(job, 157, 175);
-  assert_verdict(151, UNPROVEN_NO_RETURN, 2, "also ended in the control run");
+  assert_verdict(151, UNPROVEN_NO_RETURN, 2, "lasted longer in the control run");
   control.works->events[control.works->n_events - 1].code = ERR_CursorNotFound;
   assert_step(151, VERDICT_NOT_RECOVERED);
   history.works[job].is_cursor = true;
