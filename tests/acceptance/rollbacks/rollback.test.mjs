@@ -13,7 +13,8 @@ const BEFORE = [{ _id: 1, n: 0, text: TEXT }, { _id: 2 }];
 
 /** Starts a set whose primary has pending writes in d.c, because the members in `down` were killed. */
 async function startWithPendingWrites(t, size = 3) {
-  const set = await startSet(newCluster(t), { members: Array(size).fill({}) }), c = set.client.db('d').collection('c');
+  const set = await startSet(newCluster(t), { members: Array(size).fill({}), settings: { internalRollbackWriteBytes: 1 } });
+  const c = set.client.db('d').collection('c');
   await c.insertMany(BEFORE);
   await set.client.db('d').createCollection('other');
   await replicate(set.primary, size);
@@ -45,6 +46,15 @@ test('U4: A rollback discards the overlay, kills its cursors, and saves the docu
   const { info } = await client.db('d').listCollections({ name: 'c' }, ANY_MEMBER).next();
   assert.equal(path.dirname(files[0].path), path.join(primary.data, 'rollback', info.uuid.toString()));
   assert.equal((await statusOf(primary)).pendingWrites, 0);
+
+  // The member's next overlay must not contain the lost writes.
+  await untilNoError(() => ask(primary, { replSetStepUp: 1 }));
+  await replicate(primary, 3);
+  await whilePaused(down, async () => {
+    await c.insertOne({ _id: 5 }, W1);
+    assert.deepEqual(await contents(c), [...BEFORE, { _id: 5 }]);
+  });
+  await replicate(primary, 3);
 
   for (const [signal, rbid] of [['SIGTERM', 2], ['SIGKILL', 3]]) {
     await primary.stop(signal);

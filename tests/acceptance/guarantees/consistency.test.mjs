@@ -1,0 +1,58 @@
+// Runs each guarantee through each failure in each mode.
+import assert from 'node:assert/strict';
+import os from 'node:os';
+import { describe, test } from 'node:test';
+import { longOnly } from '../../support/environment.mjs';
+import { newCluster } from '../../support/replica-set.mjs';
+import { patienceMs, within } from '../../support/wait.mjs';
+import { FAILURES, repair } from './failures.mjs';
+import { GUARANTEES } from './guarantees.mjs';
+import { MODES, deploy } from './modes.mjs';
+import { Trial } from './trial.mjs';
+
+/** Has the modes and failures of the quick tier. The long tiers run all combinations. */
+const QUICK = {
+  'plain set, default, three members': ['a lost majority'],
+  'plain set, --realistic, five members, strict': ['a killed primary'],
+  'plain set, --rollbacks, three members': ['lagging secondaries', 'a replaced primary', 'a step-down without a successor'],
+  'plain set, --rollbacks, arbiter': ['a lost secondary that becomes primary'],
+  'router, default, arbiter': ['a replaced primary'],
+  'router, --rollbacks, three members': ['a replaced primary'],
+};
+
+/** Runs the action, and names it in the error if it fails or hangs. */
+async function attempt(title, action) {
+  const hung = Symbol(), limit = patienceMs(os.loadavg()[0] / os.availableParallelism(), false);
+  try {
+    if (await within(limit, action(), hung) === hung) throw new Error('A request got no reply.');
+  } catch (cause) {
+    throw new Error(`${title}: ${cause.message}`, { cause });
+  }
+}
+
+async function runTrial(set, name) {
+  const t = new Trial(set, FAILURES[name]);
+  const rows = Object.entries(GUARANTEES).filter(([, row]) => !row.applies || row.applies(t)).map(([title, row]) => ({ title, row, kept: {} }));
+  for (const step of [() => t.reset(), 'before', () => t.replicate(), ...t.failure.steps, repair, 'after']) {
+    if (typeof step === 'function') {
+      await attempt(`${name}, step ${step.name || step}`, () => step(t));
+      continue;
+    }
+    t.phase = step;
+    for (const { title, row, kept } of rows)
+      for (const check of [row[step], row.always].filter(Boolean)) await attempt(`${name}, phase "${step}", ${title}`, () => check(t, kept));
+  }
+}
+
+for (const name of Object.keys(QUICK)) assert.ok(MODES.some(mode => mode.name === name), `There is no mode "${name}".`);
+
+describe('the guarantees hold', { concurrency: 4 }, () => {
+  for (const mode of MODES) {
+    test(mode.name, longOnly(!QUICK[mode.name]), async context => {
+      const set = await deploy(newCluster(context), mode);
+      const possible = Object.keys(FAILURES).filter(name => !FAILURES[name].applies || FAILURES[name].applies(mode));
+      await new Trial(set).createCollections();
+      for (const name of process.env.LONG ? possible : QUICK[mode.name]) await runTrial(set, name);
+    });
+  }
+});
