@@ -8,6 +8,7 @@ import { patienceMs, within } from '../../support/wait.mjs';
 import { FAILURES, repair } from './failures.mjs';
 import { GUARANTEES } from './guarantees.mjs';
 import { MODES, deploy } from './modes.mjs';
+import { checkRollCalls } from './roll-call.mjs';
 import { Trial } from './trial.mjs';
 
 /** Has the modes and failures of the quick tier. The long tiers run all combinations. */
@@ -55,4 +56,5 @@ describe('the guarantees hold', { concurrency: 4 }, () => {
       for (const name of process.env.LONG ? possible : QUICK[mode.name]) await runTrial(set, name);
     });
   }
+  test('a voter answers only the roll calls of its term', async context => checkRollCalls(context, await deploy(newCluster(context), MODES[0])));
 });
