@@ -18,9 +18,9 @@ struct baseline_search {
   struct arena *arena;
   const bson_t *configure;
   struct bson_array findings;
-  struct bson_array of_tests;  // the suspects that are errors in the tests' own operations
-  struct bson_array guesses;   // operations that are spared because the command fails without a finding
-  struct map *groups, *tokens; // sets
+  struct bson_array of_tests;   // the suspects that are errors in the tests' own operations
+  struct bson_array guesses;    // operations that are spared because the command fails without a finding
+  struct map *entries, *tokens; // sets; the first has the results of entry_key()
   enum survey stage;
   int runs, exit_code;
   bool has_chaos, aborts_statements, plain_set, done;
@@ -34,7 +34,7 @@ struct baseline_search *baseline_search_new(struct arena *a, const bson_t *confi
                                 .findings.bson = arena_bson(a),
                                 .of_tests.bson = arena_bson(a),
                                 .guesses.bson = arena_bson(a),
-                                .groups = map_in_arena(a),
+                                .entries = map_in_arena(a),
                                 .tokens = map_in_arena(a),
                                 .stage = SURVEY_COMMITS,
                                 .has_chaos = *faults != 0};
@@ -78,6 +78,16 @@ static bool add_tokens(struct arena *a, struct map *set, const bson_t *entry) {
   return map_count(set) > before;
 }
 
+// Returns a text that is equal for the findings that one entry of a baseline accepts. The group is not enough, because an
+// entry accepts other generated names only in its own functions, and an entry with a `check` accepts no ordinary finding.
+static const char *entry_key(struct arena *a, const bson_t *finding, const char *group) {
+  const char *key = arena_printf(a, "%s\n%s\n%s", group, doc_str(finding, "check", ""),
+                                 joined_strings(a, finding, "functions", SIZE_MAX));
+  for (const bson_t **site = array_docs(a, finding, "sites", NULL); *site; site++)
+    key = arena_printf(a, "%s\n%s", key, doc_str(*site, "file", ""));
+  return key;
+}
+
 // A later run repeats the findings of the earlier ones, possibly under other generated names.
 static void add_findings(struct baseline_search *s, const bson_t *report) {
   const struct baseline *earlier = baseline_search_result(s);
@@ -85,7 +95,7 @@ static void add_findings(struct baseline_search *s, const bson_t *report) {
     const char *group = finding_group(s->arena, *f);
     bool has_new_token = add_tokens(s->arena, s->tokens, *f);
     if (!has_new_token && baseline_has(earlier, *f, group)) continue;
-    if (!map_puts(s->groups, group, s) || has_new_token) bson_array_add(&s->findings, *f);
+    if (!map_puts(s->entries, entry_key(s->arena, *f, group), s) || has_new_token) bson_array_add(&s->findings, *f);
   }
 }
 

@@ -17,7 +17,7 @@ bool finding_is_unhandled(const struct finding *f) {
 // Returns whether a finding that --failOn selects must pass, because an earlier release has passed the same run.
 static bool is_excused(const struct report *r, const struct finding *f) {
   const struct baseline *baseline = r->settings->baseline;
-  if (f->opt_in) return false;
+  if (f->opt_in || f->kind->fails == FAILS_ALWAYS) return false;
   // Without a baseline, newer checks are lenient only in the kinds of run that existed before those checks.
   if (!baseline && (r->plain_set || doc_has(part_at(r->arena, r->source, "chaos.counts"), "conflicts"))) return false;
   const struct collection_summary *c = map_gets(r->collection_of, f->ns);
