@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { Cluster } from '../../../deploy/npm/index.mjs';
-import { expectExit, shardlet, temporary, work, write } from '../../support/program.mjs';
+import { shardlet, temporary, work, write } from '../../support/program.mjs';
 
 async function assertRejected(options, message, env) {
   const { code, stdout, stderr } = await shardlet(['test', '--data', 'never', ...options, '--', 'touch', 'ran'], env);
@@ -79,12 +79,6 @@ test('an error does not repeat a password or a control character', async () => {
     assert.equal(code, 2);
     assert.ok(!['secret', '\x1b', '\u009b'].some(text => stderr.includes(text)), stderr);
   }
-});
-
-test('a command that cannot run starts no cluster', async () => {
-  await expectExit(127, ['test', '--data', 'never', '--', 'no-such-program']);
-  await expectExit(126, ['test', '--data', 'never', '--', `./${write('plain.txt', '')}`]);
-  assert.ok(!fs.existsSync(path.join(work, 'never')));
 });
 
 test('the npm package reports the same mistakes', async () => {

@@ -1,7 +1,7 @@
 // Baselines and saved keys survive the names that a suite generates for its collections and databases.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { read, shardlet, write } from '../../support/program.mjs';
+import { read, shardlet, write } from '../support/program.mjs';
 
 const APPLICATION = `exports.open = c => c.createIndex({ name: 1 }, { unique: true });
 exports.reopen = c => c.createIndex({ name: 1 }, { unique: true });
@@ -24,6 +24,7 @@ exports.drop = async c => { c.findOne({ n: 1 }); await c.findOne({ n: 2 }).catch
 
 // Each argument has the form FUNCTION:DATABASE.COLLECTION. The suite replaces RANDOM in each of its runs.
 write('all.test.cjs', `const client = new (require('mongodb').MongoClient)(process.env.MONGODB_URI), app = require('./app.cjs');
+require('node:fs').appendFileSync('runs.txt', '.');
 const id = 'k3x' + Math.random().toString(36).slice(2, 5).padEnd(3, 'q');
 (async () => {
   for (const [name, db, collection] of process.argv.slice(2).map(word => word.replaceAll('RANDOM', id).split(/[:.]/))) {
@@ -37,10 +38,11 @@ let edits = 0;
 
 /** Moves all lines of the application, runs the calls, and returns the report. */
 async function run(exitCode, words, calls) {
+  write('runs.txt', '');
   write('app.cjs', '\n'.repeat(edits++) + APPLICATION);
   const { code, stdout, stderr } = await shardlet(['test', '--members', '1', '--report', 'r.json', ...words, '--', process.execPath, 'all.test.cjs', ...calls]);
   assert.equal(code, exitCode, stdout + stderr);
-  return { ...JSON.parse(read('r.json')), runs: Number(/ from (\d+) run/.exec(stderr)?.[1]) };
+  return { ...JSON.parse(read('r.json')), runs: read('runs.txt').length };
 }
 
 const newFindings = report => report.findings.filter(f => !f.inBaseline).map(f => f.ns).sort();
