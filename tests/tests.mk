@@ -65,7 +65,7 @@ $(call library,deploy/cli): $(call objects,deploy/cli) | $(FETCHED_ARCHIVES)
 
 # A unit test NAME.c replaces the functions in REPLACED_NAME with its own symbols, which have the prefix __wrap_.
 REPLACED_test_watch_verdicts := clock_mono_ms feed_run feed_open feed_improve feed_find_primaries output_json output_event
-REPLACED_test_errors_search := child_start child_poll child_stop hooks_install_escapes clock_mono_ms poll
+REPLACED_test_errors_search := child_start child_poll child_caught_signal child_stop hooks_install_escapes clock_mono_ms poll
 REPLACED_test_failed_operations := clock_wall_ms clock_mono_ms connection_close
 REPLACED_test_stale_reads := bson_gettimeofday clock_mono_us
 wrapped = $(foreach name,$(REPLACED_$(basename $(notdir $(1)))),-Xlinker --wrap=$(name))

@@ -1,4 +1,5 @@
 // The judgements on the names of test files, fields and families of collections.
+#include "common/workload/generated_names.h"
 #include "common/workload/names.h"
 #include "common/workload/test_files.h"
 #include "tests/unit/tables.h"
@@ -18,6 +19,7 @@ static void only_whole_words_count(void **state) {
       "test/a.js a/tests/b/c.py __tests__/a __mocks__/a spec/a e2e/a test.js tests.py test_a.py test-a.js "
       "a_test.go ./a.test.ts a-spec.js ATest.java ATests.cs a/conftest.py jest.setup.js vitest.setup.ts setupTests.js");
   check_words(is_default_test_file, false, "latest.js contest/a.js testing/a.js testimony.py inspec.js setup.js");
+  check_words(name_looks_generated, false, "SHIPMENTS shipmentLabels parcel_labels");
   check_words(field_is_counter, true, "attempt version a.step seqNo revision_number pageNum lineNr retryCount");
   check_words(field_is_counter, false, "account invoiceNumber number page server stepId version.owner 1");
 }
@@ -63,11 +65,31 @@ static void a_family_has_the_same_pattern_beside_any_others(void **state) {
   }
 }
 
+static const char *name_of_pieces(size_t number) {
+  static const char *const pieces[] = {"",       "_",      "-",  "v",  "12",     "log",  "jobs",
+                                       "gadget", "banope", "XQ", "Kz", "k3xqzp", "fade", "hatqul"};
+  const char *name = "";
+  for (; number; number /= ROWS(pieces)) name = TEXT("%s%s", name, pieces[number % ROWS(pieces)]);
+  return name;
+}
+
+// Saved baselines and keys rely on the thresholds of the heuristic, so these totals must change only on purpose.
+static void the_recognition_of_generated_names_is_stable(void **state) {
+  size_t literal_bytes = 0, variants = 0;
+  for (size_t i = 0; i < 100000; i += 5) {
+    const char *name = name_of_pieces(i);
+    literal_bytes += strlen(name_with_wildcards(memory, name));
+    variants += names_are_variants(name, name_of_pieces(i + 3)) + names_are_variants(name, name_of_pieces(i + 28));
+  }
+  assert_string_equal(TEXT("%zu %zu", literal_bytes, variants), "142531 12078");
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(only_whole_words_count),
       cmocka_unit_test(a_pattern_of_test_files_is_independent_of_the_others),
       cmocka_unit_test(a_family_has_the_same_pattern_beside_any_others),
+      cmocka_unit_test(the_recognition_of_generated_names_is_stable),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
 }

@@ -78,6 +78,7 @@ static const struct story {
     {1, 0, {{INSERT}, {INSERT}, READ(AFTER(1))}},
     {0, 0, {{INSERT}, {INSERT, .from.session = 1}, READ(AFTER(1)), {"'insert':'b'"}}},
     {1, 0, {{FIND}, {INSERT, .from.session = 1}, READ(AFTER(1)), {"'insert':'b'"}}},
+    {1, 0, {{FIND}, {INSERT, .from.session = 1}, READ(AFTER(1)), READ(AFTER(2))}},
     // Clients
     {0, 0, {{INSERT, .from.session = 1}, READ(FIND)}},
     {1, 0, {{INSERT, .from.session = 1}, READ(FIND), {"'ping':1"}}},

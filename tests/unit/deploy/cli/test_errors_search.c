@@ -46,6 +46,8 @@ static const struct {
     {'q', EVENT("Worker", "queue 1"), FRAMES("p.js"), "classWorker"},
     {'r', EVENT("Queue", "queue 1") ",'creator':" LINE("r.js", 3), FRAMES("p.js"),
      "callatr.js:3|scope:p.js|sites:[{file:r.js,line:3"},
+    {'u', PACKAGE("deep 1", 1), "'frames':[" LINE("u", 1) "," LINE("u", 2) "," LINE("u", 3) "," LINE("u", 4) "]",
+     "u:2<u:3.|!code:"},
     {'s', "'through':[]", "'command':'find'", "Apromiseis|sites:[]|!scope"},
     {'t', "'through':[]", "'command':'insert'", "Apromiseis"},
     {0, "'through':[]", "'command':'find','inTest':true"},
@@ -109,6 +111,7 @@ static struct {
   int failures[MAX_ROWS];
   size_t n, without_line;
   bool hangs, ends_at_error;
+  int signal;
   int64_t end_ms;
   const char *instructions;
 } command;
@@ -155,6 +158,10 @@ REPLACE(child_start, struct child, const char *const *argv, struct child_options
 
 REPLACE(child_poll, bool, struct child *c) {
   return now_ms >= command.end_ms;
+}
+
+REPLACE(child_caught_signal, int, void) {
+  return command.signal;
 }
 
 REPLACE(child_stop, void, struct child *c) {
@@ -267,6 +274,18 @@ static void missing_lines_are_noted_from_a_fifth_on(void **state) {
     }
 }
 
+static void a_signal_or_a_missing_directory_interrupts_the_search(void **state) {
+  for (int is_broken = 0; is_broken <= 1; is_broken++) {
+    struct error_search *s = error_search_new(memory, JSON("{}"), NULL);
+    begin_command(1, &handled);
+    (void)error_search_run(s, NULL, NULL, scratch_folder);
+    if (is_broken) assert_int_equal(error_search_run(s, NULL, NULL, TEXT("%s/missing", scratch_folder)), 1);
+    command.signal = !is_broken;
+    assert_false(error_search_continues(s));
+    assert_parts(compact(error_search_report(s, JSON("{}"))), "incomplete|interrupted");
+  }
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(an_escape_has_the_same_verdict_beside_any_others),
@@ -274,6 +293,7 @@ int main(void) {
       cmocka_unit_test(the_search_ends_with_its_reason),
       cmocka_unit_test(a_hanging_command_is_stopped),
       cmocka_unit_test(missing_lines_are_noted_from_a_fifth_on),
+      cmocka_unit_test(a_signal_or_a_missing_directory_interrupts_the_search),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
 }

@@ -88,6 +88,7 @@ static void causes_have_the_same_rank_in_any_combination(void **state) {
 #define CHAOS(counts, fields) "'chaos':{'counts':{" counts "}," fields "}"
 #define EVENTS(list) "'events':[" list "]"
 #define ABORTED(fields) "{'action':'retry','outcome':'retried'," fields "}"
+#define PROBED(fields) "'collections':[{'ns':'a.b','keySource':'probe'," fields "}]," ONE("broadcast-read", "'count':1")
 #define COUNTED "'suspects':[{'cause':'count','ns':'a.b'}]"
 #define ONE(kind, fields) "'findings':[{'kind':'" kind "','ns':'a.b'," fields "}]"
 #define SPARED "'sparedTransactions':{'baseline':1,'tests':1}"
@@ -107,10 +108,10 @@ static const struct {
     {0, ONE("rejected", "'check':'rejected-request'"), "add rejected-request", NULL, "all"},
     {0, ONE("rejected", "'count':1"), "None fails the run.", NULL, "stale-read"},
     {0, ONE("rejected", "'count':1"), "1 finding.|!None"},
-    {1, ONE("rejected", "'count':1"), "exit code 1|!1 finding", "!None fails", "stale-read"},
+    {1, ONE("rejected", "'count':1"), "exit code 1|!1 finding|!lists", "!None fails", "stale-read"},
     {1, ONE("rejected", "'count':1"), "exit code 1|matches 1 finding|!Other findings", NULL, "all"},
     {0, ONE("unhandled-error", "'count':1"), "Failed: 1 error|!matches|!None", NULL, "all"},
-    {0, ONE("broadcast-write", "'method':'deleteMany','shape':{}"), "No findings|!Fix first|!empties",
+    {0, ONE("broadcast-write", "'method':'deleteMany','shape':{}"), "No findings|!Fix first|!empties|!lists",
      "empties 1 collection"},
     {0, ONE("broadcast-write", "'method':'deleteMany','shape':{}"), "Fix first|Failed", "!empties", "all"},
     {0, "'notes':['One.','" NOTE_ON_FEW_DOCUMENTS "','Two.'],'chaos':{'notes':['Three.']}", "One.|Two.|!little|!Three",
@@ -164,6 +165,13 @@ static const struct {
     {1, KEY_UPDATE("'ns':'a.b','method':'m'"), "Other findings", NULL, "all"},
     {1, KEY_UPDATE("'ns':'a.c','method':'m'"), "Other findings"},
     {1, KEY_UPDATE("'ns':'a.b','method':'n'"), "Other findings"},
+    {0, "'notes':['A.','B.','C.','D.']", "C.|!D.|!lists|!Shard keys", "D."},
+    {0, ONE("rejected", "'labels':['L']"), "in: L"},
+    {0, ONE("rejected", "'labels':['L']," AT("a.js", 1)), "!in:", "Labels: L"},
+    {0, ONE("rejected", "'count':1"), "!in:|!lists"},
+    {0, PROBED("'advice':'no-clear-key'"), "no new key for a.b|No findings"},
+    {1, PROBED("'advice':'no-clear-key'"), "!Shard keys"},
+    {0, PROBED("'advice':'shard','suggestions':[{}]"), "Shard keys|!no new key"},
     {0, "'errors':{}", "nothing was tested|!No unhandled|!report:", "Failover report|nothing was tested"},
     {0, "'errors':{'accepted':2}", "spared 2|!nothing|!No unhandled"},
     {0, "'errors':{'operations':2,'tried':2,'runs':3,'notes':['One.']}",
@@ -187,6 +195,7 @@ static void a_summary_states_only_what_the_run_supports(void **state) {
     settings.exit_code = summaries[i].exit_code;
     const struct report *r = report_of(JSON("{%s}", summaries[i].reply), settings);
     assert_parts(formatted(format_terminal, r), summaries[i].terminal);
+    assert_parts(formatted(format_terminal, r), "!(null)|! 0 more|! 0 other");
     if (!summaries[i].files) continue;
     assert_parts(formatted(format_html, r), summaries[i].files);
     assert_parts(formatted(format_junit, r), summaries[i].files);
@@ -212,6 +221,8 @@ static const struct {
     {PROBE "'advice':'shard'" BEST("'addsFindings':true,'broadcasts':[{" AT("a.go", 9) "}]"), NULL,
      "1 place|a.go:9|omits|add findings", true},
     {PROBE "'advice':'shard-after-change'" BEST("'blockedBy':[{" AT("a.go", 3) "}]"), NULL, "rewrite|a.go:3", true},
+    {CHOSEN "'broadcasts':[{" CALLED("w", 1, "x", 1) "},{" CALLED("v", 1, "y", 1) "},{" CALLED("w", 1, "z", 1) "}]",
+     "{\"k\": 1}", "3 places|from x:1), v:1, w:1 (called from z"},
     {CHOSEN "'advice':'keep'", "{\"k\": 1}", "{k: 1} targets 25% of 12"},
     {PROBE "'advice':'keep'", "{\"_id\": \"hashed\"}", "targets"},
     {PROBE "'advice':'keep','adviceReason':'R'", NULL, "no rule, because R"},
@@ -276,12 +287,42 @@ static void a_saved_pattern_changes_no_other_collection(void **state) {
   }
 }
 
+static void accepted_errors_are_not_called_absent(void **state) {
+  for (int i = 0; i < 4; i++) {
+    const bson_t *reply = JSON("{'errors':{'tried':1},'findings':[%s]}", i / 2 ? "{'kind':'unhandled-error'}" : "");
+    struct report_settings settings = failing_on("");
+    settings.baseline = baseline_of(memory, reply);
+    settings.new_baseline.path = i % 2 ? "b.json" : NULL;
+    assert_parts(formatted(format_terminal, report_of(reply, settings)), i == 3 ? "!unhandled" : "No new unhandled");
+  }
+}
+
+static void an_event_states_its_outcome(void **state) {
+  static const char *const rows[][2] = {
+      {"'stream'", "may not have resumed"},
+      {"'stream','outcome':'retried'", "!resumed"},
+      {"'lost-reply','outcome':'not-retried'", "cannot retry"},
+      {"'retry','outcome':'unfinished'", "no further attempt"},
+      {"'retry','method':'insert','cause':'transaction'", "aborted: commit of the transaction"},
+      {"'failover','method':'find','at':{'$date':{'$numberLong':'1005'}}", "00:00:01.005Z|down (sh1): "}};
+  for (size_t i = 0; i < ROWS(rows); i++) {
+    const char *event = TEXT("{'action':%s,'target':'sh1'}", rows[i][0]);
+    struct report_settings settings = failing_on("");
+    settings.exit_code = 1;
+    const struct report *r = report_of(JSON("{'chaos':{'events':[%s,%s]}}", event, event), settings);
+    assert_parts(r->events[1], rows[i][1]);
+    assert_true(r->faults[0] && !r->faults[1]);
+  }
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(causes_have_the_same_rank_in_any_combination),
       cmocka_unit_test(a_summary_states_only_what_the_run_supports),
       cmocka_unit_test(a_collection_has_the_same_advice_beside_any_others),
       cmocka_unit_test(a_saved_pattern_changes_no_other_collection),
+      cmocka_unit_test(accepted_errors_are_not_called_absent),
+      cmocka_unit_test(an_event_states_its_outcome),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
 }

@@ -1,6 +1,7 @@
 // The options of `shardlet test` select its method, its faults and the command that repeats a run.
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "deploy/cli/option_tables.h"
@@ -102,12 +103,23 @@ static void a_repetition_starts_the_program_as_its_package_manager_did(void **st
   }
 }
 
+static void a_stored_cluster_keeps_its_shards(void **state) {
+  for (int is_stored = 0; is_stored <= 1; is_stored++) {
+    if (is_stored) assert_int_equal(mkdir(TEXT("%s/sh1", scratch_folder), 0700), 0);
+    struct command_line line = line_of("--errors");
+    options_set(line.options, "data", scratch_folder);
+    assert_true(methods_select(&line, &(struct error){0}));
+    assert_int_equal(options_int(line.options, "shards", -1), is_stored ? -1 : 0);
+  }
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(a_method_rejects_the_options_of_the_others),
       cmocka_unit_test(errors_and_outages_use_one_member_unless_an_option_needs_more),
       cmocka_unit_test(the_words_of_chaos_keep_their_kinds),
       cmocka_unit_test(a_repetition_starts_the_program_as_its_package_manager_did),
+      cmocka_unit_test(a_stored_cluster_keeps_its_shards),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
 }
