@@ -352,8 +352,7 @@ static void add_unproven(struct writer *x, const char *check_failure) {
   case UNPROVEN_SILENT_JOB:
     buf_printf(&x->out, "A job has either died, or paused after an error until its time limit.\n");
     add_other_work(x, "  ");
-    buf_printf(&x->out,
-               "Make the job run longer, or lower --recoveryTime to the job's longest pause after an error.\n");
+    buf_printf(&x->out, "If the job has no such pause, it has died. To get a verdict, make it run longer.\n");
     break;
   default: buf_printf(&x->out, "No regular work continued after the outage.\n"); add_other_work(x, "  ");
   }
