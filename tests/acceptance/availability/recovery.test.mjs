@@ -141,8 +141,9 @@ async function setWithOneVoter(t) {
 for (const votes of [1, 0]) {
   test(`the only voter promotes its successor if it is left with ${votes} votes and no priority`, async t => {
     const [a, b] = await setWithOneVoter(t);
+    // The hand-over can interrupt the command. Its repetition fails with 109 before the successor's first heartbeat.
     await keep(a, [a, b], m => m.host === a.hostPort ? { priority: 0, votes } : { priority: 1, votes: 1 })
-      .catch(error => assert.equal(error.code, 11602));
+      .catch(error => assert([11602, 109].includes(error.code), error));
     await insert(await primaryOf([b]), 2);
     assert.equal(await count(a), 2);
   });
