@@ -68,6 +68,10 @@ REPLACED_test_watch_verdicts := clock_mono_ms feed_run feed_open feed_improve fe
 REPLACED_test_errors_search := child_start child_poll child_caught_signal child_stop hooks_install_escapes clock_mono_ms poll
 REPLACED_test_failed_operations := clock_wall_ms clock_mono_ms connection_close
 REPLACED_test_stale_reads := bson_gettimeofday clock_mono_us
+REPLACED_test_outage_run := child_start child_poll child_kill child_stop child_caught_signal environment_set launcher_request clock_mono_ms poll
+REPLACED_test_watch_stories := clock_mono_ms feed_run feed_open feed_find_primaries plain_set_hosts plain_set_name
+REPLACED_test_watch_writer := clock_mono_ms op_sleep op_parallel op_in_batches writer_call connections_call ranges_owner ranges_check_drop
+REPLACED_test_watch_routers := loop_now_ms op_sleep control_remotes remotes_forget uri_check_set remote_call call_with_login
 wrapped = $(foreach name,$(REPLACED_$(basename $(notdir $(1)))),-Xlinker --wrap=$(name))
 
 define unit_rule

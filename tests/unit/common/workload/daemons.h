@@ -81,17 +81,18 @@ static inline void start_daemons(bool are_routers, const char *spares) {
 
 struct sender {
   size_t program, connection, session, daemon; // each program has its own connections and sessions
+  const char *db;                              // NULL means "shop"
 };
 
-// Returns a request on the database "shop", and selects its daemon. `hook` has one or two lines, or is "".
+// Returns a request, and selects its daemon. `hook` has one or two lines, or is "".
 static inline struct request *request_from(struct sender s, const char *fields, const char *hook) {
   static int32_t last_id;
   static struct request r;
   static struct message message;
   static struct connection connection;
   static struct command command;
-  const bson_t *body = JSON("{%s,'lsid':{'id':{'$uuid':'%08zu-%04zu-4000-8000-000000000000'}},'$db':'shop'}", fields,
-                            s.program, s.session);
+  const bson_t *body = JSON("{%s,'lsid':{'id':{'$uuid':'%08zu-%04zu-4000-8000-000000000000'}},'$db':'%s'}", fields,
+                            s.program, s.session, s.db ? s.db : "shop");
   const char *name = arena_strndup(memory, fields + 1, strcspn(fields + 1, "'"));
   struct error err;
   process_tracker = daemons[s.daemon];

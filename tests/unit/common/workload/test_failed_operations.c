@@ -53,6 +53,7 @@ static char outcome_of(struct sender from, const char *fields, const char *hook)
 }
 
 #define TIMED FIND ",'maxTimeMS':9"
+#define WATCH_ALL "'aggregate':1,'pipeline':[{'$changeStream':{'allChangesForCluster':true}}]", .from.db = "admin"
 #define RESUMED(option)                                                                                                \
   "BB.B.BB.", {                                                                                                        \
     {WATCH("")}, {WATCH("")}, {WATCH("")}, {GET_MORE}, {WATCH("")},                                                    \
@@ -87,6 +88,9 @@ static void an_error_outlasts_the_retry_and_nothing_else(void **state) {
       {RESUMED("'resumeAfter':{}")},
       {RESUMED("'startAfter':{}")},
       {RESUMED("'startAtOperationTime':1")},
+      {"BB.B", {{WATCH_ALL}, {WATCH_ALL}, {WATCH_ALL}, {GET_MORE, .from.db = "admin"}}},
+      {"...", {{FIND, .from.db = "admin"}, {FIND, .from.db = "config"}, {INSERT, .from.db = "local"}}},
+      {"BBBB.", {{FIND}, {FIND}, {FIND, "0 \t2:f app.js"}, {FIND, "0 \t2:f app.js"}, {FIND}}},
       {"T.T..", {{INSERT BEGIN(1)}, {INSERT BEGIN(2)}, {COMMIT(2)}, {INSERT BEGIN(3)}, {COMMIT(3)}}},
       {"T..", {{INSERT BEGIN(1)}, {INSERT BEGIN(2), TEST}, {COMMIT(2)}}},
       {"......B",
@@ -108,6 +112,15 @@ static void an_error_outlasts_the_retry_and_nothing_else(void **state) {
     }
     assert_string_equal(outcomes, i % 2 ? rows[row].outcomes : TEXT("%.*s", (int)n, "........"));
   }
+}
+
+static void a_cursor_keeps_its_operation_after_a_successful_batch(void **state) {
+  begin_run("", "");
+  (void)outcome_of((struct sender){0}, FIND, APP);
+  (void)outcome_of((struct sender){0}, GET_MORE, "0 \t1:f reader.js");
+  assert_true(error_journal_append(&journal, JSON("{'inject':true}")));
+  assert_int_equal(outcome_of((struct sender){0}, GET_MORE, TEST), 'B');
+  assert_parts(compact(last_entry()), "failed|getMore|file:app.js");
 }
 
 // Rows with the same first letter are one operation. Rows with the same second letter are one entry of a baseline.
@@ -319,6 +332,7 @@ static void a_finding_has_an_alias_if_its_token_rests_on_another_generated_name(
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(an_error_outlasts_the_retry_and_nothing_else),
+      cmocka_unit_test(a_cursor_keeps_its_operation_after_a_successful_batch),
       cmocka_unit_test(an_instruction_concerns_only_its_operation),
       cmocka_unit_test(chaos_spares_a_generated_name_only_in_its_function),
       cmocka_unit_test(each_cause_has_the_error_of_its_daemon),

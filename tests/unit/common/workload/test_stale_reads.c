@@ -73,6 +73,7 @@ static const struct story {
     {0, 1, {{INSERT BEGIN(1), .hook = TEST}, {"'insert':'b'" WITHIN(1)}, {COMMIT(1)}, READ(FIND)}},
     {0, 0, {{INSERT BEGIN(1)}, {COMMIT(2)}, READ(FIND)}},
     {0, 0, {{INSERT BEGIN(1)}, {"'insert':'b'" BEGIN(2)}, {COMMIT(2)}, READ(FIND)}},
+    {1, 0, {{"'insert':'b'" BEGIN(1)}, {INSERT BEGIN(2)}, {COMMIT(2)}, READ(FIND)}},
     // Causal sessions
     {0, 0, {{INSERT}, READ(AFTER(1)), {INSERT}, READ(AFTER(3))}},
     {1, 0, {{INSERT}, {INSERT}, READ(AFTER(1))}},

@@ -67,11 +67,33 @@ static void tests_behind_unrelated_steps_are_reached(void **state) {
       assert_true(search(steps, tests, "unknown").untried_in_tests <= tests * OPERATIONS_OF_TEST / 4);
 }
 
+// The first operation has failed. It shares its test line with the next `similar` of the 100 hidden operations.
+static void a_repeated_postponement_needs_more_similar_steps(void **state) {
+  static const struct {
+    int earlier;
+    size_t similar, postponed;
+  } rows[] = {{0, 1, 1}, {1, 1, 20}, {1, 2, 2}, {2, 3, 40}, {3, 0, 50}, {0, 99, 99}, {0, 100, 10}};
+  for (size_t row = 0; row < sizeof rows / sizeof *rows; row++) {
+    __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+    struct schedule s = {.n = 101, .runs = 15, .postponements = rows[row].earlier};
+    s.operations = arena_alloc(a, s.n * sizeof(struct known_operation *));
+    for (size_t i = 0; i < s.n; i++) {
+      bson_t *entry = arena_bson(a);
+      if (i <= rows[row].similar) BSON_APPEND_UTF8(entry, "test", "a.js:1");
+      const struct known_operation x = {.entry = entry, .has_failed = i == 0};
+      s.operations[i] = arena_memdup(a, &x, sizeof x);
+    }
+    schedule_end_run(a, &s);
+    assert_int_equal(schedule_count_remaining(&s) - schedule_count_due(&s), rows[row].postponed);
+  }
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(a_short_set_up_is_tried_completely),
       cmocka_unit_test(all_tests_behind_similar_steps_are_tried),
       cmocka_unit_test(tests_behind_unrelated_steps_are_reached),
+      cmocka_unit_test(a_repeated_postponement_needs_more_similar_steps),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "deploy/cli/test/child.h"
 #include "deploy/cli/test/errors/escapes.h"
 #include "deploy/cli/test/errors/search.h"
+#include "tests/unit/deploy/cli/printed.h"
 #include "tests/unit/deploy/cli/reports.h"
 
 // --- the verdict on an escape ---
@@ -286,11 +287,29 @@ static void a_signal_or_a_missing_directory_interrupts_the_search(void **state) 
   }
 }
 
+static void each_run_prints_its_progress(void **state) {
+  begin_command(3, &handled);
+  assert_parts(PRINTED(search("")), "run 1, without errors: 3 operations. The next runs|"
+                                    "run 2: 3 operations failed on purpose, and 0 remain.\n|!also sent|!stopped");
+  begin_command(2, &(struct behaviour){.escapes = true});
+  command.ends_at_error = true;
+  assert_parts(PRINTED(search("")), "run 2: |escape.js:1|run 2: 1 operation failed on purpose, and 1 remains.|"
+                                    "run 3: 1 operation failed on purpose, and 0 remain.");
+  begin_command(1, &(struct behaviour){.received = 2, .after_error = "'seen':'of-the-handler'"});
+  assert_parts(PRINTED(search("")), "run 2 also sent 1 operation|!run 3 also");
+  begin_command(1, &vanishing);
+  command.hangs = true;
+  assert_parts(PRINTED(search("")), "1 remains. The command is still running.|run 2 is stopped");
+  begin_command(0, NULL);
+  assert_parts(PRINTED(search("")), "0 operations.\n|!run 2");
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(an_escape_has_the_same_verdict_beside_any_others),
       cmocka_unit_test(an_operation_has_the_same_result_beside_any_others),
       cmocka_unit_test(the_search_ends_with_its_reason),
+      cmocka_unit_test(each_run_prints_its_progress),
       cmocka_unit_test(a_hanging_command_is_stopped),
       cmocka_unit_test(missing_lines_are_noted_from_a_fifth_on),
       cmocka_unit_test(a_signal_or_a_missing_directory_interrupts_the_search),

@@ -1,4 +1,6 @@
 // Every format shows each finding with its own lines and verdict, and keeps the application's names as text.
+#include <stdlib.h>
+
 #include "tests/unit/deploy/cli/reports.h"
 
 static const struct {
@@ -57,6 +59,23 @@ static void check_issues(const struct report *r) {
   check_links(html);
 }
 
+static void check_tiles(const char *page, const struct combination *c) {
+  size_t accepted = 0;
+  for (size_t i = 0; i < c->n; i++) accepted += rows[c->at[i]].is_accepted;
+  assert_parts(page, accepted ? TEXT("<b>%zu</b>In the baseline", accepted) : "!tile minor");
+  for (size_t k = 0; k < FINDING_KINDS; k++) {
+    const char *name = finding_kinds[k].name;
+    size_t n = 0, shown = 0;
+    for (const size_t *row = c->at; row < c->at + c->n; row++)
+      n += !rows[*row].is_accepted && strstr(rows[*row].fields, TEXT("'%s'", name));
+    // A kind can have two tiles if only some of its findings fail the run.
+    const char *start = TEXT("#kind-%s\"><b>", name);
+    for (const char *tile = page; (tile = strstr(tile, start)); tile++)
+      shown += strtoul(tile + strlen(start), NULL, 10);
+    assert_int_equal(shown, n);
+  }
+}
+
 static void each_format_has_each_finding(void **state) {
   for (struct combination c = {ROWS(rows)}; next_combination(&c);) {
     const char *findings = "", *accepted = "";
@@ -74,6 +93,7 @@ static void each_format_has_each_finding(void **state) {
     const struct report *r = report_of(JSON("{'findings':[%s]}", findings), settings);
     assert_int_equal(r->n_issues, c.n);
     check_issues(r);
+    check_tiles(formatted(format_html, r), &c);
     settings.fail_on = failing_on("").fail_on;
     const char *junit = formatted(format_junit, report_of(r->source, settings));
     assert_parts(junit,

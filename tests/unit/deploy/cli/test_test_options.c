@@ -4,22 +4,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "deploy/cli/option_tables.h"
 #include "deploy/cli/test/methods.h"
 #include "deploy/cli/test/repetition.h"
+#include "tests/unit/deploy/cli/command_lines.h"
 #include "tests/unit/deploy/cli/reports.h"
-
-static struct command_line line_of(const char *options) {
-  static const struct option_group *const groups[] = {&test_group,  &config_group, &help_group,     &cluster_group,
-                                                      &rules_group, &report_group, &security_group, NULL};
-  char **words = arena_zalloc(memory, MAX_ROWS * sizeof *words);
-  struct command_line line;
-  struct error err;
-  int n = 0;
-  for (char *rest = arena_strdup(memory, TEXT("test %s -- run", options)); rest;) words[n++] = strsep(&rest, " ");
-  assert_true(command_line_read(memory, groups, n, words, &line, &err));
-  return line;
-}
 
 static void a_method_rejects_the_options_of_the_others(void **state) {
   static const char *const methods[] = {"--strict", "--errors", "--outage=errors"};
