@@ -72,6 +72,7 @@ REPLACED_test_outage_run := child_start child_poll child_kill child_stop child_c
 REPLACED_test_watch_stories := clock_mono_ms feed_run feed_open feed_find_primaries plain_set_hosts plain_set_name
 REPLACED_test_watch_writer := clock_mono_ms op_sleep op_parallel op_in_batches writer_call connections_call ranges_owner ranges_check_drop
 REPLACED_test_watch_routers := loop_now_ms op_sleep control_remotes remotes_forget uri_check_set remote_call call_with_login
+REPLACED_test_watch_probes := loop_now_ms observer_tell
 wrapped = $(foreach name,$(REPLACED_$(basename $(notdir $(1)))),-Xlinker --wrap=$(name))
 
 define unit_rule
