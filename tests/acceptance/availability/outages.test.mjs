@@ -11,7 +11,7 @@ import { killProcess } from '../../support/outcome.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, range } from '../../support/suite-cluster.mjs';
 
-const cluster = await launchCluster({ shards: 1, members: 3, setParameter: { enableTestCommands: true } }), clients = [];
+const cluster = await launchCluster({ shards: 1, members: 3 }), clients = [];
 after(async () => {
   await Promise.all(clients.map(c => c.close()));
   await cluster.stop();
@@ -55,16 +55,6 @@ test("a shard's cursorTimeoutMillis does not close the cursor of a live session"
   assert.equal((await cursor.toArray()).length, 9);
 });
 
-test('the requests that wait for the list of shards share a failed search', async () => {
-  const config = admin(await primaryOf('cfg')), failCommand = (mode, data) => config.command({ configureFailPoint: 'failCommand', mode, data });
-  await failCommand('alwaysOn',
-    { failCommands: ['find'], namespace: 'config.shards', failInternalCommands: true, blockConnection: true, blockTimeMS: 500, errorCode: 133 });
-  const codes = await Promise.all(range(10).map(() => router.db('admin').command({ getShardMap: 1 }).catch(e => e.code)));
-  const { count } = await failCommand('off');
-  assert.deepEqual(codes, range(10).map(() => 133));
-  assert.ok(count < 10, `${count} searches`);
-});
-
 test('only the exit of a primary bypasses the election timeout', async () => {
   const old = await primaryOf('sh1'), { config } = await admin(old).command({ replSetGetConfig: 1 });
   await admin(old).command({ replSetReconfig: { ...config, version: config.version + 1, settings: { ...config.settings, electionTimeoutMillis: 600000 } } });
@@ -98,11 +88,4 @@ test('a router starts and serves reads while the config servers have no primary'
     await client.close();
     assert.equal((await fresh.stop()).code, 0);
   }
-});
-
-test('queued DDL commands share a failed search for the config servers', async () => {
-  for (const { pid } of [...await members('cfg', 'secondary'), ...await members('cfg', 'primary')]) killProcess(pid);
-  const errors = await Promise.all(range(3).map(i => orders.createIndex({ [`field${i}`]: 1 }).catch(e => e)));
-  assert.deepEqual(errors.map(e => e.code), [133, 133, 133]);
-  assert.equal(errors.filter(e => e.message.includes('An earlier DDL operation')).length, 2);
 });

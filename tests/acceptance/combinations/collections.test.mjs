@@ -465,9 +465,3 @@ test('strict mode rejects what MongoDB rejects', async t => {
   await strict(false);
   for (const [, run] of cases) await run();
 });
-
-test('$collStats fails on a missing database, as on MongoDB, although other pipelines return nothing', async () => {
-  const absent = router.db('absent').collection('c');
-  await fails(absent.aggregate([{ $collStats: { count: {} } }]).toArray(), 26);
-  assert.deepEqual(await absent.aggregate([{ $match: {} }]).toArray(), []);
-});

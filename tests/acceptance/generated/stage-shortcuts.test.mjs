@@ -209,6 +209,12 @@ generatedTest('the cache of a $graphLookup keeps its results', { seed: seed(), r
   await compare(r, 'c', search, singly.flat(), {});
 });
 
+test('a $graphLookup draws its restriction again for each document', async () => {
+  await fill('c', times(30, _id => ({ _id, n: 1 })));
+  const $graphLookup = { from: 'c', startWith: 1, connectFromField: 'none', connectToField: 'n', as: 'found', restrictSearchWithMatch: { $sampleRate: 0.5 } };
+  assert((await aggregate(member, 'c', [{ $limit: 6 }, { $graphLookup }, { $group: { _id: '$found' } }])).length > 2);
+});
+
 // --- scans and groups ---
 
 const KEYS = [0, 1, new Double(1), Long.ONE, new Date(1), 2, 'a', 'A', 'ab', '', null, undefined, { x: 1 }, { x: new Double(1) }, [1]];
@@ -252,4 +258,10 @@ generatedTest('skipping series keeps the results', { seed: seed(), rounds: 2, mu
     await compare(r, name, pipeline, expected, { ordered: true, options, runs: [member] });
     r.reach(await examined() - before < total / 2 ? 'skipped' : 'scanned');
   }
+});
+
+test('a router returns nothing for a missing database, except that $collStats fails', async () => {
+  const onAbsent = stage => router('absent', { aggregate: 'c', pipeline: [stage], cursor: {} });
+  await assert.rejects(onAbsent({ $collStats: { count: {} } }), { code: 26 });
+  assert.deepEqual((await onAbsent({ $match: {} })).cursor.firstBatch, []);
 });

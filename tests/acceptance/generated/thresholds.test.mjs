@@ -9,6 +9,7 @@ import { seed } from '../../support/environment.mjs';
 import { newMember } from '../../support/member.mjs';
 import { asOptions, highest, lowest, tuned } from '../../support/tunables.mjs';
 import { connect } from './connection.mjs';
+import { ANY_CASE, canonical, comparingPipelines, drawValueDocuments } from './equal-values.mjs';
 import { drawDocuments, drawPipeline } from './pipeline-cases.mjs';
 import { generatedTest, show, times } from './rounds.mjs';
 
@@ -117,4 +118,22 @@ generatedTest('a cluster with the lowest thresholds has the results of a single 
     assert.deepEqual(texts(await router('db', aggregation('numbers', pipeline))), expected);
     assert.deepEqual(texts(await router('db', { find: 'numbers', sort: $sort, skip: $skip, limit: $limit })), expected);
   }
+});
+
+// The reference needs neither a collation nor a comparison of different numeric types.
+generatedTest('equal values are interchangeable with each setting and on shards', { seed: seed(), rounds: 2 }, async r => {
+  const documents = drawValueDocuments(r), { list } = documents[0], name = `values${r.number}`, summarize = reply => texts(canonical({ cursor: reply.cursor })).sort();
+  const [ofCollection, ofCommand] = r.number % 2 ? [{ collation: ANY_CASE }, {}] : [{}, { collation: ANY_CASE }];
+  await members[0]('reference', { insert: name, documents: canonical(documents) });
+  for (const run of [...members, router]) {
+    await run('db', { create: name, ...ofCollection });
+    if (run === router) await run('admin', { shardCollection: `db.${name}`, key: { _id: 'hashed' }, collation: { locale: 'simple' } });
+    await run('db', { insert: name, documents });
+  }
+  const references = comparingPipelines(name, canonical(list));
+  await Promise.all(comparingPipelines(name, list).map(async (pipeline, i) => {
+    const command = { ...aggregation(name, pipeline), ...ofCommand }, expected = summarize(await members[0]('reference', aggregation(name, references[i])));
+    for (const results of [await same(command, summarize), summarize(await router('db', command))])
+      if (String(results) !== String(expected)) assert.deepEqual({ results }, { results: expected, command: show(command) });
+  }));
 });

@@ -113,6 +113,54 @@ generatedTest('W1: a batch has the results and the events of its single statemen
     round.reach('retry');
   });
 
+const INDEXES = [{ key: { u: 1 }, name: 'u', unique: true, partialFilterExpression: { u: { $gte: 0 } } }, { key: { state: 1 }, name: 'state' }];
+const COLLECTION_OPTIONS = [{}, { collation: { locale: 'en', strength: 2 } }, { clusteredIndex: { key: { _id: 1 }, unique: true } },
+  { validator: { n: { $not: { $gt: 3 } } } }, { capped: true, size: 1 << 20 }];
+const MIXED_ROUNDS = { seed: seed(), rounds: COLLECTION_OPTIONS.length, longRounds: 2 * COLLECTION_OPTIONS.length };
+
+/** Returns the operations of a bulkWrite. Each form occurs several times in a row, so that it depends on its own earlier effects. */
+function drawOperations({ below, pick, shuffle }) {
+  const state = () => pick(['new', 'NEW', 'done']), update = (filter, updateMods, options) => ({ update: 0, filter, updateMods, ...options });
+  return shuffle([
+    () => ({ insert: 0, document: { _id: 36 + below(8), u: 36 + below(8), state: state() } }),
+    () => ({ delete: 0, filter: { state: 'done' } }),
+    () => ({ delete: 0, filter: { n: 0 } }),
+    () => ({ delete: 0, filter: { _id: 20 + below(3) } }),
+    () => ({ delete: 0, filter: { _id: { $in: times(2, () => 24 + below(5)) } }, multi: true }),
+    () => update({ state: 'new' }, { $set: { state: 'done' } }),
+    () => update({ _id: { $gt: 34 } }, INC, { multi: true }),
+    () => update({ _id: 30 + below(3) }, { u: 29 + below(4), state: state() }),
+    () => update({ _id: 21 + below(2) }, [{ $set: { n: { $sum: ['$n', 1] } } }], { upsert: true }),
+  ]).flatMap(form => times(5, form));
+}
+
+generatedTest('W1: a batch of all kinds of statements has the results of its single statements', MIXED_ROUNDS, async round => {
+  const documents = times(40, _id => ({ _id, u: _id, n: 0, state: ['new', 'done', 'NEW'][_id % 3] }));
+  const operations = [...drawOperations(round), ...round.shuffle(drawOperations(round)).slice(30)];
+  operations.forEach(round.note);
+  const [together, alone] = await Promise.all([[operations], operations.map(operation => [operation])].map(async batches => {
+    const name = `c${collections++}`, results = [];
+    await run({ create: name, ...COLLECTION_OPTIONS[round.number % COLLECTION_OPTIONS.length] });
+    await run({ createIndexes: name, indexes: INDEXES });
+    await run(batch('insert', name, documents));
+    for (const ops of batches) results.push(...(await primary.send({ bulkWrite: 1, nsInfo: [{ ns: `app.${name}` }], ops, ordered: false })).cursor.firstBatch);
+    return { results: results.map(({ n, nModified, upserted, code }) => ({ n, nModified, upserted, code })),
+      documents: await contents(primary, name), count: (await run({ count: name })).n };
+  }));
+  assert.deepEqual(together, alone);
+});
+
+// No commit can renew the batch's view while the secondaries are paused.
+test('W1: equal statements take successive documents of a queue', async () => {
+  const rows = [{ g: 0 }, { n: 0 }].flatMap(q => [['delete', { q, limit: 1 }], ['update', { q, u: { $set: { g: 1, n: 1 } } }], ['update', { q, u: {} }]]);
+  const targets = await Promise.all(rows.map(() => create(times(8, _id => ({ _id, g: 0, n: 0 })))));
+  const replies = await whilePaused(others, () => Promise.all(rows.map(([kind, statement], i) =>
+    send(batch(kind, targets[i].name, times(6, () => statement), { writeConcern: { w: 'majority', wtimeout: 500 } })))));
+  await create([{}]);
+  for (const [i, { name }] of targets.entries())
+    assert.deepEqual([replies[i].n, (await run({ distinct: name, key: '_id', query: { n: 0 } })).values], [6, [6, 7]], JSON.stringify(rows[i]));
+});
+
 const confirmedRequests = {
   'a majority read': name => run({ find: name, readConcern: { level: 'majority' } }),
   'a snapshot read': name => run({ find: name, readConcern: { level: 'snapshot' } }),

@@ -5,8 +5,10 @@ import net from 'node:net';
 import { after, before, test } from 'node:test';
 import { BSON, Binary, Long } from 'mongodb';
 import { Cluster } from '../../support/manual-cluster.mjs';
-import { until } from '../../support/wait.mjs';
+import { clientOf as rawClientOf, errorOf, newSession } from '../../support/requests.mjs';
+import { until, within } from '../../support/wait.mjs';
 import { encode } from '../../support/wire.mjs';
+import { dependentWrites, pendingDocuments } from './dependent-writes.mjs';
 import { ANY_MEMBER, LIMIT, W1, ask, clientOf, codeOf, contents, ids, replicate, startSet, statusOf, whilePaused } from './set.mjs';
 
 const cluster = new Cluster(), MAJORITY = { w: 'majority', wtimeout: 1 }, INCREMENT = { $inc: { n: 1 } };
@@ -115,6 +117,19 @@ scenario('Unique indexes and retries see pending writes', async ({ db, c, stalle
   session.serverSession.txnNumber = 1002;
 });
 
+scenario('The retry of a pending batch repeats no statement, and has the same result', async ({ db, c, stalled }) => {
+  const { run } = rawClientOf({ host: set.primary.hostPort });
+  await stalled(async () => {
+    for (const batch of [{ insert: 'c', documents: [2, 3, 4, 5].map(_id => ({ _id, n: 0 })) },
+      { update: 'c', updates: [5, 6, 6].map(_id => ({ q: { _id }, u: INCREMENT, upsert: true })) },
+      { delete: 'c', deletes: Array(3).fill({ q: { n: 0 }, limit: 1 }) }]) {
+      const command = { ...batch, ...newSession(), ...W1, $db: db.databaseName }, first = await run(command), retry = await run(command);
+      assert.deepEqual([retry.n, retry.nModified, retry.upserted, retry.retriedStmtIds.length], [first.n, first.nModified, first.upserted, first.n]);
+    }
+    assert.deepEqual(await contents(c), [{ _id: 4, n: 0 }, { _id: 5, n: 1 }, { _id: 6, n: 2 }]);
+  });
+});
+
 for (const [what, name, options] of [['a capped collection', 'capped', { capped: true, size: 4096 }], ['a new collection', 'absent']]) {
   scenario(`U3: An insert into ${what} stays hidden`, async ({ db, c, stalled }) => {
     if (options) await db.createCollection(name, options);
@@ -154,6 +169,28 @@ scenario('U5: No other write concern succeeds on the basis of a pending write', 
     assert.equal(await codeOf(db.command({ ...unchanged, ...W1 })), 0);
   });
   session.serverSession.txnNumber = 2000;
+});
+
+scenario('U5: A write that fails or changes nothing waits for its write concern', async ({ db, c, stalled }) => {
+  // The writes run concurrently, so each has its own documents.
+  const keys = dependentWrites('', 0).map((_, i) => 10 + 2 * i), writes = keys.map((key, i) => dependentWrites(db.databaseName, key)[i]);
+  const { send } = rawClientOf({ host: set.primary.hostPort }), documents = keys.flatMap(pendingDocuments);
+  const check = (writeConcern, concernCode) => writes.map(async ([code, command]) => {
+    const { writeConcernError, ...reply } = await send({ ...command, writeConcern });
+    assert.deepEqual([errorOf(reply)?.code ?? 0, writeConcernError?.code], [code, concernCode], JSON.stringify([command, writeConcern, reply]));
+  });
+  let waiting;
+  await c.createIndex({ n: 1 }, { unique: true });
+  await stalled(async () => {
+    await c.insertMany(documents, W1);
+    await c.deleteOne({ _id: 1 }, W1);
+    for (const concern of [{ w: 1 }, { w: 1, j: true }]) await Promise.all(check(concern));
+    for (const concern of [{ w: 'majority' }, { w: 2 }, { j: true }]) await Promise.all(check({ ...concern, wtimeout: 1 }, 64));
+    waiting = check(undefined);
+    assert.equal(await within(LIMIT.maxTimeMS, Promise.race(waiting), 'waits'), 'waits', 'The implicit default is "majority".');
+  });
+  await Promise.all(waiting);
+  assert.deepEqual(await contents(c), documents);
 });
 
 scenario('U6: A daemon sees pending writes only on behalf of a client', async ({ db, c, stalled }) => {

@@ -28,6 +28,14 @@ async function connect(t, options) {
   return started.connect(started.cluster.uri);
 }
 
+/** Checks whether writes that match nothing create their database. router-writes.test.mjs compares more forms with MongoDB. */
+async function checkMissingDatabases(client, creates) {
+  for (const method of ['deleteOne', 'findOneAndDelete']) {
+    await client.db(method).collection('c')[method]({});
+    assert.equal(await client.db('config').collection('databases').countDocuments({ _id: method }), Number(creates), method);
+  }
+}
+
 // A plain set rejects these examples in every mode.
 const ALWAYS_REJECTED = ['Dropping a collection in `admin` 2', 'Dropping `system.views` 0'];
 
@@ -44,6 +52,7 @@ for (const [topology, shards] of [['a router', 2], ['a plain set', 0]]) {
         }
       }
       assert.deepEqual(differences, []);
+      if (shards) await checkMissingDatabases(client, strict);
     });
   }
 }

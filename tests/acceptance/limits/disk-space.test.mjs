@@ -1,0 +1,120 @@
+// The rules for a nearly full disk. A preloaded library reports the free space, so this file needs no root. integration/test_disk_full.c fills real disks.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ELECTION_TIMEOUT_MS } from '../../support/cluster.mjs';
+import { newStableCluster } from '../../support/replica-set.mjs';
+import { clientOf, errorOf, newSession } from '../../support/requests.mjs';
+import { Server } from '../../support/server.mjs';
+import { asOptions } from '../../support/tunables.mjs';
+import { until } from '../../support/wait.mjs';
+
+const OUT_OF_DISK_SPACE = 14031, PLENTY = 100000, INC = { $inc: { n: 1 } };
+// A member with this many megabytes accepts writes, but it does not take over.
+const MARGINAL = 70;
+// A member remembers its free space for 10 ms, and a takeover needs a second. On a busy machine, a wrong takeover can go unnoticed.
+const MEASUREMENT_MS = 30, TAKEOVER_MS = 1600;
+
+const cluster = newStableCluster({ after }), library = `${cluster.dir}/space.so`;
+execFileSync('cc', ['-shared', '-fPIC', '-D_GNU_SOURCE', '-x', 'c', '-o', library, '-'], { input: `
+  #include <stdio.h>
+  #include <stdlib.h>
+  #include <sys/statvfs.h>
+  #define REPLACE(name) int name(const char *path, struct name *out) { \\
+    unsigned megabytes, inodes; \\
+    FILE *file = fopen(getenv("SPACE_FILE"), "re"); \\
+    if (!file || fscanf(file, "%u %u", &megabytes, &inodes) != 2) abort(); \\
+    *out = (struct name){.f_frsize = 1 << 20, .f_blocks = ${PLENTY}, .f_bavail = megabytes, .f_files = ${PLENTY}, .f_favail = inodes}; \\
+    return fclose(file); \\
+  }
+  REPLACE(statvfs)
+  REPLACE(statvfs64)` });
+
+async function startMember(name) {
+  const file = `${cluster.dir}/${name}.space`;
+  const setSpace = (megabytes, inodes = PLENTY) => {
+    fs.writeFileSync(`${file}.new`, `${megabytes} ${inodes}`);
+    fs.renameSync(`${file}.new`, file);
+    return sleep(MEASUREMENT_MS);
+  };
+  await setSpace(MARGINAL);
+  const server = new Server('shardd', { folder: cluster.dir, name, argv: ['--replSet', 'set', ...asOptions({ enableTestCommands: true, syncFiles: false })],
+    wrapper: ['env', `LD_PRELOAD=${library}`, `SPACE_FILE=${file}`, `ASAN_OPTIONS=${process.env.ASAN_OPTIONS}:verify_asan_link_order=0`] });
+  cluster.daemons.push(await server.start());
+  return clientOf({ host: server.hostPort, log: server.log, setSpace });
+}
+
+const statusOf = member => member.run({ replSetGetStatus: 1 });
+const awaitPrimary = member => until(async () => (await member.run({ hello: 1 })).isWritablePrimary);
+const members = await Promise.all(['preferred', 'isolated', 'successor', 'passive'].map(startMember)), [preferred, isolated, successor, passive] = members;
+const withPriorities = (...priorities) => members.map(({ host }, _id) => ({ _id, host, priority: priorities[_id] }));
+await preferred.run({ replSetInitiate: { _id: 'set', members: withPriorities(3, 0, 0, 0), settings: { electionTimeoutMillis: ELECTION_TIMEOUT_MS } } });
+await awaitPrimary(preferred);
+await until(async () => (await statusOf(preferred)).votingMembersCount === members.length);
+const { config } = await preferred.run({ replSetGetConfig: 1 });
+await preferred.run({ replSetReconfig: { ...config, version: config.version + 1, members: withPriorities(3, 2, 1, 0) } });
+for (const other of [successor, passive]) for (const [own, peer] of [[isolated, other], [other, isolated]])
+  await own.run({ _shardletLink: own.host, peer: peer.host, cut: true, version: 1 });
+
+const bulk = op => ({ bulkWrite: 1, nsInfo: [{ ns: 'app.c' }], ops: [op], $db: 'admin' });
+const deleteOne = { delete: 'c', deletes: [{ q: {}, limit: 1 }] };
+
+/** Returns pairs of the megabytes that a command needs and that command. */
+const commands = () => [
+  [64, { insert: 'c', documents: [{}] }],
+  [64, { update: 'c', updates: [{ q: {}, u: INC }] }],
+  ...[{}, { new: true }, { upsert: true }, { remove: false }].map(options => [64, { findAndModify: 'c', update: INC, ...options }]),
+  [64, bulk({ insert: 0, document: {} })],
+  [64, bulk({ update: 0, filter: {}, updateMods: INC })],
+  [64, { aggregate: 'c', pipeline: [{ $limit: 1 }, { $set: { merged: true } }, { $merge: 'c' }], cursor: {} }],
+  ...[deleteOne, { findAndModify: 'c', remove: true }].flatMap(command => [
+    [16, command],
+    [16, { ...command, ...newSession() }],
+    [64, { ...command, ...newSession(), autocommit: false, startTransaction: true }],
+  ]),
+  [16, { findandmodify: 'c', remove: true }],
+  [16, bulk({ delete: 0, filter: {} })],
+  [16, { delete: 'c', deletes: [{ q: {}, limit: 0 }] }],
+  [0, { find: 'c', readConcern: { level: 'majority' } }],
+  [0, { drop: 'c' }],
+];
+
+for (const [megabytes, inodes] of [[MARGINAL, PLENTY], [63, PLENTY], [22, PLENTY], [15, PLENTY], [PLENTY, 40]]) {
+  test(`a primary with ${megabytes} MB and ${inodes} inodes rejects only the commands that need more`, async () => {
+    const free = Math.min(megabytes, inodes);
+    await preferred.setSpace(PLENTY);
+    // The deletion of all these documents needs several time slices, and the member checks its space before each.
+    await preferred.run({ insert: 'c', documents: Array(free === 22 ? 2000 : 10).fill({}), $db: 'app' });
+    await preferred.setSpace(megabytes, inodes);
+    assert.equal((await statusOf(preferred)).lowDiskSpace?.requiredBytes.toNumber(), free < 64 ? 64 << 20 : undefined);
+    for (const [needed, command] of commands()) {
+      const reply = await preferred.send({ ...command, $db: command.$db ?? 'app' }), { lsid, txnNumber } = command;
+      if (command.startTransaction) await preferred.send({ abortTransaction: 1, lsid, txnNumber, autocommit: false });
+      assert.equal(errorOf(reply)?.code, free < needed ? OUT_OF_DISK_SPACE : undefined, JSON.stringify([command, reply]));
+    }
+  });
+}
+
+async function assertKeepsRole(primary) {
+  await sleep(TAKEOVER_MS);
+  await awaitPrimary(primary);
+  assert.deepEqual(fs.readFileSync(primary.log, 'utf8').match(/Transferring leadership.*/g), null);
+}
+
+test('the role passes only to an electable member that has space and reaches a majority', async () => {
+  await Promise.all([preferred.setSpace(40), passive.setSpace(PLENTY)]);
+  await until(async () => (await statusOf(isolated)).members.filter(member => member.health).length === 2);
+  await isolated.setSpace(PLENTY);
+  await assertKeepsRole(preferred);
+
+  await successor.setSpace(80);
+  await awaitPrimary(successor);
+  await successor.run({ insert: 'c', documents: [{}], $db: 'app' });
+  await preferred.setSpace(MARGINAL);
+  await assertKeepsRole(successor);
+
+  await preferred.setSpace(80);
+  await awaitPrimary(preferred);
+});
