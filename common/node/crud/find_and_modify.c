@@ -102,7 +102,10 @@ static bool run_modify(struct batch *b, struct modify *m, bson_t *reply, struct 
     b->n->own->ops.update++;
   }
   // The only statement's error is the command's.
-  if (outcome != OUTCOME_DONE) return failed_during(err, "Plan executor error during findAndModify");
+  if (outcome != OUTCOME_DONE) {
+    batch_abandon(b);
+    return failed_during(err, "Plan executor error during findAndModify");
+  }
   if (!batch_commit(b, err)) return false;
   const struct update_statement *u = &m->update;
   work_yields(b->op, u->query.options.budget, NULL, NULL); // for the projection; what it is given are copies

@@ -612,6 +612,10 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
   }
 }
 
+void batch_abandon(struct batch *b) {
+  if (!b->transaction) write_abandon(b->w);
+}
+
 enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
                        const bson_t **answer, struct error *err) {
   b->partly = b->prepared_checked = b->tried_own_view = false;
@@ -619,7 +623,10 @@ enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate e
   enum outcome outcome = run_statement(b, i, total, evaluate, statement, answer, err);
   batch_next_document(b);
   end_many(b);
-  if (outcome == OUTCOME_ABORT) (void)fail_command(b, err);
+  if (outcome == OUTCOME_ABORT) {
+    (void)fail_command(b, err);
+    batch_abandon(b);
+  }
   return outcome;
 }
 

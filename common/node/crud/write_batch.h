@@ -134,6 +134,9 @@ enum outcome {
   OUTCOME_STOP,     // the error is recorded, and the batch stops because it is ordered or the versions are stale
   OUTCOME_ABORT,    // the whole command fails with err
 };
+// Discards the unproposed changes of a command that fails, and releases their locks, because its reply may still wait
+// for a write concern. Does nothing in a transaction. batch_run() calls it for OUTCOME_ABORT.
+void batch_abandon(struct batch *b);
 // Calls evaluate() until statement `i` of `total` is done or fails. If the versions are stale, the error applies to all
 // remaining statements.
 enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,

@@ -188,9 +188,11 @@ scenario('U5: A write that fails or changes nothing waits for its write concern'
     for (const concern of [{ w: 'majority' }, { w: 2 }, { j: true }]) await Promise.all(check({ ...concern, wtimeout: 1 }, 64));
     waiting = check(undefined);
     assert.equal(await within(LIMIT.maxTimeMS, Promise.race(waiting), 'waits'), 'waits', 'The implicit default is "majority".');
+    const { matchedCount } = await c.updateMany({}, { $set: { touched: true } }, { ...W1, maxTimeMS: 20000 });
+    assert.equal(matchedCount, documents.length, 'A write that waits for its write concern holds no locks.');
   });
   await Promise.all(waiting);
-  assert.deepEqual(await contents(c), documents);
+  assert.deepEqual(await contents(c), documents.map(doc => ({ ...doc, touched: true })));
 });
 
 scenario('U6: A daemon sees pending writes only on behalf of a client', async ({ db, c, stalled }) => {
