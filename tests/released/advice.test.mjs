@@ -93,6 +93,34 @@ test('neither a counter nor the runner-up of a distrusted field is advised', sin
   assert.equal(r.saved.length, cases.filter(([, , , key]) => key).length);
 });
 
+test('a field that cannot be a key is neither advised nor withholds another field', since('0.9.0'), async () => {
+  const documentOf = n => ({ name: `n${n}`, tenantId: n, sku: n }), queries = ['name', ...Array(3).fill('name tenantId')];
+  const changing = field => async c => {
+    for (const n of range(60)) await c.updateOne({ tenantId: n, [field]: documentOf(n)[field] }, { $set: { [field]: documentOf(n + 100)[field] } });
+  };
+  const obstacles = { // Each function rules out `field` as a key, and spares `other`.
+    index: (field, other) => c => c.createIndex({ [other]: 1, sku: 1 }, { unique: true }),
+    array: field => c => c.insertOne({ ...documentOf(99), [field]: [1, 2] }),
+    change: changing,
+  };
+  const cases = [ // the collection, its queries, its preparation, and whether tenantId is advised
+    ['alone', ['tenantId', 'tenantId'], () => {}, true],
+    ['rivalled', queries, () => {}, false],
+    ...Object.entries(obstacles).flatMap(([name, obstacle]) => [
+      [`${name}OfKey`, ['tenantId', 'tenantId'], obstacle('tenantId', 'name'), false],
+      [`${name}OfRival`, queries, obstacle('name', 'tenantId'), true],
+    ]),
+  ];
+  for (const [name, filters, prepare] of cases) {
+    const collection = client.db('obstacles').collection(name), isEarly = name.startsWith('index');
+    if (isEarly) await prepare(collection);
+    await exercise(collection, documentOf, filters);
+    if (!isEarly) await prepare(collection);
+  }
+  const r = await report(), isAdvised = c => c.advice === 'shard' && 'tenantId' in c.suggestions[0].key;
+  assert.deepEqual(cases.map(([name]) => [name, isAdvised(r.collection(`obstacles.${name}`))]), cases.map(([name, , , advised]) => [name, advised]));
+});
+
 test('a unique index is blamed only if it excludes the keys that the queries use', since('0.9.0'), async () => {
   const cases = [ // the collection, its unique indexes, its queries, the number of documents, and the advice
     ['wallets', [{ userId: 1 }], ['userId'], 0, 'no-clear-key'],
