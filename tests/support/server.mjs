@@ -6,6 +6,8 @@ import { startDaemon } from './daemon.mjs';
 import { newFolder } from './outcome.mjs';
 import { isListening, reservePorts } from './ports.mjs';
 
+const STOP_LIMIT_MS = 10000, NEVER_SIGNALLED = new Int32Array(new SharedArrayBuffer(4));
+
 export class Server {
   /**
    * `kind` is the program. A test may change `argv` and `port` between starts, and the port 0 selects a new one. `wrapper` is a command
@@ -33,7 +35,13 @@ export class Server {
     return this;
   }
 
-  signal(name) { this.process.kill(name); }
+  /** Sends a signal. SIGSTOP is awaited, because the main thread keeps serving until the thread that receives the signal is scheduled. */
+  signal(name) {
+    if (!this.process.kill(name) || name !== 'SIGSTOP') return;
+    const hasStopped = () => /\) [TtZ] /.test(fs.readFileSync(`/proc/${this.process.pid}/stat`, 'utf8'));
+    for (let ms = 0; ms < STOP_LIMIT_MS && !hasStopped(); ms++) Atomics.wait(NEVER_SIGNALLED, 0, 0, 1);
+  }
+
   stop(signal) { return this.daemon.stop(signal); }
 
   client(options = {}) {
