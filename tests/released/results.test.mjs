@@ -1,17 +1,9 @@
-// The JSON results of the commands for a cluster, of a run under chaos, and of `shardlet plan`.
-import assert from 'node:assert/strict';
+// The JSON results of the commands for a cluster, and of a run under chaos.
 import { test } from 'node:test';
 import { launchCluster } from '../support/cluster.mjs';
-import { findLine, generate, writeCollection } from '../support/datasets.mjs';
-import { expectExit, program, read, start, work, write } from '../support/program.mjs';
+import { expectExit, program, read, start, write } from '../support/program.mjs';
 import { until } from '../support/wait.mjs';
-
-/** Checks the fields that `expected` has. A constructor such as Number stands for any value of its type. */
-function assertFields(actual, expected, path = 'result') {
-  if (typeof expected === 'function') assert.equal(actual?.constructor, expected, path);
-  else if (typeof expected !== 'object') assert.equal(actual, expected, `${path} is ${actual}`);
-  else for (const [name, value] of Object.entries(expected)) assertFields(actual?.[name], value, `${path}.${name}`);
-}
+import { assertFields } from './fields.mjs';
 
 test('the commands for a cluster print their results, and the status shows their effects', async t => {
   const cluster = await launchCluster({ shards: 1 }), selected = ['--json', '--data', cluster.data];
@@ -54,19 +46,4 @@ test('the report of a run under chaos describes its faults', async () => {
       events: [{ at: String, action: 'retry', outcome: 'retried', ns: 'shop.c', sites: [{ file: 'app.cjs', line: 2 }] }],
     },
   });
-});
-
-test('a plan has its verdict and its candidates, and saves its key', async () => {
-  const documents = generate(i => ({ _id: i, tenant: i * 7919 % 500 }), 2000);
-  writeCollection(`${work}/dump`, 'shop', 'c', documents);
-  write('queries.log', documents.map(({ tenant }) => findLine('shop.c', { tenant })).join(''));
-  await expectExit(0, ['plan', '--dump=dump', '--queries=queries.log', '--growth=500000', '--report=plan.json', '--saveKeys=keys.yaml']);
-  assertFields(JSON.parse(read('plan.json')), {
-    chunkBytes: Number, growth: 500000, notes: Array, sources: [{ file: String, queries: 2000 }],
-    collections: [{
-      ns: 'shop.c', documents: 2000, bytes: Number, queries: 2000, mix: { reads: 2000 }, verdict: String, reason: String, advice: 'shard',
-      candidates: [{ key: Object, problems: Array, broadcastShare: 0, layouts: [{ shards: Number, largestDataShare: Number, targetedShare: Number }] }],
-    }],
-  });
-  assert.match(read('keys.yaml'), /^ +"shop\.c": \{"tenant"/m);
 });
