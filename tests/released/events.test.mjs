@@ -41,6 +41,14 @@ test('each fault of a plain set and its repair have their events and their field
   const expectCondition = condition => statusIf(now => now.sets[0].condition === condition);
   assertFields(w.events('cluster')[0], { at: Number, text: String, set });
 
+  // This cut comes first, because the election after the kill would wait for its timeout if the member had only just returned.
+  await cluster.cut(third);
+  await announced('cut', third);
+  await statusIf(now => now.byName[third].state === 'cut off');
+  await cluster.join();
+  await announced('joined', third);
+  await statusIf(now => now.byName[third].state === 'secondary');
+
   await cluster.delay(other, 5, { jitter: 2, for: '5m' });
   await announced('delay', other);
   await expectMember(other, { delayMs: 5, jitterMs: 2, timers: [{ fault: 'delay', endsAtMs: Number, remainingMs: Number }] });
@@ -90,13 +98,6 @@ test('each fault of a plain set and its repair have their events and their field
   await cluster.continue();
   await announced('continued', third);
 
-  await cluster.cut(third);
-  await announced('cut', third);
-  await statusIf(now => now.byName[third].state === 'cut off');
-  await cluster.join();
-  await announced('joined', third);
-  await statusIf(now => now.byName[third].state === 'secondary');
-
   const { leads, afterMs } = await cluster.kill(name);
   assertFields({ leads, afterMs }, { leads: String, afterMs: Number });
   await announced('killed', name);
@@ -104,9 +105,12 @@ test('each fault of a plain set and its repair have their events and their field
   await w.event('member', { name, set, state: 'killed' });
   assertFields(await w.event('election', { name: leads }), { set, term: Number, afterMs: Number });
 
-  await cluster.kill(leads, { clean: true });
-  await announced('stopping', leads);
-  await announced('stopped', leads);
+  await cluster.revive();
+  await announced('revived', name);
+  await cluster.kill(name, { clean: true });
+  await announced('stopping', name);
+  await announced('stopped', name);
+  await cluster.kill(leads);
   assertFields(await expectCondition('no majority'), { sets: [{ canElect: false, members: 3, voters: 3, missing: { length: 2 }, primary: undefined }] });
   await w.event('outage', { set, condition: 'no majority' });
 });
