@@ -165,6 +165,34 @@ static void the_launcher_respects_a_reserved_port(void **state) {
   assert_int_equal(system(line), 0);
 }
 
+// Waits for SIGTERM, and returns true if a SIGCONT has arrived soon afterwards. Both signals must be blocked.
+static bool is_resumed_at_its_end(void) {
+  sigset_t pending;
+  do {
+    (void)usleep(1000);
+    (void)sigpending(&pending);
+  } while (!sigismember(&pending, SIGTERM));
+  (void)usleep(50000);
+  (void)sigpending(&pending);
+  return sigismember(&pending, SIGCONT);
+}
+
+static void only_a_paused_child_is_resumed_at_its_end(void **state) {
+  sigset_t blocked, former;
+  (void)sigemptyset(&blocked);
+  (void)sigaddset(&blocked, SIGTERM);
+  (void)sigaddset(&blocked, SIGCONT);
+  for (int paused = 0; paused <= 1; paused++) {
+    (void)sigprocmask(SIG_BLOCK, &blocked, &former);
+    pid_t pid = child_fork("the child", NULL);
+    if (!pid) _exit(is_resumed_at_its_end());
+    (void)sigprocmask(SIG_SETMASK, &former, NULL);
+    child_expect_exit(pid);
+    if (paused) child_signal(pid, SIGSTOP);
+    assert_int_equal(child_end(pid, SIGTERM), W_EXITCODE(paused, 0));
+  }
+}
+
 int main(int argc, char **argv) {
   const struct CMUnitTest subject[] = {
       cmocka_unit_test(passes),
@@ -184,6 +212,7 @@ int main(int argc, char **argv) {
       cmocka_unit_test_setup_teardown(a_declared_kill_passes_and_leaves_nothing, make_folder, remove_folder),
       cmocka_unit_test_setup_teardown(cases_are_omitted_by_their_exact_names, make_folder, remove_folder),
       cmocka_unit_test(the_launcher_respects_a_reserved_port),
+      cmocka_unit_test(only_a_paused_child_is_resumed_at_its_end),
   };
   program = argv[0];
   mongoc_init();

@@ -18,7 +18,7 @@ struct child {
   struct child *older;
   pid_t pid;
   char name[32], output[320];
-  _Atomic bool killed, terminated, may_exit, ended;
+  _Atomic bool killed, terminated, paused, may_exit, ended;
   int status; // valid once `ended` is set
 };
 
@@ -117,6 +117,7 @@ void child_signal(pid_t pid, int number) {
   if (!child_runs(pid)) return;
   if (number == SIGKILL) child_of(pid)->killed = true;
   if (number == SIGTERM || number == SIGINT) child_of(pid)->terminated = true;
+  if (number == SIGSTOP || number == SIGCONT) child_of(pid)->paused = number == SIGSTOP;
   (void)kill(pid, number);
 }
 
@@ -127,6 +128,7 @@ int child_wait(pid_t pid) {
 
 int child_end(pid_t pid, int number) {
   child_signal(pid, number);
-  child_signal(pid, SIGCONT);
+  // LeakSanitizer stops an exiting process with SIGSTOP. If a SIGCONT discards that signal, the process never exits.
+  if (child_of(pid)->paused) child_signal(pid, SIGCONT);
   return child_wait(pid);
 }

@@ -22,7 +22,8 @@ bool children_check_has_failed(void);
 bool child_runs(pid_t pid);
 void child_signal(pid_t pid, int number); // Does nothing if the child has ended.
 int child_wait(pid_t pid);                // Waits for the child's end, and returns the status of waitpid().
-int child_end(pid_t pid, int number);     // Signals the child, resumes it if it is paused, and returns child_wait().
+// Signals the child, resumes it if child_signal() has paused it, and returns child_wait(). The number 0 sends no signal.
+int child_end(pid_t pid, int number);
 
 // Searches the file with a child's stderr. The exit status does not reveal a report if the child was killed while it
 // wrote the report, or if any exit code is allowed.

@@ -123,8 +123,7 @@ void process_signal(struct process *p, int signal) {
 int process_end(struct process *p, int signal) {
   if (!p->pid) return 0;
   process_signal(p, signal);
-  process_signal(p, SIGCONT);
-  int status = child_wait(p->pid);
+  int status = child_end(p->pid, 0);
   p->pid = 0;
   return status;
 }
