@@ -23,6 +23,8 @@ enum {
   NOTE_BYTES = 60,
   FILLING = 5000, // orders with which a range is past its size
   SEEN_MS = 600,  // until the page has been told what changed
+  WRITER_POLL_MS = 20,
+  WRITER_PATIENCE_MS = 15000,
 };
 
 struct demo {
@@ -107,17 +109,34 @@ static bool drop_leftovers(struct operation *op, struct view *v, const char *col
          (!doc_i64(reply, "n", 0) || RUN(VIEW_DB, "{'drop':'%s'}", collection));
 }
 
-static bool make_orders(struct operation *op, struct view *v, struct error *err) {
+static bool await_writer(struct operation *op, struct view *v, struct error *err) {
+  int64_t until_ms = loop_now_ms(op->loop) + WRITER_PATIENCE_MS;
+  while (writer_is_inserting(v->writer)) {
+    if (loop_now_ms(op->loop) > until_ms)
+      return error_set(err, ERR_ExceededTimeLimit, "The writer is still waiting for a shard.");
+    if (!op_sleep(op, WRITER_POLL_MS, err)) return false;
+  }
+  return true;
+}
+
+static bool shard_orders(struct operation *op, struct view *v, struct error *err) {
   struct shard_type *shards;
   size_t n;
   if (!shard_registry_all(op, v->rt->shards, true, &shards, &n, err)) return false;
-  if (!drop_leftovers(op, v, "orders", err)) return false;
+  if (!await_writer(op, v, err) || !drop_leftovers(op, v, "orders", err)) return false;
   bool ok = zone_ranges(op, v, shards, n, true, err) &&
             RUN("admin", "{'shardCollection':'" VIEW_ORDERS "','key':{'customerId':1}}") &&
             RUN("admin", "{'configureCollectionBalancing':'" VIEW_ORDERS
                          "','chunkSize':1,'enableBalancing':false,'enableAutoMerger':false}");
   struct error ignored;
-  ok = zone_ranges(op, v, shards, n, false, ok ? err : &ignored) && ok;
+  return zone_ranges(op, v, shards, n, false, ok ? err : &ignored) && ok;
+}
+
+static bool make_orders(struct operation *op, struct view *v, struct error *err) {
+  // The writer may still use the routing table of a dropped collection. shardCollection would fail on its documents.
+  writer_suspend(v->writer, true);
+  bool ok = shard_orders(op, v, err);
+  writer_suspend(v->writer, false);
   int64_t first = clock_wall_ms() << 20;
   for (int i = 0; ok && i < ORDERS; i += BATCH) ok = insert_orders(op, v, first + i, BATCH, -1, NOTE_BYTES, err);
   return ok;
@@ -358,16 +377,15 @@ static const struct owned *misplaced(struct view *v, const struct owned_list *l)
 
 // Moves a range and keeps the writer off both shards: its next order there would find out first.
 static bool make_old_map(struct operation *op, struct view *v, const struct owned_list *l, struct error *err) {
-  enum { LOOK_MS = 20, PATIENCE_MS = 15000 };
   const struct owned *range;
   const char *to;
   if (!choose_move(op, v, l, &range, &to, err)) return false;
   writer_avoid(v->writer, range->shard, to);
-  int64_t until_ms = loop_now_ms(op->loop) + PATIENCE_MS;
+  int64_t until_ms = loop_now_ms(op->loop) + WRITER_PATIENCE_MS;
   do {
     if (loop_now_ms(op->loop) > until_ms)
       return error_set(err, ERR_ExceededTimeLimit, "The writer is still waiting for %s or %s.", range->shard, to);
-    if (!op_sleep(op, LOOK_MS, err)) return false;
+    if (!op_sleep(op, WRITER_POLL_MS, err)) return false;
   } while (writer_touches(v->writer));
   return move(op, v, range, to, err) && op_sleep(op, 2L * SEEN_MS, err);
 }

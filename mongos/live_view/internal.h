@@ -126,6 +126,8 @@ void writer_switch(struct writer *w, bool on, bool for_lesson);
 void writer_end_lesson(struct writer *w);
 // Makes the writer start no further order while `suspended` is true.
 void writer_suspend(struct writer *w, bool suspended);
+// Returns true if the writer has begun an order that is neither acknowledged nor abandoned.
+bool writer_is_inserting(const struct writer *w);
 // Keeps away from two shards, so that they tell nobody how old the router's map is; NULL, NULL: from none.
 void writer_avoid(struct writer *w, const char *one, const char *other);
 bool writer_touches(const struct writer *w); // something that began before is still on its way to them

@@ -81,6 +81,12 @@ bool writer_touches(const struct writer *w) {
   return w->checks;
 }
 
+bool writer_is_inserting(const struct writer *w) {
+  for (int i = 0; i < MOST_LOOPS; i++)
+    if (w->loops[i].begun_ms) return true;
+  return false;
+}
+
 static bool works(const struct writer *w) {
   return w->on && view_has_page(w->view);
 }

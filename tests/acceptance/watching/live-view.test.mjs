@@ -4,11 +4,13 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
+import { MongoClient } from 'mongodb';
 import { History } from '../../../mongos/live_view/page/state.js';
 import { sentences } from '../../page/events.mjs';
 import { startCluster } from '../../support/cluster.mjs';
 import { until } from '../../support/wait.mjs';
 
+process.env.SHARDLET_SET_PARAMETER = 'enableTestCommands=1';
 const cluster = await startCluster(2, 1), admin = cluster.client.db('admin'), origin = `http://127.0.0.1:${cluster.port}`;
 await admin.command({ enableSharding: 'shop', primaryShard: 'sh1' });
 await admin.command({ shardCollection: 'shop.orders', key: { _id: 1 } });
@@ -100,6 +102,26 @@ test('the writer notices the loss of an order that it has already checked', asyn
   const { _id } = await orders.findOne({ orderDate: { $lte: new Date(at) } }, { sort: { orderDate: -1 } });
   await orders.deleteOne({ _id });
   await awaitEvent('writer', event => event.lost === 1);
+  assert.ok((await act({ do: 'writer', on: false })).ok);
+});
+
+test('the sample data is loaded again although the writer still inserts into the dropped collection', async t => {
+  const { map } = await admin.command({ getShardMap: 1 }), orders = cluster.client.db('live_view').collection('orders');
+  async function delay(set, command, blockTimeMS) {
+    const member = new MongoClient(`mongodb://${map[set].split('/')[1]}/`), failPoint = { configureFailPoint: 'failCommand' };
+    t.after(() => member.db('admin').command({ ...failPoint, mode: 'off' }).finally(() => member.close()));
+    await member.db('admin').command({ ...failPoint, mode: 'alwaysOn', data: { failCommands: [command], blockConnection: true, blockTimeMS } });
+  }
+  await (await cluster.addRouter()).db('live_view').collection('orders').drop();
+  // The writer's inserts arrive after the demonstration has looked for documents, but before it shards the collection.
+  for (const shard of ['sh1', 'sh2']) await delay(shard, 'insert', 100);
+  await delay('config', '_configsvrAddShardToZone', 400);
+  const earlier = new Set(events);
+  assert.ok((await act({ do: 'writer', on: true })).ok);
+  const { state, error } = await awaitEvent('demo', event => !earlier.has(event) && event.state !== 'begins');
+  assert.equal(state, 'ended', error);
+  assert.equal(await orders.countDocuments({ note: { $exists: true } }), 20000);
+  await until(() => orders.findOne({ note: { $exists: false } }), 'an order of the writer');
   assert.ok((await act({ do: 'writer', on: false })).ok);
 });
 
