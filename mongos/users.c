@@ -43,6 +43,7 @@ static bool run_on_config(struct request *r, bson_t *reply, struct error *err) {
 const struct command router_user_commands[] = {
 #define MANAGEMENT_COMMAND(name, flags, run, help) {name, NULL, flags, run_on_config, help},
 #include "common/auth/management_commands.def"
+#include "common/service/control/fault_command.h"
 #undef MANAGEMENT_COMMAND
     {0},
 };
@@ -126,6 +127,7 @@ struct auth *router_auth_new(struct router *rt) {
                              .clock = &rt->clock,
                              .find_user = find_user,
                              .knows_anybody = knows_anybody,
-                             .cursor_claim = cursor_claim};
+                             .cursor_claim = cursor_claim,
+                             .fault_controls_process = fault_controls_process};
   return auth_new(rt->loop, &hooks, &rt->parameters);
 }

@@ -26,6 +26,8 @@ struct auth_hooks {
   // initially NULL. Returns NULL if the cursor does not exist.
   const bson_t **(*cursor_claim)(void *daemon, int64_t id, struct arena **memory);
   bool (*is_arbiter)(void *daemon); // NULL on a router
+  // Returns true if the form of shardletFault with this name would stop or start a process.
+  bool (*fault_controls_process)(const char *name);
 };
 
 // Creates the access control of a daemon and registers its parameters. It enforces authorization if the loop's security

@@ -10,6 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/service/requests/request.h"
 #include "common/net/security/scram.h"
+#include "common/service/control/fault_command.h"
 
 static void converse(struct arena *a, char *lines) {
   struct scram server = {.arena = a}, client = {.arena = a};
@@ -37,7 +38,7 @@ static void judge(struct arena *a, const bson_t *body) {
   struct command command = {.name = command_name(body)};
   struct request r = {.op = &op, .command = &command, .user = &(struct user_name){"u", "a"}};
   struct user user = {.id = "a.u", .doc = arena_bson(a), .privileges = privileges_new(a)};
-  struct auth_hooks hooks = {.cursor_claim = no_cursor};
+  struct auth_hooks hooks = {.cursor_claim = no_cursor, .fault_controls_process = fault_controls_process};
   struct error err;
   doc_view(&m.body, bson_get_data(body), body->len);
   if (!request_parse(&r, &m, "a", &err) || !strcmp(r.name, "killOp")) return; // which looks into a loop

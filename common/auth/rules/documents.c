@@ -3,8 +3,6 @@
 
 #include "common/auth/rules/rules.h"
 #include "common/bson/doc.h"
-#include "common/service/control/launcher_client.h"
-#include "common/service/control/process_advice.h"
 
 // --- writes ---
 
@@ -138,6 +136,6 @@ bool check_zones(struct check *c) {
 
 bool check_fault(struct check *c) {
   const char *fault = name_in(c, c->body, "shardletFault", NULL);
-  if (fault && launcher_there() && is_process_command(fault)) return need(c, RESOURCE_CLUSTER, "shutdown");
+  if (fault && c->hooks->fault_controls_process(fault)) return need(c, RESOURCE_CLUSTER, "shutdown");
   return fault && (strcmp(fault, "step-down") != 0 || need(c, RESOURCE_CLUSTER, "replSetStateChange"));
 }

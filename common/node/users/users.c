@@ -165,6 +165,7 @@ bool roles_info_run(struct request *r, bson_t *reply, struct error *err) {
 const struct command node_user_commands[] = {
 #define MANAGEMENT_COMMAND(name, flags, run, help) {name, NULL, flags, run, help},
 #include "common/auth/management_commands.def"
+#include "common/service/control/fault_command.h"
 #undef MANAGEMENT_COMMAND
     {0},
 };
@@ -201,6 +202,7 @@ struct auth *node_auth_new(struct node *n) {
                              .find_user = find_user,
                              .knows_anybody = knows_anybody,
                              .cursor_claim = cursor_claim,
-                             .is_arbiter = is_arbiter};
+                             .is_arbiter = is_arbiter,
+                             .fault_controls_process = fault_controls_process};
   return auth_new(n->loop, &hooks, &n->parameters);
 }

@@ -44,6 +44,10 @@ static bool forward_to_launcher(struct request *r, bson_t *request, bson_t *repl
   return true;
 }
 
+bool fault_controls_process(const char *name) {
+  return launcher_there() && is_process_command(name);
+}
+
 bool fault_command_run(struct request *r, seed_finder *find_seeds, bson_t *reply, struct error *err) {
   struct discovery_seeds seeds;
   if (!r->coll || !(fault_request_find(r->coll) || is_process_command(r->coll)))
