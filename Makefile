@@ -44,7 +44,7 @@
 MAKEFLAGS += --no-builtin-rules
 # The version is defined in the npm package's manifest, because npm cannot read it from another file.
 VERSION := $(shell sed -n 's/^  "version": "\(.*\)",$$/\1/p' deploy/package.json)
-LAYERS := common/base common/geo common/bson common/query proto common/net common/service common/auth common/sharding common/workload common/store common/repl common/node
+LAYERS := common/base common/geo common/bson common/query proto common/net common/service common/auth common/sharding common/workload common/tools common/store common/repl common/node
 DAEMONS := mongos configsvr shardd deploy/cli deploy/mongod
 # A program has the name of its folder, except that deploy/cli becomes `shardlet`.
 program = $(BUILD)/$(if $(filter deploy/cli,$(1)),shardlet,$(notdir $(1)))
@@ -114,8 +114,8 @@ all: $(foreach d,$(DAEMONS),$(call program,$(d)))
 LIBS_mongos := -lmicrohttpd
 LIBS_deploy/cli := -larchive
 # The live view's page is taken into the router, by the assembler: a compiler's cache knows nothing of it.
-$(BUILD)/obj/mongos/live_view/files.o: $(wildcard mongos/live_view/page/*)
-$(BUILD)/obj/mongos/live_view/files.o: export CCACHE_DISABLE := 1
+$(BUILD)/obj/mongos/tools/live_view/files.o: $(wildcard mongos/tools/live_view/page/*)
+$(BUILD)/obj/mongos/tools/live_view/files.o: export CCACHE_DISABLE := 1
 # So is the library of scripts.
 $(BUILD)/obj/common/query/script/engine.o: $(wildcard common/query/script/library/*)
 $(BUILD)/obj/common/query/script/engine.o: export CCACHE_DISABLE := 1
@@ -145,10 +145,10 @@ PRECOMPILED := $(call use_precompiled,precompiled)
 $(BUILD)/obj/common/net/loop/fiber.o: PRECOMPILED :=
 
 # The benchmarks spend almost no time in these folders, and -O1 compiles them a quarter faster.
-COLD_FOLDERS := common/auth common/net/scripts common/query/schema common/query/script common/repl/members common/workload/testing \
-	$(addprefix common/node/,catalog diagnostics replication testing users) \
-	$(addprefix common/service/,control faults observer options parameters profiling) \
-	$(addprefix mongos/,analysis chaos chunks ddl diagnostics live_view testing) configsvr shardd/consistency shardd/ddl \
+COLD_FOLDERS := common/auth common/net/scripts common/query/schema common/query/script common/repl/members common/tools \
+	$(addprefix common/node/,catalog diagnostics replication tools users) \
+	$(addprefix common/service/,faults options parameters profiling) \
+	$(addprefix mongos/,analysis chunks ddl diagnostics tools) configsvr shardd/consistency shardd/ddl \
 	$(addprefix deploy/cli/,cluster plan/rehearsal test watch) tests/chaos tests/simulator/driver tests/support
 COLD_FLAGS := -O1 $(O1_WARNINGS)
 # $(call flags_of,SOURCE) gives the compiler's flags for a C file.
@@ -175,7 +175,7 @@ $(foreach l,$(LAYERS),$(eval $(call layer_rule,$(l))))
 upto = $(if $(filter $(1),$(firstword $(2))),$(firstword $(2)),$(firstword $(2)) $(call upto,$(1),$(wordlist 2,$(words $(2)),$(2))))
 link_upto = $(foreach l,$(call reverse,$(call upto,$(1),$(LAYERS))),$(call library,$(l)))
 # The router and the launcher store nothing, so they are linked without store, repl and node.
-daemon_link = $(if $(filter mongos deploy/%,$(1)),$(call link_upto,common/workload),$(LINK))
+daemon_link = $(if $(filter mongos deploy/%,$(1)),$(call link_upto,common/tools),$(LINK))
 
 define daemon_rule
 $(call program,$(1)): $(call objects,$(1)) $(call daemon_link,$(1))

@@ -2,7 +2,7 @@
 #include "configsvr/config_server.h"
 
 #include "common/bson/doc.h"
-#include "common/service/control/discovery.h"
+#include "common/tools/control/discovery.h"
 
 const char *config_connection_string(struct arena *a, const struct config_server *cs) {
   return discovery_connection_string(a, repl_config(cs->node.repl));

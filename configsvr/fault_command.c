@@ -1,6 +1,6 @@
 #include "configsvr/fault_command.h"
 
-#include "common/service/control/fault_command.h"
+#include "common/tools/control/fault_command.h"
 #include "configsvr/config_server.h"
 
 static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct error *err) {

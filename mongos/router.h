@@ -64,12 +64,12 @@ struct router {
   int64_t query_stats_rate;    // parameter internalQueryStatsRateLimit
   int64_t default_max_time_ms; // the cluster parameter defaultMaxTimeMS, for reads
   struct sampler *sampler;     // analysis/sampler.h
-  struct chaos *chaos;         // chaos/chaos.h
-  struct testing *testing;     // testing/testing.h
+  struct chaos *chaos;         // tools/chaos/chaos.h
+  struct testing *testing;     // tools/testing/testing.h
   struct arena *arena;         // lives as long as the router
   bool stopping;
   bool ordered_together;   // parameter orderedWritesTogether (writes/write_ordered.h)
-  struct view *view;       // live_view/live_view.h
+  struct view *view;       // tools/live_view/live_view.h
   bool watched;            // a browser or `shardlet watch` uses the live view
   size_t watched_requests; // running requests that began while it was open
   int64_t ops[OPCOUNTERS];

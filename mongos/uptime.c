@@ -12,7 +12,7 @@
 #include "mongos/diagnostics/maintenance.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/rw_defaults.h"
-#include "mongos/testing/testing.h"
+#include "mongos/tools/testing/testing.h"
 
 enum { UPTIME_PERIOD_MS = 10000, ADD_SHARD_RETRY_MS = 20, ADD_SHARD_LOG_EVERY = 100, CALL_TIMEOUT_MS = 30000 };
 

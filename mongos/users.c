@@ -43,7 +43,7 @@ static bool run_on_config(struct request *r, bson_t *reply, struct error *err) {
 const struct command router_user_commands[] = {
 #define MANAGEMENT_COMMAND(name, flags, run, help) {name, NULL, flags, run_on_config, help},
 #include "common/auth/management_commands.def"
-#include "common/service/control/fault_command.h"
+#include "common/tools/control/fault_command.h"
 #undef MANAGEMENT_COMMAND
     {0},
 };

@@ -1,6 +1,6 @@
 #include "shardd/fault_command.h"
 
-#include "common/service/control/fault_command.h"
+#include "common/tools/control/fault_command.h"
 #include "shardd/shard.h"
 
 static bool find_seeds(struct request *r, struct discovery_seeds *seeds, struct error *err) {

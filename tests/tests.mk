@@ -161,7 +161,7 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/tests/fuzz/%.o $(call link_upto,common/repl)
 	@mkdir -p $(@D)
 	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL)
 # The readers of `shardlet plan` belong to no layer.
-$(BUILD)/fuzz/fuzz_plan_%: $(BUILD)/obj/tests/fuzz/fuzz_plan_%.o $(call objects,deploy/cli) $(call link_upto,common/workload)
+$(BUILD)/fuzz/fuzz_plan_%: $(BUILD)/obj/tests/fuzz/fuzz_plan_%.o $(call objects,deploy/cli) $(call link_upto,common/tools)
 	@mkdir -p $(@D)
 	@$(CC) $(LDFLAGS) -o $@ $(filter-out %/main.o,$^) $(LDLIBS_ALL) $(LIBS_deploy/cli)
 .PHONY: fuzz fuzz-programs

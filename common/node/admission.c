@@ -18,7 +18,7 @@
 
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
-#include "common/node/testing/member_testing.h"
+#include "common/node/tools/member_testing.h"
 #include "common/node/transactions/transaction.h"
 #include "common/service/faults/fail_command.h"
 #include "common/service/logical_sessions.h"
@@ -26,7 +26,7 @@
 #include "common/service/requests/system_variables.h"
 #include "common/service/requests/transaction_protocol.h"
 #include "common/workload/strict_checks.h"
-#include "common/workload/testing/tracker.h"
+#include "common/tools/tracker/tracker.h"
 
 // A member that is neither primary nor secondary (starting, recovering, removed) serves no data. A primary that stood
 // still and may have been replaced finds out first.

@@ -37,7 +37,7 @@ struct node_private {
   struct ttl_monitor *ttl;           // indexes/ttl.h
   struct validators *validators;     // crud/validation.h
   struct own_documents *documents;   // crud/local_database.h
-  struct member_testing *testing;    // testing/member_testing.h; NULL unless an application is being tested
+  struct member_testing *testing;    // tools/member_testing.h; NULL unless an application is being tested
   const bson_t *initial_root;        // users/initial_root.h
   struct event fiber_ended;
   size_t fibers;                       // of the node's own background work

@@ -14,7 +14,7 @@
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_names.h"
-#include "mongos/testing/testing.h"
+#include "mongos/tools/testing/testing.h"
 
 static bool run_shard_collection(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"shardCollection", "shardcollection", "key", "writeConcern", "lsid",

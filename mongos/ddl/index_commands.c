@@ -6,7 +6,7 @@
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
-#include "mongos/testing/testing.h"
+#include "mongos/tools/testing/testing.h"
 
 // Uniqueness can be kept over several shards only when equal keys are on the same one.
 static bool check_unique(struct broadcast *b, const struct placement *p, struct error *err) {

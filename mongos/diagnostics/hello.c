@@ -10,7 +10,7 @@
 #include "common/net/server/advertised.h"
 #include "mongos/load_balancer.h"
 #include "mongos/quiesce.h"
-#include "mongos/testing/stand_in.h"
+#include "mongos/tools/testing/stand_in.h"
 
 enum { SESSION_TIMEOUT_MINUTES = 30 };
 

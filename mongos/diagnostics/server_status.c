@@ -13,7 +13,7 @@
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
-#include "mongos/testing/stand_in.h"
+#include "mongos/tools/testing/stand_in.h"
 #include "mongos/transactions/transactions.h"
 #include "mongos/writes/write_counts.h"
 

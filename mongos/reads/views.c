@@ -8,7 +8,7 @@
 #include "common/service/aggregation/foreign_reads.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/forward.h"
-#include "mongos/testing/testing.h"
+#include "mongos/tools/testing/testing.h"
 
 // A statement of a transaction has left its session's fields with the router (transactions_enter()).
 static const bson_t *in_transaction(const struct request *r, const bson_t *command) {

@@ -5,7 +5,7 @@
 
 #include "common/net/loop/operation_internal.h"
 #include "common/net/remote/realistic.h"
-#include "mongos/testing/testing.h"
+#include "mongos/tools/testing/testing.h"
 
 bool call_is_for_client(const struct operation *op) {
   if (!realistic_failures || !operation_serves_client(op)) return false;

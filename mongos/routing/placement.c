@@ -13,7 +13,7 @@
 #include "mongos/routing/body.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
-#include "mongos/testing/testing.h"
+#include "mongos/tools/testing/testing.h"
 
 static void release_routing(void *routing) {
   routing_unref(routing);

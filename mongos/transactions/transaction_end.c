@@ -17,7 +17,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
 #include "common/service/requests/concern_error.h"
-#include "mongos/chaos/chaos.h"
+#include "mongos/tools/chaos/chaos.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/rw_defaults.h"

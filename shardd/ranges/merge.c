@@ -1,7 +1,7 @@
 // mergeChunks on a shard.
 //
 // With the option `unsplittable`, the merge of all chunks also makes the collection unsharded. It keeps its UUID, its
-// epoch and its key pattern, so cursors and snapshots continue. Shard key rules use this (mongos/testing/unshard.c).
+// epoch and its key pattern, so cursors and snapshots continue. Shard key rules use this (mongos/tools/testing/unshard.c).
 #include <string.h>
 
 #include "common/base/log.h"

@@ -10,7 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/service/requests/request.h"
 #include "common/net/security/scram.h"
-#include "common/service/control/fault_command.h"
+#include "common/tools/control/fault_command.h"
 
 static void converse(struct arena *a, char *lines) {
   struct scram server = {.arena = a}, client = {.arena = a};

@@ -1,10 +1,10 @@
 // A router: its real cache, targeting, calls and retries, under two commands that count keys.
 #include "common/bson/doc.h"
-#include "mongos/chaos/chaos.h"
+#include "mongos/tools/chaos/chaos.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/stale_log.h"
 #include "mongos/routing/shard_call.h"
-#include "mongos/testing/testing.h"
+#include "mongos/tools/testing/testing.h"
 #include "tests/simulation/simulation.h"
 
 struct model {

@@ -7,7 +7,7 @@
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
-#include "common/service/control/health.h"
+#include "common/tools/control/health.h"
 #include "common/service/faults/write_stall.h"
 #include "common/workload/statements.h"
 #include "common/workload/watch_database.h"

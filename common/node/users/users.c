@@ -165,7 +165,7 @@ bool roles_info_run(struct request *r, bson_t *reply, struct error *err) {
 const struct command node_user_commands[] = {
 #define MANAGEMENT_COMMAND(name, flags, run, help) {name, NULL, flags, run, help},
 #include "common/auth/management_commands.def"
-#include "common/service/control/fault_command.h"
+#include "common/tools/control/fault_command.h"
 #undef MANAGEMENT_COMMAND
     {0},
 };

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/service/control/fault_options.h"
-#include "common/service/control/launcher_client.h"
-#include "common/service/control/process_advice.h"
-#include "common/service/control/requests.h"
+#include "common/tools/control/fault_options.h"
+#include "common/tools/control/launcher_client.h"
+#include "common/tools/control/process_advice.h"
+#include "common/tools/control/requests.h"
 #include "deploy/cli/cluster/fleet_controller.h"
 #include "deploy/cli/cluster/fleet_status.h"
 #include "deploy/cli/cluster/maintenance.h"

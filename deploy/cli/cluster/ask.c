@@ -14,7 +14,7 @@
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
-#include "common/service/control/requests.h"
+#include "common/tools/control/requests.h"
 #include "common/service/faults/daemon_names.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/shape.h"

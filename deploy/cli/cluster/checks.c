@@ -1,7 +1,7 @@
 #include "deploy/cli/cluster/checks.h"
 
 #include "common/bson/doc.h"
-#include "common/service/control/health.h"
+#include "common/tools/control/health.h"
 #include "common/service/faults/daemon_names.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"

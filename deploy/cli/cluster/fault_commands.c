@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "common/bson/doc_array.h"
-#include "common/service/control/duration.h"
-#include "common/service/control/fault_options.h"
+#include "common/tools/control/duration.h"
+#include "common/tools/control/fault_options.h"
 #include "common/service/faults/holds.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/direct.h"
@@ -39,7 +39,7 @@ static bson_t *request_for(const char *name, const struct command_line *line) {
   return request;
 }
 
-// Sends the request to the cluster's controller (common/service/control/controller.h), and returns the exit code.
+// Sends the request to the cluster's controller (common/tools/control/controller.h), and returns the exit code.
 static int send_and_print(const struct command_line *line, const bson_t *request) {
   struct arena *a = line->arena;
   struct error err;

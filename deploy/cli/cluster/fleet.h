@@ -6,7 +6,7 @@
 
 #include "common/net/remote/cluster_id.h"
 #include "common/net/remote/remote.h"
-#include "common/service/control/election.h"
+#include "common/tools/control/election.h"
 #include "deploy/cli/cluster/settings.h"
 
 struct member {

@@ -5,7 +5,7 @@
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/net/server/cut.h"
-#include "common/service/control/requests.h"
+#include "common/tools/control/requests.h"
 #include "common/service/faults/fault_timers.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"

@@ -3,7 +3,7 @@
 #ifndef SHARDLET_CLUSTER_FLEET_CONTROLLER_H
 #define SHARDLET_CLUSTER_FLEET_CONTROLLER_H
 
-#include "common/service/control/controller.h"
+#include "common/tools/control/controller.h"
 #include "deploy/cli/cluster/fleet.h"
 
 // Returns a controller with the current states of all daemons, in op's arena. May yield.

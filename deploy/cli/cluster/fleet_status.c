@@ -5,10 +5,10 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
-#include "common/service/control/link_report.h"
-#include "common/service/control/requests.h"
+#include "common/tools/control/link_report.h"
+#include "common/tools/control/requests.h"
 #include "common/service/faults/fault_timers.h"
-#include "common/service/observer/fault_fields.h"
+#include "common/tools/observer/fault_fields.h"
 #include "deploy/cli/cluster/cluster_ids.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"

@@ -10,7 +10,7 @@
 
 #include "common/base/buf.h"
 #include "common/bson/doc_array.h"
-#include "common/service/control/target.h"
+#include "common/tools/control/target.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/text.h"

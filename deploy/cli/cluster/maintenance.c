@@ -4,8 +4,8 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
-#include "common/service/control/health.h"
-#include "common/service/control/requests.h"
+#include "common/tools/control/health.h"
+#include "common/tools/control/requests.h"
 #include "deploy/cli/cluster/checks.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"

@@ -5,7 +5,7 @@
 #ifndef SHARDLET_LAUNCHER_MEMBERSHIP_H
 #define SHARDLET_LAUNCHER_MEMBERSHIP_H
 
-#include "common/service/control/probe.h"
+#include "common/tools/control/probe.h"
 #include "deploy/cli/cluster/fleet.h"
 
 // Updates the set's configuration, its pending votes and the member's configured host from a probe. Does not yield.

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "common/net/server/advertised.h"
-#include "common/service/control/duration.h"
+#include "common/tools/control/duration.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/port_change.h"
 #include "deploy/cli/cluster/ports.h"

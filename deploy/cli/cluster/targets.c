@@ -1,7 +1,7 @@
 #include "deploy/cli/cluster/targets.h"
 
 #include "common/bson/doc_array.h"
-#include "common/service/control/target.h"
+#include "common/tools/control/target.h"
 #include "deploy/cli/cluster/leaders.h"
 
 bool targets_find(struct operation *op, struct fleet *f, const char *what, struct targets *out, struct error *err) {

@@ -4,7 +4,7 @@
 #ifndef SHARDLET_CLI_WATCH_CLIENT_WAITS_H
 #define SHARDLET_CLI_WATCH_CLIENT_WAITS_H
 
-#include "common/service/observer/picture.h"
+#include "common/tools/observer/picture.h"
 
 enum client_wait { CLIENT_WAIT_FROZEN, CLIENT_WAIT_MAJORITY, CLIENT_WAIT_INDEX, CLIENT_WAITS };
 

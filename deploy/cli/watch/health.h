@@ -2,8 +2,8 @@
 #ifndef SHARDLET_CLI_WATCH_HEALTH_H
 #define SHARDLET_CLI_WATCH_HEALTH_H
 
-#include "common/service/control/health.h"
-#include "common/service/observer/picture.h"
+#include "common/tools/control/health.h"
+#include "common/tools/observer/picture.h"
 
 #define CONFIG_SET "config"
 #define BLIND_FORMAT "%s reaches no other daemon. Either it is disconnected, or all of them are down."

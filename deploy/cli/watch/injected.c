@@ -5,7 +5,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
-#include "common/service/control/requests.h"
+#include "common/tools/control/requests.h"
 #include "deploy/cli/watch/own_faults.h"
 
 enum { GATHER_MS = 600 }; // longer than a round of the router's probes

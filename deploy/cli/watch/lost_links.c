@@ -5,7 +5,7 @@
 #include "common/base/clock.h"
 #include "common/base/fast_hash.h"
 #include "common/bson/doc_array.h"
-#include "common/service/control/link_report.h"
+#include "common/tools/control/link_report.h"
 
 enum { GATHER_MS = 1500 }; // the members report the links of one failure at different probes
 

@@ -2,8 +2,8 @@
 #ifndef SHARDLET_CLI_WATCH_LOST_LINKS_H
 #define SHARDLET_CLI_WATCH_LOST_LINKS_H
 
-#include "common/service/control/health.h"
-#include "common/service/observer/picture.h"
+#include "common/tools/control/health.h"
+#include "common/tools/observer/picture.h"
 #include "deploy/cli/watch/output.h"
 
 // The state of the events about one replica set. It is zeroed before the first call, and its memory is the picture's.

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_CLI_WATCH_OWN_FAULTS_H
 #define SHARDLET_CLI_WATCH_OWN_FAULTS_H
 
-#include "common/service/observer/picture.h"
+#include "common/tools/observer/picture.h"
 #include "deploy/cli/watch/output.h"
 
 // Each prints the differences from `reported`, and updates that document, which is empty at first. Neither yields.

@@ -4,8 +4,8 @@
 
 #include "common/bson/doc_array.h"
 #include "common/net/server/advertised.h"
-#include "common/service/observer/fault_fields.h"
-#include "common/service/observer/member_list.h"
+#include "common/tools/observer/fault_fields.h"
+#include "common/tools/observer/member_list.h"
 #include "deploy/cli/watch/connections.h"
 
 enum {

@@ -3,7 +3,7 @@
 #ifndef SHARDLET_CLI_WATCH_PLAIN_SET_H
 #define SHARDLET_CLI_WATCH_PLAIN_SET_H
 
-#include "common/service/observer/picture.h"
+#include "common/tools/observer/picture.h"
 #include "deploy/cli/uri.h"
 
 struct plain_set;

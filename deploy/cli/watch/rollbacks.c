@@ -6,7 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
-#include "common/service/observer/observer.h"
+#include "common/tools/observer/observer.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/daemon_fields.h"
 #include "deploy/cli/watch/health.h"

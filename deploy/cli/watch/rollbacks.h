@@ -3,7 +3,7 @@
 #ifndef SHARDLET_CLI_WATCH_ROLLBACKS_H
 #define SHARDLET_CLI_WATCH_ROLLBACKS_H
 
-#include "common/service/observer/picture.h"
+#include "common/tools/observer/picture.h"
 #include "deploy/cli/watch/output.h"
 
 // The facts that `watch` has printed about one member. A zeroed struct describes a new member.

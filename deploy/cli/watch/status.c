@@ -4,7 +4,7 @@
 
 #include "common/bson/doc_array.h"
 #include "common/service/faults/daemon_names.h"
-#include "common/service/observer/fault_fields.h"
+#include "common/tools/observer/fault_fields.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/locate.h"
 #include "deploy/cli/text.h"

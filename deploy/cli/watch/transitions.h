@@ -3,7 +3,7 @@
 #define SHARDLET_CLI_WATCH_TRANSITIONS_H
 
 #include "deploy/cli/watch/output.h"
-#include "common/service/observer/picture.h"
+#include "common/tools/observer/picture.h"
 
 // The result is freed with the picture.
 struct transitions *transitions_new(const struct picture *p, const struct output *out);

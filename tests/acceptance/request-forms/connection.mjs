@@ -62,7 +62,7 @@ export class Connection {
 
   /**
    * Returns the reply even if it is an error. A write with w: 0 has no reply, so a hello waits for its end.
-   * `sites` holds the flags and positions of the lines that common/workload/testing/sites.h specifies.
+   * `sites` holds the flags and positions of the lines that common/tools/tracker/sites.h specifies.
    */
   async send(command, encoding = INLINE, sites = []) {
     if (!this.#socket) await this.#open();

@@ -23,7 +23,7 @@ const { DRIVER_PACKAGES, callersOf, functionOf, isDirectCall, libraryOf, positio
  */
 
 const OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16;
-// The flags of a line; see common/workload/testing/sites.h.
+// The flags of a line; see common/tools/tracker/sites.h.
 const IN_CALLBACK = 1, CONCURRENT = 2, NEWLY_LOCATED = 4, STARTS_TRANSACTION = 16, IN_NEXT_TEST = 32, DIRECT_CALL = 64;
 const OTHER_CALL = 128, BESIDE_LEGACY_POOL = 256;
 const NEAR_FRAMES = 3, CALLER_FRAMES = 16, ALL_FRAMES = 80;

@@ -1,4 +1,4 @@
-"""Follows a call from the application to PyMongo's command, and describes it as common/workload/testing/sites.h specifies."""
+"""Follows a call from the application to PyMongo's command, and describes it as common/tools/tracker/sites.h specifies."""
 import collections
 import contextvars
 import functools

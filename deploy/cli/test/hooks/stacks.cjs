@@ -1,4 +1,4 @@
-// Captures stacks, and describes them for the router as common/workload/testing/sites.h specifies.
+// Captures stacks, and describes them for the router as common/tools/tracker/sites.h specifies.
 'use strict';
 const path = require('node:path');
 const { packageOf } = require('./loading.cjs');

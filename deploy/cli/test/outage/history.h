@@ -25,7 +25,7 @@ struct work_event {
   bool resumes; // the request opens a change stream at an earlier position
 };
 
-// A kind of work, as common/workload/testing/regular_work.h defines it. Its strings are safe for a terminal.
+// A kind of work, as common/tools/tracker/regular_work.h defines it. Its strings are safe for a terminal.
 struct work {
   int64_t id;
   const char *name; // "update on shop.workers by _id"

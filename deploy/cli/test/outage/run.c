@@ -8,7 +8,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/service/control/duration.h"
+#include "common/tools/control/duration.h"
 #include "deploy/cli/test/child.h"
 #include "deploy/cli/test/environment.h"
 #include "deploy/cli/test/outage/checks.h"

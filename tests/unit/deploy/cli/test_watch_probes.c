@@ -1,6 +1,6 @@
 // An observer distinguishes a lost link from the failure or the return of a member.
-#include "common/service/control/link_report.h"
-#include "common/service/observer/member_probe.h"
+#include "common/tools/control/link_report.h"
+#include "common/tools/observer/member_probe.h"
 #include "tests/unit/tables.h"
 
 #define DATE "{'$date':{'$numberLong':'%lld'}}"

@@ -1,0 +1,19 @@
+// Sends a fault that the daemons store themselves, or its repair.
+#ifndef SHARDLET_CONTROL_BROADCAST_H
+#define SHARDLET_CONTROL_BROADCAST_H
+
+#include "common/tools/control/roster.h"
+
+struct broadcast_result {
+  struct daemon_list done; // the daemons that have accepted the command, unless they replied with `changed: false`
+  const char *later;       // see repair_later()
+};
+
+// Sends an idempotent command to the daemons in parallel. If it `repairs`, the paused daemons receive it later. Fails if
+// it reaches no daemon, or if one that serves clients allows no faults. Sets *out even then. May yield.
+bool broadcast_fault(struct operation *op, const struct daemon_list *to, const bson_t *command, bool repairs,
+                     struct broadcast_result *out, struct error *err);
+// Adds to an error that the command has already changed these daemons, if there are any. Returns false.
+bool fault_fail_partly(struct arena *a, const struct daemon_list *changed, struct error *err);
+
+#endif

@@ -1,0 +1,46 @@
+#include "common/tools/control/member_facts.h"
+
+#include <string.h>
+
+#include "common/bson/doc_array.h"
+
+const char *member_role_name(int64_t state) {
+  switch (state) {
+  case 0:
+  case 5: return "starting";
+  case 1: return "primary";
+  case 2: return "secondary";
+  case 3: return "recovering";
+  case 7: return "arbiter";
+  default: return "other";
+  }
+}
+
+void member_facts_read(struct member_facts *s, const char *host, struct member_replies replies) {
+  bson_t row;
+  if (replies.own) {
+    s->role = member_role_name(doc_i64(replies.own, "myState", 0));
+    s->term = strcmp(s->role, "primary") ? 0 : doc_i64(replies.own, "term", 0);
+    s->unconfirmed = doc_bool(replies.own, "unconfirmedPrimary", false);
+  }
+  if (replies.faults) {
+    s->stalled = doc_bool(replies.faults, "stalled", false);
+    s->locked = doc_bool(replies.faults, "fsyncLocked", false);
+    s->low_disk = doc_bool(replies.faults, "lowDiskSpace", false);
+    s->lagging = doc_i64(replies.faults, "lagMs", 0) > 0;
+    bson_strncpy(s->ineligible, doc_str(replies.faults, "ineligible", ""), sizeof s->ineligible);
+  }
+  if (replies.config && array_find_doc(replies.config, "members", "host", host, &row)) {
+    s->nonvoting = doc_i64(&row, "votes", 1) == 0;
+    s->vote_pending = false;
+    s->arbiter = doc_bool(&row, "arbiterOnly", false);
+    s->hidden = s->arbiter || doc_bool(&row, "hidden", false);
+    s->passive = s->arbiter || doc_double(&row, "priority", 1) <= 0;
+  }
+  if (replies.status && array_find_doc(replies.status, "members", "name", host, &row))
+    s->vote_pending = doc_bool(&row, "votePending", false);
+}
+
+bool member_has_vote(const struct member_facts *s) {
+  return !s->nonvoting && !s->vote_pending;
+}

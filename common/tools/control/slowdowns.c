@@ -1,0 +1,61 @@
+// The commands `delay` and `lag`.
+#include "common/bson/doc.h"
+#include "common/tools/control/broadcast.h"
+#include "common/tools/control/fault_options.h"
+#include "common/tools/control/requests.h"
+#include "common/tools/control/target.h"
+
+static const char *effect_text(struct arena *a, const struct roster_daemon *d, bool lags, long long ms,
+                               long long jitter_ms) {
+  if (!ms) return arena_printf(a, "%s %s", d->name, lags ? "no longer lags" : "replies without delay");
+  if (jitter_ms)
+    return arena_printf(a, "%s delays its replies by %lld to %lld ms", d->name, BSON_MAX(ms - jitter_ms, 0),
+                        ms + jitter_ms);
+  if (!lags) return arena_printf(a, "%s delays its replies by %lld ms", d->name, ms);
+  if (!daemon_is(d, "secondary")) return arena_printf(a, "%s has a lag of %lld ms", d->name, ms);
+  return arena_printf(a, "%s lags behind the primary by %lld ms", d->name, ms);
+}
+
+static bool slow_down(struct operation *op, const struct controller *c, bool lags, const bson_t *request, bson_t *reply,
+                      struct error *err) {
+  __attribute__((cleanup(buf_cleanup))) struct buf lines = {0};
+  struct arena *a = op->arena;
+  const char *what = doc_str(request, "what", NULL);
+  struct daemon_list asked;
+  struct broadcast_result result;
+  int64_t ms = doc_i64(request, "duration", 0), jitter_ms = doc_i64(request, "jitter", 0),
+          for_ms = doc_i64(request, "for", 0);
+  if (!what)
+    return error_set(err, ERR_BadValue, "The target is missing. An example is %s-secondary.",
+                     target_example_set(c->roster));
+  if (!target_select(c->roster, what, &asked, err)) return false;
+  if (lags && (asked.items[0]->is_router || roster_set(c->roster, asked.items[0]->set).n == 1))
+    return error_set(err, ERR_BadValue,
+                     "%s has no secondary. Only members of a replica set with --members 2 or more can lag.", what);
+  bson_t *command = arena_bson(a);
+  BCON_APPEND(command, lags ? "_shardletLag" : "_shardletDelay", BCON_INT64(ms), "jitterMs", BCON_INT64(jitter_ms),
+              "forMs", BCON_INT64(for_ms));
+  if (!broadcast_fault(op, &asked, command, !ms, &result, err)) return false;
+  struct daemon_list done = result.done;
+  for (size_t i = 0; i < done.n; i++) {
+    bool dormant = lags && ms && !daemon_is(done.items[i], "secondary");
+    const char *line =
+        arena_printf(a, "%s%s%s", effect_text(a, done.items[i], lags, ms, jitter_ms), fault_time_phrase(a, for_ms),
+                     dormant ? ". That takes effect if it becomes a secondary" : "");
+    controller_announce(c, lags ? "lag" : "delay", done.items[i], line);
+    buf_printf(&lines, "%s%s", i ? "\n" : "", line);
+  }
+  daemon_list_append(a, &done, "names", reply);
+  if (result.later) buf_printf(&lines, "%s%s", done.n ? "\n" : "", result.later);
+  return BSON_APPEND_UTF8(reply, "text", buf_str(&lines));
+}
+
+bool request_delay(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
+                   struct error *err) {
+  return slow_down(op, c, false, request, reply, err);
+}
+
+bool request_lag(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
+                 struct error *err) {
+  return slow_down(op, c, true, request, reply, err);
+}

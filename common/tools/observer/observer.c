@@ -1,0 +1,63 @@
+#include "common/tools/observer/observer.h"
+
+#include <string.h>
+
+#include "common/base/fast_hash.h"
+#include "common/tools/control/health.h"
+
+const bson_t *observer_probe(struct operation *op, const struct observer *o, const char *id, bool is_router,
+                             const bson_t *body, const char **failure) {
+  struct probe_target target = {
+      .id = id, .is_router = is_router, .timeout_ms = PROBE_SILENT_MS, .call = o->call, .ctx = o->ctx};
+  return probe_send(op, &target, body, failure);
+}
+
+const bson_t *probe_command(struct arena *a, const char *name) {
+  bson_t *body = arena_bson(a);
+  BSON_APPEND_INT32(body, name, 1);
+  return body;
+}
+
+int64_t reply_date(const bson_t *doc, const char *field) {
+  bson_iter_t it;
+  return doc_get(doc, field, &it) && BSON_ITER_HOLDS_DATE_TIME(&it) ? bson_iter_date_time(&it) : 0;
+}
+
+// --- events ---
+
+// Updates *last, and returns true if the event must be published.
+static bool is_news(const struct observer *o, const bson_t *fields, struct told_event *last) {
+  struct told_event before = *last;
+  *last = (struct told_event){fnv1a_64(FNV1A_64_BASIS, bson_get_data(fields), fields->len), *o->keyframe};
+  return last->hash != before.hash || last->keyframe != before.keyframe;
+}
+
+static void publish_health(struct observer *o, const char *set) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  struct roster *r = picture_roster(a, o->picture, set);
+  // A reader finds the members by the names in their own events, which can differ from the launcher's names.
+  for (size_t i = 0; i < r->all.n; i++)
+    r->all.items[i]->name = ((const struct daemon_state *)r->all.items[i]->source)->event_name;
+  struct set_verdict v = health_judge(r, set);
+  bson_t *fields = arena_bson(a);
+  BSON_APPEND_UTF8(fields, "set", set);
+  health_append(a, &v, fields);
+  if (!o->verdicts) o->verdicts = picture_new_map(o->picture);
+  if (!map_gets(o->verdicts, set))
+    map_puts(o->verdicts, set, arena_zalloc(o->picture->arena, sizeof(struct told_event)));
+  if (is_news(o, fields, map_gets(o->verdicts, set))) o->publish(o->ctx, "health", fields);
+}
+
+void observer_tell(struct observer *o, const char *type, const bson_t *fields, struct told_event *last) {
+  struct picture *p = o->picture;
+  size_t known = p->n;
+  if (!is_news(o, fields, last)) return;
+  picture_apply(p, type, fields);
+  if (!o->publish) return;
+  o->publish(o->ctx, type, fields);
+  // The verdict on a new member waits for the next roster, because the other members may still be unknown.
+  if (p->lacks_members || p->n > known) return;
+  const char *only = doc_str(fields, "set", NULL);
+  for (size_t i = 0; i < p->n; i++)
+    if (picture_starts_set(p, i) && (!only || !strcmp(only, p->daemons[i]->set))) publish_health(o, p->daemons[i]->set);
+}

@@ -1,0 +1,47 @@
+// Compares an unordered insert with both methods for an ordered insert, without and with a slow shard.
+#include "common/bson/doc.h"
+#include "mongos/tools/live_view/internal.h"
+
+enum { DOCUMENTS = 30, DELAY_MS = 50 }; // a sample keeps the timing of only 32 calls
+
+static bool insert(struct operation *op, struct view *v, bool ordered, const char *comment, struct error *err) {
+  struct buf documents __attribute__((cleanup(buf_cleanup))) = {0};
+  for (int i = 0; i < DOCUMENTS; i++) buf_printf(&documents, "%s{'customerId':%d}", i ? "," : "", i);
+  return demo_command(op, v, VIEW_DB, NULL, err, "{'insert':'hashed','documents':[%s],'ordered':%s,'comment':'%s'}",
+                      buf_str(&documents), ordered ? "true" : "false", comment);
+}
+
+// Adds "active" to the comment if the router uses this method for its clients.
+static bool insert_ordered(struct operation *op, struct view *v, bool together, const char *comment,
+                           struct error *err) {
+  bool before = v->rt->ordered_together;
+  v->rt->ordered_together = together;
+  bool ok = insert(op, v, true, arena_printf(op->arena, "%s%s", comment, together == before ? " active" : ""), err);
+  v->rt->ordered_together = before;
+  return ok;
+}
+
+static bool compare(struct operation *op, struct view *v, const char *suffix, struct error *err) {
+  return insert(op, v, false, arena_printf(op->arena, "live view: bulk unordered%s", suffix), err) &&
+         insert_ordered(op, v, false, arena_printf(op->arena, "live view: bulk serial%s", suffix), err) &&
+         insert_ordered(op, v, true, arena_printf(op->arena, "live view: bulk parallel%s", suffix), err);
+}
+
+static bool delay(struct operation *op, struct view *v, const char *shard, int ms, struct error *err) {
+  bson_t *body = arena_bson(op->arena);
+  BCON_APPEND(body, "shardletDelay", BCON_UTF8(shard), "millis", BCON_INT32(ms));
+  return dispatch_local(v->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
+}
+
+bool demo_bulk(struct operation *op, struct view *v, struct error *err) {
+  struct shard_type *shards;
+  size_t n;
+  struct error ignored;
+  // The first insert loads the routing tables, which would distort the comparison.
+  if (!insert(op, v, false, "", err) || !compare(op, v, "", err) ||
+      !shard_registry_all(op, v->rt->shards, false, &shards, &n, err))
+    return false;
+  if (!n) return true;
+  bool ok = delay(op, v, shards[0].name, DELAY_MS, err) && compare(op, v, " slow", err);
+  return delay(op, v, shards[0].name, 0, ok ? err : &ignored) && ok;
+}

@@ -1,0 +1,533 @@
+// What there is to try. Each demonstration is ordinary commands on the real cluster, in collections of its own with
+// ranges of 1 MB; the page tells what it sees of them as it would of anybody's.
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "mongos/routing/routing_cache.h"
+#include "mongos/tools/live_view/demo_balancer.h"
+#include "mongos/tools/live_view/json.h"
+#include "mongos/tools/live_view/narration.h"
+#include "mongos/tools/live_view/replies.h"
+
+enum {
+  ORDERS = 20000,
+  BATCH = 1000,
+  CUSTOMERS = 600,
+  RANGE = 100, // customers, at first
+  RANGES = 6,
+  NOTE_BYTES = 60,
+  FILLING = 5000, // orders with which a range is past its size
+  SEEN_MS = 600,  // until the page has been told what changed
+  WRITER_POLL_MS = 20,
+  WRITER_PATIENCE_MS = 15000,
+};
+
+struct demo {
+  struct view *view;
+  const struct demonstration *what;
+};
+
+// --- commands ---
+
+#define RUN(db, ...) demo_command(op, v, db, NULL, err, __VA_ARGS__)
+
+// --- the collection ---
+
+// Large totals are rare, so that the results of a sort by the total differ visibly.
+static int32_t random_total(void) {
+  enum { MEAN = 1000, STEPS = 1 << 30 };
+  return (int32_t)(MEAN * log((double)STEPS / (double)(1 + random_u64() % STEPS)));
+}
+
+static bool insert_orders(struct operation *op, struct view *v, int64_t first, int n, int customer, int bytes,
+                          struct error *err) {
+  static const char *const states[] = {"open", "paid", "sent"};
+  bson_t *body = arena_bson(op->arena);
+  char *note = arena_alloc(op->arena, (size_t)bytes + 1);
+  memset(note, '-', (size_t)bytes);
+  note[bytes] = 0;
+  BSON_APPEND_UTF8(body, "insert", "orders");
+  struct bson_array documents = BSON_ARRAY_BEGIN(body, "documents");
+  for (int i = 0; i < n; i++) {
+    bson_t order;
+    bson_array_begin_doc(&documents, &order);
+    BSON_APPEND_INT64(&order, "_id", first + i);
+    BSON_APPEND_INT32(&order, "customerId", customer >= 0 ? customer : (int32_t)(random_u64() % CUSTOMERS));
+    BSON_APPEND_UTF8(&order, "status", states[random_u64() % 3]);
+    BSON_APPEND_DATE_TIME(&order, "orderDate", clock_wall_ms() - (int64_t)(random_u64() % 5000000000));
+    BSON_APPEND_INT32(&order, "total", random_total());
+    BSON_APPEND_UTF8(&order, "note", note);
+    bson_array_end_doc(&documents, &order);
+  }
+  bson_array_end(body, &documents);
+  BSON_APPEND_BOOL(body, "ordered", false);
+  return dispatch_local(v->rt->dispatcher, op, VIEW_DB, body, arena_bson(op->arena), err);
+}
+
+// Zones say where the first ranges go, and are taken away afterwards.
+static bool zone_ranges(struct operation *op, struct view *v, const struct shard_type *shards, size_t n, bool there,
+                        struct error *err) {
+  for (size_t i = 0; i < n && there; i++)
+    if (!RUN("admin", "{'addShardToZone':'%s','zone':'live view %s'}", shards[i].name, shards[i].name)) return false;
+  for (int i = 0; i < RANGES; i++) {
+    const char *min = i ? arena_printf(op->arena, "%d", i * RANGE) : "{'$minKey':1}";
+    const char *max = i < RANGES - 1 ? arena_printf(op->arena, "%d", (i + 1) * RANGE) : "{'$maxKey':1}";
+    const char *zone = arena_printf(op->arena, "'live view %s'", shards[(size_t)i * n / RANGES].name);
+    if (!RUN("admin",
+             "{'updateZoneKeyRange':'" VIEW_ORDERS "','min':{'customerId':%s},'max':{'customerId':%s},'zone':%s}", min,
+             max, there ? zone : "null"))
+      return false;
+  }
+  for (size_t i = 0; i < n && !there; i++)
+    if (!RUN("admin", "{'removeShardFromZone':'%s','zone':'live view %s'}", shards[i].name, shards[i].name))
+      return false;
+  return true;
+}
+
+// Asked of the config servers: this router's own map stays as it is.
+static bool is_sharded(struct operation *op, struct view *v, const char *ns, bool *sharded, struct error *err) {
+  struct routing *r = routing_cache_peek(v->rt->cache, ns);
+  bool incremental;
+  // Reads and writes need no config server if the routing table is cached.
+  *sharded = r && r->tracked;
+  if (*sharded && !replica_set_primary(v->rt->config)) return true;
+  if (!catalog_load_routing(op, v->rt->config, ns, NULL, &r, &incremental, err)) return false;
+  *sharded = r->tracked;
+  routing_unref(r);
+  return true;
+}
+
+// After a drop, the last inserts of the writer can leave an unsharded collection behind.
+static bool drop_leftovers(struct operation *op, struct view *v, const char *collection, struct error *err) {
+  const bson_t *reply;
+  return demo_command(op, v, VIEW_DB, &reply, err, "{'count':'%s'}", collection) &&
+         (!doc_i64(reply, "n", 0) || RUN(VIEW_DB, "{'drop':'%s'}", collection));
+}
+
+static bool await_writer(struct operation *op, struct view *v, struct error *err) {
+  int64_t until_ms = loop_now_ms(op->loop) + WRITER_PATIENCE_MS;
+  while (writer_is_inserting(v->writer)) {
+    if (loop_now_ms(op->loop) > until_ms)
+      return error_set(err, ERR_ExceededTimeLimit, "The writer is still waiting for a shard.");
+    if (!op_sleep(op, WRITER_POLL_MS, err)) return false;
+  }
+  return true;
+}
+
+static bool shard_orders(struct operation *op, struct view *v, struct error *err) {
+  struct shard_type *shards;
+  size_t n;
+  if (!shard_registry_all(op, v->rt->shards, true, &shards, &n, err)) return false;
+  if (!await_writer(op, v, err) || !drop_leftovers(op, v, "orders", err)) return false;
+  bool ok = zone_ranges(op, v, shards, n, true, err) &&
+            RUN("admin", "{'shardCollection':'" VIEW_ORDERS "','key':{'customerId':1}}") &&
+            RUN("admin", "{'configureCollectionBalancing':'" VIEW_ORDERS
+                         "','chunkSize':1,'enableBalancing':false,'enableAutoMerger':false}");
+  struct error ignored;
+  return zone_ranges(op, v, shards, n, false, ok ? err : &ignored) && ok;
+}
+
+static bool make_orders(struct operation *op, struct view *v, struct error *err) {
+  // The writer may still use the routing table of a dropped collection. shardCollection would fail on its documents.
+  writer_suspend(v->writer, true);
+  bool ok = shard_orders(op, v, err);
+  writer_suspend(v->writer, false);
+  int64_t first = clock_wall_ms() << 20;
+  for (int i = 0; ok && i < ORDERS; i += BATCH) ok = insert_orders(op, v, first + i, BATCH, -1, NOTE_BYTES, err);
+  return ok;
+}
+
+static bool have_orders(struct operation *op, struct view *v, struct error *err) {
+  bool sharded;
+  if (!is_sharded(op, v, VIEW_ORDERS, &sharded, err) || (!sharded && !make_orders(op, v, err))) return false;
+  // Another router may have sharded the collection. The writer would take the cached entry for a drop.
+  const struct routing *cached = routing_cache_peek(v->rt->cache, VIEW_ORDERS);
+  if (cached && !cached->tracked) routing_cache_forget(v->rt->cache, VIEW_ORDERS);
+  narration_show(v, VIEW_ORDERS);
+  return true;
+}
+
+// --- ranges ---
+
+struct owned {
+  const char *shard;
+  const bson_t *min, *max;
+  double low;    // the smallest customer of it that has a number
+  double middle; // a customer in its middle
+};
+
+struct owned_list {
+  struct arena *arena;
+  const struct routing *routing;
+  struct owned *ranges;
+  size_t n;
+};
+
+static double first_number(const bson_t *bound, double otherwise) {
+  bson_iter_t it;
+  return bson_iter_init(&it, bound) && bson_iter_next(&it) && iter_is_number(&it) ? bson_iter_as_double(&it)
+                                                                                  : otherwise;
+}
+
+static bool take_range(void *ctx, const struct chunk *c) {
+  struct owned_list *l = ctx;
+  struct owned *o = &l->ranges[l->n++];
+  o->shard = arena_strdup(l->arena, c->shard);
+  chunk_docs(l->routing->chunks, l->arena, c, &o->min, &o->max);
+  o->low = first_number(o->min, 0);
+  o->middle = (o->low + first_number(o->max, o->low + RANGE)) / 2;
+  return true;
+}
+
+// As the config servers have them now.
+static bool read_ranges(struct operation *op, struct view *v, struct owned_list *out, struct error *err) {
+  struct routing *r;
+  bool incremental;
+  if (!catalog_load_routing(op, v->rt->config, VIEW_ORDERS, NULL, &r, &incremental, err)) return false;
+  *out = (struct owned_list){.arena = op->arena, .routing = r};
+  out->ranges = arena_alloc(op->arena, (r->tracked ? chunk_map_count(r->chunks) : 0) * sizeof *out->ranges);
+  if (r->tracked) chunk_map_all(r->chunks, take_range, out);
+  routing_unref(r);
+  return out->n > 0 || error_set(err, ERR_NamespaceNotSharded, VIEW_ORDERS " was dropped.");
+}
+
+static size_t count_of(const struct owned_list *l, const char *shard) {
+  size_t n = 0;
+  for (size_t i = 0; i < l->n; i++) n += !strcmp(l->ranges[i].shard, shard);
+  return n;
+}
+
+// Whether a shard still has an old copy of the range: it takes none of it before that is deleted.
+static bool has_old_copy(struct operation *op, struct view *v, const char *shard, const struct owned *range) {
+  bson_t *body = arena_bson(op->arena), filter, cursor, batch;
+  BSON_APPEND_UTF8(body, "find", "rangeDeletions");
+  BSON_APPEND_DOCUMENT_BEGIN(body, "filter", &filter);
+  BSON_APPEND_UTF8(&filter, "nss", VIEW_ORDERS);
+  bson_append_document_end(body, &filter);
+  BSON_APPEND_BOOL(body, "singleBatch", true);
+  const bson_t *reply = view_ask_primary(op, v, shard, "config", body, VIEW_SILENT_MS);
+  if (!reply) return true;
+  bson_iter_t it;
+  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch) || !bson_iter_init(&it, &batch))
+    return true;
+  while (bson_iter_next(&it)) {
+    bson_t task, old, min, max;
+    iter_doc(&task, &it);
+    if (!doc_doc(&task, "range", &old) || !doc_doc(&old, "min", &min) || !doc_doc(&old, "max", &max)) return true;
+    if (key_compare(bound_key(op->arena, &min), bound_key(op->arena, range->max)) < 0 &&
+        key_compare(bound_key(op->arena, range->min), bound_key(op->arena, &max)) < 0)
+      return true;
+  }
+  return false;
+}
+
+// What leaves the shards most even, from the end of the key space on. Not the last range, which an increasing key
+// fills.
+static bool choose_move(struct operation *op, struct view *v, const struct owned_list *l, const struct owned **range,
+                        const char **to, struct error *err) {
+  struct shard_type *shards;
+  size_t n;
+  int64_t best = INT64_MAX;
+  if (!shard_registry_all(op, v->rt->shards, false, &shards, &n, err)) return false;
+  if (n < 2) return error_set(err, ERR_IllegalOperation, "A migration requires at least two shards.");
+  for (size_t i = l->n; i > 0; i--) {
+    const struct owned *r = &l->ranges[i - 1];
+    for (size_t s = 0; s < n; s++) {
+      int64_t uneven = (int64_t)count_of(l, shards[s].name) - (int64_t)count_of(l, r->shard) + (i == l->n ? 1000 : 0);
+      if (!strcmp(shards[s].name, r->shard) || uneven >= best || has_old_copy(op, v, shards[s].name, r)) continue;
+      best = uneven;
+      *range = r;
+      *to = shards[s].name;
+    }
+  }
+  return best < INT64_MAX || error_set(err, ERR_IllegalOperation,
+                                       "No chunk can migrate, because every recipient has no primary or still has "
+                                       "orphans in the range. By default, orphans are deleted after 15 minutes.");
+}
+
+// By the config servers, as the balancer does it: this router is not told.
+static bool move(struct operation *op, struct view *v, const struct owned *range, const char *to, struct error *err) {
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *reply;
+  BSON_APPEND_UTF8(body, "_configsvrMoveRange", VIEW_ORDERS);
+  BSON_APPEND_UTF8(body, "toShard", to);
+  BSON_APPEND_DOCUMENT(body, "min", range->min);
+  BSON_APPEND_DOCUMENT(body, "max", range->max);
+  BSON_APPEND_BOOL(body, "waitForDelete", false);
+  BSON_APPEND_INT32(body, "forceJumbo", 0);
+  append_majority(body);
+  return config_call(op, v->rt, "admin", body, false, &reply, err);
+}
+
+// --- the demonstrations ---
+
+// Reloads this router's routing table, so that an earlier migration does not add a StaleConfig to the demonstration.
+static bool refresh_router(struct operation *op, struct view *v, struct error *err) {
+  struct routing *r;
+  routing_cache_forget(v->rt->cache, VIEW_ORDERS);
+  if (!routing_cache_get(op, v->rt->cache, VIEW_ORDERS, &r, err)) return false;
+  routing_unref(r);
+  return op_sleep(op, SEEN_MS, err);
+}
+
+// The page counts the first batch of each shard, which must therefore hold all its matches.
+static bool find_all(struct operation *op, struct view *v, const char *name, const char *customers, struct error *err) {
+  return RUN(VIEW_DB,
+             "{'find':'orders','filter':{'customerId':%s},'projection':{'_id':1},'batchSize':100000,"
+             "'singleBatch':true,'comment':'live view: %s'}",
+             customers, name);
+}
+
+static bool find_by_key(struct operation *op, struct view *v, struct error *err) {
+  return refresh_router(op, v, err) && find_all(op, v, "key", "470", err);
+}
+
+// Selects a range around the first boundary between two shards.
+static bool find_range(struct operation *op, struct view *v, struct error *err) {
+  struct owned_list l;
+  if (!refresh_router(op, v, err) || !read_ranges(op, v, &l, err)) return false;
+  int from = RANGE / 2, to = from + RANGE;
+  for (size_t i = l.n - 1; i > 0; i--) {
+    if (!strcmp(l.ranges[i - 1].shard, l.ranges[i].shard)) continue;
+    from = (int)l.ranges[i - 1].middle;
+    to = (int)ceil(l.ranges[i].middle);
+  }
+  return find_all(op, v, "range", arena_printf(op->arena, "{'$gte':%d,'$lt':%d}", from, to), err);
+}
+
+// Returns the next chunk after `i` that another shard owns, wrapping around. Returns `i` if one shard owns all chunks.
+static size_t next_on_other_shard(const struct owned_list *l, size_t i) {
+  size_t next = (i + 1) % l->n;
+  while (next != i && !strcmp(l->ranges[next].shard, l->ranges[i].shard)) next = (next + 1) % l->n;
+  return next;
+}
+
+// Puts the three largest orders on alternating shards, so that the router has rows to merge. Each run replaces them,
+// because their chunks may have migrated.
+static bool plant_largest_orders(struct operation *op, struct view *v, struct error *err) {
+  enum { PLANTED = 3, LOWEST = 21480, STEP = 1735 }; // random_total() stays below 21,000
+  struct owned_list l;
+  if (!read_ranges(op, v, &l, err) ||
+      !RUN(VIEW_DB, "{'delete':'orders','deletes':[{'q':{'total':{'$gte':%d}},'limit':0}]}", LOWEST))
+    return false;
+  size_t chunk = 0;
+  for (int i = 0; i < PLANTED; i++, chunk = next_on_other_shard(&l, chunk))
+    if (!RUN(VIEW_DB, "{'insert':'orders','documents':[{'_id':%lld,'customerId':%d,'status':'open','total':%d}]}",
+             -(long long)(clock_wall_ms() * PLANTED + i), (int)l.ranges[chunk].middle, LOWEST + i * STEP))
+      return false;
+  return true;
+}
+
+// The event "merged" has the rows that the client has received.
+static bool find_without_key(struct operation *op, struct view *v, struct error *err) {
+  const bson_t *reply;
+  bson_t *sort = arena_bson(op->arena);
+  BSON_APPEND_INT32(sort, "total", -1);
+  if (!refresh_router(op, v, err) || !plant_largest_orders(op, v, err) ||
+      !demo_command(op, v, VIEW_DB, &reply, err,
+                    "{'find':'orders','filter':{'status':'open'},'sort':{'total':-1},'limit':3,'singleBatch':true,"
+                    "'comment':'live view: all'}"))
+    return false;
+  struct buf *to = journal_event(v->journal, "merged");
+  buf_printf(to, ",\"options\":\".sort({total: -1}).limit(3)\"");
+  reply_add_rows(to, reply, sort);
+  journal_end(v->journal);
+  web_news(v->web);
+  return true;
+}
+
+// With balancerClassicPolicy the shard has cut the range by itself by then; else nobody does before it is moved.
+static bool fill(struct operation *op, struct view *v, struct error *err) {
+  enum { STEP = 80 };
+  struct owned_list l;
+  if (!read_ranges(op, v, &l, err)) return false;
+  size_t before = l.n;
+  int customer = (int)l.ranges[l.n - 1].low + STEP;
+  int64_t first = clock_wall_ms() << 20;
+  for (int i = 0; i < FILLING; i += BATCH)
+    if (!insert_orders(op, v, first + i, BATCH, customer, NOTE_BYTES, err) || !op_sleep(op, VIEW_TICK_MS, err))
+      return false;
+  if (!op_sleep(op, 4L * SEEN_MS, err) || !read_ranges(op, v, &l, err)) return false;
+  return l.n > before || RUN("admin", "{'split':'" VIEW_ORDERS "','middle':{'customerId':%d}}", customer);
+}
+
+static bool move_one(struct operation *op, struct view *v, struct error *err) {
+  struct owned_list l;
+  const struct owned *range;
+  const char *to;
+  return read_ranges(op, v, &l, err) && choose_move(op, v, &l, &range, &to, err) && move(op, v, range, to, err);
+}
+
+// A range that this router believes elsewhere; NULL: it knows them all.
+static const struct owned *misplaced(struct view *v, const struct owned_list *l) {
+  struct routing *r = routing_cache_peek(v->rt->cache, VIEW_ORDERS);
+  if (!r || !r->tracked) return NULL;
+  for (size_t i = 0; i < l->n; i++) {
+    struct chunk c;
+    chunk_map_find(r->chunks, bound_point(l->arena, l->ranges[i].min), &c);
+    if (strcmp(c.shard, l->ranges[i].shard) != 0) return &l->ranges[i];
+  }
+  return NULL;
+}
+
+// Moves a range and keeps the writer off both shards: its next order there would find out first.
+static bool make_old_map(struct operation *op, struct view *v, const struct owned_list *l, struct error *err) {
+  const struct owned *range;
+  const char *to;
+  if (!choose_move(op, v, l, &range, &to, err)) return false;
+  writer_avoid(v->writer, range->shard, to);
+  int64_t until_ms = loop_now_ms(op->loop) + WRITER_PATIENCE_MS;
+  do {
+    if (loop_now_ms(op->loop) > until_ms)
+      return error_set(err, ERR_ExceededTimeLimit, "The writer is still waiting for %s or %s.", range->shard, to);
+    if (!op_sleep(op, WRITER_POLL_MS, err)) return false;
+  } while (writer_touches(v->writer));
+  return move(op, v, range, to, err) && op_sleep(op, 2L * SEEN_MS, err);
+}
+
+static bool use_old_map(struct operation *op, struct view *v, struct error *err) {
+  enum { TRIES = 3 }; // another client's request may refresh the routing table first
+  struct owned_list l;
+  const struct owned *range = NULL;
+  // If the cached table is already marked as stale, the router refreshes it without a StaleConfig from a shard.
+  if (!refresh_router(op, v, err)) return false;
+  for (int i = 0; i < TRIES && !range; i++) {
+    if (!read_ranges(op, v, &l, err)) return false;
+    if (!misplaced(v, &l) && (!make_old_map(op, v, &l, err) || !read_ranges(op, v, &l, err))) return false;
+    range = misplaced(v, &l);
+  }
+  if (!range) return error_set(err, ERR_IllegalOperation, "Another operation has already refreshed the routing table.");
+  return find_all(op, v, "old", arena_printf(op->arena, "%d", (int)range->middle), err);
+}
+
+static bool increasing_key(struct operation *op, struct view *v, struct error *err) {
+  return refresh_router(op, v, err) && demo_inserts(op, v, "orders", err);
+}
+
+static bool have_hashed(struct operation *op, struct view *v, struct error *err) {
+  bool sharded;
+  if (!is_sharded(op, v, VIEW_HASHED, &sharded, err)) return false;
+  if (!sharded && (!drop_leftovers(op, v, "hashed", err) ||
+                   !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'}}") ||
+                   !RUN("admin", "{'configureCollectionBalancing':'" VIEW_HASHED "','chunkSize':1}")))
+    return false;
+  narration_show(v, VIEW_HASHED);
+  return true;
+}
+
+static bool compare_bulks(struct operation *op, struct view *v, struct error *err) {
+  return have_hashed(op, v, err) && demo_bulk(op, v, err);
+}
+
+static bool hashed_key(struct operation *op, struct view *v, struct error *err) {
+  return have_hashed(op, v, err) && demo_inserts(op, v, "hashed", err);
+}
+
+// The reply does not always reveal the outcome after a failover, so the config servers are asked for the owner.
+static const char *migrate(struct operation *op, struct view *v, const struct walk *walk) {
+  struct error err = {0}, later;
+  struct owned_list l;
+  bool ok = move(op, v, &(struct owned){.min = walk->min, .max = walk->max}, walk->to, &err);
+  const char *outcome =
+      ok ? "The command succeeded." : arena_printf(op->arena, "The command failed (%s).", err.message);
+  if (!read_ranges(op, v, &l, &later)) return outcome;
+  for (size_t i = 0; i < l.n; i++)
+    if (bson_equal(l.ranges[i].min, walk->min))
+      return arena_printf(op->arena, "%s The routing table assigns the chunk to %s.", outcome, l.ranges[i].shard);
+  return outcome;
+}
+
+static bool walk_migration(struct operation *op, struct view *v, struct error *err) {
+  struct owned_list l;
+  const struct owned *range;
+  const char *to;
+  if (!read_ranges(op, v, &l, err) || !choose_move(op, v, &l, &range, &to, err)) return false;
+  struct walk walk = {
+      .kind = "migration", .from = range->shard, .to = to, .min = range->min, .max = range->max, .run = migrate};
+  return walk_run(op, v, &walk, err);
+}
+
+static bool walk_commit(struct operation *op, struct view *v, struct error *err) {
+  struct owned_list l;
+  if (!refresh_router(op, v, err) || !read_ranges(op, v, &l, err)) return false;
+  for (const struct owned *first = l.ranges, *other = first; other < l.ranges + l.n; other++) {
+    if (!strcmp(other->shard, first->shard)) continue;
+    struct walk walk = {.kind = "commit",
+                        .from = first->shard,
+                        .to = other->shard,
+                        .customers = {(int)first->low, (int)other->low},
+                        .run = demo_commit};
+    return walk_run(op, v, &walk, err);
+  }
+  return error_set(err, ERR_IllegalOperation, "A two-phase commit requires chunks on two shards.");
+}
+
+static bool restart_secondary(struct operation *op, struct view *v, struct error *err) {
+  struct owned_list l;
+  return read_ranges(op, v, &l, err) && demo_secondary(op, v, l.ranges[0].shard, (int)l.ranges[0].low, err);
+}
+
+static bool load_sample(struct operation *op, struct view *v, struct error *err) {
+  return true; // have_orders() did it
+}
+
+static const struct demonstration {
+  const char *name;
+  bool (*run)(struct operation *op, struct view *v, struct error *err);
+  bool needs_orders;
+} demonstrations[] = {
+    {"sample", load_sample, true},
+    {"key", find_by_key, true},
+    {"range", find_range, true},
+    {"all", find_without_key, true},
+    {"fill", fill, true},
+    {"move", move_one, true},
+    {"old", use_old_map, true},
+    {"increasing", increasing_key, true},
+    {"hashed", hashed_key, true},
+    {"bulk", compare_bulks, true},
+    {"secondary", restart_secondary, true},
+    {"walk-migration", walk_migration, true},
+    {"walk-commit", walk_commit, true},
+    {"balancer", demo_balancer, false},
+    {"jumbo", demo_jumbo, false},
+};
+
+static void tell(struct view *v, const char *name, const char *state, const char *error) {
+  struct buf *to = journal_event(v->journal, "demo");
+  buf_printf(to, ",\"name\":\"%s\",\"state\":\"%s\",\"error\":", name, state);
+  json_text(to, error);
+  journal_end(v->journal);
+  web_news(v->web);
+}
+
+static void run_demo(struct operation *op, void *arg) {
+  struct view *v = ((struct demo *)arg)->view;
+  const struct demonstration *d = ((struct demo *)arg)->what;
+  struct error err = {0};
+  free(arg);
+  tell(v, d->name, "begins", NULL);
+  bool ok = (!d->needs_orders || have_orders(op, v, &err)) && d->run(op, v, &err);
+  writer_avoid(v->writer, NULL, NULL);
+  if (!ok) log_warn("CONTROL", "A demonstration failed", "name:s error:e", d->name, &err);
+  tell(v, d->name, ok ? "ended" : "failed", ok ? NULL : err.message);
+  v->demonstrates = false;
+}
+
+bool demo_start(struct view *v, const char *name, struct error *err) {
+  if (v->demonstrates) return error_set(err, ERR_ConflictingOperationInProgress, "Another demonstration is running.");
+  for (size_t i = 0; i < sizeof demonstrations / sizeof *demonstrations; i++) {
+    if (strcmp(demonstrations[i].name, name) != 0) continue;
+    struct demo *d = object_new(sizeof *d);
+    *d = (struct demo){v, &demonstrations[i]};
+    v->demonstrates = true;
+    (void)operation_start(v->rt->loop, "viewDemo", run_demo, d);
+    return true;
+  }
+  return error_set(err, ERR_BadValue, "Unknown demonstration: %s", name);
+}

@@ -1,0 +1,67 @@
+// Injects faults without a launcher, for example under Docker Compose. The daemon injects the fault itself, so the router
+// needs no access to the container runtime.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/tools/control/target.h"
+#include "common/service/faults/daemon_names.h"
+#include "mongos/tools/chaos/fault_commands.h"
+#include "mongos/tools/live_view/internal.h"
+
+enum { PAUSE_MS = 5000 }; // longer than the election timeout
+
+struct direct_fault {
+  struct view *view;
+  char *action, *id;
+};
+
+// target_select() accepts only daemons of this cluster, so a page cannot make the router contact another host.
+static bool stop_daemon(struct operation *op, const struct direct_fault *f, struct error *err) {
+  struct discovery_seeds seeds = router_discovery_seeds(op, f->view->rt, true);
+  const struct roster *roster = discover_cluster(op, &seeds, err);
+  struct daemon_list targets;
+  bson_t *command = arena_bson(op->arena);
+  if (!roster || !target_select(roster, f->id, &targets, err)) return false;
+  if (targets.n != 1) return error_set(err, ERR_BadValue, "The action must name one member.");
+  const struct roster_daemon *d = targets.items[0];
+  if (!d->responds) return error_set(err, ERR_HostUnreachable, "%s is %s.", d->name, d->state);
+  if (!strcmp(f->action, "kill"))
+    BSON_APPEND_UTF8(command, "_shardletCrash", "now");
+  else
+    BSON_APPEND_INT32(command, "_shardletStall", PAUSE_MS);
+  const bson_t *reply;
+  bool sent = false;
+  struct remote_command cmd = {.db = "admin", .body = command, .timeout_ms = 2L * PAUSE_MS, .may_have_run = &sent};
+  view_report_order(f->view, f->action, f->id); // only now, because the discovery can take seconds
+  // Both faults can end the call without a reply.
+  return control_call(op, d->id, d->is_router, &cmd, &reply, err) || (sent && error_is_network(err->code)) ||
+         (d->is_router && err->code == ERR_HostUnreachable);
+}
+
+static bool request_fault(struct operation *op, const struct direct_fault *f, struct error *err) {
+  bson_t *body = arena_bson(op->arena);
+  BCON_APPEND(body, "shardletFault", BCON_UTF8(f->action), "what", BCON_UTF8(f->id));
+  return dispatch_local(f->view->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
+}
+
+bool direct_fault_run(struct operation *op, struct view *v, const char *action, const char *id, struct error *err) {
+  struct direct_fault f = {.view = v, .action = arena_strdup(op->arena, action), .id = arena_strdup(op->arena, id)};
+  bool stops = !strcmp(action, "kill") || !strcmp(action, "pause");
+  return stops ? stop_daemon(op, &f, err) : request_fault(op, &f, err);
+}
+
+static void run(struct operation *op, void *arg) {
+  struct direct_fault *f = arg;
+  struct error err = {0};
+  if (!direct_fault_run(op, f->view, f->action, f->id, &err)) view_report_failure(f->view, &err);
+  bson_free(f->action);
+  bson_free(f->id);
+  free(f);
+}
+
+void direct_fault_start(struct view *v, const char *action, const char *id) {
+  struct direct_fault *f = object_new(sizeof *f);
+  *f = (struct direct_fault){.view = v, .action = bson_strdup(action), .id = bson_strdup(id)};
+  (void)operation_start(v->rt->loop, "viewFault", run, f);
+}

@@ -1,0 +1,190 @@
+// What the files of the live view share.
+#ifndef SHARDLET_MONGOS_LIVE_VIEW_INTERNAL_H
+#define SHARDLET_MONGOS_LIVE_VIEW_INTERNAL_H
+
+#include "common/base/map.h"
+#include "common/tools/control/launcher_client.h"
+#include "mongos/tools/live_view/journal.h"
+#include "mongos/tools/live_view/live_view.h"
+
+enum {
+  VIEW_WATCHERS = 9,
+  VIEW_SILENT_MS = 2000,        // a daemon that takes longer to reply is unresponsive
+  VIEW_TICK_MS = 250,           // rates, and looks at the map
+  VIEW_KEYFRAME_MS = 60 * 1000, // everything is told again, for pages that open later
+  VIEW_COLLECTIONS = 4,         // that are watched at once
+  VIEW_LINGER_MS = 5000,        // watching goes on that long without a page: it may be loading anew
+};
+
+enum view_lookup { LOOKUP_REPORT, LOOKUP_COLLECTIONS, LOOKUPS };
+enum walk_request { WALK_STAY, WALK_NEXT, WALK_FINISH };
+
+struct web;
+struct samples;
+struct map_watch;
+struct writer;
+
+struct view {
+  struct router *rt;
+  struct journal *journal;
+  struct web *web;
+  struct samples *samples;
+  struct map_watch *maps;
+  struct view_survey *survey;
+  struct writer *writer;
+  bool demonstrates;               // one demonstration at a time
+  size_t pages;                    // that listen to the stream
+  int64_t left_ms;                 // when the last one went (loop time)
+  int64_t polled_ms;               // the last request of `shardlet watch` (loop time)
+  size_t watchers;                 // operations that run because somebody looks
+  bool runs[VIEW_WATCHERS];        // which of them
+  uint64_t keyframe;               // grows when everything is to be told again
+  int64_t keyframe_ms;             // when it last did
+  char *chosen[VIEW_COLLECTIONS];  // what pages look at, newest first
+  bool reshards;                   // a resharding may be running
+  int64_t next_lookup_ms[LOOKUPS]; // the earliest start of the next lookup, on the monotonic clock
+  enum walk_request walk_request;  // a page's request that the step-through has not carried out yet
+};
+
+// --- live_view.c ---
+// Keeps the watchers running for VIEW_LINGER_MS, for a client that polls. Does not yield.
+void view_keep_watching(struct view *v);
+
+// --- daemons.c ---
+struct last_event {
+  struct buf fields; // the caller frees it
+  uint64_t keyframe;
+};
+// Adds an event if its fields differ from those of the last one, or if a keyframe is due.
+void view_tell_state(struct view *v, const char *type, const struct buf *fields, struct last_event *last);
+
+// --- audience.c ---
+// Whether anybody looks, or did a moment ago. A watcher ends when not.
+bool view_watched(const struct view *v);
+// Returns true if a page is open, or was a moment ago. The actions of pages end with the last page, even if `shardlet
+// watch` keeps the watchers running.
+bool view_has_page(const struct view *v);
+void view_page_closes(struct view *v);
+void view_choose(struct view *v, const char *ns);
+// Ends a round of a watcher: forgets its memory, waits. false: the watcher ends.
+bool view_pause(struct operation *op, struct view *v, int64_t ms);
+// For the calls of one round; restored by view_pause().
+void view_deadline(struct operation *op, int64_t ms);
+
+// --- web.c: HTTP ---
+struct web_hooks {
+  void (*page_opens)(struct view *v);
+  bool (*act)(struct view *v, const bson_t *order, struct error *err); // as view_act()
+  void (*actions)(struct view *v, struct buf *to);                     // as view_actions()
+};
+struct web *web_new(struct view *v, bool forwarded, struct web_hooks hooks);
+void web_free(struct web *w); // its memory goes with the loop's next turns
+void web_accept(void *web, int socket);
+// Returns true if a connection between these addresses may use the live view without a login.
+bool web_admits(const struct web *w, const struct sockaddr_storage *client, const struct sockaddr_storage *server);
+void web_news(struct web *w); // the journal has more; cheap, may be called often
+
+// --- files.c: the page itself, as it was at build time ---
+struct view_file {
+  const char *path, *type;
+  const char *data, *end;
+};
+const struct view_file *view_file_at(const char *path); // NULL: none
+
+// --- samples.c: the router's requests ---
+struct samples *samples_new(struct view *v);
+void samples_free(struct samples *s);
+void samples_tick(struct operation *op, struct view *v); // a watcher
+
+// --- watch_map.c, watch_members.c, watch_routers.c, watch_sizes.c ---
+struct map_watch *map_watch_new(struct view *v);
+void map_watch_free(struct map_watch *m);
+void map_watch_renew(struct map_watch *m); // the journal is empty: the last changes are to be told again
+void watch_map(struct operation *op, struct view *v);
+struct routing *map_watch_truth(const struct view *v, const char *ns); // NULL: not known; not referenced
+void watch_members(struct operation *op, struct view *v);
+void watch_routers(struct operation *op, struct view *v);
+void watch_own_rejections(struct operation *op, struct view *v);
+void watch_sizes(struct operation *op, struct view *v);
+void watch_totals(struct operation *op, struct view *v);
+
+// --- watch_cluster.c, watch_migrations.c, lookups.c ---
+void watch_migrations(struct operation *op, struct view *v);
+void watch_cluster(struct operation *op, struct view *v);
+// Starts a lookup, whose result becomes an event. Does nothing if the same lookup is running or ran a moment ago.
+void lookup_start(struct view *v, enum view_lookup which);
+
+// --- writer.c: numbered orders, and whether all that were acknowledged are there ---
+#define VIEW_DB "live_view"
+#define VIEW_ORDERS VIEW_DB ".orders"
+#define VIEW_HASHED VIEW_DB ".hashed"
+struct writer *writer_new(struct view *v);
+void writer_free(struct writer *w);
+// Starts or stops the writer. If the user has already started it, `for_lesson` has no effect.
+void writer_switch(struct writer *w, bool on, bool for_lesson);
+// Stops the writer if it was started for a lesson.
+void writer_end_lesson(struct writer *w);
+// Makes the writer start no further order while `suspended` is true.
+void writer_suspend(struct writer *w, bool suspended);
+// Returns true if the writer has begun an order that is neither acknowledged nor abandoned.
+bool writer_is_inserting(const struct writer *w);
+// Keeps away from two shards, so that they tell nobody how old the router's map is; NULL, NULL: from none.
+void writer_avoid(struct writer *w, const char *one, const char *other);
+bool writer_touches(const struct writer *w); // something that began before is still on its way to them
+
+// --- demos.c: what there is to try, on the real cluster, in collections of its own ---
+bool demo_start(struct view *v, const char *name, struct error *err);
+
+// --- walk.c, demo_*.c ---
+struct walk {
+  const char *kind;        // "migration" or "commit", as shardletHold names them
+  const char *from, *to;   // the donor and the recipient, or the coordinator and the other participant
+  const bson_t *min, *max; // the chunk of a migration; NULL for a commit
+  int customers[2];        // for a commit, a shard key value on each of the two shards
+  // Runs the operation to its end, and returns a description of the outcome.
+  const char *(*run)(struct operation *op, struct view *v, const struct walk *walk);
+};
+// Runs the operation under a hold that follows v->walk_request, and returns when it has ended. Fails only if the hold
+// cannot be set.
+bool walk_run(struct operation *op, struct view *v, const struct walk *walk, struct error *err);
+const char *demo_commit(struct operation *op, struct view *v, const struct walk *walk);
+bool demo_bulk(struct operation *op, struct view *v, struct error *err); // VIEW_HASHED must exist
+// Inserts a fixed number of orders with increasing customer IDs into a collection of VIEW_DB, and suspends the writer
+// meanwhile.
+bool demo_inserts(struct operation *op, struct view *v, const char *collection, struct error *err);
+// `shard` must own the shard key value `customer`. Repairs the members that it has stopped.
+bool demo_secondary(struct operation *op, struct view *v, const char *shard, int customer, struct error *err);
+
+// --- command.c ---
+// Runs a command as a client would; fmt is JSON with printf's placeholders, single quotes standing for double ones.
+bool demo_command(struct operation *op, struct view *v, const char *db, const bson_t **reply, struct error *err,
+                  const char *fmt, ...) __attribute__((format(printf, 6, 7)));
+// Runs a command on a shard's primary, unaffected by an injected delay. Returns the reply in op's arena, or NULL if the
+// command fails. It does not wait for an election, and it clears op's deadline. May yield.
+const bson_t *view_ask_primary(struct operation *op, struct view *v, const char *shard, const char *db,
+                               const bson_t *body, int64_t timeout_ms);
+// Reports that a fault which a page has requested starts now. Does not yield.
+void view_report_order(struct view *v, const char *action, const char *member);
+// Reports that an action has failed. Does not yield.
+void view_report_failure(struct view *v, const struct error *err);
+
+// --- launcher.c: who started this cluster, when it can be asked ---
+// Sends a request and waits. Returns the reply in op's arena, or NULL if the launcher does not respond.
+const bson_t *launcher_call(struct operation *op, const char *what, const char *member);
+void launcher_order(struct view *v, const char *what, const char *member); // its answer becomes an event
+void watch_launcher(struct operation *op, struct view *v);
+
+// --- direct_faults.c: faults without a launcher ---
+// Starts "kill", "pause" (for five seconds), "cut", "join", "stall" or "continue" on a daemon. A failure becomes an
+// event. Does not yield.
+void direct_fault_start(struct view *v, const char *action, const char *id);
+// Runs one of these actions, and waits for it. Reports a "kill" or a "pause" as an event. May yield.
+bool direct_fault_run(struct operation *op, struct view *v, const char *action, const char *id, struct error *err);
+
+// --- actions.c: what a page may ask for ---
+// err: why not. What comes of it is told by events.
+bool view_act(struct view *v, const bson_t *order, struct error *err);
+// Appends what can be done to members, as JSON: ["kill",...].
+void view_actions(struct view *v, struct buf *to);
+
+#endif

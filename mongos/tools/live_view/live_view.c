@@ -1,0 +1,106 @@
+// The live view as a whole: its parts, and the watchers that run while somebody looks.
+#include "mongos/tools/live_view/live_view.h"
+
+#include <stdlib.h>
+
+#include "common/base/log.h"
+#include "mongos/tools/live_view/daemons.h"
+#include "mongos/tools/live_view/json.h"
+
+static void start_watching(struct view *v);
+
+static void page_opens(struct view *v) {
+  v->pages++;
+  start_watching(v);
+}
+
+void view_keep_watching(struct view *v) {
+  v->polled_ms = loop_now_ms(v->rt->loop);
+  start_watching(v);
+}
+
+struct view *view_new(struct router *rt, bool forwarded) {
+  struct view *v = object_new(sizeof *v);
+  v->rt = rt;
+  v->journal = journal_new();
+  v->samples = samples_new(v);
+  v->maps = map_watch_new(v);
+  v->survey = survey_new(v);
+  v->writer = writer_new(v);
+  v->web = web_new(v, forwarded, (struct web_hooks){page_opens, view_act, view_actions});
+  server_on_http(rt->server, web_accept, v->web);
+  return v;
+}
+
+void view_free(struct view *v) {
+  if (!v) return;
+  v->rt->watched = false;
+  web_free(v->web);
+  writer_free(v->writer);
+  map_watch_free(v->maps);
+  survey_free(v->survey);
+  samples_free(v->samples);
+  journal_free(v->journal);
+  for (size_t i = 0; i < VIEW_COLLECTIONS; i++) free(v->chosen[i]);
+  free(v);
+}
+
+void view_chaos_injected(struct router *rt, const char *action, const char *target, const char *detail) {
+  if (!rt->watched) return;
+  struct buf *to = journal_event(rt->view->journal, "chaos");
+  buf_printf(to, ",\"action\":\"%s\",\"target\":", action);
+  json_text(to, target);
+  buf_printf(to, ",\"detail\":");
+  json_text(to, detail);
+  journal_end(rt->view->journal);
+  web_news(rt->view->web);
+}
+
+// --- watchers ---
+
+static const struct {
+  const char *what;
+  void (*fn)(struct operation *op, struct view *v);
+} kinds[VIEW_WATCHERS] = {
+    {"viewRequests", samples_tick},   {"viewMap", watch_map},         {"viewMembers", watch_members},
+    {"viewRouters", watch_routers},   {"viewSizes", watch_sizes},     {"viewTotals", watch_totals},
+    {"viewLauncher", watch_launcher}, {"viewCluster", watch_cluster}, {"viewRejections", watch_own_rejections}};
+
+struct watcher {
+  struct view *view;
+  size_t kind;
+};
+
+static void run_watcher(struct operation *op, void *arg) {
+  struct watcher w = *(struct watcher *)arg;
+  struct view *v = w.view;
+  free(arg);
+  kinds[w.kind].fn(op, v);
+  v->runs[w.kind] = false;
+  v->watchers--;
+  if (view_watched(v)) {
+    start_watching(v); // a page came while this one ended
+  } else if (!v->watchers) {
+    v->rt->watched = false;
+    journal_clear(v->journal);
+    map_watch_renew(v->maps);
+  }
+}
+
+// Starts those that do not run: one may still be busy with its last question for the page before.
+static void start_watching(struct view *v) {
+  if (!v->rt->watched) {
+    log_info("CONTROL", "The live view is open", NULL);
+    v->keyframe++;
+    v->keyframe_ms = loop_now_ms(v->rt->loop);
+  }
+  v->rt->watched = true;
+  for (size_t i = 0; i < VIEW_WATCHERS; i++) {
+    if (v->runs[i] || (kinds[i].fn == watch_launcher && !launcher_there())) continue;
+    struct watcher *w = object_new(sizeof *w);
+    *w = (struct watcher){.view = v, .kind = i};
+    v->runs[i] = true;
+    v->watchers++;
+    (void)operation_start(v->rt->loop, kinds[i].what, run_watcher, w);
+  }
+}

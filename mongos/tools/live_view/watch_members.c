@@ -1,0 +1,141 @@
+// Watches the members of all replica sets of the cluster.
+#include <string.h>
+
+#include "common/bson/doc_array.h"
+#include "common/net/address.h"
+#include "common/net/remote/realistic.h"
+#include "common/tools/control/requests.h"
+#include "common/service/faults/holds.h"
+#include "common/tools/observer/member_list.h"
+#include "mongos/tools/chaos/fault_commands.h"
+#include "mongos/tools/live_view/daemons.h"
+#include "mongos/tools/live_view/json.h"
+
+enum {
+  LIST_MS = 1000, // how often the sets are looked through for new members
+  ASK_MS = 400,   // and each member is asked
+  ROUND_MS = 100,
+};
+
+// The times are in loop_now_ms() time.
+struct cluster_members {
+  struct view *view;
+  struct member_list list;
+  bson_t *shards;         // {NAME: connection string}
+  int64_t reconnected_ms; // the first reply since the router reached nobody, or 0
+  int64_t recheck_ms;     // the time after that reply from which a failed probe counts, or 0
+  struct last_event hold, observer;
+};
+
+// --- conclusions from all members ---
+
+static void choose_catalog_host(const struct member_list *l, struct view_survey *s) {
+  const struct member_watch *best = NULL;
+  bool all_probed = true;
+  for (const struct member_watch *m = l->first; m; m = m->next) {
+    if (!m->wanted || strcmp(m->set, "config") != 0) continue;
+    all_probed &= m->role != NULL;
+    if (m->replies && m->status && m->match == CLUSTER_ACCEPTED && member_is_better_informed(m, best)) best = m;
+  }
+  bson_free(s->catalog_host);
+  s->catalog_host = best ? bson_strdup(best->host) : NULL;
+  s->config_probed |= all_probed || (best && !strcmp(best->role, "primary"));
+}
+
+// After a reconnection, the state lasts until each failure from the time of the disconnection has been checked again.
+static void tell_observer(struct cluster_members *l, struct view *v) {
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  struct view_survey *s = v->survey;
+  bool any_reply = s->routers_replying > 0;
+  int64_t oldest_failure_ms = s->routers_failing || !s->routers_probed_ms ? s->routers_probed_ms : INT64_MAX;
+  for (const struct member_watch *m = l->list.first; m; m = m->next) {
+    any_reply |= m->wanted && m->replies;
+    if (m->wanted && !m->replies) oldest_failure_ms = BSON_MIN(oldest_failure_ms, m->probed_ms);
+  }
+  if (!any_reply && !oldest_failure_ms) return; // a first probe is still running
+  if (!any_reply)
+    l->reconnected_ms = l->recheck_ms = 0;
+  else if (!l->reconnected_ms)
+    l->reconnected_ms = loop_now_ms(v->rt->loop);
+  // A name lookup from the time of the disconnection can still make a later probe fail.
+  if (any_reply && !l->recheck_ms && !address_lookup_precedes(v->rt->loop, l->reconnected_ms))
+    l->recheck_ms = loop_now_ms(v->rt->loop);
+  s->reaches_nobody =
+      !any_reply || (s->reaches_nobody && oldest_failure_ms < (l->recheck_ms ? l->recheck_ms : INT64_MAX));
+  buf_printf(&text, ",\"reachesNobody\":%s", s->reaches_nobody ? "true" : "false");
+  if (realistic_failures) buf_printf(&text, ",\"realistic\":true");
+  view_tell_state(v, "observer", &text, &l->observer);
+}
+
+static void tell_hold(struct arena *a, struct cluster_members *l, struct view *v) {
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  bson_t *hold = arena_bson(a), own;
+  bson_iter_t it;
+  struct error ignored;
+  for (const struct member_watch *m = l->list.first; m; m = m->next)
+    if (m->wanted && m->faults && doc_doc(m->faults, "hold", &own)) cluster_hold_merge(hold, &own, m->set, m->host);
+  const struct hold_step *step = hold_step_find(a, doc_str(hold, "operation", ""), doc_str(hold, "step", ""), &ignored);
+  if (step) BSON_APPEND_UTF8(hold, "description", step->description);
+  if (bson_empty(hold)) BSON_APPEND_UTF8(hold, "state", "none");
+  for (bool valid = bson_iter_init(&it, hold); valid && bson_iter_next(&it);) {
+    buf_printf(&text, ",\"%s\":", bson_iter_key(&it));
+    json_text(&text, bson_iter_utf8(&it, NULL));
+  }
+  view_tell_state(v, "hold", &text, &l->hold);
+}
+
+static void on_probe(struct operation *op, void *ctx, const struct member_watch *m) {
+  struct cluster_members *l = ctx;
+  if (!strcmp(m->set, "config")) choose_catalog_host(&l->list, l->view->survey);
+  if (!m->replies) survey_await_cause(op, l->view, m->failed_ms);
+  // Before the first roster, the member that has the hold may not have replied yet.
+  if (l->list.roster.keyframe) tell_hold(op->arena, l, l->view);
+}
+
+// --- the list of members ---
+
+// Without the config servers, the last list remains in use. The first one comes from the router's own cache.
+static void read_shards(struct operation *op, struct cluster_members *l, struct view *v) {
+  const bson_t *reply = view_read_catalog(op, v, CATALOG_SHARDS);
+  bson_t row;
+  if (!l->shards) l->shards = bson_copy(router_discovery_seeds(op, v->rt, false).shards);
+  if (!reply) return;
+  bson_reinit(l->shards);
+  for (struct array_reader r = array_at(reply, "cursor.firstBatch"); array_next_doc(&r, &row);)
+    BSON_APPEND_UTF8(l->shards, doc_str(&row, "_id", ""), doc_str(&row, "host", ""));
+}
+
+// Returns true if the list is complete and has been reported.
+static bool update_list(struct operation *op, struct cluster_members *l, struct view *v) {
+  bool is_current = v->survey->config_probed;
+  bson_t *sets = arena_bson(op->arena);
+  read_shards(op, l, v);
+  BCON_APPEND(sets, "config", BCON_UTF8(replica_set_string(v->rt->config)));
+  (void)bson_concat(sets, l->shards);
+  member_list_update(op->arena, &l->list, sets);
+  tell_observer(l, v);
+  if (!is_current || !member_list_is_told(&l->list)) return false;
+  tell_hold(op->arena, l, v);
+  member_list_tell(op->arena, &l->list);
+  return true;
+}
+
+void watch_members(struct operation *op, struct view *v) {
+  struct cluster_members l = {v,
+                              {.observer = &v->survey->observer, .pause_ms = ASK_MS, .on_probe = on_probe, .ctx = &l}};
+  int64_t next_list_ms = 0;
+  do {
+    bool is_due = loop_now_ms(op->loop) >= next_list_ms || l.list.roster.keyframe != v->keyframe;
+    if (!is_due)
+      tell_observer(&l, v);
+    else if (update_list(op, &l, v))
+      next_list_ms = loop_now_ms(op->loop) + LIST_MS;
+  } while (view_pause(op, v, ROUND_MS));
+  member_list_close(op, &l.list);
+  picture_await(v->survey->observer.picture, launcher_there());
+  choose_catalog_host(&l.list, v->survey);
+  v->survey->config_probed = v->survey->reaches_nobody = false;
+  bson_destroy(l.shards);
+  buf_free(&l.hold.fields);
+  buf_free(&l.observer.fields);
+}

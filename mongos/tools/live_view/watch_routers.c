@@ -1,0 +1,252 @@
+// Watches the routers: whether they respond, the version of their routing table, and the rejections that they receive.
+// The version suffices, because the page remembers the earlier routing tables.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc_array.h"
+#include "common/service/faults/daemon_names.h"
+#include "common/tools/observer/fault_fields.h"
+#include "mongos/tools/live_view/daemons.h"
+#include "mongos/tools/live_view/json.h"
+#include "mongos/routing/stale_log.h"
+
+enum {
+  ROUND_MS = 500,
+  ALIVE_MS = 60 * 1000, // a router writes its row in config.mongos every ten seconds
+  MAX_ROUTERS = 64,
+};
+
+struct peer {
+  char *name;       // as in config.mongos
+  const char *role; // "router", "stopping", "cut off", or a failure of observer_probe()
+  bool replies;
+  bool retired;      // its row is from before this router's time, and it has not replied
+  int64_t failed_ms; // a time during the first of the probes that have failed since its last reply, or 0
+  bson_t *faults;    // see faults_keep()
+  struct chunk_version version;
+  bool invalidated;
+  int64_t last_rejection; // the id of the last one that was reported
+};
+
+// A router stays in the list while the live view is open, so that a long failure remains visible.
+struct peers {
+  struct view *view;
+  const char *ns; // the selected collection, or ""
+  struct peer all[MAX_ROUTERS];
+  size_t n;
+};
+
+static void add_identity(struct buf *to, struct arena *a, const char *name) {
+  buf_printf(to, "\"router\":");
+  json_text(to, name);
+  buf_printf(to, ",\"name\":");
+  json_text(to, short_host(a, name));
+  buf_printf(to, ",\"host\":");
+  json_text(to, router_address(a, name));
+}
+
+static void tell_rejections(struct view *v, struct arena *a, const char *router, const bson_t *records, int64_t *last) {
+  bson_iter_t it;
+  bson_t record;
+  if (!bson_iter_init(&it, records)) return;
+  while (bson_iter_next(&it)) {
+    iter_doc(&record, &it);
+    *last = doc_i64(&record, "id", 0);
+    struct buf *to = journal_event(v->journal, "stale");
+    buf_printf(to, ",\"time\":%lld,", (long long)doc_i64(&record, "time", 0));
+    add_identity(to, a, router);
+    buf_printf(to, ",\"details\":");
+    json_doc(to, &record);
+    journal_end(v->journal);
+    web_news(v->web);
+  }
+}
+
+void watch_own_rejections(struct operation *op, struct view *v) {
+  int64_t last = 0;
+  while (view_pause(op, v, VIEW_TICK_MS)) {
+    bson_t *records = arena_bson(op->arena);
+    stale_log_append(v->rt->stale_log, last, records);
+    tell_rejections(v, op->arena, v->rt->host_port, records, &last);
+  }
+}
+
+// --- the probes ---
+
+static const char *role_of(const bson_t *faults) {
+  return doc_bool(faults, "isolated", false) ? "cut off" : "router";
+}
+
+static void probe_peer(struct operation *op, size_t i, void *ctx) {
+  struct peers *peers = ctx;
+  struct view *v = peers->view;
+  struct peer *p = &peers->all[i];
+  if (p->retired && p->role) return;
+  int64_t began_ms = loop_now_ms(op->loop);
+  bson_t *body = arena_bson(op->arena), doc;
+  BCON_APPEND(body, "_shardletRouterState", BCON_INT32(1), "ns", BCON_UTF8(peers->ns), "after",
+              BCON_INT64(p->last_rejection));
+  p->role = "unreachable";
+  const bson_t *reply = observer_probe(op, &v->survey->observer, p->name, true, body, &p->role), *faults = NULL;
+  if (reply && !router_serves_other_cluster(op->arena, replica_set_string(v->rt->config), reply))
+    faults =
+        observer_probe(op, &v->survey->observer, p->name, true, probe_command(op->arena, "_shardletFaults"), &p->role);
+  faults_keep(&p->faults, faults, p->role);
+  p->replies = faults != NULL;
+  if (!faults) {
+    if (!p->failed_ms) p->failed_ms = (began_ms + loop_now_ms(op->loop)) / 2;
+    return; // a paused router keeps its routing table, so the last version remains valid
+  }
+  p->failed_ms = 0;
+  if (doc_has(reply, "config")) p->retired = false;
+  p->role = doc_i64(reply, "code", 0) == ERR_ShutdownInProgress ? "stopping" : role_of(faults);
+  p->invalidated = doc_bool(reply, "invalidated", false);
+  if (!doc_doc(reply, "version", &doc) || !chunk_version_parse(&doc, &p->version, NULL))
+    p->version = chunk_version_unsharded();
+  if (doc_doc(reply, "rejections", &doc)) tell_rejections(v, op->arena, p->name, &doc, &p->last_rejection);
+}
+
+static void probe_peers(struct operation *op, struct peers *peers) {
+  struct view_survey *s = peers->view->survey;
+  int64_t began_ms = loop_now_ms(op->loop), failed_ms = 0;
+  if (peers->n) op_parallel(op, peers->n, probe_peer, peers);
+  s->routers_probed_ms = began_ms;
+  s->routers_replying = s->routers_failing = 0;
+  for (const struct peer *p = peers->all; p < peers->all + peers->n; p++) {
+    if (p->retired) continue;
+    s->routers_replying += p->replies;
+    s->routers_failing += !p->replies;
+    failed_ms = BSON_MAX(failed_ms, p->failed_ms);
+  }
+  survey_await_cause(op, peers->view, failed_ms);
+}
+
+// --- the list of routers ---
+
+static void add_peer(struct peers *peers, const char *name, bool retired) {
+  if (!strcmp(name, peers->view->rt->host_port)) return;
+  for (struct peer *p = peers->all; p < peers->all + peers->n; p++) {
+    if (strcmp(p->name, name) != 0) continue;
+    p->retired &= retired;
+    return;
+  }
+  if (peers->n < MAX_ROUTERS) peers->all[peers->n++] = (struct peer){.name = bson_strdup(name), .retired = retired};
+}
+
+// Returns the routers that the compose file or the Helm chart lists, or NULL if this router is not among them.
+static const char *listed_routers(const struct view *v) {
+  const char *list = getenv("SHARDLET_COMPOSE_ROUTERS");
+  return list && strstr(list, v->rt->host_port) ? list : NULL;
+}
+
+// The launcher and that list name the routers even while the config servers are down.
+static void add_declared_peers(struct operation *op, struct peers *peers) {
+  const bson_t *status = launcher_there() ? launcher_ask(op, "{\"do\":\"status\"}", 3L * VIEW_SILENT_MS) : NULL;
+  const char *listed = listed_routers(peers->view);
+  bson_t row;
+  if (status) {
+    for (struct array_reader r = array_at(status, "members"); array_next_doc(&r, &row);) {
+      const char *port = strrchr(doc_str(&row, "host", ""), ':');
+      if (port && !strcmp(doc_str(&row, "set", ""), "mongos"))
+        add_peer(peers, arena_printf(op->arena, "%s%s", own_hostname(op->arena), port), false);
+    }
+  } else if (listed) {
+    for (char *rest = arena_strdup(op->arena, listed); rest;) add_peer(peers, strsep(&rest, ","), false);
+  }
+}
+
+// A row of config.mongos does not show whether its router has failed or was retired. Without a launcher, a router
+// belongs to the cluster if it has run since this router first joined. The Helm chart lists all its routers, so
+// any other router there counts only if it replies.
+static void find_peers(struct operation *op, struct peers *peers) {
+  struct view *v = peers->view;
+  struct view_survey *s = v->survey;
+  const bson_t *reply = view_read_catalog(op, v, CATALOG_ROUTERS);
+  int64_t since_ms = launcher_there() ? clock_wall_ms() : v->rt->started_ms;
+  bson_t row;
+  if (reply) {
+    bson_destroy(s->router_rows);
+    s->router_rows = bson_copy(reply);
+  }
+  if (!s->router_rows) return;
+  if (!launcher_there() && array_find_doc(s->router_rows, "cursor.firstBatch", "_id", v->rt->host_port, &row))
+    since_ms = reply_date(&row, "created");
+  if (runs_in_pod() && listed_routers(v)) since_ms = INT64_MAX;
+  for (struct array_reader r = array_at(s->router_rows, "cursor.firstBatch"); array_next_doc(&r, &row);)
+    add_peer(peers, doc_str(&row, "_id", ""), reply_date(&row, "ping") < since_ms - ALIVE_MS);
+}
+
+// --- the events ---
+
+static void add_state(struct buf *to, struct arena *a, const char *name, const char *role, const bson_t *faults) {
+  buf_add_byte(to, '{');
+  add_identity(to, a, name);
+  buf_printf(to, ",\"role\":\"%s\"", role);
+  bson_t *fields = arena_bson(a);
+  faults_copy_all(faults, fields);
+  view_add_fields(to, fields);
+  buf_add_byte(to, '}');
+}
+
+static void tell_states(struct operation *op, const struct peers *peers, struct last_event *last) {
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  const struct router *rt = peers->view->rt;
+  bson_t *own = arena_bson(op->arena);
+  struct error ignored;
+  (void)dispatch_local(rt->dispatcher, op, "admin", probe_command(op->arena, "_shardletFaults"), own, &ignored);
+  buf_printf(&text, ",\"routers\":[");
+  add_state(&text, op->arena, rt->host_port, role_of(own), own);
+  for (const struct peer *p = peers->all; p < peers->all + peers->n; p++) {
+    if (p->retired) continue;
+    buf_add_byte(&text, ',');
+    add_state(&text, op->arena, p->name, p->role, p->faults);
+  }
+  buf_printf(&text, "]");
+  view_tell_state(peers->view, "router_states", &text, last);
+}
+
+// Reports [name, major, minor, invalidated] for each router. The version is 0|0 if it has no table of this collection.
+static void tell_versions(const struct peers *peers) {
+  struct view *v = peers->view;
+  const struct routing *truth = map_watch_truth(v, peers->ns);
+  if (!truth || !truth->tracked) return;
+  struct buf *to = journal_event(v->journal, "routers");
+  size_t told = 0;
+  buf_printf(to, ",\"ns\":");
+  json_text(to, truth->ns);
+  buf_printf(to, ",\"routers\":[");
+  for (const struct peer *p = peers->all; p < peers->all + peers->n; p++) {
+    if (p->retired || !strcmp(p->role, "unreachable")) continue;
+    struct chunk_version version = {0};
+    if (p->version.timestamp == truth->collection.timestamp) version = p->version;
+    buf_printf(to, "%s[", told++ ? "," : "");
+    json_text(to, p->name);
+    buf_printf(to, ",%u,%u,%s]", version.major, version.minor, p->invalidated ? "true" : "false");
+  }
+  buf_printf(to, "]");
+  journal_end(v->journal);
+  web_news(v->web);
+}
+
+void watch_routers(struct operation *op, struct view *v) {
+  struct peers peers = {.view = v};
+  struct last_event states = {0};
+  add_declared_peers(op, &peers);
+  while (!v->survey->config_probed && view_pause(op, v, PROBE_POLL_MS)) continue;
+  do {
+    find_peers(op, &peers);
+    peers.ns = arena_strdup(op->arena, v->chosen[0] ? v->chosen[0] : "");
+    probe_peers(op, &peers);
+    if (op->killed) break;
+    tell_states(op, &peers, &states);
+    tell_versions(&peers);
+  } while (view_pause(op, v, ROUND_MS));
+  for (size_t i = 0; i < peers.n; i++) {
+    bson_free(peers.all[i].name);
+    bson_destroy(peers.all[i].faults);
+  }
+  v->survey->routers_probed_ms = 0;
+  v->survey->routers_replying = 0;
+  buf_free(&states.fields);
+}

@@ -1,0 +1,232 @@
+// How much the ranges hold. A shard counts a range by reading it: so it is asked for one after the other, and rests
+// between them for many times as long as it took. Its total is known at no cost.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "mongos/tools/live_view/internal.h"
+#include "mongos/tools/live_view/json.h"
+
+enum {
+  ROUND_MS = 1000,
+  ASK_MS = 5000,
+  REST = 30,          // times what the last answer took: a shard works a thirtieth of its time for this, at most
+  LEAST_REST_MS = 50, // between two ranges, and for each shard that was asked for its total
+  MOST_COUNTED = 300, // ranges; with more of them blocks are too small to be filled
+};
+
+// A shard reads at least this many bytes per millisecond. A longer wait is caused by a fault, and not by work.
+enum { SLOWEST_BYTES_PER_MS = 10000 };
+
+static bool ask(struct operation *op, struct view *v, const char *shard, const char *db, const bson_t *body,
+                const bson_t **reply) {
+  *reply = view_ask_primary(op, v, shard, db, body, ASK_MS);
+  return *reply != NULL;
+}
+
+// --- totals, and old copies that wait for their deletion ---
+
+// Returns the bytes that a shard owns of the collection, or -1 if it does not reply.
+static int64_t shard_bytes(struct operation *op, struct view *v, const struct routing *r, const char *shard) {
+  bson_t *body = arena_bson(op->arena), list, one, stats;
+  const bson_t *reply;
+  bson_iter_t it;
+  BSON_APPEND_INT32(body, "_shardsvrGetStatsForBalancing", 1);
+  BSON_APPEND_ARRAY_BEGIN(body, "collections", &list);
+  BSON_APPEND_DOCUMENT_BEGIN(&list, "0", &one);
+  BSON_APPEND_UTF8(&one, "ns", r->ns);
+  doc_append_uuid(&one, "UUID", r->collection.uuid);
+  bson_append_document_end(&list, &one);
+  bson_append_array_end(body, &list);
+  BSON_APPEND_INT32(body, "scaleFactor", 1);
+  if (!ask(op, v, shard, "admin", body, &reply) || !doc_doc(reply, "stats", &stats)) return -1;
+  if (!bson_iter_init(&it, &stats) || !bson_iter_next(&it)) return -1;
+  iter_doc(&one, &it);
+  return doc_i64(&one, "collSize", 0);
+}
+
+static void add_total(struct operation *op, struct view *v, const struct routing *r, const char *shard,
+                      struct buf *to) {
+  int64_t bytes = shard_bytes(op, v, r, shard);
+  if (bytes < 0) return;
+  buf_printf(to, "%s[", to->len ? "," : "");
+  json_text(to, shard);
+  buf_printf(to, ",%lld]", (long long)bytes);
+}
+
+static int64_t cleanup_delay_seconds(struct operation *op, struct view *v, const char *shard) {
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *reply;
+  BCON_APPEND(body, "getParameter", BCON_INT32(1), "orphanCleanupDelaySecs", BCON_INT32(1));
+  return ask(op, v, shard, "admin", body, &reply) ? doc_i64(reply, "orphanCleanupDelaySecs", 0) : 0;
+}
+
+static void add_orphans(struct operation *op, struct view *v, const struct routing *r, const char *shard,
+                        struct buf *to) {
+  bson_t *body = arena_bson(op->arena), filter, cursor, batch;
+  const bson_t *reply;
+  bson_iter_t it;
+  BSON_APPEND_UTF8(body, "find", "rangeDeletions");
+  BSON_APPEND_DOCUMENT_BEGIN(body, "filter", &filter);
+  BSON_APPEND_UTF8(&filter, "nss", r->ns);
+  doc_append_uuid(&filter, "collectionUuid", r->collection.uuid); // a resharding changes the UUID and the key
+  bson_append_document_end(body, &filter);
+  BSON_APPEND_INT32(body, "limit", 100);
+  BSON_APPEND_BOOL(body, "singleBatch", true);
+  if (!ask(op, v, shard, "config", body, &reply)) return;
+  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch) || !bson_iter_init(&it, &batch))
+    return;
+  int64_t delay = bson_empty(&batch) ? 0 : cleanup_delay_seconds(op, v, shard);
+  while (bson_iter_next(&it)) {
+    bson_t task, range, min, max;
+    uint64_t since = 0;
+    iter_doc(&task, &it);
+    if (doc_bool(&task, "pending", false) || !doc_doc(&task, "range", &range) || !doc_doc(&range, "min", &min) ||
+        !doc_doc(&range, "max", &max))
+      continue;
+    (void)doc_timestamp(&task, "timestamp", &since);
+    buf_printf(to, "%s[", to->len ? "," : "");
+    json_text(to, shard);
+    buf_add_byte(to, ',');
+    json_key(to, op->arena, &min);
+    buf_add_byte(to, ',');
+    json_key(to, op->arena, &max);
+    buf_printf(to, ",%lld,%llu,%lld]", (long long)doc_i64(&task, "numOrphanDocs", 0), (unsigned long long)(since >> 32),
+               (long long)delay);
+  }
+}
+
+// Adds the shard if it owns chunks, but its primary has not loaded the routing table. It then needs the config servers.
+static void add_uncached(struct operation *op, struct view *v, const struct routing *r, const char *shard,
+                         struct buf *to) {
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *reply;
+  BSON_APPEND_UTF8(body, "getShardVersion", r->ns);
+  if (!chunk_map_shard_count(r->chunks, shard) || !ask(op, v, shard, "admin", body, &reply)) return;
+  if (strcmp(doc_str(reply, "global", ""), "UNKNOWN") != 0) return;
+  if (to->len) buf_add_byte(to, ',');
+  json_text(to, shard);
+}
+
+// Returns how many shards were asked.
+static size_t tell_totals(struct operation *op, struct view *v, const struct routing *r) {
+  struct buf totals __attribute__((cleanup(buf_cleanup))) = {0}, orphans __attribute__((cleanup(buf_cleanup))) = {0};
+  struct buf uncached __attribute__((cleanup(buf_cleanup))) = {0};
+  struct shard_type *shards;
+  size_t n;
+  struct error err;
+  if (!shard_registry_all(op, v->rt->shards, false, &shards, &n, &err)) return 0;
+  for (size_t i = 0; i < n; i++) add_total(op, v, r, shards[i].name, &totals);
+  for (size_t i = 0; i < n; i++) add_orphans(op, v, r, shards[i].name, &orphans);
+  for (size_t i = 0; i < n; i++) add_uncached(op, v, r, shards[i].name, &uncached);
+  struct buf *to = journal_event(v->journal, "totals");
+  buf_printf(to, ",\"ns\":");
+  json_text(to, r->ns);
+  buf_printf(to, ",\"shards\":[%s],\"orphans\":[%s]", buf_str(&totals), buf_str(&orphans));
+  buf_printf(to, ",\"uncached\":[%s]", buf_str(&uncached));
+  bool balancing = !r->collection.no_balance && r->collection.permit_migrations;
+  buf_printf(to, ",\"major\":%u,\"balancing\":%s", chunk_map_version(r->chunks).major, balancing ? "true" : "false");
+  journal_end(v->journal);
+  web_news(v->web);
+  return n;
+}
+
+// --- ranges ---
+
+struct range {
+  const char *shard;
+  const bson_t *min, *max;
+};
+
+struct range_list {
+  struct arena *arena;
+  const struct routing *routing;
+  struct range *ranges;
+  size_t n;
+};
+
+static bool take_range(void *ctx, const struct chunk *c) {
+  struct range_list *l = ctx;
+  struct range *r = &l->ranges[l->n++];
+  r->shard = c->shard;
+  chunk_docs(l->routing->chunks, l->arena, c, &r->min, &r->max);
+  return true;
+}
+
+// Returns how long the shard has worked, in milliseconds. Waiting for a failed or paused primary does not count.
+static int64_t tell_size(struct operation *op, struct view *v, const struct routing *r, const struct range *x) {
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *reply;
+  const char *db = namespace_database(op->arena, r->ns);
+  int64_t began = clock_mono_ms();
+  BSON_APPEND_UTF8(body, "dataSize", r->ns);
+  BSON_APPEND_DOCUMENT(body, "keyPattern", r->collection.key);
+  BSON_APPEND_DOCUMENT(body, "min", x->min);
+  BSON_APPEND_DOCUMENT(body, "max", x->max);
+  if (ask(op, v, x->shard, db, body, &reply)) {
+    struct buf *to = journal_event(v->journal, "size");
+    buf_printf(to, ",\"ns\":");
+    json_text(to, r->ns);
+    buf_printf(to, ",\"min\":");
+    json_key(to, op->arena, x->min);
+    buf_printf(to, ",\"max\":");
+    json_key(to, op->arena, x->max);
+    buf_printf(to, ",\"documents\":%lld,\"bytes\":%lld", (long long)doc_i64(reply, "numObjects", 0),
+               (long long)doc_i64(reply, "size", 0));
+    journal_end(v->journal);
+    web_news(v->web);
+  }
+  int64_t took = clock_mono_ms() - began;
+  if (reply) return doc_i64(reply, "millis", took);
+  int64_t bytes = took >= ASK_MS ? shard_bytes(op, v, r, x->shard) : 0;
+  return BSON_MIN(took, bytes / SLOWEST_BYTES_PER_MS);
+}
+
+// In short pauses: the page may be closed meanwhile, and another one opened.
+static bool rest_for(struct operation *op, struct view *v, int64_t ms) {
+  while (ms > ROUND_MS) {
+    if (!view_pause(op, v, ROUND_MS)) return false;
+    ms -= ROUND_MS;
+  }
+  return view_pause(op, v, ms);
+}
+
+static bool tell_sizes(struct operation *op, struct view *v, const struct routing *r) {
+  size_t n = chunk_map_count(r->chunks);
+  if (n > MOST_COUNTED) return true;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct range_list l = {.arena = a, .routing = r, .ranges = arena_alloc(a, n * sizeof *l.ranges)};
+  chunk_map_all(r->chunks, take_range, &l);
+  for (size_t i = 0; i < l.n; i++) {
+    int64_t rest = tell_size(op, v, r, &l.ranges[i]) * REST;
+    if (!rest_for(op, v, rest > LEAST_REST_MS ? rest : LEAST_REST_MS)) return false;
+    const struct routing *now = map_watch_truth(v, r->ns);
+    if (!now || !now->tracked || chunk_map_count(now->chunks) != n) break; // what follows is of the past
+  }
+  return true;
+}
+
+void watch_sizes(struct operation *op, struct view *v) {
+  do {
+    struct routing *r = v->chosen[0] ? map_watch_truth(v, v->chosen[0]) : NULL;
+    if (!r || !r->tracked) continue;
+    (void)routing_ref(r);
+    bool more = tell_sizes(op, v, r);
+    routing_unref(r);
+    if (!more) return;
+  } while (view_pause(op, v, ROUND_MS));
+}
+
+// A watcher of its own: a round of the ranges can take minutes, and an old copy is to be seen when its range has moved.
+void watch_totals(struct operation *op, struct view *v) {
+  size_t shards;
+  do {
+    struct routing *r = v->chosen[0] ? map_watch_truth(v, v->chosen[0]) : NULL;
+    shards = 0;
+    if (!r || !r->tracked) continue;
+    (void)routing_ref(r);
+    shards = tell_totals(op, v, r);
+    routing_unref(r);
+  } while (rest_for(op, v, ROUND_MS + (int64_t)shards * LEAST_REST_MS));
+}
