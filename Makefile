@@ -231,7 +231,7 @@ lint: lint-quick
 	$(Q)$(MAKE) --no-print-directory -s fetch
 	$(Q)echo tests/scripts.sh tests/tidy.sh | xargs -P 2 -n 1 bash
 lint-chart:
-	$(Q)tests/kubernetes/lint.sh
+	$(Q)tests/release/kubernetes/lint.sh
 
 format: lint-deps
 	$(Q)$(LIST_C_FILES) | xargs -P $(JOBS) -n 200 clang-format -i

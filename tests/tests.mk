@@ -3,7 +3,7 @@
 # --- the tiers: see tests/README.md ---
 # $(call run_tier,TIER,OPTION OF node.sh) is a recipe. The runner builds the programs that the selected tests need.
 # CASE can select a long case in any tier, so it needs the packages of the long tests.
-run_tier = $(Q)node=$$(tests/node.sh $(if $(CASE),--dev,$(2))) && BUILD=$(BUILD) JOBS=$(JOBS) exec "$$node" tests/runner/main.mjs $(1) $(T)
+run_tier = $(Q)node=$$(tests/node.sh $(if $(CASE),--dev,$(2))) && BUILD=$(BUILD) JOBS=$(JOBS) exec "$$node" tests/support/runner/main.mjs $(1) $(T)
 .PHONY: test tests check test-slow test-sanitized test-long soak unit integration
 test tests check: test-deps
 	$(call run_tier,quick)
@@ -28,7 +28,7 @@ long-deps: test-deps
 
 # The unit and integration tests compile for longer than their own code runs, so they are not optimized.
 TEST_CFLAGS := $(filter-out $(HARDENING),$(CFLAGS_ALL)) $(MONGOC_CFLAGS) -O0
-CMOCKA_CFLAGS := $(shell pkg-config --atleast-version=2 cmocka 2>/dev/null && echo -include tests/build/cmocka2.h)
+CMOCKA_CFLAGS := $(shell pkg-config --atleast-version=2 cmocka 2>/dev/null && echo -include tests/release/build/cmocka2.h)
 $(eval $(call precompiled_rule,tests/precompiled,tests/support/precompiled.h,$(TEST_CFLAGS)))
 $(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c deploy/libraries/sources.txt $(call precompiled,tests/precompiled) | $(FETCHED)
 	$(call announce,CC,$<)
@@ -120,9 +120,9 @@ chaos administrator combinations: c-test-deps
 	$(build) all $(BUILD)/chaos/$@
 	@BIN=$(BUILD) SHARDLET_SLOW_INVARIANTS=1 $(BUILD)/chaos/$@ --seconds $(or $(SECONDS),60) --seed $(or $(SEED),1) --folder $(BUILD)/chaos-runs $(CHAOS)
 
-# --- simulation: see tests/simulation/README.md ---
+# --- simulation: see tests/simulator/scale/README.md ---
 # A daemon and its models become one object. What a model defines comes first, and so takes the real function's place.
-simulation_objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(wildcard tests/simulation/$(1).c))
+simulation_objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(wildcard tests/simulator/scale/$(1).c))
 define simulated_rule
 $(BUILD)/simulation/$(1).o: $(call simulation_objects,$(1)_*) $(filter-out %/main.o,$(call objects,$(1)))
 	@mkdir -p $$(@D)
@@ -131,7 +131,7 @@ $(BUILD)/simulation/$(1).o: $(call simulation_objects,$(1)_*) $(filter-out %/mai
 endef
 SIMULATED := mongos configsvr shardd
 $(foreach d,$(SIMULATED),$(eval $(call simulated_rule,$(d))))
-$(BUILD)/simulation/simulate: $(patsubst %,$(BUILD)/obj/tests/%.o,simulation/simulate simulation/world chaos/rng) $(SIMULATED:%=$(BUILD)/simulation/%.o) $(LINK)
+$(BUILD)/simulation/simulate: $(patsubst %,$(BUILD)/obj/tests/%.o,simulator/scale/simulate simulator/scale/world chaos/rng) $(SIMULATED:%=$(BUILD)/simulation/%.o) $(LINK)
 	@echo "  LD  $@"
 	@$(CC) $(LDFLAGS) -Wl,-z,muldefs -o $@ $^ $(LDLIBS_ALL) $(LIBS_mongos)
 .PHONY: simulate
@@ -179,4 +179,4 @@ $(BUILD)/bench/bench $(BUILD)/bench/versus: $(BUILD)/bench/%: $(BUILD)/obj/tests
 # --- the generated pages of the manual ---
 .PHONY: references
 references: features
-	@BIN=$(BUILD) "$$(tests/node.sh)" tests/docs/references.mjs write
+	@BIN=$(BUILD) "$$(tests/node.sh)" tests/release/docs/references.mjs write

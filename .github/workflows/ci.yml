@@ -62,11 +62,11 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - name: Run the commands of the README and of the Docker tutorial
-        run: node tests/docs/docker.mjs
+        run: node tests/release/docs/docker.mjs
       - run: docker build -f deploy/Dockerfile -t shardlet .
       - name: Test the images
-        run: tests/packages/image.sh shardlet shardlet:slim
+        run: tests/release/packages/image.sh shardlet shardlet:slim
       - name: Test the Testcontainers modules
-        run: IMAGE=shardlet tests/packages/testcontainers/run.sh
+        run: IMAGE=shardlet tests/release/packages/testcontainers/run.sh
       - name: Test the manual's recipe for containers
-        run: tests/packages/testing-recipe.sh shardlet
+        run: tests/release/packages/testing-recipe.sh shardlet

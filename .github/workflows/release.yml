@@ -30,7 +30,7 @@ jobs:
             mv "deploy/$file" "build/release/${file%.tgz}-npm-$architecture.tgz"
           done
       - name: Test the x86-64 tarball
-        run: tests/packages/release.sh
+        run: tests/release/packages/release.sh
       - uses: actions/upload-artifact@v7
         with:
           name: packages
@@ -53,7 +53,7 @@ jobs:
           version=${GITHUB_REF_NAME#v}
           docker build -f deploy/Dockerfile -t "shardlet:$version" .
           docker build -f deploy/Dockerfile -t "shardlet:$version-slim" --target slim .
-          tests/packages/image.sh "shardlet:$version" "shardlet:$version-slim"
+          tests/release/packages/image.sh "shardlet:$version" "shardlet:$version-slim"
           docker save "shardlet:$version" | gzip >"shardlet-$version-image-$ARCHITECTURE.tar.gz"
           docker save "shardlet:$version-slim" | gzip >"shardlet-$version-slim-image-$ARCHITECTURE.tar.gz"
       - uses: actions/upload-artifact@v7

@@ -1,4 +1,4 @@
-// Formats the lists of commands and options in --help. The Bash completion and tests/docs/help.mjs parse this format.
+// Formats the lists of commands and options in --help. The Bash completion and tests/release/docs/help.mjs parse this format.
 #ifndef SHARDLET_LAUNCHER_HELP_H
 #define SHARDLET_LAUNCHER_HELP_H
 

@@ -1,6 +1,6 @@
 // With realisticFailures, a router treats a shard's retryable errors as MongoDB's router does. It repeats the command
 // itself, and it then reports the shard's error without the label RetryableWriteError, so that the driver does not retry too.
-// tests/acceptance/shard-errors has MongoDB's replies.
+// tests/recorded/shard-errors has MongoDB's replies.
 #ifndef SHARDLET_MONGOS_SHARD_ERRORS_H
 #define SHARDLET_MONGOS_SHARD_ERRORS_H
 

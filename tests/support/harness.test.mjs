@@ -64,7 +64,7 @@ for (const [name, body] of Object.entries({
 test('SIGABRT fails the test: a tutorial', () => {
   const page = path.join(newFolder('page'), 'tutorial.md');
   fs.writeFileSync(page, ['```console', '$ shardlet up --detach --shards 1', '...', '$ kill -ABRT $(cat shardlet-data/sh1.pid)', '```'].join('\n'));
-  assertFailure(runNode('docs/tutorials.mjs', page), ABORTED);
+  assertFailure(runNode('release/docs/tutorials.mjs', page), ABORTED);
 });
 
 test('SIGABRT fails the test: the launcher itself', () => assertFailure(runTest(`

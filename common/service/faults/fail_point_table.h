@@ -1,5 +1,5 @@
 // The table of all fail points. It generates `enum fail_point` (fail_points.h), so a misspelt name does not compile.
-// tests/acceptance/launcher/fail-points.mjs generates the manual's list from it, through listFailPoints.
+// tests/tools/launcher/fail-points.mjs generates the manual's list from it, through listFailPoints.
 #ifndef SHARDLET_SERVICE_FAIL_POINT_TABLE_H
 #define SHARDLET_SERVICE_FAIL_POINT_TABLE_H
 

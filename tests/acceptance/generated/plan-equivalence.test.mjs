@@ -6,7 +6,7 @@ import { BSON, ObjectId } from 'mongodb';
 import { generate, logLine, toBson, writeCollection } from '../../support/datasets.mjs';
 import { seed } from '../../support/environment.mjs';
 import { work, write } from '../../support/program.mjs';
-import { candidate, collection, kinds, plan } from '../plan/plan.mjs';
+import { candidate, collection, kinds, plan } from '../../tools/plan/plan.mjs';
 import { DUMP_FORMS, DUMP_PACKINGS, drawCollections, writeFiles } from './plan-dumps.mjs';
 import { ENCODINGS, FAIR_OPTIONS, LAYOUTS, LoggingServer, NS, PACKINGS, changeLine, drawOperations, operationLines, optionsLine, stateLine, store } from './plan-logs.mjs';
 import { RECORDERS, VALUE_TYPES, drawVariedOperations, spellOperation } from './plan-spellings.mjs';

@@ -1,4 +1,4 @@
-// `shardlet ready`, and the behaviour of the tools in a Kubernetes pod. tests/kubernetes has the tests with real pods.
+// `shardlet ready`, and the behaviour of the tools in a Kubernetes pod. tests/release/kubernetes has the tests with real pods.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

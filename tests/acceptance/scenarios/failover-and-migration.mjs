@@ -1,5 +1,5 @@
 // Runs the README's experiment on the programs in BIN. The daemons start one by one, as they do under Compose.
-// tests/packages/arm64.sh runs this file.
+// tests/release/packages/arm64.sh runs this file.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from '../../support/manual-cluster.mjs';

@@ -75,7 +75,7 @@ row(`A dump of ${Math.round(size)} MB, including the evaluation`, `${speed(size,
 fs.writeFileSync(path.join(folder, 'orders.bson.gz'), Buffer.concat(Array(FILE_BLOCKS).fill(execFileSync('gzip', { input: block, maxBuffer: block.length }))));
 row('The same amount, compressed', `${speed(size, await measure([...plan, '--dump', 'orders.bson.gz']))}; gzip -dc: ${speed(size, await measure(['gzip', '-dc', 'orders.bson.gz']))}`, '80% of gzip -dc');
 
-const recorded = zlib.gunzipSync(fs.readFileSync(new URL('../../acceptance/plan/fixtures/mongod.log.gz', import.meta.url))).toString();
+const recorded = zlib.gunzipSync(fs.readFileSync(new URL('../../tools/plan/fixtures/mongod.log.gz', import.meta.url))).toString();
 const lines = `${recorded.split('\n').filter(line => line.includes('Slow query') && !line.includes('truncated')).join('\n')}\n`;
 fs.writeFileSync(path.join(folder, 'large.log'), lines.repeat(LOG_MB * MB / lines.length));
 row('A log of MongoDB 8.0 in which every line is an operation', speed(LOG_MB, await measure([shardlet, 'plan', '--queries', 'large.log'])), '100 MB/s');

@@ -1,4 +1,4 @@
-// The verdict on a replica set, from the replies of its members. tests/acceptance/watching/verdicts.test.mjs compares
+// The verdict on a replica set, from the replies of its members. tests/tools/watching/verdicts.test.mjs compares
 // the verdicts with real sets.
 #include <setjmp.h>
 #include <stdarg.h>

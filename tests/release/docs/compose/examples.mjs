@@ -1,0 +1,87 @@
+// Kills the primary under the application of deploy/examples/replica-set, with both compose files.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { certificate, file } from '../../../acceptance/auth/fixtures.mjs';
+import { root } from '../../../support/environment.mjs';
+import { start } from '../../../support/program.mjs';
+import { until, untilNoError } from '../../../support/wait.mjs';
+import { cluster, deploy, port, run } from './project.mjs';
+
+const cwd = `${deploy}/examples/replica-set`, VERIFIED = /\b([1-9]\d*) orders were acknowledged, and \1 are stored/;
+
+/** Returns a function that runs a Compose command on these files. @param {string[]} names */
+const composeWith = (...names) => words => run(`docker compose -p ${cluster} -f ${names.join(' -f ')} ${words}`, { cwd });
+
+/** Waits until the application writes to a member other than `former`, and returns its address. @param {() => any} readLog @param {string} [former] */
+const nextPrimary = (readLog, former) => until(async () => {
+  const log = await readLog(), address = log.match(/(?<=Writing to )[^,]+/g)?.at(-1);
+  assert.doesNotMatch(log, /Error/);
+  return address !== former && address;
+}, 'a write on a new primary');
+
+async function checkOneContainer() {
+  const compose = composeWith('compose.yaml');
+  const fromNeighbour = words => compose(`run --rm mongo shardlet ${words} --uri mongodb://mongo:${port}/`);
+  await compose('up -d');
+  const onHost = start(process.execPath, [`${cwd}/app.js`], { env: { MONGODB_URI: `mongodb://127.0.0.1:${port}/`, NODE_PATH: `${root}/tests/node_modules` } });
+  const logs = [() => compose('logs app'), () => onHost.output.stdout + onHost.output.stderr];
+  try {
+    let primaries = await Promise.all(logs.map(log => nextPrimary(log)));
+    for (let round = 0; round < 2; round++) {
+      await compose('exec mongo shardlet kill rs0-primary');
+      primaries = await Promise.all(logs.map((log, i) => nextPrimary(log, primaries[i])));
+      // Docker Desktop could not reach the container's address from the host.
+      assert.match(primaries[1], /^127\.0\.0\.1:/);
+      await compose('exec mongo shardlet revive');
+    }
+  } finally {
+    onHost.child.kill();
+  }
+  await Promise.all([onHost.done, compose('stop app')]);
+  for (const log of logs) {
+    console.log(await log());
+    assert.match(await log(), VERIFIED);
+  }
+  assert.match(await compose('logs mongo'), /Warning: Access control is not enabled/);
+  await fromNeighbour('reset');
+  await untilNoError(async () => JSON.parse(await fromNeighbour('status --json')).members.every(member => /^(primary|secondary)$/.test(member.state)));
+  await compose('down -v');
+}
+
+/** A certificate cannot name the container's changing address, so the members must report the name that the client used. */
+async function checkTls() {
+  certificate('ca', '/CN=authority');
+  certificate('server', '/CN=server', { by: 'ca', host: 'IP:127.0.0.1,DNS:mongo' });
+  const volumes = ['ca.crt', 'server.pem'].map(name => `${file(name)}:/${name}:ro`), options = ['tlsCAFile=/ca.crt', 'tlsCertificateKeyFile=/server.pem'];
+  const mongo = { volumes, command: `cluster --tlsMode requireTLS --${options.join(' --')}` };
+  const app = { volumes, environment: { MONGODB_URI: `mongodb://mongo:27018/?tls=true&${options.join('&')}` } };
+  fs.writeFileSync(`${cwd}/tls.json`, JSON.stringify({ services: { mongo, app } }));
+  const compose = composeWith('compose.yaml', 'tls.json');
+  await compose('up -d');
+  await nextPrimary(() => compose('logs app'));
+  await compose('down -v');
+}
+
+async function checkMembers() {
+  const compose = composeWith('members.yaml'), log = () => compose('logs app');
+  await compose('up -d');
+  const primary = await nextPrimary(log);
+  const [, service] = await until(async () => (await compose('exec m1 shardlet status')).match(/(m\d) +primary/));
+  await compose(`kill ${service}`);
+  await nextPrimary(log, primary);
+  await compose('stop app');
+  console.log(await log());
+  assert.match(await log(), VERIFIED);
+  await compose('down -v');
+}
+
+export async function checkExamples() {
+  // The test moves the ports as the manual describes, and renames the containers, because the defaults may be in use.
+  // It gives the application only the first address, from which the driver must find the other members.
+  const text = fs.readFileSync(`${cwd}/compose.yaml`, 'utf8').replace('    ports:', '    command: cluster --port 27017\n$&');
+  fs.writeFileSync(`${cwd}/compose.yaml`, text.replace(/,mongo:\d+/g, '').replace(/2701[79]/g, shown => port + (shown - 27017)));
+  fs.writeFileSync(`${cwd}/members.yaml`, fs.readFileSync(`${cwd}/members.yaml`, 'utf8').replaceAll('container_name: ', `$&${cluster}-`));
+  await checkMembers();
+  await checkTls();
+  await checkOneContainer();
+}

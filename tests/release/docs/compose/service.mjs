@@ -1,0 +1,180 @@
+// Checks the compose service `shardlet`. The cases share one cluster, and each leaves it healthy.
+import assert from 'node:assert/strict';
+import { until, untilNoError } from '../../../support/wait.mjs';
+import { clone, cluster, DAEMONS, port, primaryOf, resources, run, shardlet, untilDaemon, untilHealthy, writeSettings } from './project.mjs';
+import { engineCases, restartCases } from './restarts.mjs';
+import { Terminal } from './terminal.mjs';
+
+const routers = [`${cluster}-mongos1`, `${cluster}-mongos2`], network = `${cluster}_default`;
+
+const mongosh = (script, host = routers[0]) => run(`docker compose run --rm shell --host ${host} --eval "${script}"`);
+const fault = async words => JSON.parse(await shardlet(`${words} --json`));
+const inspect = async (...names) => JSON.parse(await run(`docker inspect ${names.join(' ')}`));
+
+/** Returns the docker commands that a command prints when it fails. */
+const adviceFor = async words => (await shardlet(words, { fails: true })).match(/(?<=^ {2})docker .*/gm);
+
+async function followAdvice(words, expected) {
+  assert.equal((await adviceFor(words))[0], expected);
+  await run(expected);
+}
+
+/** Calls `action` while `watch --write` runs, and then checks the writes. `action` gets a function that waits for more writes. */
+async function whileWriting(action) {
+  const terminal = new Terminal('docker compose run --rm shardlet watch --write');
+  const writesContinue = async () => {
+    terminal.skip();
+    // The first report can include earlier writes.
+    for (let i = 0; i < 2; i++) await terminal.expect(/writes +[1-9][\d,]*\/s/);
+  };
+  try {
+    await writesContinue();
+    await action(writesContinue);
+    assert.equal(await terminal.interrupt(), 0);
+    await terminal.expect(/writes were acknowledged, and none is lost/);
+  } finally {
+    terminal.close();
+  }
+}
+
+const cases = {
+  async 'up starts only the daemons, and the earlier commands still work'() {
+    assert.equal(resources().containers.length, DAEMONS);
+    assert.match(await shardlet(''), /Run a cluster:/);
+    assert.match(await mongosh('rs.status().set', 'sh2b'), /^sh2$/m);
+    for (const service of ['mongos1', 'sh1a', 'cfg1']) assert.match(await run(`docker exec ${cluster}-${service} shardlet status`), /primary +sh2/);
+  },
+
+  async 'the service has no mount and no health check, and leaves nothing behind'() {
+    const before = resources();
+    await whileWriting(async () => {
+      const [{ Mounts, State }] = await inspect(resources().containers.find(id => !before.containers.includes(id)));
+      assert.deepEqual([Mounts.filter(mount => mount.Type !== 'tmpfs'), State.Health], [[], undefined]);
+    });
+    await until(() => resources().containers.length === DAEMONS);
+    assert.match(await mongosh('db.getMongo().getDBNames().join()'), /^admin,config$/m);
+  },
+
+  async 'a target is a service, a container or a role'() {
+    const forms = [name => name.slice(`${cluster}-`.length), name => name, (_, role) => `sh1-${role}`];
+    for (const form of forms) {
+      const former = await primaryOf('sh1'), { leads } = await fault(`step-down ${form(former, 'primary')}`);
+      assert.notEqual(leads, former);
+      await untilDaemon(leads, d => d.state === 'primary');
+      const primary = form(leads, 'primary');
+
+      const [late] = (await fault(`lag ${form(former, 'secondary')} 5s`)).names;
+      await untilDaemon(late, d => d.state === 'secondary' && d.lagMs === 5000);
+      await fault('lag sh1 0');
+      await fault(`delay ${primary} 200ms`);
+      await untilDaemon(leads, d => d.delayMs === 200);
+      await fault(`delay ${primary} 0`);
+
+      await fault(`cut mongos2 --from ${primary}`);
+      await untilDaemon(leads, d => d.cutFrom?.length === 1);
+      await fault(`join ${primary} --from mongos2`);
+      await untilHealthy();
+      await fault(`cut ${primary}`);
+      await untilDaemon(leads, d => d.state === 'cut off');
+      await fault('join');
+      await untilHealthy();
+    }
+  },
+
+  async 'join repairs the cuts of all routers and config servers after the routers have restarted'() {
+    for (const cuts of [['mongos'], ['cfg'], ['mongos', 'cfg'], ['mongos --from cfg']]) {
+      for (const target of cuts) await fault(`cut ${target}`);
+      await run(`docker restart ${routers.join(' ')}`);
+      await fault('join');
+      await untilHealthy();
+    }
+  },
+
+  async 'watch survives the failure of either router'() {
+    const faults = [['kill', 'start'], ['pause', 'unpause'], [`network disconnect ${network}`, `network connect ${network}`]];
+    await whileWriting(async writesContinue => {
+      for (const [inject, repair] of faults) {
+        for (const router of routers) {
+          await run(`docker ${inject} ${router}`);
+          await writesContinue();
+          await fault('delay sh1 0');
+          await run(`docker ${repair} ${router}`);
+          await untilHealthy();
+        }
+      }
+    });
+  },
+
+  async 'the printed docker commands kill, revive, pause and continue their targets'() {
+    for (const [target, name] of [['sh2-primary', await primaryOf('sh2')], ['mongos1', routers[0]], [`${cluster}-cfg2`, `${cluster}-cfg2`]]) {
+      await followAdvice(`kill ${target}`, `docker kill ${name}`);
+      await followAdvice('revive', `docker start ${name}`);
+      await untilHealthy();
+      await followAdvice(`pause ${name}`, `docker pause ${name}`);
+      await followAdvice('continue', `docker unpause ${name}`);
+      await untilHealthy();
+    }
+    await run(`docker kill -s STOP ${cluster}-sh1b`);
+    await run((await adviceFor('continue sh1b'))[1]);
+    await run(`docker network disconnect ${network} ${cluster}-sh1b`);
+    assert.match(await shardlet('revive sh1b', { fails: true }), /docker network connect/);
+    await run(`docker network connect ${network} ${cluster}-sh1b`);
+  },
+
+  ...restartCases,
+  ...(process.env.RESTART_ENGINE ? engineCases : {}),
+
+  async 'the printed docker command restarts every daemon'() {
+    const { containers } = resources(), startTimes = async () => (await inspect(...containers)).map(container => container.State.StartedAt);
+    const before = await startTimes();
+    await whileWriting(async writesContinue => {
+      await run((await adviceFor('restart'))[0]);
+      await writesContinue();
+    });
+    assert.deepEqual((await startTimes()).filter(time => before.includes(time)), []);
+  },
+
+  async '--uri works on the host through either published port'() {
+    await run(`docker cp ${routers[0]}:/usr/lib/shardlet ${clone}/copy`);
+    const program = `${clone}/copy/lib/ld.so --library-path ${clone}/copy/lib ${clone}/copy/bin/shardlet`;
+    for (const published of [port, port + 1]) {
+      const onHost = (words, options) => run(`${program} ${words} --uri mongodb://127.0.0.1:${published}/`, options);
+      assert.match(await onHost('step-down sh2'), /became the primary/);
+      await onHost('cut sh1c');
+      await untilNoError(async () => /sh1c +cut off/.test(await onHost('status')));
+      await onHost('cut mongos');
+      await onHost('join');
+      assert.match(await onHost('kill sh1c', { fails: true }), new RegExp(`docker kill ${cluster}-sh1c`));
+      await untilHealthy();
+    }
+  },
+
+  // In the tutorial, the requests of `watch` wake the range deleter.
+  async "an idle shard takes a range back as soon as the orphans' delay is lowered"() {
+    await mongosh("sh.enableSharding('test', 'sh1'); sh.shardCollection('test.c', {_id: 1}); db.c.insertOne({_id: 1}); sh.moveRange('test.c', 'sh2', {_id: 0})");
+    await mongosh('db.adminCommand({setParameter: 1, orphanCleanupDelaySecs: 0})', await primaryOf('sh1'));
+    await mongosh("sh.moveRange('test.c', 'sh1', {_id: 0})");
+  },
+
+  async 'FAULTS=0 turns the faults off, and the new containers keep the data'() {
+    await mongosh("db.kept.insertOne({_id: 'stored'})");
+    writeSettings({ FAULTS: 0 });
+    await run('docker compose up -d --wait');
+    await untilHealthy();
+    for (const words of ['cut sh1a', 'cut sh1 --from cfg', 'delay sh1 1s', 'lag sh1-secondary 1s', 'hold migration cloning', 'step-down sh1'])
+      assert.match(await shardlet(words, { fails: true }), /FAULTS/);
+    assert.match(await mongosh('db.kept.findOne()'), /stored/);
+    writeSettings();
+  },
+};
+
+export async function checkService() {
+  await run('docker compose up -d --wait');
+  await untilHealthy();
+  for (const [name, check] of Object.entries(cases)) {
+    if (!new RegExp(process.env.CASE ?? '').test(name)) continue;
+    await check();
+    await untilHealthy();
+    console.log(`ok      ${name}`);
+  }
+}

@@ -1,0 +1,107 @@
+// Builds and runs one tier of the tests. tests/tests.mk starts it from the repository's root. See tests/README.md.
+//
+//   node tests/support/runner/main.mjs quick|slow|sanitized|long [NAME...]
+//   node tests/support/runner/main.mjs soak
+import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { execute } from './execute.mjs';
+import { prepareMemory } from './folders.mjs';
+import { allJobs, builds } from './jobs.mjs';
+import { HEADING, leftOutLines, resultLine, summary } from './report.mjs';
+import { soakJobs, soakRound } from './soak.mjs';
+import { parseTiers, selectJobs } from './tiers.mjs';
+
+/** @typedef {import('./jobs.mjs').Job} Job */
+
+// Most tests wait for much of their time, so more of them run at once than there are cores. `limit` is in seconds for each job.
+/** @type {Record<string, {command: string, jobsPerCore: number, limit: number, long: boolean}>} */
+const TIERS = {
+  quick: { command: 'make test', jobsPerCore: 3, limit: 900, long: false },
+  slow: { command: 'make test-slow', jobsPerCore: 3, limit: 900, long: false },
+  sanitized: { command: 'make test-sanitized', jobsPerCore: 2, limit: 1800, long: false },
+  long: { command: 'make test-long', jobsPerCore: 1.5, limit: 1800, long: true },
+  soak: { command: 'make soak', jobsPerCore: 1, limit: 1800, long: true },
+};
+const MOST_JOBS = 16; // all jobs share one disk and one range of ports
+
+/** Returns the whole number in a variable of the environment. @param {string} name @param {number} otherwise @param {number} least */
+function setting(name, otherwise, least) {
+  const value = Number(process.env[name] || otherwise);
+  if (!Number.isSafeInteger(value) || value < least) throw new Error(`${name} must be a whole number of at least ${least}.`);
+  return value;
+}
+
+/** Builds everything before the first job starts, so that no compiler disturbs a test. @param {Job[]} jobs @param {number} cores */
+function buildFor(jobs, cores) {
+  for (const build of new Set(jobs.map(job => job.build))) {
+    const targets = new Set(jobs.filter(job => job.build === build).flatMap(job => job.targets));
+    const words = ['make', '--no-print-directory', '-s', `-j${cores}`, `BUILD=${build.folder}`, ...build.variables, ...targets];
+    if (spawnSync('deploy/libraries/progress.sh', words, { stdio: 'inherit' }).status !== 0) throw new Error('The build failed, so no test ran.');
+  }
+}
+
+/** Returns the jobs' environment. @param {boolean} long @param {number} seed */
+function environment(long, seed) {
+  // The settings of a user's own cluster, and those of make, must not reach a test.
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(PORT|DATA|SHARDS|MEMBERS|BIND|FORCE_COLOR|MAKEFLAGS|MAKELEVEL)$/.test(name));
+  return {
+    ...Object.fromEntries(inherited),
+    PATH: `${path.dirname(process.execPath)}:${process.env.PATH}`,
+    SHARDLET_SLOW_INVARIANTS: '1',
+    SEED: String(seed),
+    LONG: long ? '1' : undefined,
+    IDLE_PATIENCE_MS: long ? undefined : '60000', // see support/wait.mjs
+    // Only long tests download anything. With this variable, every start of Node.js parses all its certificates, which triples its cost.
+    NODE_EXTRA_CA_CERTS: long ? process.env.NODE_EXTRA_CA_CERTS : undefined,
+  };
+}
+
+/** Returns whether the tier has passed. @param {string} name @param {string[]} names */
+async function runTier(name, names) {
+  const tier = TIERS[name], soaks = name === 'soak';
+  if (!tier) throw new Error('Usage: main.mjs quick|slow|sanitized|long|soak [NAME...]');
+  const cores = setting('JOBS', os.availableParallelism(), 1), seed = setting('SEED', soaks ? randomInt(1e6, 1e9) : 1, 0);
+  const minutes = soaks ? setting('MINUTES', 30, 0) : 0, all = allJobs(['quick', 'slow'].includes(name) ? builds.ordinary : builds.sanitized);
+  const sections = parseTiers(fs.readFileSync('tests/tiers.txt', 'utf8'), all);
+  const jobs = soaks ? soakRound(seed) : selectJobs(all, sections, name, names);
+  buildFor(jobs.filter(job => !job.absent), cores);
+
+  /** @type {import('./execute.mjs').Result[]} */
+  const results = [];
+  const begun = performance.now(), env = environment(tier.long, seed), workers = Math.min(Math.ceil(cores * tier.jobsPerCore), MOST_JOBS);
+  // The long tiers stay on disk, because they measure times and memory, and their races depend on the duration of a sync.
+  const memory = tier.long || process.env.TMPDIR ? undefined : prepareMemory(Math.min(workers, jobs.length));
+  /** @param {Iterable<Job>} queue an iterator that the workers share */
+  const work = async queue => {
+    for (const job of queue) {
+      const result = await execute(job, env, tier.limit, memory);
+      if (process.env.V === '1') process.stdout.write(result.output);
+      console.log(resultLine(result));
+      results.push(result);
+    }
+  };
+  if (!soaks && jobs.length > 1) console.log(`Running ${jobs.length} test files ...`);
+  console.log(HEADING);
+  const queue = soaks ? soakJobs(seed, minutes) : jobs.filter(job => !job.alone).values();
+  await Promise.all(Array.from({ length: workers }, () => work(queue)));
+  await work(jobs.filter(job => job.alone));
+  const command = tier.command + (seed === 1 ? '' : ` SEED=${seed}`) + (process.env.CASE ? ` CASE='${process.env.CASE.replaceAll("'", "'\\''")}'` : '');
+  const slow = selectJobs(all, sections, 'slow', []);
+  const leftOut = name === 'quick' && !names.length ? leftOutLines(slow, all.length - new Set([...jobs, ...slow].map(job => job.file)).size) : [];
+  console.log(summary(results, command, (performance.now() - begun) / 1000, leftOut));
+  return results.some(result => result.status === 'ok') && results.every(result => result.status !== 'FAILED');
+}
+
+// The jobs have their own process groups, so the terminal's signals do not reach them. execute.mjs kills them on exit.
+for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) process.on(signal, () => process.exit(128 + os.constants.signals[signal]));
+// The descriptors of make's job server are closed in this process.
+process.env.MAKEFLAGS = (process.env.MAKEFLAGS ?? '').replace(/ (-j\d*|--jobserver-\S+)/g, '');
+try {
+  process.exitCode = await runTier(process.argv[2], process.argv.slice(3)) ? 0 : 1;
+} catch (error) {
+  console.error(error instanceof Error ? error.message : error);
+  process.exit(2);
+}

@@ -1,0 +1,123 @@
+// The browser of the page's tests, and the helpers that operate it.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { chromium } from 'playwright-core';
+import { bin } from '../../support/environment.mjs';
+
+const pictures = path.join(bin, 'pictures');
+export const patience = 60000;
+
+function findChromium() {
+  const names = process.env.CHROMIUM ? [process.env.CHROMIUM] : ['chromium', 'chromium-browser', 'google-chrome'];
+  const candidates = names.flatMap(name => name.includes('/') ? name : process.env.PATH.split(':').map(folder => path.join(folder, name)));
+  return candidates.find(fs.existsSync) ?? assert.fail(`Cannot find ${names[0]}. Install it, or set CHROMIUM to the path of a browser.`);
+}
+
+fs.rmSync(pictures, { recursive: true, force: true });
+export const browser = await chromium.launch({ executablePath: findChromium(), args: ['--no-sandbox', '--disable-gpu'] });
+export const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+export const wrong = [], unanswered = [];
+page.on('requestfailed', r => unanswered.push(`${r.url()}: ${r.failure().errorText}`));
+page.on('pageerror', e => wrong.push(e.stack));
+page.on('console', m => { if (m.type() === 'error' && !m.text().includes('net::ERR_')) wrong.push(m.text()); });
+
+/** Presses a button. If it belongs to a list of demonstrations, opens that list first. */
+export async function press(name) {
+  const button = page.getByRole('button', { name, exact: true }), list = page.locator('details:not([open])', { has: page.getByText(name, { exact: true }) });
+  await button.or(list).waitFor({ timeout: patience });
+  if (await list.count()) await list.locator('summary').click({ timeout: patience });
+  await button.click({ timeout: patience });
+}
+export const says = (selector, text) => page.waitForFunction(([where, what]) => document.querySelector(where)?.textContent.includes(what), [selector, text], { timeout: patience });
+export const happened = text => says('#news', text);
+/** Seconds after its sentence at which a moment is worth its picture. */
+const unfolded = { move: 1.5, 'increasing-key': 3, 'hashed-key': 3, failover: 1 };
+
+/** Moves the held time by the time line's arrow, a quarter second each. It does not go into the future. */
+async function goOn(seconds) {
+  await page.waitForTimeout(seconds * 1000);
+  await page.locator('#line').evaluate((line, presses) => {
+    for (let i = 0; i < presses; i++) line.dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowRight', bubbles: true }));
+  }, seconds * 4);
+}
+
+/** Waits for a sentence. With a picture the page's time is held in that very moment, and goes on from there. */
+export async function sees(text, picture, where = '#what') {
+  await page.waitForFunction(([place, what, hold]) => {
+    const there = document.querySelector(place).textContent.includes(what);
+    if (there && hold) document.getElementById('pause').click();
+    return there;
+  }, [where, text, !!picture], { timeout: patience });
+  if (!picture) return;
+  if (unfolded[picture]) await goOn(unfolded[picture]);
+  await snap(picture);
+  await page.locator('#pause').click();
+}
+
+/** Presses a button and sees what it does, however short: the page looks for it from before. */
+export const tries = (button, ...expected) => Promise.all([sees(...expected), press(button)]);
+
+/** Waits until the page has drawn again. It skips frames on a slow machine, so the wait is for a call of the timeline's canvas. */
+export const redrawn = () => page.evaluate(async () => {
+  const g = document.getElementById('line').getContext('2d'), drawn = () => new Promise(resolve => {
+    g.clearRect = (...area) => { delete g.clearRect; g.clearRect(...area); resolve(); };
+  });
+  await drawn().then(drawn);
+});
+
+export const snap = name => page.screenshot({ path: path.join(pictures, `${name}.png`) });
+export const counts = (selector, n) => page.waitForFunction(([where, many]) => document.querySelectorAll(where).length === many, [selector, n], { timeout: patience });
+
+/** Chooses from a member's menu. */
+export async function order(member, action) {
+  await page.locator(member).first().click({ timeout: patience });
+  await page.getByRole('menuitem', { name: action }).click({ timeout: patience });
+}
+
+/** Chromium gives up what it is loading whenever an address of the machine changes, as when a container starts. */
+async function load(port) {
+  let interrupted;
+  const note = request => { interrupted ||= request.failure().errorText === 'net::ERR_NETWORK_CHANGED'; };
+  page.on('requestfailed', note);
+  do {
+    interrupted = false;
+    await page.goto(`http://127.0.0.1:${port}/`).catch(error => { if (!interrupted) throw error; });
+  } while (interrupted);
+  page.off('requestfailed', note);
+}
+
+export async function open(port) {
+  await load(port);
+  await page.evaluate(() => { // every sentence, for a failure's report
+    globalThis.said = [];
+    const text = id => document.getElementById(id).textContent;
+    new MutationObserver(() => globalThis.said.push(`${new Date().toISOString().slice(14, 21)} ${text('what')} / ${text('why')} / ${text('notice')}`))
+      .observe(document.getElementById('sentence'), { subtree: true, childList: true, characterData: true });
+  });
+}
+
+export const member = name => `[data-member="${name}"]`;
+export const textOf = selector => page.locator(selector).textContent();
+export const isHealthy = () => says('#why', 'All members are healthy');
+
+/** Takes screenshots at two laptop sizes and in a narrow window, and checks that no daemon's label overflows. */
+export async function snapSizes(name) {
+  for (const [width, height, colorScheme] of [[390, 900, 'dark'], [1366, 650, 'dark'], [1440, 900, 'light']]) {
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme });
+    await redrawn();
+    await snap(`${name}-${width}`);
+    assert.deepEqual(await page.locator('#map .member, #map .head').evaluateAll(all => all.filter(e => e.scrollWidth > e.clientWidth + 1).map(e => e.textContent)), []);
+  }
+}
+
+/** Takes a screenshot in each theme. */
+export async function snapThemes(name) {
+  await page.mouse.move(0, 0);
+  for (const theme of ['dark', 'light']) {
+    if (await page.locator('html').getAttribute('data-theme') !== theme) await page.locator('#theme').dispatchEvent('click');
+    await redrawn();
+    await snap(`${name}-${theme}`);
+  }
+}

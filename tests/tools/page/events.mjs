@@ -1,0 +1,33 @@
+// Scripted events of a cluster under Compose, and the page's sentences without a browser.
+import { headline } from '../../../mongos/tools/live_view/page/headline.js';
+
+export const probe = (set, letter, role, more) => ({
+  type: 'member', set, name: `shardlet-${set}${letter}`, host: `shardlet-${set}${letter}:27017`, role, term: 2, lag: 0, ...more,
+});
+export const verdict = (set, more) => ({
+  type: 'health', set, condition: 'writable', canElect: true, primary: `shardlet-${set}a`, members: 3, voters: 3,
+  missing: [], majorityAwaits: [], indexAwaits: [], ...more,
+});
+export const rollback = (path, time = Date.now()) => ({
+  id: 2, time: { $date: new Date(time).toISOString() }, entries: 9, writes: 412, documents: 400, files: [{ ns: 'shop.orders', path, documents: 400 }],
+});
+export const router = name => ({ router: `${name}:27017`, host: `${name}:27017`, name, role: 'router' });
+export const routers = ['shardlet-mongos1', 'shardlet-mongos2'].map(router);
+
+/** Returns the first events of a healthy cluster. */
+export function composeEvents(shards, actions = []) {
+  const sets = ['config', ...Array.from({ length: shards }, (_, i) => `sh${i + 1}`)];
+  const members = sets.flatMap(set => [probe(set, 'a', 'primary'), probe(set, 'b', 'secondary'), probe(set, 'c', 'secondary')]);
+  return [
+    { type: 'hello', router: routers[0].router, container: true, actions }, { type: 'router_states', routers }, { type: 'collections', names: ['shop.orders'] },
+    ...members, { type: 'roster', hosts: members.map(m => m.host) }, ...sets.map(set => verdict(set)),
+    { type: 'map', ns: 'shop.orders', key: { _id: 1 }, chunks: 1, chunk_size: 1, version: [2, 0], ranges: [[['0a', 'Min'], 'sh1', 2, 0, 0]] },
+    { type: 'routers', ns: 'shop.orders', routers: [[routers[1].router, 1, 0, false]] },
+  ];
+}
+
+/** Returns the headline, its explanation and the other faults, once all animations have ended. */
+export function sentences(history, ns, at = Infinity) {
+  const { main, others } = headline({ moment: history.moment(Infinity), collection: history.collection(Infinity, ns), at, showing: ns });
+  return [...main, ...others].join('. ');
+}

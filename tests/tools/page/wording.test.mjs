@@ -1,0 +1,135 @@
+// The page's sentences for scripted events, without a browser or a cluster.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { demoAdvice } from '../../../mongos/tools/live_view/page/advice.js';
+import { timerTexts } from '../../../mongos/tools/live_view/page/injected.js';
+import { actionsFor } from '../../../mongos/tools/live_view/page/menu.js';
+import { outageOf } from '../../../mongos/tools/live_view/page/outages.js';
+import { History, migratingElsewhere } from '../../../mongos/tools/live_view/page/state.js';
+import { composeEvents, probe, rollback, routers, sentences, verdict } from './events.mjs';
+
+/** Returns the page after the events, which arrive at the time 2000. */
+function pageAfter(...events) {
+  const history = new History();
+  for (const e of composeEvents(2, ['kill', 'stall', 'continue', 'join'])) history.add({ ...e, at: 1000 });
+  for (const e of events) history.add({ ...e, at: 2000 });
+  const moment = history.moment(Infinity);
+  return { history, moment, text: sentences(history, 'shop.orders'), news: moment.news.map(n => n.text).join('\n') };
+}
+const leaderless = (set, condition, more) => verdict(set, { condition, primary: undefined, canElect: condition === 'electing', ...more });
+const configLost = [...[...'abc'].map(letter => probe('config', letter, 'unreachable')), leaderless('config', 'no majority')];
+
+test('the verdict alone decides what the page says about an election', () => {
+  for (const [condition, more, expected] of [
+    ['electing', {}, /sh1 has no primary.*Enough members/],
+    ['no candidate', {}, /sh1 cannot elect.*priority 0/],
+    ['no candidate', { ineligible: ['sh1-2'] }, /sh1 cannot elect.*keeps sh1-2 from being elected/],
+    ['partitioned', {}, /sh1 cannot elect.*no electable member can reach/],
+    ['no majority', { voters: 2 }, /shardlet-sh1a is unreachable.*only 1 of 2 members/],
+    ['no majority', { minorityPrimary: 'shardlet-sh1b' }, /lost its majority.*shardlet-sh1b will step down/],
+    ['mismatched', { mismatch: 'It is empty' }, /cannot use sh1.*It is empty/],
+    ['no write majority', { primary: 'shardlet-sh1b' }, /arbiter does not count for a write concern/],
+  ]) assert.match(pageAfter(probe('sh1', 'a', 'unreachable'), leaderless('sh1', condition, { missing: ['shardlet-sh1a'], ...more })).text, expected);
+});
+
+test('lost links and full disks are named with their effect', () => {
+  const lostLinks = [{ name: 'a', peers: ['b'] }, { name: 'c', peers: ['a', 'b'], oneWay: true }];
+  for (const [event, expected] of [
+    [leaderless('sh1', 'partitioned', { lostLinks }), /cannot elect.*a and b cannot reach each other. c cannot reach a and b\..*Writes to sh1 wait.*Check the network/],
+    [verdict('sh1', { lostLinks, detached: ['b'] }), /^a and b cannot reach each other.*accepts majority writes. Reads from b return old data/],
+    [verdict('sh1', { condition: 'disk full', lowDiskSpace: ['shardlet-sh1a', 'b'] }), /14031.*reads continue.*b has too little disk space/],
+    [verdict('sh1', { condition: 'disk full', lowDiskSpace: ['b', 'c'] }), /need a secondary whose disk is full.*b and c have too little/],
+    [verdict('config', { lowDiskSpace: ['b'] }), /^b has too little disk space/],
+  ]) assert.match(pageAfter(event).text, expected);
+});
+
+test('a router that may be inside a partition does not rule out a primary', () => {
+  const lost = leaderless('sh1', 'no majority', { missing: ['shardlet-sh1a', 'shardlet-sh1b'] });
+  const textFor = role => pageAfter(probe('sh1', 'a', 'unresponsive'), probe('sh1', 'b', role), lost).text;
+  assert.match(textFor('unresponsive'), /^This router reaches no majority of sh1.*may have a primary of their own. This router’s writes to sh1 wait/);
+  assert.match(textFor('unreachable'), /^sh1 cannot elect a primary/);
+});
+
+test('a short lag raises no alarm', () => {
+  assert.match(pageAfter(probe('sh1', 'b', 'secondary', { lag: 4 })).text, /All members are healthy/);
+  assert.match(pageAfter(probe('sh1', 'b', 'secondary', { lag: 5 })).text, /^shardlet-sh1b lags by 5 s/);
+});
+
+test('a failure that precedes its verdict promises nothing', () => {
+  assert.match(pageAfter(probe('sh1', 'a', 'unreachable')).text, /^shardlet-sh1a is unreachable. The router is checking/);
+});
+
+test('each fault replaces the healthy state, names its repair, and has two events', () => {
+  assert.match(pageAfter().text, /All members are healthy/);
+  for (const [fault, expected] of [
+    [{ stalled: true }, /no effect on a secondary.*shardlet continue shardlet-sh1b`/],
+    [{ fsyncLocked: true }, /locked by fsyncLock.*db.fsyncUnlock\(\)/],
+    [{ failCommand: { commands: ['find'], errorCode: 91, activationProbability: 0.5 } }, /for find.*error 91, with a probability of 0.5.*'off'/],
+    [{ failCommand: { all: true, closeConnection: true } }, /for all commands.*loses its connection/],
+    [{ clientCuts: [{ close: false }] }, /cut from all clients.*no replies.*shardlet join shardlet-sh1b`/],
+    [{ clientCuts: [{ app: 'shop', close: true }] }, /application ‘shop’. It closes/],
+    [{ delayMs: 200, jitterMs: 50 }, /delayed by 200 ms ± 50 ms/],
+  ]) {
+    const set = probe('sh1', 'b', 'secondary', fault), repaired = pageAfter(set, set, probe('sh1', 'b', 'secondary'));
+    assert.match(pageAfter(set).text, expected);
+    assert.doesNotMatch(pageAfter(set).text, /healthy/);
+    assert.match(repaired.text, /All members are healthy/);
+    assert.equal(repaired.moment.news.length, 2);
+  }
+});
+
+test('a stalled primary is an outage that the menu repairs without a launcher', () => {
+  const { moment, text } = pageAfter(probe('sh1', 'a', 'primary', { stalled: true }), probe('sh2', 'b', 'unresponsive'), verdict('sh1', { condition: 'stalled' }));
+  assert.match(text, /^The primary of sh1 is stalled.*no election.*reads continue.*continue shardlet-sh1a`/);
+  assert.doesNotMatch(text, /A stall is set/);
+  assert.deepEqual(['sh1a', 'sh2a', 'sh2b'].map(name => actionsFor(moment, moment.members[`shardlet-${name}`])), [['continue', 'kill'], ['kill', 'stall'], []]);
+  assert.match(demoAdvice(moment, 'jumbo'), /is stalled. This demonstration needs/);
+});
+
+test('a timer counts down, and the routers of one command share it', () => {
+  const timers = [{ fault: 'cut', from: 'app:shop', endsAtMs: 12000 }];
+  const { moment } = pageAfter({ type: 'router_states', routers: routers.map(r => ({ ...r, timers })) });
+  assert.deepEqual(timerTexts(moment, 4500), ['The cut of shardlet-mongos1 and shardlet-mongos2 from the application ‘shop’ ends in 8 s']);
+  assert.deepEqual(timerTexts(moment, 12000), []);
+});
+
+test('without config servers, only a primary that lacks routing tables has an outage', () => {
+  const elected = [probe('sh1', 'b', 'primary', { term: 3, elected: 3000 }), verdict('sh1', { primary: 'shardlet-sh1b' })];
+  const uncached = { type: 'totals', ns: 'shop.orders', shards: [], orphans: [], uncached: ['sh1'] };
+  const labels = (...events) => ['sh1', 'sh2'].map(set => outageOf(pageAfter(...events).moment, set)?.label);
+  assert.deepEqual(labels(...configLost, ...elected), ['No routing table', undefined]);
+  assert.deepEqual(labels(...configLost, uncached), ['No routing table', undefined]);
+  assert.deepEqual(labels(...elected, uncached), [undefined, undefined]);
+});
+
+test('with realisticFailures, the page says what clients would wait for', () => {
+  const realistic = { type: 'observer', reachesNobody: false, realistic: true }, lagging = probe('sh1', 'b', 'secondary', { lagMs: 3000 }), b = [lagging.name];
+  assert.match(pageAfter(realistic, lagging, verdict('sh1', { indexAwaits: b })).text, /old data. An index build over existing documents would wait for shardlet-sh1b/);
+  assert.match(pageAfter(realistic, lagging, verdict('sh1', { majorityAwaits: b })).text, /Majority writes to sh1 wait for shardlet-sh1b/);
+  assert.doesNotMatch(pageAfter(lagging, verdict('sh1', { indexAwaits: b, majorityAwaits: b })).text, /wait/);
+  assert.match(pageAfter(realistic, probe('sh1', 'b', 'unresponsive'), verdict('sh1', { missing: b })).text, /new reads and writes. A request that has reached shardlet-sh1b waits/);
+});
+
+test('a migration names its collection, which the page can follow', () => {
+  const collections = { type: 'collections', names: ['shardlet_watch_1.c', 'shop.orders', 'test.big'] };
+  const change = (ns, what) => ({ type: 'change', ns, what, time: 2000, min: ['0a', 'Min'], details: { from: 'sh1', to: 'sh2', note: 'success' } });
+  const followed = (...names) => migratingElsewhere(pageAfter(collections, ...names.map(ns => change(ns, 'moveChunk.start'))).moment, 'shop.orders', 3000);
+  assert.match(pageAfter(change('test.big', 'moveChunk.from')).news, /of test.big migrated from sh1 to sh2/);
+  assert.equal(followed('shardlet_watch_1.c', 'test.big'), 'test.big');
+  assert.equal(followed('shop.orders', 'test.big'), undefined);
+});
+
+test('the page reports the pending writes of an isolated primary, and later their rollback', () => {
+  const isolated = [probe('sh1', 'a', 'primary', { pendingWrites: 412 }), leaderless('sh1', 'electing', { minorityPrimary: 'shardlet-sh1a' })];
+  assert.match(pageAfter(...isolated).text, /^shardlet-sh1a is accepting writes that no other member has\. It has 412 writes.*has lost its majority/);
+  assert.match(pageAfter(probe('sh1', 'a', 'secondary', { pendingWrites: 412 })).text, /^shardlet-sh1a still has 412 writes that no other member has/);
+  const rejoined = probe('sh1', 'a', 'secondary', { rollbacks: [rollback('/data/rollback/u/removed.0.bson', 2000)] });
+  const { history, news } = pageAfter(...isolated, rejoined, probe('sh1', 'b', 'primary', { term: 3 }), verdict('sh1', { primary: 'shardlet-sh1b' }), rejoined);
+  assert.match(sentences(history, 'shop.orders', 3000), /^shardlet-sh1a rolled back 412 writes.*400 documents in `\/data\/rollback\/u\/removed\.0\.bson`/);
+  assert.match(sentences(history, 'shop.orders', 3600000), /All members are healthy/);
+  assert.equal(news.match(/began to accept|rolled back 412/g).length, 2);
+});
+
+test('containers need no commands for the restart of a secondary', () => {
+  assert.equal(demoAdvice(pageAfter().moment, 'secondary'), null);
+});
