@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/net/remote/control.h"
 #include "common/service/requests/rejection.h"
+#include "common/tools/control/fault_command.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
@@ -43,7 +44,6 @@ static bool run_on_config(struct request *r, bson_t *reply, struct error *err) {
 const struct command router_user_commands[] = {
 #define MANAGEMENT_COMMAND(name, flags, run, help) {name, NULL, flags, run_on_config, help},
 #include "common/auth/management_commands.def"
-#include "common/tools/control/fault_command.h"
 #undef MANAGEMENT_COMMAND
     {0},
 };

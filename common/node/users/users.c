@@ -14,6 +14,7 @@
 #include "common/node/users/initial_root.h"
 #include "common/query/match/match.h"
 #include "common/repl/members/arbiter.h"
+#include "common/tools/control/fault_command.h"
 
 struct shown {
   bool credentials, custom_data, privileges, restrictions;
@@ -165,7 +166,6 @@ bool roles_info_run(struct request *r, bson_t *reply, struct error *err) {
 const struct command node_user_commands[] = {
 #define MANAGEMENT_COMMAND(name, flags, run, help) {name, NULL, flags, run, help},
 #include "common/auth/management_commands.def"
-#include "common/tools/control/fault_command.h"
 #undef MANAGEMENT_COMMAND
     {0},
 };
