@@ -114,8 +114,8 @@ all: $(foreach d,$(DAEMONS),$(call program,$(d)))
 LIBS_mongos := -lmicrohttpd
 LIBS_deploy/cli := -larchive
 # The live view's page is taken into the router, by the assembler: a compiler's cache knows nothing of it.
-$(BUILD)/obj/mongos/tools/live_view/files.o: $(wildcard mongos/tools/live_view/page/*)
-$(BUILD)/obj/mongos/tools/live_view/files.o: export CCACHE_DISABLE := 1
+$(BUILD)/obj/common/tools/live_view/files.o: $(wildcard common/tools/live_view/page/*)
+$(BUILD)/obj/common/tools/live_view/files.o: export CCACHE_DISABLE := 1
 # So is the library of scripts.
 $(BUILD)/obj/common/query/script/engine.o: $(wildcard common/query/script/library/*)
 $(BUILD)/obj/common/query/script/engine.o: export CCACHE_DISABLE := 1

@@ -1,7 +1,7 @@
 // Runs commands for the live view, and reports the actions of pages.
 #include "common/service/faults/daemon_names.h"
 #include "mongos/tools/live_view/internal.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 
 bool demo_command(struct operation *op, struct view *v, const char *db, const bson_t **reply, struct error *err,
                   const char *fmt, ...) {

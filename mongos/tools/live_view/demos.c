@@ -10,7 +10,7 @@
 #include "common/bson/doc_array.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/live_view/demo_balancer.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 #include "mongos/tools/live_view/narration.h"
 #include "mongos/tools/live_view/replies.h"
 

@@ -5,7 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/workload/shape.h"
 #include "common/tools/tracker/requests.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/transactions/transaction.h"
 

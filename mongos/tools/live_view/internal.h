@@ -4,7 +4,7 @@
 
 #include "common/base/map.h"
 #include "common/tools/control/launcher_client.h"
-#include "mongos/tools/live_view/journal.h"
+#include "common/tools/live_view/journal.h"
 #include "mongos/tools/live_view/live_view.h"
 
 enum {

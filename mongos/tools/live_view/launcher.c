@@ -6,7 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/tools/observer/fault_fields.h"
 #include "mongos/tools/live_view/daemons.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 
 enum { ANSWER_MS = 40000, STATUS_MS = 500 };
 

@@ -5,7 +5,7 @@
 
 #include "common/base/log.h"
 #include "mongos/tools/live_view/daemons.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 
 static void start_watching(struct view *v);
 

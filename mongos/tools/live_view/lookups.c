@@ -6,7 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "mongos/tools/live_view/internal.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 
 enum {
   ASK_MS = 20000,

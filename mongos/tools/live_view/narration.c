@@ -1,6 +1,6 @@
 #include "mongos/tools/live_view/narration.h"
 
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 
 void narration_show(struct view *v, const char *ns) {
   view_choose(v, ns);

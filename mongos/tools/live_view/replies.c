@@ -1,7 +1,7 @@
 #include "mongos/tools/live_view/replies.h"
 
 #include "common/bson/doc_array.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 
 enum { MAX_ROWS = 5, MAX_ROW_BYTES = 1024 };
 

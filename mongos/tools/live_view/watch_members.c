@@ -9,7 +9,7 @@
 #include "common/tools/observer/member_list.h"
 #include "mongos/tools/chaos/fault_commands.h"
 #include "mongos/tools/live_view/daemons.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 
 enum {
   LIST_MS = 1000, // how often the sets are looked through for new members

@@ -8,7 +8,7 @@
 #include "common/service/faults/daemon_names.h"
 #include "common/tools/observer/fault_fields.h"
 #include "mongos/tools/live_view/daemons.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 #include "mongos/routing/stale_log.h"
 
 enum {

@@ -10,7 +10,7 @@
 #include "common/bson/doc.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/live_view/internal.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 
 enum {
   LOOPS_EACH = 4,

@@ -1,9 +1,9 @@
 // Follows the live view of the router on this host, and prints the page's sentences on faults whenever they change.
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
-import { faultSentences, outageSentences } from '../../../mongos/tools/live_view/page/conditions.js';
-import { outageOf } from '../../../mongos/tools/live_view/page/outages.js';
-import { History } from '../../../mongos/tools/live_view/page/state.js';
+import { faultSentences, outageSentences } from '../../../common/tools/live_view/page/conditions.js';
+import { outageOf } from '../../../common/tools/live_view/page/outages.js';
+import { History } from '../../../common/tools/live_view/page/state.js';
 
 const origin = 'http://127.0.0.1:27017', history = new History(), set = process.argv[2];
 const [, token] = /name="token" content="(.*?)"/.exec(await (await fetch(origin)).text());

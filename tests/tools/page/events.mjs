@@ -1,5 +1,5 @@
 // Scripted events of a cluster under Compose, and the page's sentences without a browser.
-import { headline } from '../../../mongos/tools/live_view/page/headline.js';
+import { headline } from '../../../common/tools/live_view/page/headline.js';
 
 export const probe = (set, letter, role, more) => ({
   type: 'member', set, name: `shardlet-${set}${letter}`, host: `shardlet-${set}${letter}:27017`, role, term: 2, lag: 0, ...more,

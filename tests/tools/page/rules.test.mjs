@@ -1,10 +1,10 @@
 // The page's rules for repeated rollbacks, consecutive demonstrations and the bounds of chunks. They need no browser.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { collect } from '../../../mongos/tools/live_view/page/evidence.js';
-import { isChunk, overlaps, rangeAt } from '../../../mongos/tools/live_view/page/ranges.js';
-import { rollbackCards, rollbackNews, rollbackSentences } from '../../../mongos/tools/live_view/page/rollbacks.js';
-import { runAfter } from '../../../mongos/tools/live_view/page/runs.js';
+import { collect } from '../../../common/tools/live_view/page/evidence.js';
+import { isChunk, overlaps, rangeAt } from '../../../common/tools/live_view/page/ranges.js';
+import { rollbackCards, rollbackNews, rollbackSentences } from '../../../common/tools/live_view/page/rollbacks.js';
+import { runAfter } from '../../../common/tools/live_view/page/runs.js';
 import { rollback } from './events.mjs';
 
 const history = [1, 2, 3].map(id => ({ ...rollback(`/data/${id}.bson`, id * 1000), id, writes: id * 10 }));

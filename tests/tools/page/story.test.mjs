@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { conclusionOf } from '../../../mongos/tools/live_view/page/conclusions.js';
-import { lessonOf } from '../../../mongos/tools/live_view/page/lessons.js';
-import { routeLesson } from '../../../mongos/tools/live_view/page/routes.js';
-import { blocksOf, thresholdOf } from '../../../mongos/tools/live_view/page/sizes.js';
-import { History } from '../../../mongos/tools/live_view/page/state.js';
+import { conclusionOf } from '../../../common/tools/live_view/page/conclusions.js';
+import { lessonOf } from '../../../common/tools/live_view/page/lessons.js';
+import { routeLesson } from '../../../common/tools/live_view/page/routes.js';
+import { blocksOf, thresholdOf } from '../../../common/tools/live_view/page/sizes.js';
+import { History } from '../../../common/tools/live_view/page/state.js';
 import { composeEvents, probe } from './events.mjs';
 
 const ns = 'shop.orders', mib = 2 ** 20, maxKey = ['f0', 'Max'], key = n => (n ? [`2${n}`, String(n), n] : ['0a', 'Min']);
@@ -155,7 +155,7 @@ test('the modules of the page import each other without a cycle', () => {
     assert.ok(!importers.includes(name), [...importers, name].join(' imports '));
     if (checked.has(name)) return;
     checked.add(name);
-    const source = fs.readFileSync(new URL(`../../../mongos/tools/live_view/page/${name}`, import.meta.url), 'utf8');
+    const source = fs.readFileSync(new URL(`../../../common/tools/live_view/page/${name}`, import.meta.url), 'utf8');
     for (const [, imported] of source.matchAll(/^import [^;]*'\.\/(.+)';/gm)) visit(imported, [...importers, name]);
   })('app.js', []);
   assert.ok(checked.has('sizes.js'));

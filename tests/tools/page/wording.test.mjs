@@ -1,11 +1,11 @@
 // The page's sentences for scripted events, without a browser or a cluster.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { demoAdvice } from '../../../mongos/tools/live_view/page/advice.js';
-import { timerTexts } from '../../../mongos/tools/live_view/page/injected.js';
-import { actionsFor } from '../../../mongos/tools/live_view/page/menu.js';
-import { outageOf } from '../../../mongos/tools/live_view/page/outages.js';
-import { History, migratingElsewhere } from '../../../mongos/tools/live_view/page/state.js';
+import { demoAdvice } from '../../../common/tools/live_view/page/advice.js';
+import { timerTexts } from '../../../common/tools/live_view/page/injected.js';
+import { actionsFor } from '../../../common/tools/live_view/page/menu.js';
+import { outageOf } from '../../../common/tools/live_view/page/outages.js';
+import { History, migratingElsewhere } from '../../../common/tools/live_view/page/state.js';
 import { composeEvents, probe, rollback, routers, sentences, verdict } from './events.mjs';
 
 /** Returns the page after the events, which arrive at the time 2000. */

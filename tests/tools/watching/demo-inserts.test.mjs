@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
-import { History } from '../../../mongos/tools/live_view/page/state.js';
+import { History } from '../../../common/tools/live_view/page/state.js';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 

@@ -5,7 +5,7 @@ import http from 'node:http';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { History } from '../../../mongos/tools/live_view/page/state.js';
+import { History } from '../../../common/tools/live_view/page/state.js';
 import { sentences } from '../page/events.mjs';
 import { startCluster } from '../../support/cluster.mjs';
 import { until } from '../../support/wait.mjs';

@@ -1,6 +1,6 @@
 // Events are text: pieces of JSON.
-#ifndef SHARDLET_MONGOS_LIVE_VIEW_JSON_H
-#define SHARDLET_MONGOS_LIVE_VIEW_JSON_H
+#ifndef SHARDLET_LIVE_VIEW_JSON_H
+#define SHARDLET_LIVE_VIEW_JSON_H
 
 #include "common/base/buf.h"
 #include "common/bson/key.h"

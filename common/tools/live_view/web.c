@@ -19,7 +19,7 @@
 #include "common/net/security/security.h"
 #include "common/service/faults/daemon_names.h"
 #include "mongos/tools/live_view/internal.h"
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 
 enum { IDLE_SECONDS = 60, MOST_SOCKETS = 100, BODY_BYTES = 4096, STREAM_BLOCK = 32 * 1024 };
 // Events go out together: a write to the socket costs more than making one, and the picture is 300 ms behind anyway.

@@ -1,5 +1,5 @@
 // Events are text: pieces of JSON.
-#include "mongos/tools/live_view/json.h"
+#include "common/tools/live_view/json.h"
 
 #include <math.h>
 #include <stdio.h>

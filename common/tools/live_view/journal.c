@@ -1,5 +1,5 @@
 // What happened lately, as events in order.
-#include "mongos/tools/live_view/journal.h"
+#include "common/tools/live_view/journal.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 // What happened lately, as events in order: pages read it from any place on. The last ten minutes, 16 MB at most.
-#ifndef SHARDLET_MONGOS_LIVE_VIEW_JOURNAL_H
-#define SHARDLET_MONGOS_LIVE_VIEW_JOURNAL_H
+#ifndef SHARDLET_LIVE_VIEW_JOURNAL_H
+#define SHARDLET_LIVE_VIEW_JOURNAL_H
 
 #include <stdbool.h>
 

@@ -4,7 +4,7 @@
 #include "mongos/tools/live_view/internal.h"
 
 #define FILE_OF(name, path)                                                                                            \
-  __asm__(".section .rodata\n" #name "_data: .incbin \"mongos/tools/live_view/page/" path "\"\n" #name                 \
+  __asm__(".section .rodata\n" #name "_data: .incbin \"common/tools/live_view/page/" path "\"\n" #name                 \
           "_end: .byte 0\n.text\n");                                                                                   \
   extern const char name##_data[] __attribute__((visibility("hidden")));                                               \
   extern const char name##_end[] __attribute__((visibility("hidden")));
