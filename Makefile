@@ -112,9 +112,11 @@ all: $(foreach d,$(DAEMONS),$(call program,$(d)))
 
 # Libraries of one daemon alone.
 LIBS_mongos := -lmicrohttpd
-LIBS_deploy/cli := -larchive
-# The live view's page is taken into the router, by the assembler: a compiler's cache knows nothing of it.
-$(BUILD)/obj/common/tools/live_view/files.o: $(wildcard common/tools/live_view/page/*)
+LIBS_deploy/cli := -larchive -lmicrohttpd
+# The assembler embeds the live view's page, so a compiler's cache would not notice its changes.
+PAGE_FILES := $(sort $(wildcard $(addprefix common/tools/live_view/page/*.,html css js)))
+$(BUILD)/obj/common/tools/live_view/files.o: common/tools/live_view/page $(PAGE_FILES)
+$(BUILD)/obj/common/tools/live_view/files.o: private CFLAGS_ALL += -DPAGE_FILES='$(patsubst %,EMBED("%"),$(notdir $(PAGE_FILES)))'
 $(BUILD)/obj/common/tools/live_view/files.o: export CCACHE_DISABLE := 1
 # So is the library of scripts.
 $(BUILD)/obj/common/query/script/engine.o: $(wildcard common/query/script/library/*)
@@ -245,7 +247,7 @@ bench-mongodb: deps
 	$(Q)BIN=$(BUILD) "$$(tests/node.sh --dev)" tests/bench/mongodb/run.mjs
 
 # The flags with which a tool can parse any source file.
-TOOL_FLAGS = -D_GNU_SOURCE -DSHARDLET_VERSION=\"$(VERSION)\" -I. $(FETCHED_CFLAGS) \
+TOOL_FLAGS = -D_GNU_SOURCE -DPAGE_FILES= -DSHARDLET_VERSION=\"$(VERSION)\" -I. $(FETCHED_CFLAGS) \
 	$(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') \
 	$(MONGOC_CFLAGS)
 .PHONY: version print-tool-flags

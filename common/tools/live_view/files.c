@@ -1,103 +1,30 @@
-// The page's files, taken into the program when it is built.
+#include "common/tools/live_view/files.h"
+
+#include <stdint.h>
 #include <string.h>
 
-#include "mongos/tools/live_view/internal.h"
+// The Makefile defines PAGE_FILES as one EMBED("NAME") for each file. An entry consists of the path, a zero byte, the
+// length and the data. An empty path ends the list.
+#define EMBED(name) ".asciz \"/" name "\"\n.long 2f - 1f\n1: .incbin \"common/tools/live_view/page/" name "\"\n2:\n"
+__asm__(".section .rodata\nembedded_page:\n" PAGE_FILES ".byte 0\n.text\n");
+extern const char embedded_page[] __attribute__((visibility("hidden")));
 
-#define FILE_OF(name, path)                                                                                            \
-  __asm__(".section .rodata\n" #name "_data: .incbin \"common/tools/live_view/page/" path "\"\n" #name                 \
-          "_end: .byte 0\n.text\n");                                                                                   \
-  extern const char name##_data[] __attribute__((visibility("hidden")));                                               \
-  extern const char name##_end[] __attribute__((visibility("hidden")));
+static const char *type_of(const char *path) {
+  const char *extension = strrchr(path, '.');
+  if (!strcmp(extension, ".html")) return "text/html; charset=utf-8";
+  return !strcmp(extension, ".css") ? "text/css; charset=utf-8" : "text/javascript; charset=utf-8";
+}
 
-FILE_OF(index, "index.html")
-FILE_OF(style, "style.css")
-FILE_OF(app, "app.js")
-FILE_OF(state, "state.js")
-FILE_OF(stream, "stream.js")
-FILE_OF(map, "map.js")
-FILE_OF(strips, "strips.js")
-FILE_OF(traffic, "traffic.js")
-FILE_OF(words, "words.js")
-FILE_OF(timeline, "timeline.js")
-FILE_OF(members, "members.js")
-FILE_OF(dom, "dom.js")
-FILE_OF(terms, "terms.js")
-FILE_OF(news, "news.js")
-FILE_OF(cuts, "cuts.js")
-FILE_OF(operations, "operations.js")
-FILE_OF(panel, "panel.js")
-FILE_OF(procedures, "procedures.js")
-FILE_OF(advice, "advice.js")
-FILE_OF(conditions, "conditions.js")
-FILE_OF(daemons, "daemons.js")
-FILE_OF(headline, "headline.js")
-FILE_OF(holds, "holds.js")
-FILE_OF(menu, "menu.js")
-FILE_OF(outages, "outages.js")
-FILE_OF(injected, "injected.js")
-FILE_OF(sizes, "sizes.js")
-FILE_OF(bars, "bars.js")
-FILE_OF(conclusions, "conclusions.js")
-FILE_OF(demos, "demos.js")
-FILE_OF(evidence, "evidence.js")
-FILE_OF(lessons, "lessons.js")
-FILE_OF(routes, "routes.js")
-FILE_OF(cards, "cards.js")
-FILE_OF(marks, "marks.js")
-FILE_OF(ranges, "ranges.js")
-FILE_OF(runs, "runs.js")
-FILE_OF(arrows, "arrows.js")
-FILE_OF(overview, "overview.js")
-FILE_OF(rollbacks, "rollbacks.js")
-
-#define SCRIPT(name)                                                                                                   \
-  { "/" #name ".js", "text/javascript; charset=utf-8", name##_data, name##_end }
-
-static const struct view_file files[] = {
-    {"/", "text/html; charset=utf-8", index_data, index_end},
-    {"/style.css", "text/css; charset=utf-8", style_data, style_end},
-    SCRIPT(app),
-    SCRIPT(state),
-    SCRIPT(stream),
-    SCRIPT(map),
-    SCRIPT(strips),
-    SCRIPT(traffic),
-    SCRIPT(words),
-    SCRIPT(timeline),
-    SCRIPT(members),
-    SCRIPT(dom),
-    SCRIPT(terms),
-    SCRIPT(news),
-    SCRIPT(cuts),
-    SCRIPT(operations),
-    SCRIPT(panel),
-    SCRIPT(procedures),
-    SCRIPT(advice),
-    SCRIPT(conditions),
-    SCRIPT(daemons),
-    SCRIPT(headline),
-    SCRIPT(holds),
-    SCRIPT(menu),
-    SCRIPT(outages),
-    SCRIPT(injected),
-    SCRIPT(sizes),
-    SCRIPT(bars),
-    SCRIPT(conclusions),
-    SCRIPT(demos),
-    SCRIPT(evidence),
-    SCRIPT(lessons),
-    SCRIPT(routes),
-    SCRIPT(cards),
-    SCRIPT(marks),
-    SCRIPT(ranges),
-    SCRIPT(runs),
-    SCRIPT(arrows),
-    SCRIPT(overview),
-    SCRIPT(rollbacks),
-};
-
-const struct view_file *view_file_at(const char *path) {
-  for (size_t i = 0; i < sizeof files / sizeof *files; i++)
-    if (!strcmp(files[i].path, path)) return &files[i];
-  return NULL;
+bool page_file_find(const char *path, struct page_file *file) {
+  for (const char *entry = embedded_page; *entry;) {
+    uint32_t len;
+    const char *data = entry + strlen(entry) + 1 + sizeof len;
+    memcpy(&len, data - sizeof len, sizeof len);
+    if (!strcmp(entry, path)) {
+      *file = (struct page_file){.type = type_of(path), .data = data, .len = len};
+      return true;
+    }
+    entry = data + len;
+  }
+  return false;
 }

@@ -1,12 +1,4 @@
-// Events are text: pieces of JSON.
 #include "common/tools/live_view/json.h"
-
-#include <math.h>
-#include <stdio.h>
-#include <string.h>
-
-#include "common/bson/doc.h"
-#include "common/sharding/shard_key.h"
 
 void json_text(struct buf *to, const char *text) {
   if (!text) {
@@ -26,71 +18,15 @@ void json_text(struct buf *to, const char *text) {
   buf_add_byte(to, '"');
 }
 
-static void add_hex(struct buf *to, struct key k) {
-  static const char digits[] = "0123456789abcdef";
-  buf_add_byte(to, '"');
-  for (size_t i = 0; i < k.len; i++) {
-    buf_add_byte(to, (uint8_t)digits[k.data[i] >> 4]);
-    buf_add_byte(to, (uint8_t)digits[k.data[i] & 15]);
-  }
-  buf_add_byte(to, '"');
-}
-
-// The values without their names, ends of the key space by their short ones.
-static void add_values(struct buf *to, struct arena *a, const bson_t *key) {
-  struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
-  bson_iter_t it;
-  if (bound_is_all(key, BSON_TYPE_MINKEY)) {
-    buf_printf(&text, "Min");
-  } else if (bound_is_all(key, BSON_TYPE_MAXKEY)) {
-    buf_printf(&text, "Max");
-  } else {
-    for (bool more = bson_iter_init(&it, key) && bson_iter_next(&it); more;) {
-      buf_printf(&text, "%s%s", text.len ? ", " : "", value_text(a, bson_iter_value(&it)));
-      more = bson_iter_next(&it);
-    }
-  }
-  json_text(to, buf_str(&text));
-}
-
-static void add_number(struct buf *to, const bson_value_t *v) {
-  double n = v && value_is_number(v) ? value_double(v) : NAN;
-  if (isfinite(n)) buf_printf(to, ",%.17g", n);
-}
-
-void json_place(struct buf *to, struct arena *a, struct key encoded, const bson_value_t *first) {
-  buf_add_byte(to, '[');
-  add_hex(to, encoded);
-  buf_add_byte(to, ',');
-  json_text(to, first ? value_text(a, first) : "");
-  add_number(to, first);
-  buf_add_byte(to, ']');
-}
-
-void json_key(struct buf *to, struct arena *a, const bson_t *key) {
-  bson_iter_t it;
-  buf_add_byte(to, '[');
-  add_hex(to, bound_key(a, key));
-  buf_add_byte(to, ',');
-  add_values(to, a, key);
-  if (bson_iter_init(&it, key) && bson_iter_next(&it)) add_number(to, bson_iter_value(&it));
-  buf_add_byte(to, ']');
-}
-
 void json_doc(struct buf *to, const bson_t *doc) {
   char *text = bson_as_relaxed_extended_json(doc, NULL);
   buf_printf(to, "%s", text ? text : "{}");
   bson_free(text);
 }
 
-static void add_key_of(struct buf *to, struct arena *a, const char *name, const bson_t *details) {
-  bson_t key;
-  if (!doc_doc(details, name, &key) || bson_empty(&key)) return;
-  buf_printf(to, ",\"%s\":", name);
-  json_key(to, a, &key);
-}
-
-void json_bounds(struct buf *to, struct arena *a, const bson_t *doc) {
-  add_key_of(to, a, "min", doc);
-  add_key_of(to, a, "max", doc);
+void json_fields(struct buf *to, const bson_t *fields) {
+  size_t len;
+  char *json = bson_empty(fields) ? NULL : bson_as_relaxed_extended_json(fields, &len);
+  if (json) buf_printf(to, ",%.*s", (int)len - 2, json + 1); // without the braces
+  bson_free(json);
 }

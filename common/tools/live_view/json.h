@@ -1,17 +1,15 @@
-// Events are text: pieces of JSON.
+// Writes the pieces of JSON of which an event consists.
 #ifndef SHARDLET_LIVE_VIEW_JSON_H
 #define SHARDLET_LIVE_VIEW_JSON_H
 
 #include "common/base/buf.h"
-#include "common/bson/key.h"
+#include "common/bson/doc.h"
 
-void json_text(struct buf *to, const char *text); // quoted; NULL: null
-// A key, or a bound, of the shard key's space: ["its encoding in hex, which sorts as the keys do", "as people read it",
-// its number if it begins with one].
-void json_key(struct buf *to, struct arena *a, const bson_t *key);
-// Appends `,"min":KEY` and `,"max":KEY` for each of these fields that the document has.
-void json_bounds(struct buf *to, struct arena *a, const bson_t *doc);
-void json_place(struct buf *to, struct arena *a, struct key encoded, const bson_value_t *first);
-void json_doc(struct buf *to, const bson_t *doc); // relaxed extended JSON
+// Appends a quoted string, or null if `text` is NULL.
+void json_text(struct buf *to, const char *text);
+// Appends a document as relaxed extended JSON.
+void json_doc(struct buf *to, const bson_t *doc);
+// Appends `,"name":value` for each field of a document.
+void json_fields(struct buf *to, const bson_t *fields);
 
 #endif

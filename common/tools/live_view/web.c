@@ -1,12 +1,12 @@
-// HTTP on the router's port, by libmicrohttpd, in the router's own loop: it looks at its sockets whenever one of them
-// has something, and no callback of its waits.
+// libmicrohttpd runs whenever one of its sockets is ready, and none of its callbacks waits.
 //
-// Who may look: a browser on this machine, with a page of this server. Each check closes another way in:
-// - the router asks nobody for a password or for TLS;
-// - both ends of the connection are loopback addresses, unless the port is said to be forwarded;
-// - Host names this machine: another site's name that resolves to 127.0.0.1 does not get in;
-// - Origin, where there is one, is this server; and all that tells or does something wants the token that stands in the
-//   page, where no other origin can read it.
+// Only a browser on this machine may use the page. Each check closes another way in:
+// - The owner reports no closure, as it does if the cluster requires a password or TLS.
+// - Both ends of the connection are loopback addresses, unless the port is forwarded.
+// - Host names this machine, so another site's name that resolves to 127.0.0.1 is rejected.
+// - Origin, if present, is this server. The events and the actions also require the token, which only the page has.
+#include "common/tools/live_view/web.h"
+
 #include <microhttpd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,10 +15,10 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/version.h"
 #include "common/bson/doc.h"
-#include "common/net/security/security.h"
 #include "common/service/faults/daemon_names.h"
-#include "mongos/tools/live_view/internal.h"
+#include "common/tools/live_view/files.h"
 #include "common/tools/live_view/json.h"
 
 enum { IDLE_SECONDS = 60, MOST_SOCKETS = 100, BODY_BYTES = 4096, STREAM_BLOCK = 32 * 1024 };
@@ -26,13 +26,12 @@ enum { IDLE_SECONDS = 60, MOST_SOCKETS = 100, BODY_BYTES = 4096, STREAM_BLOCK = 
 enum { GATHER_MS = 100 };
 
 struct web {
-  struct view *view;
-  struct web_hooks hooks;
+  struct web_owner owner;
   struct MHD_Daemon *daemon; // NULL until the first browser comes
   uv_poll_t poll;
   uv_timer_t timer, gathering;
   int handles; // that are not closed yet
-  bool closing, forwarded;
+  bool closing;
   struct page *pages;
   char token[33];
 };
@@ -76,7 +75,7 @@ static void on_ready(uv_poll_t *poll, int status, int events) {
 static void send_news(uv_timer_t *timer) {
   struct web *w = timer->data;
   for (struct page *p = w->pages; p; p = p->after) {
-    if (!p->suspended || !journal_at(w->view->journal, p->next)) continue;
+    if (!p->suspended || !journal_at(w->owner.journal, p->next)) continue;
     p->suspended = false;
     MHD_resume_connection(p->connection);
   }
@@ -86,6 +85,12 @@ static void send_news(uv_timer_t *timer) {
 void web_news(struct web *w) {
   if (!w->pages || w->closing || uv_is_active((uv_handle_t *)&w->gathering)) return;
   (void)uv_timer_start(&w->gathering, send_news, GATHER_MS, 0);
+}
+
+void web_publish(struct web *w, const char *type, const bson_t *fields) {
+  json_fields(journal_event(w->owner.journal, type), fields);
+  journal_end(w->owner.journal);
+  web_news(w);
 }
 
 // --- guards ---
@@ -98,7 +103,8 @@ static bool is_loopback(const struct sockaddr *a) {
 }
 
 bool web_admits(const struct web *w, const struct sockaddr_storage *client, const struct sockaddr_storage *server) {
-  return w->forwarded || (is_loopback((const struct sockaddr *)client) && is_loopback((const struct sockaddr *)server));
+  return w->owner.forwarded ||
+         (is_loopback((const struct sockaddr *)client) && is_loopback((const struct sockaddr *)server));
 }
 
 static bool admits_socket(const struct web *w, int socket) {
@@ -119,16 +125,19 @@ static bool names_this_machine(const char *host) {
   return false;
 }
 
-static bool is_closed(const struct web *w) {
-  const struct security *s = loop_security(w->view->rt->loop);
-  return s->access_control || tls_mode(s->tls) == TLS_REQUIRED;
+static const char *closure(const struct web *w) {
+  return w->owner.closure(w->owner.ctx);
+}
+
+static bool find_file(const struct web *w, const char *url, struct page_file *file) {
+  return page_file_find(!strcmp(url, "/") ? w->owner.home : url, file);
 }
 
 // Returns true if a rejected GET has the status 200, for which start scripts wait. Its body is only the reason.
 static bool is_readiness_check(const struct web *w, struct MHD_Connection *c, const char *url) {
   if (MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Origin")) return false;
-  bool of_view = !strcmp(url, "/events") || !strcmp(url, "/act") || view_file_at(url);
-  return !strcmp(url, "/") || (is_closed(w) && !of_view);
+  bool of_view = !strcmp(url, "/events") || !strcmp(url, "/act") || find_file(w, url, &(struct page_file){0});
+  return !strcmp(url, "/") || (closure(w) && !of_view);
 }
 
 // NULL: it may ask. Else why not.
@@ -136,10 +145,8 @@ static const char *objection(const struct web *w, struct MHD_Connection *c) {
   const union MHD_ConnectionInfo *info = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD);
   const char *host = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Host");
   const char *origin = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Origin");
-  if (is_closed(w)) return "The live view is closed, because this router requires authentication or TLS.\n";
-  if (!info || !admits_socket(w, info->connect_fd))
-    return "This port is for MongoDB clients, and the live view is available only on the router's machine unless "
-           "the router has the option --liveViewForwarded.\n";
+  if (closure(w)) return closure(w);
+  if (!info || !admits_socket(w, info->connect_fd)) return w->owner.remote;
   if (!names_this_machine(host))
     return "The live view is available only under the names 127.0.0.1, localhost and [::1].\n";
   if (origin && (strncmp(origin, "http://", 7) != 0 || strcmp(origin + 7, host) != 0))
@@ -160,7 +167,7 @@ static enum MHD_Result answer(struct MHD_Connection *c, unsigned status, const c
       {"X-Content-Type-Options", "nosniff"},
       {"Referrer-Policy", "no-referrer"},
       {"Cross-Origin-Resource-Policy", "same-origin"},
-      // The hash allows the inline script of index.html.
+      // The hash allows the inline script of the HTML files.
       {"Content-Security-Policy",
        "default-src 'self'; script-src 'self' 'sha256-6sSJrK9EQyAPz45V7CG7r3xG970coB58plAWt6l8Xg0='; "
        "img-src 'self' data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'"},
@@ -179,11 +186,11 @@ static enum MHD_Result answer_text(struct MHD_Connection *c, unsigned status, co
                 MHD_create_response_from_buffer(strlen(text), (void *)(uintptr_t)text, MHD_RESPMEM_MUST_COPY));
 }
 
-// The page itself gets the token where it says {token}.
-static enum MHD_Result answer_file(const struct web *w, struct MHD_Connection *c, const struct view_file *f) {
+// An HTML file gets the token in place of {token}.
+static enum MHD_Result answer_file(const struct web *w, struct MHD_Connection *c, const struct page_file *f) {
   static const char mark[] = "{token}";
-  size_t len = (size_t)(f->end - f->data);
-  const char *at = !strcmp(f->path, "/") ? memmem(f->data, len, mark, sizeof mark - 1) : NULL;
+  size_t len = f->len;
+  const char *at = !strncmp(f->type, "text/html", 9) ? memmem(f->data, len, mark, sizeof mark - 1) : NULL;
   if (!at) {
     void *data = (void *)(uintptr_t)f->data; // never written to
     return answer(c, MHD_HTTP_OK, f->type, MHD_create_response_from_buffer(len, data, MHD_RESPMEM_PERSISTENT));
@@ -192,7 +199,7 @@ static enum MHD_Result answer_file(const struct web *w, struct MHD_Connection *c
   buf_add(&page, f->data, (size_t)(at - f->data));
   buf_add(&page, w->token, strlen(w->token));
   at += sizeof mark - 1;
-  buf_add(&page, at, (size_t)(f->end - at));
+  buf_add(&page, at, (size_t)(f->data + len - at));
   return answer(c, MHD_HTTP_OK, f->type, MHD_create_response_from_buffer(page.len, page.data, MHD_RESPMEM_MUST_COPY));
 }
 
@@ -201,7 +208,7 @@ static enum MHD_Result answer_file(const struct web *w, struct MHD_Connection *c
 // Gives what there is; when there is nothing, the connection sleeps until web_news().
 static ssize_t read_events(void *cls, uint64_t pos, char *to, size_t max) {
   struct page *p = cls;
-  struct journal *j = p->web->view->journal;
+  struct journal *j = p->web->owner.journal;
   size_t n = 0;
   if (p->hello.data) {
     n = p->hello.len - p->sent < max ? p->hello.len - p->sent : max;
@@ -242,26 +249,18 @@ static void forget_page(void *cls) {
     w->pages = p->after;
   buf_free(&p->hello);
   free(p);
-  if (!w->closing) view_page_closes(w->view);
+  if (!w->closing) w->owner.page_closes(w->owner.ctx);
 }
 
 static void write_hello(struct page *p) {
-  const struct router *rt = p->web->view->rt;
-  buf_printf(&p->hello, "retry: 1000\ndata: {\"type\":\"hello\",\"at\":%lld,\"version\":", (long long)clock_wall_ms());
-  json_text(&p->hello, shardlet_own_version);
-  buf_printf(&p->hello, ",\"router\":");
-  json_text(&p->hello, rt->host_port);
-  buf_printf(&p->hello, ",\"config\":");
-  json_text(&p->hello, rt->config_string);
-  buf_printf(&p->hello, ",\"launcher\":%s,\"container\":%s", launcher_there() ? "true" : "false",
-             runs_in_container() ? "true" : "false");
-  if (runs_in_pod()) {
-    __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-    buf_printf(&p->hello, ",\"kubectl\":");
-    json_text(&p->hello, kubectl_command(a));
-  }
-  buf_printf(&p->hello, ",\"port\":%d,\"actions\":", server_port(rt->server));
-  p->web->hooks.actions(p->web->view, &p->hello);
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const struct web_owner *owner = &p->web->owner;
+  bson_t *hello = arena_bson(a);
+  BCON_APPEND(hello, "version", BCON_UTF8(shardlet_own_version), "container", BCON_BOOL(runs_in_container()));
+  if (runs_in_pod()) BSON_APPEND_UTF8(hello, "kubectl", kubectl_command(a));
+  owner->page_opens(owner->ctx, hello);
+  buf_printf(&p->hello, "retry: 1000\ndata: {\"type\":\"hello\",\"at\":%lld", (long long)clock_wall_ms());
+  json_fields(&p->hello, hello);
   buf_printf(&p->hello, "}\n\n");
 }
 
@@ -275,9 +274,8 @@ static enum MHD_Result answer_stream(struct web *w, struct MHD_Connection *c) {
   p->after = w->pages;
   if (p->after) p->after->before = p;
   w->pages = p;
-  w->hooks.page_opens(w->view);
   write_hello(p);
-  struct journal *j = w->view->journal;
+  struct journal *j = w->owner.journal;
   uint64_t seen = last ? strtoull(last, NULL, 10) + 1 : 0;
   p->next = seen > journal_first(j) && seen <= journal_next(j) ? seen : journal_first(j);
   return answer(c, MHD_HTTP_OK, "text/event-stream",
@@ -290,7 +288,7 @@ static enum MHD_Result answer_order(struct web *w, struct MHD_Connection *c, con
   bson_error_t bad;
   struct error err = {0};
   bson_t *order = b->too_long ? NULL : bson_new_from_json((const uint8_t *)b->data, (ssize_t)b->len, &bad);
-  bool ok = order ? w->hooks.act(w->view, order, &err)
+  bool ok = order ? w->owner.act(w->owner.ctx, order, &err)
                   : error_set(&err, ERR_BadValue, "The request is not valid JSON or is too long.");
   if (order) bson_destroy(order);
   if (ok) return answer_text(c, MHD_HTTP_ACCEPTED, "application/json", "{}");
@@ -325,9 +323,9 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *c, const cha
     if (stream && !strcmp(method, "GET")) return answer_stream(w, c);
     if (!stream && !strcmp(method, "POST")) return answer_order(w, c, b);
   }
-  const struct view_file *f = reads ? view_file_at(url) : NULL;
-  return f ? answer_file(w, c, f)
-           : answer_text(c, reads ? MHD_HTTP_NOT_FOUND : MHD_HTTP_METHOD_NOT_ALLOWED, plain, "Not found.\n");
+  struct page_file file;
+  if (reads && find_file(w, url, &file)) return answer_file(w, c, &file);
+  return answer_text(c, reads ? MHD_HTTP_NOT_FOUND : MHD_HTTP_METHOD_NOT_ALLOWED, plain, "Not found.\n");
 }
 
 static void on_completed(void *cls, struct MHD_Connection *c, void **state, enum MHD_RequestTerminationCode how) {
@@ -347,7 +345,7 @@ static bool start_daemon(struct web *w) {
     log_warn("NETWORK", "Cannot serve the live view", NULL);
     return false;
   }
-  uv_loop_t *loop = loop_uv(w->view->rt->loop);
+  uv_loop_t *loop = loop_uv(w->owner.loop);
   (void)uv_poll_init(loop, &w->poll, info->epoll_fd);
   (void)uv_timer_init(loop, &w->timer);
   (void)uv_timer_init(loop, &w->gathering);
@@ -356,11 +354,9 @@ static bool start_daemon(struct web *w) {
   return uv_poll_start(&w->poll, UV_READABLE, on_ready) == 0;
 }
 
-struct web *web_new(struct view *v, bool forwarded, struct web_hooks hooks) {
+struct web *web_new(const struct web_owner *owner) {
   struct web *w = object_new(sizeof *w);
-  w->view = v;
-  w->forwarded = forwarded;
-  w->hooks = hooks;
+  w->owner = *owner;
   uint64_t secret[2];
   random_bytes(secret, sizeof secret);
   (void)snprintf(w->token, sizeof w->token, "%016llx%016llx", (unsigned long long)secret[0],

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "common/service/faults/faults.h"
 #include "mongos/tools/live_view/internal.h"
 
@@ -88,9 +88,9 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
   return error_set(err, ERR_BadValue, "Unknown action: %s", what);
 }
 
-void view_actions(struct view *v, struct buf *to) {
-  buf_printf(to, "[");
-  for (size_t i = 0, n = 0; i < LAUNCHER_ACTIONS; i++)
-    if (is_available(launcher_actions[i])) buf_printf(to, "%s\"%s\"", n++ ? "," : "", launcher_actions[i]);
-  buf_printf(to, "]");
+void view_append_actions(bson_t *hello) {
+  struct bson_array actions = BSON_ARRAY_BEGIN(hello, "actions");
+  for (size_t i = 0; i < LAUNCHER_ACTIONS; i++)
+    if (is_available(launcher_actions[i])) bson_array_add_str(&actions, launcher_actions[i]);
+  bson_array_end(hello, &actions);
 }

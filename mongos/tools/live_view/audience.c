@@ -24,11 +24,6 @@ void view_choose(struct view *v, const char *ns) {
   v->chosen[0] = chosen;
 }
 
-void view_page_closes(struct view *v) {
-  v->pages--;
-  v->left_ms = loop_now_ms(v->rt->loop);
-}
-
 bool view_pause(struct operation *op, struct view *v, int64_t ms) {
   struct error err;
   op->deadline_ms = OPERATION_NO_DEADLINE;

@@ -5,13 +5,6 @@
 
 #include "common/service/faults/daemon_names.h"
 
-void view_add_fields(struct buf *to, const bson_t *fields) {
-  size_t len;
-  char *json = bson_empty(fields) ? NULL : bson_as_relaxed_extended_json(fields, &len);
-  if (json) buf_printf(to, ",%.*s", (int)len - 2, json + 1); // without the braces
-  bson_free(json);
-}
-
 static bool call_daemon(struct operation *op, void *view, const char *id, bool is_router,
                         const struct remote_command *command, const bson_t **reply, struct error *err) {
   struct view *v = view;
@@ -21,10 +14,8 @@ static bool call_daemon(struct operation *op, void *view, const char *id, bool i
 }
 
 static void publish(void *view, const char *type, const bson_t *fields) {
-  struct view *v = view;
-  view_add_fields(journal_event(v->journal, type), fields);
-  journal_end(v->journal);
-  web_news(v->web);
+  const struct view *v = view;
+  web_publish(v->web, type, fields);
 }
 
 struct view_survey *survey_new(struct view *v) {

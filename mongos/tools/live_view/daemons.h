@@ -30,7 +30,4 @@ void survey_await_cause(struct operation *op, const struct view *v, int64_t fail
 // Runs discovery_read_catalog() on `catalog_host`. Returns NULL if there is no such host.
 const bson_t *view_read_catalog(struct operation *op, const struct view *v, enum catalog_list list);
 
-// Appends `,"name":value` for each field of a document.
-void view_add_fields(struct buf *to, const bson_t *fields);
-
 #endif

@@ -4,7 +4,7 @@
 
 #include "common/base/map.h"
 #include "common/tools/control/launcher_client.h"
-#include "common/tools/live_view/journal.h"
+#include "common/tools/live_view/web.h"
 #include "mongos/tools/live_view/live_view.h"
 
 enum {
@@ -19,7 +19,6 @@ enum {
 enum view_lookup { LOOKUP_REPORT, LOOKUP_COLLECTIONS, LOOKUPS };
 enum walk_request { WALK_STAY, WALK_NEXT, WALK_FINISH };
 
-struct web;
 struct samples;
 struct map_watch;
 struct writer;
@@ -64,32 +63,11 @@ bool view_watched(const struct view *v);
 // Returns true if a page is open, or was a moment ago. The actions of pages end with the last page, even if `shardlet
 // watch` keeps the watchers running.
 bool view_has_page(const struct view *v);
-void view_page_closes(struct view *v);
 void view_choose(struct view *v, const char *ns);
 // Ends a round of a watcher: forgets its memory, waits. false: the watcher ends.
 bool view_pause(struct operation *op, struct view *v, int64_t ms);
 // For the calls of one round; restored by view_pause().
 void view_deadline(struct operation *op, int64_t ms);
-
-// --- web.c: HTTP ---
-struct web_hooks {
-  void (*page_opens)(struct view *v);
-  bool (*act)(struct view *v, const bson_t *order, struct error *err); // as view_act()
-  void (*actions)(struct view *v, struct buf *to);                     // as view_actions()
-};
-struct web *web_new(struct view *v, bool forwarded, struct web_hooks hooks);
-void web_free(struct web *w); // its memory goes with the loop's next turns
-void web_accept(void *web, int socket);
-// Returns true if a connection between these addresses may use the live view without a login.
-bool web_admits(const struct web *w, const struct sockaddr_storage *client, const struct sockaddr_storage *server);
-void web_news(struct web *w); // the journal has more; cheap, may be called often
-
-// --- files.c: the page itself, as it was at build time ---
-struct view_file {
-  const char *path, *type;
-  const char *data, *end;
-};
-const struct view_file *view_file_at(const char *path); // NULL: none
 
 // --- samples.c: the router's requests ---
 struct samples *samples_new(struct view *v);
@@ -184,7 +162,7 @@ bool direct_fault_run(struct operation *op, struct view *v, const char *action, 
 // --- actions.c: what a page may ask for ---
 // err: why not. What comes of it is told by events.
 bool view_act(struct view *v, const bson_t *order, struct error *err);
-// Appends what can be done to members, as JSON: ["kill",...].
-void view_actions(struct view *v, struct buf *to);
+// Appends the array `actions`, which names the faults that a page can inject into a daemon.
+void view_append_actions(bson_t *hello);
 
 #endif

@@ -4,14 +4,37 @@
 #include <stdlib.h>
 
 #include "common/base/log.h"
+#include "common/net/security/security.h"
 #include "mongos/tools/live_view/daemons.h"
 #include "common/tools/live_view/json.h"
 
 static void start_watching(struct view *v);
 
-static void page_opens(struct view *v) {
+static void page_opens(void *view, bson_t *hello) {
+  struct view *v = view;
+  const struct router *rt = v->rt;
   v->pages++;
   start_watching(v);
+  BCON_APPEND(hello, "router", BCON_UTF8(rt->host_port), "config", BCON_UTF8(rt->config_string), "launcher",
+              BCON_BOOL(launcher_there()), "port", BCON_INT32(server_port(rt->server)));
+  view_append_actions(hello);
+}
+
+static void page_closes(void *view) {
+  struct view *v = view;
+  v->pages--;
+  v->left_ms = loop_now_ms(v->rt->loop);
+}
+
+static const char *closure(void *view) {
+  const struct view *v = view;
+  const struct security *s = loop_security(v->rt->loop);
+  bool closed = s->access_control || tls_mode(s->tls) == TLS_REQUIRED;
+  return closed ? "The live view is closed, because this router requires authentication or TLS.\n" : NULL;
+}
+
+static bool act(void *view, const bson_t *order, struct error *err) {
+  return view_act(view, order, err);
 }
 
 void view_keep_watching(struct view *v) {
@@ -27,7 +50,18 @@ struct view *view_new(struct router *rt, bool forwarded) {
   v->maps = map_watch_new(v);
   v->survey = survey_new(v);
   v->writer = writer_new(v);
-  v->web = web_new(v, forwarded, (struct web_hooks){page_opens, view_act, view_actions});
+  v->web = web_new(&(struct web_owner){
+      .loop = rt->loop,
+      .journal = v->journal,
+      .home = "/index.html",
+      .forwarded = forwarded,
+      .remote = "This port is for MongoDB clients, and the live view is available only on the router's machine unless "
+                "the router has the option --liveViewForwarded.\n",
+      .ctx = v,
+      .closure = closure,
+      .page_opens = page_opens,
+      .page_closes = page_closes,
+      .act = act});
   server_on_http(rt->server, web_accept, v->web);
   return v;
 }

@@ -14,7 +14,7 @@
 #include "common/tools/tracker/requests.h"
 #include "mongos/tools/live_view/describe.h"
 #include "mongos/tools/live_view/internal.h"
-#include "common/tools/live_view/json.h"
+#include "mongos/tools/live_view/key_json.h"
 #include "mongos/tools/live_view/replies.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/testing/testing.h"

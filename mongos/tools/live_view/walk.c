@@ -4,7 +4,7 @@
 
 #include "common/bson/doc.h"
 #include "mongos/tools/live_view/internal.h"
-#include "common/tools/live_view/json.h"
+#include "mongos/tools/live_view/key_json.h"
 
 enum { POLL_MS = 200, ASK_MS = 3000 };
 

@@ -3,7 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "mongos/tools/live_view/internal.h"
-#include "common/tools/live_view/json.h"
+#include "mongos/tools/live_view/key_json.h"
 
 enum { ROUND_MS = 1000, ASK_MS = 3000, MAX_ZONE_RANGES = 200 };
 

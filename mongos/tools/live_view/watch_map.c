@@ -6,7 +6,7 @@
 #include "common/bson/doc.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/live_view/internal.h"
-#include "common/tools/live_view/json.h"
+#include "mongos/tools/live_view/key_json.h"
 
 enum {
   STEP_MS = 2000,

@@ -5,7 +5,7 @@
 
 #include "common/bson/doc_array.h"
 #include "mongos/tools/live_view/internal.h"
-#include "common/tools/live_view/json.h"
+#include "mongos/tools/live_view/key_json.h"
 
 enum { ROUND_MS = 400, EACH_SHARD_MS = 25, SLOW_SECONDS = 2 };
 

@@ -185,7 +185,7 @@ static void add_state(struct buf *to, struct arena *a, const char *name, const c
   buf_printf(to, ",\"role\":\"%s\"", role);
   bson_t *fields = arena_bson(a);
   faults_copy_all(faults, fields);
-  view_add_fields(to, fields);
+  json_fields(to, fields);
   buf_add_byte(to, '}');
 }
 

@@ -6,7 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "mongos/tools/live_view/internal.h"
-#include "common/tools/live_view/json.h"
+#include "mongos/tools/live_view/key_json.h"
 
 enum {
   ROUND_MS = 1000,
