@@ -6,7 +6,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
-#include "common/net/remote/realistic.h"
+#include "common/net/remote/delayed_voters.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
 #include "common/service/requests/default_concern.h"
@@ -56,13 +56,14 @@ void router_rw_defaults_load(struct operation *op, struct router *rt) {
 const bson_t *router_write_concern(const struct request *r) {
   if (r->has_write_concern) return &r->write_concern;
   const bson_t *custom = router_of(r)->defaults.write;
-  return custom || !realistic_failures || !operation_concern(r->op)->for_client ? custom : concern_implicit_default();
+  return custom || !majority_may_trail() || !operation_concern(r->op)->for_application ? custom
+                                                                                       : concern_implicit_default();
 }
 
 // Shards do not know the cluster's default, so the body that is forwarded to them needs the complete write concern.
 static void complete_concern(struct request *r) {
   const bson_t *custom = router_of(r)->defaults.write;
-  if (!custom && !realistic_failures) return;
+  if (!custom && !majority_may_trail()) return;
   request_complete_concern(r, custom ? custom : concern_implicit_default());
   bson_t *body = arena_bson(r->op->arena);
   bson_copy_to_excluding_noinit(r->body, body, "writeConcern", NULL);
@@ -73,9 +74,10 @@ static void complete_concern(struct request *r) {
 void router_concern_admit(struct request *r) {
   if (request_concern_is_partial(r)) complete_concern(r);
   int64_t limit_ms = concern_commit_limit_ms(router_write_concern(r));
-  if (!(limit_ms || realistic_failures) || client_is_daemon(r)) return;
+  if (client_is_daemon(r)) return;
   struct concern_state *state = operation_concern(r->op);
-  state->for_client = true;
+  state->for_application = true; // the router may learn of a delayed voter during this request
+  state->for_client = limit_ms || majority_may_trail();
   state->limit_ms = limit_ms;
 }
 

@@ -2,6 +2,8 @@
 // refused.
 #include "common/net/loop/concern_state.h"
 #include "common/net/remote/cluster_id.h"
+#include "common/node/committed_read.h"
+#include "common/node/concern_limit.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 
@@ -13,6 +15,7 @@
 #include "common/repl/breathe.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/service/requests/concern_error.h"
+#include "common/store/mvcc/floor.h"
 #include "proto/reply.h"
 
 struct held_access {
@@ -63,16 +66,21 @@ bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, 
   if (!catalog_use(r, ns, err) || !enter_hooks(r, a, h, write, err)) return false;
   bool is_local = r->read_level == LEVEL_LOCAL || r->read_level == LEVEL_AVAILABLE;
   if (!write && is_local && overlay_serves(r)) (void)node_attach_overlay(r, a, &h->access);
-  if (!r->transaction && r->read_level != LEVEL_SNAPSHOT) return true;
+  uint64_t committed = write ? 0 : committed_read_time(r, ns);
+  if (!r->transaction && r->read_level != LEVEL_SNAPSHOT && !committed) return true;
   h->access.kind = r->transaction ? ACCESS_TRANSACTION : ACCESS_SNAPSHOT;
   h->access.view = r->transaction ? transaction_view(r->transaction, r, err)
-                                  : view_begin(a, h->node->store, r->at_cluster_time, err);
-  if (h->access.view) view_set_pause(h->access.view, repl_breathe, h->node->repl);
-  return h->access.view != NULL;
+                                  : view_begin(a, h->node->store, committed ? committed : r->at_cluster_time, err);
+  if (!h->access.view) return false;
+  view_set_pause(h->access.view, repl_breathe, h->node->repl);
+  if (committed && r->read_level != LEVEL_SNAPSHOT) view_tolerate_loss(h->access.view);
+  // With a later operationTime, the next majority read of a causal session would wait for the lag to end.
+  if (committed) r->operation_time = committed;
+  return true;
 }
 
 uint64_t node_snapshot_time(const struct request *r, const struct access *x) {
-  return x && x->kind == ACCESS_SNAPSHOT ? view_time(x->view) : 0;
+  return x && x->kind == ACCESS_SNAPSHOT && r->read_level == LEVEL_SNAPSHOT ? view_time(x->view) : 0;
 }
 
 bool node_still(struct node *n, const struct access *x, bool write, struct error *err) {
@@ -83,6 +91,7 @@ bool node_still(struct node *n, const struct access *x, bool write, struct error
 }
 
 void node_write_concern(struct request *r, uint64_t index, bson_t *reply) {
+  concern_limit_follow_delay(r);
   if (!r->has_write_concern) return;
   struct error err = {0};
   int32_t unconfirmed = operation_concern(r->op)->unconfirmed;

@@ -26,6 +26,7 @@
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/script_data.h"
 #include "common/repl/members/standalone.h"
+#include "common/repl/writes/majority_point.h"
 #include "common/service/logical_sessions.h"
 #include "common/tools/observer/member_command.h"
 #include "common/service/process_commands.h"
@@ -81,6 +82,7 @@ static void tick(struct operation *op, void *arg) {
     arena_reset(op->arena);
     concern_limit_tick(n, &stall, period);
     if (!n->own->standalone) periodic_noop_tick(n->repl, &idle);
+    majority_point_tick(n->repl);
     store_tick(op, n->store);
     node_topology_check(n);
     transactions_tick(n);

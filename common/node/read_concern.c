@@ -4,6 +4,7 @@
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/writes/catch_up.h"
 #include "common/repl/writes/confirm.h"
+#include "common/repl/writes/majority_point.h"
 
 // What a reader sees at a time is complete once an entry of that time or later is applied.
 // invariant: an *entry*: a clock alone does not outlive this primary, and a successor whose clock is behind would write
@@ -38,6 +39,8 @@ bool node_await_times(struct request *r, struct error *err) {
 // rollbacks. Such a client gets the older data at once, as from MongoDB (rule U6).
 static bool confirm_committed_read(struct request *r, struct error *err) {
   struct repl *repl = request_node(r)->repl;
+  // On a healthy set, the secondaries then report their progress before they confirm the primary.
+  if (majority_point_needs_announcement(repl)) majority_point_announce(repl);
   return !repl_in_office(repl) || overlay_serves(r) || repl_confirm(r->op, repl, err);
 }
 

@@ -15,10 +15,12 @@
 #include "common/repl/breathe.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/log/groups.h"
+#include "common/repl/members/delay.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/overlay/hooks.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
+#include "common/repl/writes/majority_point.h"
 #include "common/service/faults/faults.h"
 #include "common/store/backpressure.h"
 #include "common/store/change_reader.h"
@@ -31,6 +33,8 @@ enum {
   BEHIND_MS = 5,
   HELD_MS = 1,
   LAG_POLL_MS = 10,
+  DELAY_POLL_MS = 25,
+  ANNOUNCE_MS = 2, // if no further entry carries a commit index to the secondaries within this time, a heartbeat does
 };
 
 uint64_t drive_now(void) {
@@ -130,14 +134,15 @@ static bool is_held(const struct repl *r, const struct entry *e) {
   return changes;
 }
 
-// Returns whether an injected lag (faults.h) keeps this secondary from applying the entry yet.
-static bool is_deferred(const struct repl *r, const struct entry *e) {
+// Returns whether its configured delay or an injected lag (faults.h) keeps this secondary from applying the entry yet.
+static bool is_deferred(struct repl *r, const struct entry *e) {
   bson_t doc;
   bson_iter_t wall;
-  if (!faults_lag_is_set() || !e || e->type != ENTRY_COMMAND || r->shutdown.stopping) return false;
-  if (consensus_role(r->consensus) == CONSENSUS_LEADER) return false;
+  if ((!r->delay.seconds && !faults_lag_is_set()) || !e || e->type != ENTRY_COMMAND) return false;
   entry_doc(e, &doc);
-  return faults_lag_defers(bson_iter_init_find(&wall, &doc, "wall") ? bson_iter_date_time(&wall) : 0);
+  int64_t wall_ms = bson_iter_init_find(&wall, &doc, "wall") ? bson_iter_date_time(&wall) : 0;
+  if (delay_defers(r, wall_ms)) return true;
+  return !r->shutdown.stopping && consensus_role(r->consensus) != CONSENSUS_LEADER && faults_lag_defers(wall_ms);
 }
 
 static void apply_next(struct repl *r, struct entry *e) {
@@ -153,6 +158,7 @@ static void apply_next(struct repl *r, struct entry *e) {
   if (e->type == ENTRY_COMMAND) apply_document(r, index, e);
   r->apply.index = index;
   r->apply.term = e->term;
+  majority_point_note_entry(r);
   consensus_applied(r->consensus, drive_now(), index, e);
 }
 
@@ -162,6 +168,7 @@ static void announce(struct repl *r) {
   proposals_applied(&r->proposals, r->apply.index, r->apply.term);
   initial_sync_applied(r);
   raft_log_release(r->log, repl_confirmed(r));
+  majority_point_advance(r);
   roles_applied(r);
   event_signal(&r->progressed);
   if (!r->role.leading) transport_tell(r->transport, r->role.known_leader);
@@ -245,16 +252,26 @@ static bool has_committed_work(const struct repl *r) {
   return r->apply.index < commit && r->apply.pending_at != commit;
 }
 
+// Waits while the next entry is deferred. Returns false if the operation is interrupted.
+static bool await_deferred(struct operation *op, struct repl *r, const struct entry *e) {
+  if (!is_deferred(r, e)) return true;
+  announce(r);
+  do {
+    if (!op_sleep(op, r->delay.seconds ? DELAY_POLL_MS : LAG_POLL_MS, NULL)) return false;
+    if (r->delay.seconds && !repl_holds_changes(r)) delay_adopt_configs(op, r, last_applicable(r));
+  } while (is_deferred(r, e));
+  return true;
+}
+
 // Reads the next entries from the disk into `entries`, and applies them until one has to wait. May yield.
 static void apply_from_disk(struct operation *op, struct repl *r, struct entry **entries) {
   uint64_t first = r->apply.index + 1;
   uint64_t left = last_applicable(r) - r->apply.index;
   size_t n = raft_log_read(op, r->log, first, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES, READ_BYTES, entries);
-  // The first entry is kept during an injected lag, so that it is not read again after each sleep.
-  while (n && is_deferred(r, entries[0]) && op_sleep(op, LAG_POLL_MS, NULL)) continue;
   for (size_t i = 0; i < n; i++) {
-    // A group advances the index by all of its parts or not at all.
-    bool next = r->apply.index + 1 == first + i && !is_deferred(r, entries[i]);
+    // A group advances the index by all of its parts or not at all. Deferred entries are kept, so that they are not read
+    // again after each sleep.
+    bool next = r->apply.index + 1 == first + i && await_deferred(op, r, entries[i]);
     // These conditions may have changed during the read.
     bool held = repl_holds_changes(r) || store_holds(r->store);
     if (next && !held) apply_entry_or_group(op, r, entries[i]);
@@ -278,8 +295,8 @@ static void applier(struct operation *op, void *arg) {
       announce(r);
       if (!event_wait(op, &r->pause.resumed, &err)) break;
     } else if (is_deferred(r, e)) {
-      announce(r);
-      if (!op_sleep(op, LAG_POLL_MS, &err)) break;
+      (void)await_deferred(op, r, entry_ref(e));
+      entry_unref(e);
     } else if (e) {
       (void)entry_ref(e);
       apply_entry_or_group(op, r, e);
@@ -333,6 +350,7 @@ static void on_timer(uv_timer_t *timer) {
   if (r->shutdown.stopping || !r->consensus) return;
   notice_gap(r);
   if (drive_now() >= consensus_timer(r->consensus)) consensus_timeout(r->consensus, drive_now());
+  if (majority_point_needs_announcement(r)) majority_point_announce(r);
   r->role.quiet_timers++;
   drive_settle(r);
 }
@@ -350,6 +368,7 @@ static void pace_heartbeats(struct repl *r) {
 static void set_timer(struct repl *r) {
   pace_heartbeats(r);
   uint64_t now = drive_now(), at = consensus_timer(r->consensus);
+  if (majority_point_needs_announcement(r)) at = BSON_MIN(at, now + ANNOUNCE_MS);
   (void)uv_timer_start(&r->timer, on_timer, at > now ? at - now : 1, 0);
 }
 

@@ -10,6 +10,7 @@
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/repl/members/addresses.h"
+#include "common/repl/members/delay.h"
 #include "common/repl/members/discard.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/members/script_data.h"
@@ -226,6 +227,8 @@ bool repl_join(struct operation *op, struct repl *r, const struct consensus_stat
     return false;
   }
   addresses_follow(r);
+  delay_prepare_directory(r, r->config);
+  delay_follow_config(r);
   r->forced.asking = r->remotes && !r->election.founder && config_members(r->config) > 1;
   roles_set_state(r, MEMBER_STARTUP2);
   pacing_start(r);

@@ -10,7 +10,7 @@
 //   log/             the Raft log and its compaction
 //   members/         the configuration, membership changes, initial sync and forced reconfiguration
 //   overlay/         the writes that clients see before their commit, and rollbacks
-//   writes/          the primary's locks, proposals, barriers and write concerns
+//   writes/          the primary's locks, proposals, barriers, write concerns and majority commit point
 #ifndef SHARDLET_REPL_REPL_INTERNAL_H
 #define SHARDLET_REPL_REPL_INTERNAL_H
 
@@ -29,6 +29,7 @@ enum {
   SNAPSHOT_TIMEOUT_MS = 2000, // the message only starts a copy (initial_sync.h), so it may come often
   MAX_INFLIGHT = 256,
   MAX_JOBS = 24,
+  POINT_SAMPLES = 1024,
 };
 
 struct transport;
@@ -108,6 +109,30 @@ struct repl_members {
   bool adding;           // a fiber is contacting the members that must be added
   int64_t add_at;        // loop_now_ms() before which they are not contacted again
   uint64_t told_absent;  // config_index for which the server log has named the unreachable members
+};
+
+// The configured delays (members/delay.h).
+struct repl_delay {
+  int64_t seconds;        // this member's secondaryDelaySecs
+  bool has_voter;         // the configuration has a delayed voter
+  bool has_stored_config; // the data is known to contain a configuration
+  uint64_t scanned;       // the entries up to this index have been searched for configurations
+};
+
+struct point_sample { // the loop time at which an entry was applied
+  uint64_t index;
+  int64_t ms;
+};
+
+// The majority commit point of a primary (writes/majority_point.h).
+struct repl_point {
+  struct optime at;
+  int64_t wall_ms;
+  struct optime released; // readers may see the entries up to here, because the log would not keep them much longer
+  uint64_t announced;     // the applied index at the last announcement of the commit index
+  bool has_warned;        // the server log has reported that the current lag has outlasted the history
+  size_t n_samples;
+  struct point_sample samples[POINT_SAMPLES]; // of some of the entries that wait for the point, oldest first
 };
 
 // Forced reconfiguration after the loss of a majority (force_reconfig.c, removal.c).
@@ -203,6 +228,8 @@ struct repl {
   struct repl_role role;
   struct repl_election election;
   struct repl_members members;
+  struct repl_delay delay;
+  struct repl_point point;
   struct repl_forced forced;
   struct repl_retention retention;
   struct repl_pause pause;

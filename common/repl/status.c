@@ -6,12 +6,14 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/delayed_voters.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
+#include "common/repl/writes/majority_point.h"
 
 enum { LEAST_HEALTHY_MS = 2000, STATE_ARBITER = 7 };
 
@@ -54,7 +56,7 @@ enum host_list { HOSTS, PASSIVES, ARBITERS, UNLISTED };
 
 static enum host_list list_of(const struct config_member *m) {
   if (m->arbiter) return ARBITERS; // even if it is hidden, because routers must know of it for w: "majority"
-  if (m->hidden) return UNLISTED;
+  if (m->hidden || m->delay_s) return UNLISTED;
   return m->priority > 0 ? HOSTS : PASSIVES;
 }
 
@@ -88,6 +90,7 @@ static void append_own_traits(const struct repl *r, bson_t *reply) {
     if (strcmp(m.host, r->self) != 0) continue;
     if (m.priority == 0) BSON_APPEND_BOOL(reply, m.arbiter ? "arbiterOnly" : "passive", true);
     if (m.hidden) BSON_APPEND_BOOL(reply, "hidden", true);
+    if (m.delay_s) BSON_APPEND_INT32(reply, "secondaryDelaySecs", (int32_t)m.delay_s);
     if (r->role.state == MEMBER_SECONDARY && is_vote_pending(r, &m)) BSON_APPEND_BOOL(reply, "votePending", true);
     iter_doc(&doc, &walk.it);
     if (doc_doc(&doc, "tags", &tags) && !bson_empty(&tags)) BSON_APPEND_DOCUMENT(reply, "tags", &tags);
@@ -114,8 +117,9 @@ static void append_last_write(const struct repl *r, bson_t *reply) {
   BSON_APPEND_DOCUMENT_BEGIN(reply, "lastWrite", &sub);
   append_optime(&sub, "opTime", &r->apply.last);
   BSON_APPEND_DATE_TIME(&sub, "lastWriteDate", r->apply.last_wall_ms);
-  append_optime(&sub, "majorityOpTime", &r->apply.last); // what is applied is committed by a majority
-  BSON_APPEND_DATE_TIME(&sub, "majorityWriteDate", r->apply.last_wall_ms);
+  struct optime point = majority_point(r);
+  append_optime(&sub, "majorityOpTime", &point);
+  BSON_APPEND_DATE_TIME(&sub, "majorityWriteDate", majority_point_wall_ms(r));
   bson_append_document_end(reply, &sub);
 }
 
@@ -132,6 +136,7 @@ void repl_hello(const struct repl *r, bson_t *reply) {
   append_hosts(r, "hosts", HOSTS, reply);
   append_hosts(r, "passives", PASSIVES, reply);
   if (r->members.has_arbiter) append_arbiters(r, reply);
+  if (r->delay.has_voter) BSON_APPEND_BOOL(reply, DELAYED_VOTER_FIELD, true);
   BSON_APPEND_UTF8(reply, "setName", r->set_name);
   BSON_APPEND_INT32(reply, "setVersion", (int32_t)doc_i64(r->config, "version", 1));
   BSON_APPEND_BOOL(reply, "isWritablePrimary", primary);
@@ -153,9 +158,10 @@ void repl_hello(const struct repl *r, bson_t *reply) {
 static void append_optimes(const struct repl *r, bson_t *reply) {
   bson_t sub;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "optimes", &sub);
-  append_optime(&sub, "lastCommittedOpTime", &r->apply.last);
-  BSON_APPEND_DATE_TIME(&sub, "lastCommittedWallTime", r->apply.last_wall_ms);
-  append_optime(&sub, "readConcernMajorityOpTime", &r->apply.last);
+  struct optime point = majority_point(r), readable = {.ts = majority_read_time(r), .term = point.term};
+  append_optime(&sub, "lastCommittedOpTime", &point);
+  BSON_APPEND_DATE_TIME(&sub, "lastCommittedWallTime", majority_point_wall_ms(r));
+  append_optime(&sub, "readConcernMajorityOpTime", &readable);
   append_optime(&sub, "appliedOpTime", &r->apply.last);
   append_optime(&sub, "durableOpTime", &r->apply.last);
   append_optime(&sub, "writtenOpTime", &r->apply.last);
@@ -285,6 +291,7 @@ static void append_members(const struct repl *r, bson_t *reply) {
     else
       append_other(r, id_of(r, m.host), m.host, &doc);
     if (is_vote_pending(r, &m)) BSON_APPEND_BOOL(&doc, "votePending", true);
+    if (m.delay_s) BSON_APPEND_INT64(&doc, "secondaryDelaySecs", m.delay_s);
     BSON_APPEND_INT32(&doc, "configVersion", (int32_t)doc_i64(r->config, "version", 1));
     BSON_APPEND_INT32(&doc, "configTerm", (int32_t)doc_i64(r->config, "term", 1));
     if (self) {
@@ -335,6 +342,7 @@ void repl_status(const struct repl *r, bson_t *reply) {
   BSON_APPEND_INT32(reply, "votingMembersCount", votes.voters);
   BSON_APPEND_INT32(reply, "writableVotingMembersCount", votes.writable);
   append_optimes(r, reply);
+  majority_point_append_status(r, reply);
   doc_append_ts(reply, "lastStableRecoveryTimestamp", r->apply.last.ts);
   if (r->role.state == MEMBER_PRIMARY) append_won_election(r, reply);
   initial_sync_status(r, reply);

@@ -76,6 +76,7 @@ struct collection_core { // one collection as it is now
   uint8_t uuid[16];
   uint32_t number;  // in this process; none is used again
   uint64_t adopted; // the time at which a range arrived last
+  uint64_t floor;   // see view_raise_floor()
   struct departures departures;
   uint64_t created;           // the time of its creation; 0 = before this process began
   uint64_t redefined;         // the time of view_note_definition(); 0 = none

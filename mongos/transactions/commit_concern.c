@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/remote/realistic.h"
+#include "common/net/remote/delayed_voters.h"
 #include "common/net/remote/replica_set_status.h"
 #include "mongos/rw_defaults.h"
 
@@ -33,7 +33,7 @@ static bool commit_satisfies(struct request *r, const bson_t *concern) {
   bson_iter_t w;
   if (!doc_get(concern, "w", &w)) return true;
   if (iter_is_number(&w)) return iter_i64(&w) <= 1;
-  return strcmp(doc_str(concern, "w", ""), "majority") == 0 && !realistic_failures && !may_have_arbiter(r);
+  return strcmp(doc_str(concern, "w", ""), "majority") == 0 && !majority_may_trail() && !may_have_arbiter(r);
 }
 
 // Returns a writeConcernError for a failed wait. It never has the shard's error code, because that code could make a

@@ -16,6 +16,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
+#include "common/net/remote/delayed_voters.h"
 #include "common/service/requests/concern_error.h"
 #include "mongos/tools/chaos/chaos.h"
 #include "mongos/routing/forward.h"
@@ -29,6 +30,7 @@ enum {
   DELIVERY_TIMEOUT_MS =
       30000, // the longest time for which a client waits until all participants have received its commit
   DELIVERY_PAUSE_MS = 50,
+  FIND_WRITERS_MS = 2000,
 };
 
 static bool run_abort(struct request *r, bson_t *reply, struct error *err) {
@@ -206,6 +208,35 @@ static bool query_all_shards(struct request *r, struct error *err) {
                    r->transaction->number);
 }
 
+static void query_other_shard(struct operation *op, size_t i, void *ctx) {
+  const struct outcome_search *search = ctx;
+  if (!strcmp(search->shards[i].name, search->r->transaction->participants[0].shard)) {
+    search->errors[i + 1].code = ERR_NoSuchTransaction; // it is a participant already
+    return;
+  }
+  int64_t deadline_ms = op->deadline_ms;
+  op_deadline_in(op, FIND_WRITERS_MS, op->deadline_code ? op->deadline_code : ERR_ExceededTimeLimit);
+  query_shard(op, i + 1, ctx);
+  op->deadline_ms = deadline_ms;
+}
+
+// Adds the shards that have written besides the one in the recoveryToken, because the write concern concerns them too. A
+// shard that does not reply is omitted. It may be unrelated, and a new primary would show the commit in any case.
+static void find_other_writers(struct request *r) {
+  struct outcome_search search = {.r = r};
+  struct shard_type *shards;
+  struct error ignored;
+  size_t n;
+  if (!majority_may_trail() || !doc_has(r->body, "recoveryToken") ||
+      !shard_registry_all(r->op, router_of(r)->shards, false, &shards, &n, &ignored) || n < 2)
+    return;
+  search.shards = shards;
+  search.errors = arena_zalloc(r->op->arena, (n + 1) * sizeof *search.errors);
+  op_parallel(r->op, n, query_other_shard, &search);
+  for (size_t i = 0; i < n; i++)
+    if (search.errors[i + 1].code == 0) transaction_add_recovered_writer(r->transaction, shards[i].name);
+}
+
 // Finds the outcome of a transaction that this router has not run. Succeeds if the transaction has committed.
 static bool recover_outcome(struct request *r, struct error *err) {
   bson_t token;
@@ -246,6 +277,7 @@ static bool commit_or_recover(struct request *r, bson_t *reply, struct error *er
   if (known ? transaction_commit(r, reply, err) : recover_outcome(r, err)) {
     struct error ignored; // the transaction is committed, whether or not its delivery can be confirmed
     if (!known) (void)await_delivery(r, deliver_recovered, arena_bson(r->op->arena), &ignored);
+    if (!known) find_other_writers(r);
     if (!known) commit_await_concern(r, reply);
     t->event_time = operation_event_time(r->op);
     transaction_set_state(router_of(r), t, TRANSACTION_COMMITTED, NULL);

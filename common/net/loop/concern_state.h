@@ -12,8 +12,9 @@
 
 struct concern_state {
   int64_t limit_ms; // the longest wait for a majority; 0 = unlimited
-  // The operation runs a client's command. The flag is maintained only if there is a limit or realisticFailures is set.
+  // The operation runs a client's command. The flag is maintained only if there is a limit or a majority write can wait.
   bool for_client;
+  bool for_application; // works like for_client on a router, but is always maintained
   bool reads_for_write; // the operation runs a pipeline that writes to its own source
   bool times_itself;    // the current wait observes the limit, so the operation need not be killed
   bool outlives_client; // a disconnect does not kill the operation (common/net/server/disconnects.h)

@@ -13,6 +13,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/delayed_voters.h"
 #include "common/net/remote/isolation.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
@@ -262,6 +263,7 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
     m->last_write_ms = iter_i64(&it);
   bson_destroy(m->tags);
   m->tags = doc_doc(hello, "tags", &tags) ? bson_copy(&tags) : NULL;
+  if (doc_has(hello, DELAYED_VOTER_FIELD)) delayed_voter_seen = true;
   enum member_kind before = m->kind;
   member_check_cluster(m, hello);
   if (!set_name || strcmp(set_name, s->name) != 0 || m->match == CLUSTER_FOREIGN) {

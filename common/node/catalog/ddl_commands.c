@@ -22,6 +22,7 @@
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
 #include "common/repl/writes/limited.h"
+#include "common/repl/writes/majority_point.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/successor.h"
 
@@ -34,7 +35,8 @@ static bool begin_single_change(struct ddl *d, struct request *r, const char *ns
 
 // Returns true if a command that has changed nothing waits for the earlier writes, as it does in MongoDB.
 static bool awaits_earlier_writes(struct request *r) {
-  return realistic_failures && !r->transaction && operation_concern(r->op)->for_client;
+  return (realistic_failures || majority_point_is_on(request_node(r)->repl)) && !r->transaction &&
+         operation_concern(r->op)->for_client;
 }
 
 // Waits for the write concern of the change at `index`, which is 0 if the command has changed nothing.

@@ -11,6 +11,7 @@
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
+#include "common/node/transactions/moved_documents.h"
 #include "common/query/buckets.h"
 #include "common/repl/writes/operations.h"
 #include "common/service/requests/bucket_insert.h"
@@ -84,6 +85,7 @@ static enum outcome insert_one(struct batch *b, size_t i, size_t total, struct i
 static bool insert_all(struct batch *b, struct documents *docs, int32_t *n, struct error *err) {
   bson_t *answer = arena_bson(b->op->arena), doc, recorded;
   bool arrives = b->transaction && b->r->has_shard_version && doc_doc(b->r->body, "recordedAs", &recorded);
+  if (arrives) moved_documents_note(b->r->transaction, b->ns);
   if (arrives)
     bson_concat(answer, &recorded);
   else

@@ -18,6 +18,7 @@
 #include "common/node/plans/query.h"
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/node/transactions/creations.h"
+#include "common/node/transactions/moved_documents.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/node/transactions/transaction.h"
 #include "common/repl/overlay/overlay.h"
@@ -238,6 +239,7 @@ void batch_moved(struct batch *b, const bson_t *doc, const bson_t *answer) {
   // The reply of findAndModify is its answer. A second copy of a large document would not fit into the message.
   if (!doc_has(answer, "lastErrorObject")) BSON_APPEND_DOCUMENT(moved, "answer", answer);
   b->moved = moved;
+  moved_documents_note(b->r->transaction, b->ns);
 }
 
 // If the collection has left this shard since the version check, the router must retry instead of reporting a mismatch.

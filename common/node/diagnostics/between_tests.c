@@ -7,6 +7,7 @@
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
+#include "common/repl/members/delay.h"
 #include "common/tools/control/health.h"
 #include "common/service/faults/write_stall.h"
 #include "common/workload/statements.h"
@@ -14,6 +15,7 @@
 
 struct reset {
   struct dispatcher *dispatcher;
+  bool has_delay; // the deletions then wait only for their commit, because the majority may be delayed for hours
   const char *db;
   struct array_reader remaining; // the collections of `db`
   int64_t collections, deleted;
@@ -33,6 +35,7 @@ static bool empty_next_collection(struct operation *op, void *ctx, bool *more, s
   const char *name = doc_str(&entry, "name", "");
   if (!strcmp(doc_str(&entry, "type", ""), "view") || !strncmp(name, "system.", strlen("system."))) return true;
   BCON_APPEND(body, "delete", BCON_UTF8(name), "deletes", "[", "{", "q", "{", "}", "limit", BCON_INT32(0), "}", "]");
+  if (x->has_delay) append_majority(body);
   if (!dispatch_local(x->dispatcher, op, x->db, body, reply, err)) return false;
   x->collections++;
   x->deleted += doc_i64(reply, "n", 0);
@@ -53,7 +56,8 @@ static bool empty_database(struct operation *op, struct reset *x, struct error *
 }
 
 static bool reset_run(struct request *r, bson_t *reply, struct error *err) {
-  struct reset x = {.dispatcher = request_node(r)->dispatcher};
+  struct reset x = {.dispatcher = request_node(r)->dispatcher,
+                    .has_delay = delay_is_configured(repl_config(request_node(r)->repl))};
   bson_t *body = arena_bson(r->op->arena), *listed = arena_bson(r->op->arena), entry;
   BCON_APPEND(body, "listDatabases", BCON_INT32(1), "nameOnly", BCON_BOOL(true));
   if (!node_check_unsharded(r, err) || !server_end_survivors(r->op, request_node(r)->server, err) ||

@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/node/catalog/expected_uuid.h"
+#include "common/node/committed_read.h"
 #include "common/node/transactions/catalog_conflicts.h"
 #include "common/service/aggregation/spill_files.h"
 #include "common/node/crud/local_database.h"
@@ -27,7 +28,7 @@ static bool choose(struct operation *op, struct executor *e, struct error *err) 
 static bool enter(struct request *r, struct arena *a, struct reading *x, struct error *err) {
   bool has_view = r->transaction || r->read_level == LEVEL_SNAPSHOT;
   if (!has_view && !prepared_await(r->op, x->node, x->ns, &x->query, prepared_horizon_of_read(r), err)) return false;
-  if (!node_enter(r, a, x->ns, false, &x->access, err)) return false;
+  if (!committed_read_await(r, x->ns, err) || !node_enter(r, a, x->ns, false, &x->access, err)) return false;
   return !has_view || prepared_await(r->op, x->node, x->ns, &x->query, prepared_horizon_of_view(x->access->view), err);
 }
 

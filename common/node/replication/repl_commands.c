@@ -86,6 +86,7 @@ static bool reconfig_run(struct request *r, bson_t *reply, struct error *err) {
       !repl_reconfig(r->op, n->repl, config, force, err))
     return false;
   provisional_end();
+  node_topology_check(n); // The routers must learn of a delayed voter before the client's next write.
   return true;
 }
 

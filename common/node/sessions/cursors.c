@@ -14,6 +14,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/remote/cursor_owner.h"
 #include "common/repl/overlay/overlay.h"
+#include "common/repl/writes/majority_point.h"
 #include "common/service/cursors/cursor_id.h"
 #include "common/service/cursors/cursor_memory.h"
 #include "common/service/requests/known_fields.h"
@@ -199,6 +200,14 @@ static bool is_list(const struct request *r, const struct cursor *c) {
   return !strncmp(r->name, "list", strlen("list")) || (!r->coll && !c->tailable);
 }
 
+// Keeps the operationTime of a cursor at the majority commit point from exceeding that point (committed_read.h).
+static void note_operation_time(struct request *r, const struct cursor *c) {
+  const struct repl *repl = request_node(r)->repl;
+  bool is_stream = c->tells != NULL;
+  if ((c->read_time || is_stream) && majority_point_is_on(repl))
+    r->operation_time = BSON_MAX(c->read_time, majority_read_time(repl));
+}
+
 bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool single, bson_t *reply,
                   struct error *err) {
   struct buf batch __attribute__((cleanup(buf_cleanup))) = {0};
@@ -206,6 +215,8 @@ bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool 
   bool more;
   bool whole = single || is_list(r, c); // the reader of a single batch cannot fetch the rest
   if (!fill_batch(r->op, c, batch_size, whole, &batch, &more, err)) return failed_during(err, c->work);
+  c->read_time = r->operation_time;
+  note_operation_time(r, c);
   return end_batch(r, c, "firstBatch", &batch, (more || c->tailable) && !single, reply, err);
 }
 
@@ -309,12 +320,14 @@ static bool await_batch(struct request *r, struct cursor *c, int64_t batch_size,
   int64_t until_ms = cursor_awaits_until(r);
   size_t empty = batch->len;
   for (;;) {
-    uint64_t seen = repl_last_applied(repl).index;
+    uint64_t seen = repl_last_applied(repl).index, readable = majority_read_time(repl);
     if (!fill_batch(r->op, c, batch_size, false, batch, more, err)) return false;
     *more = *more || c->tailable;
     if (!c->awaits || !c->tailable || batch->len > empty || (c->tells && c->tells(c->ctx))) return true;
     if (c->save) c->save(c->ctx);
     r->waited = true;
+    // The majority commit point may have advanced while the batch was filled.
+    if (majority_read_time(repl) > readable && loop_now_ms(r->op->loop) < until_ms) continue;
     if (!repl_await_news(r->op, repl, seen, until_ms, err)) return !err->code;
   }
 }
@@ -358,6 +371,7 @@ bool cursor_get_more(struct request *r, bson_t *reply, struct error *err) {
     if (c->tells) (void)stream_label_error(err, r->op->arena); // only a change stream has this hook
     return failed_during(err, "Executor error during getMore");
   }
+  note_operation_time(r, c);
   return end_batch(r, c, "nextBatch", &batch, more && !c->killed, reply, err);
 }
 

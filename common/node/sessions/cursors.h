@@ -34,6 +34,7 @@ struct cursor {
   uint8_t lsid[16];
   int64_t txn_number;       // of the transaction that it belongs to, and ends with; -1 = none
   uint64_t at_cluster_time; // of a snapshot outside of transactions; 0 = none
+  uint64_t read_time;       // of its view if it reads at the majority commit point; otherwise 0
   bool no_timeout, killed;
   bool sees_pending; // these two are from the concern_state of the commands that have read the cursor
   uint64_t pending_term;

@@ -12,6 +12,7 @@
 #include "common/node/streams/log_events.h"
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/prepared_set.h"
+#include "common/repl/writes/majority_point.h"
 
 struct late_commit {
   struct late_commit *next, *prev;
@@ -99,10 +100,11 @@ bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t fr
                        struct error *err) {
   struct optime applied = repl_last_applied(l->node->repl);
   uint64_t end;
-  *settled = applied.ts;
+  *settled = majority_read_time(l->node->repl);
+  if (majority_point_needs_announcement(l->node->repl)) majority_point_announce(l->node->repl);
   *more = false;
   if (!l->spec->shard || !store_collection(l->node->store, PREPARED_NS)) return true; // none was ever prepared here
-  *settled = decided_up_to(l, applied.ts);
+  *settled = decided_up_to(l, *settled);
   if (l->next < from) l->next = from;
   if (from >= l->window_end) {
     if (!look_up_to(op, l, l->next + (uint64_t)tunables.stream_window_entries, err)) return false;

@@ -7,6 +7,7 @@
 #include "common/node/local.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
+#include "common/node/transactions/moved_documents.h"
 #include "common/node/transactions/prepared_parts.h"
 #include "common/repl/writes/redirects.h"
 
@@ -93,6 +94,7 @@ bool transaction_commit_prepared(struct request *r, struct transaction *t, uint6
   INVARIANT(t->state == TRANSACTION_PREPARED);
   if (!delete_prepare_record(r->op, t, t->write, err)) return false;
   transaction_add_commit_record(t, time);
+  moved_documents_reveal(t, time);
   write_at(t->write, time, t->prepared_at);
   return transaction_propose(r, t, index, err);
 }
@@ -138,6 +140,7 @@ bool transaction_decide(struct request *r, struct transaction *t, const char *ns
     return false;
   }
   transaction_add_commit_record(t, time);
+  moved_documents_reveal(t, time);
   write_at(t->write, time, 0);
   bool ok = transaction_propose(r, t, &index, err);
   *unknown = !ok && index;

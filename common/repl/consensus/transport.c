@@ -18,9 +18,11 @@
 #include "common/net/remote/stream_reply.h"
 #include "common/repl/consensus/log_format.h"
 #include "common/repl/members/addresses.h"
+#include "common/repl/members/delay.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/send_window.h"
+#include "common/repl/writes/majority_point.h"
 
 enum {
   MAX_PEERS = 64,
@@ -209,6 +211,8 @@ static void on_open(void *ctx) {
   p->reads_flags = format != 0;
   p->answers_roll_calls = doc_bool(stream_reply(p->out), ANSWERS_ROLL_CALLS_FIELD, false);
   p->ignores_starts = !doc_bool(stream_reply(p->out), READS_STARTS_FIELD, false);
+  if (!doc_bool(stream_reply(p->out), SUPPORTS_DELAY_FIELD, false) && delay_is_configured(p->t->r->config))
+    log_warn("REPL", "A member runs an earlier release that ignores secondaryDelaySecs; upgrade it", "host:s", p->host);
   if (format) set_format(p, format);
   need_format(p);
 }
@@ -482,6 +486,7 @@ void transport_keep(struct transport *t, const struct members *m) {
 static bool take_report(struct peer *p, const uint8_t *data, size_t len) {
   if (!report_decode(data, len, &p->report)) return false;
   p->reported = true;
+  majority_point_advance(p->t->r);
   if (p->report.pong && p->pinged_us) p->round_trip_ms = (clock_mono_us() - p->pinged_us) / 1000;
   if (p->report.ping && !p->t->r->apply.mid_entry && !p->t->r->shutdown.stopping) tell_one(p, true);
   event_signal(&p->t->r->progressed);

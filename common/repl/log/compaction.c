@@ -173,6 +173,7 @@ static void pacing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep_periodic(op, CHECK_MS, NULL)) {
     uint64_t since = raft_log_bytes_after(r->log, consensus_last_snapshot(r->consensus)->index);
+    since -= BSON_MIN(since, raft_log_bytes_after(r->log, r->apply.index)); // a snapshot cannot cover unapplied entries
     since += store_patched_bytes(r->store) / PATCH_FACTOR;
     if (since <= r->retention.log_bytes || r->apply.replay_target) continue;
     if (since > BULK_FACTOR * r->retention.log_bytes || store_why_wait(r->store, WORK_SNAPSHOT, 0) == WAIT_NONE)

@@ -9,6 +9,7 @@
 
 #include "common/bson/doc.h"
 #include "common/repl/members/addresses.h"
+#include "common/repl/members/delay.h"
 #include "common/repl/members/standalone.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write.h"
@@ -31,12 +32,14 @@ const bson_t *config_load(struct repl *r, struct arena *a) {
 }
 
 static void take_over(struct repl *r, const bson_t *config, bool unwritten) {
+  delay_prepare_directory(r, config);
   r->members.unwritten = unwritten;
   bson_destroy(r->config);
   r->config = bson_copy(config);
   r->election.timeout_ms = (uint64_t)config_election_timeout(config);
   if (!r->consensus) return;
   addresses_follow(r);
+  delay_follow_config(r);
   consensus_set_election_timeout(r->consensus, (uint32_t)r->election.timeout_ms / 2);
   standing_update(r);
 }
@@ -51,15 +54,20 @@ bool config_is_unwritten(const struct repl *r, const bson_t *applied) {
 }
 
 void config_replace(struct repl *r, const bson_t *config) {
+  delay_prepare_directory(r, config);
   raft_log_note(r->log, CONFIG_NOTE, config, NULL, NULL);
   take_over(r, config, true);
+}
+
+static bool puts_own_config(const struct repl *r, const struct change *c) {
+  if (memcmp(c->uuid, config_uuid, sizeof config_uuid) != 0 || c->kind != CHANGE_PUT) return false;
+  return !strcmp(doc_str(&c->doc, "_id", ""), r->set_name); // a former standalone server has had another one
 }
 
 // One that was added knows the configuration that did it, and then applies the log, where earlier ones are without it.
 static bool look_at_change(void *ctx, const struct change *c) {
   struct repl *r = ctx;
-  if (memcmp(c->uuid, config_uuid, sizeof config_uuid) != 0 || c->kind != CHANGE_PUT) return true;
-  if (strcmp(doc_str(&c->doc, "_id", ""), r->set_name) != 0) return true; // of the former standalone server
+  if (!puts_own_config(r, c)) return true;
   r->members.config_index = r->apply.index + 1;
   r->members.config_ms = loop_now_ms(r->loop);
   if (!r->config || !config_is_newer(r->config, &c->doc)) take_over(r, &c->doc, false);
@@ -80,6 +88,17 @@ void config_applied(struct repl *r, const bson_t *entry) {
   // After a crash, a member replays its log only when the set has a primary. It must know this configuration before
   // that, because the election and any forced reconfiguration depend on it.
   store_commit_internal(r->store);
+}
+
+// The configuration is the first change of its entry.
+static bool adopt_first_change(void *ctx, const struct change *c) {
+  struct repl *r = ctx;
+  if (puts_own_config(r, c) && config_is_newer(&c->doc, r->config)) config_replace(r, &c->doc);
+  return false;
+}
+
+void config_adopt_early(struct repl *r, const bson_t *entry) {
+  changes_each(entry, adopt_first_change, r);
 }
 
 void config_reload(struct repl *r, struct arena *a) {

@@ -16,6 +16,8 @@ enum {
 
 const bson_t *config_load(struct repl *r, struct arena *a); // as applied; NULL = none
 void config_applied(struct repl *r, const bson_t *entry);   // takes a new one over, if the entry has one
+// Takes over a newer configuration from a committed entry that is not applied yet (delay.h).
+void config_adopt_early(struct repl *r, const bson_t *entry);
 // A configuration as another member has applied it. Taken over, until the process ends, if it is newer than this one's
 // and does not name this member. Returns whether.
 bool config_learn_removal(struct repl *r, const bson_t *told);
@@ -36,6 +38,7 @@ struct config_member {
   const char *host;
   double priority;
   int64_t votes;
+  int64_t delay_s; // secondaryDelaySecs; 0 for an arbiter
   bool hidden, arbiter;
 };
 struct config_walk { // zeroed at first

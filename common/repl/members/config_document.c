@@ -27,6 +27,7 @@ bool config_next_member(const bson_t *config, struct config_walk *walk, struct c
                                 .votes = doc_i64(&doc, "votes", 1),
                                 .hidden = doc_bool(&doc, "hidden", false),
                                 .arbiter = doc_bool(&doc, "arbiterOnly", false)};
+  if (!out->arbiter) out->delay_s = doc_i64(&doc, "secondaryDelaySecs", 0);
   return true;
 }
 

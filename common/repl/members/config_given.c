@@ -6,9 +6,10 @@
 #include "common/bson/doc.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/config.h"
+#include "common/repl/members/delay.h"
 #include "common/repl/repl_internal.h"
 
-enum { MAX_MEMBERS = 50, MAX_VOTERS = 7, DEFAULT_PORT = 27017 };
+enum { MAX_MEMBERS = 50, MAX_VOTERS = 7, DEFAULT_PORT = 27017, MAX_DELAY_S = 366 * 24 * 3600 };
 
 static bool invalid(struct error *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
@@ -50,7 +51,8 @@ static bool check_number(const bson_t *doc, const char *name, double least, doub
   if (!value_is_number(&v)) return error_set(err, ERR_TypeMismatch, "%s of %s has to be a number", name, host);
   double n = value_double(&v);
   if (n >= least && n <= most) return true;
-  return invalid(err, "%s field value of %s is out of range: it has to be between %g and %g", name, host, least, most);
+  return invalid(err, "%s field value of %s is out of range: it has to be between %.10g and %.10g", name, host, least,
+                 most);
 }
 
 static bool check_bool(const bson_t *doc, const char *name, const char *where, struct error *err) {
@@ -89,12 +91,11 @@ static bool check_member(const bson_t *m, const char *host, struct error *err) {
       !check_tags(m, host, err))
     return false;
   if (!doc_bool(m, "buildIndexes", true)) return invalid(err, "%s: buildIndexes false is not supported", host);
-  if (doc_i64(m, "secondaryDelaySecs", 0) || doc_i64(m, "slaveDelay", 0))
-    return invalid(err,
-                   "%s: delayed members are not supported. Remove secondaryDelaySecs. To test with a lagging "
-                   "secondary, use 'shardlet lag', and to keep old data, make a backup",
-                   host);
+  if (doc_i64(m, "slaveDelay", 0)) return invalid(err, "%s: slaveDelay has been renamed to secondaryDelaySecs", host);
+  if (!check_number(m, "secondaryDelaySecs", 0, MAX_DELAY_S, host, err)) return false;
   double priority = priority_of(m);
+  if (priority > 0 && doc_i64(m, "secondaryDelaySecs", 0))
+    return invalid(err, "priority must be 0 when secondaryDelaySecs is used");
   if (priority > 0 && doc_bool(m, "hidden", false)) return invalid(err, "priority must be 0 when hidden=true");
   if (priority > 0 && doc_i64(m, "votes", 1) == 0) return invalid(err, "priority must be 0 when non-voting (votes:0)");
   return true;
@@ -115,7 +116,7 @@ static void append_member(bson_t *out, const char *key, const bson_t *m, int64_t
     BSON_APPEND_DOCUMENT_BEGIN(&doc, "tags", &tags);
     bson_append_document_end(&doc, &tags);
   }
-  BSON_APPEND_INT64(&doc, "secondaryDelaySecs", 0);
+  BSON_APPEND_INT64(&doc, "secondaryDelaySecs", doc_i64(m, "secondaryDelaySecs", 0));
   BSON_APPEND_INT32(&doc, "votes", (int32_t)doc_i64(m, "votes", 1));
   bson_append_document_end(out, &doc);
 }
@@ -355,6 +356,9 @@ bool config_normalize(const struct repl *r, struct arena *a, const bson_t *given
   BSON_APPEND_INT32(out, "term", (int32_t)term);
   if (!strcmp(r->program, "configsvr")) BSON_APPEND_BOOL(out, "configsvr", true);
   if (!append_members(r, a, given, out, err) || !check_arbiters(r, given, err)) return false;
+  if (!strcmp(r->program, "configsvr") && delay_is_configured(out))
+    return invalid(err, "Members in replica set configurations being used for config servers cannot have a non-zero "
+                        "secondaryDelaySecs");
   BSON_APPEND_INT64(out, "protocolVersion", 1);
   BSON_APPEND_BOOL(out, "writeConcernMajorityJournalDefault", true);
   return append_settings(r, given, out, err);

@@ -13,6 +13,7 @@
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/repl/members/addresses.h"
+#include "common/repl/members/delay.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/members/script_data.h"
 #include "common/repl/repl_internal.h"
@@ -73,6 +74,7 @@ static bool begin_set(struct operation *op, struct repl *r, const char *self, co
   r->id = raft_digest(self, r->instance);
   bson_destroy(r->config);
   r->config = bson_copy(config);
+  delay_prepare_directory(r, config);
   raft_log_cork(r->log, true);
   if (!first) initial_sync_join(r);
   identity_note(r, initial_sync_joining(r));
@@ -153,7 +155,8 @@ bool repl_initiate(struct operation *op, struct repl *r, const bson_t *given, st
                      "Configuration used to initiate a replica set must  have version 1, but found %lld",
                      (long long)doc_i64(config, "version", 1));
   r->members.initiating = true; // asking others yields
-  ok = r->consensus || r->script_data ? convert_standalone(op, r, config, err) : found_set(op, r, config, err);
+  ok = delay_check_members(op, r, config, err) &&
+       (r->consensus || r->script_data ? convert_standalone(op, r, config, err) : found_set(op, r, config, err));
   r->members.initiating = false;
   if (ok) log_info("REPL", "New replica set initiated", "config:b", config);
   return ok;

@@ -147,7 +147,8 @@ static bool time_not_reached(struct operation *op, uint64_t ts, struct error *er
 
 static bool can_catch_up(const struct repl *r) {
   int64_t since = r->role.led_ms > r->started_ms ? r->role.led_ms : r->started_ms;
-  return !repl_in_office(r) && loop_now_ms(r->loop) - since < CATCH_UP_TIMEOUTS * (int64_t)r->election.timeout_ms;
+  return !repl_in_office(r) && !r->delay.seconds &&
+         loop_now_ms(r->loop) - since < CATCH_UP_TIMEOUTS * (int64_t)r->election.timeout_ms;
 }
 
 // Returns true if this member can apply nothing more until the primary sends a later commit index.

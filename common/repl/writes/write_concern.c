@@ -4,8 +4,8 @@
 // members report after applying. A named mode (settings.getLastErrorModes of the configuration) is a document {tag: n}:
 // the members that have the write must have at least n different values of that tag.
 //
-// An arbiter counts for a commit but not for a write concern, so a client's "majority" also waits if the set has one. With
-// realisticFailures, it waits in every set. The commit quorum of an index build is a wait of the same kind.
+// An arbiter counts for a commit but not for a write concern, so a client's "majority" also waits if the set has one. It
+// also waits while the majority commit point is on (majority_point.h). The commit quorum of an index build is a wait of the same kind.
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -17,6 +17,7 @@
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/repl/writes/limited.h"
+#include "common/repl/writes/majority_point.h"
 
 struct wanted {
   bool majority;      // of the voters that are not arbiters
@@ -81,6 +82,7 @@ static bool voters_have(const struct repl *r, uint64_t index, bool all) {
 }
 
 static bool reached(const struct repl *r, const struct wanted *w, uint64_t index) {
+  if (w->majority && index != IF_HEALTHY && majority_point(r).index < index) return false;
   if (w->majority || w->all_voters) return !index || voters_have(r, index, w->all_voters);
   if (w->members) return (int64_t)count_members(r, index) >= w->members;
   bson_iter_t it;
@@ -116,7 +118,8 @@ static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, 
   if (*done) return true;
   if (BSON_ITER_HOLDS_UTF8(&w)) {
     out->majority = !strcmp(bson_iter_utf8(&w, NULL), "majority");
-    *done = out->majority && (!(r->members.has_arbiter || realistic_failures) || is_internal(concern));
+    *done = out->majority &&
+            (!(r->members.has_arbiter || realistic_failures || r->delay.has_voter) || is_internal(concern));
     return out->majority || (out->tags = find_mode(a, r, bson_iter_utf8(&w, NULL), err)) != NULL;
   }
   if (BSON_ITER_HOLDS_DOCUMENT(&w)) {
@@ -138,7 +141,7 @@ static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const
       // If the healthy members cannot satisfy the write concern, the entries stay at risk, as they do in MongoDB.
       if (reached(r, w, IF_HEALTHY)) overlay_release(r);
     } else if (!announced) { // The secondaries would otherwise apply the entry only after the next heartbeat.
-      consensus_announce_commit(r->consensus, drive_now());
+      majority_point_announce(r);
       announced = true;
     }
     bool timed_out = false;

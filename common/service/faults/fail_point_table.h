@@ -91,7 +91,7 @@
     "Pauses `movePrimary` before the commit on the config servers.") \
   X(hangBeforeChangeOfDefinition, NULL, ON_SHARD, "DDL", \
     "Pauses `createIndexes`, `dropIndexes` and `collMod` before this shard applies them.") \
-  X(stopReplProducer, NULL, ON_SHARD | ON_CONFIG, "Replication", \
+  X(stopReplProducer, "rsSyncApplyStop", ON_SHARD | ON_CONFIG, "Replication", \
     "Stops a secondary from applying its log. It still stores new entries and counts towards the majority.")
 // clang-format on
 

@@ -8,6 +8,7 @@
 #include "common/bson/path.h"
 #include "common/query/index/index_form.h"
 #include "common/store/internal.h"
+#include "common/store/mvcc/floor.h"
 
 struct collection_core *core_of(const struct collection *c) {
   return ((const struct generation *)(const void *)c)->core;
@@ -19,8 +20,12 @@ bool ns_is_internal(const char *ns) {
          (n == 5 && (memcmp(ns, "admin", 5) == 0 || memcmp(ns, "local", 5) == 0));
 }
 
+bool namespace_has_history(const char *ns) {
+  return !ns_is_internal(ns) || (!strncmp(ns, "admin.", 6) && strncmp(ns, "admin.system.", 13) != 0);
+}
+
 bool core_has_history(const struct collection_core *c) {
-  return !c->internal || (!strncmp(c->ns, "admin.", 6) && strncmp(c->ns, "admin.system.", 13) != 0);
+  return !c->internal || namespace_has_history(c->ns);
 }
 
 // --- the core ---

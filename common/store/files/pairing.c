@@ -101,7 +101,7 @@ bool pairing_check_catalog(struct store *s, struct error *err) {
                   err);
   if (log && p->member && s->snapshot < log->snapshot)
     return refuse(d->path, "the file is older than raft.sqlite", err);
-  if (p->member && db_meta_i64(d, "format", 0) == STORE_FORMAT) return true;
+  if (p->member && db_meta_i64(d, "format", 0) >= STORE_FORMAT) return true;
   if (!p->member) assign_member(s);
   store_format_and_member(s);
   return true;

@@ -7,12 +7,21 @@
 #include "common/base/memory.h"
 #include "common/base/buf.h"
 #include "common/base/memory_shares.h"
+#include "common/base/tunables.h"
 
-enum { SEGMENT = 1 << 20, USUAL_BYTES = 32 << 20, NEEDED_FACTOR = 4 };
+enum { SEGMENT = 1 << 20, MIN_SEGMENTS = 32, NEEDED_FACTOR = 4, MARKS = 128, MARK_BYTES = SEGMENT / MARKS };
+
+// A position at which a reader can start. A view of a recent time would otherwise examine a whole segment.
+struct history_mark {
+  size_t at;
+  uint64_t last_ts; // the highest time of the records before `at`
+};
 
 struct history_segment {
   size_t used, cap;
   uint64_t last_ts; // the highest of its records
+  size_t n_marks;
+  struct history_mark marks[MARKS];
   _Alignas(8) uint8_t data[];
 };
 
@@ -53,7 +62,8 @@ static struct history_segment *take_oldest(struct history *h) {
 }
 
 static struct history_segment *add_segment(struct history *h, size_t need) {
-  size_t cap = need > SEGMENT ? need : SEGMENT, usual = memory_for_buffer(USUAL_BYTES);
+  size_t limit = (size_t)tunables.history_bytes, usual = BSON_MIN(memory_for_buffer(limit), limit);
+  size_t cap = BSON_MAX(need, limit / MIN_SEGMENTS);
   struct history_segment *s = NULL;
   while (h->n && h->bytes + cap > usual * (is_needed(h) ? NEEDED_FACTOR : 1)) {
     free(s);
@@ -68,7 +78,7 @@ static struct history_segment *add_segment(struct history *h, size_t need) {
     if (!s) memory_exhausted(sizeof *s + cap);
     s->cap = cap;
   }
-  s->used = 0;
+  s->used = s->n_marks = 0;
   s->last_ts = 0;
   h->bytes += s->cap;
   h->list = array_grow(h->list, &h->cap, h->n + 1, sizeof(struct history_segment *));
@@ -82,6 +92,8 @@ void history_add(struct history *h, uint64_t ts, uint32_t collection, int64_t ri
   size_t size = record_size(&o);
   struct history_segment *s = h->n ? h->list[h->n - 1] : NULL;
   if (!s || s->cap - s->used < size) s = add_segment(h, size);
+  if (s->n_marks < MARKS && s->used >= (s->n_marks + 1) * MARK_BYTES)
+    s->marks[s->n_marks++] = (struct history_mark){.at = s->used, .last_ts = s->last_ts};
   memcpy(s->data + s->used, &o, sizeof o);
   if (old) memcpy(s->data + s->used + sizeof o, bson_get_data(old), old->len);
   s->used += size;
@@ -89,6 +101,8 @@ void history_add(struct history *h, uint64_t ts, uint32_t collection, int64_t ri
 }
 
 void history_trim(struct history *h, uint64_t ts) {
+  uint64_t window = (uint64_t)HISTORY_SECONDS << 32;
+  if (h->kept) ts = BSON_MIN(ts, h->kept > window ? h->kept - window : 0);
   while (h->n && h->list[0]->last_ts < ts && !is_needed(h)) free(take_oldest(h));
 }
 
@@ -97,13 +111,20 @@ static struct history_place end_of(const struct history *h) {
   return (struct history_place){.segment = h->first + h->n - 1, .at = h->list[h->n - 1]->used};
 }
 
+// Returns an offset before which the segment has no record that is later than `ts`.
+static size_t start_after(const struct history_segment *s, uint64_t ts) {
+  size_t n = s->n_marks;
+  while (n && s->marks[n - 1].last_ts > ts) n--;
+  return n ? s->marks[n - 1].at : 0;
+}
+
 bool history_open(struct history *h, uint64_t ts, struct history_reader *r) {
   if (!h->on || (ts && ts < h->since)) return false;
   *r = (struct history_reader){.from = end_of(h)};
   // Times only grow from segment to segment, but for those of transactions that were prepared: all newer ones count.
   for (size_t i = 0; ts && i < h->n; i++) {
     if (h->list[i]->last_ts <= ts) continue;
-    r->from = (struct history_place){.segment = h->first + i};
+    r->from = (struct history_place){.segment = h->first + i, .at = start_after(h->list[i], ts)};
     break;
   }
   r->next = h->readers;

@@ -2,8 +2,9 @@
 //
 // invariant: whoever sees an applied change finds its record here. Both happen in one step of store_apply().
 //
-// Kept for 60 seconds, or 32 MiB; while a reader needs more, up to 128 MiB: then that reader is lost. Nothing is kept
-// of internal collections. Nothing is kept of files that are not active, except as departure.h describes.
+// Kept for 60 seconds, or 32 MiB; while a reader needs more, up to 128 MiB: then that reader is lost. The 60
+// seconds count back from the majority commit point if that trails (floor.h). Nothing is kept of internal collections.
+// Nothing is kept of files that are not active, except as departure.h describes.
 #ifndef SHARDLET_STORE_HISTORY_H
 #define SHARDLET_STORE_HISTORY_H
 
@@ -41,6 +42,7 @@ struct history {
   uint64_t first; // the number of list[0]
   bool on;
   uint64_t since;       // changes after this time are here, or their readers lost
+  uint64_t kept;        // history_trim() keeps HISTORY_SECONDS before this time; 0 = none
   uint64_t prepared_at; // of the entry that is being applied
   struct history_reader *readers;
 };

@@ -65,13 +65,13 @@ uint64_t view_time(const struct view *v) {
 }
 
 bool view_lost(struct view *v, struct error *err) {
-  return v->reader.lost && !too_old(err);
+  return v->reader.lost && !v->tolerates_loss && !too_old(err);
 }
 
 // Makes the view fail if the orphans of a range that the shard owned at the view's time were deleted without history.
-// A view of the present is exempt, because its reads use a routing table that keeps the orphans from being deleted.
+// A view of the present and a majority read are exempt, because they use a routing table that keeps the orphans from being deleted.
 static void check_departures(struct view *v, const struct collection *c) {
-  if (!v->of_now && core_of(c)->departures.lost_at > v->time) v->reader.lost = true;
+  if (!v->of_now && !v->tolerates_loss && core_of(c)->departures.lost_at > v->time) v->reader.lost = true;
 }
 
 bool view_has_history(struct view *v, const struct collection *c, struct error *err) {
@@ -137,8 +137,9 @@ static void catch_up(struct view *v, struct view_collection *p) {
 struct view_collection *view_part(struct view *v, const struct collection *c) {
   uint32_t number = core_of(c)->number;
   check_departures(v, c);
-  if (!core_has_history(core_of(c)) || v->reader.lost) return NULL;
+  if (!core_has_history(core_of(c))) return NULL;
   struct view_collection *p = map_get(v->collections, &number, sizeof number);
+  if (v->reader.lost) return v->tolerates_loss ? p : NULL;
   if (!p) {
     p = arena_zalloc(v->arena, sizeof *p);
     *p = (struct view_collection){.number = number, .seen = v->reader.from, .by_rid = map_new()};

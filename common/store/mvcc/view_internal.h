@@ -43,6 +43,7 @@ struct view {
   uint64_t time;
   bool of_transaction;
   bool drops_old_rows;
+  bool tolerates_loss; // see floor.h
   bool of_now; // later entries are left out whatever their time, except commits of transactions prepared earlier
   struct history_reader reader;
   bool closed;

@@ -1,0 +1,30 @@
+// Delayed members, which have secondaryDelaySecs in the configuration.
+//
+// A delayed member stores and acknowledges entries at once, so Raft does not notice the delay. The member applies an entry
+// when the entry's wall time is as old as the delay. It takes over newer configurations from its unapplied entries, so
+// that a reconfiguration takes effect at once. Only the functions that take an operation may yield.
+#ifndef SHARDLET_REPL_DELAY_H
+#define SHARDLET_REPL_DELAY_H
+
+#include "common/repl/repl.h"
+
+// The field of the replies to _isSelf and _raftStream by which a member states that it can follow a delay.
+#define SUPPORTS_DELAY_FIELD "supportsDelay"
+
+// Returns the member's delay in seconds, or 0 if it has none.
+int64_t delay_of_member(const struct repl *r, const char *host);
+// Returns true if a member of the configuration, which may be NULL, has a delay.
+bool delay_is_configured(const bson_t *config);
+// Fails if the configuration has a delay and one of its members answers as a release that would ignore it.
+bool delay_check_members(struct operation *op, struct repl *r, const bson_t *config, struct error *err);
+
+// Raises the format of the data directory if the configuration has a delay. Call it before the configuration is stored.
+void delay_prepare_directory(struct repl *r, const bson_t *config);
+// Updates r->delay from r->config.
+void delay_follow_config(struct repl *r);
+// Returns true if this member must not yet apply its next entry, which has this wall time.
+bool delay_defers(struct repl *r, int64_t wall_ms);
+// Takes over the configurations in the unapplied entries up to `committed`.
+void delay_adopt_configs(struct operation *op, struct repl *r, uint64_t committed);
+
+#endif

@@ -1,0 +1,186 @@
+// See majority_point.h.
+#include "common/repl/writes/majority_point.h"
+
+#include <string.h>
+
+#include "common/base/invariant.h"
+#include "common/base/log.h"
+#include "common/bson/doc_array.h"
+#include "common/net/remote/realistic.h"
+#include "common/repl/consensus/transport.h"
+#include "common/repl/members/arbiter.h"
+#include "common/repl/repl_internal.h"
+#include "common/store/mvcc/floor.h"
+
+enum {
+  MIN_SAMPLE_MS = 50,
+  AGE_PRECISION = 64,    // the distance between two samples is this fraction of the point's age
+  WARNING_AGE_MS = 1000, // one large entry can displace the history of a healthy set for a moment
+};
+
+bool majority_point_is_on(const struct repl *r) {
+  return (realistic_failures || r->delay.has_voter) && r->consensus && r->config &&
+         strcmp(r->program, "configsvr") != 0;
+}
+
+// Returns true if r->point is valid. Otherwise the point is the last applied entry.
+static bool may_trail(const struct repl *r) {
+  return r->role.state == MEMBER_PRIMARY && majority_point_is_on(r);
+}
+
+static bool trails(const struct repl *r) {
+  return r->point.at.index < r->apply.index && may_trail(r);
+}
+
+static struct optime last_applied(const struct repl *r) {
+  return (struct optime){.ts = r->apply.last.ts, .term = r->apply.last.term, .index = r->apply.index};
+}
+
+struct optime majority_point(const struct repl *r) {
+  return trails(r) ? r->point.at : last_applied(r);
+}
+
+int64_t majority_point_wall_ms(const struct repl *r) {
+  return trails(r) ? r->point.wall_ms : r->apply.last_wall_ms;
+}
+
+uint64_t majority_read_time(const struct repl *r) {
+  if (!trails(r)) return r->apply.last.ts;
+  return BSON_MAX(BSON_MAX(r->point.at.ts, r->point.released.ts), store_history_start(r->store));
+}
+
+// --- the age ---
+
+static int64_t age_ms(const struct repl *r) {
+  return trails(r) && r->point.n_samples ? loop_now_ms(r->loop) - r->point.samples[0].ms : 0;
+}
+
+static void add_sample(struct repl *r) {
+  struct repl_point *p = &r->point;
+  int64_t now = loop_now_ms(r->loop), distance = BSON_MAX(age_ms(r) / AGE_PRECISION, MIN_SAMPLE_MS);
+  if (p->n_samples == POINT_SAMPLES || (p->n_samples && now - p->samples[p->n_samples - 1].ms < distance)) return;
+  p->samples[p->n_samples++] = (struct point_sample){.index = r->apply.index, .ms = now};
+}
+
+// Keeps the last sample that is not later than the entry after the point.
+static void drop_samples(struct repl_point *p) {
+  size_t n = 0;
+  while (n + 1 < p->n_samples && p->samples[n + 1].index <= p->at.index + 1) n++;
+  p->n_samples -= n;
+  if (n) memmove(p->samples, p->samples + n, p->n_samples * sizeof *p->samples);
+}
+
+// --- advancing ---
+
+static void catch_up(struct repl *r) {
+  r->point.at = last_applied(r);
+  r->point.wall_ms = r->apply.last_wall_ms;
+  r->point.n_samples = 0;
+  r->point.has_warned = false;
+}
+
+void majority_point_note_entry(struct repl *r) {
+  if (may_trail(r))
+    add_sample(r);
+  else
+    catch_up(r);
+}
+
+static bool is_other_writable_voter(const struct repl *r, const struct member *m) {
+  return m->id != r->id && m->role == ROLE_VOTER && !arbiter_is_at(r, m->address);
+}
+
+// Fills `reports` with those of the other data-bearing voters that are beyond the point, newest first. Returns their
+// number. A member that does not know the time of its copied data counts only after its next entry.
+static size_t sort_reports(const struct repl *r, const struct report *reports[CONSENSUS_MAX_MEMBERS]) {
+  const struct members *all = consensus_members(r->consensus);
+  size_t n = 0;
+  for (const struct member *m = all->list; m < all->list + all->n; m++) {
+    const struct report *report = is_other_writable_voter(r, m) ? transport_report(r->transport, m->id) : NULL;
+    if (!report || report->applied <= r->point.at.index || report->last.ts < r->point.at.ts) continue;
+    size_t at = n++;
+    for (; at && reports[at - 1]->applied < report->applied; at--) reports[at] = reports[at - 1];
+    reports[at] = report;
+  }
+  return n;
+}
+
+void majority_point_advance(struct repl *r) {
+  if (r->apply.mid_entry || !trails(r)) return;
+  const struct report *reports[CONSENSUS_MAX_MEMBERS];
+  size_t others = (size_t)BSON_MAX(arbiter_count_votes(r).write_majority - 1, 0);
+  if (sort_reports(r, reports) < others) return;
+  const struct report *slowest = others ? reports[others - 1] : NULL;
+  if (!slowest || slowest->applied >= r->apply.index) {
+    catch_up(r);
+  } else {
+    r->point.at = slowest->last;
+    r->point.wall_ms = slowest->wall_ms;
+    drop_samples(&r->point);
+  }
+  INVARIANT(r->point.at.index <= r->apply.index);
+  repl_tell_news(r);
+}
+
+bool majority_point_needs_announcement(const struct repl *r) {
+  return r->point.announced < r->apply.index && trails(r);
+}
+
+void majority_point_announce(struct repl *r) {
+  r->point.announced = r->apply.index;
+  consensus_announce_commit(r->consensus, drive_now());
+}
+
+// --- a lag that outlasts the history ---
+
+// Lets the readers pass the point before the log is cut behind the change streams that wait for it.
+static void release_if_log_is_short(struct repl *r) {
+  uint64_t bytes, limit, waiting_after = BSON_MAX(r->point.at.index, r->point.released.index);
+  repl_log_bytes(r, &bytes, &limit);
+  if (raft_log_bytes_after(r->log, waiting_after) <= limit / 2) return;
+  r->point.released = last_applied(r);
+  repl_tell_news(r);
+}
+
+static bool is_history_exhausted(const struct repl *r) {
+  return trails(r) && majority_read_time(r) > r->point.at.ts;
+}
+
+void majority_point_tick(struct repl *r) {
+  majority_point_advance(r);
+  store_keep_history(r->store, may_trail(r) ? majority_point(r).ts : 0);
+  if (age_ms(r) < WARNING_AGE_MS) return;
+  release_if_log_is_short(r);
+  if (r->point.has_warned || !is_history_exhausted(r)) return;
+  r->point.has_warned = true;
+  log_warn("REPL",
+           "The replication lag has outlasted the history; majority reads and change streams now return writes that a "
+           "majority has not applied yet",
+           "lagMillis:l", age_ms(r));
+}
+
+// --- status ---
+
+static void append_awaited(const struct repl *r, bson_t *doc) {
+  const struct members *all = consensus_members(r->consensus);
+  bson_t hosts;
+  struct bson_array list = {.bson = &hosts};
+  BSON_APPEND_ARRAY_BEGIN(doc, "waitsFor", &hosts);
+  for (const struct member *m = all->list; trails(r) && m < all->list + all->n; m++) {
+    const struct report *report = transport_report(r->transport, m->id);
+    if (is_other_writable_voter(r, m) && (!report || report->applied <= r->point.at.index))
+      bson_array_add_str(&list, m->address);
+  }
+  bson_append_array_end(doc, &hosts);
+}
+
+void majority_point_append_status(const struct repl *r, bson_t *reply) {
+  if (!majority_point_is_on(r)) return;
+  bson_t doc;
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "majorityPoint", &doc);
+  BSON_APPEND_INT64(&doc, "index", (int64_t)majority_point(r).index);
+  BSON_APPEND_INT64(&doc, "ageMillis", age_ms(r));
+  append_awaited(r, &doc);
+  if (is_history_exhausted(r)) BSON_APPEND_BOOL(&doc, "historyExhausted", true);
+  bson_append_document_end(reply, &doc);
+}

@@ -1,0 +1,26 @@
+// The earliest times at which views (view.h) can read. Majority reads use them, because such a read prefers newer data to
+// an error. No function here yields.
+#ifndef SHARDLET_STORE_FLOOR_H
+#define SHARDLET_STORE_FLOOR_H
+
+#include "common/store/store.h"
+
+struct view;
+
+// Returns the earliest time for which the store has the old versions of documents.
+uint64_t store_history_start(const struct store *s);
+// Keeps the old versions that a view at `ts` needs, however old they become. 0 ends that. The limit on the size of the
+// history still holds.
+void store_keep_history(struct store *s, uint64_t ts);
+
+// Returns false for the internal collections, which are always read in their current state.
+bool namespace_has_history(const char *ns);
+// Returns the earliest time at which a view shows all documents of `ns`. An earlier view would miss a range that has
+// arrived since, or it would fail.
+uint64_t view_floor(struct store *s, const char *ns);
+// Makes view_floor() return at least `ts` for the collection, if it exists. The value is not stored on disk.
+void view_raise_floor(struct store *s, const char *ns, uint64_t ts);
+// Lets the view outlive its history. It then keeps the versions that it has, and shows the other documents as they are now.
+void view_tolerate_loss(struct view *v);
+
+#endif
