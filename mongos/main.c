@@ -12,6 +12,7 @@
 #include "common/net/remote/cursor_owner.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
+#include "common/net/remote/replica_set_history.h"
 #include "common/net/remote/rollbacks.h"
 #include "common/net/server/connection_limit.h"
 #include "common/net/server/disconnects.h"
@@ -335,6 +336,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   remotes_set_gossip(rt->remotes, gossip_incoming, gossip_outgoing, rt);
   rt->config = replica_set_watch(rt->loop, rt->remotes, rt->config_string, err);
   if (rt->config == NULL) return false;
+  replica_set_history_start(rt->config);
   rt->shards = shard_registry_new(rt->loop, rt->remotes, rt->config);
   rt->cache = routing_cache_new(rt->loop, rt->config);
   rt->stale_log = stale_log_new(rt->loop);

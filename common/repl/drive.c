@@ -56,7 +56,9 @@ static void on_append(void *ctx, uint64_t first, struct entry *const *entries, s
   if (!n) return;
   bson_t doc; // whoever leads next gives out later times than any entry in its log
   entry_doc(entries[n - 1], &doc);
-  cluster_clock_advance(r->clock, entry_ts(&doc));
+  uint64_t ts = entry_ts(&doc);
+  cluster_clock_advance(r->clock, ts);
+  repl_history_appended(r, first + n - 1, entries[n - 1]->term, ts);
   if (!r->role.leading) event_signal(&r->progressed); // repl_await_news()
 }
 
@@ -71,7 +73,7 @@ static void on_send(void *ctx, const struct consensus_message *m) {
 }
 
 struct consensus_output drive_output(struct repl *r) {
-  return (struct consensus_output){r, on_vote, on_append, on_install, on_send};
+  return (struct consensus_output){r, on_vote, on_append, on_install, on_send, repl_history_add};
 }
 
 // --- applying ---
@@ -339,6 +341,7 @@ static void apply_committed(struct repl *r) {
 static void notice_gap(struct repl *r) {
   uint64_t now = drive_now(), gap = r->role.ticked ? now - r->role.ticked : 0;
   r->role.ticked = now;
+  repl_history_running(r, now);
   // A primary without a majority cannot dispel the doubt. If it has to serve pending writes, it therefore doubts only after
   // a pause that is long in comparison with a failover.
   uint64_t timeout_ms = r->publisher ? r->election.silence_ms : r->election.timeout_ms;
@@ -398,6 +401,7 @@ void drive_durable(void *ctx, size_t votes, size_t appends, bool installed) {
   struct repl *r = ctx;
   if (!r->consensus) return; // a set that is just being made
   notice_gap(r);
+  repl_history_stored(r);
   if (votes) transport_release(r->transport, votes);
   if (appends) consensus_persisted(r->consensus, drive_now(), appends);
   if (installed) initial_sync_durable(r);

@@ -17,7 +17,7 @@
 #include "common/service/faults/election_times.h"
 
 enum {
-  CHECK_MS = 200,
+  CHECK_MS = HISTORY_RUNNING_MS,
   DELAYED_RANK_MS = 200,  // separates the candidates after failoverTimeMillis, so that they do not split the vote
   MINORITY_CHECKS = 5,    // lets a member hear from the others after its start or a pause
   TAKEOVER_CHECKS = 5,    // a better primary must be available in this many consecutive checks
@@ -156,18 +156,29 @@ static void consider_takeover(struct repl *r) {
     log_warn("REPL", "Transferring leadership to a member with free disk space", "to:s", m->address);
   else
     log_info("REPL", "Transferring leadership to a member with a higher priority", "to:s", m->address);
-  (void)consensus_transfer(r->consensus, drive_now(), m->id);
+  (void)consensus_transfer(r->consensus, drive_now(), m->id, rejects_writes ? "disk_space" : "priority");
   drive_settle(r);
 }
 
-void standing_hand_over(struct repl *r) {
+static void transfer_to_best(struct repl *r, const char *reason) {
   if (consensus_transferring(r->consensus)) return;
   const struct member *m = best_successor(r, r->apply.index, 0, UNHINDERED);
   if (!m) m = best_successor(r, r->apply.index, 0, ELECTABLE);
   if (!m) return;
   r->election.handovers++;
-  (void)consensus_transfer(r->consensus, drive_now(), m->id);
+  (void)consensus_transfer(r->consensus, drive_now(), m->id, reason);
   drive_settle(r);
+}
+
+static const char *transfer_reason(const struct repl *r) {
+  if (r->shutdown.retiring) return "shutdown";
+  if (r->members.removed) return "removed";
+  if (r->pause.disk_full) return "disk_space";
+  return frozen(r) ? "step_down" : NOTE_INELIGIBLE;
+}
+
+void standing_hand_over(struct repl *r) {
+  transfer_to_best(r, transfer_reason(r));
 }
 
 // Who founds a set is expected to be its first primary, as in MongoDB. So it stands as soon as the others can vote,
@@ -217,6 +228,7 @@ static void check_majority(struct repl *r) {
 static void standing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep_periodic(op, CHECK_MS, NULL)) {
+    repl_history_running(r, drive_now());
     r->election.lacks_space = full_disk_bars_takeover(r);
     standing_update(r);
     check_majority(r);
@@ -261,7 +273,7 @@ bool repl_maintenance(struct repl *r, bool begin, struct error *err) {
 
 bool repl_hand_over_to(struct repl *r, uint64_t id, struct error *err) {
   if (!repl_is_primary(r)) return error_set(err, ERR_NotWritablePrimary, "not primary");
-  if (!consensus_transferring(r->consensus)) (void)consensus_transfer(r->consensus, drive_now(), id);
+  if (!consensus_transferring(r->consensus)) (void)consensus_transfer(r->consensus, drive_now(), id, "step_up");
   drive_settle(r);
   return true;
 }
@@ -306,7 +318,7 @@ bool repl_step_up(struct operation *op, struct repl *r, struct error *err) {
 static bool hand_over(struct operation *op, struct repl *r, uint64_t term, int64_t within_ms, struct error *err) {
   int64_t end = loop_now_ms(op->loop) + within_ms;
   while (r->role.leading == term && loop_now_ms(op->loop) < end) {
-    standing_hand_over(r);
+    transfer_to_best(r, "step_down");
     bool timed_out = false;
     if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) && !timed_out) return false;
   }
@@ -340,6 +352,7 @@ static bool has_other_leader(const struct repl *r) {
 
 void repl_retire(struct operation *op, struct repl *r) {
   r->shutdown.retiring = true;
+  if (r->consensus) repl_history_add(r, &(struct consensus_note){"stopping"});
   standing_update(r);
   if (!r->consensus || consensus_role(r->consensus) != CONSENSUS_LEADER) return;
   int64_t end = loop_now_ms(op->loop) + BSON_MIN(RETIRE_MS + (int64_t)r->election.timeout_ms / 2, RETIRE_LIMIT_MS);

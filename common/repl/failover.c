@@ -23,6 +23,12 @@ static bool follows(const struct repl *r, uint64_t leader, uint64_t term) {
   return consensus_leader(r->consensus) == leader && consensus_term(r->consensus) == term;
 }
 
+static void record_duration(struct repl *r, const char *kind, const char *host, const char *field, uint64_t ms) {
+  bson_t *fields = BCON_NEW(field, BCON_INT64((int64_t)ms));
+  repl_history_add(r, &(struct consensus_note){kind, host, .fields = fields});
+  bson_destroy(fields);
+}
+
 static void stand_early(struct repl *r, uint64_t leader, const char *host) {
   size_t delay_ms = FIRST_DELAY_MS + RANK_DELAY_MS * standing_rank(r, leader);
   if (failover_time_ms)
@@ -32,6 +38,7 @@ static void stand_early(struct repl *r, uint64_t leader, const char *host) {
     log_info("REPL", "The primary refuses connections; starting an election early", "host:s delayMillis:l", host,
              (int64_t)delay_ms);
   consensus_leader_exited(r->consensus, drive_now(), (uint32_t)delay_ms);
+  record_duration(r, "connection_refused", host, "delayMs", consensus_election_delay_ms(r->consensus, drive_now()));
   drive_settle(r);
 }
 
@@ -46,10 +53,17 @@ static void probe_leader(struct operation *op, void *arg) {
     refused = remote_is_refused(op, r->remotes, host, PROBE_TIMEOUT_MS);
   }
   r->election.probing = false;
-  if (refused && !r->shutdown.stopping && follows(r, leader, term)) stand_early(r, leader, host);
+  if (!host || r->shutdown.stopping || !follows(r, leader, term)) return;
+  if (refused)
+    stand_early(r, leader, host);
+  else
+    repl_history_add(r, &(struct consensus_note){"connection_not_refused", host});
 }
 
 void failover_connection_closed(struct repl *r, uint64_t id) {
   if (!r->consensus || !r->remotes || r->election.probing || id != consensus_leader(r->consensus)) return;
+  const struct member *m = members_find(consensus_members(r->consensus), id);
+  if (m)
+    record_duration(r, "connection_closed", m->address, "silenceMs", consensus_silence_ms(r->consensus, drive_now()));
   r->election.probing = repl_job(r, "replProbe", probe_leader, r) != NULL;
 }

@@ -319,6 +319,7 @@ static void repl_free(struct repl *r) {
   transport_free(r->transport);
   consensus_free(r->consensus);
   proposals_free(&r->proposals);
+  record_ring_free(&r->history.ring);
   bson_destroy(r->config);
   free(r->set_name);
   free(r->program);

@@ -5,6 +5,7 @@
 //   roles.c          transitions between follower and primary
 //   elections.c      priorities, freezing, step-down and leadership transfer
 //   failover.c       starts an election early if the primary's process has exited
+//   history.c        the records of failovers that observers fetch
 //   status.c         hello and replSetGetStatus
 //   consensus/       the Raft algorithm and its messages
 //   log/             the Raft log and its compaction
@@ -17,6 +18,7 @@
 #include "common/repl/members/config.h"
 #include "common/repl/consensus/consensus.h"
 #include "common/repl/consensus/roll_call.h"
+#include "common/repl/history.h"
 #include "common/repl/log/log.h"
 #include "common/repl/metrics.h"
 #include "common/repl/writes/proposal.h"
@@ -235,6 +237,7 @@ struct repl {
   struct repl_pause pause;
   struct repl_barriers barriers;
   struct roll_call roll_call;
+  struct repl_history history;
   struct repl_jobs jobs;
   struct repl_shutdown shutdown;
 };

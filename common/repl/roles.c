@@ -19,6 +19,7 @@ void roles_set_state(struct repl *r, enum member_state s) {
   r->role.state_since_ms = clock_wall_ms();
   log_info("REPL", "Replica set state transition", "newState:s oldState:s term:l applied:l", member_state_name(s),
            member_state_name(old), (int64_t)(r->consensus ? consensus_term(r->consensus) : 0), (int64_t)r->apply.index);
+  if (s == MEMBER_PRIMARY) repl_history_add(r, &(struct consensus_note){"writable"});
   if (r->hooks.role_changed) r->hooks.role_changed(r->hooks.ctx, s, repl_term(r));
   event_signal(&r->progressed);
 }
@@ -99,9 +100,18 @@ static void begin_leading(struct repl *r, uint64_t term) {
               "stop it, and restore its data directory from a backup or from another member of the former set");
 }
 
+// Raft notes only the end of a leadership, but a primary that becomes ineligible continues to lead as a caretaker.
+static void record_demotion(struct repl *r, uint64_t term) {
+  bson_t *fields = BCON_NEW("oldTerm", BCON_INT64((int64_t)term));
+  repl_history_add(r, &(struct consensus_note){"stepped_down", .reason = NOTE_INELIGIBLE, .fields = fields});
+  bson_destroy(fields);
+}
+
 static void end_leading(struct repl *r) {
-  log_info("REPL", "Leadership ended", "term:l", (int64_t)r->role.leading);
+  uint64_t term = r->role.leading;
+  log_info("REPL", "Leadership ended", "term:l", (int64_t)term);
   r->role.leading = r->role.first_of_term = 0;
+  if (consensus_caretaker(r->consensus) && consensus_term(r->consensus) == term) record_demotion(r, term);
   r->barriers.index = 0; // may never be applied: the next leader's log need not have it, nor be as long
   r->proposals.term = 0;
   r->proposals.refusal = ERR_NotWritablePrimary;

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "tests/simulator/kernel/kernel.h"
+#include "tests/simulator/rules/histories.h"
 #include "tests/simulator/rules/situations.h"
 
 enum { PROCESSOR_SECONDS = 120, MAX_JOBS = 256, MAX_FRAMES = 40, SIGNAL_STACK_BYTES = 1 << 18, USAGE_ERROR = 2 };
@@ -37,6 +38,7 @@ struct job {
 
 static struct run_request request;
 static bool keeps_log; // also if the run passes
+static bool keeps_histories;
 
 void __gcov_dump(void) __attribute__((weak)); // exists in a coverage build
 
@@ -51,6 +53,7 @@ static double processor_seconds(int who) {
 
 static _Noreturn void finish(int status) {
   if ((status || keeps_log) && trace_save(request.folder)) (void)printf("log: %s/merged.log\n", request.folder);
+  if (keeps_histories && !histories_save(request.folder)) perror("simulate-cluster: cannot write the histories");
   (void)printf("%.1f virtual seconds, %llu thread switches, %.2f processor seconds\n", (double)now / SECOND,
                (unsigned long long)scheduler_switches(), processor_seconds(RUSAGE_SELF));
   (void)printf("seed %llu %s, trace %016llx\n", (unsigned long long)request.seed, status ? "FAILED" : "passed",
@@ -172,15 +175,12 @@ static bool read_seeds(const char *text, struct settings *s) {
 }
 
 static bool read_settings(int argc, char **argv, struct settings *s) {
-  static const struct option options[] = {{"seed", required_argument, NULL, 'n'},
-                                          {"seeds", required_argument, NULL, 'N'},
-                                          {"jobs", required_argument, NULL, 'j'},
-                                          {"folder", required_argument, NULL, 'f'},
-                                          {"workload", required_argument, NULL, 'w'},
-                                          {"rollbacks", required_argument, NULL, 'r'},
-                                          {"command", required_argument, NULL, 'c'},
-                                          {"log", no_argument, NULL, 'l'},
-                                          {0}};
+  static const struct option options[] = {
+      {"seed", required_argument, NULL, 'n'},     {"seeds", required_argument, NULL, 'N'},
+      {"jobs", required_argument, NULL, 'j'},     {"folder", required_argument, NULL, 'f'},
+      {"workload", required_argument, NULL, 'w'}, {"rollbacks", required_argument, NULL, 'r'},
+      {"command", required_argument, NULL, 'c'},  {"log", no_argument, NULL, 'l'},
+      {"histories", no_argument, NULL, 'h'},      {0}};
   for (int o; (o = getopt_long(argc, argv, "", options, NULL)) >= 0;) {
     s->many |= o == 'N';
     if (o == '?' || ((o == 'n' || o == 'N') && !read_seeds(optarg, s))) return false;
@@ -191,6 +191,7 @@ static bool read_settings(int argc, char **argv, struct settings *s) {
     if (o == 'r') s->rollbacks = *optarg == '1' ? ROLLBACKS_ALWAYS : ROLLBACKS_NEVER;
     if (o == 'c') s->command = optarg;
     keeps_log |= o == 'l';
+    keeps_histories |= o == 'h';
   }
   if (s->jobs > MAX_JOBS) s->jobs = MAX_JOBS;
   return optind == argc && s->jobs >= 1;
@@ -201,7 +202,7 @@ int main(int argc, char **argv) {
       .first = 1, .last = 1, .jobs = 1, .folder = "build/simulator/runs", .command = "make simulate-cluster"};
   if (!read_settings(argc, argv, &s)) {
     (void)fprintf(stderr, "usage: simulate-cluster [--seed N | --seeds A-B] [--jobs N] [--workload NAME] [--log] "
-                          "[--rollbacks 0|1] [--folder DIR] [--command TEXT]\n");
+                          "[--histories] [--rollbacks 0|1] [--folder DIR] [--command TEXT]\n");
     return USAGE_ERROR;
   }
   situations_start();

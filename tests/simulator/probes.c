@@ -135,5 +135,7 @@ void __wrap_consensus_receive(struct consensus *c, uint64_t now, const struct co
   bool acknowledges = m->kind == RAFT_MSG_APPEND_RESULT && !m->rejected && m->term == consensus_term(c);
   if (votes || acknowledges) report_promise(m, 0, m->term);
   if (acknowledges && m->last) report_promise(m, m->last, consensus_term_of(c, m->last));
+  probe_history_receiving(c, m);
   __real_consensus_receive(c, now, m);
+  probe_history_received(c, m);
 }

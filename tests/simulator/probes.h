@@ -7,6 +7,12 @@
 
 #define WRAPPED(name) __typeof__(name) __real_##name, __wrap_##name
 
+struct consensus;
+struct consensus_message;
+// Call these before and after Raft receives a message, for the checks of history_probes.c. They do not yield.
+void probe_history_receiving(struct consensus *c, const struct consensus_message *m);
+void probe_history_received(struct consensus *c, const struct consensus_message *m);
+
 // Reports an entry that this member has just applied to the model of rules/rules.h. Does not yield.
 void probe_sharding_entry(struct store *s, uint64_t index, const bson_t *entry);
 

@@ -40,6 +40,9 @@ $(SIMULATOR)/daemons.o: $(patsubst %,$(SIMULATOR)/%_main.o,mongos configsvr shar
 	$(BUILD)/obj/tests/simulator/sharding_probes.o $(LINK) tests/simulator/daemons.ld $(SIMULATOR)/renamed.txt
 	$(call simulated_part,-T tests/simulator/daemons.ld $(SIMULATOR_PROBES:%=--wrap=%) $(RAFT_LIBS) $(UV_ARCHIVE) $(SQLITE_ARCHIVE),*_main)
 
+SIMULATOR_PROBES += record_ring_add transport_send raft_log_replace elections_follow
+$(SIMULATOR)/daemons.o: $(BUILD)/obj/tests/simulator/history_probes.o
+
 # The driver has its own rounds, proxies and hosts. Its objects come first, so they also replace process_launch() and
 # free_port(). libmongoc's constructor is removed, because it would run before the kernel has started.
 SIMULATOR_REPLACED := $(patsubst %,$(BUILD)/obj/tests/chaos/%.o,rounds proxy proxy_source host)

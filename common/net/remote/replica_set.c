@@ -67,6 +67,7 @@ void replica_set_unref(struct replica_set *s) {
     free(m->host);
     free(m);
   }
+  free(s->history.name);
   free(s->name);
   free(s->given);
   free(s->current);
@@ -78,9 +79,24 @@ void member_look(struct member *m) {
   event_signal(&m->look);
 }
 
-static void set_kind(struct member *m, enum member_kind kind) {
-  if (m->kind == KIND_PRIMARY && kind != KIND_PRIMARY) m->set->primary_lost_ms = loop_now_ms(m->set->loop);
+// `reason` is recorded if the member has been the primary and ceases to be it.
+static void change_kind(struct member *m, enum member_kind kind, const char *reason) {
+  if (m->kind == KIND_PRIMARY && kind != KIND_PRIMARY) {
+    m->set->primary_lost_ms = loop_now_ms(m->set->loop);
+    set_history_primary_lost(m, reason);
+  }
   m->kind = kind;
+}
+
+// Sets the kind that the member's own hello implies.
+static void set_kind(struct member *m, enum member_kind kind) {
+  change_kind(m, kind, "not_primary");
+}
+
+static void forget_kind(struct member *m, const struct error *err) {
+  bool stops = err->code == ERR_ShutdownInProgress || err->code == ERR_InterruptedAtShutdown;
+  const char *reason = stops ? "shutdown" : error_is_network(err->code) ? "connection" : "not_primary";
+  change_kind(m, KIND_UNKNOWN, err->code == ERR_NetworkTimeout ? "timeout" : reason);
 }
 
 static struct member *find_member(const struct replica_set *s, const char *host) {
@@ -242,7 +258,7 @@ static void interrupt_silent(struct replica_set *s) {
 
 // Another member is primary: this one answers soon, or what runs there is given up.
 static void replace(struct member *m) {
-  set_kind(m, KIND_UNKNOWN);
+  change_kind(m, KIND_UNKNOWN, "replaced");
   m->replaced = true;
   if (m->asked_ms && loop_now_ms(m->set->loop) - m->asked_ms >= REPLACED_TIMEOUT_MS) m->silent = true;
   member_look(m);
@@ -293,6 +309,7 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
   }
   if (before != m->kind && m->kind == KIND_PRIMARY) {
     log_info("NETWORK", "Found the primary of a replica set", "replicaSet:s host:s", s->name, m->host);
+    set_history_primary_found(m);
     interrupt_silent(s);
   }
   event_signal(&s->changed);
@@ -342,7 +359,7 @@ static void ask(struct operation *op, struct member *m) {
   if (m->silent) remotes_interrupt(s->remotes, m->host, false);
   m->replaced = false; // once told is enough: the next time it may take longer
   bool was_primary = m->kind == KIND_PRIMARY;
-  set_kind(m, KIND_UNKNOWN);
+  forget_kind(m, &err);
   interrupt_silent(s);
   if (was_primary) {
     for (struct member *other = s->members; other; other = other->next) {
@@ -474,6 +491,7 @@ struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct re
     struct replica_set *former = s;
     if (!(s = replica_set_watch(l, r, connection_string, err))) return NULL;
     s->former = former;
+    set_history_name(s, shard);
     (void)map_puts(sets, shard, s);
   }
   s->topology_time = topology_time;
@@ -538,7 +556,7 @@ void replica_set_report(struct replica_set *s, const char *host, const struct er
               err->code == ERR_InterruptedAtShutdown)) {
     return;
   }
-  set_kind(m, KIND_UNKNOWN);
+  forget_kind(m, err);
   if (error_is_network(err->code)) remotes_forget(s->remotes, host);
   for (struct member *each = s->members; each; each = each->next) member_look(each);
 }

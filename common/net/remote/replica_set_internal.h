@@ -4,6 +4,7 @@
 
 #include "common/net/remote/cluster_id.h"
 #include "common/net/remote/replica_set.h"
+#include "common/net/remote/replica_set_history.h"
 
 enum member_kind { KIND_UNKNOWN, KIND_PRIMARY, KIND_SECONDARY, KIND_OTHER };
 
@@ -48,6 +49,7 @@ struct replica_set {
   bool has_arbiter;        // according to the last hello of a primary
   int64_t primary_lost_ms; // loop time at which a primary was last lost, or at which monitoring started
   uint8_t election[12];    // the greatest electionId of a primary that was seen
+  struct set_history history;
 
   // These fields belong to replica_set_cluster.c.
   struct cluster_id cluster; // as its accepted members report it

@@ -12,6 +12,7 @@
 #include "common/node/replication/initiation.h"
 #include "common/node/replication/provisional.h"
 #include "common/query/type_names.h"
+#include "common/repl/history.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/config.h"
 #include "common/repl/members/initiate.h"
@@ -231,6 +232,11 @@ static bool hand_over_run(struct request *r, bson_t *reply, struct error *err) {
   return repl_hand_over_to(request_node(r)->repl, (uint64_t)doc_i64(r->body, "id", 0), err);
 }
 
+static bool history_run(struct request *r, bson_t *reply, struct error *err) {
+  repl_history_reply(request_node(r)->repl, r->body, reply);
+  return true;
+}
+
 static bool stream_run(struct request *r, bson_t *reply, struct error *err) {
   if (!r->conn)
     return error_set(err, ERR_IllegalOperation,
@@ -266,6 +272,8 @@ const struct command node_repl_commands[] = {
     {"applyOps", NULL, CMD_WRITE, apply_ops_run, "Applies oplog entries."},
     {"_isSelf", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, is_self_run,
      "Returns the identity of this member."},
+    {"_shardletHistory", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, history_run,
+     "Returns this member's records of failovers, and the state of its Raft log."},
     {"_raftBootstrap", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, bootstrap_run,
      "Joins this member to a replica set."},
     {"_raftHandOver", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, hand_over_run,

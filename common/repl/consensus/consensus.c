@@ -63,6 +63,7 @@ static void take_entries(struct consensus *c, const struct raft_update *u) {
 
   INVARIANT(first > c->commit && first > c->applied); // a committed entry is never replaced
   INVARIANT(first <= c->trail.last + 1);
+  notes_appending(c, first, n);
   trail_truncate(&c->trail, first);
   for (size_t i = 0; i < n; i++) trail_append(&c->trail, entries[i]->term);
   for (size_t i = 0; i < c->n_writes; i++)
@@ -77,6 +78,7 @@ static void take_snapshot(struct consensus *c, struct raft_update *u) {
   const struct raft_snapshot_metadata *m = &u->snapshot.metadata;
   raft_free(u->snapshot.chunk.base);
   raft_configuration_close(&u->snapshot.metadata.configuration);
+  notes_installing(c, m->index);
   mark_set(&c->incoming, m->index, m->term, c->stepping_configuration, m->configuration_index);
   trail_reset(&c->trail, m->index + 1, m->index, m->term);
   for (size_t i = 0; i < c->n_writes; i++) c->writes[i].report = 0;
@@ -125,6 +127,7 @@ static void send_message(struct consensus *c, struct raft_message *m) {
     o.index_term = m->timeout_now.last_log_term;
     break;
   }
+  notes_sending(c, &o);
   c->out.send(c->out.ctx, &o);
 }
 
@@ -147,8 +150,10 @@ int consensus_step(struct consensus *c, struct raft_event *e) {
   memset(&u, 0, sizeof u);
   e->time = c->now;
   if (c->raft.state != RAFT_LEADER) c->step_down.grace_from = c->now;
+  struct step_origin before = notes_origin(c);
   int rv = filter_cannot_commit(c, e) ? step_without_commit(c, e, &u) : raft_step(&c->raft, e, &u);
   if (rv) return rv;
+  notes_stepped(c, &before, e, &u);
   if (u.flags & (RAFT_UPDATE_CURRENT_TERM | RAFT_UPDATE_VOTED_FOR))
     c->out.vote(c->out.ctx, raft_current_term(&c->raft), raft_voted_for(&c->raft));
   if (u.flags & RAFT_UPDATE_ENTRIES) take_entries(c, &u);
@@ -160,6 +165,7 @@ int consensus_step(struct consensus *c, struct raft_event *e) {
   uint64_t leader = consensus_leader(c);
   if (leader) c->leader_seen = c->now;
   if (leader && (leader != c->raft.id || c->eligible)) c->asked = c->caretaker_end = 0;
+  notes_progressed(c);
   return 0;
 }
 
@@ -323,12 +329,14 @@ void consensus_timeout(struct consensus *c, uint64_t now) {
   if (c->raft.state == RAFT_FOLLOWER && consensus_leader(c) && c->last_timeout <= c->leader_heard &&
       c->now > filter_timer(c) + c->raft.heartbeat_timeout / 5) {
     c->last_timeout = c->now; // filter_timer() is now a fifth of a heartbeat later
+    notes_stalled(c);
     return;
   }
   if (filter_delays_failover(c) && c->now >= raft_timeout(&c->raft)) {
     c->raft.follower_state.current_leader.id = 0; // so that this member grants the first candidate's pre-vote
     c->leader_seen = c->now;                      // so that a caretaker still waits for the eligible members
     c->last_timeout = c->now;
+    notes_failover_delayed(c);
     return;
   }
   // A leader that stood still has not read what the others answered meanwhile: their time to answer begins anew. Not
@@ -397,6 +405,7 @@ void consensus_applied(struct consensus *c, uint64_t now, uint64_t index, struct
   consensus_set_now(c, now);
   INVARIANT(index == c->applied + 1 && index <= c->commit);
   c->applied = index;
+  notes_progressed(c);
   if (e->type != ENTRY_CHANGE) return;
   configurations_add(c, index, e);
   struct raft_event ev = {.type = RAFT_CONFIGURATION};

@@ -99,6 +99,15 @@ bool message_decode(const uint8_t *data, size_t len, struct consensus_message *o
 // Releases the entries, configuration and snapshot of a decoded message.
 void message_clear(struct consensus_message *m);
 
+// A fact for the member's history (notes.h). The strings and the document are valid during the call.
+struct consensus_note {
+  const char *kind;
+  const char *peer, *reason; // an address and a word; each may be NULL
+  uint64_t subject;          // tells apart notes that are otherwise repetitions of each other
+  const bson_t *fields;      // further details, or NULL
+};
+#define NOTE_INELIGIBLE "ineligible" // the reason of a note that follows from consensus_set_eligible()
+
 struct consensus_output {
   void *ctx;
   void (*vote)(void *ctx, uint64_t term, uint64_t voted_for);
@@ -108,6 +117,7 @@ struct consensus_output {
   // Sends m, which is valid during the call. For RAFT_MSG_APPEND, the callback must add the log's entries from index +
   // 1 to index + n_entries.
   void (*send)(void *ctx, const struct consensus_message *m);
+  void (*note)(void *ctx, const struct consensus_note *note); // may be NULL, and may read the module's state
 };
 
 struct consensus_options {
@@ -185,8 +195,8 @@ bool consensus_can_change(const struct consensus *c); // Returns true if the rul
 bool consensus_catch_up(struct consensus *c, uint64_t now, uint64_t id);
 bool consensus_caught_up(const struct consensus *c, uint64_t id);
 // Starts a leadership transfer, which is abandoned after an election timeout. If the log has no entry of this term, it
-// first appends a barrier.
-bool consensus_transfer(struct consensus *c, uint64_t now, uint64_t id);
+// first appends a barrier. `reason` is a string literal for the note.
+bool consensus_transfer(struct consensus *c, uint64_t now, uint64_t id, const char *reason);
 // Forces a reconfiguration after the permanent loss of a majority. It makes this member the only voter, by appending an
 // entry with `term` that no leader has written. The member is soon elected and commits its whole log. Fails if there is
 // no log or if a snapshot is being installed. The caller must ensure the following:
@@ -228,6 +238,11 @@ enum consensus_role consensus_role(const struct consensus *c);
 // Returns true if this member leads although it is ineligible. It never becomes primary, and transfers the leadership.
 bool consensus_caretaker(const struct consensus *c);
 bool consensus_transferring(const struct consensus *c);
+bool consensus_stands(const struct consensus *c); // Returns true if this member is a candidate that requests votes.
+// Returns the time since the last message of a leader. The result is meaningless if there has been none.
+uint64_t consensus_silence_ms(const struct consensus *c, uint64_t now);
+// Returns the time until this follower stands, if no leader or candidate intervenes.
+uint64_t consensus_election_delay_ms(const struct consensus *c, uint64_t now);
 uint64_t consensus_term(const struct consensus *c);
 uint64_t consensus_leader(const struct consensus *c); // 0 = unknown
 // Returns the commit index. It never decreases, and it does not advance while a snapshot is being installed.
@@ -236,11 +251,16 @@ uint64_t consensus_first(const struct consensus *c); // Returns the first index 
 uint64_t consensus_last(const struct consensus *c);
 // Returns the term of an entry, or 0 if the entry is not in the log.
 uint64_t consensus_term_of(const struct consensus *c, uint64_t index);
+struct term_run {
+  uint64_t first, term; // the first index of a term's entries in the log
+};
+// Fills in the last runs of the log in ascending order, and returns their number, which is at most `max`.
+size_t consensus_last_terms(const struct consensus *c, struct term_run *runs, size_t max);
 uint64_t consensus_timer(const struct consensus *c);
 bool consensus_installing(const struct consensus *c);
 // On the leader, returns the last index that the member is known to have stored, or 0.
 uint64_t consensus_match(const struct consensus *c, uint64_t id);
-// Returns the newest configuration in the log, even if it is not committed.
+// Returns the newest configuration in the log, even if it is not committed. It stays valid until the members change.
 const struct members *consensus_members(const struct consensus *c);
 bool consensus_is_member(const struct consensus *c); // Returns true if this member has any role in the set.
 // Returns true if this member is the only voter and no change of that is in progress.

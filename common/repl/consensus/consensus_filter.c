@@ -65,7 +65,7 @@ bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m
   return c->now - c->forgetful.since > FORGETFUL_PATIENCE * timeout;
 }
 
-static bool may_stand(struct consensus *c) {
+bool filter_may_stand(struct consensus *c) {
   if (trail_term(&c->trail, c->trail.last) < c->required_term) return false;
   if (c->eligible) return true;
   uint64_t timeout = c->raft.election_timeout;
@@ -171,7 +171,7 @@ bool filter_outgoing(struct consensus *c, struct raft_message *m) {
     keep_from_loser(c, m);
     keep_withheld(c, m);
     return true;
-  case RAFT_REQUEST_VOTE: return may_stand(c);
+  case RAFT_REQUEST_VOTE: return filter_may_stand(c);
   case RAFT_REQUEST_VOTE_RESULT: {
     // Fault 3, pre-vote livelock: a refusal must carry the refuser's term, or the one with the best log never learns
     // that its term is low.
@@ -233,6 +233,7 @@ void filter_repeat_transfer(struct consensus *c) {
                                       .term = consensus_term(c),
                                       .index = c->trail.last,
                                       .index_term = trail_term(&c->trail, c->trail.last)};
+  notes_sending(c, &request);
   c->out.send(c->out.ctx, &request);
 }
 
@@ -243,5 +244,5 @@ void filter_tick(struct consensus *c) {
     c->leader_seen = c->now;
   }
   if (!consensus_caretaker(c) || !c->asked || consensus_transferring(c)) return;
-  if (consensus_match(c, c->asked) == c->trail.last) (void)consensus_transfer(c, c->now, c->asked);
+  if (consensus_match(c, c->asked) == c->trail.last) (void)consensus_transfer(c, c->now, c->asked, NOTE_INELIGIBLE);
 }

@@ -5,6 +5,7 @@
 #include <raft.h>
 
 #include "common/repl/consensus/consensus.h"
+#include "common/repl/consensus/notes.h"
 #include "common/repl/log/term_index.h"
 
 struct pending_write { // given to the log, not reported back yet
@@ -68,6 +69,8 @@ struct consensus {
     } answers[MAX_ANSWERS]; // the last answer of each member
   } step_down;
 
+  struct notes notes;
+
   // While raft_step() runs: what its arrays stand for.
   struct raft_entry *stepping;
   struct entry *const *stepping_entries;
@@ -92,6 +95,8 @@ bool filter_outgoing(struct consensus *c, struct raft_message *m);            //
 bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m);
 // Sends the entries that are withheld, if any. Call it before an entry is appended or the withholding ends.
 void filter_send_withheld(struct consensus *c);
+// Returns true if this candidate may request votes. It can begin a caretaker's attempt.
+bool filter_may_stand(struct consensus *c);
 bool filter_delays_failover(const struct consensus *c);
 // Returns true if no majority has answered this leader for too long.
 bool filter_must_step_down(const struct consensus *c);

@@ -29,19 +29,37 @@ static bool is_taken(const struct consensus *c, size_t first, const char *addres
   return false;
 }
 
+enum { DISPLACED_BYTES = 320 };
+
+static const char *current_address(const struct consensus *c, const struct raft_server *s,
+                                   char displaced[DISPLACED_BYTES]) {
+  const struct member *move = members_find(&c->moved, s->id);
+  const char *address = move ? move->address : s->address;
+  if (!is_taken(c, move ? (size_t)(move - c->moved.list) + 1 : 0, address)) return address;
+  (void)snprintf(displaced, DISPLACED_BYTES, "%.300s#%llx", address, s->id);
+  return displaced;
+}
+
+static bool members_are_current(const struct consensus *c) {
+  char displaced[DISPLACED_BYTES];
+  if (c->members.n != c->raft.configuration.n) return false;
+  for (size_t i = 0; i < c->members.n; i++) {
+    const struct raft_server *s = &c->raft.configuration.servers[i];
+    const struct member *m = &c->members.list[i];
+    if (m->id != s->id || (int)m->role != s->role || strcmp(m->address, current_address(c, s, displaced)) != 0)
+      return false;
+  }
+  return true;
+}
+
 const struct members *consensus_members(const struct consensus *c) {
   struct members *m = &((struct consensus *)c)->members;
+  char displaced[DISPLACED_BYTES];
+  if (members_are_current(c)) return m;
   members_free(m);
   for (unsigned i = 0; i < c->raft.configuration.n; i++) {
     const struct raft_server *s = &c->raft.configuration.servers[i];
-    const struct member *move = members_find(&c->moved, s->id);
-    const char *address = move ? move->address : s->address;
-    char displaced[320];
-    if (is_taken(c, move ? (size_t)(move - c->moved.list) + 1 : 0, address)) {
-      (void)snprintf(displaced, sizeof displaced, "%.300s#%llx", address, s->id);
-      address = displaced;
-    }
-    members_add(m, s->id, address, (enum member_role)s->role);
+    members_add(m, s->id, current_address(c, s, displaced), (enum member_role)s->role);
   }
   return m;
 }
@@ -170,7 +188,7 @@ static void ensure_entry_of_term(struct consensus *c) {
   entry_unref(barrier);
 }
 
-bool consensus_transfer(struct consensus *c, uint64_t now, uint64_t id) {
+bool consensus_transfer(struct consensus *c, uint64_t now, uint64_t id, const char *reason) {
   if (now > c->now) c->now = now;
   const struct member *m = members_find(consensus_members(c), id);
   if (!m || m->role != ROLE_VOTER || id == c->raft.id)
@@ -178,6 +196,7 @@ bool consensus_transfer(struct consensus *c, uint64_t now, uint64_t id) {
   ensure_entry_of_term(c);
   struct raft_event e = {.type = RAFT_TRANSFER};
   e.transfer.server_id = id;
+  c->notes.transfer_reason = reason;
   return consensus_step(c, &e) == 0;
 }
 

@@ -123,7 +123,9 @@ static void end_term(struct consensus *c, const struct consensus_message *m) {
                             .append_entries_result = {.version = 2, .term = m->term + 1, .rejected = m->rejected}};
   struct raft_event e = {.type = RAFT_RECEIVE, .receive = {&rm}};
   c->forgetful.id = 0;
+  c->notes.resigns = true;
   consensus_step_or_die(c, &e);
+  c->notes.resigns = false;
 }
 
 // Applied entries are committed, so the leader's log has them.
@@ -143,7 +145,7 @@ bool consensus_implied_heartbeat(const struct consensus *c, uint64_t peer, struc
 void consensus_receive(struct consensus *c, uint64_t now, const struct consensus_message *m) {
   consensus_set_now(c, now);
   if (filter_has_forgotten(c, m)) return end_term(c, m);
-  if (!filter_incoming(c, m)) return;
+  if (!filter_incoming(c, m)) return notes_dropped(c, m);
   struct raft_message rm = {
       .type = (enum raft_message_type)m->kind, .server_id = m->peer, .server_address = m->address};
   struct raft_event e = {.type = RAFT_RECEIVE, .receive = {&rm}};

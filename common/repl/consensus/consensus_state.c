@@ -19,6 +19,20 @@ bool consensus_transferring(const struct consensus *c) {
   return raft_transferee(&c->raft) != 0;
 }
 
+bool consensus_stands(const struct consensus *c) {
+  return c->raft.state == RAFT_CANDIDATE && !c->notes.withheld;
+}
+
+uint64_t consensus_silence_ms(const struct consensus *c, uint64_t now) {
+  return now > c->leader_heard ? now - c->leader_heard : 0;
+}
+
+uint64_t consensus_election_delay_ms(const struct consensus *c, uint64_t now) {
+  uint64_t due = raft_timeout(&c->raft);
+  if (filter_delays_failover(c)) due = BSON_MAX(due, c->leader_heard + c->failover.delay_ms);
+  return due > now ? due - now : 0;
+}
+
 uint64_t consensus_term(const struct consensus *c) {
   return raft_current_term(&c->raft);
 }
@@ -38,6 +52,15 @@ uint64_t consensus_last(const struct consensus *c) {
 
 uint64_t consensus_term_of(const struct consensus *c, uint64_t index) {
   return trail_term(&c->trail, index);
+}
+
+size_t consensus_last_terms(const struct consensus *c, struct term_run *runs, size_t max) {
+  size_t n = BSON_MIN(c->trail.n, max);
+  for (size_t i = 0; i < n; i++) {
+    const struct trail_run *run = &c->trail.runs[c->trail.n - n + i];
+    runs[i] = (struct term_run){run->first, run->term};
+  }
+  return n;
 }
 
 bool consensus_installing(const struct consensus *c) {

@@ -80,6 +80,12 @@ struct overlay_record {
 const struct overlay_record *overlay_record(struct repl *r, struct operation *op, const uint8_t lsid[16],
                                             int64_t txn_number, int32_t stmt_id);
 
+struct pending_range {
+  uint64_t first, last; // the indexes of the first and the last published entry, or 0 if there is none
+  int64_t writes;
+};
+struct pending_range overlay_pending(const struct repl *r);
+
 // --- Rollbacks ---
 
 // Returns true if published entries of `term` or of a later term have been removed from the log.

@@ -111,6 +111,11 @@ struct log_truncation *rollback_begin(struct rollback_history *h) {
 
 // --- reports ---
 
+struct pending_range overlay_pending(const struct repl *r) {
+  const struct publisher *s = r->publisher;
+  return s && s->first ? (struct pending_range){s->first->index, s->last->index, s->writes} : (struct pending_range){0};
+}
+
 int32_t rollback_id(const struct repl *r) {
   return r->publisher ? (int32_t)id_of(r->publisher->rollbacks->durable) : 1;
 }

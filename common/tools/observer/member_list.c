@@ -35,6 +35,7 @@ static void follow_member(struct operation *op, void *arg) {
     if (l->on_probe) l->on_probe(op, l->ctx, m);
     if (!m->replies) member_await_peers(op, m);
     if (!m->told.keyframe) confirm_name(op->arena, m);
+    member_fetch_history(op, m);
     if (!member_is_in_transition(m)) member_tell(op->arena, m);
   } while (m->wanted && op_sleep(op, BSON_MAX(l->pause_ms, (int64_t)l->n * 1000 / MAX_PROBES_PER_SECOND), NULL));
   m->wanted = false;

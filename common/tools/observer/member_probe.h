@@ -3,6 +3,7 @@
 #define SHARDLET_OBSERVER_MEMBER_PROBE_H
 
 #include "common/net/remote/cluster_id.h"
+#include "common/tools/observer/member_history.h"
 #include "common/tools/observer/observer.h"
 
 // It owns its strings and documents. The times are in loop_now_ms() time, unless a comment says otherwise.
@@ -28,6 +29,7 @@ struct member_watch {
   enum cluster_match match; // in its last reply
   bool mismatched;          // its last reply shows that it does not belong to this cluster
   struct told_event told;
+  struct member_history history;
   struct member_watch *next;
 };
 

@@ -25,6 +25,8 @@ struct observer {
   probe_transport *call;
   // Receives every event, and may be NULL. `type` is a string literal.
   void (*publish)(void *ctx, const char *type, const bson_t *fields);
+  // Returns true while a page shows the logs of a set, which are then fetched after each probe. May be NULL.
+  bool (*is_live)(void *ctx, const char *set);
   struct map *verdicts; // internal: a struct told_event for each set
 };
 

@@ -3,6 +3,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/replica_set_history.h"
 #include "common/net/security/security.h"
 #include "common/service/faults/daemon_names.h"
 #include "mongos/tools/live_view/daemons.h"
@@ -15,7 +16,7 @@ enum { MAX_REPLY_BYTES = 4 * 1024 * 1024 };
 // An event of the first list describes a state, which every keyframe repeats. One of the second list occurs once.
 static const char *const state_types[] = {"member", "roster",   "router_states", "launcher",
                                           "hold",   "observer", "health",        NULL};
-static const char *const incident_types[] = {"change", "stale", "chaos", NULL};
+static const char *const incident_types[] = {"change", "stale", "chaos", "history", "router_history", NULL};
 
 static bool is_one_of(const char *type, const char *const *types) {
   while (*types && strcmp(type, *types) != 0) types++;
@@ -62,7 +63,7 @@ static bool run_watch(struct request *r, bson_t *reply, struct error *err) {
 }
 
 // Reports the config servers, the cached routing table of `ns` without loading it, and the rejections whose id is
-// above `after`.
+// above `after`. If the request has `history: {run, after}`, the reply has the newer records of failovers as `history`.
 static bool run_router_state(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   const char *ns = doc_str(r->body, "ns", "");
@@ -74,6 +75,12 @@ static bool run_router_state(struct request *r, bson_t *reply, struct error *err
   }
   const char *config = replica_set_string(rt->config);
   BSON_APPEND_UTF8(reply, "config", config);
+  bson_t wanted, history;
+  if (doc_doc(r->body, "history", &wanted)) {
+    BSON_APPEND_DOCUMENT_BEGIN(reply, "history", &history);
+    replica_set_history_reply(&wanted, &history);
+    bson_append_document_end(reply, &history);
+  }
   bson_t *rejections = arena_bson(r->op->arena);
   stale_log_append(rt->stale_log, doc_i64(r->body, "after", 0), rejections);
   return BSON_APPEND_ARRAY(reply, "rejections", rejections);

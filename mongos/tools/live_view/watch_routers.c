@@ -5,8 +5,10 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
+#include "common/net/remote/replica_set_history.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/tools/observer/fault_fields.h"
+#include "common/tools/observer/history_events.h"
 #include "mongos/tools/live_view/daemons.h"
 #include "common/tools/live_view/json.h"
 #include "mongos/routing/stale_log.h"
@@ -27,6 +29,7 @@ struct peer {
   struct chunk_version version;
   bool invalidated;
   int64_t last_rejection; // the id of the last one that was reported
+  struct history_cursor history;
 };
 
 // A router stays in the list while the live view is open, so that a long failure remains visible.
@@ -63,12 +66,35 @@ static void tell_rejections(struct view *v, struct arena *a, const char *router,
   }
 }
 
+static const bson_t *history_request(struct arena *a, const struct history_cursor *cursor) {
+  bson_t *request = arena_bson(a);
+  history_append_request(cursor, request);
+  return request;
+}
+
+static void tell_history(struct view *v, struct arena *a, const char *router, const bson_t *reply, int64_t sent_us,
+                         struct history_cursor *cursor) {
+  bson_t *event = arena_bson(a);
+  BCON_APPEND(event, "router", BCON_UTF8(router), "name", BCON_UTF8(short_host(a, router)));
+  if (history_take_reply(cursor, reply, history_fetch_since(sent_us), event))
+    web_publish(v->web, "router_history", event);
+}
+
+static void tell_own_history(struct view *v, struct arena *a, struct history_cursor *cursor) {
+  bson_t *reply = arena_bson(a);
+  int64_t sent_us = clock_mono_us();
+  replica_set_history_reply(history_request(a, cursor), reply);
+  tell_history(v, a, v->rt->host_port, reply, sent_us, cursor);
+}
+
 void watch_own_rejections(struct operation *op, struct view *v) {
   int64_t last = 0;
+  struct history_cursor history = {0};
   while (view_pause(op, v, VIEW_TICK_MS)) {
     bson_t *records = arena_bson(op->arena);
     stale_log_append(v->rt->stale_log, last, records);
     tell_rejections(v, op->arena, v->rt->host_port, records, &last);
+    tell_own_history(v, op->arena, &history);
   }
 }
 
@@ -86,12 +112,15 @@ static void probe_peer(struct operation *op, size_t i, void *ctx) {
   int64_t began_ms = loop_now_ms(op->loop);
   bson_t *body = arena_bson(op->arena), doc;
   BCON_APPEND(body, "_shardletRouterState", BCON_INT32(1), "ns", BCON_UTF8(peers->ns), "after",
-              BCON_INT64(p->last_rejection));
+              BCON_INT64(p->last_rejection), "history", BCON_DOCUMENT(history_request(op->arena, &p->history)));
+  int64_t sent_us = clock_mono_us();
   p->role = "unreachable";
   const bson_t *reply = observer_probe(op, &v->survey->observer, p->name, true, body, &p->role), *faults = NULL;
-  if (reply && !router_serves_other_cluster(op->arena, replica_set_string(v->rt->config), reply))
+  if (reply && !router_serves_other_cluster(op->arena, replica_set_string(v->rt->config), reply)) {
+    if (doc_doc(reply, "history", &doc)) tell_history(v, op->arena, p->name, &doc, sent_us, &p->history);
     faults =
         observer_probe(op, &v->survey->observer, p->name, true, probe_command(op->arena, "_shardletFaults"), &p->role);
+  }
   faults_keep(&p->faults, faults, p->role);
   p->replies = faults != NULL;
   if (!faults) {

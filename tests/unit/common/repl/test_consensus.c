@@ -74,7 +74,7 @@ static void change_something(struct simulation *s, struct node *leader) {
 
 static void hand_over(struct simulation *s, struct node *leader) {
   uint64_t id = 1 + sim_below(s, (uint64_t)s->plan.nodes);
-  if (consensus_transfer(leader->c, s->now, id)) s->transfers++;
+  if (consensus_transfer(leader->c, s->now, id, "priority")) s->transfers++;
   node_settle(s, leader);
 }
 
@@ -169,7 +169,7 @@ static void refusing_script(struct simulation *s) {
   struct node *leader = elected(s), *frozen = &s->nodes[other_than(leader, 1)];
   uint64_t term = consensus_term(leader->c);
   consensus_set_eligible(frozen->c, false);
-  if (!consensus_transfer(leader->c, s->now, (uint64_t)frozen->id)) sim_break(s, "the leader does not try");
+  if (!consensus_transfer(leader->c, s->now, (uint64_t)frozen->id, "priority")) sim_break(s, "the leader does not try");
   sim_run(s, s->now + 10 * ELECTION_MS);
   if (sim_leader(s) != leader || consensus_term(leader->c) != term || consensus_term(frozen->c) != term)
     sim_break(s, "a member that does not stand has begun a term");
@@ -180,7 +180,7 @@ static void refusing_script(struct simulation *s) {
 static void unheard_script(struct simulation *s) {
   struct node *leader = elected(s), *lost = &s->nodes[other_than(leader, 1)];
   for (int i = 1; i <= 3; i++) s->cut[lost->id][i] = true;
-  if (!consensus_transfer(leader->c, s->now, (uint64_t)lost->id)) sim_break(s, "the leader does not try");
+  if (!consensus_transfer(leader->c, s->now, (uint64_t)lost->id, "priority")) sim_break(s, "the leader does not try");
   sim_run(s, s->now + 20 * ELECTION_MS);
   uint64_t grown = consensus_term(lost->c);
   if (grown != consensus_term(leader->c) + 1) sim_break(s, "the term of one that nobody hears is %d", (int)grown);
@@ -196,7 +196,8 @@ static void restarted_script(struct simulation *s) {
   struct node *leader = elected(s), *successor = &s->nodes[other_than(leader, 1)];
   node_crash(s, successor);
   node_start(s, successor);
-  if (!consensus_transfer(leader->c, s->now, (uint64_t)successor->id)) sim_break(s, "the leader does not try");
+  if (!consensus_transfer(leader->c, s->now, (uint64_t)successor->id, "priority"))
+    sim_break(s, "the leader does not try");
   sim_run(s, s->now + ELECTION_MS);
   if (sim_leader(s) != successor) sim_break(s, "the restarted member has not taken over");
 }
