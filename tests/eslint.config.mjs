@@ -15,5 +15,5 @@ export default [
   },
   { files: ['common/query/script/library/*.js'], languageOptions: { sourceType: 'script', globals: globals.es2020 } },
   { files: ['**/*.cjs'], languageOptions: { sourceType: 'commonjs' } },
-  { files: ['common/tools/live_view/page/*.js', 'tests/tools/page/*.mjs'], languageOptions: { globals: globals.browser } },
+  { files: ['common/tools/live_view/page/*.js', 'tests/tools/page/**/*.mjs'], languageOptions: { globals: globals.browser } },
 ];

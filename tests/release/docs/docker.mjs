@@ -1,7 +1,7 @@
 // Runs the commands of the README and of the Docker tutorial on a Docker engine, and checks the compose service `shardlet`.
-// It also runs the experiments and the compose files of deploy/examples.
+// It also runs the experiments and the compose files of deploy/examples, and reads the replica set view in Chromium.
 //
-//   node tests/release/docs/docker.mjs [readme] [tutorial] [service] [experiments] [examples]
+//   node tests/release/docs/docker.mjs [readme] [tutorial] [service] [view] [experiments] [examples]
 //
 // PREBUILT=1 uses the existing images shardlet:slim, shardlet:shell and shardlet:lab.
 // CASE selects cases of the service with a regular expression.
@@ -12,8 +12,9 @@ import { PAGES } from './compose/pages.mjs';
 import { checkOut, removeCluster, run } from './compose/project.mjs';
 import { followPage } from './compose/reader.mjs';
 import { checkService } from './compose/service.mjs';
+import { checkSetView } from './compose/set-view.mjs';
 
-const CHECKS = { service: checkService, experiments: checkExperiments, examples: checkExamples };
+const CHECKS = { service: checkService, view: checkSetView, experiments: checkExperiments, examples: checkExamples };
 const parts = process.argv.length > 2 ? process.argv.slice(2) : Object.keys({ ...PAGES, ...CHECKS });
 
 checkOut();

@@ -1,0 +1,191 @@
+// Divides the records of a set into episodes, and finds the facts of each. Nothing here depends on the fault that a user has requested.
+import { refusalsOf, repliesOf, roundsOf } from './set_ballots.js';
+import { isSuspicion, Life, reignsOf } from './set_lives.js';
+/** @import { Round } from './set_ballots.js' */
+/** @import { Absence, Reign } from './set_lives.js' */
+/** @import { ClientRequest, Fact, Recording } from './set_records.js' */
+
+/**
+ * @typedef {'exit' | 'silence' | 'handover' | 'step down' | 'start' | 'unknown'} Cause How the members learned that they needed a primary.
+ * @typedef {{index: number, term: number, noop: boolean, holders: Fact[], acknowledged?: Fact}} LastWrite The last entry that a majority stored before the fault.
+ *   `holders` are the secondaries' records of it, and `acknowledged` is the router's record of its reply.
+ * @typedef {{host: string, lastWrite?: Fact, lost?: Fact, interrupted?: Fact, waiting?: Fact, found?: Fact, resumed?: Fact, settled?: Fact}} Routing
+ * @typedef {{t: number, facts: Fact[], restarted: boolean, discarded: Fact[], refused?: Fact, rollback?: Record<string, any>}} Comeback
+ *   The old primary's records from the end of its absence until it has caught up. `refused` is another member's record of its stale message.
+ *
+ * @typedef {object} Episode
+ * @property {'failover' | 'outage' | 'doubt'} kind An outage has no winner yet. In a doubt, a member suspects a primary that keeps its role.
+ * @property {Recording} recording
+ * @property {Map<string, Life>} lives
+ * @property {string[]} hosts
+ * @property {Record<string, any>[]} config
+ * @property {number} voters
+ * @property {Cause} cause
+ * @property {Reign} [old]
+ * @property {Reign} [next]
+ * @property {number} heard the last message of the old primary
+ * @property {number} fault the start of the outage, as exactly as it is known
+ * @property {number} asked the start of the election
+ * @property {number} [end] of a doubt
+ * @property {number} until the start of the next episode
+ * @property {Fact[]} facts from `heard` to `until`
+ * @property {Round[]} rounds up to the winner's
+ * @property {Round} [final] the winner's round
+ * @property {Absence} [absence] of the old primary
+ * @property {boolean} [isolated] true if the old primary kept running while the others could not hear it
+ * @property {LastWrite} [write]
+ * @property {Routing} [routing]
+ * @property {ClientRequest} [insert] the writer's insert that waited for this failover
+ * @property {Comeback} [comeback]
+ */
+
+/** Returns when the members last heard a primary. The winner's record counts, because a minority may have heard it for longer. @param {Fact[]} facts @param {Reign} old @param {string} [winner] */
+function lastHeard(facts, old, winner) {
+  const silences = facts.filter(f => f.peer === old.host && f.silenceMs !== undefined && f.term === old.term);
+  const own = silences.findLast(f => f.host === winner);
+  return own ? own.t - own.silenceMs : Math.max(...silences.map(f => f.t - f.silenceMs));
+}
+
+/** @param {Fact[]} facts between the two leaderships @param {Reign | undefined} old @param {Reign | undefined} next @returns {{cause: Cause, heard: number, fault: number}} */
+function onsetOf(facts, old, next) {
+  const at = (/** @type {Cause} */ cause, /** @type {number} */ t) => ({ cause, heard: t, fault: t });
+  if (!old) return at(facts.every(f => f.lastTerm <= 1) ? 'start' : 'unknown', facts.find(f => f.kind !== 'last_append')?.t ?? next?.t ?? 0);
+  const failed = facts.findLast(f => f.kind === 'transfer_failed')?.t ?? -Infinity, heard = lastHeard(facts, old, next?.host);
+  const received = facts.find(f => f.kind === 'transfer_received' && f.accepted && f.peer === old.host && f.t > failed);
+  const transfer = facts.findLast(f => f.kind === 'transfer' && f.host === old.host && f.t > failed && f.t < (received?.t ?? 0)) ?? received;
+  if (transfer && !(heard > transfer.t + 1000)) return at('handover', transfer.t);
+  const resigned = facts.find(f => f.kind === 'stepped_down' && f.host === old.host);
+  if (resigned && (heard === -Infinity || resigned.t - heard < 300) && resigned.t < (next?.t ?? Infinity)) return at('step down', Math.min(resigned.t, heard === -Infinity ? Infinity : heard));
+  if (heard === -Infinity) return at('unknown', facts.find(f => f.kind === 'timeout' || f.kind === 'vote_requested')?.t ?? next?.t ?? old.t);
+  const about = facts.filter(f => f.peer === old.host && f.t >= heard), refused = about.find(f => f.kind === 'connection_refused');
+  if (!refused || about.some(f => f.kind === 'timeout' && f.reason === 'silence' && f.t < refused.t)) return at('silence', heard);
+  return { cause: 'exit', heard, fault: (about.find(f => f.kind === 'connection_closed' && f.t > refused.t - 1000) ?? refused).t };
+}
+
+/** @param {Episode} e @returns {Routing | undefined} */
+function routingOf({ recording, heard, until, next }) {
+  const facts = recording.routerFacts.filter(f => f.t >= heard && f.t < until);
+  const routings = [...new Set(facts.map(f => f.host))].map(host => {
+    const own = facts.filter(f => f.host === host), found = next && own.find(f => f.kind === 'primary_found' && f.term === next.term);
+    const before = (/** @type {string} */ kind) => own.find(f => f.kind === kind && f.t <= (found?.t ?? Infinity) + 1000);
+    const lost = own.find(f => f.kind === 'primary_lost' && f.t > (found?.t ?? Infinity))?.t ?? Infinity, after = own.filter(f => found && f.t >= found.t && f.t < lost);
+    return {
+      host, found, lastWrite: before('last_write'), lost: before('primary_lost'), interrupted: before('interrupted'), waiting: before('waiting'),
+      resumed: after.find(f => f.kind === 'resumed'), settled: after.findLast(f => f.kind === 'settled'),
+    };
+  });
+  const weight = (/** @type {Routing} */ r) => Object.values(r).filter(Boolean).length;
+  return routings.sort((a, b) => weight(b) - weight(a))[0];
+}
+
+/** @param {Episode} e @returns {LastWrite | undefined} */
+function lastWriteOf({ facts, old, voters, config, routing, asked, next }) {
+  if (!old) return undefined;
+  const isVoter = (/** @type {Fact} */ f) => config.some(m => m.host === f.host && m.votes);
+  const copies = facts.filter(f => f.kind === 'last_append' && f.peer === old.host && f.entryTerm === old.term && f.t <= (next?.t ?? asked + 60000));
+  const holdersOf = (/** @type {number} */ index) => [...new Set(copies.filter(f => f.last >= index).map(f => f.host))]
+    .map(host => /** @type {Fact} */ (copies.find(f => f.host === host && f.index === index) ?? copies.findLast(f => f.host === host)));
+  const safe = copies.filter(f => 2 * (holdersOf(f.index).filter(isVoter).length + 1) > voters || f.commit >= f.index).sort((a, b) => b.index - a.index);
+  const acknowledged = safe.find(f => f.ts && String(f.ts) === String(routing?.lastWrite?.ts)), entry = acknowledged ?? safe[0];
+  return entry && { index: entry.index, term: entry.entryTerm, noop: !!entry.noop, holders: holdersOf(entry.index), acknowledged: acknowledged && routing?.lastWrite };
+}
+
+/** @param {Episode} e @returns {Comeback | undefined} */
+function comebackOf({ recording, facts, old, next }) {
+  if (!old || !next || old.host === next.host) return undefined;
+  const own = facts.filter(f => f.host === old.host), following = own.find(f => f.kind === 'following' && f.term === next.term);
+  if (!following) return undefined;
+  // Messages that have waited in a buffer report an old commit point, so `caught_up` can precede the first new entry.
+  const since = own.filter(f => f.run === following.run && f.term === next.term && f.t >= following.t);
+  const end = since.findLast(f => ['caught_up', 'first_append', 'discarded', 'snapshot'].includes(f.kind) && since.find(x => x.kind === f.kind) === f) ?? following;
+  const woke = own.findLast(f => (f.kind === 'started' || f.kind === 'stood_still') && f.t <= following.t);
+  const learned = own.find(f => f.term === next.term && f.run === following.run) ?? following, t = Math.min(woke?.t ?? Infinity, learned.t);
+  const id = own.find(f => f.kind === 'rolled_back' && f.t >= t)?.id;
+  const rollbacks = [...recording.readings, ...recording.latest.values()].filter(r => r.run === following.run).flatMap(r => r.rollbacks ?? []);
+  return {
+    t, facts: own.filter(f => f.t >= t && f.t <= end.t), restarted: own.some(f => f.kind === 'started' && f.t <= following.t),
+    discarded: own.filter(f => f.kind === 'discarded' && f.term === next.term), rollback: rollbacks.findLast(r => r.id === id),
+    refused: facts.find(f => f.kind === 'stale_append' && f.peer === old.host && f.t > t - 1000 && f.t < end.t + 1000),
+  };
+}
+
+/** Returns the start of the election. A pre-vote that fails because the voter still has a primary belongs to the detection. @param {Episode} e */
+function electionStart({ rounds, final, old, next, fault }) {
+  const isPremature = (/** @type {Round} */ r) => r !== final && refusalsOf(r).some(reply => reply.answer?.reason === 'has_primary' && reply.answer.primary === old?.host);
+  const serious = rounds.slice(rounds.findLastIndex(isPremature) + 1).filter(r => r === final || r.host !== old?.host || !next || repliesOf(r).some(x => x.answer));
+  return Math.max(fault, serious[0]?.t ?? next?.t ?? Infinity);
+}
+
+/**
+ * @typedef {{recording: Recording, lives: Map<string, Life>, rounds: Round[]}} Survey
+ * @typedef {{kind: Episode['kind'], old?: Reign, next?: Reign, cause: Cause, heard: number, fault: number, end?: number}} Outline
+ * @param {Survey} survey @param {Outline} outline @param {number} until @returns {Episode}
+ */
+function episodeOf({ recording, lives, rounds: all }, outline, until) {
+  const { old, next, heard, fault } = outline, end = outline.end ?? (next ? next.t : until);
+  const facts = recording.facts.filter(f => f.t >= heard - 1e-3 && f.t < until), config = recording.configAt(next?.t ?? heard);
+  const rounds = all.filter(r => r.t >= heard && r.t <= end);
+  const involved = [...facts.filter(f => f.t <= end).map(f => f.host), ...rounds.flatMap(r => [r.host, ...repliesOf(r).map(x => x.peer)]), old?.host ?? [], next?.host ?? []];
+  /** @type {Episode} */
+  const e = {
+    ...outline, recording, lives, config, until, facts, rounds, asked: fault, hosts: recording.byName([...config.map(m => m.host), ...involved.flat()]),
+    voters: next?.won?.voters ?? config.filter(m => m.votes).length,
+    final: rounds.findLast(r => r.host === next?.host && r.ballots.some(b => !b.preVote && b.term === next.term)),
+  };
+  e.asked = electionStart(e);
+  const absences = old ? lives.get(old.host)?.absences.filter(a => a.kind !== 'unknown' && a.to > fault && a.from < Math.min(e.asked, end) + 1e-3) : [];
+  e.absence = e.cause === 'handover' ? undefined : absences?.find(a => (a.kind === 'exited') === (e.cause === 'exit')) ?? absences?.[0];
+  if (e.kind === 'doubt') return e;
+  e.isolated = e.cause === 'silence' && !e.absence && !!old && lives.get(old.host)?.isRecorded(Math.min(e.asked, facts.at(-1)?.t ?? e.asked));
+  e.routing = routingOf(e);
+  e.write = lastWriteOf(e);
+  e.comeback = comebackOf(e);
+  e.insert = next && recording.inserts.filter(i => i.t < (next.writable ?? next).t && i.t + i.ms > next.t).sort((a, b) => b.ms - a.ms)[0];
+  return e;
+}
+
+/** Returns true if there is evidence that the last known primary has lost its role. @param {Survey} survey @param {Reign} reign @param {Fact[]} facts since its election */
+function isOver({ recording, lives }, reign, facts) {
+  const life = lives.get(reign.host), { role, term } = life?.roleAt(Infinity) ?? {};
+  if (facts.some(f => f.term > reign.term) || (role !== 'unknown' && (role !== 'primary' || term !== reign.term))) return true;
+  if (life?.absenceAt(Number.MAX_VALUE)?.kind === 'exited') return true;
+  const doubters = [...new Set(facts.filter(isSuspicion).map(f => f.host))].filter(host => {
+    const last = facts.findLast(f => f.host === host && (isSuspicion(f) || f.kind === 'following'));
+    return last?.kind !== 'following';
+  });
+  return doubters.length > 0 && (2 * doubters.length >= recording.configAt(Infinity).filter(m => m.votes).length || !!life?.absenceAt(Number.MAX_VALUE));
+}
+
+/** Returns the suspicions that did not replace a primary. @param {Reign} reign @param {Fact[]} facts of its time @returns {Outline[]} */
+function doubtsOf(reign, facts) {
+  /** @type {Outline[]} */
+  const doubts = [];
+  for (const f of facts.filter(x => isSuspicion(x) && x.term === reign.term)) {
+    const heard = Math.max(reign.t, f.t - (f.silenceMs ?? 0)), before = doubts.at(-1);
+    const end = facts.find(x => x.kind === 'following' && x.host === f.host && x.t > f.t)?.t ?? facts.at(-1)?.t ?? f.t;
+    if (before && heard <= (before.end ?? 0)) before.end = Math.max(before.end ?? 0, end);
+    else doubts.push({ kind: 'doubt', old: reign, cause: 'silence', heard, fault: heard, end });
+  }
+  return doubts;
+}
+
+/** Returns the episodes of a set by time. @param {Recording} recording @returns {Episode[]} */
+export function episodesOf(recording) {
+  recording.sort();
+  const { facts } = recording, reigns = reignsOf(recording);
+  const hosts = new Set([...facts.flatMap(f => [f.host, f.peer ?? f.host]), ...[...recording.readings, ...recording.latest.values()].flatMap(r => r.members?.map((/** @type {any} */ m) => m.host) ?? []), ...recording.probes.keys()]);
+  const lives = new Map([...hosts].map(host => [host, new Life(recording, reigns, host)])), survey = { recording, lives, rounds: roundsOf(facts, lives) };
+  const isPending = (/** @type {Reign} */ r) => r === reigns.at(-1) && !r.won?.caretaker && lives.get(r.host)?.roleAt(Infinity).role === 'elected';
+  const primaries = reigns.filter(r => r.established || isPending(r));
+  /** @type {Outline[]} */
+  const outlines = [];
+  for (const [i, next] of [...primaries, undefined].entries()) {
+    const old = primaries[i - 1], between = facts.filter(f => f.t >= (old?.t ?? -Infinity) && f.t <= (next?.t ?? Infinity));
+    const happened = next ? !!old || !!next.won : old && isOver(survey, old, between), onset = happened ? onsetOf(between, old, next) : undefined;
+    if (onset && old) onset.heard = Math.max(onset.heard, old.t);
+    if (onset) onset.fault = Math.max(onset.fault, onset.heard);
+    if (old) outlines.push(...doubtsOf(old, between.filter(f => f.t < (onset?.heard ?? Infinity))));
+    if (onset) outlines.push({ kind: next ? 'failover' : 'outage', old, next, ...onset });
+  }
+  return outlines.map((outline, i) => episodeOf(survey, outline, outlines.slice(i + 1).find(o => o.kind !== 'doubt')?.heard ?? Infinity));
+}

@@ -1,0 +1,201 @@
+// Turns an episode into the bands and arrows of its picture.
+import { refusalsOf, wasCounted } from './set_ballots.js';
+import { entriesText, span } from './set_scene.js';
+/** @import { Ballot, Reply, Round } from './set_ballots.js' */
+/** @import { Episode } from './set_episodes.js' */
+/** @import { Fact } from './set_records.js' */
+/** @import { Arrow, BandKind, Marks, Status } from './set_scene.js' */
+
+/** The picture has room for this many failed rounds. It shows the first and the last ones. */
+const maxFailedRounds = 3;
+/** Separates two marks that belong to the same record. */
+const tick = 2e-6;
+
+/** @type {Record<string, string[]>} */
+const refusalLabels = {
+  has_primary: ['no, I have\na primary'], older_log: ['no, your log\nis older', 'no, old\nlog'], already_voted: ['no, I have\nvoted', 'no,\nvoted'],
+  lower_term: ['no, your\nterm is old', 'no, old\nterm'], installing: ['no, I am\ncopying'], not_voter: ['no, I have\nno vote'],
+};
+
+/** @param {Episode} e @param {string} host */
+const isArbiter = (e, host) => e.config.some(m => m.host === host && m.arbiter);
+
+/** Returns a member's role or absence at a time. @param {Episode} e @param {string} host @param {number} t @returns {Status & {kind: BandKind, labels: string[]}} */
+export function statusAt(e, host, t) {
+  const life = e.lives.get(host), absence = life?.absenceAt(t), { role, term } = life?.roleAt(t) ?? { role: 'unknown' };
+  if (absence?.kind === 'unknown' || (!absence && role === 'unknown')) return { kind: 'unknown', labels: ['unknown', '?'], word: 'unknown', symbol: 'unknown' };
+  if (absence) {
+    const { kind, word } = absence, length = `${word} for ${span(absence.to - absence.from)}`;
+    const labels = kind === 'stalled' ? [`${length}, as it reported afterwards`, length, word] : word === 'silent' ? ['silent: paused, slow or cut off', word] : [word];
+    return { kind, labels, word, symbol: kind === 'exited' ? 'exited' : 'silent', bad: true };
+  }
+  if (role === 'primary' && e.next && term !== undefined && term < e.next.term && t > e.next.t)
+    return { kind: 'primary', labels: [`still term ${term}`, `term ${term}`], word: 'old primary', symbol: 'primary', bad: true };
+  if (role === 'primary' && e.isolated && host === e.old?.host && term === e.old.term && t >= e.heard)
+    return { kind: 'primary', labels: ['cut off, but still primary', 'cut off'], word: 'cut off', symbol: 'primary', bad: true };
+  if (role === 'primary') return { kind: 'primary', labels: [`primary, term ${term}`, 'primary'], word: 'primary', symbol: 'primary' };
+  const word = role === 'elected' ? role : isArbiter(e, host) ? 'arbiter' : role === 'follower' ? 'secondary' : role;
+  return { kind: word === 'elected' || word === 'candidate' ? 'candidate' : 'secondary', labels: [word], word, symbol: 'member' };
+}
+
+/** Returns the election timer of a secondary, if its records show one. @param {Episode} e @param {string} host */
+export function timerOf(e, host) {
+  const own = e.facts.filter(f => f.host === host && f.term === e.old?.term && f.peer === e.old?.host && f.t < (e.next?.t ?? e.until));
+  const timeout = own.find(f => f.kind === 'timeout'), refused = own.find(f => f.kind === 'connection_refused' && f.t < (timeout?.t ?? Infinity));
+  if (timeout) {
+    const ms = refused ? timeout.t - refused.t : timeout.silenceMs;
+    return ms === undefined ? undefined : { from: Math.max(timeout.t - ms, e.heard), to: timeout.t, ms, fires: true };
+  }
+  if (!refused) return undefined;
+  const ended = e.facts.find(f => f.host === host && f.t > refused.t && (f.term > refused.term || f.role !== 'follower'));
+  const postponed = own.findLast(f => f.kind === 'postponed' && f.delayMs);
+  return { from: refused.t, to: ended?.t ?? Infinity, ms: postponed ? postponed.t + postponed.delayMs - refused.t : refused.delayMs, fires: false };
+}
+
+/** @param {Marks} marks @param {Episode} e @param {string} host @param {[number, number][]} periods that the picture shows */
+export function addMember(marks, e, host, periods) {
+  const life = e.lives.get(host), timer = timerOf(e, host);
+  const changes = [...life?.facts.map(f => f.t) ?? [], ...life?.absences.flatMap(a => [a.from, a.to]) ?? [], ...life?.reigns.map(r => r.t) ?? [],
+    ...(timer ? [timer.from, timer.to] : []), ...(e.next && host === e.old?.host ? [e.next.t + tick] : []), e.heard].sort((a, b) => a - b);
+  // The old primary had its role at the last write, even if its absence began a moment before the winner last heard it.
+  const first = host === e.old?.host ? { kind: /** @type {BandKind} */ ('primary'), labels: [`primary, term ${e.old.term}`, 'primary'] } : statusAt(e, host, periods[0][0] - tick);
+  let shown = first.labels[0];
+  marks.band(-Infinity, host, first.kind, first.labels);
+  for (const t of periods.flatMap(([from, to]) => [from, ...changes.filter(x => x > from && x <= to && x < Infinity)])) {
+    let { kind, labels } = statusAt(e, host, t);
+    const waits = kind === 'secondary' && timer && t >= timer.from && t < timer.to;
+    if (waits) [kind, labels] = [timer.fires ? 'timer' : 'idle timer', [`${timer.fires ? 'waits' : 'would wait'} ${span(timer.ms)}`, ...timer.fires ? [span(timer.ms)] : []]];
+    if (labels[0] === shown) continue;
+    shown = labels[0];
+    marks.band(t, host, kind, labels, { roomy: !!waits || labels[0] === 'candidate' || kind === 'exited' || (periods.length > 1 && t >= periods[1][0] && host === e.old?.host), fires: kind === 'timer' });
+  }
+}
+
+/** Draws an entry's way from the primary to the secondaries, between the request and the reply if a client's are known. @param {Marks} marks @param {Episode} e @param {string[]} path from the client to the primary */
+export function addLastWrite(marks, e, path) {
+  const { write, old } = e;
+  if (!write || !old) return;
+  let t = e.heard - 1;
+  const add = (/** @type {{from: string, to: string}[]} */ legs, /** @type {string[]} */ labels) => marks.arrow(t += 1e-3, legs, labels, { step: 0 });
+  const hops = [...path, old.host].slice(1).map((to, i) => ({ from: path[i], to })), { acknowledged } = write;
+  const stored = write.holders.filter(f => f.index !== write.index || f.storedAgo !== undefined).sort((a, b) => a.t - (a.storedAgo ?? 0) - (b.t - (b.storedAgo ?? 0)));
+  hops.forEach((hop, i) => add([hop], i ? [] : [acknowledged?.command ?? 'insert']));
+  add(write.holders.map(f => ({ from: old.host, to: f.host })), [`${write.index}`]);
+  const needed = stored.filter(f => e.config.some(m => m.host === f.host && m.votes)).slice(0, Math.floor(e.voters / 2));
+  if (needed.length) add(needed.map(f => ({ from: f.host, to: old.host })), ['stored', '']);
+  hops.toReversed().forEach(({ from, to }) => add([{ from: to, to: from }], to === hops[0].to ? ['ok'] : []));
+}
+
+/** Draws how the members learned of the fault, or how the primary transferred its role. @param {Marks} marks @param {Episode} e */
+export function addNotice(marks, e) {
+  const before = e.facts.filter(f => f.t <= (e.next?.t ?? Infinity));
+  const refused = before.filter(f => f.kind === 'connection_refused' && f.peer === e.old?.host), hosts = [...new Set(refused.map(f => f.host))];
+  if (hosts.length) marks.arrow(refused[0].t - tick, hosts.map(from => ({ from, to: refused[0].peer, lost: true })), ['connection refused', 'connection\nrefused'], { bad: true });
+  for (const f of before.filter(x => x.kind === 'transfer_received').slice(-2)) marks.arrow(f.t - tick, [{ from: f.peer, to: f.host }], ['take over', 'take\nover']);
+}
+
+/** @param {Marks} marks @param {Ballot} ballot @param {boolean} succeeded */
+function addBallot(marks, ballot, succeeded) {
+  const answered = ballot.replies.filter(r => r.granted !== undefined), refused = answered.filter(r => !r.granted);
+  const drawn = succeeded || refused.length ? answered : ballot.replies, name = ballot.preVote ? 'pre-vote' : 'vote';
+  if (!drawn.length) return;
+  const legs = drawn.map(r => ({ from: ballot.host, to: r.peer, lost: r.granted === undefined }));
+  const request = marks.arrow(ballot.t, legs, answered.length ? [name] : [`${name},\nno answer`, 'no\nanswer'], { bad: !answered.length });
+  /** @type {Map<string, Reply[]>} */
+  const groups = new Map();
+  for (const reply of answered.filter(r => !r.granted || !succeeded || wasCounted(ballot, r))) {
+    const key = reply.granted ? 'yes' : reply.answer?.reason ?? 'no';
+    groups.set(key, [...groups.get(key) ?? [], reply]);
+  }
+  for (const [key, replies] of groups) {
+    const back = replies.map(r => ({ from: r.peer, to: ballot.host, lost: ballot.recorded && !r.receipt }));
+    const labels = key === 'yes' ? ['yes'] : [...refusalLabels[key] ?? [], 'no'];
+    marks.arrow(Math.max(...replies.map(r => r.t)), back, labels, { bad: key !== 'yes', answers: request });
+  }
+}
+
+/** Draws the rounds, and folds those for which there is no room. Rounds with refusals are the last to be folded. @param {Marks} marks @param {Episode} e */
+export function addRounds(marks, e) {
+  const failed = e.rounds.filter(r => r !== e.final), weight = (/** @type {Round} */ r) => (r.won ? 8 : 0) + (r.ballots.some(b => !b.preVote) ? 4 : 0) + (refusalsOf(r).length ? 2 : 0);
+  const isNew = (/** @type {Round} */ r) => failed.find(other => other.host === r.host && weight(other) === weight(r)) === r;
+  const shown = failed.filter(isNew).sort((a, b) => weight(b) - weight(a) || a.t - b.t).slice(0, maxFailedRounds), folded = failed.filter(r => !shown.includes(r));
+  for (const round of [...shown, ...e.final ? [e.final] : []])
+    round.ballots.forEach((ballot, i) => addBallot(marks, ballot, i < round.ballots.length - 1 || !!round.won || round === e.final));
+  // A member's ring omits repeated rounds, so their number is not known exactly.
+  if (folded.length) marks.arrow(/** @type {Round} */ (folded.at(-1)).t, [], ['further rounds\nfail too', 'more\nrounds'], { bad: true });
+}
+
+/** Draws the first entry of the new term. @param {Marks} marks @param {Episode} e */
+export function addCommit(marks, { facts, next }) {
+  if (!next) return;
+  const own = facts.filter(f => f.host === next.host && f.term === next.term), committed = own.find(f => f.kind === 'committed');
+  const acknowledged = own.filter(f => f.kind === 'append_acknowledged' && f.t <= (committed?.t ?? Infinity) + 0.01);
+  const taken = facts.filter(f => f.kind === 'first_append' && f.term === next.term && f.t <= (committed?.t ?? next.t + 100));
+  const peers = [...new Set([...acknowledged.map(f => f.peer), ...taken.map(f => f.host)])], sent = own.find(f => f.kind === 'append_sent');
+  if (!peers.length) return;
+  const from = sent?.from ?? taken[0]?.from, to = Math.max(sent?.to ?? taken[0]?.to, ...acknowledged.map(f => f.index));
+  const request = marks.arrow(sent?.t ?? next.t + 2 * tick, peers.map(peer => ({ from: next.host, to: peer })), from === undefined ? [] : [to > from ? `${from}–\n${to}` : `${from}`]);
+  if (to > from && to < 1000) request.labels = [`${from}${to > from + 1 ? '–' : ', '}${to}`, ...request.labels];
+  if (acknowledged.length) marks.arrow(acknowledged[0].t, acknowledged.map(f => ({ from: f.peer, to: next.host })), ['stored', 'ok'], { answers: request });
+}
+
+/** Returns the request that waited in the router, or that directly followed the outage. @param {Episode} e */
+export function resumedRequest({ routing }) {
+  const { resumed, found } = routing ?? {};
+  return resumed && found && resumed.t - resumed.waitedMs < found.t + 200 ? resumed : undefined;
+}
+
+/** @param {Marks} marks @param {Episode} e */
+export function addRouter(marks, e) {
+  const { lost, interrupted, waiting, found } = e.routing ?? {}, resumed = resumedRequest(e), late = (/** @type {number} */ t) => Math.max(t, e.heard + 3 * tick);
+  const command = (interrupted ?? waiting ?? resumed)?.command, began = interrupted ? late(interrupted.t - interrupted.sentAgo) : waiting && late(waiting.t);
+  const isWriter = e.insert && resumed && Math.abs(e.insert.t + e.insert.ms - resumed.t) < 250;
+  if (began !== undefined) {
+    const waited = isWriter ? e.insert?.ms : resumed && resumed.t - resumed.waitedMs < began + 50 ? resumed.waitedMs : undefined;
+    marks.band(began - 2 * tick, 'client', 'wait', waited === undefined ? [`The next ${command} waits`, 'waits'] : [`The next ${command} waits ${span(waited)}`, `waits ${span(waited)}`]);
+    marks.arrow(began - tick, [{ from: 'client', to: 'router' }]);
+  }
+  if (interrupted && began !== undefined) {
+    const rejected = /NotWritable|NotPrimary|ReplStateChange|SteppedDown|Shutdown/.test(interrupted.error), peer = e.recording.nameOf(interrupted.peer);
+    marks.band(began, 'router', 'wait', [`waits for the reply of ${peer}`, 'waits']);
+    const sent = marks.arrow(began + tick, [{ from: 'router', to: interrupted.peer, lost: !rejected }], rejected ? [] : ['no reply', '']);
+    if (rejected) marks.arrow(interrupted.t, [{ from: interrupted.peer, to: 'router' }], ['not\nprimary'], { bad: true, answers: sent });
+  }
+  const without = [waiting, lost].filter(f => !!f).map(f => Math.max(f.t, interrupted?.t ?? -Infinity))[0];
+  if (without !== undefined && without < (found?.t ?? Infinity) - 0.5)
+    marks.band(late(without), 'router', 'wait', [...waiting ? [`knows no primary, and holds the ${command}`, `holds the ${command}`] : ['knows no primary'], 'no primary']);
+  if (!found) return;
+  const hello = marks.arrow(found.t, [{ from: found.peer, to: 'router' }], ['hello']);
+  marks.band(found.t + tick, 'router', 'line');
+  if (!resumed) return marks.band(found.t + tick, 'client', 'line');
+  if (began === undefined) marks.arrow(Math.max(resumed.t - resumed.waitedMs, found.t + tick), [{ from: 'client', to: 'router' }], [resumed.command]);
+  const sent = marks.arrow(Math.max(resumed.t - resumed.sentAgo, found.t + 2 * tick), [{ from: 'router', to: resumed.peer }], resumed.attempts > 1 ? ['retry'] : [], { answers: hello });
+  const reply = marks.arrow(resumed.t - 2 * tick, [{ from: resumed.peer, to: 'router' }], [], { answers: sent });
+  return marks.band(marks.arrow(resumed.t - tick, [{ from: 'router', to: 'client' }], ['ok'], { answers: reply }).t + tick / 2, 'client', 'line');
+}
+
+/** Draws the insert of a writer that connects directly to the set. @param {Marks} marks @param {Episode} e */
+export function addDirectInsert(marks, { insert, next, heard }) {
+  if (!insert || !next) return;
+  const end = insert.t + insert.ms;
+  marks.band(Math.max(insert.t, heard + tick), 'client', 'wait', [`The next insert waits ${span(insert.ms)}`, `waits ${span(insert.ms)}`]);
+  const sent = marks.arrow(end - 3 * tick, [{ from: 'client', to: next.host }], [insert.attempts > 1 ? 'retry' : 'insert']);
+  marks.band(marks.arrow(end - 2 * tick, [{ from: next.host, to: 'client' }], ['ok'], { answers: sent }).t + tick, 'client', 'line');
+}
+
+/** Draws how the old primary learns of its successor. @param {Marks} marks @param {Episode} e */
+export function addComeback(marks, { comeback, old, next }) {
+  if (!comeback || !old || !next || marks.stepAt(comeback.t) < marks.starts.length - 1) return;
+  const { facts, refused } = comeback, learned = facts.find(f => ['stepped_down', 'new_term'].includes(f.kind) && f.term === next.term);
+  /** @type {Arrow | undefined} */
+  let before;
+  if (refused && learned?.kind === 'stepped_down') {
+    const labels = refused.from ? [`${entriesText(refused.from, refused.to)}\nis refused`, 'entry\nrefused'] : ['refused'];
+    before = marks.arrow(Math.max(comeback.t + tick, Math.min(refused.t, learned.t - 2 * tick)), [{ from: old.host, to: refused.host, lost: true }], labels, { bad: true });
+  }
+  if (learned?.peer && !comeback.restarted) before = marks.arrow(Math.max(comeback.t, learned.t - tick), [{ from: learned.peer, to: old.host }], [`term ${next.term}`, `term\n${next.term}`], { answers: before });
+  const taken = facts.find(f => f.kind === 'first_append' || f.kind === 'snapshot');
+  if (!taken) return;
+  const labels = taken.kind === 'snapshot' ? ['a full\ncopy'] : [`entries\nfrom ${taken.from}`, `from\n${taken.from}`];
+  marks.arrow(taken.t + tick, [{ from: next.host, to: old.host }], labels, { answers: before });
+}
