@@ -55,7 +55,7 @@ static bool set_up_merger(struct aggregate_job *j, const bson_t *body, struct ro
   if (bson_empty(split->merger)) return true;
   const bson_t *stages = doc_copy(a, split->merger);
   const bson_t *let = j->has_let ? doc_copy(a, &j->let) : NULL;
-  struct pipeline *p = aggregate_parse(j->r->op, a, stages, let, body, err);
+  struct pipeline *p = aggregate_parse_merger(j->r->op, a, stages, let, body, err);
   if (p == NULL) return false;
   struct request *as = arena_memdup(a, j->r, sizeof *as); // what the pipeline reads of others has its collation
   as->body = body;

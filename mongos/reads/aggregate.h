@@ -9,6 +9,9 @@
 // A request's pipeline, parsed into `a` (which must live as long as it is used).
 struct pipeline *aggregate_parse(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
                                  const bson_t *command, struct error *err);
+// Parses the router's half of a split pipeline, which may have more stages than a client's pipeline.
+struct pipeline *aggregate_parse_merger(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
+                                        const bson_t *command, struct error *err);
 
 // What a pipeline asks of a collection's shards.
 struct aggregate_plan {

@@ -6,19 +6,21 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/work.h"
+#include "common/query/pipeline/pipeline_part.h"
 #include "common/service/logical_sessions.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/routing/forward.h"
 
 static struct pipeline *parse(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
-                              const bson_t *command, struct pipeline_routing *routing, struct error *err) {
+                              const bson_t *command, struct pipeline_routing *routing, bool is_part,
+                              struct error *err) {
   const struct collation *collation;
   if (!let_evaluate(a, let, &let, err) || !collation_of(a, command, &collation, err)) return NULL;
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
   if (vars == NULL) return NULL;
   variables_collate(vars, collation);
   work_yields(op, variables_budget(vars), NULL, NULL); // the stages are the command's
-  struct pipeline *p = pipeline_parse(a, stages, vars, err);
+  struct pipeline *p = (is_part ? pipeline_parse_part : pipeline_parse)(a, stages, vars, err);
   bson_t named;
   struct optimize_options o = {.routing = routing,
                                .knows_collation = doc_doc(command, "collation", &named) && !bson_empty(&named)};
@@ -29,7 +31,12 @@ static struct pipeline *parse(struct operation *op, struct arena *a, const bson_
 
 struct pipeline *aggregate_parse(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
                                  const bson_t *command, struct error *err) {
-  return parse(op, a, stages, let, command, NULL, err);
+  return parse(op, a, stages, let, command, NULL, false, err);
+}
+
+struct pipeline *aggregate_parse_merger(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
+                                        const bson_t *command, struct error *err) {
+  return parse(op, a, stages, let, command, NULL, true, err);
 }
 
 static bool produced_by_shards(const char *stage) {
@@ -56,7 +63,7 @@ bool aggregate_plan(struct operation *op, struct arena *a, const bson_t *stages,
                     const bson_t *command, struct aggregate_plan *out, struct error *err) {
   *out = (struct aggregate_plan){0};
   struct pipeline_routing routing;
-  struct pipeline *p = parse(op, a, stages, let, command, &routing, err);
+  struct pipeline *p = parse(op, a, stages, let, command, &routing, false, err);
   if (p == NULL) return false;
   out->writes = pipeline_writes(p);
   out->initial = pipeline_initial_stage(p, &out->initial_argument);

@@ -8,12 +8,15 @@
 #include "common/net/loop/fiber.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <ucontext.h>
 #include <unistd.h>
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
+#include "common/base/stack_growth.h"
 #include "common/net/loop/loop.h"
 
 #ifndef __has_feature
@@ -108,7 +111,7 @@ __attribute__((no_sanitize("address"))) static void enter_first(struct stack *s)
   (void)setcontext(&start);
 }
 
-void stack_enter(struct context *from, struct stack *s) {
+static void switch_to(struct context *from, struct stack *s) {
   bool first = !s->from;
   s->from = from;
   announce_switch(from, &s->context);
@@ -123,4 +126,82 @@ void stack_leave(struct stack *from) {
   announce_switch(&from->context, from->from);
   if (_setjmp(from->context.jump) == 0) _longjmp(from->from->jump, 1);
   finish_switch(from->context.fake_stack, from->from);
+}
+
+// --- further stacks of a fiber (common/base/stack_growth.h) ---
+
+enum {
+  LOW_BYTES = STACK_BYTES / 8 * 5, // exceeds the need of the deepest other recursion, which is half a stack
+  MAX_SPARE_EXTENSIONS = 16,
+};
+
+struct extension {
+  struct stack stack;
+  void (*fn)(void *arg);
+  void *arg;
+  struct extension *next_spare;
+};
+
+static _Thread_local struct stack *running; // the first stack of the running fiber, or NULL
+static _Thread_local struct extension *spares;
+static _Thread_local size_t n_spares;
+
+static void set_running(struct stack *s) {
+  running = s;
+  stack_growth.low_mark = s ? (uintptr_t)s->context.stack + LOW_BYTES : 0;
+}
+
+static void extension_routine(void *arg) {
+  for (struct extension *e = arg;; stack_leave(&e->stack)) e->fn(e->arg);
+}
+
+static struct extension *take_extension(void) {
+  struct extension *e = spares;
+  if (e) {
+    spares = e->next_spare;
+    n_spares--;
+    return e;
+  }
+  e = object_new(sizeof *e);
+  stack_new(&e->stack, extension_routine, e);
+  return e;
+}
+
+static void release_extension(struct extension *e) {
+  if (n_spares == MAX_SPARE_EXTENSIONS) {
+    stack_free(&e->stack);
+    free(e);
+    return;
+  }
+  e->next_spare = spares;
+  spares = e;
+  n_spares++;
+}
+
+// The fiber may yield and resume on the extension. Its context must describe that stack meanwhile, for the sanitizers
+// and for the low mark.
+static void continue_on(struct stack *fiber, const struct context *c) {
+  fiber->context.stack = c->stack;
+  fiber->context.thread = c->thread;
+  set_running(fiber);
+}
+
+static void call_on_extension(void (*fn)(void *arg), void *arg) {
+  struct stack *fiber = running;
+  struct context caller = {.stack = fiber->context.stack, .stack_bytes = STACK_BYTES, .thread = fiber->context.thread};
+  struct extension *e = take_extension();
+  e->fn = fn;
+  e->arg = arg;
+  continue_on(fiber, &e->stack.context);
+  switch_to(&caller, &e->stack);
+  continue_on(fiber, &caller);
+  release_extension(e);
+}
+
+void stack_enter(struct context *from, struct stack *s) {
+  struct stack *outer = running;
+  stack_growth.call = call_on_extension;
+  set_running(s);
+  switch_to(from, s);
+  set_running(outer);
 }

@@ -11,6 +11,7 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/query/match/random_seed.h"
+#include "common/query/pipeline/pipeline_part.h"
 #include "common/query/sort_internal.h"
 #include "common/service/aggregation/file_md5.h"
 #include "common/service/logical_sessions.h"
@@ -228,7 +229,7 @@ static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *
   if (!vars) return false;
   variables_collate(vars, collation);
   work_yields(r->op, variables_budget(vars), NULL, NULL); // for what the first stage evaluates
-  g->pipeline = pipeline_parse(a, stages, vars, err);
+  g->pipeline = (r->has_shard_version ? pipeline_parse_part : pipeline_parse)(a, stages, vars, err);
   if (!g->pipeline) return false;
   pipeline_set_spilling(g->pipeline, spill_files_for(request_node(r)->spill_files, command));
   struct time_series series;

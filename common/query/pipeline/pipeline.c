@@ -3,6 +3,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/arena_held.h"
+#include "common/base/stack_growth.h"
 #include "common/query/pipeline/narrowing.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/transform.h"
@@ -95,7 +96,27 @@ static bool pull_described(struct stage *s, struct metadata *m, const bson_t **d
   return true;
 }
 
+struct pull {
+  struct stage *stage;
+  const bson_t **doc;
+  struct error *err;
+  bool ok;
+};
+
+static void run_pull(void *pull) {
+  struct pull *x = pull;
+  x->ok = stage_pull(x->stage, x->doc, x->err);
+}
+
+// Each stage calls the one before it, so a long pipeline needs more than one stack.
+__attribute__((noinline)) static bool pull_on_further_stack(struct stage *s, const bson_t **doc, struct error *err) {
+  struct pull x = {s, doc, err};
+  stack_growth.call(run_pull, &x);
+  return x.ok;
+}
+
 bool stage_pull(struct stage *s, const bson_t **doc, struct error *err) {
+  if (stack_is_low()) return pull_on_further_stack(s, doc, err);
   struct metadata *m = pipeline_metadata(s->pipeline);
   arena_reset(s->scratch);
   if (!(metadata_asked(m) ? pull_described(s, m, doc, err) : pull_from(s->pipeline, s->at, doc, err))) return false;

@@ -7,7 +7,7 @@
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/values.h"
 
-enum { PIPELINE_STAGE_MAX_BYTES = 100 * 1024 * 1024, PIPELINE_MAX_STAGES = 200 };
+enum { PIPELINE_STAGE_MAX_BYTES = 100 * 1024 * 1024, PIPELINE_MAX_STAGES = 1000 };
 
 struct stage;
 
@@ -16,6 +16,7 @@ struct stage_parser {
   struct pipeline *pipeline;
   struct variables *vars;
   bool inside_facet;
+  bool is_part;       // see pipeline_part.h
   const char *inside; // the stage whose sub-pipeline this is, "$lookup"; NULL = none
   int depth;          // of sub-pipelines
   struct error *err;

@@ -2,7 +2,10 @@
 #include <string.h>
 
 #include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/pipeline/pipeline_part.h"
 #include "common/query/variables.h"
+
+enum { MAX_PART_STAGES = 6 * PIPELINE_MAX_STAGES }; // $fill becomes up to five stages
 
 static bool check_place(struct stage_parser *p, const struct stage_type *type) {
   const struct pipeline *pipe = p->pipeline;
@@ -85,7 +88,7 @@ struct pipeline *pipeline_parse_stages(struct stage_parser *outer, const bson_t 
   pipe->vars = p.vars;
   pipe->outer = outer->pipeline;
   p.pipeline = pipe;
-  if (bson_count_keys(stages) > PIPELINE_MAX_STAGES) {
+  if (bson_count_keys(stages) > (p.is_part ? MAX_PART_STAGES : PIPELINE_MAX_STAGES)) {
     error_set(p.err, 7749501, "Pipeline length must be no longer than %d stages.", PIPELINE_MAX_STAGES);
     return NULL;
   }
@@ -98,8 +101,15 @@ struct pipeline *pipeline_parse_stages(struct stage_parser *outer, const bson_t 
   return pipe;
 }
 
-struct pipeline *pipeline_parse(struct arena *a, const bson_t *stages, struct variables *vars, struct error *err) {
-  struct stage_parser p = {.arena = a, .vars = vars, .err = err};
-  vars->metadata->given[META_INDEX_KEY] = true; // it is missing if the source scans no index
+static struct pipeline *parse_outermost(struct stage_parser p, const bson_t *stages) {
+  p.vars->metadata->given[META_INDEX_KEY] = true; // it is missing if the source scans no index
   return pipeline_parse_stages(&p, stages);
+}
+
+struct pipeline *pipeline_parse(struct arena *a, const bson_t *stages, struct variables *vars, struct error *err) {
+  return parse_outermost((struct stage_parser){.arena = a, .vars = vars, .err = err}, stages);
+}
+
+struct pipeline *pipeline_parse_part(struct arena *a, const bson_t *stages, struct variables *vars, struct error *err) {
+  return parse_outermost((struct stage_parser){.arena = a, .vars = vars, .is_part = true, .err = err}, stages);
 }

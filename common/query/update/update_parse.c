@@ -10,7 +10,7 @@
 #include "common/query/update/update_internal.h"
 #include "common/query/variables.h"
 
-enum { PIPELINE_MAX_STAGES = 200 };
+enum { PIPELINE_MAX_STAGES = 1000 };
 
 // --- operators ---
 

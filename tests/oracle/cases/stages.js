@@ -64,9 +64,6 @@ aggregate([{$bucket: {groupBy: '$i', boundaries: [0, 1]}}])
 //: PlanExecutor error during aggregation :: caused by :: $switch could not find a matching branch for an input, and no default was specified.
 aggregate([{$sort: {_id: 1}}, {$group: {_id: MinKey()}}])
 //= [{_id: MinKey()}]
-run({aggregate: 'c', pipeline: Array(201).fill({$match: {}}), cursor: {}})
-//= error 7749501 Location7749501
-//: Pipeline length must be no longer than 200 stages.
 run({aggregate: 'c', pipeline: Array(200).fill({$match: {}}), cursor: {}})
 //= [{_id: 1, i: 2, s: 'abc', o: {x: 1}, a: [1, 2]}, {_id: 2, i: 3, s: 'x'}, {_id: 3}]
 aggregate([], {cursor: {batchSize: -1}})
