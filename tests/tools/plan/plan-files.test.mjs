@@ -87,6 +87,13 @@ test('an unsupported file gets the name of its format and advice', async () => {
     ['--dump', 'server.log', findLine('shop.orders', {}), /Pass it with --queries/],
     ['--queries', 'log.csv', 'time,message\n1,"{""t"":1}"\n', /is a CSV file.*JSON log/],
     ['--queries', 'profile.json', '{"op": "query", "ns": "a.b", "query": {}, "millis": 1}', /before 3.6/],
+    ['--queries', 'spaced.json', '{"op": "query", "ns": "a.b", "query": {}, "millis": 1, "ts": {"$date": "2026-01-01 10:00:00Z"}}', /\$date with a space/],
+    ['--dump', 'spaced.json', '{"at": {"$date": "2026-01-01 10:00:00Z"}}', /line 1 has a \$date with a space/],
+    ['--dump', 'local.json', '{"at": {"$date": "01/31/2026"}}', /\$date that does not have/],
+    // The signature of an archive as a console with UTF-8 or with code page 437 reads it, and gzip's signature.
+    ...['m\u2641', 'm\u0393\u00d6\u00fc'].flatMap(signature => ['utf16le', 'utf8'].flatMap(encoding => ['--dump', '--queries'].map(option => [
+      option, 'dump.archive', Buffer.from(`\ufeff${signature}g\0\0\0\x10concurrent_collections\0\x04\0\0\0`, encoding).toString('latin1'), /PowerShell.*--archive=FILE/]))),
+    ['--dump', 'dump.archive.gz', Buffer.from('\ufeff\x1f\u00ef\b\0\0\0', 'utf16le').toString('latin1'), /gzip data that a shell has re-encoded/],
   ];
   for (const [option, name, text, message] of cases) await expectFailure(1, [option, write(name, Buffer.from(text, 'latin1'))], message);
   sh('mkdir tables; cp orders.txt tables');

@@ -176,3 +176,18 @@ bson_t *json_to_document(const char *text, size_t len) {
   if (memchr(adjusted.data, HIDDEN_DOLLAR, adjusted.len)) restore_dollars((uint8_t *)bson_get_data(doc), doc->len);
   return doc;
 }
+
+const char *json_invalid_date(const char *text) {
+  static const char name[] = "\"$date\"";
+  __attribute__((cleanup(buf_cleanup))) struct buf ignored = {0};
+  for (const char *at = text; (at = strstr(at, name));) {
+    at = skip_space(at + strlen(name));
+    if (*at != ':' || *(at = skip_space(at + 1)) != '"') continue;
+    struct text date = {at + 1, strcspn(at + 1, "\"")};
+    if (add_date(&ignored, date)) continue;
+    if (date.len > strlen("2026-01-31") && date.at[strlen("2026-01-31")] == ' ')
+      return "has a $date with a space instead of the T of 2026-01-31T12:00:00Z, which Extended JSON forbids.";
+    return "has a $date that does not have Extended JSON's form 2026-01-31T12:00:00Z.";
+  }
+  return NULL;
+}

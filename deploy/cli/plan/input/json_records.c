@@ -98,7 +98,8 @@ static const char *read_exported(struct scanner *s, void (*fn)(void *ctx, const 
   enum record result = collect(s);
   if (result != RECORD_COMPLETE) return reasons[result];
   bson_t *doc = json_to_document(buf_str(&s->text), s->text.len);
-  if (!doc) return "is not valid Extended JSON";
+  const char *invalid_date = doc ? NULL : json_invalid_date(buf_str(&s->text));
+  if (!doc) return invalid_date ? invalid_date : "is not valid Extended JSON";
   fn(ctx, doc);
   bson_destroy(doc);
   return NULL;
@@ -106,7 +107,7 @@ static const char *read_exported(struct scanner *s, void (*fn)(void *ctx, const 
 
 bool json_read_export(struct input *stream, void (*fn)(void *ctx, const bson_t *doc), void *ctx, struct error *err) {
   struct scanner s = {.stream = stream, .line = 1};
-  char why[128] = "";
+  char why[256] = "";
   bool in_array = false;
   int64_t offset = 0;
   for (int c; !*why && (c = peek(&s)) != EOF;) {
@@ -114,7 +115,9 @@ bool json_read_export(struct input *stream, void (*fn)(void *ctx, const bson_t *
     offset = input_offset(stream) + (s.at - s.start);
     if (c == '{') {
       const char *reason = read_exported(&s, fn, ctx);
-      if (reason) (void)snprintf(why, sizeof why, "the document in line %lld %s", (long long)line, reason);
+      if (reason)
+        (void)snprintf(why, sizeof why, "the document in line %lld %.*s", (long long)line, (int)strcspn(reason, "."),
+                       reason);
       continue;
     }
     if (c == (in_array ? ']' : '['))

@@ -43,6 +43,7 @@ static void take_text(void *ctx, const char *text, size_t len) {
     return;
   }
   bson_t *doc = json_to_document(text, len);
+  if (!doc && !f->invalid_date) f->invalid_date = json_invalid_date(text);
   const char *inner = doc ? wrapped_line(doc) : NULL;
   if (inner)
     take_text(f, inner, strlen(inner));
@@ -77,6 +78,7 @@ static const char *why_no_entries(const struct query_file *f, const char *guess)
   if (f->lines.beyond_limits)
     return "has no usable entry. An entry must have at most 32 MB of text and 3 million values, and fewer than 100 "
            "levels of nesting.";
+  if (f->invalid_date) return f->invalid_date;
   if (guess) return guess;
   return "has no entries of a JSON log, system.profile, $listSampledQueries, $queryStats or a report of 'shardlet "
          "test'. In mongosh, print entries with EJSON.stringify().";

@@ -9,7 +9,8 @@ struct query_file {
   const char *name;
   struct entries entries;
   struct json_skipped lines;
-  const char *unusable; // if the file has no entry of a known format, the reason for files_skip()
+  const char *unusable;     // if the file has no entry of a known format, the reason for files_skip()
+  const char *invalid_date; // the result of json_invalid_date() for a rejected line, or NULL
   bool is_empty;
   bool is_cut; // the compressed data ends too early
 };

@@ -11,6 +11,8 @@ enum { SNIFFED_BYTES = 4096 };
 #define BRING_DUMP " Bring the output of mongodump, or of mongoexport as JSON."
 #define BRING_LOG " Bring the server's own JSON log, or a JSON export of system.profile."
 #define BRING_EITHER " Bring the output of mongodump and the server's JSON log."
+#define REENCODED                                                                                                      \
+  " that a shell has re-encoded as text, as the redirection > of Windows PowerShell does. It cannot be repaired."
 #define REPACK " Unpack it, or bring a tar or ZIP archive."
 
 const char *unsupported_binary_format(struct input *s) {
@@ -73,10 +75,30 @@ static bool is_shell_syntax(const char *text) {
   return isalpha((unsigned char)*text) || *text == '_' || *text == '\'';
 }
 
+// A shell that stores output as text changes the bytes of the signature, but not the names in the archive's header.
+static bool is_reencoded_archive(const char *text) {
+  enum { HEADER_OFFSET = 40 };
+  const char *name = strstr(text, "concurrent_collections");
+  return *text == 'm' && name && name - text < HEADER_OFFSET;
+}
+
+// gzip's signature is a control character and a byte that no text encoding keeps, followed by the number 8.
+static bool is_reencoded_gzip(const char *text) {
+  return *text == '\x1f' && memchr(text, '\b', strnlen(text, 5));
+}
+
+static const char *reencoded_binary(const char *text) {
+  if (is_reencoded_archive(text)) return "is a mongodump archive" REENCODED " Run mongodump again with --archive=FILE.";
+  if (is_reencoded_gzip(text))
+    return "is gzip data" REENCODED " Write the file directly, as with mongodump --gzip --archive=FILE.";
+  return NULL;
+}
+
 const char *unsupported_export(struct input *s) {
   static const char report[] = "{\n  \"chunkBytes\": ";
   char start[SNIFFED_BYTES];
   const char *text = sniff(s, start);
+  if (reencoded_binary(text)) return reencoded_binary(text);
   if (json_is_log_line(text) && strstr(text, "\"ctx\":")) return "is a server's log. Pass it with --queries.";
   if (!strncmp(text, report, strlen(report))) return "is a report of shardlet plan.";
   if (is_shell_syntax(text)) return "has the syntax of the MongoDB shell, which is not JSON." BRING_DUMP;
@@ -90,6 +112,7 @@ const char *unsupported_export(struct input *s) {
 const char *unsupported_queries(struct input *s) {
   char start[SNIFFED_BYTES];
   const char *text = sniff(s, start);
+  if (reencoded_binary(text)) return reencoded_binary(text);
   if (is_shell_syntax(text))
     return "has the syntax of the MongoDB shell, which is not JSON. Print the entries with EJSON.stringify().";
   if (is_csv(s, text)) return "is a CSV file." BRING_LOG;
