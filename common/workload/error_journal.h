@@ -24,7 +24,8 @@
 // The hooks write these:
 //
 //   {received: MARKER}  An injected error has arrived in the process.
-//   {escape: MARKER, kind, site, dependency, emitter, creator, package, script, returned, through}
+//   {escape: MARKER, kind, site, dependency, emitter, creator, package, script, returned, owners, fatal, through}
+//   {crash: BOOLEAN, kind, ...}  Under --outage, this escape has ended the process, or has just preceded its exit.
 //   {uncaught: SIGNATURE, error, site, dependency, through}  An error without a marker has reached no handler.
 //
 // `kind` is rejection, exception, event, thread or task. `site` is the project's line that is nearest to the escape, and
@@ -33,7 +34,9 @@
 // form {file, line, function, code}. A dependency also has `package`, with its name and version. `script` is the main
 // module if a top-level `await` has failed. `through` lists the project's files that have had the error or its promise.
 // `returned` means that the last of those functions has returned the promise to the runtime.
-// The `package` of an event is the one that has supplied the emitter.
+// The `package` of an event is the one that has supplied the emitter. `owners` lists the project's files that should have
+// listened to it, and has an empty string for a package. `fatal` means that the error ends the process. Only such errors
+// can have the kinds `assertion` and `exit`, which are never findings.
 //
 // SIGNATURE identifies an error across runs, and `error` is its class. The first run needs only the signature.
 #ifndef SHARDLET_WORKLOAD_ERROR_JOURNAL_H

@@ -203,6 +203,23 @@ static void add_unknown_outcomes(struct ranking *x) {
   add_requests(x, &replies, "A reply was lost, and no retry was seen", NULL);
 }
 
+// Chaos interrupts each stream at its first getMore, and again at the getMore after its first event. The second fault is
+// missing if the stream has waited in vain.
+static void add_waiting_streams(struct ranking *x) {
+  struct report *r = x->report;
+  struct arena *a = r->arena;
+  struct map *delivering = map_in_arena(a);
+  struct requests waiting = {0};
+  const bson_t **events = array_docs(a, part_at(a, r->source, "chaos"), "events", NULL);
+  for (const bson_t **e = events; *e; e++)
+    if (!strcmp(doc_str(*e, "detail", ""), "after an event")) (void)map_puts(delivering, request_text(r, *e), r);
+  for (const bson_t **e = events; *e; e++)
+    if (!strcmp(doc_str(*e, "detail", ""), "before its first event") && !map_gets(delivering, request_text(r, *e)))
+      add_request(a, &waiting, *e);
+  add_requests(x, &waiting, "A change stream may have been opened after the write that it waits for",
+               "In Node.js, watch() returns before the stream is open. Pass it a startAtOperationTime.");
+}
+
 static void add_traces_of_sharding(struct ranking *x) {
   struct report *r = x->report;
   struct requests counts = {0}, listings = {0};
@@ -247,6 +264,7 @@ void read_causes(struct report *r) {
   add_order(&x);
   add_aborted_transactions(&x);
   add_unknown_outcomes(&x);
+  add_waiting_streams(&x);
   add_traces_of_sharding(&x);
   r->failure =
       arena_printf(r->arena, "The command failed with exit code %d.%s", r->settings->exit_code, conclusion_of(r));

@@ -23,6 +23,17 @@ describe('--outage', { concurrency: true }, () => {
     assert.deepEqual(errors, ['MongoServerError 133']);
   });
 
+  test('a crash is blamed on its mistake, and not on the work at which the outage began', async () => {
+    const dropped = "const note = () => { db.collection('failures').insertOne({}); };", poll = "repeat(() => db.collection('jobs').findOne().catch(note));";
+    const exits = "process.on('unhandledRejection', () => process.exit(3));";
+    const stream = "db.collection('orders').watch([], { maxAwaitTimeMS: 50 }).on('change', () => {});";
+    for (const [lines, message] of [
+      [[dropped, poll], /ended its process:\n {2}service\.mjs:11 neither awaits nor catches this promise:\n {6}const note/],
+      [[dropped, poll, exits], /preceded the exit:\n {2}service\.mjs:11 neither/],
+      [[stream], /A change stream has no listener for "error"\. It is created by the call at service\.mjs:11/],
+    ]) assert.match((await begin(lines, patient).expect(1)).output, message);
+  });
+
   test('contradictory options are rejected', async () => {
     for (const [words, message] of [
       [['--outage', '--chaos'], /--chaos cannot be combined with --outage/],

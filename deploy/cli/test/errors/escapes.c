@@ -53,9 +53,17 @@ static bool has_passed_test_file(const struct escapes *all, const bson_t *escape
   return false;
 }
 
+static bool is_owned_by_tests(const struct escapes *all, const bson_t *escape) {
+  struct array_reader owners = array_at(escape, "owners");
+  bool has_owner = false;
+  for (const char *file; array_next_str(&owners, &file); has_owner = true)
+    if (!*file || !is_test_file(file, all->test_files)) return false;
+  return has_owner;
+}
+
 // If a hook knows no line at all, a test on the operation's stack may have dropped the error itself.
 static bool has_reached_test(const struct escapes *all, const bson_t *escape, const bson_t *failure) {
-  if (has_passed_test_file(all, escape)) return true;
+  if (has_passed_test_file(all, escape) || is_owned_by_tests(all, escape)) return true;
   bool is_located = doc_has(escape, "site") || doc_has(escape, "dependency") || doc_has(escape, "emitter");
   return !is_located && doc_bool(failure, "inTest", false);
 }
@@ -69,6 +77,34 @@ static void note_own_event(struct escapes *all, const bson_t *site, const bson_t
       arena_printf(all->arena,
                    "%s emitted \"error\" without a listener after a failed %s on %s. Check that its users add one.",
                    place, doc_str(failure, "method", ""), doc_str(failure, "ns", "")));
+}
+
+// Returns a file that has had the error or the emitter, preferably a test file, or NULL.
+static const char *holder_of(const struct escapes *all, const bson_t *escape) {
+  struct array_reader files = array_at(escape, is_owned_by_tests(all, escape) ? "owners" : "through");
+  const char *first = NULL;
+  for (const char *file; array_next_str(&files, &file); first = first ? first : file)
+    if (is_test_file(file, all->test_files)) return file;
+  return first;
+}
+
+// Notes an escape that is no finding, if it has ended a process or if a test has not listened to its own object.
+static void note_excused(struct escapes *all, const bson_t *escape, const bson_t *failure) {
+  struct arena *a = all->arena;
+  bool is_event = is_owned_by_tests(all, escape);
+  if (!is_event && !doc_bool(escape, "fatal", false)) return;
+  const char *file = holder_of(all, escape), *emitter = doc_str(escape, "emitter", "");
+  if (map_puts(all->noted, arena_printf(a, "%s %s", emitter, file ? file : ""), all)) return;
+  const char *operation = arena_printf(a, "%s on %s", doc_str(failure, "method", ""), doc_str(failure, "ns", ""));
+  sentences_add(a, &all->notes,
+                is_event ? arena_printf(a,
+                                        "An object of the class %s had no listener for \"error\" after a failed %s. "
+                                        "This is no finding, because only the test %s uses the object.",
+                                        emitter, operation, file)
+                         : arena_printf(a,
+                                        "A failed %s ended a process. This is no finding, because the error had "
+                                        "reached %s, which did not handle it.",
+                                        operation, file ? file : "a test"));
 }
 
 // Returns the name and the version of the dependency that is involved, or NULL.
@@ -149,6 +185,11 @@ static struct diagnosis diagnose_event(struct arena *a, const bson_t *escape) {
                             "upgrade that package or report the problem to its maintainers.",
                             package);
   }
+  if (is_of_change_stream(escape))
+    d.remedy = arena_printf(a,
+                            "%s The error closes the stream, so the listener must reopen it with its last resume "
+                            "token, or end the process. A listener that only logs makes the failure silent.",
+                            d.remedy);
   d.problem = arena_printf(a, "%s has no listener for \"error\"%s%s", object,
                            *creator ? ". It is created by the call at " : "", creator);
   return d;
@@ -216,11 +257,24 @@ static const bson_t *finding_of(struct arena *a, const struct unhandled *u) {
   return doc;
 }
 
-const bson_t *escapes_add(struct escapes *all, const bson_t *escape, const bson_t *failure) {
-  struct arena *a = all->arena;
+static const struct escape_kind *kind_of(const bson_t *escape) {
   const struct escape_kind *kind = kinds;
   while (kind->name && strcmp(kind->name, doc_str(escape, "kind", "")) != 0) kind++;
-  if (!kind->name || has_reached_test(all, escape, failure)) return NULL;
+  return kind;
+}
+
+const char *escape_problem(struct arena *a, const bson_t *escape) {
+  const struct escape_kind *kind = kind_of(escape);
+  return kind->name ? diagnose(a, kind, escape).problem : NULL;
+}
+
+const bson_t *escapes_add(struct escapes *all, const bson_t *escape, const bson_t *failure) {
+  struct arena *a = all->arena;
+  const struct escape_kind *kind = kind_of(escape);
+  if (!kind->name || has_reached_test(all, escape, failure)) {
+    note_excused(all, escape, failure);
+    return NULL;
+  }
   if (!kind->at_line && doc_has(escape, "site")) {
     note_own_event(all, part_at(a, escape, "site"), failure);
     return NULL;

@@ -22,5 +22,7 @@ const bson_t *escapes_add(struct escapes *all, const bson_t *escape, const bson_
 void escapes_ignore_exception(struct escapes *all, const bson_t *uncaught);
 void escapes_note_exception(struct escapes *all, const bson_t *uncaught);
 void escapes_append_findings(const struct escapes *all, struct bson_array *findings);
+// Returns a sentence without its period that says how an error has escaped, or NULL if the kind of escape is unknown.
+const char *escape_problem(struct arena *a, const bson_t *escape);
 
 #endif

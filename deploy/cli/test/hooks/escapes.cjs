@@ -1,4 +1,5 @@
 // Reports the errors of `shardlet test --errors` that reach no handler, as common/workload/error_journal.h specifies.
+// Under --outage, it reports the error that has ended the process instead.
 'use strict';
 const { createHook, executionAsyncResource } = require('node:async_hooks');
 const { EventEmitter } = require('node:events');
@@ -11,20 +12,22 @@ const { manifestOf, onLoad, packageOf } = require('./loading.cjs');
 const { linesOf, locate, pathOf, root } = require('./positions.cjs');
 const { returnsResult } = require('./returns.cjs');
 const { DRIVER_PACKAGES, UTILITIES, nameOf } = require('./stacks.cjs');
-const { codeAt, connectDebugger, observeThrows, throwsOf } = require('./throws.cjs');
+const { codeAt, connectDebugger, observeThrows, observeUncaughtThrows, throwsOf } = require('./throws.cjs');
 const { classOf, observeCalls, onUncaught, record, signatureOf, stackOf } = require('./uncaught.cjs');
 
 /** @typedef {import('./throws.cjs').Frame} Frame */
 /** @typedef {import('./throws.cjs').Throw} Throw */
 /** @typedef {{file: string, line: number, function: string, code: string, package?: string}} Place */
-/** @typedef {{kind: string, site?: Place, dependency?: Place, emitter?: string, creator?: Place, package?: string, script?: string, returned?: boolean, through: string[]}} Escape */
+/** @typedef {{kind: string, site?: Place, dependency?: Place, emitter?: string, creator?: Place, package?: string, script?: string, returned?: boolean, owners?: string[], through: string[]}} Escape */
 
 const MARKER = /\(shardlet error (\d+-\d+)\)/;
 const OP_REPLY = 1, OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16, ERROR_REPLY_BYTES = 2000;
-const BIRTH_FRAMES = 12, EMITTER_FRAMES = 24, KEPT_PIPES = 100, SEARCHED_VALUES = 500, CODE_CHARACTERS = 200;
+const BIRTH_FRAMES = 12, EMITTER_FRAMES = 24, KEPT_PIPES = 100, KEPT_LISTENERS = 16, SEARCHED_VALUES = 500, CODE_CHARACTERS = 200;
 const TEST_TOOLS = /^(@?jest.*|@?vitest.*|expect(\.js)?|chai.*|should|must|unexpected|@hapi\/(code|lab)|mocha|jasmine.*|ava|tape?)$/;
 const SPIES = /^(jest-mock|@vitest\/spy)$/; // these tools throw the errors of the project's functions again
 const ASSERTION = /assert|\b(ifError|ok|fail|strict|\w*equal)\s*\(/i;
+const LISTENING = /^(on|once|addListener|prepend(Once)?Listener)$/;
+const IS_OUTAGE = 'SHARDLET_OUTAGE_RUN' in process.env, EXIT_DELAY_MS = 5000;
 const RealError = Error, { captureStackTrace } = Error;
 
 // --- frames ---
@@ -195,19 +198,53 @@ function noteEmitter() {
   emitters.set(this, capture(noteEmitter, EMITTER_FRAMES));
 }
 
+/** @type {WeakMap<object, Birth[]>} the stacks at which the first listeners of each emitter were attached */
+const attachments = new WeakMap();
+
+/** @this {object} */
+function noteListener() {
+  if (!followsPromises) return;
+  const calls = attachments.get(this) ?? [];
+  if (calls.length < KEPT_LISTENERS) attachments.set(this, [...calls, capture(noteListener)]);
+}
+
+/** @param {object | undefined} emitter */
+function classesOf(emitter) {
+  const classes = new Set();
+  for (let each = emitter; each; each = Object.getPrototypeOf(each)) classes.add(each.constructor?.name);
+  return classes;
+}
+
 /**
  * Returns the project's line that has caused the creation of an emitter, and the dependency that this line has called.
+ * `users` are the packages on the way that neither define the emitter's class nor belong to the driver.
  * @param {object | undefined} emitter
  */
 function originOf(emitter) {
   const all = framesOf(emitter && emitters.get(emitter)).filter(frame => fileOf(frame));
   // If a package creates the object while it is loaded, the first importer is not responsible for it.
   const loader = all.findIndex(frame => fileOf(frame).startsWith('node:internal/modules/') || packageOf(fileOf(frame)) === 'jest-runtime');
-  const frames = (loader < 0 ? all : all.slice(0, loader)).filter(frame => !isRuntime(frame));
-  const classes = new Set();
-  for (let each = emitter; each; each = Object.getPrototypeOf(each)) classes.add(each.constructor?.name);
-  const at = frames.findIndex(frame => locate(frame, '')?.file && !classes.has(nameOf(frame)));
-  return { creator: at < 0 ? undefined : projectPlaces([frames[at]])[0], maker: dependencyPlace(frames[at < 0 ? 0 : at - 1]) };
+  const frames = (loader < 0 ? all : all.slice(0, loader)).filter(frame => !isRuntime(frame)), classes = classesOf(emitter);
+  const at = frames.findIndex(frame => locate(frame, '')?.file && !classes.has(nameOf(frame))), inner = at < 0 ? frames : frames.slice(0, at);
+  const definers = inner.filter(frame => classes.has(nameOf(frame))).map(frame => packageOf(fileOf(frame)));
+  const users = inner.filter(frame => !isOfDriver(frame) && !isOfTestTool(frame)).map(frame => packageOf(fileOf(frame)))
+    .filter(name => name && !definers.includes(name) && !UTILITIES.test(name));
+  return { creator: at < 0 ? undefined : projectPlaces([frames[at]])[0], maker: dependencyPlace(frames[at < 0 ? 0 : at - 1]), users };
+}
+
+/**
+ * Returns the project's files that have attached a listener to an emitter, and '' for each of the packages that has done so.
+ * The emitter's own constructor does not count.
+ * @param {object | undefined} emitter
+ * @param {string[]} packages
+ */
+function attachersOf(emitter, packages) {
+  const classes = classesOf(emitter);
+  return (attachments.get(emitter ?? {}) ?? []).flatMap(call => {
+    const caller = framesOf(call).find(frame => fileOf(frame) && !isRuntime(frame) && !LISTENING.test(nameOf(frame)));
+    if (!caller || (caller.isConstructor() && classes.has(nameOf(caller)))) return [];
+    return packages.includes(packageOf(fileOf(caller))) ? [''] : projectPlaces([caller]).map(place => place.file);
+  });
 }
 
 /**
@@ -219,11 +256,12 @@ function originOf(emitter) {
 function describeEvent(emit, marker, through) {
   const caller = throwerOf(emit), [site] = projectPlaces(caller ? [caller] : []), { emitter } = emit;
   if (site) return { kind: 'event', emitter, site, through };
-  // The project may have returned a dependency's stream to a test. The file with the first listener has then had the stream.
-  const [reader] = projectPlaces([...emit.listeners, ...pipersOf(marker)]), { creator, maker } = originOf(emit.source);
-  const owners = [reader, creator].flatMap(place => place?.file ?? []), thrower = dependencyPlace(caller);
+  // The creator may have returned the object, so the code that listens to it or pipes it is the owner if there is any.
+  const { creator, maker, users } = originOf(emit.source), thrower = dependencyPlace(caller);
+  const readers = [...attachersOf(emit.source, users), ...projectPlaces(pipersOf(marker)).slice(0, 1).map(place => place.file)];
+  const owners = readers.length ? readers : [users.length ? '' : creator?.file ?? ''];
   // The caller of emit() is often a general package for streams, which the user does not know.
-  return { kind: 'event', emitter, creator, dependency: thrower, package: (creator ? maker ?? thrower : thrower ?? maker)?.package, through: [...through, ...owners] };
+  return { kind: 'event', emitter, creator, dependency: thrower, package: (creator ? maker ?? thrower : thrower ?? maker)?.package, owners, through };
 }
 
 // --- escapes ---
@@ -342,6 +380,33 @@ function recordOtherError(error, throws, { site, dependency, through }) {
   record({ uncaught: signatureOf(error), error: classOf(error), site: line ?? site, dependency: dependencyPlace(first && throwerOf(first)) ?? dependency, through });
 }
 
+/**
+ * Returns whether Node.js is about to end the process, because neither the application nor a test runner handles uncaught errors.
+ * @param {boolean} isRejection
+ */
+function isFatal(isRejection) {
+  const warnsOnly = /unhandled[-_]rejections[=, ](warn|none)/.test(`${process.execArgv} ${process.env.NODE_OPTIONS}`);
+  if (isRejection && (warnsOnly || process.listenerCount('unhandledRejection'))) return false;
+  return !process.listenerCount('uncaughtException') && !process.hasUncaughtExceptionCaptureCallback();
+}
+
+/** @type {{escape: Escape, at: number} | undefined} the latest escape under --outage that has not ended the process at once */
+let suspect;
+
+/**
+ * @param {Escape} escape
+ * @param {boolean} fatal
+ */
+function noteCrash(escape, fatal) {
+  suspect = fatal ? undefined : { escape, at: performance.now() };
+  if (fatal) record({ crash: true, ...escape });
+}
+
+// A service often logs an uncaught error, closes its resources and exits.
+function recordSuspect() {
+  if (suspect && performance.now() < suspect.at + EXIT_DELAY_MS) record({ crash: false, ...suspect.escape });
+}
+
 /** @type {Set<unknown>} the markers of the errors that have escaped, or the errors themselves if they have none */
 const escaped = new Set();
 
@@ -350,14 +415,22 @@ function noteUncaught(error, detail) {
   const promise = typeof detail === 'object' ? detail : undefined, marker = markerOf(error);
   // Node.js and some runners throw an error again after it has escaped.
   if (!promise && escaped.has(marker ?? error)) return;
+  if (IS_OUTAGE) escaped.clear(); // a service runs for long
   escaped.add(marker ?? error);
   const throws = throwsOf(partsOf(error), marker && `(shardlet error ${marker})`);
   const escape = detail === 'unhandledRejection' ? describeRaisedRejection(marker, throws) : describeEscape(marker, throws, promise);
-  if (!escape || isForeignAssertion(error, throws[0])) return;
+  const fatal = isFatal(Boolean(promise));
+  if (!escape || isForeignAssertion(error, throws[0])) {
+    if (marker && fatal) record({ escape: marker, kind: 'assertion', fatal, through: [] });
+    return;
+  }
   escape.through.push(...authorsOf(error));
-  if (marker) record({ escape: marker, ...escape });
+  if (IS_OUTAGE) noteCrash(escape, fatal);
+  else if (marker) record({ escape: marker, ...escape, fatal });
   else recordOtherError(error, throws, escape);
 }
+
+let observesOutage = false;
 
 /** @param {unknown} data */
 function noteReply(data) {
@@ -366,13 +439,17 @@ function noteReply(data) {
   if ((opcode === OP_REPLY || opcode === OP_MSG) && data.readInt32LE(0) === data.length) {
     followPromises(); // the driver may be part of a bundle
     connectDebugger(); // this takes a while, and it would otherwise delay the driver's retry
+    if (IS_OUTAGE && !observesOutage) observeUncaughtThrows();
+    observesOutage = IS_OUTAGE;
   }
   if (marker) record({ received: marker });
-  if (marker || opcode === OP_COMPRESSED) observeThrows();
+  if (marker || (opcode === OP_COMPRESSED && !IS_OUTAGE)) observeThrows();
 }
 
 onLoad({ 'mongodb/lib/utils.js': followPromises });
 observeCalls(net.Socket.prototype, 'push', noteReply);
 observeCalls(Readable.prototype, 'pipe', notePipe);
 observeCalls(EventEmitter, 'init', noteEmitter);
+for (const name of ['on', 'addListener', 'prependListener']) observeCalls(EventEmitter.prototype, name, noteListener);
+if (IS_OUTAGE) observeCalls(process, 'emit', name => name === 'exit' && recordSuspect());
 onUncaught(noteUncaught);

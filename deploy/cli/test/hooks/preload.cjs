@@ -8,8 +8,9 @@ try {
     Object.defineProperty(process, installed, { value: true });
     require('./node.cjs');
     require('./children.cjs');
-    // The first file exists only under --errors, and the second only in the runs that inject errors.
-    if (require('fs').existsSync(__dirname + '/uncaught.cjs')) require('./uncaught.cjs');
-    if (require('fs').existsSync(__dirname + '/escapes.cjs')) require('./escapes.cjs');
+    // These files exist only under --errors and --outage. The first run of --errors lacks the second one.
+    var observes = !process.env.SHARDLET_CHECK;
+    if (observes && require('fs').existsSync(__dirname + '/uncaught.cjs')) require('./uncaught.cjs');
+    if (observes && require('fs').existsSync(__dirname + '/escapes.cjs')) require('./escapes.cjs');
   }
 } catch (error) { /* Findings then have no source lines. */ }

@@ -123,10 +123,13 @@ def report(kind, error, creator):
 
 @ignoring_errors
 def report_main_thread():
-    """Reports the exception that has ended the program, unless it merely passes an injected error on."""
+    """Reports the exception that has ended the program. An injected error gets only a note, because the caller sees it."""
     error = getattr(sys, "last_value", None)
     if error and not marker_of(str(error)) and not marker_of(error.__cause__):
         report(None, error, None)
+    elif error and error.__traceback__.tb_frame.f_globals.get("__name__") in ("__main__", "runpy"):  # pytest sets last_value too
+        files = [calls.source_file(frame.f_code.co_filename) for frame, _ in traceback.walk_tb(error.__traceback__)]
+        record({"escape": marker_of(error), "kind": "exit", "fatal": True, "through": [file for file in files if file]})
 
 
 # --- threads ---

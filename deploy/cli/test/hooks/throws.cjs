@@ -15,7 +15,6 @@ const { pathOf } = require('./positions.cjs');
  * @property {Frame[]} frames
  * @property {string} [emitter] the class of an object that has emitted the error without a listener
  * @property {object} [source] that object
- * @property {Frame[]} listeners the definitions of that object's listeners for other events
  */
 
 const WINDOW_NS = 500_000_000n, KEPT_THROWS = 200;
@@ -65,21 +64,6 @@ function ask(method, parameters) {
 }
 
 /**
- * Returns the positions at which the listeners of an emitter are defined. The program must be paused.
- * @param {string | undefined} objectId
- * @returns {Frame[]}
- */
-function listenersOf(objectId) {
-  const functionDeclaration = 'function () { return this.eventNames().flatMap(name => this.listeners(name)); }';
-  /** @param {import('node:inspector').Runtime.RemoteObject | undefined} object */
-  const inspect = object => ask('Runtime.getProperties', { objectId: object?.objectId, ownProperties: true });
-  /** @type {import('node:inspector').Runtime.PropertyDescriptor[]} */
-  const elements = inspect(ask('Runtime.callFunctionOn', { objectId, functionDeclaration, silent: true })?.result)?.result ?? [];
-  return elements.flatMap(element => inspect(element.value)?.internalProperties ?? [])
-    .filter(property => property.name === '[[FunctionLocation]]').map(property => frameOf({ location: property.value.value, functionName: '' }));
-}
-
-/**
  * Gives a thrown object a hidden id, and returns it. The debugger cannot pass an object from Jest's context to this module.
  * @param {import('node:inspector').Runtime.RemoteObject} value
  * @returns {number | undefined}
@@ -112,7 +96,7 @@ function emitterOf(objectId) {
 function notePause({ data, callFrames }) {
   const value = /** @type {any} */ (data), [top] = callFrames;
   const emits = top?.functionName === 'emit' && names.get(top.location.scriptId) === 'node:events';
-  const event = emits ? { emitter: top.this.className, source: emitterOf(top.this.objectId), listeners: listenersOf(top.this.objectId) } : { listeners: [] };
+  const event = emits ? { emitter: top.this.className, source: emitterOf(top.this.objectId) } : {};
   if (value) throws.push({ text: String(value.description ?? value.value), id: identify(value), frames: callFrames.map(frameOf), ...event });
   if (throws.length > KEPT_THROWS) throws.shift();
   if (now() > observedUntil) session?.post('Debugger.setPauseOnExceptions', { state: 'uncaught' });
@@ -135,6 +119,11 @@ function connectDebugger() {
 function observeThrows() {
   connectDebugger().post('Debugger.setPauseOnExceptions', { state: 'all' });
   observedUntil = now() + WINDOW_NS;
+}
+
+/** Records the exceptions that no caller catches. */
+function observeUncaughtThrows() {
+  connectDebugger().post('Debugger.setPauseOnExceptions', { state: 'uncaught' });
 }
 
 /**
@@ -167,4 +156,4 @@ function codeAt(frame) {
   return { code, offset: offset + (frame.getColumnNumber() ?? 1) - 1 - (line ? 0 : script.startColumn) };
 }
 
-module.exports = { codeAt, connectDebugger, observeThrows, throwsOf };
+module.exports = { codeAt, connectDebugger, observeThrows, observeUncaughtThrows, throwsOf };

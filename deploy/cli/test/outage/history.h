@@ -61,6 +61,7 @@ struct outage_history {
   struct outage_times times;
   bool has_check;
   int64_t started_ms, connected_ms, exited_ms, now_ms;
+  const char *crash;  // the result of crash_text() if the service has exited
   int exit_code;      // of the service, if it has exited
   struct work *works; // in the order of their first requests
   size_t n_works, works_cap;

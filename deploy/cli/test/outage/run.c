@@ -11,7 +11,9 @@
 #include "common/tools/control/duration.h"
 #include "deploy/cli/test/child.h"
 #include "deploy/cli/test/environment.h"
+#include "deploy/cli/test/hooks.h"
 #include "deploy/cli/test/outage/checks.h"
+#include "deploy/cli/test/outage/crash.h"
 #include "deploy/cli/test/outage/daemon_files.h"
 #include "deploy/cli/test/outage/sentences.h"
 #include "deploy/cli/test/outage/stop.h"
@@ -92,6 +94,7 @@ static void observe(struct run *r) {
   if (child_poll(&r->service)) {
     h->exited_ms = h->now_ms;
     h->exit_code = r->service.exit_code;
+    h->crash = crash_text(r->cluster->arena, r->directory);
   }
   daemon_files_read(r->files, h);
   if (r->checks) checks_advance(r->checks, h);
@@ -148,9 +151,11 @@ int outage_run(struct outage_test *test, const struct command_line *line, const 
     (void)print_error(&err);
     return EXIT_NO_VERDICT;
   }
+  (void)hooks_install_escapes(line->arena, run, true); // without them, the verdict only lacks the line of a crash
   r.service = child_start(line->words, (struct child_options){0});
   if (check) {
     name_later_clients(line, cluster);
+    (void)setenv(CHECK_VARIABLE, "1", 1);
     r.checks = checks_new(line->arena, check, run);
   }
   bool is_decided = follow(&r, scratch, &d);

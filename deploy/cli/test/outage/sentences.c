@@ -182,14 +182,17 @@ static bool is_repeated(const struct outage_history *h, const struct work *w) {
   return work_last_event(w)->at_ms - w->events[0].at_ms >= h->times.spacing_ms;
 }
 
-// Names the irregular work whose last request has failed. It may be dead, or it may not be due yet.
+// Returns true for irregular work whose last request has failed. It may be dead, or it may not be due yet.
+static bool is_failed_rare_work(const struct writer *x, size_t i) {
+  const struct work_event *last = work_last_event(&x->h->works[i]);
+  return !x->d->results[i].is_regular && last->code && x->h->n_rounds && last->at_ms > x->h->rounds[0].ordered_ms;
+}
+
 static void add_failed_rare_work(struct writer *x) {
   size_t n = 0;
   for (size_t i = 0; i < x->h->n_works; i++) {
     const struct work *w = &x->h->works[i];
-    bool has_met_outage = x->h->n_rounds && work_last_event(w)->at_ms > x->h->rounds[0].ordered_ms;
-    if (x->d->results[i].is_regular || !work_last_event(w)->code || !has_met_outage || n++ >= MAX_UNTESTED_LISTED)
-      continue;
+    if (!is_failed_rare_work(x, i) || n++ >= MAX_UNTESTED_LISTED) continue;
     buf_printf(&x->out, "The %s%s failed %s before the end of the run, and was not seen again. It may have stopped.\n",
                w->name, source_of(x, w), seconds(x, x->h->now_ms - work_last_event(w)->at_ms));
   }
@@ -234,8 +237,11 @@ static void add_recovery(struct writer *x) {
   }
   const char *reservation =
       is_excused ? ", but some work ended too early to be tested" : ", but some work ended without an error";
+  if (is_whole) reservation = "";
+  for (size_t i = 0; i < x->h->n_works; i++)
+    if (is_failed_rare_work(x, i)) reservation = ", but some work may have stopped";
   buf_printf(&x->out, "The service recovered from %s%s.\n", text_count(x->arena, (int64_t)x->d->n_outages, "outage"),
-             is_whole ? "" : reservation);
+             reservation);
   if (x->h->stop.began_ms)
     buf_printf(&x->out, "It also recovered from a real stop of %s.\n", seconds(x, x->h->times.stop_ms));
   else
@@ -309,6 +315,10 @@ static void add_exit(struct writer *x) {
   else
     buf_printf(&x->out, "The service exited with code %d after an outage had begun at the %s%s.\n", x->h->exit_code,
                w->name, source_of(x, w));
+  if (x->h->crash)
+    buf_printf(&x->out, "%s", x->h->crash);
+  else if (!x->h->stop.began_ms)
+    buf_printf(&x->out, "The outage failed all requests, so other work may have caused the exit.\n");
 }
 
 static void add_unproven(struct writer *x, const char *check_failure) {
@@ -327,6 +337,7 @@ static void add_unproven(struct writer *x, const char *check_failure) {
   case UNPROVEN_NO_PASSED_CHECK:
     buf_printf(&x->out, "The check did not pass steadily, although no outage had begun.\n%s", check_failure);
     if (!h->connected_ms) buf_printf(&x->out, "The service has not connected to the database.\n");
+    buf_printf(&x->out, "If the service starts slowly, raise --recoveryTime.\n");
     break;
   case UNPROVEN_NO_REGULAR_WORK:
     if (add_failing_work(x)) break;

@@ -12,6 +12,8 @@ const PACKAGES = {
   queue: `const db = require('mongodb');
     class Queue extends require('node:events') { run() { setImmediate(() => this.emit('error', globalThis.injected)); } }
     module.exports = { Queue, shared: new Queue(), open: () => new Queue(), drop() { db.find(); }, route(f) { f(); }, crash() { db.call(error => { throw error; }); } };`,
+  scans: `const { open } = require('queue');
+    module.exports = { keep: () => open().on('job', () => {}).run(), start: () => open().run(), open: () => open() };`,
   chai: 'exports.check = error => { throw error; };',
   'jest-mock': 'exports.check = error => { throw error; };',
   checks: "exports.check = actual => { throw Object.assign(new Error('Unequal'), { actual, expected: null }); };",
@@ -43,6 +45,11 @@ const ROWS = [
   ["db.call(error => queue.open().emit('error', error));", 'event Queue site'],
   ['given.run();', 'of the test', "require('queue').open()"],
   ['given(queue.open()).run();', 'of the test', "queue => queue.on('job', () => {})"],
+  ["queue.open().on('job', given).run();", 'event Queue creator queue 1.2.3', '() => {}'],
+  ["given(queue.open().once('job', () => {})).run();", 'event Queue creator queue 1.2.3', "queue => queue.on('job', () => {})"],
+  ['', 'event Queue creator in the test scans 1.2.3', "require('scans').keep()"],
+  ['', 'event Queue creator in the test scans 1.2.3', "require('scans').start()"],
+  ['given.run();', 'of the test', "require('scans').open().on('job', () => {})"],
   // Assertions
   ['db.call(error => given(error));', '', "require('chai').check"],
   ['db.call(given);', '', "require('chai').check"],
@@ -85,8 +92,8 @@ add('project/test.cjs', `process.hrtime.bigint = () => 0n;
   setImmediate(next);`);
 
 function summary(entry, row) {
-  if (entry.through.includes('test.cjs')) return 'of the test';
-  const place = name => entry[name] && (entry[name].file === `app${row}.cjs` && entry[name].line === 3 ? name : JSON.stringify(entry[name]));
+  if (entry.through.includes('test.cjs') || entry.owners?.every(file => file === 'test.cjs')) return 'of the test';
+  const place = name => entry[name] && (entry[name].file === `app${row}.cjs` && entry[name].line === 3 ? name : entry[name].file === 'test.cjs' ? `${name} in the test` : JSON.stringify(entry[name]));
   return [entry.kind ?? entry.error, entry.emitter, place('site'), place('creator'), entry.returned && 'returned', entry.package ?? entry.dependency?.package].filter(Boolean).join(' ');
 }
 

@@ -15,7 +15,10 @@ after(endAll);
 test('each kind of escape gets its line, and the mistakes of tests get none', async () => {
   const { findings, report, stdout } = await search(1, [], node('test/plain.cjs'));
   assert.deepEqual(findings, marked('app.cjs'));
-  assert.deepEqual(report.errors.notes.map(note => note.replace(/ after a failed \w+ on \S+\./, '!')), [`${marked('app.cjs', 'note')[0].split(' ')[0]} emitted "error" without a listener! Check that its users add one.`]);
+  const ofTests = report.errors.notes.filter(note => note.includes('only the test test/cases.cjs'));
+  assert.deepEqual(ofTests.map(note => /class (\w+)/.exec(note)[1] === 'ChangeStream').sort(), [false, true]);
+  assert.match(stdout.replace(/\s+/g, ' '), /the listener must reopen it/);
+  assert.deepEqual(report.errors.notes.filter(note => !ofTests.includes(note)).map(note => note.replace(/ after a failed \w+ on \S+\./, '!')), [`${marked('app.cjs', 'note')[0].split(' ')[0]} emitted "error" without a listener! Check that its users add one.`]);
   assert.match(stdout, /A change stream has no listener for "error"/);
   assert.match(stdout, /returns a promise that its caller does not catch/);
 });
@@ -33,6 +36,16 @@ async function findingsOfTest(lines, ...nodeOptions) {
 
 test('an error is found although the test ends before the retry', async () => {
   assert.deepEqual(await findingsOfTest("client.on('commandFailed', event => event.failure.code === 50 || process.exit())"), ['background.cjs:2 rejection']);
+});
+
+test('an error that ends the process in a test gets a note', async () => {
+  write('loader.cjs', 'exports.load = c => c.findOne();');
+  write('loader.py', 'def load(c):\n    return c.find_one()\n');
+  write('test/fatal.cjs', `const client = new (require('mongodb').MongoClient)(process.env.MONGODB_URI);
+    require('../loader.cjs').load(client.db('shop').collection('c')).then(() => client.close());`);
+  write('test_fatal.py', 'import os, pymongo, loader\nloader.load(pymongo.MongoClient(os.environ["MONGODB_URI"]).shop.c)\n');
+  for (const command of [node('test/fatal.cjs'), ...python ? [[python, 'test_fatal.py']] : []])
+    assert.match((await search(0, [], command)).report.errors.notes.join(), new RegExp(`ended a process.* reached ${command[1]}`));
 });
 
 test('the hook does not call a stub of fs.writeFileSync', async () => {

@@ -56,6 +56,11 @@ static const struct {
     {0, SITE("a.js", 5) ",'kind':'of-a-newer-hook'"},
     {0, SITE("a.js", 5) ",'kind':'event'", NULL, "a.js:5 emitted"},
     {0, SITE("a.js", 6) ",'kind':'event'", NULL, "a.js:6 emitted"},
+    {'v', EVENT("ChangeStream", "mongodb 6") ",'owners':['v.js','v.test.js']", FRAMES("v.js"), "mustreopenit"},
+    {'w', EVENT("Upload", "scans 1") ",'owners':['']", NULL, "packagescans1"},
+    {0, EVENT("Upload", "scans 1") ",'owners':['w.test.js']", NULL, "class Upload|only the test w.test.js"},
+    {0, SITE("a.js", 5) ",'fatal':true,'through':['a.js','x.test.js']", NULL, "ended a process|reached x.test.js"},
+    {0, "'kind':'assertion','fatal':true", NULL, "ended a process|reached a test"},
 };
 
 static const bson_t *add_escape(struct escapes *all, size_t row) {

@@ -33,6 +33,7 @@ static const struct {
     {SUSPECT, "'cause':'retry'", "aborted"},
     {EVENT, "'action':'stream'", "resumed"},
     {EVENT, "'action':'lost-reply'", "no retry"},
+    {EVENT, "'action':'stream','outcome':'retried','detail':'before its first event'", "opened after the write"},
     {SUSPECT, "'cause':'count'", "orphans", "migrations staleRouters"},
     {SUSPECT, "'cause':'test-count'", "orphans", "migrations staleRouters"},
     {SUSPECT, "'cause':'index'", "indexes"},
