@@ -6,12 +6,17 @@
 
 #include "common/base/options_internal.h"
 
-static void add_value(struct options *o, const char *name, const char *text) {
+static struct value *add_value(struct options *o, const char *name, const char *text) {
   struct value *v = arena_zalloc(o->arena, sizeof *v);
   v->name = name;
   v->text = text;
   *o->last = v;
   o->last = &v->next;
+  return v;
+}
+
+static bool sets(const struct value *v, const char *name) {
+  return !v->is_inert && !strcmp(v->name, name);
 }
 
 void options_set(struct options *o, const char *name, const char *text) {
@@ -23,12 +28,12 @@ void options_set(struct options *o, const char *name, const char *text) {
     else
       o->last = &(*o->last)->next;
   }
-  add_value(o, name, text);
+  add_value(o, name, text)->is_derived = true;
 }
 
 bool options_has(const struct options *o, const char *name) {
   for (const struct value *v = o->first; v; v = v->next) {
-    if (!strcmp(v->name, name)) return true;
+    if (sets(v, name)) return true;
   }
   return false;
 }
@@ -36,23 +41,28 @@ bool options_has(const struct options *o, const char *name) {
 const char *options_string(const struct options *o, const char *name, const char *otherwise) {
   const char *found = otherwise;
   for (const struct value *v = o->first; v; v = v->next) {
-    if (!strcmp(v->name, name)) found = v->text;
+    if (sets(v, name)) found = v->text;
   }
   return found;
 }
 
+// A leading zero does not make a number octal.
+static long parse_int(const char *text, char **end) {
+  return strtol(text, end, strncasecmp(text, "0x", 2) != 0 ? 10 : 16);
+}
+
 long options_int(const struct options *o, const char *name, long otherwise) {
   const char *text = options_string(o, name, NULL);
-  return text ? strtol(text, NULL, 10) : otherwise;
+  return text ? parse_int(text, NULL) : otherwise;
 }
 
 const char *const *options_list(const struct options *o, const char *name, size_t *n) {
   *n = 0;
-  for (const struct value *v = o->first; v; v = v->next) *n += !strcmp(v->name, name);
+  for (const struct value *v = o->first; v; v = v->next) *n += sets(v, name);
   const char **list = arena_alloc(o->arena, (*n + 1) * sizeof *list);
   size_t i = 0;
   for (const struct value *v = o->first; v; v = v->next) {
-    if (!strcmp(v->name, name)) list[i++] = v->text;
+    if (sets(v, name)) list[i++] = v->text;
   }
   list[i] = NULL;
   return list;
@@ -62,7 +72,7 @@ static bool check_value(const struct option *opt, const char *text, const char *
   if (opt->type != OPTION_INT) return true;
   char *end;
   errno = 0;
-  long n = strtol(text, &end, 10);
+  long n = parse_int(text, &end);
   if (end == text || *end || errno) return error_set(err, ERR_BadValue, "%s: '%s' is not a number", where, text);
   if (n < opt->min || n > opt->max) {
     return error_set(err, ERR_BadValue, "%s: %ld is out of range, it must be from %ld to %ld", where, n, opt->min,
@@ -83,15 +93,31 @@ static bool store_level(struct options *o, const struct option *opt, const char 
     text = arena_printf(o->arena, "%zu", letters);
   else if (!isdigit((unsigned char)text[0]) || text[1])
     return error_set(err, ERR_BadValue, "%s must be a digit or a sequence of '%c'", where, opt->letter);
-  if (strcmp(text, "0") != 0) add_value(o, opt->name, text);
+  add_value(o, opt->name, text)->is_inert = !strcmp(text, "0");
   return true;
+}
+
+const char *option_boolean_text(const char *text) {
+  static const char *const spellings[][2] = {{"true", "false"}, {"yes", "no"}, {"on", "off"}, {"1", "0"}};
+  for (size_t i = 0; i < sizeof spellings / sizeof *spellings; i++) {
+    if (!*text || !strcasecmp(text, spellings[i][0])) return "true";
+    if (!strcasecmp(text, spellings[i][1])) return "false";
+  }
+  return text;
+}
+
+void option_store_inert(struct options *o, const struct option *opt, const char *text) {
+  add_value(o, opt->name, text)->is_inert = true;
 }
 
 bool option_store(struct options *o, const struct option *opt, const char *text, const char *where, struct error *err) {
   opt = option_resolve(o->table, opt);
+  if (*text && opt->argument && !strcmp(opt->argument, "BOOL")) text = option_boolean_text(text);
   if (opt->support == OPTION_REJECTED) {
-    if (opt->harmless && !strcmp(text, opt->harmless)) return true;
-    return error_set(err, ERR_BadValue, "%s is not supported. %s", where, opt->help);
+    if (!opt->harmless || strcmp(text, opt->harmless) != 0)
+      return error_set(err, ERR_BadValue, "%s is not supported. %s", where, opt->help);
+    option_store_inert(o, opt, text);
+    return true;
   }
   if (opt->type == OPTION_LEVEL) return store_level(o, opt, text, where, err);
   if (!check_value(opt, text, where, err)) return false;

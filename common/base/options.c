@@ -1,4 +1,4 @@
-// Parses the command line, and describes the options for --help and getCmdLineOpts.
+// Parses the command line, and describes the options for --help.
 #include "common/base/options.h"
 
 #include <stdio.h>
@@ -89,39 +89,4 @@ const char *options_help(struct arena *a, const char *program, const char *summa
     buf_printf(&text, "  %-*s %s\n", NAME_WIDTH, fits ? left : "", opt->help);
   }
   return arena_strdup(a, buf_str(&text));
-}
-
-// --- getCmdLineOpts ---
-
-static bool is_described(const struct options *o, const struct option *x) {
-  return x->yaml && x->type != OPTION_LIST && options_has(o, x->name) && !strcasestr(x->name, "password");
-}
-
-// Those whose keys begin with the first `len` bytes of `section`.
-static void describe_section(const struct options *o, const char *section, size_t len, bson_t *out) {
-  for (const struct option *x = o->table; x->name; x++) {
-    if (!is_described(o, x) || strncmp(x->yaml, section, len) != 0) continue;
-    const char *name = x->yaml + len, *text = options_string(o, x->name, "");
-    int n = (int)strcspn(name, ".");
-    bson_iter_t it;
-    bson_t part;
-    if (bson_iter_init_find_w_len(&it, out, name, n)) continue;
-    if (name[n]) {
-      bson_append_document_begin(out, name, n, &part);
-      describe_section(o, x->yaml, len + (size_t)n + 1, &part);
-      bson_append_document_end(out, &part);
-    } else if (x->type == OPTION_FLAG) {
-      BSON_APPEND_BOOL(out, name, true);
-    } else if (x->type == OPTION_INT || x->type == OPTION_LEVEL) {
-      BSON_APPEND_INT32(out, name, (int32_t)options_int(o, x->name, 0));
-    } else if (bson_utf8_validate(text, strlen(text), false)) {
-      BSON_APPEND_UTF8(out, name, text);
-    }
-  }
-}
-
-void options_describe(const struct options *o, bson_t *out) {
-  const char *file = options_string(o, "config", NULL);
-  if (file && bson_utf8_validate(file, strlen(file), false)) BSON_APPEND_UTF8(out, "config", file);
-  describe_section(o, "", 0, out);
 }

@@ -21,7 +21,7 @@ struct reader {
 static bool given_on_command_line(const struct reader *y, const struct option *opt, const char *text) {
   const struct value *v = y->o->first;
   for (size_t i = 0; v && i < y->n_command_line; v = v->next, i++) {
-    if (strcmp(v->name, opt->name) != 0) continue;
+    if (v->is_inert || strcmp(v->name, opt->name) != 0) continue;
     if (opt->type != OPTION_LIST || !strncmp(v->text, text, strcspn(text, "=") + 1)) return true;
   }
   return false;
@@ -34,7 +34,10 @@ static bool store(struct reader *y, const struct option *opt, const char *key, c
     bool digit = text[0] >= '0' && text[0] <= '9' && !text[1];
     if (!digit && strcmp(text, "true") != 0 && strcmp(text, "false") != 0)
       return error_set(err, ERR_BadValue, "%s: %s must be true or false", y->file, key);
-    if (text[0] == 'f' || text[0] == '0') return true;
+    if (text[0] == 'f' || text[0] == '0') {
+      option_store_inert(y->o, opt, "false");
+      return true;
+    }
     text = opt->implied ? opt->implied : "true";
   }
   return option_store(y->o, opt, arena_strdup(a, text), arena_printf(a, "%s: %s", y->file, key), err);
@@ -57,7 +60,11 @@ static bool read_setting(struct reader *y, const char *path, const char *text, s
                      y->file);
   for (const struct option *opt = y->o->table; opt->name; opt++) {
     const char *rest = match_key(opt, path);
-    if (rest) return store(y, opt, path, *rest ? arena_printf(y->o->arena, "%s=%s", rest, text) : text, err);
+    if (!rest) continue;
+    struct value **added = y->o->last;
+    if (!store(y, opt, path, *rest ? arena_printf(y->o->arena, "%s=%s", rest, text) : text, err)) return false;
+    if (*added) (*added)->key = opt->yaml;
+    return true;
   }
   const struct option *flag = option_lookup(y->o->table, path, strlen(path));
   if (flag && flag->yaml)
@@ -81,7 +88,8 @@ static bool read_node(struct reader *y, yaml_node_t *node, const char *path, int
       yaml_node_t *key = yaml_document_get_node(y->doc, p->key);
       if (key->type != YAML_SCALAR_NODE) return error_set(err, ERR_BadValue, "%s: a key must be a name", y->file);
       const char *name = (const char *)key->data.scalar.value;
-      const char *below = *path ? arena_printf(a, "%s.%s", path, name) : name;
+      // MongoDB reads `port: {value: 1}` as `port: 1`.
+      const char *below = !*path ? name : !strcmp(name, "value") ? path : arena_printf(a, "%s.%s", path, name);
       if (!read_node(y, yaml_document_get_node(y->doc, p->value), below, depth + 1, err)) return false;
     }
     return true;
@@ -124,6 +132,18 @@ static bool has_assignments(const char *text) {
   return text[strcspn(text, "=:\n")] == '=';
 }
 
+static bool read_assignment(struct reader *y, const struct option *opt, const char *name, const char *text,
+                            struct error *err) {
+  bool repeats_letter = opt->type == OPTION_LEVEL && strcmp(name, opt->name) != 0;
+  if (opt->type == OPTION_FLAG || repeats_letter) text = option_boolean_text(text);
+  if (repeats_letter && !strcmp(text, "true")) text = name;
+  // In MongoDB, noauth=false turns access control on.
+  const struct option *auth = option_lookup(y->o->table, "auth", strlen("auth"));
+  if (auth && !strcmp(name, "noauth") && !strcmp(text, "false"))
+    return given_on_command_line(y, opt, text) || store(y, auth, name, "true", err);
+  return store(y, opt, name, text, err);
+}
+
 static bool read_assignments(struct reader *y, char *text, struct error *err) {
   for (size_t number = 1; text; number++) {
     char *line = strsep(&text, "\n");
@@ -135,7 +155,7 @@ static bool read_assignments(struct reader *y, char *text, struct error *err) {
     if (!opt)
       return error_set(err, ERR_BadValue, "%s, line %zu: unknown option '%.*s'", y->file, number,
                        option_quotable_length(name), name);
-    if (!store(y, opt, name, trim(line), err)) return false;
+    if (!read_assignment(y, opt, name, trim(line), err)) return false;
   }
   return true;
 }

@@ -7,6 +7,9 @@
 struct value {
   const char *name;
   const char *text; // "true" for a flag
+  const char *key;  // the YAML key under which it was given, or NULL
+  bool is_inert;    // it only restates a default, such as a flag that is false, so only options_describe() reads it
+  bool is_derived;  // options_set() has added it
   struct value *next;
 };
 
@@ -22,6 +25,10 @@ const struct option *option_lookup(const struct option *table, const char *word,
 const struct option *option_resolve(const struct option *table, const struct option *opt);
 // Validates and stores a value. The text is borrowed. `where` names the option or setting in an error message.
 bool option_store(struct options *o, const struct option *opt, const char *text, const char *where, struct error *err);
+// Records a value that has no effect. The text is borrowed.
+void option_store_inert(struct options *o, const struct option *opt, const char *text);
+// Returns "true" or "false" for the spellings of a boolean that MongoDB accepts outside YAML, and otherwise `text`.
+const char *option_boolean_text(const char *text);
 // Returns how much of a word an error message may quote: no value, and nothing after the name of a password.
 int option_quotable_length(const char *word);
 

@@ -288,6 +288,16 @@ bool time_series_check_update(const struct time_series *t, const bson_t *filter,
                    t->meta_field);
 }
 
+bool time_series_check_find_and_modify(const bson_t *command, bool retryable, struct error *err) {
+  bool removes = doc_bool(command, "remove", false);
+  bson_t sort;
+  if (retryable)
+    return error_set(err, removes ? 7308305 : 7314600,
+                     "A retryable findAndModify is not supported on a time-series collection");
+  return !removes || !doc_doc(command, "sort", &sort) || bson_empty(&sort) ||
+         error_set(err, ERR_InvalidOptions, "Cannot perform a findAndModify with a sort on a time-series collection");
+}
+
 // --- indexes and shard keys ---
 
 static bool check_index_field(const struct time_series *t, const bson_t *spec, const bson_iter_t *field,

@@ -1,7 +1,9 @@
 // findAndModify: to the one shard that can have the document, or in two phases (two_phase.h).
 #include <string.h>
 
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/query/time_series.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
 #include "mongos/writes/missing_database.h"
@@ -127,6 +129,12 @@ static bool in_two_phases(struct modify_job *j, const struct placement *p, struc
   return true;
 }
 
+// The shards cannot make this check, because they receive no write if no measurement matches.
+static bool check_time_series(const struct request *r, const struct placement *p, struct error *err) {
+  return !strict_mode() || !placement_sharded(p) || !p->routing->collection.time_series ||
+         time_series_check_find_and_modify(r->body, r->has_txn_number && !r->autocommit_given, err);
+}
+
 static bool modify_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
                            struct error *err) {
   struct modify_job *j = ctx;
@@ -144,7 +152,7 @@ static bool modify_attempt(struct operation *op, struct router *rt, const struct
     reply_nothing(j);
     return true;
   }
-  if (!placement_targets(op->arena, p, &f, &targets, &n, &exact, err)) return false;
+  if (!check_time_series(j->r, p, err) || !placement_targets(op->arena, p, &f, &targets, &n, &exact, err)) return false;
   bool one = n == 1 && (exact || !j->upsert || !placement_sharded(p));
   write_count(COUNTED_FIND_AND_MODIFY, !placement_sharded(p) ? WRITE_UNSHARDED
                                        : one                 ? WRITE_TARGETED

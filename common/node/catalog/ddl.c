@@ -22,6 +22,7 @@
 #include "common/repl/writes/operations.h"
 #include "common/service/requests/oplog_operation.h"
 #include "common/store/catalog/description.h"
+#include "common/store/catalog/successor.h"
 
 bool ddl_begin(struct ddl *d, struct request *r, const char *ns, struct error *err) {
   *d = (struct ddl){.op = r->op, .node = request_node(r), .command = r->body};
@@ -153,6 +154,15 @@ static enum ddl_effect effect_of_create(struct ddl *d, struct write *w, void *ns
   return ddl_namespace(d->node->store, ns) ? DDL_COMPATIBLE : DDL_EXCLUSIVE;
 }
 
+// Two clients may choose one UUID for different names, so the UUID is locked like a namespace until the change is applied.
+static bool claim_given_uuid(const struct ddl *d, struct write *w, const uint8_t uuid[16], struct error *err) {
+  if (write_lock_namespace(w, aside_namespace(d->op->arena, "local.uuid", uuid), true) &&
+      !store_collection_by_uuid(d->node->store, uuid))
+    return true;
+  write_abandon(w);
+  return error_set(err, ERR_ConflictingOperationInProgress, "Another collection has just been given this UUID");
+}
+
 bool ddl_create(struct ddl *d, const struct collection_spec *spec, struct error *err) {
   struct arena *a = d->op->arena;
   const bson_t *indexes, *none = arena_bson(a);
@@ -166,6 +176,8 @@ bool ddl_create(struct ddl *d, const struct collection_spec *spec, struct error 
     write_abandon(w);
     return same || error_set(err, ERR_NamespaceExists, "Collection %s already exists.", spec->ns);
   }
+  bool is_given = spec->uuid && d->command && doc_has(d->command, GIVEN_UUID_FIELD);
+  if (is_given && !claim_given_uuid(d, w, spec->uuid, err)) return false;
   bool is_view = spec->options && !collection_kind_traits(collection_kind_of(spec->options))->stored;
   uint8_t uuid[16];
   uuid_new(uuid);

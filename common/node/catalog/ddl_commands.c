@@ -23,6 +23,7 @@
 #include "common/node/transactions/transaction.h"
 #include "common/repl/writes/limited.h"
 #include "common/repl/writes/majority_point.h"
+#include "common/service/requests/oplog_operation.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/successor.h"
 
@@ -49,11 +50,12 @@ static void await_concern(struct request *r, uint64_t index, bson_t *reply) {
 // --- create ---
 
 // One that is there with the same options is what was asked for.
-static bool create_unless_there(struct ddl *d, const char *ns, const bson_t *command, bool *created,
-                                struct error *err) {
+static bool create_unless_there(struct ddl *d, const char *ns, const bson_t *command, const uint8_t *uuid,
+                                bool *created, struct error *err) {
   struct arena *a = d->op->arena;
   const bson_t *options = create_options(a, command);
-  struct collection_spec spec = {.ns = ns, .options = options, .indexes = time_series_first_indexes(a, options)};
+  struct collection_spec spec = {
+      .ns = ns, .uuid = uuid, .options = options, .indexes = time_series_first_indexes(a, options)};
   d->is_creation = true;
   *created = ddl_create(d, &spec, err);
   if (*created || err->code != ERR_NamespaceExists) return *created;
@@ -77,7 +79,9 @@ bool create_run(struct request *r, bson_t *reply, struct error *err) {
   if (doc_has(r->body, "viewOn") && !ddl_namespace(n->store, r->ns) &&
       !view_check(r->op->arena, n->store, r->ns, create_options(r->op->arena, r->body), err))
     return false;
-  if (!create_unless_there(&d, r->ns, r->body, &created, err)) return false;
+  uint8_t uuid[16];
+  bool has_uuid = !r->conn && doc_uuid(r->body, GIVEN_UUID_FIELD, uuid);
+  if (!create_unless_there(&d, r->ns, r->body, has_uuid ? uuid : NULL, &created, err)) return false;
   await_concern(r, created ? d.index : 0, reply);
   return true;
 }

@@ -1,5 +1,6 @@
 // The delete command.
 #include "common/base/invariant.h"
+#include "common/base/strict.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/crud/crud.h"
 
@@ -12,6 +13,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
 #include "common/repl/writes/operations.h"
+#include "common/service/profiling/query_counters.h"
 
 static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *before, const bson_t *after) {
   const struct delete_statement *s = statement;
@@ -46,6 +48,12 @@ enum step delete_document(struct batch *b, void *statement, struct collection *c
   return STEP_DONE;
 }
 
+// MongoDB cannot evaluate $where on the buckets of a time series.
+static bool check_series_filter(struct batch *b, const struct collection *c, const struct query *q, struct error *err) {
+  return c->kind != COLLECTION_TIME_SERIES || !strict_mode() || !match_runs_scripts(q->match) ||
+         match_parse_without_where(b->plans, q->filter, &q->options, err);
+}
+
 enum step delete_evaluate(struct batch *b, void *statement, struct error *err) {
   struct delete_statement *s = statement;
   struct collection *c;
@@ -55,6 +63,7 @@ enum step delete_evaluate(struct batch *b, void *statement, struct error *err) {
   b->deletes_one = false;
   if (step == STEP_DONE && s->multi) step = batch_many(b, c, err);
   if (step != STEP_DONE || !c) return step;
+  if (!check_series_filter(b, c, &s->query, err)) return STEP_FAILED;
   if (batch_concerns_pending(b, &s->query)) return STEP_WAIT;
   if (s->multi) return target_each(b, c, &s->query, s->only, s->done, delete_document, s, err);
   struct exec_row row;
@@ -78,6 +87,7 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, const
   int32_t deleted = outcome == OUTCOME_ANSWERED ? (int32_t)doc_i64(answer, "n", 0) : s.deleted;
   if (outcome > OUTCOME_ANSWERED && err->code != ERR_QueryPlanKilled) deleted = 0; // as an update's
   if (outcome != OUTCOME_ANSWERED) b->n->own->ops.remove++;
+  dispatcher_counters(b->n->dispatcher)->multi_deletes += s.multi;
   batch_matched(b, i, deleted > 0);
   *n += deleted;
   return outcome;

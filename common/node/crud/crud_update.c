@@ -6,6 +6,7 @@
 #include "common/node/crud/local_database.h"
 #include "common/node/crud/update_step.h"
 #include "common/node/internal.h"
+#include "common/service/profiling/query_counters.h"
 
 struct update_totals {
   int32_t n, modified;
@@ -47,6 +48,7 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, const
     return outcome;
   }
   b->n->own->ops.update++;
+  dispatcher_counters(b->n->dispatcher)->multi_updates += s.multi;
   // Refused as stale it changed nothing and will be sent again. Of one that fails half way MongoDB counts nothing; when
   // a move ended it, the client can go on from what was done.
   bool failed = outcome != OUTCOME_DONE;

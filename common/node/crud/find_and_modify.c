@@ -1,4 +1,5 @@
 // The findAndModify command: one document is found, changed or removed, and returned as it was or as it is now.
+#include "common/base/strict.h"
 #include "common/node/crud/crud.h"
 
 #include "common/base/clock.h"
@@ -8,6 +9,7 @@
 #include "common/node/crud/update_step.h"
 #include "common/node/internal.h"
 #include "common/query/projection.h"
+#include "common/query/time_series.h"
 
 struct modify {
   struct request *r;
@@ -113,12 +115,22 @@ static bool run_modify(struct batch *b, struct modify *m, bson_t *reply, struct 
                    : make_answer(m, b->op->arena, u->before, u->after, u->upserted, reply, err);
 }
 
+static bool check_time_series(const struct batch *b, struct error *err) {
+  const struct collection *c = strict_mode() ? store_collection(b->n->store, b->ns) : NULL;
+  return !c || c->kind != COLLECTION_TIME_SERIES || time_series_check_find_and_modify(b->r->body, b->retryable, err);
+}
+
 bool find_and_modify_run(struct request *r, bson_t *reply, struct error *err) {
   if (!request_needs_collection(r, err)) return false;
   struct modify *m = arena_zalloc(r->op->arena, sizeof *m);
   m->r = r;
   struct batch *b = arena_alloc(r->op->arena, sizeof *b);
-  if (!parse_modify(r, m, err) || !batch_begin(b, r, r->ns, err) || !run_modify(b, m, reply, err)) return false;
+  if (!parse_modify(r, m, err) || !batch_begin(b, r, r->ns, err)) return false;
+  if (!check_time_series(b, err)) {
+    batch_abandon(b);
+    return false;
+  }
+  if (!run_modify(b, m, reply, err)) return false;
   batch_reply(b, reply);
   return true;
 }

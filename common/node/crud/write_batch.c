@@ -28,6 +28,7 @@
 #include "common/repl/writes/own_view.h"
 #include "common/repl/writes/unawaited.h"
 #include "common/service/profiling/client.h"
+#include "common/service/profiling/query_counters.h"
 #include "common/service/requests/transaction_protocol.h"
 #include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
@@ -217,7 +218,10 @@ enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid
   if (batch_view_changed(b)) return STEP_WAIT;
   if (is_reserved(b, c, rid)) return STEP_DONE;
   end_reservation(b);
-  if (!write_lock_document(b->w, c, rid)) return STEP_WAIT;
+  if (!write_lock_document(b->w, c, rid)) {
+    dispatcher_counters(b->n->dispatcher)->write_conflicts += !b->transaction; // its error counts instead
+    return STEP_WAIT;
+  }
   if (!b->transaction || !view_changed(b->access->view, c, rid)) return STEP_DONE;
   error_set(
       err, ERR_WriteConflict,

@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "common/node/internal.h"
 #include "common/query/match/bounds_checker.h"
+#include "common/service/profiling/query_counters.h"
 
 void plan_set_ranges(struct arena *a, struct plan *p) {
   const struct index_bounds *b = &p->bounds;
@@ -24,6 +26,7 @@ void plan_note(struct request *r, const struct plan *p) {
   if (!p->index_name && p->n_branches) return;
   bool indexed = p->index_name && !p->series_filter;
   request_note_plan(r, p->empty ? "EOF" : indexed ? p->summary : p->drawn ? "MULTI_ITERATOR" : "COLLSCAN");
+  if (!p->empty && !indexed && !p->drawn) query_counters_note_scan(dispatcher_counters(request_node(r)->dispatcher), r);
 }
 
 bool plan_scan(const struct collection *c, const struct plan *p, struct scan_spec *out, struct error *err) {

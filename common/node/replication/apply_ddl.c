@@ -3,9 +3,12 @@
 
 #include <string.h>
 
+#include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/service/requests/guard.h"
+
+enum { UUID_IN_OTHER_DATABASE = 40655 }; // an error code
 
 struct replay {
   struct request *r;
@@ -29,14 +32,6 @@ static bson_t *without(const struct replay *x, const bson_t *command, const char
   return copy;
 }
 
-static bool apply_create(const struct replay *x) {
-  bool existed = store_collection(x->node->store, x->ns) != NULL;
-  if (!apply(x, x->o->command)) return x->err->code == ERR_NamespaceExists;
-  const struct collection *c = store_collection(x->node->store, x->ns);
-  if (c && !existed) recent_put(&x->node->own->replayed, c->uuid, 0, true);
-  return true;
-}
-
 // If the replay has created the source, the source has its whole history, and an existing target is the result of this
 // very entry. Any other source may be a later collection of the same name, which must not replace the target.
 static bool repeats_rename(const struct replay *x) {
@@ -54,6 +49,54 @@ static bool is_authorized(const struct replay *x, const bson_t *command) {
   BCON_APPEND(body, "applyOps", "[", "{", "op", "c", "ns", "admin.$cmd", "o", BCON_DOCUMENT(command), "}", "]");
   probe.body = body;
   return !probe.guard || probe.guard->admit(&probe, &ignored);
+}
+
+// A member cannot know whether a collection on another shard has the UUID. May yield.
+static bool check_plain_set(const struct replay *x) {
+  bson_t *count = arena_bson(x->r->op->arena), *reply;
+  BCON_APPEND(count, "count", "system.version", "query", "{", "_id", "shardIdentity", "}");
+  if (!x->run(x->r, "admin", count, &reply, x->err)) return false;
+  return (!doc_i64(reply, "n", 0) && strcmp(x->node->program, "configsvr") != 0) ||
+         error_set(x->err, ERR_CommandNotSupported,
+                   "In a sharded cluster, applyOps cannot create a collection with a given UUID");
+}
+
+static bool rename_for_create(const struct replay *x, const char *from, const char *to) {
+  bson_t *command = arena_bson(x->r->op->arena), *reply;
+  BCON_APPEND(command, "renameCollection", BCON_UTF8(from), "to", BCON_UTF8(to));
+  if (!is_authorized(x, command))
+    return error_set(x->err, ERR_Unauthorized, "To create %s with its UUID, applyOps must be allowed to rename %s",
+                     x->ns, from);
+  BSON_APPEND_BOOL(command, REPLAY_FIELD, true);
+  return x->run(x->r, "admin", command, &reply, x->err);
+}
+
+// As in MongoDB, another collection of the entry's name is renamed, and a collection with its UUID gets that name.
+static bool make_way_for_uuid(const struct replay *x, const uint8_t uuid[16]) {
+  struct store *s = x->node->store;
+  const struct collection *owner = store_collection_by_uuid(s, uuid), *there = store_collection(s, x->ns);
+  if (owner && strcmp(owner->db, x->o->db) != 0)
+    return error_set(x->err, UUID_IN_OTHER_DATABASE, "The UUID for %s belongs to a collection of another database",
+                     x->ns);
+  if (owner == there) return true;
+  const char *aside = arena_printf(x->r->op->arena, "%s.tmp%05x.create", x->o->db, (unsigned)(random_u64() >> 44));
+  if (there && !rename_for_create(x, x->ns, aside)) return false;
+  owner = store_collection_by_uuid(s, uuid);
+  return !owner || rename_for_create(x, arena_strdup(x->r->op->arena, owner->ns), x->ns);
+}
+
+static bool apply_create(const struct replay *x) {
+  uint8_t uuid[16];
+  bool has_uuid = doc_uuid(x->o->command, GIVEN_UUID_FIELD, uuid);
+  if (has_uuid && !(check_plain_set(x) && make_way_for_uuid(x, uuid))) return false;
+  bool existed = store_collection(x->node->store, x->ns) != NULL;
+  bool applied = apply(x, x->o->command);
+  if (!applied && x->err->code != ERR_NamespaceExists) return false;
+  const struct collection *c = store_collection(x->node->store, x->ns);
+  if (has_uuid && c && memcmp(c->uuid, uuid, sizeof uuid) != 0)
+    return error_set(x->err, ERR_NamespaceExists, "Another client has just created %s with another UUID", x->ns);
+  if (applied && c && !existed) recent_put(&x->node->own->replayed, c->uuid, 0, true);
+  return true;
 }
 
 // The request was authorized for the entry as it is, so dropping a target without `dropTarget` needs another check.

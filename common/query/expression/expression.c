@@ -505,7 +505,10 @@ static void add_caches(struct expr_parser *p, const struct expression *e) {
 static struct expression *parse_operator(struct expr_parser *p, const char *name, const bson_value_t *spec) {
   const struct expr_operator *op = expr_operator_find(name);
   if (!op) {
-    error_set(p->err, ERR_InvalidPipelineOperator, "Unrecognized expression '%s'", name);
+    error_set(p->err, ERR_InvalidPipelineOperator, "Unrecognized expression '%s'%s", name,
+              strncmp(name, "$_internal", strlen("$_internal")) != 0
+                  ? ""
+                  : ". MongoDB's internal expressions are not supported");
     return NULL;
   }
   struct expression *e = arena_zalloc(p->arena, sizeof *e);

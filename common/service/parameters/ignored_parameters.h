@@ -1,11 +1,15 @@
-// MongoDB's server parameters that only tune something that shardlet does not have.
+// MongoDB's server parameters that shardlet does not implement.
 #ifndef SHARDLET_SERVICE_IGNORED_PARAMETERS_H
 #define SHARDLET_SERVICE_IGNORED_PARAMETERS_H
 
 #include <stdbool.h>
 
-// Returns true if the parameter is accepted, at start and at run time, and has no effect.
+// Returns true if the parameter is accepted, at start and at run time, and has no effect. Check parameter_obstacle() first.
 bool parameter_is_ignored(const char *name);
+
+// Returns a sentence if ignoring the value would admit clients that MongoDB rejects, or would start with other data.
+// Returns NULL otherwise. `text` is the value at start, or NULL at run time.
+const char *parameter_obstacle(const char *name, const char *text);
 
 // Returns true for a parameter of MongoDB that only some kinds of daemon have. The others accept it at start without an
 // effect, because tools pass one list of arguments or one configuration file to several roles.

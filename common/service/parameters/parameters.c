@@ -13,11 +13,13 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/steps.h"
 #include "common/service/requests/known_fields.h"
+#include "common/service/parameters/fraction_parameter.h"
 #include "common/service/parameters/ignored_parameters.h"
 #include "common/service/parameters/log_parameters.h"
 
 struct parameter {
-  int64_t *number; // one of these three is set
+  int64_t *number; // one of these four is set
+  double *fraction;
   bool *flag;
   struct name_set *list;
   int64_t min, max;
@@ -39,6 +41,10 @@ void parameters_add_int(struct parameters *p, const char *name, int64_t *value, 
 
 void parameters_add_bool(struct parameters *p, const char *name, bool *value, bool settable) {
   add(p, name, &(struct parameter){.flag = value, .settable = settable});
+}
+
+void parameters_add_fraction(struct parameters *p, const char *name, double *value) {
+  add(p, name, &(struct parameter){.fraction = value, .settable = true});
 }
 
 void parameters_add_names(struct parameters *p, const char *name, struct name_set *value) {
@@ -94,6 +100,8 @@ static void append_value(bson_t *to, const char *field, const char *name, const 
     bson_append_array_end(to, &array);
   } else if (p->flag) {
     BSON_APPEND_BOOL(to, field, *p->flag);
+  } else if (p->fraction) {
+    BSON_APPEND_DOUBLE(to, field, *p->fraction);
   } else if (is_int64(name)) {
     BSON_APPEND_INT64(to, field, *p->number);
   } else {
@@ -101,7 +109,15 @@ static void append_value(bson_t *to, const char *field, const char *name, const 
   }
 }
 
+static bool set_fraction(const char *name, struct parameter *p, double value, struct error *err) {
+  if (!(value >= 0 && value <= 1))
+    return error_set(err, ERR_BadValue, "Invalid value for parameter %s: it is a number from 0 to 1", name);
+  *p->fraction = value;
+  return true;
+}
+
 static bool set_value(const char *name, struct parameter *p, const bson_value_t *v, struct error *err) {
+  if (p->fraction) return set_fraction(name, p, value_is_number(v) ? value_double(v) : -1, err);
   if (p->flag) {
     if (v->value_type != BSON_TYPE_BOOL && !value_is_number(v)) {
       return error_set(err, ERR_BadValue, "Invalid value for parameter %s: it is true or false", name);
@@ -146,6 +162,8 @@ static bool set_text(struct parameters *all, const char *assignment, struct erro
   if (!equals) return error_set(err, ERR_BadValue, "--setParameter %s: expected name=value", assignment);
   const char *name = arena_strndup(a, assignment, (size_t)(equals - assignment));
   struct parameter *p = find(all, name);
+  const char *obstacle = p ? NULL : parameter_obstacle(name, equals + 1);
+  if (obstacle) return error_set(err, ERR_BadValue, "--setParameter %s is not supported. %s", name, obstacle);
   if (!p && (parameter_is_ignored(name) || parameter_belongs_to_one_role(name))) {
     log_ignored(name);
     return true;
@@ -155,8 +173,12 @@ static bool set_text(struct parameters *all, const char *assignment, struct erro
   if (!p && !log_parameter_is(name))
     return error_set(err, ERR_BadValue, "--setParameter %s: there is no such parameter", name);
   char *end;
+  if (p && p->fraction) {
+    double fraction = strtod(equals + 1, &end);
+    return set_fraction(name, p, end == equals + 1 || *end ? -1 : fraction, err);
+  }
   errno = 0;
-  long long number = strtoll(equals + 1, &end, 10);
+  long long number = strtoll(equals + 1, &end, strncasecmp(equals + 1, "0x", 2) != 0 ? 10 : 16);
   bson_value_t v = value_int64(number);
   if (!strcmp(equals + 1, "true") || !strcmp(equals + 1, "false")) {
     v = value_bool(equals[1] == 't');
@@ -173,7 +195,7 @@ static bool print_accepted(struct parameters *p, const char *const *assignments,
     const char *name = arena_strndup(a, *assignments, strcspn(*assignments, "="));
     bool known = find(p, name) || log_parameter_is(name);
     if (!known && !parameter_is_ignored(name)) continue;
-    if (known && !set_text(p, *assignments, err)) return false;
+    if (!set_text(p, *assignments, err)) return false;
     (void)puts(*assignments);
   }
   (void)fflush(stdout);
@@ -277,6 +299,8 @@ bool parameters_set(struct parameters *p, const struct request *r, bson_t *reply
       log_info("CONTROL", "Parameter set", "name:s", name);
       continue;
     }
+    const char *obstacle = one ? NULL : parameter_obstacle(name, NULL);
+    if (obstacle) return error_set(err, ERR_InvalidOptions, "The parameter %s is not supported. %s", name, obstacle);
     if (!one && parameter_is_ignored(name)) {
       log_ignored(name);
       found++;

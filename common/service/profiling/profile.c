@@ -28,6 +28,7 @@ void profile_free(struct profile *p) {
   top_free(p->top);
   profiler_free(p->profiler);
   query_stats_free(p->queries);
+  query_counters_free(&p->counters);
 }
 
 static enum command_family family_of(const struct command *c) {
@@ -64,6 +65,7 @@ void profile_end(struct profile *p, const struct request *r, int64_t micros, con
   if (p->top) top_count(p->top, r, micros);
   count_effort(p, r);
   if (!r->conn) return;
+  query_counters_note_command(&p->counters, r, reply, ok);
   if (ok && !p->routes && f == FAMILY_WRITE) outcome_add(&p->documents, r, reply);
   if (p->queries) query_stats_count(p->queries, r, micros, reply);
 }
@@ -185,13 +187,20 @@ static void append_clients(const char *name, int64_t readers, int64_t writers, b
 void profile_append_metrics(const struct profile *p, bson_t *metrics) {
   const struct outcome *d = &p->documents;
   if (p->queries) query_stats_append_status(p->queries, metrics);
+  query_counters_append_sections(&p->counters, p->routes, metrics);
+  bson_t part;
+  BSON_APPEND_DOCUMENT_BEGIN(metrics, "operation", &part);
+  query_counters_append_operation(&p->counters, p->routes, &part);
+  if (!p->routes) BSON_APPEND_INT64(&part, "scanAndOrder", p->sorted);
+  bson_append_document_end(metrics, &part);
   if (p->routes) return;
   BCON_APPEND(metrics, "document", "{", "deleted", BCON_INT64(d->deleted), "inserted",
               BCON_INT64(d->inserted + d->upserted), "returned", BCON_INT64(p->effort.returned), "updated",
               BCON_INT64(d->modified), "}");
-  BCON_APPEND(metrics, "operation", "{", "scanAndOrder", BCON_INT64(p->sorted), "}");
-  BCON_APPEND(metrics, "queryExecutor", "{", "scanned", BCON_INT64(p->effort.keys), "scannedObjects",
-              BCON_INT64(p->effort.docs), "}");
+  BSON_APPEND_DOCUMENT_BEGIN(metrics, "queryExecutor", &part);
+  BCON_APPEND(&part, "scanned", BCON_INT64(p->effort.keys), "scannedObjects", BCON_INT64(p->effort.docs));
+  query_counters_append_scans(&p->counters, &part);
+  bson_append_document_end(metrics, &part);
 }
 
 static void append_resources(bson_t *reply) {

@@ -5,6 +5,7 @@
 
 #include "common/base/options.h"
 #include "common/service/requests/command.h"
+#include "common/service/profiling/query_counters.h"
 #include "common/service/profiling/report.h"
 #include "common/service/profiling/top.h"
 
@@ -23,6 +24,7 @@ struct profile {
   bool routes;
   struct effort effort; // of all commands
   struct outcome documents;
+  struct query_counters counters;
   struct profiler *profiler;   // profiling/profiler.h
   struct query_stats *queries; // profiling/query_stats.h; NULL before profile_configure()
   struct top *top;             // its owner's to set, goes with the dispatcher; NULL: not counted by collection
@@ -40,7 +42,7 @@ void profile_log(const struct profile *p, const struct request *r, int64_t micro
 
 // The `profile` command.
 bool profile_set(struct profile *p, const struct request *r, bson_t *reply, struct error *err);
-// metrics.queryStats of serverStatus, and of a member metrics.document and queryExecutor.
+// Appends the sections of serverStatus().metrics that count queries and documents.
 void profile_append_metrics(const struct profile *p, bson_t *metrics);
 // opLatencies, globalLock, asserts and extra_info of serverStatus.
 void profile_append_status(const struct profile *p, bson_t *reply);

@@ -11,6 +11,7 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/service/parameters/fraction_parameter.h"
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/report.h"
 #include "common/query/shape.h"
@@ -54,7 +55,10 @@ struct query_stats {
   int64_t second, in_second; // for the rate
 };
 
+static double sample_rate; // replaces the rate limit unless it is 0
+
 void query_stats_add_parameter(struct parameters *p, int64_t *rate) {
+  parameters_add_fraction(p, "internalQueryStatsSampleRate", &sample_rate);
   parameters_add_int(p, "internalQueryStatsRateLimit", rate, -1, INT32_MAX, true);
 }
 
@@ -141,18 +145,23 @@ static void end_execution(struct query_stats *s, struct execution *x) {
   free(x);
 }
 
+static bool is_enabled(const struct query_stats *s) {
+  return *s->rate || sample_rate > 0;
+}
+
 static bool within_rate(struct query_stats *s) {
   int64_t second = clock_mono_ms() / 1000;
   s->in_second = second == s->second ? s->in_second + 1 : 1;
   s->second = second;
-  if (*s->rate < 0 || s->in_second <= *s->rate) return true;
-  s->limited++;
-  return false;
+  bool is_selected =
+      sample_rate > 0 ? (double)(random_u64() >> 11) * 0x1p-53 < sample_rate : *s->rate < 0 || s->in_second <= *s->rate;
+  s->limited += !is_selected;
+  return is_selected;
 }
 
 // NULL: it is not counted.
 static struct execution *begin_execution(struct query_stats *s, const struct request *r, int64_t micros) {
-  if (!*s->rate || !within_rate(s)) return NULL;
+  if (!is_enabled(s) || !within_rate(s)) return NULL;
   const bson_t *key = r->body->len <= COMMAND_BYTES ? key_of(r) : NULL;
   if (!key || key->len > KEY_BYTES || !doc_nests_within(bson_get_data(key), key->len, DOC_MAX_STORED_DEPTH)) {
     s->too_large++;
@@ -194,7 +203,7 @@ void query_stats_count(struct query_stats *s, const struct request *r, int64_t m
   const char *name = r->command->name;
   bson_t killed;
   bson_iter_t it;
-  if (!*s->rate && !map_count(s->open)) return;
+  if (!is_enabled(s) && !map_count(s->open)) return;
   if (!strcmp(name, "getMore"))
     add_batch(s, take_open(s, &r->first), r, micros, reply);
   else if ((!strcmp(name, "find") || !strcmp(name, "aggregate")) && doc_has(reply, "cursor"))

@@ -1,7 +1,8 @@
 // $queryStats: how often queries of each shape (query/shape.h) ran in this process, and what they took.
 //
 // Off until the parameter internalQueryStatsRateLimit says how many finds and aggregates a second are counted (-1:
-// all). One counts when its cursor ends, with all of its getMores. Memory is bounded: the shapes used longest ago go.
+// all), or until internalQueryStatsSampleRate selects a fraction of them. A query counts when its cursor ends, with all
+// of its getMores. Memory is bounded, and the shapes that were used longest ago are evicted.
 #ifndef SHARDLET_SERVICE_QUERY_STATS_H
 #define SHARDLET_SERVICE_QUERY_STATS_H
 

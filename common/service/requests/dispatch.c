@@ -73,6 +73,10 @@ void dispatcher_free(struct dispatcher *d) {
   free(d);
 }
 
+struct query_counters *dispatcher_counters(struct dispatcher *d) {
+  return &d->profile.counters;
+}
+
 struct profile *dispatcher_profile(struct dispatcher *d) {
   return &d->profile;
 }

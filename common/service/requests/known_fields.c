@@ -138,6 +138,10 @@ static bool check_field(const char *where, const char *words, const char *more, 
   const char *word = find_word(words, bson_iter_key(it), &len);
   if (word) return check_type(where, word, len, it, err);
   if (find_word(more, bson_iter_key(it), &len) || find_word(words, "*", &len)) return true;
+  if (find_word("$_requestResumeToken $_resumeAfter", bson_iter_key(it), &len))
+    return error_set(err, ERR_CommandNotSupported,
+                     "MongoDB's internal option %s is not supported. Resume a scan by its last _id instead",
+                     bson_iter_key(it));
   return error_set(err, ERR_IDLUnknownField, "BSON field '%s.%s' is an unknown field.", where, bson_iter_key(it));
 }
 

@@ -9,6 +9,7 @@
 #include "common/service/requests/known_fields.h"
 
 enum { MAX_NESTING = 10 };
+enum { INVALID_UUID = 207 }; // an error code
 
 struct parser {
   struct arena *arena;
@@ -40,6 +41,15 @@ static const bson_t *document_of(struct parser *p, const bson_t *holder, const c
 
 static bool has_diff(const bson_t *o) {
   return doc_i64(o, "$v", 0) == 2;
+}
+
+static bool check_no_bucket(struct parser *p, const char *db, const char *collection) {
+  static const char prefix[] = "system.buckets.";
+  return strncmp(collection, prefix, strlen(prefix)) != 0 ||
+         error_set(p->err, ERR_CommandNotSupported,
+                   "applyOps cannot replay MongoDB's writes to the buckets of the time series %s.%s, because shardlet "
+                   "stores no buckets. Restore without --oplogReplay, or dump while no time series is written",
+                   db, collection + strlen(prefix));
 }
 
 // --- documents ---
@@ -125,6 +135,7 @@ static bool parse_write(struct parser *p, struct oplog_operation *o, const bson_
   const bson_t *key = o->action == OPLOG_UPDATE ? document_of(p, o->entry, "o2") : object;
   if (!key || !namespace_valid(o->ns, p->err)) return false;
   const char *collection = strchr(o->ns, '.') + 1;
+  if (!check_no_bucket(p, o->db, collection)) return false;
   if (!doc_value(key, "_id", &o->id)) return error_set(p->err, ERR_NoSuchKey, "An operation on %s has no _id", o->ns);
   if (!strcmp(collection, "system.views")) return parse_view(p, o, key, object);
   if (o->action == OPLOG_UPDATE) return parse_update(p, o, object);
@@ -174,6 +185,17 @@ static void translate_indexes(struct parser *p, const bson_t *object, const bson
   BSON_APPEND_ARRAY(command, "indexes", indexes.bson);
 }
 
+static bool append_given_uuid(struct parser *p, const struct oplog_operation *o, bson_t *command) {
+  uint8_t uuid[16];
+  if (!doc_has(o->entry, "ui")) return true;
+  if (!doc_uuid(o->entry, "ui", uuid)) return error_set(p->err, ERR_TypeMismatch, "The field 'ui' must be a UUID");
+  if (uuid[6] >> 4 != 4 || uuid[8] >> 6 != 2)
+    return error_set(p->err, INVALID_UUID, "The UUID of a new collection must have version 4");
+  if (doc_has(command, "viewOn")) return error_set(p->err, ERR_InvalidOptions, "A view cannot have a UUID");
+  doc_append_uuid(command, GIVEN_UUID_FIELD, uuid);
+  return true;
+}
+
 static bool translate_command(struct parser *p, struct oplog_operation *o, const bson_t *object,
                               const bson_iter_t *first, bson_t *command) {
   const char *name = bson_iter_key(first);
@@ -183,8 +205,6 @@ static bool translate_command(struct parser *p, struct oplog_operation *o, const
     bson_copy_to_excluding_noinit(object, command, "stayTemp", "dropTarget", NULL);
     BSON_APPEND_BOOL(command, "dropTarget", doc_bool(object, "dropTarget", false));
     o->db = "admin";
-  } else if (!strcmp(name, "create") && doc_has(o->entry, "ui")) {
-    return error_set(p->err, ERR_CommandNotSupported, "applyOps cannot create a collection with a given UUID");
   } else if (!strcmp(name, "create") && doc_has(object, "timeseries")) {
     bson_copy_to_excluding_noinit(object, command, "idIndex", NULL);
   } else if (known_fields_contain("create collMod convertToCapped drop dropIndexes dropDatabase", name)) {
@@ -192,6 +212,9 @@ static bool translate_command(struct parser *p, struct oplog_operation *o, const
   } else {
     return error_set(p->err, ERR_BadValue, "applyOps cannot apply the command '%s'", name);
   }
+  if (!strcmp(name, "create"))
+    return check_no_bucket(p, o->db, doc_str(object, name, "")) && check_no_generic_field(p, command) &&
+           append_given_uuid(p, o, command);
   if (strcmp(name, "dropDatabase") != 0) append_uuid(o, command);
   return check_no_generic_field(p, command);
 }

@@ -10,6 +10,9 @@
 // collection, as $out does. A pipeline update can then replace an _id by an equal one, such as 1 by 1.0.
 #define REPLAY_FIELD "$_replay"
 
+// The create command of an entry with `ui` has that UUID in this field. A member ignores it in a client's command.
+#define GIVEN_UUID_FIELD "$_givenUUID"
+
 enum oplog_action {
   OPLOG_NOTHING,
   OPLOG_INSERT, // replaces the document if it exists

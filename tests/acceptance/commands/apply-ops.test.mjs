@@ -34,7 +34,7 @@ test('operations on documents', async () => {
   assert.equal(await root.db('one').collection('c').countDocuments({ a: { $type: 'double' } }), 1);
   await fails(apply([update(4, { _id: 4 })], { alwaysUpsert: false }), 8);
   for (const [entry, code] of [[{ op: 'x', ns, o: {} }, 2], [{ op: 'i', ns, o: {} }, 4], [command('one', { ping: 1 }), 2], [1, 2], [{ op: 'i', ns: 'one', o: { _id: 1 } }, 73],
-    [{ op: 'd', ns, ui: new UUID(), o: { _id: 1 } }, 361], [{ ...command('one', { create: 'd' }), ui: new UUID() }, 115],
+    [{ op: 'd', ns, ui: new UUID(), o: { _id: 1 } }, 361], [{ ...command('one', { create: 'd' }), ui: 'text' }, 14],
     [command('one', { drop: 'c', lsid: { id: new UUID() } }), 72], [update(1, { $v: 2, diff: { x: {} } }), 9],
     [update(1, { $v: 2, diff: { sc: { a: true, u99999999999: 1 } } }), 10334]])
     await fails(apply([entry]), code);

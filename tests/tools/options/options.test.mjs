@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { MongoClient } from 'mongodb';
+import { Double, Int32, MongoClient } from 'mongodb';
 import { startDaemon } from '../../support/daemon.mjs';
 import { launchCluster } from '../../support/cluster.mjs';
 import { bin } from '../../support/environment.mjs';
@@ -71,6 +71,46 @@ test('a quoted cluster role selects the config server', () => withMongod(
 
 test('a file of name=value lines is read', () => withMongod(['-f', file('\ufeff# old\r\nslowms = 7 # ms\r\nlogappend=true\r\nverbose=vvv\r\n')],
   async ({ admin }) => assert.deepEqual([(await admin({ profile: -1 })).slowms, (await admin({ getParameter: 1, logLevel: 1 })).logLevel], [7, 3])));
+
+test('noauth=false turns access control on, as in MongoDB', () => withMongod(['-f', file('noauth=False\n')],
+  ({ admin }) => assert.rejects(admin({ getCmdLineOpts: 1 }), { code: 13 })));
+
+test("getCmdLineOpts has MongoDB's keys and types", async () => {
+  const parsedFrom = async args => {
+    let parsed;
+    await withMongod(args, async ({ client }) => ({ parsed } = await client.db('admin').command({ getCmdLineOpts: 1 }, { promoteValues: false })));
+    for (const [section, name] of [[parsed, 'config'], [parsed.net, 'port'], [parsed.storage, 'dbPath']]) delete section[name];
+    return parsed;
+  };
+  // MongoDB 8.0.23 returns each value of this file as it is. Its parameters are strings.
+  const settings = {
+    setParameter: { enableTestCommands: '1', ttlMonitorEnabled: 'false' },
+    security: { javascriptEnabled: true, authorization: 'disabled' },
+    net: { ipv6: false, listenBacklog: new Int32(10), maxIncomingConnectionsOverride: ['127.0.0.1'], unixDomainSocket: { enabled: false } },
+    systemLog: { quiet: false, verbosity: new Int32(0), component: { replication: { election: { verbosity: new Int32(1) } } } },
+    operationProfiling: { slowOpSampleRate: new Double(1), mode: 'slowOp', slowOpThresholdMs: new Int32(50) },
+    replication: { enableMajorityReadConcern: true },
+    storage: { syncPeriodSecs: new Double(60), journal: { commitIntervalMs: new Int32(100) }, wiredTiger: {
+      engineConfig: { cacheSizeGB: new Double(0.25), directoryForIndexes: false, zstdCompressionLevel: new Int32(6) }, indexConfig: { prefixCompression: true } } },
+  };
+  assert.deepEqual(await parsedFrom(['-f', file(JSON.stringify(settings))]), settings);
+  assert.deepEqual(await parsedFrom(['--noauth', '--nounixsocket', '--profile=1', '--replSet=rs', '--setParameter=cursorTimeoutMillis=0x100',
+    '-f', file('logappend=Yes\nnotablescan=ON\nnoscripting=False\nquiet=\nvv=true\nslowms=0x10\nwiredTigerIndexPrefixCompression=off\n')]), {
+    security: { authorization: 'disabled', javascriptEnabled: true }, net: { unixDomainSocket: { enabled: false } }, notablescan: true,
+    operationProfiling: { mode: 'slowOp', slowOpThresholdMs: new Int32(16) }, setParameter: { cursorTimeoutMillis: '0x100' },
+    replication: { replSet: 'rs', replSetName: 'rs' }, // MongoDB has only the first
+    systemLog: { logAppend: true, quiet: true, verbosity: new Int32(2) }, storage: { wiredTiger: { indexConfig: { prefixCompression: false } } },
+  });
+});
+
+test('every parameter of MongoDB is accepted with its default', async () => {
+  const lines = fs.readFileSync(new URL('mongodb-parameters.txt', import.meta.url), 'utf8').split('\n').filter(line => /^\w/.test(line));
+  await withMongod(lines.map(line => `--setParameter=${line}`), ({ admin }) => assert.rejects(admin({ setParameter: 1, tlsMode: 'requireTLS' }), /not supported/));
+  for (const [program, ...args] of [['mongos', '--configdb=cfg/127.0.0.1:1'], ['configsvr', '--replSet=cfg', `--dbpath=${folder}`]]) {
+    const { status, stderr } = spawnSync(`${bin}/${program}`, [...args, '--checkParameters', ...lines.map(line => `--setParameter=${line}`)], { encoding: 'utf8' });
+    assert.equal(status, 0, stderr);
+  }
+});
 
 test('authenticationMechanisms disables the other mechanisms', () => withMongod(
   ['--keyFile', file('\ufeff---\n# two keys\n- abcdefgh # new\n- ijklmnop\n'), '--setParameter', 'authenticationMechanisms=SCRAM-SHA-256'],
@@ -139,6 +179,9 @@ test('options that would change results or security are rejected by name', () =>
     ['mongod', ['-f', file('port=1\nprot=2\n')], /line 2: unknown option 'prot'/],
     ['mongod', ['--wiredTigerCacheSizeGB', 'much'], /must be a number/],
     ['mongod', ['--dbpath', folder, '--setParameter', 'authenticationMechanisms=PLAIN'], /PLAIN is not supported/],
+    ['mongod', ['--dbpath', folder, '--setParameter', 'multitenancySupport=true'], /multitenancySupport is not supported/],
+    ['mongod', ['--dbpath', folder, '--setParameter', 'ttlMonitorEnabeld=true'], /no such parameter/],
+    ['mongod', ['-f', file('systemLog: {logAppend: Yes}')], /must be true or false/],
     ['mongos', ['--dbpath', folder], /unknown option '--dbpath'/],
   ]) {
     const { status, stderr } = spawnSync(`${bin}/${program}`, args, { encoding: 'utf8', timeout: 60000 });

@@ -57,6 +57,14 @@ async function getMoreAfter(c, change) {
  * Each key is the beginning of a row. An example has the code through a router, the code on a plain set, and the request.
  * The code 0 means that the request succeeds, and null means that the example does not apply to a plain set.
  */
+/** Runs an example on a time series with two measurements. If `sharded` is set and there is a router, it is sharded. */
+const withSeries = (sharded, run) => async x => {
+  const series = await x.db.createCollection('series', { timeseries: { timeField: 't', metaField: 'm' } });
+  if (sharded && (await x.admin.command({ hello: 1 })).msg) await x.admin.command({ shardCollection: series.namespace, key: { m: 'hashed' } });
+  await series.insertMany([1, 2].map(m => ({ t: new Date(), m })));
+  await run(series, x);
+};
+
 export const ROWS = {
   '`$unionWith`': [
     [263, 263, x => x.transaction('local', o => x.c.aggregate([{ $unionWith: 'c' }], o).toArray())],
@@ -117,6 +125,15 @@ export const ROWS = {
   '`mapReduce` on a view': [[166, 166, withCollection('view', { viewOn: 'c' }, x => x.db.command({ mapReduce: 'view', ...MAP_REDUCE, out: { inline: 1 } }))]],
   'A user management command': [[72, 0, x => x.db.command({ createRole: 'role', privileges: [], roles: [], writeConcern: { w: 2 } })
     .catch(error => { if (error.code !== 100) throw error; })]], // the set has one member
+  'On a time series': [false, true].flatMap(sharded => [
+    [7308305, 7308305, withSeries(sharded, series => series.findOneAndDelete({ m: 1 }))],
+    [7308305, 7308305, withSeries(sharded, series => series.findOneAndDelete({ absent: 1 }))],
+    [72, 72, withSeries(sharded, (series, x) => x.db.command({ findAndModify: 'series', remove: true, sort: { t: 1 } }))],
+    [2, 2, withSeries(sharded, series => series.deleteMany({ $where: 'true' }))],
+    [2, 2, withSeries(sharded, series => series.deleteOne({ $where: 'true' }))],
+    [0, 0, withSeries(sharded, (series, x) => x.db.command({ findAndModify: 'series', remove: true }))],
+    [0, 0, withSeries(sharded, (series, x) => x.transaction('local', options => series.findOneAndDelete({}, options)))],
+  ]),
 
   'An unknown `provenance`': [
     [2, 2, x => x.db.command({ find: 'c', readConcern: { level: 'local', provenance: 'unknown' } })],
