@@ -20,7 +20,7 @@
 #include "common/service/faults/write_stall.h"
 #include "common/service/profiling/client.h"
 
-enum { STALL_MAX_MS = 5000 };
+enum { STALL_MAX_MS = 20000 }; // outlasts an election under realisticFailures
 
 static int64_t delay_ms, jitter_ms, lag_ms;
 static struct event delay_changed;

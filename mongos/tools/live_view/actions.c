@@ -40,14 +40,16 @@ static bool is_available(const char *action) {
   return faults_are_allowed() && (launcher_there() || strcmp(action, "revive") != 0);
 }
 
-static bool start_fault(struct view *v, const char *action, const char *member, struct error *err) {
+// A step-through requests its faults with `timed`, so that they end like those of the other demonstrations.
+static bool start_fault(struct view *v, const char *action, const bson_t *order, struct error *err) {
+  const char *member = doc_str(order, "member", "");
   if (!faults_are_allowed()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
   if (!is_available(action))
     return error_set(err, ERR_IllegalOperation, "This action requires a cluster that the launcher started.");
   if (!*member) return error_set(err, ERR_BadValue, "The action names no member.");
   if (launcher_there()) {
-    view_report_order(v, action, member);
-    launcher_order(v, action, member);
+    stage_tell_order(&v->stage, action, member);
+    launcher_order(v, action, member, doc_bool(order, "timed", false) ? STAGE_OUTAGE_MS : 0);
   } else {
     direct_fault_start(v, action, member);
   }
@@ -62,14 +64,18 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
     view_choose(v, ns);
     return true;
   }
+  if (!strcmp(what, "choose_set")) {
+    view_choose_set(v, doc_str(order, "set", ""));
+    return true;
+  }
   if (!strcmp(what, "demo")) {
-    if (!demo_start(v, doc_str(order, "name", ""), err)) return false;
+    if (!demo_start(v, doc_str(order, "name", ""), doc_str(order, "set", NULL), err)) return false;
     writer_end_lesson(v->writer);
     return true;
   }
   if (!strcmp(what, "writer")) {
-    writer_switch(v->writer, doc_bool(order, "on", false), doc_bool(order, "lesson", false));
-    return !doc_bool(order, "on", false) || v->demonstrates || demo_start(v, "sample", err);
+    writer_switch(v->writer, doc_bool(order, "on", false), false);
+    return !doc_bool(order, "on", false) || v->demonstrates || demo_start(v, "sample", NULL, err);
   }
   bool on = doc_bool(order, "on", false);
   if (!strcmp(what, "balancer")) return start_admin_command(v, on ? "{'balancerStart':1}" : "{'balancerStop':1}");
@@ -84,7 +90,7 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
     v->walk_request = !strcmp(what, "next") ? WALK_NEXT : WALK_FINISH;
     return true;
   }
-  if (is_launcher_action(what)) return start_fault(v, what, doc_str(order, "member", ""), err);
+  if (is_launcher_action(what)) return start_fault(v, what, order, err);
   return error_set(err, ERR_BadValue, "Unknown action: %s", what);
 }
 

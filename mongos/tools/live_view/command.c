@@ -36,14 +36,6 @@ const bson_t *view_ask_primary(struct operation *op, struct view *v, const char 
   return NULL;
 }
 
-void view_report_order(struct view *v, const char *action, const char *member) {
-  struct buf *to = journal_event(v->journal, "order");
-  buf_printf(to, ",\"action\":\"%s\",\"member\":", action);
-  json_text(to, member);
-  journal_end(v->journal);
-  web_news(v->web);
-}
-
 void view_report_failure(struct view *v, const struct error *err) {
   struct buf *to = journal_event(v->journal, "acted");
   buf_printf(to, ",\"ok\":false,\"text\":");

@@ -26,7 +26,8 @@ struct view_survey *survey_new(struct view *v) {
                                   .own_id = v->rt->host_port,
                                   .ctx = v,
                                   .call = call_daemon,
-                                  .publish = publish};
+                                  .publish = publish,
+                                  .is_live = view_shows_set};
   picture_await(s->observer.picture, launcher_there());
   return s;
 }

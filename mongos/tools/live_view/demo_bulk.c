@@ -33,6 +33,14 @@ static bool delay(struct operation *op, struct view *v, const char *shard, int m
   return dispatch_local(v->rt->dispatcher, op, "admin", body, arena_bson(op->arena), err);
 }
 
+// The demonstration would replace a delay that the user has set, and then remove it.
+static bool has_delay(struct arena *a, const struct view *v, const char *shard) {
+  struct daemon_list members = picture_roster(a, v->stage.observer->picture, shard)->all;
+  for (size_t i = 0; i < members.n; i++)
+    if (doc_has(members.items[i]->faults, "delayMs")) return true;
+  return false;
+}
+
 bool demo_bulk(struct operation *op, struct view *v, struct error *err) {
   struct shard_type *shards;
   size_t n;
@@ -41,7 +49,9 @@ bool demo_bulk(struct operation *op, struct view *v, struct error *err) {
   if (!insert(op, v, false, "", err) || !compare(op, v, "", err) ||
       !shard_registry_all(op, v->rt->shards, false, &shards, &n, err))
     return false;
-  if (!n) return true;
-  bool ok = delay(op, v, shards[0].name, DELAY_MS, err) && compare(op, v, " slow", err);
-  return delay(op, v, shards[0].name, 0, ok ? err : &ignored) && ok;
+  size_t i = 0;
+  while (i < n && has_delay(op->arena, v, shards[i].name)) i++;
+  if (i == n) return true;
+  bool ok = delay(op, v, shards[i].name, DELAY_MS, err) && compare(op, v, " slow", err);
+  return delay(op, v, shards[i].name, 0, ok ? err : &ignored) && ok;
 }

@@ -55,7 +55,7 @@ const char *demo_commit(struct operation *op, struct view *v, const struct walk 
       return outcome;
     bool stored = doc_i64(reply, "n", 0) > 0;
     found += stored;
-    narration_note(v, i ? walk->to : walk->from, stored,
+    narration_note(v, i ? walk->to : walk->from, NULL, stored,
                    arena_printf(op->arena, "The transaction’s order for customer %d is %s", walk->customers[i],
                                 stored ? "stored" : "absent"));
   }

@@ -23,6 +23,7 @@ struct trial {
   int customer;
   struct member primary, secondaries[2]; // the first secondary serves the reads
   size_t n_members, n_secondaries;
+  bool primary_stopped, secondary_stopped; // by this demonstration; the latter is secondaries[1]
 };
 
 // --- the members ---
@@ -42,7 +43,7 @@ static struct daemon_list discover_members(struct operation *op, const struct tr
 
 static bool find_members(struct operation *op, struct trial *t, struct error *err) {
   if (launcher_there()) {
-    const bson_t *status = launcher_call(op, "status", "");
+    const bson_t *status = launcher_call(op, "status", "", 0);
     bson_t row;
     for (struct array_reader r = array_at(status ? status : arena_bson(op->arena), "members");
          array_next_doc(&r, &row);) {
@@ -63,10 +64,22 @@ static bool find_members(struct operation *op, struct trial *t, struct error *er
   return false;
 }
 
+// The demonstration restarts two members and, without a launcher, ends all their cuts.
+static bool check_no_faults(struct arena *a, const struct trial *t, struct error *err) {
+  struct daemon_list members = picture_roster(a, t->view->stage.observer->picture, t->shard)->all;
+  for (size_t i = 0; i < members.n; i++) {
+    const struct daemon_state *d = members.items[i]->source;
+    if (stage_has_own_fault(d) || d->cut_ids)
+      return error_set(err, ERR_IllegalOperation,
+                       "%s has a fault. A demonstration never repairs your own faults, so repair it first.", d->name);
+  }
+  return true;
+}
+
 // --- the faults ---
 
 static bool order(struct operation *op, const char *what, struct member m, struct error *err) {
-  const bson_t *reply = launcher_call(op, what, m.target);
+  const bson_t *reply = launcher_call(op, what, m.target, 0);
   return (reply && doc_bool(reply, "ok", false)) ||
          error_set(err, ERR_OperationFailed, "%s",
                    reply ? doc_str(reply, "text", "") : "The launcher does not respond.");
@@ -114,7 +127,7 @@ static bool show_read(struct operation *op, const struct trial *t, const char *s
   char code[24];
   const char *result =
       ok ? "succeeded" : arena_printf(op->arena, "failed with %s", error_code_name(failure.code, code));
-  narration_note(t->view, t->shard, ok,
+  narration_note(t->view, t->shard, (const char *[]){t->secondaries[0].name, NULL}, ok,
                  arena_printf(op->arena, "A read from the %s secondary %s %s. %s", state, t->secondaries[0].name,
                               result, ok ? if_served : if_failed));
   narration_say(t->view, NULL,
@@ -123,15 +136,17 @@ static bool show_read(struct operation *op, const struct trial *t, const char *s
   return op_sleep(op, READING_TIME_MS, err);
 }
 
-static bool play(struct operation *op, const struct trial *t, struct error *err) {
+static bool play(struct operation *op, struct trial *t, struct error *err) {
   narration_say(t->view, NULL, "The shard loses its primary",
                 launcher_there()
                     ? "One secondary is killed first, so that no election can replace the paused primary."
                     : "The primary and one secondary are cut off, so the other secondary cannot win an election.");
   if (!inject(op, t, t->secondaries[1], "kill", "cut", err)) return false;
+  t->secondary_stopped = true;
   (void)read_secondary(op, t, &(struct error){0}); // the remaining secondary loads the routing table
   if (!inject(op, t, t->primary, "pause", "cut", err)) return false;
-  narration_step(t->view, t->shard,
+  t->primary_stopped = true;
+  narration_step(t->view, t->shard, (const char *[]){t->secondaries[1].name, t->primary.name, NULL},
                  arena_printf(op->arena, "%s was %s and the primary %s was %s, so no primary could be elected.",
                               t->secondaries[1].name, launcher_there() ? "killed" : "cut off", t->primary.name,
                               launcher_there() ? "paused" : "cut off"));
@@ -140,7 +155,8 @@ static bool play(struct operation *op, const struct trial *t, struct error *err)
     return false;
   narration_say(t->view, NULL, "The secondary restarts", "There is still no primary, and the same read is sent again.");
   if (!restart(op, t, t->secondaries[0], err)) return false;
-  narration_step(t->view, t->shard, arena_printf(op->arena, "%s was restarted.", t->secondaries[0].name));
+  narration_step(t->view, t->shard, (const char *[]){t->secondaries[0].name, NULL},
+                 arena_printf(op->arena, "%s was restarted.", t->secondaries[0].name));
   return show_read(op, t, "restarted", "It has reached a primary.",
                    "A restarted member needs a primary before it can serve reads.", err);
 }
@@ -149,9 +165,11 @@ bool demo_secondary(struct operation *op, struct view *v, const char *shard, int
   struct trial t = {.view = v, .shard = shard, .customer = customer};
   struct error ignored;
   if (!faults_are_allowed()) return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
-  if (!find_members(op, &t, err)) return false;
+  if (!find_members(op, &t, err) || !check_no_faults(op->arena, &t, err)) return false;
   bool ok = play(op, &t, err);
-  (void)inject(op, &t, t.primary, "continue", "join", &ignored);
-  for (size_t i = 0; i < 2; i++) (void)inject(op, &t, t.secondaries[i], "revive", "join", &ignored);
+  if (t.primary_stopped) (void)inject(op, &t, t.primary, "continue", "join", &ignored);
+  if (t.secondary_stopped) (void)inject(op, &t, t.secondaries[1], "revive", "join", &ignored);
+  // The next demonstration needs a picture that shows the repairs.
+  if (op_sleep(op, 2L * POLL_MS, &ignored)) (void)stage_await_recovery(op, &v->stage, shard, &ignored);
   return ok;
 }

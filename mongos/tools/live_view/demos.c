@@ -7,7 +7,8 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/bson/doc_array.h"
+#include "common/service/faults/faults.h"
+#include "common/tools/live_view/set_demos.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/live_view/demo_balancer.h"
 #include "common/tools/live_view/json.h"
@@ -15,141 +16,26 @@
 #include "mongos/tools/live_view/replies.h"
 
 enum {
-  ORDERS = 20000,
-  BATCH = 1000,
-  CUSTOMERS = 600,
-  RANGE = 100, // customers, at first
-  RANGES = 6,
-  NOTE_BYTES = 60,
   FILLING = 5000, // orders with which a range is past its size
   SEEN_MS = 600,  // until the page has been told what changed
-  WRITER_POLL_MS = 20,
-  WRITER_PATIENCE_MS = 15000,
 };
 
 struct demo {
   struct view *view;
-  const struct demonstration *what;
+  const struct demonstration *what; // NULL for a demonstration of a replica set
+  const struct set_demo *set_demo;
+  char *set; // may be NULL
 };
-
-// --- commands ---
 
 #define RUN(db, ...) demo_command(op, v, db, NULL, err, __VA_ARGS__)
 
-// --- the collection ---
-
-// Large totals are rare, so that the results of a sort by the total differ visibly.
-static int32_t random_total(void) {
-  enum { MEAN = 1000, STEPS = 1 << 30 };
-  return (int32_t)(MEAN * log((double)STEPS / (double)(1 + random_u64() % STEPS)));
-}
-
-static bool insert_orders(struct operation *op, struct view *v, int64_t first, int n, int customer, int bytes,
-                          struct error *err) {
-  static const char *const states[] = {"open", "paid", "sent"};
-  bson_t *body = arena_bson(op->arena);
-  char *note = arena_alloc(op->arena, (size_t)bytes + 1);
-  memset(note, '-', (size_t)bytes);
-  note[bytes] = 0;
-  BSON_APPEND_UTF8(body, "insert", "orders");
-  struct bson_array documents = BSON_ARRAY_BEGIN(body, "documents");
-  for (int i = 0; i < n; i++) {
-    bson_t order;
-    bson_array_begin_doc(&documents, &order);
-    BSON_APPEND_INT64(&order, "_id", first + i);
-    BSON_APPEND_INT32(&order, "customerId", customer >= 0 ? customer : (int32_t)(random_u64() % CUSTOMERS));
-    BSON_APPEND_UTF8(&order, "status", states[random_u64() % 3]);
-    BSON_APPEND_DATE_TIME(&order, "orderDate", clock_wall_ms() - (int64_t)(random_u64() % 5000000000));
-    BSON_APPEND_INT32(&order, "total", random_total());
-    BSON_APPEND_UTF8(&order, "note", note);
-    bson_array_end_doc(&documents, &order);
-  }
-  bson_array_end(body, &documents);
-  BSON_APPEND_BOOL(body, "ordered", false);
-  return dispatch_local(v->rt->dispatcher, op, VIEW_DB, body, arena_bson(op->arena), err);
-}
-
-// Zones say where the first ranges go, and are taken away afterwards.
-static bool zone_ranges(struct operation *op, struct view *v, const struct shard_type *shards, size_t n, bool there,
-                        struct error *err) {
-  for (size_t i = 0; i < n && there; i++)
-    if (!RUN("admin", "{'addShardToZone':'%s','zone':'live view %s'}", shards[i].name, shards[i].name)) return false;
-  for (int i = 0; i < RANGES; i++) {
-    const char *min = i ? arena_printf(op->arena, "%d", i * RANGE) : "{'$minKey':1}";
-    const char *max = i < RANGES - 1 ? arena_printf(op->arena, "%d", (i + 1) * RANGE) : "{'$maxKey':1}";
-    const char *zone = arena_printf(op->arena, "'live view %s'", shards[(size_t)i * n / RANGES].name);
-    if (!RUN("admin",
-             "{'updateZoneKeyRange':'" VIEW_ORDERS "','min':{'customerId':%s},'max':{'customerId':%s},'zone':%s}", min,
-             max, there ? zone : "null"))
-      return false;
-  }
-  for (size_t i = 0; i < n && !there; i++)
-    if (!RUN("admin", "{'removeShardFromZone':'%s','zone':'live view %s'}", shards[i].name, shards[i].name))
-      return false;
-  return true;
-}
-
-// Asked of the config servers: this router's own map stays as it is.
-static bool is_sharded(struct operation *op, struct view *v, const char *ns, bool *sharded, struct error *err) {
-  struct routing *r = routing_cache_peek(v->rt->cache, ns);
-  bool incremental;
-  // Reads and writes need no config server if the routing table is cached.
-  *sharded = r && r->tracked;
-  if (*sharded && !replica_set_primary(v->rt->config)) return true;
-  if (!catalog_load_routing(op, v->rt->config, ns, NULL, &r, &incremental, err)) return false;
-  *sharded = r->tracked;
+// Reloads this router's routing table, so that an earlier migration does not add a StaleConfig to the demonstration.
+static bool refresh_router(struct operation *op, struct view *v, struct error *err) {
+  struct routing *r;
+  routing_cache_forget(v->rt->cache, VIEW_ORDERS);
+  if (!routing_cache_get(op, v->rt->cache, VIEW_ORDERS, &r, err)) return false;
   routing_unref(r);
-  return true;
-}
-
-// After a drop, the last inserts of the writer can leave an unsharded collection behind.
-static bool drop_leftovers(struct operation *op, struct view *v, const char *collection, struct error *err) {
-  const bson_t *reply;
-  return demo_command(op, v, VIEW_DB, &reply, err, "{'count':'%s'}", collection) &&
-         (!doc_i64(reply, "n", 0) || RUN(VIEW_DB, "{'drop':'%s'}", collection));
-}
-
-static bool await_writer(struct operation *op, struct view *v, struct error *err) {
-  int64_t until_ms = loop_now_ms(op->loop) + WRITER_PATIENCE_MS;
-  while (writer_is_inserting(v->writer)) {
-    if (loop_now_ms(op->loop) > until_ms)
-      return error_set(err, ERR_ExceededTimeLimit, "The writer is still waiting for a shard.");
-    if (!op_sleep(op, WRITER_POLL_MS, err)) return false;
-  }
-  return true;
-}
-
-static bool shard_orders(struct operation *op, struct view *v, struct error *err) {
-  struct shard_type *shards;
-  size_t n;
-  if (!shard_registry_all(op, v->rt->shards, true, &shards, &n, err)) return false;
-  if (!await_writer(op, v, err) || !drop_leftovers(op, v, "orders", err)) return false;
-  bool ok = zone_ranges(op, v, shards, n, true, err) &&
-            RUN("admin", "{'shardCollection':'" VIEW_ORDERS "','key':{'customerId':1}}") &&
-            RUN("admin", "{'configureCollectionBalancing':'" VIEW_ORDERS
-                         "','chunkSize':1,'enableBalancing':false,'enableAutoMerger':false}");
-  struct error ignored;
-  return zone_ranges(op, v, shards, n, false, ok ? err : &ignored) && ok;
-}
-
-static bool make_orders(struct operation *op, struct view *v, struct error *err) {
-  // The writer may still use the routing table of a dropped collection. shardCollection would fail on its documents.
-  writer_suspend(v->writer, true);
-  bool ok = shard_orders(op, v, err);
-  writer_suspend(v->writer, false);
-  int64_t first = clock_wall_ms() << 20;
-  for (int i = 0; ok && i < ORDERS; i += BATCH) ok = insert_orders(op, v, first + i, BATCH, -1, NOTE_BYTES, err);
-  return ok;
-}
-
-static bool have_orders(struct operation *op, struct view *v, struct error *err) {
-  bool sharded;
-  if (!is_sharded(op, v, VIEW_ORDERS, &sharded, err) || (!sharded && !make_orders(op, v, err))) return false;
-  // Another router may have sharded the collection. The writer would take the cached entry for a drop.
-  const struct routing *cached = routing_cache_peek(v->rt->cache, VIEW_ORDERS);
-  if (cached && !cached->tracked) routing_cache_forget(v->rt->cache, VIEW_ORDERS);
-  narration_show(v, VIEW_ORDERS);
-  return true;
+  return op_sleep(op, SEEN_MS, err);
 }
 
 // --- ranges ---
@@ -180,7 +66,7 @@ static bool take_range(void *ctx, const struct chunk *c) {
   o->shard = arena_strdup(l->arena, c->shard);
   chunk_docs(l->routing->chunks, l->arena, c, &o->min, &o->max);
   o->low = first_number(o->min, 0);
-  o->middle = (o->low + first_number(o->max, o->low + RANGE)) / 2;
+  o->middle = (o->low + first_number(o->max, o->low + SAMPLE_RANGE)) / 2;
   return true;
 }
 
@@ -202,8 +88,9 @@ static size_t count_of(const struct owned_list *l, const char *shard) {
   return n;
 }
 
-// Whether a shard still has an old copy of the range: it takes none of it before that is deleted.
-static bool has_old_copy(struct operation *op, struct view *v, const char *shard, const struct owned *range) {
+// Returns false if the shard has no primary, or if it has orphans in the range. The latter also sets *has_orphans.
+static bool can_receive(struct operation *op, struct view *v, const char *shard, const struct owned *range,
+                        bool *has_orphans) {
   bson_t *body = arena_bson(op->arena), filter, cursor, batch;
   BSON_APPEND_UTF8(body, "find", "rangeDeletions");
   BSON_APPEND_DOCUMENT_BEGIN(body, "filter", &filter);
@@ -211,25 +98,27 @@ static bool has_old_copy(struct operation *op, struct view *v, const char *shard
   bson_append_document_end(body, &filter);
   BSON_APPEND_BOOL(body, "singleBatch", true);
   const bson_t *reply = view_ask_primary(op, v, shard, "config", body, VIEW_SILENT_MS);
-  if (!reply) return true;
+  if (!reply) return false;
   bson_iter_t it;
   if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch) || !bson_iter_init(&it, &batch))
-    return true;
+    return false;
   while (bson_iter_next(&it)) {
     bson_t task, old, min, max;
     iter_doc(&task, &it);
-    if (!doc_doc(&task, "range", &old) || !doc_doc(&old, "min", &min) || !doc_doc(&old, "max", &max)) return true;
+    if (!doc_doc(&task, "range", &old) || !doc_doc(&old, "min", &min) || !doc_doc(&old, "max", &max)) return false;
     if (key_compare(bound_key(op->arena, &min), bound_key(op->arena, range->max)) < 0 &&
-        key_compare(bound_key(op->arena, range->min), bound_key(op->arena, &max)) < 0)
-      return true;
+        key_compare(bound_key(op->arena, range->min), bound_key(op->arena, &max)) < 0) {
+      *has_orphans = true;
+      return false;
+    }
   }
-  return false;
+  return true;
 }
 
 // What leaves the shards most even, from the end of the key space on. Not the last range, which an increasing key
 // fills.
-static bool choose_move(struct operation *op, struct view *v, const struct owned_list *l, const struct owned **range,
-                        const char **to, struct error *err) {
+static bool find_move(struct operation *op, struct view *v, const struct owned_list *l, const struct owned **range,
+                      const char **to, bool *has_orphans, struct error *err) {
   struct shard_type *shards;
   size_t n;
   int64_t best = INT64_MAX;
@@ -239,15 +128,28 @@ static bool choose_move(struct operation *op, struct view *v, const struct owned
     const struct owned *r = &l->ranges[i - 1];
     for (size_t s = 0; s < n; s++) {
       int64_t uneven = (int64_t)count_of(l, shards[s].name) - (int64_t)count_of(l, r->shard) + (i == l->n ? 1000 : 0);
-      if (!strcmp(shards[s].name, r->shard) || uneven >= best || has_old_copy(op, v, shards[s].name, r)) continue;
+      if (!strcmp(shards[s].name, r->shard) || uneven >= best || !can_receive(op, v, shards[s].name, r, has_orphans))
+        continue;
       best = uneven;
       *range = r;
       *to = shards[s].name;
     }
   }
-  return best < INT64_MAX || error_set(err, ERR_IllegalOperation,
-                                       "No chunk can migrate, because every recipient has no primary or still has "
-                                       "orphans in the range. By default, orphans are deleted after 15 minutes.");
+  return best < INT64_MAX ||
+         error_set(err, ERR_IllegalOperation, "No chunk can migrate, because no recipient has a primary.");
+}
+
+// Reads the chunks, and chooses a migration. A shard accepts no range in which it has orphans, and these stay for 15
+// minutes. If earlier demonstrations have left them everywhere, the sample is therefore created again.
+static bool choose_move(struct operation *op, struct view *v, const struct owned **range, const char **to,
+                        struct error *err) {
+  struct owned_list l;
+  bool has_orphans = false;
+  if (read_ranges(op, v, &l, err) && find_move(op, v, &l, range, to, &has_orphans, err)) return true;
+  if (!has_orphans) return false;
+  stage_tell_progress(&v->stage, NULL, "Creating the sample again, to remove its orphans");
+  return sample_renew_orders(op, v, err) && refresh_router(op, v, err) && read_ranges(op, v, &l, err) &&
+         find_move(op, v, &l, range, to, &has_orphans, err);
 }
 
 // By the config servers, as the balancer does it: this router is not told.
@@ -266,15 +168,6 @@ static bool move(struct operation *op, struct view *v, const struct owned *range
 
 // --- the demonstrations ---
 
-// Reloads this router's routing table, so that an earlier migration does not add a StaleConfig to the demonstration.
-static bool refresh_router(struct operation *op, struct view *v, struct error *err) {
-  struct routing *r;
-  routing_cache_forget(v->rt->cache, VIEW_ORDERS);
-  if (!routing_cache_get(op, v->rt->cache, VIEW_ORDERS, &r, err)) return false;
-  routing_unref(r);
-  return op_sleep(op, SEEN_MS, err);
-}
-
 // The page counts the first batch of each shard, which must therefore hold all its matches.
 static bool find_all(struct operation *op, struct view *v, const char *name, const char *customers, struct error *err) {
   return RUN(VIEW_DB,
@@ -287,13 +180,19 @@ static bool find_by_key(struct operation *op, struct view *v, struct error *err)
   return refresh_router(op, v, err) && find_all(op, v, "key", "470", err);
 }
 
-// Selects a range around the first boundary between two shards.
+// Selects a range around the first boundary between two shards. If the cluster has no further shard, that would look
+// like a broadcast, so the range then covers two chunks of one shard.
 static bool find_range(struct operation *op, struct view *v, struct error *err) {
   struct owned_list l;
-  if (!refresh_router(op, v, err) || !read_ranges(op, v, &l, err)) return false;
-  int from = RANGE / 2, to = from + RANGE;
+  struct shard_type *shards;
+  size_t n;
+  if (!refresh_router(op, v, err) || !read_ranges(op, v, &l, err) ||
+      !shard_registry_all(op, v->rt->shards, false, &shards, &n, err))
+    return false;
+  int from = (int)l.ranges[0].low, to = (int)ceil(l.ranges[0].middle);
   for (size_t i = l.n - 1; i > 0; i--) {
-    if (!strcmp(l.ranges[i - 1].shard, l.ranges[i].shard)) continue;
+    bool is_boundary = strcmp(l.ranges[i - 1].shard, l.ranges[i].shard) != 0;
+    if (is_boundary != (n > 2)) continue;
     from = (int)l.ranges[i - 1].middle;
     to = (int)ceil(l.ranges[i].middle);
   }
@@ -349,18 +248,16 @@ static bool fill(struct operation *op, struct view *v, struct error *err) {
   size_t before = l.n;
   int customer = (int)l.ranges[l.n - 1].low + STEP;
   int64_t first = clock_wall_ms() << 20;
-  for (int i = 0; i < FILLING; i += BATCH)
-    if (!insert_orders(op, v, first + i, BATCH, customer, NOTE_BYTES, err) || !op_sleep(op, VIEW_TICK_MS, err))
-      return false;
+  for (int i = 0; i < FILLING; i += SAMPLE_BATCH)
+    if (!sample_insert_orders(op, v, first + i, customer, err) || !op_sleep(op, VIEW_TICK_MS, err)) return false;
   if (!op_sleep(op, 4L * SEEN_MS, err) || !read_ranges(op, v, &l, err)) return false;
   return l.n > before || RUN("admin", "{'split':'" VIEW_ORDERS "','middle':{'customerId':%d}}", customer);
 }
 
 static bool move_one(struct operation *op, struct view *v, struct error *err) {
-  struct owned_list l;
   const struct owned *range;
   const char *to;
-  return read_ranges(op, v, &l, err) && choose_move(op, v, &l, &range, &to, err) && move(op, v, range, to, err);
+  return choose_move(op, v, &range, &to, err) && move(op, v, range, to, err);
 }
 
 // A range that this router believes elsewhere; NULL: it knows them all.
@@ -376,10 +273,10 @@ static const struct owned *misplaced(struct view *v, const struct owned_list *l)
 }
 
 // Moves a range and keeps the writer off both shards: its next order there would find out first.
-static bool make_old_map(struct operation *op, struct view *v, const struct owned_list *l, struct error *err) {
+static bool make_old_map(struct operation *op, struct view *v, struct error *err) {
   const struct owned *range;
   const char *to;
-  if (!choose_move(op, v, l, &range, &to, err)) return false;
+  if (!choose_move(op, v, &range, &to, err)) return false;
   writer_avoid(v->writer, range->shard, to);
   int64_t until_ms = loop_now_ms(op->loop) + WRITER_PATIENCE_MS;
   do {
@@ -398,7 +295,7 @@ static bool use_old_map(struct operation *op, struct view *v, struct error *err)
   if (!refresh_router(op, v, err)) return false;
   for (int i = 0; i < TRIES && !range; i++) {
     if (!read_ranges(op, v, &l, err)) return false;
-    if (!misplaced(v, &l) && (!make_old_map(op, v, &l, err) || !read_ranges(op, v, &l, err))) return false;
+    if (!misplaced(v, &l) && (!make_old_map(op, v, err) || !read_ranges(op, v, &l, err))) return false;
     range = misplaced(v, &l);
   }
   if (!range) return error_set(err, ERR_IllegalOperation, "Another operation has already refreshed the routing table.");
@@ -409,23 +306,12 @@ static bool increasing_key(struct operation *op, struct view *v, struct error *e
   return refresh_router(op, v, err) && demo_inserts(op, v, "orders", err);
 }
 
-static bool have_hashed(struct operation *op, struct view *v, struct error *err) {
-  bool sharded;
-  if (!is_sharded(op, v, VIEW_HASHED, &sharded, err)) return false;
-  if (!sharded && (!drop_leftovers(op, v, "hashed", err) ||
-                   !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'}}") ||
-                   !RUN("admin", "{'configureCollectionBalancing':'" VIEW_HASHED "','chunkSize':1}")))
-    return false;
-  narration_show(v, VIEW_HASHED);
-  return true;
-}
-
 static bool compare_bulks(struct operation *op, struct view *v, struct error *err) {
-  return have_hashed(op, v, err) && demo_bulk(op, v, err);
+  return sample_have_hashed(op, v, err) && demo_bulk(op, v, err);
 }
 
 static bool hashed_key(struct operation *op, struct view *v, struct error *err) {
-  return have_hashed(op, v, err) && demo_inserts(op, v, "hashed", err);
+  return sample_have_hashed(op, v, err) && demo_inserts(op, v, "hashed", err);
 }
 
 // The reply does not always reveal the outcome after a failover, so the config servers are asked for the owner.
@@ -443,10 +329,9 @@ static const char *migrate(struct operation *op, struct view *v, const struct wa
 }
 
 static bool walk_migration(struct operation *op, struct view *v, struct error *err) {
-  struct owned_list l;
   const struct owned *range;
   const char *to;
-  if (!read_ranges(op, v, &l, err) || !choose_move(op, v, &l, &range, &to, err)) return false;
+  if (!choose_move(op, v, &range, &to, err)) return false;
   struct walk walk = {
       .kind = "migration", .from = range->shard, .to = to, .min = range->min, .max = range->max, .run = migrate};
   return walk_run(op, v, &walk, err);
@@ -473,7 +358,7 @@ static bool restart_secondary(struct operation *op, struct view *v, struct error
 }
 
 static bool load_sample(struct operation *op, struct view *v, struct error *err) {
-  return true; // have_orders() did it
+  return true; // sample_have_orders() did it
 }
 
 static const struct demonstration {
@@ -498,36 +383,39 @@ static const struct demonstration {
     {"jumbo", demo_jumbo, false},
 };
 
-static void tell(struct view *v, const char *name, const char *state, const char *error) {
-  struct buf *to = journal_event(v->journal, "demo");
-  buf_printf(to, ",\"name\":\"%s\",\"state\":\"%s\",\"error\":", name, state);
-  json_text(to, error);
-  journal_end(v->journal);
-  web_news(v->web);
+static void run_map_demo(struct operation *op, struct view *v, const struct demonstration *d) {
+  struct error err = {0};
+  stage_tell_demo(&v->stage, d->name, "begins", NULL, NULL);
+  bool ok = stage_await_recovery(op, &v->stage, NULL, &err) && (!d->needs_orders || sample_have_orders(op, v, &err)) &&
+            d->run(op, v, &err);
+  writer_avoid(v->writer, NULL, NULL);
+  if (!ok) log_warn("CONTROL", "A demonstration failed", "name:s error:e", d->name, &err);
+  stage_tell_demo(&v->stage, d->name, ok ? "ended" : "failed", NULL, ok ? NULL : err.message);
 }
 
 static void run_demo(struct operation *op, void *arg) {
-  struct view *v = ((struct demo *)arg)->view;
-  const struct demonstration *d = ((struct demo *)arg)->what;
-  struct error err = {0};
-  free(arg);
-  tell(v, d->name, "begins", NULL);
-  bool ok = (!d->needs_orders || have_orders(op, v, &err)) && d->run(op, v, &err);
-  writer_avoid(v->writer, NULL, NULL);
-  if (!ok) log_warn("CONTROL", "A demonstration failed", "name:s error:e", d->name, &err);
-  tell(v, d->name, ok ? "ended" : "failed", ok ? NULL : err.message);
-  v->demonstrates = false;
+  struct demo *d = arg;
+  if (d->what)
+    run_map_demo(op, d->view, d->what);
+  else
+    set_demo_run(op, &d->view->stage, d->set_demo, d->set);
+  d->view->demonstrates = false;
+  bson_free(d->set);
+  free(d);
 }
 
-bool demo_start(struct view *v, const char *name, struct error *err) {
+bool demo_start(struct view *v, const char *name, const char *set, struct error *err) {
+  struct demo found = {.view = v, .set_demo = set_demo_find(name)};
   if (v->demonstrates) return error_set(err, ERR_ConflictingOperationInProgress, "Another demonstration is running.");
-  for (size_t i = 0; i < sizeof demonstrations / sizeof *demonstrations; i++) {
-    if (strcmp(demonstrations[i].name, name) != 0) continue;
-    struct demo *d = object_new(sizeof *d);
-    *d = (struct demo){v, &demonstrations[i]};
-    v->demonstrates = true;
-    (void)operation_start(v->rt->loop, "viewDemo", run_demo, d);
-    return true;
-  }
-  return error_set(err, ERR_BadValue, "Unknown demonstration: %s", name);
+  for (size_t i = 0; i < sizeof demonstrations / sizeof *demonstrations; i++)
+    if (!strcmp(demonstrations[i].name, name)) found.what = &demonstrations[i];
+  if (!found.what && !found.set_demo) return error_set(err, ERR_BadValue, "Unknown demonstration: %s", name);
+  if (found.set_demo && !faults_are_allowed())
+    return error_set(err, ERR_IllegalOperation, "Faults are turned off. " FAULTS_ADVICE);
+  struct demo *d = object_new(sizeof *d);
+  *d = found;
+  d->set = bson_strdup(set);
+  v->demonstrates = true;
+  (void)operation_start(v->rt->loop, "viewDemo", run_demo, d);
+  return true;
 }

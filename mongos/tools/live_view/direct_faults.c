@@ -9,8 +9,6 @@
 #include "mongos/tools/chaos/fault_commands.h"
 #include "mongos/tools/live_view/internal.h"
 
-enum { PAUSE_MS = 5000 }; // longer than the election timeout
-
 struct direct_fault {
   struct view *view;
   char *action, *id;
@@ -29,11 +27,12 @@ static bool stop_daemon(struct operation *op, const struct direct_fault *f, stru
   if (!strcmp(f->action, "kill"))
     BSON_APPEND_UTF8(command, "_shardletCrash", "now");
   else
-    BSON_APPEND_INT32(command, "_shardletStall", PAUSE_MS);
+    BSON_APPEND_INT32(command, "_shardletStall", STAGE_OUTAGE_MS);
   const bson_t *reply;
   bool sent = false;
-  struct remote_command cmd = {.db = "admin", .body = command, .timeout_ms = 2L * PAUSE_MS, .may_have_run = &sent};
-  view_report_order(f->view, f->action, f->id); // only now, because the discovery can take seconds
+  struct remote_command cmd = {
+      .db = "admin", .body = command, .timeout_ms = 2L * STAGE_OUTAGE_MS, .may_have_run = &sent};
+  stage_tell_order(&f->view->stage, f->action, f->id); // only now, because the discovery can take seconds
   // Both faults can end the call without a reply.
   return control_call(op, d->id, d->is_router, &cmd, &reply, err) || (sent && error_is_network(err->code)) ||
          (d->is_router && err->code == ERR_HostUnreachable);

@@ -4,7 +4,7 @@
 
 #include "common/base/map.h"
 #include "common/tools/control/launcher_client.h"
-#include "common/tools/live_view/web.h"
+#include "common/tools/live_view/stage.h"
 #include "mongos/tools/live_view/live_view.h"
 
 enum {
@@ -15,6 +15,8 @@ enum {
   VIEW_COLLECTIONS = 4,         // that are watched at once
   VIEW_LINGER_MS = 5000,        // watching goes on that long without a page: it may be loading anew
 };
+
+enum { WRITER_POLL_MS = 20, WRITER_PATIENCE_MS = 15000 }; // for a demonstration that waits for the writer
 
 enum view_lookup { LOOKUP_REPORT, LOOKUP_COLLECTIONS, LOOKUPS };
 enum walk_request { WALK_STAY, WALK_NEXT, WALK_FINISH };
@@ -31,18 +33,20 @@ struct view {
   struct map_watch *maps;
   struct view_survey *survey;
   struct writer *writer;
-  bool demonstrates;               // one demonstration at a time
-  size_t pages;                    // that listen to the stream
-  int64_t left_ms;                 // when the last one went (loop time)
-  int64_t polled_ms;               // the last request of `shardlet watch` (loop time)
-  size_t watchers;                 // operations that run because somebody looks
-  bool runs[VIEW_WATCHERS];        // which of them
-  uint64_t keyframe;               // grows when everything is to be told again
-  int64_t keyframe_ms;             // when it last did
-  char *chosen[VIEW_COLLECTIONS];  // what pages look at, newest first
-  bool reshards;                   // a resharding may be running
-  int64_t next_lookup_ms[LOOKUPS]; // the earliest start of the next lookup, on the monotonic clock
-  enum walk_request walk_request;  // a page's request that the step-through has not carried out yet
+  struct stage stage;
+  bool demonstrates;                 // one demonstration at a time
+  size_t pages;                      // that listen to the stream
+  int64_t left_ms;                   // when the last one went (loop time)
+  int64_t polled_ms;                 // the last request of `shardlet watch` (loop time)
+  size_t watchers;                   // operations that run because somebody looks
+  bool runs[VIEW_WATCHERS];          // which of them
+  uint64_t keyframe;                 // grows when everything is to be told again
+  int64_t keyframe_ms;               // when it last did
+  char *chosen[VIEW_COLLECTIONS];    // what pages look at, newest first
+  char *live_sets[VIEW_COLLECTIONS]; // the replica sets whose logs pages show, newest first
+  bool reshards;                     // a resharding may be running
+  int64_t next_lookup_ms[LOOKUPS];   // the earliest start of the next lookup, on the monotonic clock
+  enum walk_request walk_request;    // a page's request that the step-through has not carried out yet
 };
 
 // --- live_view.c ---
@@ -64,6 +68,10 @@ bool view_watched(const struct view *v);
 // watch` keeps the watchers running.
 bool view_has_page(const struct view *v);
 void view_choose(struct view *v, const char *ns);
+void view_choose_set(struct view *v, const char *set);
+bool view_shows_set(void *view, const char *set);
+// Forgets the sets that pages have chosen.
+void view_forget_sets(struct view *v);
 // Ends a round of a watcher: forgets its memory, waits. false: the watcher ends.
 bool view_pause(struct operation *op, struct view *v, int64_t ms);
 // For the calls of one round; restored by view_pause().
@@ -109,9 +117,28 @@ bool writer_is_inserting(const struct writer *w);
 // Keeps away from two shards, so that they tell nobody how old the router's map is; NULL, NULL: from none.
 void writer_avoid(struct writer *w, const char *one, const char *other);
 bool writer_touches(const struct writer *w); // something that began before is still on its way to them
+// Marks the acknowledged orders, so that the next two functions consider only later ones. `shard` may be NULL for all.
+void writer_mark(struct writer *w);
+int64_t writer_acknowledged_since_mark(const struct writer *w, const char *shard);
+// Reads these orders back, and counts the missing ones. Returns false if that fails or if there are none. May yield.
+bool writer_count_lost(struct operation *op, struct writer *w, const char *shard, int64_t *lost);
 
 // --- demos.c: what there is to try, on the real cluster, in collections of its own ---
-bool demo_start(struct view *v, const char *name, struct error *err);
+// `set` selects the replica set of a demonstration of set_demos.h, and may be NULL.
+bool demo_start(struct view *v, const char *name, const char *set, struct error *err);
+
+// --- sample.c ---
+enum { SAMPLE_BATCH = 1000, SAMPLE_RANGE = 100 }; // the orders of one insert, and the customers of a chunk at first
+// Creates VIEW_ORDERS or VIEW_HASHED unless it exists, and makes the pages select it.
+bool sample_have_orders(struct operation *op, struct view *v, struct error *err);
+bool sample_have_hashed(struct operation *op, struct view *v, struct error *err);
+// Drops VIEW_ORDERS with its orphans, and creates it again.
+bool sample_renew_orders(struct operation *op, struct view *v, struct error *err);
+// Inserts SAMPLE_BATCH orders with the IDs from `first` on. If `customer` is negative, their customers are random.
+bool sample_insert_orders(struct operation *op, struct view *v, int64_t first, int customer, struct error *err);
+
+// --- router_stage.c ---
+struct stage router_stage(struct view *v); // requires v->web and v->survey
 
 // --- walk.c, demo_*.c ---
 struct walk {
@@ -141,15 +168,15 @@ bool demo_command(struct operation *op, struct view *v, const char *db, const bs
 // command fails. It does not wait for an election, and it clears op's deadline. May yield.
 const bson_t *view_ask_primary(struct operation *op, struct view *v, const char *shard, const char *db,
                                const bson_t *body, int64_t timeout_ms);
-// Reports that a fault which a page has requested starts now. Does not yield.
-void view_report_order(struct view *v, const char *action, const char *member);
 // Reports that an action has failed. Does not yield.
 void view_report_failure(struct view *v, const struct error *err);
 
 // --- launcher.c: who started this cluster, when it can be asked ---
 // Sends a request and waits. Returns the reply in op's arena, or NULL if the launcher does not respond.
-const bson_t *launcher_call(struct operation *op, const char *what, const char *member);
-void launcher_order(struct view *v, const char *what, const char *member); // its answer becomes an event
+// If `for_ms` is not 0, the fault ends after that time.
+const bson_t *launcher_call(struct operation *op, const char *what, const char *member, int64_t for_ms);
+// Sends a request in the background. The reply becomes an event.
+void launcher_order(struct view *v, const char *what, const char *member, int64_t for_ms);
 void watch_launcher(struct operation *op, struct view *v);
 
 // --- direct_faults.c: faults without a launcher ---

@@ -15,14 +15,16 @@ enum { ANSWER_MS = 40000, STATUS_MS = 500 };
 struct launcher_order {
   struct view *view;
   char *what, *member;
+  int64_t for_ms;
 };
 
-const bson_t *launcher_call(struct operation *op, const char *what, const char *member) {
+const bson_t *launcher_call(struct operation *op, const char *what, const char *member, int64_t for_ms) {
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
   buf_printf(&text, "{\"do\":");
   json_text(&text, what);
   buf_printf(&text, ",\"what\":");
   json_text(&text, member);
+  if (for_ms) buf_printf(&text, ",\"for\":%lld", (long long)for_ms);
   buf_printf(&text, "}");
   return launcher_ask(op, buf_str(&text), ANSWER_MS);
 }
@@ -30,7 +32,7 @@ const bson_t *launcher_call(struct operation *op, const char *what, const char *
 static void run_order(struct operation *op, void *arg) {
   struct launcher_order *o = arg;
   struct view *v = o->view;
-  const bson_t *answer = launcher_call(op, o->what, o->member);
+  const bson_t *answer = launcher_call(op, o->what, o->member, o->for_ms);
   struct buf *to = journal_event(v->journal, "acted");
   buf_printf(to, ",\"ok\":%s,\"text\":", answer && doc_bool(answer, "ok", false) ? "true" : "false");
   json_text(to, answer ? doc_str(answer, "text", "") : "The launcher does not respond.");
@@ -41,9 +43,9 @@ static void run_order(struct operation *op, void *arg) {
   free(o);
 }
 
-void launcher_order(struct view *v, const char *what, const char *member) {
+void launcher_order(struct view *v, const char *what, const char *member, int64_t for_ms) {
   struct launcher_order *o = object_new(sizeof *o);
-  *o = (struct launcher_order){v, bson_strdup(what), bson_strdup(member)};
+  *o = (struct launcher_order){v, bson_strdup(what), bson_strdup(member), for_ms};
   (void)operation_start(v->rt->loop, "viewOrder", run_order, o);
 }
 

@@ -62,6 +62,7 @@ struct view *view_new(struct router *rt, bool forwarded) {
       .page_opens = page_opens,
       .page_closes = page_closes,
       .act = act});
+  v->stage = router_stage(v);
   server_on_http(rt->server, web_accept, v->web);
   return v;
 }
@@ -76,6 +77,7 @@ void view_free(struct view *v) {
   samples_free(v->samples);
   journal_free(v->journal);
   for (size_t i = 0; i < VIEW_COLLECTIONS; i++) free(v->chosen[i]);
+  view_forget_sets(v);
   free(v);
 }
 
@@ -118,6 +120,7 @@ static void run_watcher(struct operation *op, void *arg) {
     v->rt->watched = false;
     journal_clear(v->journal);
     map_watch_renew(v->maps);
+    view_forget_sets(v);
   }
 }
 

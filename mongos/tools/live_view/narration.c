@@ -1,5 +1,6 @@
 #include "mongos/tools/live_view/narration.h"
 
+#include "common/bson/doc_array.h"
 #include "common/tools/live_view/json.h"
 
 void narration_show(struct view *v, const char *ns) {
@@ -23,20 +24,20 @@ void narration_say(struct view *v, const char *ns, const char *headline, const c
   web_news(v->web);
 }
 
-static void tell_note(struct view *v, const char *shard, const char *fields, const char *text) {
-  struct buf *to = journal_event(v->journal, "note");
-  buf_printf(to, ",\"shard\":");
-  json_text(to, shard);
-  buf_printf(to, "%s,\"text\":", fields);
-  json_text(to, text);
-  journal_end(v->journal);
-  web_news(v->web);
+// Takes ownership of `fields`.
+static void tell_note(struct view *v, const char *shard, const char *const *members, const char *text, bson_t *fields) {
+  BCON_APPEND(fields, "shard", BCON_UTF8(shard), "text", BCON_UTF8(text));
+  struct bson_array names = BSON_ARRAY_BEGIN(fields, "members");
+  for (; members && *members; members++) bson_array_add_str(&names, *members);
+  bson_array_end(fields, &names);
+  web_publish(v->web, "note", fields);
+  bson_destroy(fields);
 }
 
-void narration_note(struct view *v, const char *shard, bool ok, const char *text) {
-  tell_note(v, shard, ok ? ",\"ok\":true" : ",\"ok\":false", text);
+void narration_note(struct view *v, const char *shard, const char *const *members, bool ok, const char *text) {
+  tell_note(v, shard, members, text, BCON_NEW("ok", BCON_BOOL(ok)));
 }
 
-void narration_step(struct view *v, const char *shard, const char *text) {
-  tell_note(v, shard, "", text);
+void narration_step(struct view *v, const char *shard, const char *const *members, const char *text) {
+  tell_note(v, shard, members, text, bson_new());
 }

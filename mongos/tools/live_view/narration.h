@@ -10,9 +10,10 @@ void narration_show(struct view *v, const char *ns);
 // animations of earlier migrations.
 void narration_say(struct view *v, const char *ns, const char *headline, const char *text);
 
-// Adds an observation to the picture of a shard. `ok` is false if it describes a failure.
-void narration_note(struct view *v, const char *shard, bool ok, const char *text);
+// Adds an observation to the picture of a shard. `ok` is false if it describes a failure. `members` names the members
+// that it concerns. That list ends with NULL, and it may be NULL.
+void narration_note(struct view *v, const char *shard, const char *const *members, bool ok, const char *text);
 // Adds a step that the demonstration has taken to the picture of a shard. Its note has no `ok`.
-void narration_step(struct view *v, const char *shard, const char *text);
+void narration_step(struct view *v, const char *shard, const char *const *members, const char *text);
 
 #endif

@@ -8,6 +8,7 @@
 #include "common/base/clock.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/tools/live_view/insert_report.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/live_view/internal.h"
 #include "common/tools/live_view/json.h"
@@ -29,11 +30,13 @@ struct write_loop {
   struct writer *writer;
   int number;
   char *shard;
-  int64_t acknowledged;   // its first so many orders are
-  int64_t looked, missed; // of these, how many were looked for in this round, and not found
-  int64_t round_end;      // the number of acknowledged orders at the start of this round
-  int64_t checked, lost;  // the same of the last whole round, or of this one while that has not ended
-  int64_t begun_ms;       // of the one under way; 0 = none
+  int64_t acknowledged;        // its first so many orders are
+  int64_t looked, missed;      // of these, how many were looked for in this round, and not found
+  int64_t round_end;           // the number of acknowledged orders at the start of this round
+  int64_t checked, lost;       // the same of the last whole round, or of this one while that has not ended
+  int64_t begun_ms;            // of the one under way; 0 = none
+  int64_t marked;              // the value of `acknowledged` at the last writer_mark()
+  struct insert_report report; // only the first loop of each shard uses it
   bool runs;
 };
 
@@ -162,7 +165,7 @@ static const bson_t *order_of(struct operation *op, const struct write_loop *l, 
 // Until it is acknowledged: under the same txnNumber a shard executes it once. After an error that no repetition helps,
 // it is sent as a new write; that its _id is there then says that the earlier one came through.
 static bool write_order(struct operation *op, struct write_loop *l, int64_t customer, const uint8_t session[16],
-                        int64_t *txn) {
+                        int64_t *txn, struct timed_insert *timing) {
   struct writer *w = l->writer;
   const bson_t *body = order_of(op, l, customer, session, ++*txn);
   int64_t run = w->run;
@@ -171,6 +174,7 @@ static bool write_order(struct operation *op, struct write_loop *l, int64_t cust
     struct error err = {0};
     bson_t *reply = arena_bson(op->arena), errors, first;
     bson_iter_t it;
+    timing->attempts++;
     bool ok = dispatch_local(w->view->rt->dispatcher, op, VIEW_DB, body, reply, &err);
     int32_t code = ok ? 0 : err.code;
     if (ok && doc_doc(reply, "writeErrors", &errors) && bson_iter_init(&it, &errors) && bson_iter_next(&it)) {
@@ -179,6 +183,7 @@ static bool write_order(struct operation *op, struct write_loop *l, int64_t cust
     }
     bool applied = !code || code == ERR_DuplicateKey;
     if (applied && !doc_has(reply, "writeConcernError")) return true;
+    timing->errors += timing->attempts > 1 || (!applied && !error_is_retriable(code)); // a driver retries once
     if (!applied && !error_is_retriable(code)) {
       w->failed++;
       body = order_of(op, l, customer, session, ++*txn);
@@ -186,6 +191,12 @@ static bool write_order(struct operation *op, struct write_loop *l, int64_t cust
     if (!op_sleep(op, REPEAT_MS, &err)) return false;
   }
   return false;
+}
+
+static struct insert_report *report_of(struct write_loop *l) {
+  struct write_loop *first = l->writer->loops;
+  while (strcmp(first->shard, l->shard) != 0) first++;
+  return &first->report;
 }
 
 static void write_orders(struct operation *op, void *arg) {
@@ -199,7 +210,9 @@ static void write_orders(struct operation *op, void *arg) {
     if (choose_customer(op, l, &customer)) {
       l->begun_ms = loop_now_ms(op->loop);
       int64_t run = w->run;
-      if (write_order(op, l, customer, session, &txn) && run == w->run) {
+      struct timed_insert timing = {.sent_us = clock_mono_us()};
+      if (write_order(op, l, customer, session, &txn, &timing) && run == w->run) {
+        insert_report_add(report_of(l), timing);
         if (!w->first_ms) w->first_ms = clock_wall_ms();
         w->acknowledged++;
         l->acknowledged++;
@@ -226,6 +239,8 @@ static void tell(struct writer *w) {
       (long long)w->failed, (long long)w->checked, (long long)w->lost);
   buf_printf(to, ",\"restarts\":%lld", (long long)w->restarts);
   journal_end(w->view->journal);
+  for (struct write_loop *l = w->loops; l < w->loops + MOST_LOOPS; l++)
+    insert_report_publish(&l->report, w->view->web, l->shard);
   web_news(w->view->web);
 }
 
@@ -236,7 +251,7 @@ static void restart_counts(struct writer *w) {
   w->restarts += w->acknowledged > 0;
   w->sent = w->acknowledged = w->failed = w->checked = w->lost = w->first_ms = 0;
   for (struct write_loop *l = w->loops; l < w->loops + MOST_LOOPS; l++)
-    l->acknowledged = l->round_end = l->looked = l->missed = l->checked = l->lost = 0;
+    l->acknowledged = l->marked = l->round_end = l->looked = l->missed = l->checked = l->lost = 0;
 }
 
 // Restarts the counts if the collection was replaced, and stops the writer if it was dropped.
@@ -271,11 +286,22 @@ static bool confirm_loss(struct operation *op, struct writer *w) {
   return false;
 }
 
+// Counts the stored orders of a loop whose numbers are in [from, to).
+static bool count_orders(struct operation *op, const struct write_loop *l, int64_t from, int64_t to, int64_t *found) {
+  const bson_t *reply;
+  struct error ignored;
+  if (!demo_command(op, l->writer->view, VIEW_DB, &reply, &ignored,
+                    "{'count':'orders','query':{'_id':{'$gte':%lld,'$lt':%lld}}}", (long long)id_of(l, from),
+                    (long long)id_of(l, to)))
+    return false;
+  *found = doc_i64(reply, "n", 0);
+  return true;
+}
+
 // Looks for a few of the acknowledged orders, and begins anew when it has seen all: a steady small load.
 static void check_some(struct operation *op, struct writer *w) {
   struct write_loop *l = &w->loops[w->next_check++ % MOST_LOOPS];
-  const bson_t *reply;
-  struct error err;
+  int64_t found;
   if (w->avoided[0]) return;
   for (int i = 0; i < MOST_LOOPS && !l->acknowledged; i++) l = &w->loops[w->next_check++ % MOST_LOOPS];
   if (l->looked >= l->round_end) {
@@ -285,12 +311,9 @@ static void check_some(struct operation *op, struct writer *w) {
   int64_t from = l->looked, to = BSON_MIN(from + tunables.view_check_documents, l->round_end);
   if (from == to) return;
   w->checks = true;
-  bool counted =
-      demo_command(op, w->view, VIEW_DB, &reply, &err, "{'count':'orders','query':{'_id':{'$gte':%lld,'$lt':%lld}}}",
-                   (long long)id_of(l, from), (long long)id_of(l, to));
+  bool counted = count_orders(op, l, from, to, &found);
   w->checks = false;
   if (!counted) return; // another time
-  int64_t found = doc_i64(reply, "n", 0);
   if (found < to - from && !confirm_loss(op, w)) return;
   l->looked = to;
   if (found < to - from) l->missed += to - from - found;
@@ -369,4 +392,35 @@ void writer_end_lesson(struct writer *w) {
 
 void writer_suspend(struct writer *w, bool suspended) {
   w->suspended = suspended;
+}
+
+// --- the orders of one demonstration ---
+
+void writer_mark(struct writer *w) {
+  for (struct write_loop *l = w->loops; l < w->loops + MOST_LOOPS; l++) l->marked = l->acknowledged;
+}
+
+static int64_t since_mark(const struct write_loop *l, const char *shard) {
+  return l->shard && (!shard || !strcmp(l->shard, shard)) ? l->acknowledged - l->marked : 0;
+}
+
+int64_t writer_acknowledged_since_mark(const struct writer *w, const char *shard) {
+  int64_t n = 0;
+  for (const struct write_loop *l = w->loops; l < w->loops + MOST_LOOPS; l++) n += since_mark(l, shard);
+  return n;
+}
+
+bool writer_count_lost(struct operation *op, struct writer *w, const char *shard, int64_t *lost) {
+  int64_t run = w->run;
+  bool ok = writer_acknowledged_since_mark(w, shard) > 0;
+  *lost = 0;
+  view_deadline(op, CHECK_MS);
+  for (const struct write_loop *l = w->loops; ok && l < w->loops + MOST_LOOPS; l++) {
+    int64_t n = since_mark(l, shard), found = 0;
+    ok = !n || count_orders(op, l, l->marked, l->marked + n, &found);
+    *lost += n - found;
+  }
+  ok = ok && (!*lost || confirm_loss(op, w));
+  op->deadline_ms = OPERATION_NO_DEADLINE;
+  return ok && run == w->run;
 }

@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { chromium } from 'playwright-core';
 import { bin } from '../../support/environment.mjs';
+import { until } from '../../support/wait.mjs';
 
 const pictures = path.join(bin, 'pictures');
 export const patience = 60000;
@@ -32,7 +33,7 @@ export async function press(name) {
 export const says = (selector, text) => page.waitForFunction(([where, what]) => document.querySelector(where)?.textContent.includes(what), [selector, text], { timeout: patience });
 export const happened = text => says('#news', text);
 /** Seconds after its sentence at which a moment is worth its picture. */
-const unfolded = { move: 1.5, 'increasing-key': 3, 'hashed-key': 3, failover: 1 };
+const unfolded = { move: 1.5, 'increasing-key': 3, 'hashed-key': 3 };
 
 /** Moves the held time by the time line's arrow, a quarter second each. It does not go into the future. */
 async function goOn(seconds) {
@@ -68,6 +69,23 @@ export const redrawn = () => page.evaluate(async () => {
 
 export const snap = name => page.screenshot({ path: path.join(pictures, `${name}.png`) });
 export const counts = (selector, n) => page.waitForFunction(([where, many]) => document.querySelectorAll(where).length === many, [selector, n], { timeout: patience });
+
+/** Waits until the buttons are enabled again. The page may change to the other view meanwhile. */
+export async function demoHasEnded() {
+  const hasEnded = () => page.evaluate(() => !!document.querySelector('#demos button') && !document.querySelector('#demos button:disabled')).catch(() => false);
+  // A page that has just loaded enables its buttons until it has read the journal.
+  await until(async () => await hasEnded() && await page.waitForTimeout(500).then(hasEnded), 'the end of the demonstration');
+}
+
+/** Presses a button that leads to the replica set view, and returns to the map when its demonstration has ended. */
+export async function playsInSetView(name) {
+  await press(name);
+  await page.waitForURL(/set\.html#set=sh/, { timeout: patience });
+  await page.locator('#demos button:disabled').first().waitFor({ state: 'attached', timeout: patience });
+  await demoHasEnded();
+  await page.locator('#back').click();
+  await page.locator('#collection').waitFor({ timeout: patience });
+}
 
 /** Chooses from a member's menu. */
 export async function order(member, action) {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import { MongoClient } from 'mongodb';
 import { launchCluster, shardInto, startCluster } from '../../support/cluster.mjs';
-import { counts, happened, open, order, page, patience, press, says, sees, snap, tries } from './browser.mjs';
+import { counts, happened, open, order, page, patience, playsInSetView, press, says, sees, snap, tries } from './browser.mjs';
 
 /** The status that a request gets. */
 const status = (port, pathname, headers = {}, method = 'GET') => new Promise((resolve, reject) => {
@@ -40,10 +40,8 @@ async function stepTo(step, steps) {
   }
 }
 
-async function restartKilled() {
-  await order('.member.killed', 'Restart');
-  await counts('.member.secondary', 8);
-}
+/** The kill of a step-through ends by itself. */
+const killedReturns = () => counts('.member.secondary', 8);
 
 export const stop = () => cluster.stop();
 
@@ -87,22 +85,22 @@ export const steps = {
   'a primary is killed': async () => {
     await press('Stop writer');
     await says('#writer', 'Start writer');
-    await tries('Kill a primary', 'was killed', 'failover');
+    await playsInSetView('Kill a primary');
     await happened('was killed. There was no primary in sh1 for');
     await says('#writer', 'Stop writer');
     assert.equal(await page.locator('#collection').inputValue(), 'live_view.orders');
   },
   'the time goes back': async () => {
-    await page.locator('#earlier').click();
     await Promise.all([sees('migrates from'), page.locator('#news button', { hasText: 'Writes were blocked' }).first().click()]);
     await says('#live', 'Back to live');
     await page.locator('#live').click();
   },
-  'it is revived': async () => {
-    await page.locator('.member.killed').click();
+  'the menu restarts a member': async () => {
+    await order('.shard-row .secondary', 'Kill');
+    await page.locator('.member.killed').click({ timeout: patience });
     await snap('member-menu');
     await page.getByRole('menuitem', { name: 'Restart' }).click({ timeout: patience });
-    await happened('is back');
+    await counts('.member.secondary', 8);
   },
   'text of users stays text': async () => {
     const name = '<img src=x onerror=alert(1)>';
@@ -151,7 +149,7 @@ export const steps = {
     await snap('step-migration');
     await press('Kill the donor’s primary');
     await says('#why', 'The routing table assigns the chunk to');
-    await restartKilled();
+    await killedReturns();
   },
   'a StaleConfig retry is replayed': async () => {
     await tab('Operations');
@@ -164,7 +162,7 @@ export const steps = {
     await snap('step-commit');
     await press('Kill the coordinator’s primary');
     await says('#why', 'The transaction committed. A query finds 2 of its 2 documents.');
-    await restartKilled();
+    await killedReturns();
   },
   'the user’s operations are explained at 960 pixels': async () => {
     const orders = own().collection(ownName);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { until } from '../../support/wait.mjs';
-import { counts, happened, isHealthy, open, order, page, press, redrawn, says, sees, snap, snapThemes, textOf } from './browser.mjs';
+import { counts, happened, isHealthy, open, page, playsInSetView, press, redrawn, says, sees, snap, snapThemes, textOf } from './browser.mjs';
 import { checkOverlaps } from './overlaps.mjs';
 
 const shards = Number(process.env.SHARDS ?? 2), laptop = { width: 1366, height: 650 }, phone = { width: 390, height: 664 }, usualWindow = page.viewportSize();
@@ -20,6 +20,7 @@ async function concludes(name, text, arrows) {
   for (const size of [phone, laptop]) {
     await page.setViewportSize(size);
     await snapThemes(`end-${name.toLowerCase().replaceAll(' ', '-')}-${size.width}`);
+    if (await page.locator('#keys').isHidden()) continue; // the overview or a chart has replaced the map
     const { y, height } = await page.locator('.shard-row').nth(1).boundingBox();
     assert.ok(y + height <= size.height, `The second shard ends at ${y + height}.`);
     await checkOverlaps(arrows);
@@ -109,6 +110,7 @@ async function finishWalk() {
   await says('#why', 'Step 1 of');
   await snap('walk');
   await checkOverlaps();
+  assert.ok(await page.locator('#steps li').evaluateAll(all => all.every(li => li.scrollWidth <= li.clientWidth)), 'The names of the steps fit.');
   await page.setViewportSize(phone);
   await redrawn();
   await snap('walk-390');
@@ -152,7 +154,7 @@ export const steps = {
     await page.setViewportSize(laptop);
   },
   ...demo('Find by key', 'contains the shard key', { arrows: 1, after: async () => assert.equal(await checkReplies(), 1) }),
-  ...demo('Find a range', 'restricts the shard key to a range', { arrows: 2, after: async () => assert.equal(await checkReplies(), 2) }),
+  ...demo('Find a range', 'restricts the shard key to a range', { arrows: 1, after: async () => assert.equal(await checkReplies(), shards > 2 ? 2 : 1) }),
   ...demo('Find without key', 'is broadcast', {
     arrows: 2,
     after: async () => {
@@ -184,24 +186,20 @@ export const steps = {
       assert.deepEqual(await matches('orders', { customerId: Number(customer) }), { [owner]: Number(returned) });
     },
   }),
-  ...demo('Kill a primary', 'won the election', {
+  ...Object.fromEntries([['Kill a primary', 'killed'], ['Pause a primary', 'paused']].map(([name, state]) => [`the map after “${name}”`, async () => {
+    await playsInSetView(name);
+    await concludes(name, 'has replaced it as the primary');
+    await card(new RegExp(`${state} → no primary for .* elected for term`), 'sh1');
+    await card(/is back as a secondary/);
+    await press('Stop writer');
+    await isHealthy();
+  }])),
+  ...demo('Restart a secondary', 'has since repaired the shard', {
     after: async () => {
-      await card(/killed → no primary for .* elected for term/, 'sh1');
-      await order('.member.killed', 'Restart');
-      await isHealthy();
+      await card(/1 .*paused.*2 .*running secondary \S+ succeeded.*3 .*4 .*restarted secondary \S+ failed with \w+/);
+      assert.deepEqual((await page.locator('#overview .member .numbers').allTextContents()).sort(), ['1', '1', '234']);
     },
   }),
-  ...demo('Pause a primary', 'won the election', {
-    after: async () => {
-      await cluster.continue();
-      await concludes('a pause that has ended', 'has replaced it as the primary');
-      await card(/paused → no primary for/, 'sh1');
-      await card(/is back as a secondary/);
-      await press('Stop writer');
-      await isHealthy();
-    },
-  }),
-  ...demo('Restart a secondary', 'has since repaired the shard', { after: () => card(/1 .*paused.*2 .*running secondary \S+ succeeded.*3 .*4 .*restarted secondary \S+ failed with \w+/) }),
   ...demo('Split a chunk', 'The chunk was split', {
     during: () => counts('#as-text td:last-child:not(:empty)', 7), // the earlier pauses must not suspend the measurements
     after: () => card(/Split at 580 500 – Max → 500 – 580 580 – Max/),
@@ -216,7 +214,7 @@ export const steps = {
   }),
   ...demo('Hashed key', 'The IDs still increase', { after: () => checkInserts('hashed').then(() => counts('.card.orange', 0)) }),
   ...demo('Bulk inserts', 'an unordered one took 1', { after: checkBulkScale }),
-  ...demo('Step through a migration', 'The routing table assigns', { during: finishWalk, after: () => counts('.bulk', 0).then(() => card(/migrated from .* critical section/)).then(wasHeld) }),
+  ...demo('Step through a migration', 'The routing table assigns', { during: finishWalk, after: () => counts('.bulk', 0).then(() => card(/migrated from .* critical-section/)).then(wasHeld) }),
   ...demo('Step through a commit', 'The transaction committed', { during: finishWalk, after: () => card(/2 of 2 orders stored/).then(wasHeld).then(() => checkScale('live_view.orders')) }),
   ...demo('Balance a collection', 'The collection is balanced', {
     during: () => sees('One shard has all the data').then(() => sees('More chunks migrate')),
@@ -228,6 +226,7 @@ export const steps = {
   }),
   ...demo('Jumbo chunk', 'No jumbo chunk remains', {
     during: async () => {
+      await says('#progress', '“Jumbo chunk” ends in about');
       await sees('has marked the chunk as jumbo');
       assert.equal((await config('chunks', { jumbo: true })).length, 1);
       await until(async () => (await pixelsOf('orange')).some(p => p.map > 5000));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
-import { counts, open, order, page, patience, press, says, sees, snapThemes, textOf } from './browser.mjs';
+import { counts, open, order, page, patience, playsInSetView, press, says, sees, snapThemes, textOf } from './browser.mjs';
 import { checkOverlaps } from './overlaps.mjs';
 
 const laptop = { width: 1366, height: 650 }, phone = { width: 390, height: 844 }, usualWindow = page.viewportSize();
@@ -55,9 +55,23 @@ export const steps = {
     await sees('Your cluster has');
   },
   'one click loads the whole sample, and then kills a primary': async () => {
-    await click('Kill a primary');
+    await playsInSetView('Kill a primary');
     await says('#cards', 'elected for term');
     assert.equal(await client.db('live_view').collection('orders').countDocuments({ note: { $exists: true } }), 20000);
+  },
+  'the labels of the failover lead to its replay': async () => {
+    for (const label of [page.locator('#cards a.card'), page.getByRole('link', { name: 'Replay the failover' }).first()]) {
+      await label.click({ timeout: patience });
+      await page.waitForURL(/set\.html#set=sh1&at=\d+/);
+      await page.locator('#back').click({ timeout: patience });
+    }
+  },
+  'the overview stays available beside the map': async () => {
+    await says('#names', 'Application');
+    await press('Overview');
+    await counts('#overview .shards .member', 6);
+    await press('Chunk map');
+    await counts('#names .shard-row', 2);
   },
   'the next lesson stops that writer, but not one that the user has started': async () => {
     await says('#writer', 'Stop writer');
@@ -66,7 +80,8 @@ export const steps = {
     await press('Start writer');
     await says('#writer', 'Stop writer');
     await press('Find a range');
-    await says('#lesson', 'The shards replied');
+    await sees('targeted to 1 of 2 shards');
+    await says('#lesson', 'read 2 of');
     assert.equal(await textOf('#writer'), 'Stop writer');
   },
 };

@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import { test } from 'node:test';
 import { conclusionOf } from '../../../common/tools/live_view/page/conclusions.js';
 import { lessonOf } from '../../../common/tools/live_view/page/lessons.js';
+import { animatedSteps } from '../../../common/tools/live_view/page/procedures.js';
 import { routeLesson } from '../../../common/tools/live_view/page/routes.js';
 import { blocksOf, thresholdOf } from '../../../common/tools/live_view/page/sizes.js';
 import { History } from '../../../common/tools/live_view/page/state.js';
@@ -140,13 +141,22 @@ test('a stale request keeps the outdated row after the refresh', () => {
 
 test('a failover is drawn from its detection on, and stays after the member has returned', () => {
   const history = oneChunk();
-  add(history, 2000, { type: 'page_action', run: { name: 'failover', member: 'shardlet-sh1a', ns } });
+  for (const e of [demo('kill', 'begins'), { type: 'show', ns }, { type: 'order', action: 'kill', member: 'shardlet-sh1a:27017' }]) add(history, 2800, e);
   add(history, 3000, probe('sh1', 'a', 'unreachable'));
   add(history, 3200, probe('sh1', 'b', 'primary', { term: 3 }));
   add(history, 4000, probe('sh1', 'a', 'secondary', { term: 3 }));
   assert.equal(lessonOf(history, 2900, ns), null);
-  assert.match(cardsOf(lessonOf(history, 5000, ns)).sh1, /no primary for at most 200 ms → shardlet-sh1b elected for term 3/);
+  assert.match(cardsOf(lessonOf(history, 5000, ns)).sh1, /no primary for 400 ms → shardlet-sh1b elected for term 3/);
   assert.match(cardsOf(lessonOf(history, 5000, ns))[''], /shardlet-sh1a is back as a secondary/);
+  assert.match(lessonOf(history, 5000, ns).cards[0].href, /^\/set\.html#set=sh1&at=\d+$/);
+});
+
+test('an animated migration has the steps of a hold, and one time for the blocked writes', () => {
+  const source = fs.readFileSync(new URL('../../../common/service/faults/holds.c', import.meta.url), 'utf8');
+  const held = [...source.matchAll(/\{"migration", "([\w-]+)"/g)].map(([, name]) => name), move = { steps: [1, 2, 3, 4, 50, 24] };
+  const shown = [0, 1, 2, 3, 4, 5].flatMap(part => [0, 1].map(share => animatedSteps(move, part, share)));
+  assert.deepEqual([...new Set(shown.map(({ names, step }) => names[step]))], held);
+  assert.equal(shown[0].durations[held.indexOf('critical-section')], 74);
 });
 
 test('the modules of the page import each other without a cycle', () => {

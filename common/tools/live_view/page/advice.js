@@ -82,9 +82,17 @@ function balancerAdvice(moment) {
   return `A hold would stop the balancer’s migrations. To remove it, run \`${shardletCommand(moment, 'release')}\``;
 }
 
+/** Says how to kill or pause a shard's primary by hand. @param {Moment} moment @param {string} shard @param {string} action */
+export function primaryAdvice(moment, shard, action) {
+  const primary = primaryOf(moment, shard);
+  return primary ? `The primary of ${shard} is ${primary.name}. To ${action} it, run \`${processCommand(moment, action, primary)}\`` : `${shard} has no primary.`;
+}
+
 /** Returns what to do instead of a demonstration, or null if the router can run it. @param {Moment} moment @param {string} name */
 export function demoAdvice(moment, name) {
   if (usesBalancer(name)) return balancerAdvice(moment);
   if (name === 'secondary' && !moment.hello.launcher && !moment.hello.container) return secondaryAdvice(moment);
-  return (name === 'bulk' || name === 'secondary' || name.startsWith('walk-')) && !moment.hello.actions.length ? faultsOffAdvice(moment) : null;
+  if (moment.hello.actions.length) return null;
+  if (name === 'kill' || name === 'pause') return primaryAdvice(moment, shardsOf(moment)[0] ?? 'The cluster', name);
+  return ['bulk', 'secondary', 'lag', 'rollback'].includes(name) || name.startsWith('walk-') ? faultsOffAdvice(moment) : null;
 }

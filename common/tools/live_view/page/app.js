@@ -1,9 +1,10 @@
 // The page: time goes on, and each picture shows the cluster as it was then.
-import { demoAdvice, processCommand, usesBalancer } from './advice.js';
+import { demoAdvice, primaryAdvice, usesBalancer } from './advice.js';
 import { drawCaptions, drawLesson } from './cards.js';
+import { drawChart } from './chart.js';
 import { conclusionOf } from './conclusions.js';
 import { targetOf } from './daemons.js';
-import { closeDemoLists, demoButtons } from './demos.js';
+import { DemoProgress, closeDemoLists, demoButtons, isSetDemo, takePostponedDemo } from './demos.js';
 import { $, button, element, renew, say, withCommands } from './dom.js';
 import { headline, lostSentence } from './headline.js';
 import { timerTexts } from './injected.js';
@@ -14,7 +15,7 @@ import { canAct, openMenu } from './menu.js';
 import { reason, shapeText, shardsReached, wasRetried } from './operations.js';
 import { drawOverview, overviewLesson } from './overview.js';
 import { drawLookup, lookups, openTab, panel } from './panel.js';
-import { commitProcedure, holdProcedure, migrationProcedure, migrationSteps, procedureLesson, reshardingProcedure, walkProcedure } from './procedures.js';
+import { animatedSteps, commitProcedure, holdProcedure, migrationProcedure, procedureLesson, reshardingProcedure, walkProcedure } from './procedures.js';
 import { rollbackCards } from './rollbacks.js';
 import { routeLesson } from './routes.js';
 import { askTimes, History, isOfUser, lastAt, migratingElsewhere, staleTimes, storyMs } from './state.js';
@@ -22,7 +23,7 @@ import { connection, listen, order } from './stream.js';
 import { explained, showTip, showTipOfTarget } from './terms.js';
 import { TimeLine } from './timeline.js';
 import { moveStep, stepAt } from './traffic.js';
-import { count, daemonsOf, duration, many, primaryOf, rangeText, shell, shardsOf, size } from './words.js';
+import { count, daemonsOf, duration, many, membersOf, primaryOf, rangeText, setViewUrl, shell, size } from './words.js';
 /** @import { Run } from './runs.js' */
 /** @import { Scene } from './headline.js' */
 /** @import { Lesson } from './lessons.js' */
@@ -46,7 +47,12 @@ const panelMs = 250, mapLoadMs = 700, mostFaults = 6;
 let panelDrawnAt = 0;
 /** The event list starts at this time, so that a demonstration begins with an empty one. */
 let newsSince = 0;
-let actionCount = 0;
+/** The user has asked for the overview although there is a map. */
+let wantsOverview = false;
+/** The user has started a demonstration that the replica set view draws. */
+let leadsToSet = false;
+let postponedDemo = takePostponedDemo();
+const progress = new DemoProgress($('demos'));
 
 let noticeTimer = 0;
 /** Shows a message. If it contains a command, it stays until the user closes it. @param {string | null} text */
@@ -63,7 +69,7 @@ const act = async what => notice(await order(what));
 /** Ends the conclusion of the previous action. @param {Partial<Run>} [run] the new action, if the page words its conclusion itself */
 function beginAction(run) {
   selected = null;
-  actionCount++;
+  wantsOverview = false;
   history.add({ type: 'page_action', at: Date.now() + time.offset, run: run && { ns, ...run } });
 }
 
@@ -98,6 +104,13 @@ function onEvent(e) {
   if (e.type === 'show' && Date.now() + time.offset - e.at < 5000) choose(e.ns, true);
   if (e.type === 'acted' && !e.ok && Date.now() + time.offset - e.at < 5000) notice(e.text);
   if (e.type === 'demo' && e.state === 'failed' && Date.now() + time.offset - e.at < 5000) notice(e.error);
+  progress.add(e);
+  if (e.type === 'demo' && e.state !== 'begins') leadsToSet = false;
+  // A set of one member has no election, and the map shows its outage best.
+  if (e.type === 'progress' && e.set && leadsToSet && membersOf(history.moment(Infinity), e.set).length > 1) {
+    leadsToSet = false;
+    location.assign(setViewUrl(e.set));
+  }
   if (e.type === 'lookup') lookups[e.what] = e;
   if (e.type === 'change' && !chosen && time.live) choose(migratingElsewhere(history.moment(Infinity), ns, Date.now() + time.offset) ?? ns);
   if (e.type === 'collections') {
@@ -143,6 +156,8 @@ function showBar(moment, c) {
     fact.append(...explained(text));
     return fact;
   }));
+  $('diagram').hidden = !c;
+  say($('diagram'), $('keys').hidden ? 'Chunk map' : 'Overview');
   $('balancer').hidden = moment.balancer === null;
   say($('balancer'), moment.balancer ? 'Stop balancer' : 'Start balancer');
   $('pause').setAttribute('aria-pressed', String(!time.live && time.speed === 0));
@@ -161,12 +176,13 @@ function showDetour(moment) {
   ]);
 }
 
-/** @param {string[]} names @param {number} step @param {number[]} [durations] in milliseconds */
+/** @param {string[]} names @param {number} step @param {(number | undefined)[]} [durations] in milliseconds */
 function showSteps(names, step, durations = []) {
   $('steps').hidden = !names.length;
   renew($('steps'), [names, step, durations], () => names.map((name, i) => {
     const li = element('li', name, i < step ? 'done' : i === step ? 'now' : '');
-    if (i <= step && durations[i] !== undefined) li.append(element('br'), duration(durations[i]));
+    const ms = durations[i];
+    if (i <= step && ms !== undefined) li.append(element('br'), duration(ms));
     return li;
   }));
 }
@@ -182,7 +198,7 @@ function showWalkButtons({ walk }) {
     const next = () => { if (history.moment(Infinity).walk?.held) void act({ do: 'next' }); };
     return [
       button('Next step', next, 'first'), button('Run to the end', () => act({ do: 'finish' })),
-      ...[walk.from, walk.to].map((shard, i) => button(`Kill the ${roles[i]}’s primary`, () => failPrimaryOf(shard, 'kill'))),
+      ...[walk.from, walk.to].map((shard, i) => button(`Kill the ${roles[i]}’s primary`, () => killPrimaryOf(shard))),
     ];
   });
 }
@@ -235,6 +251,7 @@ function showNews({ collections }) {
     li.append(replay);
     const other = otherNs(n);
     if (other) li.appendChild(button(`Show ${other}`, () => { goLive(); choose(other, true); }, 'link')).dataset.focus = `show ${n.id}`;
+    if (n.failover) li.appendChild(Object.assign(element('a', 'Replay the failover', 'link'), { href: setViewUrl(n.failover, n.at) })).dataset.focus = `replay ${n.id}`;
     return li;
   }) : [element('li', 'No events yet. To inject a fault, select a member or a router.')]));
 }
@@ -253,6 +270,10 @@ function showFigures(moment) {
 function showButtons() {
   const live = history.moment(Infinity);
   for (const b of [...$('demos').querySelectorAll('button'), $('sample')]) b.toggleAttribute('disabled', !!live.demo || !live.hello);
+  if (postponedDemo && live.surveyed && live.collections && !live.demo) {
+    void startDemo(postponedDemo);
+    postponedDemo = null;
+  }
   $('sample').hidden = !!ns;
   $('writer').hidden = !ns;
   // The writer needs the sample data, which cannot be loaded during these demonstrations.
@@ -299,18 +320,22 @@ function withRollbacks(lesson, moment) {
 
 /** Returns true if the overview replaces the map. While a routing table loads, the view does not change. @param {Moment} moment @param {Collection | null} c */
 function showsOverview(moment, c) {
-  if (c) return false;
+  if (c) return wantsOverview;
   return ns ? !$('overview').hidden : !!moment.collections || !moment.config;
 }
 
 /** @param {Picture} p @param {boolean} overview */
 function showPicture(p, overview) {
+  const bulks = p.lesson?.bulks ?? [], map = !overview && !bulks.length;
   $('overview').hidden = !overview;
-  $('names').hidden = $('keys').hidden = overview;
-  renew($(overview ? 'names' : 'overview'), null, () => []); // each daemon has only one button
-  if (overview) {
+  $('chart').hidden = !bulks.length;
+  $('names').hidden = $('keys').hidden = !map;
+  if (!map) renew($('names'), null, () => []); // each daemon has only one button
+  if (!overview) renew($('overview'), null, () => []);
+  drawChart($('chart'), bulks);
+  if (!map) {
     $('map').className = '';
-    drawOverview($('overview'), p);
+    if (overview) drawOverview($('overview'), p);
     drawLesson($('lesson'), p.lesson, false);
     return;
   }
@@ -328,20 +353,23 @@ function draw(now) {
   const moved = history.moves.findLast(m => m.ns === ns && m.commits !== null && m.commits <= at), conclusion = conclusionOf(history, at, ns);
   const replayed = selected && selected.begins <= at && selected.ends > at ? selected : null, procedure = procedureOf(moment, collection, replayed);
   const ask = replayed?.participants ? null : (replayed ?? history.asks.findLast(r => r.ns === ns && r.begins <= at && r.ends > at) ?? null);
-  const step = move ? moveStep(move, at)[0] : 0, askStep = ask ? stepAt(ask.legs.some(l => l[3] === 'stale') ? staleTimes : askTimes, at - ask.begins)[0] : 0;
+  const [step, share] = move ? moveStep(move, at) : [0, 0], askStep = ask ? stepAt(ask.legs.some(l => l[3] === 'stale') ? staleTimes : askTimes, at - ask.begins)[0] : 0;
   const route = !move && conclusion?.ask && conclusion.ask.begins <= at ? conclusion.ask : null;
   const query = ask ?? route, busy = procedure?.names.length || procedure?.labels.length;
   const overview = showsOverview(moment, collection);
   const lesson = busy ? procedureLesson(procedure) : overview ? overviewLesson
     : query ? collection && routeLesson(query, ask ? askStep : Infinity, moment, collection) : lessonOf(history, at, ns);
-  showPicture({ history, at, clock: at, moment, collection, ns, move, ask: query, still: still.matches, lesson: withRollbacks(lesson, moment) }, overview);
+  showPicture({ history, at, clock: at, moment, collection, ns, move, ask: query, still: still.matches, lesson: withRollbacks(lesson, moment) }, overview || !!lesson?.inOverview);
   line.draw(history, Math.max(at, time.live ? at : wall), at, history.news(time.live ? at : wall, ns), space.colours);
   showHeadline({ moment, collection, move: replayed ? null : move, step, ask, askStep, at, showing: ns, procedure, moved, conclusion });
   showBar(moment, collection);
   showDetour(moment);
   if (connection.lostSince) showSteps([], 0);
   else if (procedure) showSteps(procedure.names, procedure.step);
-  else showSteps(move?.pace === 1 ? migrationSteps : [], step, move?.steps);
+  else if (move?.pace === 1) {
+    const animated = animatedSteps(move, step, share);
+    showSteps(animated.names, animated.step, animated.durations);
+  } else showSteps([], 0);
   showWalkButtons(moment);
   showPanel(moment, now);
   showFigures(moment);
@@ -367,40 +395,26 @@ function startDemo(name) {
   beginAction();
   clearPanel(Date.now() + time.offset);
   unfold(false);
-  if (name === 'kill' || name === 'pause') return failPrimary(name);
   const advice = demoAdvice(history.moment(Infinity), name);
+  leadsToSet = isSetDemo(name) && !advice;
   if (advice && name === 'secondary') void order({ do: 'demo', name: 'sample' }); // the advice reads this collection
   if (advice) return notice(advice);
   return act({ do: 'demo', name });
 }
-/** @param {string} action @param {Daemon} d @param {boolean} [concludes] true if the action is a demonstration */
-async function actOn(action, d, concludes = false) {
+/** @param {string} action @param {Daemon} d @param {boolean} [timed] true if the fault belongs to a demonstration, and must end by itself */
+async function actOn(action, d, timed = false) {
   closeMenu();
-  beginAction(concludes ? { name: 'failover', member: d.name } : undefined);
-  const moment = history.moment(Infinity), refusal = await order({ do: action, member: targetOf(moment, d) });
+  beginAction();
+  const moment = history.moment(Infinity), refusal = await order({ do: action, member: targetOf(moment, d), timed });
   if (refusal || moment.hello.launcher) return notice(refusal);
   const restart = moment.hello.container ? `If its container has a restart policy, ${moment.hello.kubectl ? 'Kubernetes' : 'Docker'} restarts it.` : 'To restart it, use its original command line.';
   return notice({ kill: `${d.name} exits now. ${restart}`, pause: `${d.name} pauses for five seconds.` }[action] ?? null);
 }
-/**
- * Starts the writer, waits for the sample data and the first writes, and then fails the first shard's primary.
- * Another action of the user cancels the wait. @param {string} action
- */
-async function failPrimary(action) {
-  const live = () => history.moment(Infinity), acknowledged = () => live().writer?.acknowledged ?? 0;
-  const enough = acknowledged() + 30, until = Date.now() + 60000, ownAction = actionCount;
-  const refusal = await order({ do: 'writer', on: true, lesson: true });
-  if (refusal) return notice(refusal);
-  const canWrite = () => !live().surveyed || primaryOf(live(), shardsOf(live())[0]);
-  while ((live().demo || acknowledged() < enough) && Date.now() < until && canWrite()) await new Promise(resolve => { setTimeout(resolve, 100); });
-  return ownAction === actionCount ? failPrimaryOf(shardsOf(live())[0], action) : undefined;
-}
-/** @param {string} shard @param {string} action */
-function failPrimaryOf(shard, action) {
+/** @param {string} shard */
+function killPrimaryOf(shard) {
   const moment = history.moment(Infinity), primary = primaryOf(moment, shard);
   if (!primary) return notice(`${shard} has no primary.`);
-  if (canAct(moment, action, primary)) return actOn(action, primary, true);
-  return notice(`The primary of ${shard} is ${primary.name}. To ${action} it, run \`${processCommand(moment, action, primary)}\``);
+  return canAct(moment, 'kill', primary) ? actOn('kill', primary, true) : notice(primaryAdvice(moment, shard, 'kill'));
 }
 $('map').onclick = e => {
   const mark = /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (e.target).closest('[data-member]')), moment = history.moment(Infinity);
@@ -430,10 +444,17 @@ const turnTheme = () => {
 dark.onchange = () => setTheme(localStorage.getItem('theme'));
 
 const pause = () => (time.live || time.speed ? leaveLive(0) : leaveLive(1)), slow = () => (time.speed === 0.1 && !time.live ? leaveLive(1) : leaveLive(0.1));
+/** Shows or hides the overview. If a lesson has replaced the map, the first use returns to the map. */
+function turnOverview() {
+  const showsMap = !$('keys').hidden;
+  if (!showsMap) beginAction();
+  wantsOverview = showsMap;
+}
 $('pause').onclick = pause;
 $('slow').onclick = slow;
 $('live').onclick = goLive;
 $('theme').onclick = turnTheme;
+$('diagram').onclick = turnOverview;
 $('fold').onclick = () => unfold($('fold').ariaExpanded !== 'true');
 $('earlier').onclick = () => { newsSince = 0; };
 $('demos').append(...demoButtons(startDemo));
@@ -442,7 +463,11 @@ $('writer').onclick = () => act({ do: 'writer', on: !history.moment(Infinity).wr
 $('balancer').onclick = () => act({ do: 'balancer', on: !history.moment(Infinity).balancer });
 $('collection').onchange = () => choose(/** @type {HTMLSelectElement} */ ($('collection')).value, true);
 for (const [id, type] of [['writer', 'click'], ['balancer', 'click'], ['collection', 'change']]) $(id).addEventListener(type, () => beginAction());
-$('line').onpointerdown = $('line').onpointermove = e => { if (e.buttons) leaveLive(e.type === 'pointerdown' ? 1 : time.speed, line.at(e.offsetX)); };
+$('line').onpointerdown = $('line').onpointermove = e => {
+  const presses = e.type === 'pointerdown', linked = presses && line.failoverAt(e.offsetX, e.offsetY);
+  if (linked && linked.failover) location.assign(setViewUrl(linked.failover, linked.at));
+  else if (e.buttons) leaveLive(presses ? 1 : time.speed, line.at(e.offsetX));
+};
 $('space').addEventListener('wheel', e => {
   if (!e.ctrlKey && (Math.abs(e.deltaY) < Math.abs(e.deltaX) || $('map').scrollHeight > $('map').clientHeight)) return;
   e.preventDefault();
@@ -462,7 +487,7 @@ function arrow(by) {
 
 /** @type {Record<string, () => void>} */
 const keys = {
-  ' ': pause, s: slow, l: goLive, d: turnTheme, '+': () => space.zoomBy(0.7), '-': () => space.zoomBy(1.4), Escape: () => { closeMenu(); closeDemoLists(); notice(null); showTip(undefined); },
+  ' ': pause, s: slow, l: goLive, d: turnTheme, o: turnOverview, '+': () => space.zoomBy(0.7), '-': () => space.zoomBy(1.4), Escape: () => { closeMenu(); closeDemoLists(); notice(null); showTip(undefined); },
   ArrowLeft: () => arrow(-1), ArrowRight: () => arrow(1),
 };
 document.addEventListener('keydown', e => {

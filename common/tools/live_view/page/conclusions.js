@@ -14,7 +14,7 @@ function bulkSentence([unordered, serial]) {
     + 'shards at once.'];
 }
 
-/** Describes a failure that has ended by itself, as it does under Docker. @param {Moment} moment @param {Run} run @returns {Sentence | undefined} */
+/** Describes a failure whose member has returned. @param {Moment} moment @param {Run} run @returns {Sentence | undefined} */
 function failoverSentence(moment, { member = '', began }) {
   const m = moment.members[member], line = moment.news.find(n => n.bad && n.id.startsWith(`${member} `) && n.at > began - settlingMs);
   const primary = m && primaryOf(moment, m.set);
@@ -36,7 +36,7 @@ function sentenceOf(history, moment, run, ns, at) {
     case 'bulk': return bulkSentence(run.evidence.bulks);
     case 'secondary':
       return run.sentence && [run.sentence[0].replace('cannot', 'could not'), `${run.sentence[1]} The demonstration has since repaired the shard.`];
-    case 'failover': return failoverSentence(moment, run);
+    case 'kill': case 'pause': return failoverSentence(moment, run);
     default: return run.sentence;
   }
 }

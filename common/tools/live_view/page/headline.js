@@ -1,6 +1,7 @@
 // Selects and writes the headline that explains the current picture.
 import { repairAdvice, usesBalancer } from './advice.js';
 import { faultSentences, outageSentences } from './conditions.js';
+import { isSetDemo } from './demos.js';
 import { activeHold, holdText } from './holds.js';
 import { pendingSentences, rollbackSentences } from './rollbacks.js';
 import { callText } from './routes.js';
@@ -34,7 +35,7 @@ function rejectionSentence(moment, at) {
 /** @type {Sentence} */
 const seriesSentence = ['More chunks migrate', 'Each migration takes the same steps. The donor keeps its copies as orphans, which are hatched and do not count towards its size.'];
 
-/** Describes the six steps in two captions, so that each lasts long enough to be read. @param {Move} move @param {number} step @returns {Sentence} */
+/** Describes the steps in two captions, so that each lasts long enough to be read. @param {Move} move @param {number} step @returns {Sentence} */
 function moveSentence(move, step) {
   if (move.pace < 1) return seriesSentence;
   const blocked = move.steps.length ? ` for ${duration((move.steps[4] ?? 0) + (move.steps[5] ?? 0))}` : '';
@@ -74,7 +75,7 @@ function activitySentence(scene) {
   if (ask) return askSentence(ask, askStep, collection, shardsOf(moment).length);
   const lasting = lessonSentence(scene) ?? conclusion?.sentence;
   if (lasting) return lasting;
-  if (demo && !usesBalancer(demo) && !moment.collections?.includes('live_view.orders')) return demoSentences.sample;
+  if (demo && !usesBalancer(demo) && !isSetDemo(demo) && !moment.collections?.includes('live_view.orders')) return demoSentences.sample;
   if (demo && demo !== 'sample' && demo in demoSentences) return demoSentences[demo];
   const recent = moved?.pace && at - moved.ends < seriesGapMs && !faultSentences(moment).length ? moved : null;
   if (recent && recent.pace < 1) return seriesSentence;
@@ -136,6 +137,8 @@ export function askSentence(ask, step, c, shards) {
   }
   if (ask.from && ask.from[0] === ask.to?.[0])
     return [headline, `${text} contains the shard key, and the routing table assigns that value to ${asked.join(', ')}.`];
+  if (ask.from && shards > 1 && asked.length === shards)
+    return ['The range has chunks on every shard', `${text} restricts the shard key to a range, so the router has chosen the shards by its routing table.`];
   if (ask.from) return [headline, `${text} restricts the shard key to a range, whose chunks are on ${asked.join(' and ')}.`];
   return ['The operation is broadcast',
     `${text} does not restrict the shard key${c ? ` (${keyNames(c)})` : ''}, so the router queries every shard that owns a chunk.`];

@@ -31,13 +31,16 @@ const stepTexts = (donor, recipient) => ({
   },
 });
 
+/** Returns the names under which `shardlet hold` and the manual know the steps of an operation. @param {string} operation */
+export const stepNames = operation => Object.keys(stepTexts('', '')[operation]);
+
 /**
  * Returns the names of an operation's steps, the index of one step, and its explanation.
  * @param {string} operation @param {string} name @param {string} donor
  */
 export function holdStep(operation, name, donor, recipient = 'the recipient') {
   const texts = stepTexts(donor, recipient)[operation], names = Object.keys(texts), step = names.indexOf(name);
-  return { names: names.map(n => n.replace('-', ' ')), step, text: `Step ${step + 1} of ${names.length}: ${texts[name]}` };
+  return { names, step, text: `Step ${step + 1} of ${names.length}: ${texts[name]}` };
 }
 
 /** Returns the hold that stops an operation. A paused member keeps its hold, but that does not bind its successor. @param {Moment} moment */

@@ -1,18 +1,20 @@
 // Computes the annotations that make the map show a demonstration's result. cards.js, arrows.js and marks.js draw them.
+import { bulkMethods } from './chart.js';
 import { outageOf } from './outages.js';
 import { rangeAt, spanOf } from './ranges.js';
 import { thresholdOf } from './sizes.js';
-import { count, duration, isAway, keyText, many, primaryOf, rangeText, shardsOf, shell, size } from './words.js';
+import { count, duration, isAway, keyText, many, primaryOf, rangeText, setViewUrl, shardsOf, shell, size } from './words.js';
 /** @import { Run } from './runs.js' */
 /** @import { Insert } from './evidence.js' */
 /** @import { Collection, History, Key, Moment, Range, Request } from './state.js' */
 /**
  * @typedef {[min: Key, max: Key | null]} Span A range of the shard key. Null stands for its end.
- * @typedef {[text: string, style?: 'strong' | 'large' | 'code' | 'chip' | 'kept' | 'dropped' | 'good' | 'bad' | 'old' | 'aside']} Part
- * @typedef {{on?: string, tone?: 'orange' | 'quiet', lines: Part[][]}} Card
- *   A card `on` a shard is the caption of its row. Any other card is in the side panel, above the steps.
+ * @typedef {[text: string, style?: 'strong' | 'large' | 'code' | 'chip' | 'kept' | 'dropped' | 'good' | 'bad' | 'old' | 'aside' | 'link']} Part
+ * @typedef {{on?: string, tone?: 'orange' | 'quiet', lines: Part[][], href?: string}} Card
+ *   A card `on` a shard is the caption of its row. Any other card is in the side panel, above the steps. A card with `href` is a link.
  * @typedef {{on: string, span?: Span}} Place `on` is a shard, "config", or "" for the page's router.
- * @typedef {{title: string, lines: Part[][], places: Place[], tone?: 'orange'}} Step Its text is in the side panel, and its number is at its `places` on the map.
+ * @typedef {{title: string, lines: Part[][], places: Place[], members?: string[], tone?: 'orange'}} Step
+ *   Its text is in the side panel. Its number is at its `places` on the map, or at its `members` in the overview.
  * @typedef {object} Lesson
  * @property {Card[]} cards
  * @property {Span} [focus] the range that the lesson is about
@@ -24,7 +26,8 @@ import { count, duration, isAway, keyText, many, primaryOf, rangeText, shardsOf,
  * @property {{span: Span, from: string, to: string}[]} [moves]
  * @property {Key} [cut] the bound that a split has added
  * @property {{all: Insert[], counts: Record<string, number>, hot?: string}} [inserts]
- * @property {Request[]} [bulks]
+ * @property {Request[]} [bulks] They are drawn as a chart instead of the map.
+ * @property {boolean} [inOverview] The lesson is about members, so the overview replaces the map.
  * @typedef {{history: History, at: number, moment: Moment, run: Run, c: Collection}} Context
  */
 
@@ -97,7 +100,7 @@ function walkedMigrationLesson({ moment: { walk }, c }) {
   if (!walk?.outcome || !walk.min || !walk.max) return null;
   /** @type {Span} */
   const span = [walk.min, walk.max], owner = c.ranges[rangeAt(c.ranges, walk.min)].shard;
-  if (owner === walk.to) return migratedLesson(c, span, walk.from, walk.to, [[walk.steps.map(step => step.name.replace('-', ' ')).join(' → ')]]);
+  if (owner === walk.to) return migratedLesson(c, span, walk.from, walk.to, [[walk.steps.map(step => step.name).join(' → ')]]);
   return { focus: span, outlines: [{ shard: owner, span, tone: 'orange' }], cards: [{ on: owner, tone: 'orange', lines: [[[`still owns ${rangeText(...span)}`, 'strong']]] }] };
 }
 
@@ -122,12 +125,11 @@ function commitLesson({ at, moment: { walk }, run }) {
 
 /** @param {Context} context @returns {Lesson | null} */
 function secondaryLesson({ at, moment, run }) {
-  const shard = run.evidence.notes.find(note => note.at <= at)?.shard;
-  if (!shard) return null;
   return {
+    inOverview: true,
     cards: [{ lines: [[['Reads without a primary', 'large']], [['readPreference: secondary', 'code']]] }],
     steps: run.evidence.notes.filter(note => note.at <= at)
-      .map(note => ({ title: '', lines: [[[note.text]]], places: [{ on: shard }], tone: note.ok === false ? 'orange' : undefined })),
+      .map(note => ({ title: '', lines: [[[note.text]]], places: [], members: note.members, tone: note.ok === false ? 'orange' : undefined })),
     result: moment.demo ? undefined : [[['The demonstration has since repaired the shard.', 'aside']]],
   };
 }
@@ -142,8 +144,12 @@ function failoverLesson({ at, moment, run: { member = '', evidence: { failure, m
   if (gap > 0) steps.push([`no primary for ${failure.exact ? '' : 'at most '}${duration(gap)}`, 'chip'], ['→']);
   steps.push([primary.term > failure.term ? `${primary.name} elected for term ${primary.term}` : `${primary.name} is still the primary`, 'good']);
   const effects = [mostWaiting ? `${many(mostWaiting, 'write')} waited.` : '', isAway(m.role) || m === primary ? '' : `${member} is back as a ${m.role}.`].join(' ').trim();
+  const href = setViewUrl(m.set, failure.at);
   /** @type {Card[]} */
-  const cards = [{ on: m.set, lines: [steps] }, { lines: [[[`The failure of ${m.set}’s primary`, 'large']], effects ? [[effects]] : []] }];
+  const cards = [
+    { on: m.set, href, lines: [[...steps, ['Replay', 'link']]] },
+    { href, lines: [[[`The failure of ${m.set}’s primary`, 'large']], effects ? [[effects]] : [], [['Replay it step by step', 'link']]] },
+  ];
   for (const shard of shardsOf(moment))
     if (shard !== m.set && (primaryOf(moment, shard)?.since ?? Infinity) < began) cards.push({ on: shard, tone: 'quiet', lines: [[['kept its primary']]] });
   if (writer?.acknowledged) cards.push({ tone: writer.lost ? 'orange' : undefined, lines: [[[`${many(writer.acknowledged, 'write')} acknowledged to the writer`]], [[`${count(writer.lost)} lost`, 'large']]] });
@@ -191,13 +197,14 @@ function jumboLesson({ moment, run, c }) {
 /** @param {Context} context @returns {Lesson | null} */
 function bulkLesson({ run, at }) {
   const bulks = run.evidence.bulks.filter(r => r.at <= at);
-  return bulks.length ? { cards: [], bulks } : null;
+  const steps = Object.values(bulkMethods).map(([title, text]) => /** @type {Step} */ ({ title, lines: [[[text]]], places: [] }));
+  return bulks.length ? { cards: [], steps, bulks } : null;
 }
 
 /** @type {Record<string, (context: Context) => Lesson | null>} */
 const lessons = {
   increasing: insertsLesson, hashed: insertsLesson, fill: splitLesson, move: moveLesson, 'walk-migration': walkedMigrationLesson, 'walk-commit': commitLesson,
-  secondary: secondaryLesson, failover: failoverLesson, balancer: balancerLesson, jumbo: jumboLesson, bulk: bulkLesson,
+  secondary: secondaryLesson, kill: failoverLesson, pause: failoverLesson, balancer: balancerLesson, jumbo: jumboLesson, bulk: bulkLesson,
 };
 
 /** Returns the annotations of the latest demonstration, unless it is a query. @param {History} history @param {number} at @param {string} ns */

@@ -4,7 +4,7 @@ import { $, element, renew } from './dom.js';
 import { injectedFaults } from './injected.js';
 import { isHiddenFromRouter, notableLagSeconds } from './outages.js';
 import { explained } from './terms.js';
-import { daemonsOf, duration, isAway, many, membersOf, primaryOf, shardsOf } from './words.js';
+import { daemonsOf, duration, isAway, many, membersOf, primaryOf, setViewUrl, shardsOf } from './words.js';
 /** @import { Collection, Daemon, Member, Moment, Router, RouterMap } from './state.js' */
 /**
  * @typedef {[text: string, bad: boolean]} Note
@@ -78,32 +78,45 @@ export function entriesOf(moment, c) {
 export function daemonButton({ name, role, notes }) {
   const b = element('button', '', `member ${role.replace(' ', '-')}${notes.some(([, bad]) => bad) ? ' bad' : ''}`), state = element('small');
   b.dataset.member = b.dataset.focus = name;
-  b.title = `${name}: ${notes.map(([text]) => text).join(', ')}`; // a narrow window shows only the mark
+  b.title = `${name}: ${notes.map(([text]) => text).join(', ')}`; // a narrow window shows only the mark and a short name
   b.ariaHasPopup = 'menu';
   b.innerHTML = `<svg viewBox="0 0 15 15" aria-hidden="true">${marks[role] ?? marks.other}</svg>`;
   notes.forEach(([text, bad], i) => state.append(i ? ', ' : '', element('span', text, bad ? 'bad' : '')));
-  b.append(element('span', name, 'name'), ' ', state);
+  const shown = element('span', name, 'name');
+  shown.dataset.short = name.replace(/^shardlet-|^.*(?=:)/, '');
+  b.append(shown, ' ', state);
   return b;
+}
+
+/** @param {string} set @param {string} title */
+export function setLink(set, title) {
+  const link = Object.assign(element('a', '', 'set'), { href: setViewUrl(set), title: 'Show the logs and the failovers of this replica set' });
+  link.dataset.focus = `set ${set}`;
+  link.append(element('b', title));
+  return link;
 }
 
 /** @param {Entry} entry */
 function entryElement({ kind, id, title, notes, labels }) {
   const div = element('div', '', `${kind}-row`), head = element('div', '', 'head'), members = element('div', '', 'members');
   Object.assign(div.dataset, { kind, id });
-  if (title) head.appendChild(element('b')).append(...explained(title));
+  if (title) head.append(setLink(id, title));
   for (const [text, bad] of notes) head.appendChild(element('small', '', bad ? 'bad' : '')).append(...explained(text));
   members.append(...labels.map(daemonButton));
   div.append(...(title ? [head, members] : [members, head]));
   return div;
 }
 
-/** Returns the heading above the first router or the first shard. @param {Entry['kind']} kind */
+/** Returns the headings above the first router or the first shard. @param {Entry['kind']} kind */
 function headingsOf(kind) {
   if (kind === 'config') return [];
   const [title, purpose] = kind === 'router' ? ['Routers', 'cache the routing table'] : ['Shards', 'store the documents'];
   const heading = element('p', '', `heading above-${kind}`);
   heading.append(element('b', title), ' ', element('small', purpose));
-  return [heading];
+  if (kind === 'shard') return [heading];
+  const application = element('p', '', 'heading application');
+  application.append(element('b', 'Application'), ' ', element('small', 'asks a router'));
+  return [application, heading];
 }
 
 /**
@@ -112,7 +125,7 @@ function headingsOf(kind) {
  * @param {Entry[]} entries @param {Daemon[]} daemons
  */
 function chooseLayout(entries, daemons) {
-  const restOfPage = 284, leastWideWindow = 1181, { style, classList } = $('map');
+  const restOfPage = 304, leastWideWindow = 1181, { style, classList } = $('map');
   /** @param {(members: number) => number} heightOf a row */
   const fits = heightOf => entries.reduce((sum, e) => sum + heightOf(e.labels.length), restOfPage) <= innerHeight;
   const compact = innerWidth >= leastWideWindow && !fits(n => 16 * n + 22);

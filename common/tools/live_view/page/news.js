@@ -81,13 +81,13 @@ function memberNews(before, after, at) {
     news = rollbackNews(after, was, m, at).reduce(withLine, news);
     if (!was || m.role === 'unknown') continue;
     if (m.fault && (m.role !== was.role || m.fault !== was.fault)) {
-      const text = `${m.name} ${faultText[m.role]}. ${outageText(m)}`.trim(), id = `${m.name} ${m.fault.id}`;
-      if (!news.some(n => n.id === id && n.text === text)) news = withLine(news, { id, at: m.fault.at, text, mark: `${m.name} ${m.role}`, bad: true });
+      const text = `${m.name} ${faultText[m.role]}. ${outageText(m)}`.trim(), id = `${m.name} ${m.fault.id}`, failover = m.fault.term ? m.set : undefined;
+      if (!news.some(n => n.id === id && n.text === text)) news = withLine(news, { id, at: m.fault.at, text, mark: `${m.name} ${m.role}`, bad: true, failover });
     }
     if (isAway(was.role) && !isAway(m.role)) news = withLine(news, { id: `${m.name} back ${at}`, at, text: `${m.name} is back.`, mark: `${m.name} back`, bad: false });
     if (m.role === 'primary' && m.found === 'primary' && (was.term !== m.term || was.found === 'secondary')) {
       const text = `${m.name} won the election of ${setText(m.set)} for term ${m.term}.`;
-      news = withLine(news, { id: `${m.set} term ${m.term}`, at: m.elected || at, text, mark: 'election', bad: false });
+      news = withLine(news, { id: `${m.set} term ${m.term}`, at: m.elected || at, text, mark: 'election', bad: false, failover: m.set });
     }
   }
   return news;

@@ -1,13 +1,14 @@
-// The first screen, which replaces the map while there is no collection to show. It explains the daemons and the path of a request.
+// The overview explains the daemons and the path of a request. It replaces the map on request, for a lesson about members, and
+// while there is no collection to show.
 import { element, renew } from './dom.js';
-import { daemonButton, entriesOf } from './members.js';
+import { daemonButton, entriesOf, setLink } from './members.js';
 import { shardsReached } from './operations.js';
 import { outageOf } from './outages.js';
 import { lastAt } from './state.js';
 import { count } from './words.js';
-/** @import { Lesson } from './lessons.js' */
+/** @import { Lesson, Step } from './lessons.js' */
 /** @import { Picture } from './map.js' */
-/** @import { Entry, Note } from './members.js' */
+/** @import { Entry, Label, Note } from './members.js' */
 
 /** Each icon is a path in a square of 24 units. */
 const parts = {
@@ -48,12 +49,19 @@ function arrowElement(i) {
   return div;
 }
 
-/** @param {Entry} entry */
-function daemonsElement({ kind, title, notes, labels }) {
+/** Adds the numbers of the steps that concern a member. @param {Label} label @param {Step[]} steps */
+function numberedButton(label, steps) {
+  const b = daemonButton(label), numbers = steps.flatMap(({ members, tone }, i) => (members?.includes(label.name) ? element('span', String(i + 1), `number card ${tone ?? ''}`) : []));
+  if (numbers.length) b.appendChild(element('span', '', 'numbers')).append(...numbers);
+  return b;
+}
+
+/** @param {Entry} entry @param {Step[]} steps */
+function daemonsElement({ kind, id, title, notes, labels }, steps) {
   const div = element('div'), head = div.appendChild(element('div', '', 'head'));
-  if (kind === 'shard') head.append(element('b', title));
+  if (kind === 'shard') head.append(setLink(id, title));
   head.append(...notes.map(([text, bad]) => element('small', text, bad ? 'bad' : '')));
-  div.append(...labels.map(daemonButton));
+  div.append(...labels.map(label => numberedButton(label, steps)));
   return div;
 }
 
@@ -71,6 +79,8 @@ export function drawOverview(place, p) {
   // A click is lost if its button is replaced between the press and the release.
   if (place.matches(':active')) return;
   const entries = entriesOf(p.moment, null).map(e => (e.kind === 'router' ? e : { ...e, notes: [...e.notes, ...activityOf(p, e.id)] }));
+  const steps = p.lesson?.steps ?? [];
+  place.classList.toggle('lesson', !!p.lesson?.inOverview); // the arrows' numbers would belong to other steps
   const replicated = entries.some(e => e.kind === 'shard' && e.labels.length > 1);
   const replication = `A shard is a replica set. Its primary accepts the writes${replicated ? ', and its secondaries keep copies and can take over' : ''}.`;
   renew(place, replication, () => [
@@ -82,6 +92,6 @@ export function drawOverview(place, p) {
   for (const [part, kind] of [['routers', 'router'], ['config', 'config'], ['shards', 'shard']]) {
     const listed = entries.filter(e => e.kind === kind);
     if (kind === 'router') listed.sort((a, b) => a.labels[0].name.localeCompare(b.labels[0].name));
-    renew(/** @type {HTMLElement} */ (place.querySelector(`.${part} > div`)), listed, () => listed.map(daemonsElement));
+    renew(/** @type {HTMLElement} */ (place.querySelector(`.${part} > div`)), [listed, steps], () => listed.map(e => daemonsElement(e, steps)));
   }
 }

@@ -2,10 +2,10 @@
 import { noEvidence, settlingMs } from './evidence.js';
 /** @import { Sentence } from './conditions.js' */
 /** @import { Evidence } from './evidence.js' */
-/** @import { Event, News, Request } from './state.js' */
+/** @import { Event, Member, News, Request } from './state.js' */
 /**
- * A demonstration. `ended` is missing while it runs. The page itself adds the runs "failover", which has the failed `member`,
- * and "replay", which has the selected request as `ask`.
+ * A demonstration. `ended` is missing while it runs. The runs "kill" and "pause" have the failed `member`.
+ * The page itself adds the run "replay", which has the selected request as `ask`.
  * @typedef {{name: string, began: number, ended?: number, ns?: string, sentence?: Sentence, member?: string, ask?: Request, evidence: Evidence}} Run
  */
 
@@ -18,12 +18,13 @@ function isSuperseded({ ended = Infinity, ns, member }, e, lines) {
   return e.type !== 'chaos' && later.some(n => n.bad && !n.id.startsWith(`${member} `));
 }
 
-/** @param {Run | null} run @param {Event} e @param {News[]} lines the event's new lines @returns {Run | null} */
-export function runAfter(run, e, lines) {
+/** @param {Run | null} run @param {Event} e @param {News[]} lines the event's new lines @param {Member[]} members @returns {Run | null} */
+export function runAfter(run, e, lines, members = []) {
   if (e.type === 'page_action') return run && !run.ended ? run : (e.run ? { ...e.run, began: e.at, ended: e.at, evidence: noEvidence() } : null);
   if (e.type === 'demo' && e.state === 'begins') return { name: e.name, began: e.at, evidence: noEvidence() };
   if (!run || run.ended) return run && !isSuperseded(run, e, lines) ? run : null;
   if (e.type === 'demo') return e.state === 'ended' ? { ...run, ended: e.at } : null;
+  if (e.type === 'order' && e.action === run.name && !run.member) return { ...run, member: members.find(m => m.host === e.member)?.name ?? e.member };
   if (e.type === 'show') return { ...run, ns: e.ns };
   return e.type === 'narration' && !e.ns ? { ...run, sentence: [e.headline, e.text] } : run;
 }

@@ -33,7 +33,7 @@
  *   `writesTo` has the writes of each selected collection.
  * @typedef {{on: boolean, sent: number, acknowledged: number, waiting: number, failed: number, checked: number, lost: number, restarts: number}} Writer
  * @typedef {{id: string, at: number, text: string, mark: string, bad: boolean, ns?: string, cutsBefore?: Map<string, string[]>, map?: {at: number},
- *   move?: Move}} News A line appears once the page has drawn its `move`, or else the state `map`.
+ *   move?: Move, failover?: string}} News A line appears once the page has drawn its `move`, or else the state `map`. `failover` names a set that changed its primary.
  * @typedef {{ns: string, shard: string, from: Key | null, to: Key | null}} Waiting
  * @typedef {{hello: any, collections: string[] | null, members: Record<string, Member>, balancer: boolean | null, config: boolean,
  *   rate: Record<string, Figures>, waiting: Waiting[], writer: Writer | null, demo: string | null, news: News[],
@@ -71,7 +71,7 @@ import { sizesAfter, summedTotals } from './sizes.js';
 /** @import { Reply } from './routes.js' */
 /** @import { Size } from './sizes.js' */
 
-/** How long the steps of a move are drawn, in milliseconds: accept, prepare, start copy, copy, writes wait, commit. */
+/** The times for which the six parts of a migration in config.changelog are drawn, in milliseconds. */
 export const stepTimes = [500, 500, 500, 3000, 2400, 1400];
 /** A migration that follows another one within this time belongs to a series. Only the first of a series is explained. */
 export const seriesGapMs = 5000;
@@ -191,7 +191,7 @@ export class History {
     const now = /** @type {{at: number, moment: Moment}} */ (this.moments.at(-1)).moment;
     const at = Math.max(e.at, /** @type {{at: number}} */ (this.moments.at(-1)).at);
     const next = this.momentAfter(now, e);
-    const news = newsOf(now, next, e), lines = news === now.news ? [] : news.filter(n => !now.news.includes(n)), run = runAfter(now.run, e, lines);
+    const news = newsOf(now, next, e), lines = news === now.news ? [] : news.filter(n => !now.news.includes(n)), run = runAfter(now.run, e, lines, Object.values(now.members));
     if (next !== now || news !== now.news || run !== now.run) this.moments.push({ at, moment: { ...next, run, news: news.slice(0, mostNews) } });
     if (run) collect(run, e, next, this.collection(Infinity, e.ns));
     const move = e.what === 'moveChunk.from' ? this.moveOf(e) : undefined;

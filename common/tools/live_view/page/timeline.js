@@ -12,10 +12,15 @@ export class TimeLine {
     this.canvas = canvas;
     this.g = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
     this.end = 0;
+    /** The labels of failovers in the last frame. @type {{left: number, right: number, line: News}[]} */
+    this.links = [];
   }
 
   /** The time at a place of the canvas. @param {number} x */
   at(x) { return this.end - spanMs + (x / (this.canvas.clientWidth - 34)) * spanMs; }
+
+  /** Returns the event whose label at this place leads to the replica set view. @param {number} x @param {number} y */
+  failoverAt(x, y) { return y < top ? this.links.find(link => link.left <= x && x <= link.right)?.line : undefined; }
 
   /** @param {History} history @param {number} end the newest time in view @param {number} at the one that is shown @param {News[]} news @param {Colours} k */
   draw(history, end, at, news, k) {
@@ -59,6 +64,7 @@ export class TimeLine {
   drawNews(news, x, floor, width, k) {
     const { g } = this;
     let free = -1;
+    this.links = [];
     g.font = '11px system-ui, "Liberation Sans", sans-serif';
     for (const n of [...news].reverse()) {
       const at = x(n.at), text = g.measureText(n.mark).width;
@@ -71,6 +77,10 @@ export class TimeLine {
       g.fillStyle = n.bad ? k.orange : k.quiet;
       g.textAlign = 'left';
       g.fillText(n.mark, left, 13);
+      if (n.failover) {
+        g.fillRect(left, 14.5, text, 0.7);
+        this.links.push({ left, right: left + text, line: n });
+      }
       free = Math.max(at, left + text) + 6;
     }
   }

@@ -35,6 +35,9 @@ export function shell(value) {
 /** @param {string} set */
 export const setText = set => (set === 'config' ? 'the config servers' : set);
 
+/** Returns the address of the replica set view, which shows the failover nearest to `at` or else the latest. @param {string} set @param {number} [at] */
+export const setViewUrl = (set, at) => `/set.html#set=${encodeURIComponent(set)}${at ? `&at=${Math.round(at)}` : ''}`;
+
 /** Members of a set. @param {Moment} moment @param {string} set */
 export const membersOf = (moment, set) =>
   Object.values(moment.members).filter(m => m.set === set).sort((a, b) => compare(a.name, b.name));
