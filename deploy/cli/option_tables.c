@@ -38,7 +38,7 @@ static const struct option cluster_options[] = {
            "same network has reached them, and otherwise 127.0.0.1)."),
     STRING("data", "DIR", "Directory for data and logs (default: shardlet-data for up, a temporary one for test)."),
     LIST("setParameter", "NAME=VALUE", "Set a server parameter on the daemons that have it. May be repeated."),
-    FLAG("liveViewForwarded", "Serve the routers' live view through a forwarded port too, as a container needs."),
+    FLAG("liveViewForwarded", "Serve the live view through a forwarded port too, as a container needs."),
     STRING("programs", "DIR", "Directory that contains mongos, configsvr and shardd."),
     {0},
 };

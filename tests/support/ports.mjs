@@ -36,11 +36,14 @@ export async function tryToReserve(first, count) {
   return true;
 }
 
-/** Returns the first of `count` consecutive free ports. They stay reserved until this process exits. */
+/**
+ * Returns the first of `count` consecutive free ports. They stay reserved until this process exits. One more port is reserved
+ * behind them, because the launcher of a plain set serves its live view there.
+ */
 export async function reservePorts(count = 1) {
   for (let i = 0; i < MAX_TRIES; i++) {
     const first = randomInt(FIRST_PORT, END_PORT - count);
-    if (await tryToReserve(first, count)) return first;
+    if (await tryToReserve(first, count + 1)) return first;
   }
   throw new Error(`There is no range of ${count} free ports.`);
 }

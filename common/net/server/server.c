@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 
 #include "common/base/log.h"
+#include "common/net/server/borrowed_port.h"
 #include "common/base/log_recent.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/remote/realistic.h"
@@ -105,6 +106,11 @@ static bool listens_already(const struct server *s, const struct sockaddr *addre
 }
 
 // An IPv4 socket may listen beside an IPv6 one on the same port, so the latter must not take both.
+static int bind_and_listen(struct listener *l, const struct sockaddr *address) {
+  int rc = uv_tcp_bind(&l->tcp, address, address->sa_family == AF_INET6 ? UV_TCP_IPV6ONLY : 0);
+  return rc ? rc : uv_listen((uv_stream_t *)&l->tcp, BACKLOG, on_connection);
+}
+
 static int listen_on(struct server *s, struct sockaddr *address, int *port, bool balanced) {
   struct listener *l = &s->listeners[s->n_listeners];
   set_port(address, *port);
@@ -115,8 +121,8 @@ static int listen_on(struct server *s, struct sockaddr *address, int *port, bool
   l->server = s;
   l->balanced = balanced;
   s->n_listeners++;
-  rc = uv_tcp_bind(&l->tcp, address, address->sa_family == AF_INET6 ? UV_TCP_IPV6ONLY : 0);
-  if (!rc) rc = uv_listen((uv_stream_t *)&l->tcp, BACKLOG, on_connection);
+  rc = bind_and_listen(l, address);
+  if (rc == UV_EADDRINUSE && borrowed_port_reclaim(*port)) rc = bind_and_listen(l, address);
   if (!rc) *port = bound_port(&l->tcp); // further addresses share the port that the first one got
   return rc;
 }

@@ -44,7 +44,7 @@ static bool reports_addresses(const struct settings *s) {
   return s->plain_set || (s->configure && *doc_str(s->configure, "replSet", ""));
 }
 
-void advertising_describe(const struct fleet *f) {
+void advertising_describe(const struct fleet *f, int page_port) {
   const struct settings *s = &f->settings;
   int first = first_client_port(s), last = last_client_port(s);
   const char *ports =
@@ -64,4 +64,5 @@ void advertising_describe(const struct fleet *f) {
   if (reports_addresses(s))
     (void)printf("Keep the numbers the same, because drivers connect to the ports that the members report.\n"
                  "To use other numbers, start the container with the command 'cluster --port N'.\n");
+  if (page_port) (void)printf("For the live view, also publish its port:  -p 127.0.0.1:%d:%d\n", page_port, page_port);
 }

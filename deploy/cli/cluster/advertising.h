@@ -9,6 +9,7 @@ void advertising_export(struct arena *a, const struct member *m);
 // Returns the address that rs.reconfig() or --advertise has given to a daemon, or NULL. It is valid as long as `a`.
 const char *advertising_address(struct arena *a, const struct member *m);
 // Prints how clients outside this machine or container reach the cluster.
-void advertising_describe(const struct fleet *f);
+// `page_port` is the port of a plain set's live view, or 0.
+void advertising_describe(const struct fleet *f, int page_port);
 
 #endif

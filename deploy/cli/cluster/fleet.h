@@ -88,6 +88,7 @@ struct fleet {
   int links_fd;
   size_t n_cut_links;
   uv_pipe_t *control;
+  struct set_page *page; // set_page.h; NULL unless the launcher serves the live view
   struct client *clients;
   void (*stop)(struct fleet *f); // begins a clean shutdown
 };

@@ -12,6 +12,7 @@
 #include "deploy/cli/cluster/cluster_ids.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
+#include "deploy/cli/cluster/set_page.h"
 #include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/health.h"
@@ -99,6 +100,7 @@ void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
               BCON_UTF8(f->settings.data), "pid", BCON_INT64(getpid()), "up", BCON_BOOL(f->up), "members",
               BCON_ARRAY(own.bson));
   if (external.n) BSON_APPEND_ARRAY(reply, "externalMembers", external.bson);
+  if (set_page_port(f)) BSON_APPEND_INT32(reply, "liveViewPort", set_page_port(f));
   append_hold(r, reply);
   healthy &= append_mismatches(op, f, reply);
   append_verdicts(r, f, reply);

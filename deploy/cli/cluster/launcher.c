@@ -27,6 +27,7 @@
 #include "deploy/cli/cluster/process_watch.h"
 #include "deploy/cli/cluster/recovery.h"
 #include "deploy/cli/cluster/restart.h"
+#include "deploy/cli/cluster/set_page.h"
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/plain_members.h"
 #include "deploy/cli/test/publish.h"
@@ -42,7 +43,7 @@ struct launcher {
   int ready_fd;                         // of --detach: the parent waits for a byte; -1
   const struct report_settings *report; // NULL if no report is wanted when the cluster stops
   int ready_messages;                   // the number that the container image asks for
-  bool failed;
+  bool serves_page, failed;
 };
 
 // --- the end ---
@@ -93,6 +94,7 @@ static void end(struct operation *op, void *arg) {
   struct launcher *l = arg;
   struct fleet *f = &l->fleet;
   struct error ignored;
+  set_page_close(op, f);
   if (f->up && l->report) publish_final_report(op, l);
   if (!f->settings.json) (void)printf("Stopping the cluster ...\n");
   if (f->up && !f->settings.temporary && f->config && (f->config->leader = set_leader(op, f, f->config)))
@@ -207,12 +209,13 @@ static void describe(const struct fleet *f) {
     if (is_router(&f->members[i])) describe_member(f, &f->members[i]);
   for (size_t i = 0; i < f->n; i++)
     if (!is_router(&f->members[i])) describe_member(f, &f->members[i]);
-  advertising_describe(f);
-  bool guarded = s->access.security->access_control, viewed = f->routers && !guarded && !*s->access.uri_options;
+  advertising_describe(f, set_page_port(f));
+  bool guarded = s->access.security->access_control,
+       viewed = f->routers ? !guarded && !*s->access.uri_options : set_page_port(f) != 0;
   char connect[256], look[64], down[512];
   (void)snprintf(connect, sizeof connect, "mongosh %s%s", shell_address(f), guarded ? " -u NAME" : "");
   (void)snprintf(down, sizeof down, s->detach ? "%s" : "Ctrl-C here, or '%s'", s->down_hint);
-  (void)snprintf(look, sizeof look, "http://127.0.0.1:%d/", s->port);
+  (void)snprintf(look, sizeof look, "http://127.0.0.1:%d/", f->routers ? s->port : set_page_port(f));
   const char *const hints[][2] = {
       {connect, "Connect with the shell."},
       {look, "Open the live view in a browser."},
@@ -382,6 +385,7 @@ static void start(struct operation *op, void *arg) {
     if (f->settings.rollbacks && f->settings.members == 1)
       (void)fprintf(stderr, "Warning: A replica set with one member cannot roll back writes. Add --members 3.\n");
     repeat_startup_warnings(op, f);
+    if (l->serves_page && !f->routers && !f->stopping) set_page_open(f);
     if (f->settings.json)
       describe_as_json(op, f);
     else
@@ -433,7 +437,8 @@ static int detach(void) {
 }
 
 int launcher_run(struct arena *a, const struct launch *launch) {
-  struct launcher l = {.fleet.arena = a, .ready_fd = launch->ready_fd, .report = launch->report};
+  struct launcher l = {
+      .fleet.arena = a, .ready_fd = launch->ready_fd, .report = launch->report, .serves_page = launch->serves_page};
   struct fleet *f = &l.fleet;
   struct error err = {0};
   l.ready_messages = ready_messages_take(0);
@@ -462,7 +467,7 @@ int launcher_run(struct arena *a, const struct launch *launch) {
 
 int launcher_up(const char *name, struct command_line *line) {
   struct report_settings report;
-  struct launch launch = {.options = line->options, .ready_fd = -1};
+  struct launch launch = {.options = line->options, .ready_fd = -1, .serves_page = true};
   struct error err = {0};
   const char *folder =
       options_has(line->options, "temporary") ? NULL : options_string(line->options, "data", DEFAULT_FOLDER);

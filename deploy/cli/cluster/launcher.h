@@ -11,6 +11,7 @@ struct launch {
   // If this is not -1, the launcher writes a byte to it when the cluster is ready, and then prints to cluster.log.
   int ready_fd;
   bool long_periods; // see struct settings
+  bool serves_page;  // a plain set gets the live view (set_page.h)
 };
 
 // Runs a cluster in this process until it is stopped. Changes the working directory. Returns the exit code.

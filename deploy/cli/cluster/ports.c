@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/net/server/borrowed_port.h"
 
 // Outgoing connections get those from 32768 on, the daemons of the tests some below 28000.
 enum { LOWEST = 28000, HIGHEST = 32000, TRIES = 1000 };
@@ -39,11 +40,12 @@ static bool is_free(int port) {
 }
 
 // Returns the first port that cannot be had, 0 = all are taken now.
-static int take(int port, int n) {
+static int take(int port, int n, bool reclaims) {
   int names[1024];
   for (int i = 0; i < n; i++) {
     names[i] = take_name(port + i);
-    if (names[i] >= 0 && is_free(port + i)) continue;
+    if (names[i] >= 0 && (is_free(port + i) || (reclaims && borrowed_port_reclaim(port + i) && is_free(port + i))))
+      continue;
     for (int j = 0; j <= i; j++) {
       if (names[j] >= 0) (void)close(names[j]);
     }
@@ -53,7 +55,7 @@ static int take(int port, int n) {
 }
 
 bool ports_take(int port, int n, struct error *err) {
-  int taken = take(port, n);
+  int taken = take(port, n, true);
   return !taken ||
          error_set(err, ERR_SocketException,
                    "Port %d is in use. This cluster needs the ports %d to %d. Choose another range with --port N, or "
@@ -61,10 +63,22 @@ bool ports_take(int port, int n, struct error *err) {
                    taken, port, port + n - 1);
 }
 
+// Taking the name for a moment could make another launcher fail, so this reads the kernel's list.
+bool ports_is_taken(int port) {
+  char line[512], name[32];
+  bool found = false;
+  FILE *sockets = fopen("/proc/net/unix", "re");
+  if (!sockets) return false;
+  (void)snprintf(name, sizeof name, " @shardlet/%d\n", port);
+  while (!found && fgets(line, sizeof line, sockets)) found = strstr(line, name) != NULL;
+  (void)fclose(sockets);
+  return found;
+}
+
 int ports_find(int n) {
   for (int i = 0; i < TRIES; i++) {
     int port = LOWEST + (int)(random_u64() % (uint64_t)(HIGHEST - LOWEST));
-    if (!take(port, n)) return port;
+    if (!take(port, n, false)) return port;
   }
   return 0;
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/net/server/advertised.h"
 #include "common/tools/observer/fault_fields.h"
@@ -22,16 +23,23 @@ struct plain_set {
   struct connections probes; // separate, because a probe must notice if a member has closed its connection
   struct observer observer;
   struct member_list members;
+  struct told_event told_observer, told_launcher;
   const char *name;
   // A host of the URI, and its name in the configuration. They differ if a container's port is mapped, for example.
   const char *seed, *seed_id;
   const bson_t *hello;   // of the seed
   struct map *addresses; // by configured host
   struct operation *op;  // NULL after the end
+  void (*on_event)(void *ctx, const bson_t *event);
+  void *event_ctx;
 };
 
 const char *plain_set_name(const struct plain_set *s) {
   return s->name;
+}
+
+struct observer *plain_set_observer(struct plain_set *s) {
+  return &s->observer;
 }
 
 static const char *list_hosts(struct arena *a, const struct plain_set *s, bool advertised) {
@@ -72,6 +80,20 @@ static bool call_member(struct operation *op, void *set, const char *id, bool is
                           err);
 }
 
+static void forward_event(void *set, const char *type, const bson_t *fields) {
+  const struct plain_set *s = set;
+  bson_t *event = BCON_NEW("type", BCON_UTF8(type), "at", BCON_INT64(clock_wall_ms()));
+  (void)bson_concat(event, fields);
+  s->on_event(s->event_ctx, event);
+  bson_destroy(event);
+}
+
+void plain_set_forward_events(struct plain_set *s, void (*on_event)(void *ctx, const bson_t *event), void *ctx) {
+  s->on_event = on_event;
+  s->event_ctx = ctx;
+  s->observer.publish = forward_event;
+}
+
 static void update_members(struct arena *a, struct plain_set *s, const char *hosts) {
   bson_t *sets = arena_bson(a);
   BCON_APPEND(sets, s->name, BCON_UTF8(arena_printf(a, "%s/%s", s->name, hosts)));
@@ -89,10 +111,10 @@ static const bson_t *replying_hosts(struct arena *a, const struct plain_set *s) 
   return doc;
 }
 
-static void forget_launcher(struct arena *a, struct picture *p) {
+static void forget_launcher(struct arena *a, struct plain_set *s) {
   bson_t *unknown = arena_bson(a);
   launcher_rows_append(a, NULL, unknown);
-  picture_apply(p, "launcher", unknown);
+  observer_tell(&s->observer, "launcher", unknown, &s->told_launcher);
 }
 
 static bool members_round(struct operation *op, void *set, bool *more, struct error *err) {
@@ -101,7 +123,7 @@ static bool members_round(struct operation *op, void *set, bool *more, struct er
   update_members(op->arena, s, list_hosts(op->arena, s, false));
   // If no member can pass on the launcher's status, its last version must not hide the failures of the probes.
   struct array_reader hosts = array_at(replying_hosts(op->arena, s), "hosts");
-  if (!array_next_str(&hosts, &host)) forget_launcher(op->arena, s->observer.picture);
+  if (!array_next_str(&hosts, &host)) forget_launcher(op->arena, s);
   return op_sleep(op, LIST_MS, err);
 }
 
@@ -122,15 +144,17 @@ static const bson_t *read_environment(struct operation *op, struct plain_set *s,
 // The first attempt is short, because a member that was just paused would hold back the news of that pause.
 static bool launcher_round(struct operation *op, void *set, bool *more, struct error *err) {
   struct plain_set *s = set;
-  struct picture *p = s->observer.picture;
   const bson_t *reply = read_environment(op, s, HASTY_REPLY_MS);
   if (!reply) reply = read_environment(op, s, PATIENT_REPLY_MS);
   if (!op_check(op, err)) return false;
   if (reply) {
-    picture_apply(p, "observer", reply);
-    picture_apply(p, "launcher", reply);
+    bson_t *mode = arena_bson(op->arena), *rows = arena_bson(op->arena), daemons;
+    BSON_APPEND_BOOL(mode, "realistic", doc_bool(reply, "realistic", false));
+    if (doc_doc(reply, "daemons", &daemons)) BSON_APPEND_ARRAY(rows, "daemons", &daemons);
+    observer_tell(&s->observer, "observer", mode, &s->told_observer);
+    observer_tell(&s->observer, "launcher", rows, &s->told_launcher);
   } else {
-    forget_launcher(op->arena, p);
+    forget_launcher(op->arena, s);
   }
   return op_sleep(op, LAUNCHER_PAUSE_MS, err);
 }

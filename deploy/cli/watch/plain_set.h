@@ -3,7 +3,7 @@
 #ifndef SHARDLET_CLI_WATCH_PLAIN_SET_H
 #define SHARDLET_CLI_WATCH_PLAIN_SET_H
 
-#include "common/tools/observer/picture.h"
+#include "common/tools/observer/observer.h"
 #include "deploy/cli/uri.h"
 
 struct plain_set;
@@ -13,9 +13,12 @@ struct plain_set;
 // with `accepts_shard`. Fails with a sentence for the user if the set cannot be observed.
 bool plain_set_open(struct operation *op, const struct uri *uri, bool accepts_shard, struct picture *p,
                     struct plain_set **set, struct error *err);
+// Passes each later event of the observer to on_event(), with the fields `type` and `at`. The function must not yield.
+void plain_set_forward_events(struct plain_set *s, void (*on_event)(void *ctx, const bson_t *event), void *ctx);
 void plain_set_close(struct operation *op, struct plain_set *s);
 
 const char *plain_set_name(const struct plain_set *s);
+struct observer *plain_set_observer(struct plain_set *s);
 // Returns the hosts that the members advertise to this client, separated by commas.
 const char *plain_set_hosts(struct arena *a, const struct plain_set *s);
 // Returns the address at which this process reaches a member.

@@ -11,6 +11,7 @@
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/incidents.h"
 #include "deploy/cli/watch/no_router.h"
+#include "deploy/cli/watch/page/watch_page.h"
 #include "deploy/cli/watch/transitions.h"
 #include "deploy/cli/watch/writer/writer.h"
 
@@ -19,6 +20,8 @@ static const struct option watch_options[] = {
     STRING("writeConcern", "W",
            "Write concern of --write: majority (default) or 1. On a cluster with --rollbacks, a failover can roll back "
            "writes with 1."),
+    NUMBER("page", "PORT", 0, 65535, "Serve the live view of a plain replica set on this port. 0 finds a free port."),
+    FLAG("liveViewForwarded", "Serve the page of --page on all addresses, as a container needs."),
     {0},
 };
 const struct option_group watch_group = {NULL, watch_options, false};
@@ -156,12 +159,14 @@ static void run(struct operation *op, void *ctx) {
   }
   bool opened = feed_open(op, &w->feed, &err);
   if (!opened && !w->stopped_ms) explain_no_router(op, w->line, &err);
-  if (opened)
+  struct watch_page *page = NULL;
+  if (opened && watch_page_open(op->loop, w->line, &w->feed, &w->out, &page, &err))
     follow(op, w);
   else if (!w->stopped_ms)
     w->exit_code = print_error(&err);
   else if (w->writes)
     (void)fputs("No write was acknowledged, because the command was stopped before it had connected.\n", stderr);
+  watch_page_close(op, page);
   for (size_t i = 0; i < STOP_SIGNALS; i++) {
     uv_close((uv_handle_t *)&w->signals[i], NULL);
     (void)signal(stop_signals[i], SIG_IGN); // a late signal must not replace the exit code

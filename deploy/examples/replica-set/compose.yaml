@@ -6,8 +6,11 @@ services:
     build: {context: ../../.., dockerfile: deploy/Dockerfile, target: slim}
     environment:
       SHARDS: 0
-    # Only clients on the host need these ports. Each port must have the same number on both sides.
-    ports: ["127.0.0.1:27017-27019:27017-27019"]
+    ports:
+      # Only clients on the host need these ports. Each port must have the same number on both sides.
+      - 127.0.0.1:27017-27019:27017-27019
+      # The live view may have any port on the host.
+      - 127.0.0.1:${PAGE_PORT:-27020}:27020
     volumes: ["data:/data/db"]
 
   # Replace this service with your application. The shell's image serves here because it contains Node.js and its driver.

@@ -5,6 +5,7 @@ x-member: &member
   image: shardlet:slim
   pull_policy: never
   command: --replSet rs0 --port 27017 --initiate m1:27017,m2:27017,m3:27017
+  restart: unless-stopped # after the live view's "Kill", but not after `docker kill`
   environment:
     FAULTS: 1 # allows commands such as `shardlet lag`
 
@@ -27,6 +28,18 @@ services:
     hostname: m3
     container_name: m3
     volumes: ["m3:/data/db"]
+
+  # The live view. `docker compose logs page` prints the events of `shardlet watch`.
+  page:
+    image: shardlet:slim
+    pull_policy: never
+    command: shardlet watch --uri mongodb://m1:27017,m2:27017,m3:27017/ --page 27020 --liveViewForwarded
+    ports: ["127.0.0.1:${PAGE_PORT:-27020}:27020"]
+    healthcheck: {disable: true} # the image's check expects a daemon
+    depends_on:
+      m1: {condition: service_healthy}
+      m2: {condition: service_healthy}
+      m3: {condition: service_healthy}
 
   # Replace this service with your application. The shell's image serves here because it contains Node.js and its driver.
   app:

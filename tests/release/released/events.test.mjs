@@ -6,6 +6,7 @@ import { launchCluster } from '../../support/cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { status, watch } from '../../support/watching.mjs';
 import { assertFields } from './fields.mjs';
+import { since } from './version.mjs';
 
 /** Starts a cluster, and returns it with functions that wait for the launcher's events and for states of the cluster. */
 async function observe(t, options, ...watchOptions) {
@@ -166,4 +167,10 @@ test('the writer reports its rate, its pending writes and their rollback', async
   assertFields((await statusIf(now => now.byName[name].rollbacks)).byName[name].rollbacks, [{ ...record, id: rollback.id, time: { $date: String } }]);
   assert.equal((await w.stop()).code, 0);
   assertFields(w.events('summary'), [{ ns: rollback.files[0].ns, acknowledged: Number, verified: true, lost: 0, rolledBack: Number }]);
+});
+
+test('a plain set reports the port of its live view', since('0.10.0'), async t => {
+  const { w, statusIf } = await observe(t, { shards: 0, members: 1 }, '--page', '0');
+  const { url } = await w.event('page'), { liveViewPort } = await statusIf(now => now.up);
+  for (const address of [url, `http://127.0.0.1:${liveViewPort}/`]) assert.match((await fetch(address)).headers.get('content-type'), /^text\/html/);
 });

@@ -9,7 +9,7 @@ import { reservePorts } from '../../../support/ports.mjs';
 import { untilNoError } from '../../../support/wait.mjs';
 
 export const DAEMONS = 11;
-export const cluster = `test${process.pid}`, port = await reservePorts(3);
+export const cluster = `test${process.pid}`, port = await reservePorts(4);
 export const clone = fs.mkdtempSync(path.join(os.tmpdir(), 'clone-')), deploy = `${clone}/deploy`;
 const label = `label=com.docker.compose.project=${cluster}`;
 

@@ -1,0 +1,162 @@
+#include "deploy/cli/watch/page/page_server.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "deploy/cli/watch/page/page_actions.h"
+
+enum {
+  TICK_MS = 20,
+  BEAT_MS = 500,           // The page takes a long silence for a lost connection.
+  REOPEN_MS = 1000,        // between two searches for a member
+  LINGER_MS = 5000,        // The observation outlasts the last page, which may be loading again.
+  KEYFRAME_MS = 60 * 1000, // All states are published again, because the journal drops old events.
+};
+
+struct page_server {
+  struct page_settings settings;
+  struct journal *journal;
+  struct web *web;
+  size_t pages;
+  int64_t left_ms; // the time at which the last page closed
+  uint64_t keyframe;
+  bool closing;
+  struct operation *observing, *beating; // NULL while they do not run
+  struct page_actions *actions;          // NULL while no member has been found
+};
+
+static bool has_page(const struct page_server *p) {
+  return !p->closing && (p->pages || loop_now_ms(p->settings.loop) - p->left_ms < LINGER_MS);
+}
+
+// --- the observation ---
+
+static void publish(void *server, const bson_t *event) {
+  // The journal needs a type that outlives the event.
+  static const char *const types[] = {"member", "roster", "health", "launcher", "observer", "history", "log"};
+  const struct page_server *p = server;
+  bson_t *fields = bson_new();
+  bson_copy_to_excluding_noinit(event, fields, "type", "at", NULL);
+  for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+    if (!strcmp(doc_str(event, "type", ""), types[i])) web_publish(p->web, types[i], fields);
+  bson_destroy(fields);
+}
+
+static bool is_always_live(void *ctx, const char *set) {
+  return true;
+}
+
+static void follow_set(struct operation *op, struct page_server *p, struct plain_set *set) {
+  struct page_actions *actions = page_actions_new(set, p->settings.uri, p->web);
+  plain_set_forward_events(set, publish, p);
+  plain_set_observer(set)->keyframe = &p->keyframe;
+  plain_set_observer(set)->is_live = is_always_live;
+  p->actions = actions;
+  while (op_sleep(op, TICK_MS, NULL) && has_page(p)) page_actions_tick(actions);
+  p->actions = NULL;
+  page_actions_close(op, actions);
+  plain_set_close(op, set);
+  journal_clear(p->journal);
+}
+
+static void observe(struct operation *op, void *server) {
+  struct page_server *p = server;
+  for (bool reported = false; has_page(p) && !op->killed; arena_reset(op->arena)) {
+    __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+    struct plain_set *set = NULL;
+    struct error err = {0};
+    bool searched = plain_set_open(op, p->settings.uri, false, picture_new(a), &set, &err);
+    if (set) {
+      follow_set(op, p, set);
+      continue;
+    }
+    bson_t *fields = arena_bson(a);
+    BCON_APPEND(fields, "ok", BCON_BOOL(false), "text",
+                BCON_UTF8(searched ? "No member of a plain replica set responds." : err.message));
+    if (!reported) web_publish(p->web, "acted", fields);
+    reported = true;
+    (void)op_sleep(op, REOPEN_MS, NULL);
+  }
+  p->observing = NULL;
+}
+
+static void beat(struct operation *op, void *server) {
+  struct page_server *p = server;
+  const bson_t *nothing = arena_bson(op->arena);
+  for (int64_t beats = 1; op_sleep(op, BEAT_MS, NULL) && has_page(p); beats++) {
+    web_publish(p->web, "beat", nothing);
+    if (beats % (KEYFRAME_MS / BEAT_MS) == 0) p->keyframe++;
+  }
+  p->beating = NULL;
+}
+
+// --- the web server's hooks ---
+
+static void page_opens(void *server, bson_t *hello) {
+  struct page_server *p = server;
+  p->pages++;
+  if (!p->observing) p->observing = operation_start(p->settings.loop, "pageObserver", observe, p);
+  if (!p->beating) p->beating = operation_start(p->settings.loop, "pageBeat", beat, p);
+  BCON_APPEND(hello, "set", BCON_UTF8(p->settings.set), "launcher", BCON_BOOL(p->settings.has_launcher));
+}
+
+static void page_closes(void *server) {
+  struct page_server *p = server;
+  p->pages--;
+  p->left_ms = loop_now_ms(p->settings.loop);
+}
+
+const char *page_server_closure(const struct page_server *p) {
+  const struct uri *uri = p->settings.uri;
+  bool closed = uri->user || uri->security->tls;
+  return closed ? "The live view is closed, because this replica set is used with authentication or TLS.\n" : NULL;
+}
+
+static const char *closure(void *server) {
+  return page_server_closure(server);
+}
+
+static bool act(void *server, const bson_t *order, struct error *err) {
+  const struct page_server *p = server;
+  if (!strcmp(doc_str(order, "do", ""), "choose_set")) return true; // The only set is always live.
+  if (!p->actions) return error_set(err, ERR_HostUnreachable, "No member has responded yet.");
+  return page_actions_start(p->actions, order, err);
+}
+
+// --- the server ---
+
+struct page_server *page_server_new(const struct page_settings *settings) {
+  struct page_server *p = object_new(sizeof *p);
+  *p = (struct page_server){.settings = *settings, .journal = journal_new(), .keyframe = 1};
+  p->web = web_new(&(struct web_owner){.loop = settings->loop,
+                                       .journal = p->journal,
+                                       .home = "/set.html",
+                                       .forwarded = settings->forwarded,
+                                       .remote = "The live view is available only on its own machine, unless it was "
+                                                 "started with --liveViewForwarded.\n",
+                                       .ctx = p,
+                                       .closure = closure,
+                                       .page_opens = page_opens,
+                                       .page_closes = page_closes,
+                                       .act = act});
+  return p;
+}
+
+void page_server_accept(struct page_server *p, int socket) {
+  web_accept(p->web, socket);
+}
+
+// A page can still open during the wait, so its operations are killed in each round.
+void page_server_close(struct operation *op, struct page_server *p) {
+  p->closing = true;
+  while (p->observing || p->beating) {
+    if (p->observing) operation_kill(p->observing, ERR_Interrupted);
+    if (p->beating) operation_kill(p->beating, ERR_Interrupted);
+    op->killed = 0;
+    (void)op_sleep(op, TICK_MS, NULL);
+  }
+  web_free(p->web);
+  journal_free(p->journal);
+  free(p);
+}
