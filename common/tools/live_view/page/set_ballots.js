@@ -50,6 +50,14 @@ function matchReplies(ballot, until, facts, lives) {
   }
 }
 
+/** Removes the answers that could not influence a successful ballot, except the votes that only just missed it. @param {Round} round */
+function forgetLateAnswers({ ballots, won }) {
+  ballots.forEach((ballot, i) => {
+    const decided = (ballots[i + 1] ?? won)?.t ?? Infinity;
+    ballot.replies = ballot.replies.map(r => (r.t > decided + (r.granted ? 50 : 0) ? { peer: r.peer, t: ballot.t } : r));
+  });
+}
+
 /** Returns all rounds by the time of their start. @param {Fact[]} facts @param {Map<string, Life>} lives @returns {Round[]} */
 export function roundsOf(facts, lives) {
   const ballots = ballotsOf(facts, lives), votes = facts.filter(f => f.kind === 'vote_answered' || f.kind === 'vote_received');
@@ -59,7 +67,7 @@ export function roundsOf(facts, lives) {
     matchReplies(ballot, ballots.find(b => b.host === ballot.host && b.preVote === ballot.preVote && b.t > ballot.t)?.t ?? Infinity, votes, lives);
     let round = rounds.findLast(r => r.host === ballot.host);
     const before = round?.ballots.at(-1);
-    if (!round || ballot.preVote || !before?.preVote || before.term !== ballot.term || ballot.t - before.t > maxFlightMs) {
+    if (!round || ballot.preVote || !before?.preVote || before.term !== ballot.term || ballot.t - before.t > maxFlightMs || !before.replies.some(r => r.granted)) {
       const cause = lives.get(ballot.host)?.facts.findLast(f => f.t < ballot.t && f.t > ballot.t - 50 && ['timeout', 'transfer_received'].includes(f.kind));
       round = { host: ballot.host, t: cause?.t ?? ballot.t, ballots: [] };
       rounds.push(round);
@@ -67,6 +75,7 @@ export function roundsOf(facts, lives) {
     round.ballots.push(ballot);
     if (!ballot.preVote) round.won = facts.find(f => f.kind === 'won' && f.host === ballot.host && f.term === ballot.term);
   }
+  for (const round of rounds) forgetLateAnswers(round);
   return rounds.sort((a, b) => a.t - b.t);
 }
 

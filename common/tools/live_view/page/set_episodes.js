@@ -6,8 +6,8 @@ import { isSuspicion, Life, reignsOf } from './set_lives.js';
 /** @import { ClientRequest, Fact, Recording } from './set_records.js' */
 
 /**
- * @typedef {'exit' | 'silence' | 'handover' | 'step down' | 'start' | 'unknown'} Cause How the members learned that they needed a primary.
- * @typedef {{index: number, term: number, noop: boolean, holders: Fact[], acknowledged?: Fact}} LastWrite The last entry that a majority stored before the fault.
+ * @typedef {'exit' | 'silence' | 'handover' | 'step down' | 'restart' | 'start' | 'unknown'} Cause How the members learned that they needed a primary.
+ * @typedef {{t: number, index: number, term: number, noop: boolean, holders: Fact[], acknowledged?: Fact}} LastWrite The last entry that a majority stored before the fault.
  *   `holders` are the secondaries' records of it, and `acknowledged` is the router's record of its reply.
  * @typedef {{host: string, lastWrite?: Fact, lost?: Fact, interrupted?: Fact, waiting?: Fact, found?: Fact, resumed?: Fact, settled?: Fact}} Routing
  * @typedef {{t: number, facts: Fact[], restarted: boolean, discarded: Fact[], refused?: Fact, rollback?: Record<string, any>}} Comeback
@@ -46,16 +46,22 @@ function lastHeard(facts, old, winner) {
   return own ? own.t - own.silenceMs : Math.max(...silences.map(f => f.t - f.silenceMs));
 }
 
-/** @param {Fact[]} facts between the two leaderships @param {Reign | undefined} old @param {Reign | undefined} next @returns {{cause: Cause, heard: number, fault: number}} */
-function onsetOf(facts, old, next) {
+/**
+ * Returns the cause and the start of an outage.
+ * @param {Fact[]} facts between the two leaderships @param {Reign | undefined} old @param {Reign | undefined} next
+ * @param {Life} [life] of the old primary @returns {{cause: Cause, heard: number, fault: number}}
+ */
+function onsetOf(facts, old, next, life) {
   const at = (/** @type {Cause} */ cause, /** @type {number} */ t) => ({ cause, heard: t, fault: t });
-  if (!old) return at(facts.every(f => f.lastTerm <= 1) ? 'start' : 'unknown', facts.find(f => f.kind !== 'last_append')?.t ?? next?.t ?? 0);
+  if (!old) return at(facts.some(f => f.lastTerm <= 1) ? 'start' : 'unknown', facts.find(f => f.kind !== 'last_append')?.t ?? next?.t ?? 0);
   const failed = facts.findLast(f => f.kind === 'transfer_failed')?.t ?? -Infinity, heard = lastHeard(facts, old, next?.host);
   const received = facts.find(f => f.kind === 'transfer_received' && f.accepted && f.peer === old.host && f.t > failed);
   const transfer = facts.findLast(f => f.kind === 'transfer' && f.host === old.host && f.t > failed && f.t < (received?.t ?? 0)) ?? received;
   if (transfer && !(heard > transfer.t + 1000)) return at('handover', transfer.t);
-  const resigned = facts.find(f => f.kind === 'stepped_down' && f.host === old.host);
+  const resigned = facts.find(f => f.kind === 'stepped_down' && f.host === old.host && f.reason !== 'higher_term');
   if (resigned && (heard === -Infinity || resigned.t - heard < 300) && resigned.t < (next?.t ?? Infinity)) return at('step down', Math.min(resigned.t, heard === -Infinity ? Infinity : heard));
+  const restart = facts.find(f => f.kind === 'started' && f.host === old.host);
+  if (heard === -Infinity && restart) return { cause: 'restart', heard: (life?.runs.findLast(run => run.to < restart.t)?.to ?? restart.t) + 1e-3, fault: restart.t };
   if (heard === -Infinity) return at('unknown', facts.find(f => f.kind === 'timeout' || f.kind === 'vote_requested')?.t ?? next?.t ?? old.t);
   const about = facts.filter(f => f.peer === old.host && f.t >= heard), refused = about.find(f => f.kind === 'connection_refused');
   if (!refused || about.some(f => f.kind === 'timeout' && f.reason === 'silence' && f.t < refused.t)) return at('silence', heard);
@@ -79,7 +85,7 @@ function routingOf({ recording, heard, until, next }) {
 }
 
 /** @param {Episode} e @returns {LastWrite | undefined} */
-function lastWriteOf({ facts, old, voters, config, routing, asked, next }) {
+function lastWriteOf({ facts, old, voters, config, routing, heard, asked, next }) {
   if (!old) return undefined;
   const isVoter = (/** @type {Fact} */ f) => config.some(m => m.host === f.host && m.votes);
   const copies = facts.filter(f => f.kind === 'last_append' && f.peer === old.host && f.entryTerm === old.term && f.t <= (next?.t ?? asked + 60000));
@@ -87,7 +93,7 @@ function lastWriteOf({ facts, old, voters, config, routing, asked, next }) {
     .map(host => /** @type {Fact} */ (copies.find(f => f.host === host && f.index === index) ?? copies.findLast(f => f.host === host)));
   const safe = copies.filter(f => 2 * (holdersOf(f.index).filter(isVoter).length + 1) > voters || f.commit >= f.index).sort((a, b) => b.index - a.index);
   const acknowledged = safe.find(f => f.ts && String(f.ts) === String(routing?.lastWrite?.ts)), entry = acknowledged ?? safe[0];
-  return entry && { index: entry.index, term: entry.entryTerm, noop: !!entry.noop, holders: holdersOf(entry.index), acknowledged: acknowledged && routing?.lastWrite };
+  return entry && { t: Math.min(heard, entry.t - entry.receivedAgo), index: entry.index, term: entry.entryTerm, noop: !!entry.noop, holders: holdersOf(entry.index), acknowledged: acknowledged && routing?.lastWrite };
 }
 
 /** @param {Episode} e @returns {Comeback | undefined} */
@@ -112,8 +118,8 @@ function comebackOf({ recording, facts, old, next }) {
 /** Returns the start of the election. A pre-vote that fails because the voter still has a primary belongs to the detection. @param {Episode} e */
 function electionStart({ rounds, final, old, next, fault }) {
   const isPremature = (/** @type {Round} */ r) => r !== final && refusalsOf(r).some(reply => reply.answer?.reason === 'has_primary' && reply.answer.primary === old?.host);
-  const serious = rounds.slice(rounds.findLastIndex(isPremature) + 1).filter(r => r === final || r.host !== old?.host || !next || repliesOf(r).some(x => x.answer));
-  return Math.max(fault, serious[0]?.t ?? next?.t ?? Infinity);
+  const serious = rounds.slice(rounds.findLastIndex(isPremature) + 1).filter(r => r === final || r.host !== old?.host || !next || r.host === next.host || repliesOf(r).some(x => x.answer));
+  return Math.max(fault, Math.min(serious[0]?.t ?? Infinity, (final ?? next)?.t ?? Infinity));
 }
 
 /**
@@ -181,7 +187,7 @@ export function episodesOf(recording) {
   const outlines = [];
   for (const [i, next] of [...primaries, undefined].entries()) {
     const old = primaries[i - 1], between = facts.filter(f => f.t >= (old?.t ?? -Infinity) && f.t <= (next?.t ?? Infinity));
-    const happened = next ? !!old || !!next.won : old && isOver(survey, old, between), onset = happened ? onsetOf(between, old, next) : undefined;
+    const happened = next ? !!old || !!next.won : old && isOver(survey, old, between), onset = happened ? onsetOf(between, old, next, lives.get(old?.host)) : undefined;
     if (onset && old) onset.heard = Math.max(onset.heard, old.t);
     if (onset) onset.fault = Math.max(onset.fault, onset.heard);
     if (old) outlines.push(...doubtsOf(old, between.filter(f => f.t < (onset?.heard ?? Infinity))));

@@ -45,7 +45,8 @@ function labelGap(arrow, ids) {
   if (!leg) return Math.max(0, ids.length - 2);
   const upper = Math.min(leg.from, leg.to), lower = Math.max(leg.from, leg.to);
   if (['client', 'router'].includes(ids[upper]) && !leg.lost) return upper;
-  const hub = arrow.answers && arrow.legs.every(l => l.to === arrow.legs[0].to) || (leg.lost && arrow.legs.every(l => l.to === arrow.legs[0].to)) ? leg.to : leg.from;
+  // The label stays near the lane that the messages of an exchange have in common.
+  const converges = arrow.legs.every(l => l.to === arrow.legs[0].to), hub = converges && (arrow.answers || leg.lost || arrow.legs.length > 1) ? leg.to : leg.from;
   return hub === upper ? upper : lower - 1;
 }
 
@@ -67,7 +68,7 @@ function pack(marks, ids, detail, measure) {
     const x = Math.max(cursor + 5, 8, ...crossed.map(g => gapEnds[g] + 5)), onLeft = legs.length > 0 && x - gapEnds[gap] >= w + 20;
     cursor = x + slant + Math.max(0, ...legs.map(leg => leg.offset)) - 2;
     for (const g of crossed) gapEnds[g] = cursor + 2;
-    if (label && !onLeft) gapEnds[gap] = cursor + 5 + w + 1;
+    if (label && !onLeft) gapEnds[gap] = cursor + 7 + w;
     return { mark, x, label, gap, onLeft };
   });
   return { placed, width: Math.max(cursor + 10, ...gapEnds.map(x => x + 3), ...laneEnds) };
@@ -208,7 +209,7 @@ class Layout {
       const down = Math.sign(to - from), x1 = x + offset, x2 = x1 + slant;
       picture.strokes.push({ x1, x2, y1: this.yOf(from) + down * inset(from, x1), y2: this.yOf(to) - down * (lost ? 16 : inset(to, x2) + 1), lost, tone, selected, mark });
     }
-    const right = x + slant + Math.max(0, ...legs.map(leg => leg.offset)) + 3;
+    const right = x + slant + Math.max(0, ...legs.map(leg => leg.offset)) + 5;
     if (label) this.label(label, onLeft ? x - 4 : right, this.yOf(gap) + this.pitch / 2, tone === 'edge' ? 'quiet' : tone, { end: onLeft });
   }
 

@@ -117,7 +117,7 @@ export class Life {
   roleAt(t) {
     const own = this.facts.findLast(f => f.t <= t && !anticipating.includes(f.kind)), reign = this.reigns.findLast(r => r.t <= t);
     if (reign && !reign.won && reign.term > (own?.term ?? 0)) return { role: 'primary', term: reign.term };
-    if (own) return { role: own.role, term: own.term };
+    if (own) return { role: own.kind === 'started' ? 'follower' : own.role, term: own.term };
     const next = this.facts[0]; // the ring has overwritten the earlier records
     return next?.kind === 'last_append' ? { role: next.peer ? 'follower' : 'primary', term: next.entryTerm } : { role: 'unknown' };
   }

@@ -7,7 +7,8 @@
  * @typedef {Record<string, any> & {kind: string, n: number, mono: number, t: number, host: string, run: string, skew: number}} Fact
  *   A record of a member or a router. `skew` bounds the error of `t` against the times of other processes.
  * @typedef {Record<string, any> & {t: number, host: string, run: string}} Reading The indexes and terms of a member at a fetch.
- * @typedef {{host: string, router: boolean, offset: number, error: number, seenAt: number, records: Map<number, Record<string, any>>}} Run
+ * @typedef {{offset: number, error: number}} Clock Converts a process's monotonic time.
+ * @typedef {{host: string, router: boolean, clock: Clock, seenAt: number, records: Map<number, Record<string, any>>}} Run
  *   One process. `seenAt` is its last sign of life.
  * @typedef {{t: number, host: string, role: string}} Sighting A role that a probe has found, or a state that the launcher has reported.
  * @typedef {{t: number, ms: number} & Record<string, any>} ClientRequest
@@ -23,11 +24,11 @@ function keep(list, item) {
 }
 
 /** Returns the records of a process in their order, with strictly increasing times. @param {string} id @param {Run} run @returns {Fact[]} */
-function factsOf(id, { host, offset, error, records }) {
+function factsOf(id, { host, records }) {
   let t = -Infinity;
-  return [...records.values()].sort((a, b) => a.n - b.n).map(record => {
-    t = Math.max(record.mono + offset, t + 1e-5);
-    return /** @type {Fact} */ ({ ...record, t, host, run: id, skew: error });
+  return [...records.values()].sort((a, b) => a.n - b.n).map(({ clock, ...record }) => {
+    t = Math.max(record.mono + clock.offset, t + 1e-5);
+    return /** @type {Fact} */ ({ ...record, t, host, run: id, skew: clock.error });
   });
 }
 
@@ -95,13 +96,15 @@ export class Recording {
 
   /** @param {PageEvent} e @param {Record<string, any>[]} records @param {number} origin */
   addRecords(e, records, origin) {
-    const host = e.router ?? e.host;
-    const run = this.runs.get(e.run) ?? { host, router: !!e.router, offset: 0, error: Infinity, seenAt: -Infinity, records: new Map() };
+    const host = e.router ?? e.host, clock = { offset: e.offset - origin, error: e.error ?? 0 };
+    const run = this.runs.get(e.run) ?? { host, router: !!e.router, clock, seenAt: -Infinity, records: new Map() };
     this.runs.set(e.run, run);
     this.names.set(host, e.name);
-    if ((e.error ?? 0) < run.error) Object.assign(run, { offset: e.offset - origin, error: e.error ?? 0 });
+    // A better offset also corrects the earlier records. One that contradicts them shows that the machine was suspended.
+    if (Math.abs(clock.offset - run.clock.offset) > clock.error + run.clock.error + 1) run.clock = clock;
+    else if (clock.error < run.clock.error) Object.assign(run.clock, clock);
     run.seenAt = Math.max(run.seenAt, e.time - origin);
-    for (const record of records) run.records.set(record.n, record);
+    for (const record of records) if (!run.records.has(record.n)) run.records.set(record.n, { ...record, clock: run.clock });
     for (const n of [...run.records.keys()].slice(0, -maxRecords)) run.records.delete(n);
     for (const id of [...this.runs.keys()].slice(0, -maxRuns)) this.runs.delete(id);
     this.unsorted = true;

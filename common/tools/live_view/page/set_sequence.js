@@ -6,7 +6,7 @@ import { entriesText, span } from './set_scene.js';
 /** @import { Fact } from './set_records.js' */
 /** @import { Arrow, BandKind, Marks, Status } from './set_scene.js' */
 
-/** The picture has room for this many failed rounds. It shows the first and the last ones. */
+/** The picture has room for this many failed rounds. It shows the first of each kind. */
 const maxFailedRounds = 3;
 /** Separates two marks that belong to the same record. */
 const tick = 2e-6;
@@ -26,7 +26,7 @@ export function statusAt(e, host, t) {
   if (absence?.kind === 'unknown' || (!absence && role === 'unknown')) return { kind: 'unknown', labels: ['unknown', '?'], word: 'unknown', symbol: 'unknown' };
   if (absence) {
     const { kind, word } = absence, length = `${word} for ${span(absence.to - absence.from)}`;
-    const labels = kind === 'stalled' ? [`${length}, as it reported afterwards`, length, word] : word === 'silent' ? ['silent: paused, slow or cut off', word] : [word];
+    const labels = kind === 'stalled' ? [`${length}, as it reported afterwards`, length, word] : word === 'silent' ? ['silent: dead, paused or cut off', word] : [word];
     return { kind, labels, word, symbol: kind === 'exited' ? 'exited' : 'silent', bad: true };
   }
   if (role === 'primary' && e.next && term !== undefined && term < e.next.term && t > e.next.t)
@@ -58,7 +58,7 @@ export function addMember(marks, e, host, periods) {
   const changes = [...life?.facts.map(f => f.t) ?? [], ...life?.absences.flatMap(a => [a.from, a.to]) ?? [], ...life?.reigns.map(r => r.t) ?? [],
     ...(timer ? [timer.from, timer.to] : []), ...(e.next && host === e.old?.host ? [e.next.t + tick] : []), e.heard].sort((a, b) => a - b);
   // The old primary had its role at the last write, even if its absence began a moment before the winner last heard it.
-  const first = host === e.old?.host ? { kind: /** @type {BandKind} */ ('primary'), labels: [`primary, term ${e.old.term}`, 'primary'] } : statusAt(e, host, periods[0][0] - tick);
+  const first = host === e.old?.host ? { kind: /** @type {BandKind} */ ('primary'), labels: [`primary, term ${e.old.term}`, 'primary'] } : statusAt(e, host, (e.write?.t ?? e.heard) - tick);
   let shown = first.labels[0];
   marks.band(-Infinity, host, first.kind, first.labels);
   for (const t of periods.flatMap(([from, to]) => [from, ...changes.filter(x => x > from && x <= to && x < Infinity)])) {
@@ -114,15 +114,21 @@ function addBallot(marks, ballot, succeeded) {
   }
 }
 
+/** Omits the refusals that arrived after the election. @param {Episode} e @param {Ballot} ballot @returns {Ballot} */
+const beforeDecision = (e, ballot) => ({ ...ballot, replies: ballot.replies.filter(r => r.granted !== false || r.t <= (e.next?.t ?? Infinity)) });
+
 /** Draws the rounds, and folds those for which there is no room. Rounds with refusals are the last to be folded. @param {Marks} marks @param {Episode} e */
 export function addRounds(marks, e) {
-  const failed = e.rounds.filter(r => r !== e.final), weight = (/** @type {Round} */ r) => (r.won ? 8 : 0) + (r.ballots.some(b => !b.preVote) ? 4 : 0) + (refusalsOf(r).length ? 2 : 0);
-  const isNew = (/** @type {Round} */ r) => failed.find(other => other.host === r.host && weight(other) === weight(r)) === r;
-  const shown = failed.filter(isNew).sort((a, b) => weight(b) - weight(a) || a.t - b.t).slice(0, maxFailedRounds), folded = failed.filter(r => !shown.includes(r));
+  const failed = e.rounds.filter(r => r !== e.final), hasVote = (/** @type {Round} */ r) => r.ballots.some(b => !b.preVote);
+  const weight = (/** @type {Round} */ r) => (r.won ? 4 : 0) + (hasVote(r) ? 2 : 0) + (refusalsOf(r).length ? 1 : 0);
+  // A split vote has several candidates, and is shown with each of them.
+  const kindOf = (/** @type {Round} */ r) => (r.t < e.asked ? 'early' : `${weight(r)} ${hasVote(r) ? r.host : refusalsOf(r)[0]?.answer?.reason}`);
+  const ranked = failed.toSorted((a, b) => weight(b) - weight(a) || a.t - b.t);
+  const shown = ranked.filter(r => ranked.find(other => kindOf(other) === kindOf(r)) === r).slice(0, maxFailedRounds), folded = failed.filter(r => !shown.includes(r));
   for (const round of [...shown, ...e.final ? [e.final] : []])
-    round.ballots.forEach((ballot, i) => addBallot(marks, ballot, i < round.ballots.length - 1 || !!round.won || round === e.final));
+    round.ballots.forEach((ballot, i) => addBallot(marks, beforeDecision(e, ballot), i < round.ballots.length - 1 || !!round.won || round === e.final));
   // A member's ring omits repeated rounds, so their number is not known exactly.
-  if (folded.length) marks.arrow(/** @type {Round} */ (folded.at(-1)).t, [], ['further rounds\nfail too', 'more\nrounds'], { bad: true });
+  if (folded.length) marks.arrow(/** @type {Round} */ (folded.at(-1)).t, [], folded.length > 1 ? ['other rounds\nfail too', 'more\nrounds'] : ['another\nround fails', 'more\nrounds'], { bad: true });
 }
 
 /** Draws the first entry of the new term. @param {Marks} marks @param {Episode} e */
@@ -134,7 +140,7 @@ export function addCommit(marks, { facts, next }) {
   const peers = [...new Set([...acknowledged.map(f => f.peer), ...taken.map(f => f.host)])], sent = own.find(f => f.kind === 'append_sent');
   if (!peers.length) return;
   const from = sent?.from ?? taken[0]?.from, to = Math.max(sent?.to ?? taken[0]?.to, ...acknowledged.map(f => f.index));
-  const request = marks.arrow(sent?.t ?? next.t + 2 * tick, peers.map(peer => ({ from: next.host, to: peer })), from === undefined ? [] : [to > from ? `${from}–\n${to}` : `${from}`]);
+  const request = marks.arrow(sent?.t ?? next.t + 3 * tick, peers.map(peer => ({ from: next.host, to: peer })), from === undefined ? [] : [to > from ? `${from}–\n${to}` : `${from}`]);
   if (to > from && to < 1000) request.labels = [`${from}${to > from + 1 ? '–' : ', '}${to}`, ...request.labels];
   if (acknowledged.length) marks.arrow(acknowledged[0].t, acknowledged.map(f => ({ from: f.peer, to: next.host })), ['stored', 'ok'], { answers: request });
 }
@@ -150,20 +156,23 @@ export function addRouter(marks, e) {
   const { lost, interrupted, waiting, found } = e.routing ?? {}, resumed = resumedRequest(e), late = (/** @type {number} */ t) => Math.max(t, e.heard + 3 * tick);
   const command = (interrupted ?? waiting ?? resumed)?.command, began = interrupted ? late(interrupted.t - interrupted.sentAgo) : waiting && late(waiting.t);
   const isWriter = e.insert && resumed && Math.abs(e.insert.t + e.insert.ms - resumed.t) < 250;
+  // The first request that waits need not be the first that succeeds. Only the same request gets a name and a duration.
+  const waited = isWriter ? e.insert?.ms : resumed && resumed.command === command && resumed.t - resumed.waitedMs < (began ?? 0) + 50 ? resumed.waitedMs : undefined;
+  const held = waited === undefined ? 'requests' : `the ${command}`, failed = e.routing?.settled?.failed;
   if (began !== undefined) {
-    const waited = isWriter ? e.insert?.ms : resumed && resumed.t - resumed.waitedMs < began + 50 ? resumed.waitedMs : undefined;
-    marks.band(began - 2 * tick, 'client', 'wait', waited === undefined ? [`The next ${command} waits`, 'waits'] : [`The next ${command} waits ${span(waited)}`, `waits ${span(waited)}`]);
+    const several = [...failed ? [`Requests wait, and ${failed} ${failed > 1 ? 'fail' : 'fails'}`] : [], 'Requests wait'];
+    marks.band(began - 2 * tick, 'client', 'wait', waited === undefined ? several : [`The next ${command} waits ${span(waited)}`, `waits ${span(waited)}`]);
     marks.arrow(began - tick, [{ from: 'client', to: 'router' }]);
   }
   if (interrupted && began !== undefined) {
     const rejected = /NotWritable|NotPrimary|ReplStateChange|SteppedDown|Shutdown/.test(interrupted.error), peer = e.recording.nameOf(interrupted.peer);
     marks.band(began, 'router', 'wait', [`waits for the reply of ${peer}`, 'waits']);
     const sent = marks.arrow(began + tick, [{ from: 'router', to: interrupted.peer, lost: !rejected }], rejected ? [] : ['no reply', '']);
-    if (rejected) marks.arrow(interrupted.t, [{ from: interrupted.peer, to: 'router' }], ['not\nprimary'], { bad: true, answers: sent });
+    if (rejected && marks.stepAt(interrupted.t) < 5) marks.arrow(interrupted.t, [{ from: interrupted.peer, to: 'router' }], ['not\nprimary'], { bad: true, answers: sent });
   }
   const without = [waiting, lost].filter(f => !!f).map(f => Math.max(f.t, interrupted?.t ?? -Infinity))[0];
   if (without !== undefined && without < (found?.t ?? Infinity) - 0.5)
-    marks.band(late(without), 'router', 'wait', [...waiting ? [`knows no primary, and holds the ${command}`, `holds the ${command}`] : ['knows no primary'], 'no primary']);
+    marks.band(late(without), 'router', 'wait', [...waiting ? [`knows no primary, and holds ${held}`, `holds ${held}`] : ['knows no primary'], 'no primary']);
   if (!found) return;
   const hello = marks.arrow(found.t, [{ from: found.peer, to: 'router' }], ['hello']);
   marks.band(found.t + tick, 'router', 'line');

@@ -74,10 +74,10 @@ function stepsOf(e, words, boundaries, requests) {
   function step(i, name, says, note, given) {
     const end = boundaries[i + 1] - margin / 2, found = given ?? logsDuring(e, end), logs = found && { ...found, values };
     /** @type {Step['statuses']} */
-    const statuses = Object.fromEntries(e.hosts.map(host => [host, statusAt(e, host, end)]));
+    const statuses = Object.fromEntries(e.hosts.map(host => [host, statusAt(e, host, i ? end : (e.write?.t ?? e.heard) - margin)]));
     if (!i && e.old) statuses[e.old.host] = { word: 'primary', symbol: 'primary' };
     const ms = i && i < 5 && boundaries[i + 1] < Number.MAX_VALUE ? boundaries[i + 1] - (i === 1 ? e.fault : boundaries[i]) : 0;
-    const timed = ms > 0.001 && (i > 1 || e.cause !== 'unknown');
+    const timed = ms > 0.001 && (i > 1 || !['unknown', 'restart'].includes(e.cause));
     return { name, says, statuses, logs, note: logs ? note(logs) : undefined, ...timed && { ms, time: i === 1 || i === 4 ? roughSpan(ms, words.error) : span(ms) } };
   }
   const steps = [

@@ -2,7 +2,7 @@
 import { refusalsOf, repliesOf, wasCounted } from './set_ballots.js';
 import { entriesText, roughSpan, span } from './set_scene.js';
 import { timerOf } from './set_sequence.js';
-import { count, listText, many } from './words.js';
+import { listText, many } from './words.js';
 /** @import { Episode } from './set_episodes.js' */
 /** @import { Logs } from './set_logs.js' */
 /** @import { Fact, PageEvent } from './set_records.js' */
@@ -43,6 +43,7 @@ export class Wording {
     this.old = e.old ? this.name(e.old.host) : 'the old primary';
     this.next = e.next ? this.name(e.next.host) : '';
     this.error = 2 * Math.max(0, ...e.facts.map(f => f.skew));
+    this.lostMajority = e.facts.some(f => f.kind === 'stepped_down' && f.host === e.old?.host && f.reason === 'no_majority');
     this.hasRollbacks = e.recording.readings.some(r => r.rollbacks);
     this.isRealistic = e.recording.readings.some(r => r.failoverTimeMs);
   }
@@ -63,9 +64,11 @@ export class Wording {
   fault() {
     const { cause, absence, facts } = this.e;
     if (cause === 'handover' && facts.some(f => f.kind === 'transfer' && f.reason === 'shutdown')) return ['shut down', 'shut down'];
+    if (cause === 'step down' && this.lostMajority) return ['lost its majority', 'stepped down'];
     if (cause === 'handover' || cause === 'step down') return ['stepped down', 'stepped down'];
     if (absence?.word === 'killed') return ['was killed', 'killed'];
     if (cause === 'exit') return ['exited', 'exited'];
+    if (cause === 'restart') return ['restarted', 'restarted'];
     if (absence?.kind === 'stalled') return [`${absence.word === 'paused' ? 'was paused' : 'stalled'} for ${span(absence.to - absence.from)}`, absence.word];
     if (absence?.word === 'paused') return ['was paused', 'paused'];
     if (this.e.isolated) return ['was cut off', 'cut off'];
@@ -87,13 +90,15 @@ export class Wording {
     }
     if (!next) return [`${this.old} ${this.fault()[0]}, and no member has taken over`, join(`An election needs ${majorityOf(this.e.voters)} of ${this.e.voters} votes.`, verdictText(this.e.recording.health))];
     if (!old) return [`${this.next} became ${cause === 'start' ? 'the first primary' : `the primary in term ${next.term}`}`, cause === 'start' ? 'A new set starts with an election.' : 'No record shows what happened to the previous primary.'];
-    const after = cause === 'unknown' ? '' : ` after ${roughSpan((next.writable ?? next).t - fault, this.error)}`;
+    const after = cause === 'unknown' || cause === 'restart' ? '' : ` after ${roughSpan((next.writable ?? next).t - fault, this.error)}`;
     const outcome = next.host === old.host ? 'was elected again' : `${this.next} ${next.writable || !next.won ? 'took over' : 'was elected'}`;
     const repeated = this.e.rounds.some(r => r !== this.e.final && r.t >= this.e.asked) && next.t - this.e.asked > 500;
     const why = repeated ? `The election needed several rounds, and took ${span(next.t - this.e.asked)}.` : {
-      exit: this.isRealistic ? 'Its port was closed, but --realistic makes the members wait as long as MongoDB does.' : 'Its closed port showed the exit at once, so no member waited for a timeout.',
+      exit: this.isRealistic ? 'Its port was closed, but --realistic makes the members wait for the failover time.' : 'Its closed port showed the exit at once, so no member waited for a timeout.',
       silence: this.e.isolated ? 'It kept running, but the others could not hear it, and waited for a timeout.' : 'No connection was refused, so only a timeout could reveal the fault.',
-      handover: 'It chose its successor, so no member waited for a timeout.', 'step down': 'It named no successor, so the others waited for a timeout.',
+      handover: 'It chose its successor, so no member waited for a timeout.',
+      'step down': this.lostMajority ? 'A primary that hears from no majority steps down.' : 'It named no successor, so the others waited for a timeout.',
+      restart: this.e.voters > 1 ? 'No surviving record shows its exit.' : 'A set with one voter has no primary while that member is down.',
       start: '', unknown: 'No record shows how the others noticed.',
     }[cause];
     const rolledBack = comeback?.rollback && `${this.old} rolled back ${many(comeback.rollback.writes, 'write')}.`;
@@ -126,6 +131,7 @@ export class Wording {
       const transfer = facts.find(f => f.kind === 'transfer'), successor = facts.find(f => f.kind === 'transfer_received')?.host;
       return [`${this.old} hands over`, join(transferReasons[transfer?.reason], successor && `It waits until ${this.name(successor)} has its whole log, and asks it to take over.`)];
     }
+    if (cause === 'restart') return [`${this.old} starts again`, 'The exact time of its exit is unknown. A restarted member is not the primary until it wins an election.'];
     if (cause === 'exit') {
       const refused = facts.filter(f => f.kind === 'connection_refused' && f.t <= asked), several = new Set(refused.map(f => f.host)).size > 1;
       const who = several ? 'The secondaries notice' : `${this.name(refused[0]?.host ?? timers[0]?.host ?? '')} notices`;
@@ -133,8 +139,9 @@ export class Wording {
       return [`${who} the exit`, join(`Its connections close, and ${refused[0] ? `${span(refused[0].t - fault)} later ` : ''}its port refuses new ones.`, wait)];
     }
     const first = timers.find(timer => timer.fires), doubted = rounds.some(r => r.t < asked && refusalsOf(r).length);
+    if (cause === 'step down') return [`${this.old} steps down`, join(this.lostMajority ? 'It has not heard from a majority for an election timeout.' : 'It names no successor.', first && 'The others then wait for their timeouts.')];
     if (!first) return cause === 'start' ? ['The members know no primary', 'A member starts an election.'] : ['The detection is unknown', 'No record shows who noticed the fault.'];
-    return [cause === 'step down' ? `${this.old} gives up its role` : 'Only silence shows the fault',
+    return ['Only silence shows the fault',
       join(`${this.name(first.host)} gives up first, after ${span(first.ms)}.`, doubted ? 'Its pre-vote fails, because one member’s doubt is not enough.' : 'Each secondary waits for a random time.')];
   }
 
@@ -160,6 +167,7 @@ export class Wording {
       const why = unanswered ? `Too few members answer, and a candidate needs ${majorityOf(voters)} of ${voters} votes.` : this.refusals(asked, Infinity);
       return [rounds.length ? 'No candidate has won' : 'No member has asked for votes', join(why, abstains) || 'The set has no primary.'];
     }
+    if (voters === 1) return [`${this.next} elects itself`, 'It is the only voter, so its own vote is a majority.'];
     const title = next.won ? `${this.next} wins with ${next.won.votes} of ${next.won.voters} votes` : `${this.next} wins term ${next.term}`;
     const interim = failed.findLast(r => r.won), split = failed.some(r => !r.won && refusalsOf(r).some(x => x.answer?.reason === 'already_voted'));
     if (interim) return [title, `${this.name(interim.host)} won first, but ${interim.won?.caretaker ? 'it may not be primary, so it passed its log and its role on' : 'it lost that role before it accepted writes'}.`];
@@ -168,7 +176,7 @@ export class Wording {
     if (failed.some(r => refusalsOf(r).length)) return [title, this.refusals(asked, Infinity)];
     if (unanswered && failed.some(r => repliesOf(r).some(x => x.granted === undefined))) return [title, 'Earlier rounds failed, because too few members answered.'];
     if (cause === 'handover') return [title, 'It has the whole log, and asks for votes without a pre-vote.'];
-    const trial = rounds.some(r => r.t < asked) ? `Now a majority has given up on ${this.old}, and the winner’s log is new enough.` : 'It asks first, and its log is new enough.';
+    const trial = rounds.some(r => r.t < asked) ? `Now a majority ${next.host === this.e.old?.host ? 'knows no primary' : `has given up on ${this.old}`}, and the winner’s log is new enough.` : 'It asks first, and its log is new enough.';
     return [title, join(trial, abstains || (!rounds.some(r => r.t < asked) && final.ballots[0].preVote && 'A pre-vote is a trial that changes no term.'))];
   }
 
@@ -184,7 +192,7 @@ export class Wording {
     const { routing, insert } = this.e, { found, resumed, interrupted, waiting, settled } = routing ?? {};
     if (settled?.failed) return [`The router finds ${this.next}`, `It had replied with an error to ${many(settled.failed, 'request')}. A driver may retry such a request.`];
     if (found && resumed?.attempts > 1) return [`The router retries on ${this.next}`, 'The client only waits. A retryable write is applied only once.'];
-    if (found && resumed && (waiting || interrupted)) return [`The router finds ${this.next}`, `It has held the ${resumed.command} and sends it now, so the client only waits.`];
+    if (found && resumed && resumed.t - resumed.waitedMs < found.t) return [`The router finds ${this.next}`, `It has held the ${resumed.command} and sends it now, so the client only waits.`];
     if (found) return [`The router finds ${this.next}`, waiting || interrupted ? 'It can send requests again.' : 'No request was waiting for this set.'];
     if (insert) return [`The client finds ${this.next}`, 'Like a driver, it waits for a primary and sends its insert there. A retryable write is applied only once.'];
     return [`Clients can use ${this.next}`, 'No request was recorded. A driver waits for the new primary, and retries a retryable write once.'];
@@ -200,8 +208,7 @@ export class Wording {
     const rest = [`learns of term ${next.term}`, ...discarded ? [`discards ${many(discarded, 'entry', 'entries')}`] : [], ...caughtUp ? ['catches up'] : []];
     if (comeback.restarted) return [`${this.old} returns as a secondary`, `It restarts, ${listText(rest)}.`.replace('restarts, learns', rest.length > 1 ? '$&' : 'restarts and learns')];
     if (comeback.facts.some(f => f.kind === 'stood_still')) return [`${this.old} resumes and steps down`, `It still considers itself primary. Then it ${listText(rest)}.`];
-    const resigned = this.e.facts.some(f => f.kind === 'stepped_down' && f.host === old.host && f.reason === 'no_majority');
-    return [`${this.old} follows ${this.next}`, join(resigned && 'It had stepped down without a majority.', `It ${listText(rest)}.`)];
+    return [`${this.old} follows ${this.next}`, join(this.lostMajority && 'It had stepped down without a majority.', `It ${listText(rest)}.`)];
   }
 
   /** @param {Logs} logs @returns {Passage | undefined} */
@@ -219,7 +226,7 @@ export class Wording {
     if (log?.pending) return [`Only a minority has ${entriesText(log.pending[0], log.pending[1])}.`, `${this.old} has acknowledged such writes with w: 1, and local reads see them. Majority reads do not.`];
     if (cause === 'handover') return ['A handover loses nothing.', 'The primary accepts no further entry until its successor has all of them.'];
     if (cause === 'silence')
-      return ['A silent member may be paused, slow or cut off.', join('Unlike after a kill, no closed port proves that it is gone, so the others wait for their election timeouts.', this.refusals(fault, asked))];
+      return ['Silence proves nothing.', join('After a kill, a closed port usually shows the exit at once. A paused or cut-off member closes no port, so the others must wait.', this.refusals(fault, asked))];
     return log?.open ? [`The end of ${this.old}’s log is unknown.`, `It may have stored entries that it never sent. ${this.hasRollbacks ? 'Only w: 1 can have acknowledged those.' : 'None of those was acknowledged.'}`] : undefined;
   }
 
@@ -227,21 +234,23 @@ export class Wording {
   electionNote({ members }) {
     const rule = 'A member never votes for a candidate whose log is older than its own.', electors = this.electors();
     const ends = new Set([this.e.final?.host, ...electors].map(host => members.find(log => log.host === host)?.last));
-    if (!electors.length) return ['A candidate needs a majority.', rule];
+    if (!electors.length) return ['A candidate needs a majority.', 'Two majorities always share a member, so a term cannot have two primaries.'];
     return [`${this.names(electors)} voted for ${this.next}.`, join(ends.size === 1 && [...ends][0] && `Their logs end with the same entry.`, rule)];
   }
 
-  /** @returns {Passage} */
+  /** @returns {Passage | undefined} */
   commitNote() {
-    const { write } = this.e, subject = write ? `entry ${write.index}` : 'a committed entry';
+    const { write, voters } = this.e, subject = write ? `entry ${write.index}` : 'that entry';
+    if (voters === 1) return undefined;
     return [write ? `${write.acknowledged ? 'The acknowledged entry' : 'Entry'} ${write.index} is safe.` : 'A committed entry is safe.',
       `A majority had it, and a majority voted. They share a member, which would have refused a candidate without ${subject}.`];
   }
 
-  /** @returns {Passage} */
+  /** @returns {Passage | undefined} */
   resumeNote() {
     const { voters, old, next } = this.e;
-    return [`${majorityOf(voters)} of ${voters} members are a majority.`, old && old.host !== next?.host ? `The set can commit new writes without ${this.old}.` : 'They suffice to commit new writes.'];
+    if (voters === 1) return undefined;
+    return [`${majorityOf(voters)} of ${voters} members are a majority.`, old && old.host !== next?.host && voters > 2 ? `The set can commit new writes without ${this.old}.` : 'They suffice to commit new writes.'];
   }
 
   /** @returns {Passage | undefined} */
@@ -262,7 +271,7 @@ export class Wording {
   /** Returns the verdicts on the writes. Only the page's own writer can show that none was lost. @returns {Passage[]} */
   results() {
     const { recording, next, comeback, insert, until } = this.e, check = next && insert && recording.checks.find(c => c.t > next.t && c.t < until);
-    if (comeback?.rollback) return [[`${count(comeback.rollback.writes)} w: 1 ${comeback.rollback.writes === 1 ? 'write was' : 'writes were'} rolled back.`, 'A write with w: "majority" would not have been acknowledged.']];
+    if (comeback?.rollback) return [[`${many(comeback.rollback.writes, 'write was', 'writes were')} rolled back.`, 'Only w: 1 acknowledges a write that no majority has.']];
     if (!check) return [];
     return [check.lost ? [`${many(check.lost, 'acknowledged write is', 'acknowledged writes are')} missing.`, 'The writer has read its inserts back.']
       : ['No acknowledged write was lost.', 'The writer has read all of them back.']];

@@ -56,7 +56,7 @@ export const steps = {
     await start();
     await insert();
     const old = await primaryOf('sh1');
-    process.kill(old.pid, 'SIGKILL');
+    await cluster.kill(old.name);
     await insert();
     await openView('sh1');
     await says('#lessons', `${old.name} has not returned yet`);
@@ -131,7 +131,7 @@ export const steps = {
   'a lost majority ends without a winner': async () => {
     await untilHealthy();
     const primary = await primaryOf('sh1'), other = (await cluster.status()).find(m => m.set === 'sh1' && m.state === 'secondary');
-    for (const { pid } of [other, primary]) process.kill(pid, 'SIGKILL');
+    await Promise.all([other, primary].map(({ name }) => cluster.kill(name)));
     await says('#what', 'no member has taken over');
     await says('#lessons', 'a candidate needs 2 of 3 votes');
     await snapAll('set-no-majority');
