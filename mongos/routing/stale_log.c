@@ -10,7 +10,8 @@
 #include "mongos/writes/write_error.h"
 
 enum {
-  KEPT_RECORDS = 64,
+  KEPT_RECORDS = 128,
+  MAX_AWAITED = 64, // their outcomes can arrive at once, and must fit into the ring
   WINDOW_MS = 1000,
   RECORDS_PER_WINDOW = 10,
   VISIBLE_AFTER_MS = 500, // lets the live view report the migration that caused a rejection first
@@ -29,8 +30,9 @@ struct record {
 struct stale_log {
   struct loop *loop;
   struct record records[KEPT_RECORDS]; // a ring, indexed by id
+  struct record awaited[MAX_AWAITED];  // the copies of the records with `waiting`, while their requests run
   int64_t next_id;
-  size_t open;
+  size_t open; // in both arrays
   int64_t window_end_ms, in_window, omitted;
 };
 
@@ -55,6 +57,7 @@ static void clear_record(struct stale_log *log, struct record *x) {
 void stale_log_free(struct stale_log *log) {
   if (!log) return;
   for (size_t i = 0; i < KEPT_RECORDS; i++) clear_record(log, &log->records[i]);
+  for (size_t i = 0; i < MAX_AWAITED; i++) clear_record(log, &log->awaited[i]);
   free(log);
 }
 
@@ -202,9 +205,34 @@ static void add_retry(struct record *x, const struct target *target) {
   bson_array_add_str(&shards, target->shard);
 }
 
+// The ring can overwrite the record before its request ends, so the outcome is collected in a copy.
+static void await_outcome(struct stale_log *log, const struct record *x) {
+  struct record *copy = log->awaited;
+  while (copy < log->awaited + MAX_AWAITED && copy->operation) copy++;
+  if (copy == log->awaited + MAX_AWAITED) return;
+  clear_record(log, copy);
+  *copy = *x;
+  copy->fields = bson_copy(x->fields);
+  copy->retried_on = bson_new();
+  log->open++;
+}
+
+static void record_outcome(struct stale_log *log, const struct record *awaited) {
+  struct record *x = add_record(log);
+  int64_t id = doc_i64(x->fields, "id", 0);
+  bson_reinit(x->fields);
+  BCON_APPEND(x->fields, "id", BCON_INT64(id), "outcomeOf", BCON_INT64(doc_i64(awaited->fields, "id", 0)), "afterMs",
+              BCON_INT64(x->created_ms - awaited->created_ms));
+  bson_copy_to_excluding_noinit(awaited->fields, x->fields, "id", NULL);
+  x->retried_on = bson_copy(awaited->retried_on);
+}
+
 static void close_if_old(struct stale_log *log, struct record *x) {
   if (!x->operation || loop_now_ms(log->loop) - x->created_ms <= MAX_OPEN_MS) return;
-  if (bson_empty(x->retried_on)) BSON_APPEND_BOOL(x->fields, "waiting", true);
+  if (bson_empty(x->retried_on)) {
+    await_outcome(log, x);
+    BSON_APPEND_BOOL(x->fields, "waiting", true);
+  }
   close_record(log, x);
 }
 
@@ -215,17 +243,27 @@ void stale_log_call_begins(struct stale_log *log, const struct request *r, const
     if (x->operation == operation) add_retry(x, target);
     close_if_old(log, x);
   }
+  for (struct record *x = log->awaited; x < log->awaited + MAX_AWAITED; x++)
+    if (x->operation == operation) add_retry(x, target);
+}
+
+// Closes the record and returns true if it belongs to the request.
+static bool close_with_request(struct stale_log *log, struct record *x, const struct request *r, uint64_t operation,
+                               const struct error *err) {
+  char buffer[24];
+  if (x->operation != operation || (!r->conn && x->request != (uintptr_t)r)) return false;
+  if (err && r->conn) BCON_APPEND(x->fields, "failure", BCON_UTF8(error_code_name(err->code, buffer)));
+  close_record(log, x);
+  return true;
 }
 
 void stale_log_request_ends(struct stale_log *log, const struct request *r, const struct error *err) {
   if (!log->open) return;
-  char buffer[24];
   uint64_t operation = operation_of(r);
-  for (struct record *x = log->records; x < log->records + KEPT_RECORDS; x++) {
-    if (x->operation != operation || (!r->conn && x->request != (uintptr_t)r)) continue;
-    if (err && r->conn) BCON_APPEND(x->fields, "failure", BCON_UTF8(error_code_name(err->code, buffer)));
-    close_record(log, x);
-  }
+  for (struct record *x = log->records; x < log->records + KEPT_RECORDS; x++)
+    (void)close_with_request(log, x, r, operation, err);
+  for (struct record *x = log->awaited; x < log->awaited + MAX_AWAITED; x++)
+    if (close_with_request(log, x, r, operation, err)) record_outcome(log, x);
 }
 
 void stale_log_append(struct stale_log *log, int64_t after, bson_t *array) {

@@ -17,7 +17,8 @@ void stale_log_request_ends(struct stale_log *log, const struct request *r, cons
 // Appends the records whose `id` is above `after` to an empty array. The ids also increase across restarts. A record is
 // {id, time, error, command, ns, shard, sent, wanted, reason, retriedOn, failure}, where the versions and `failure` are
 // optional, or {id, time, omitted}. It becomes visible after half a second, or after two if its request is still running.
-// If that request has not been retried yet, the record also has `waiting: true`.
+// If that request has not been retried yet, the record also has `waiting: true`. When the request ends, a second record
+// repeats the first with the outcome, with the first one's id as `outcomeOf`, and with the time since `time` as `afterMs`.
 void stale_log_append(struct stale_log *log, int64_t after, bson_t *array);
 
 #endif
