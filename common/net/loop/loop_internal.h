@@ -60,6 +60,8 @@ struct loop {
   struct map *cut_exempt;  // the handles of the control connections
   struct remotes *control; // NULL until control_remotes() is called
 
+  struct monitored_host *monitored; // remote/unreached.h
+
   struct task_list deferred;
   uv_mutex_t posted_lock; // posted is the one thing here that other threads touch
   struct task_list posted;

@@ -18,6 +18,7 @@
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_internal.h"
+#include "common/net/remote/unreached.h"
 
 enum {
   INTERVAL_MS = 10000,        // of a healthy set
@@ -406,12 +407,15 @@ static bool needs_watch(const struct member *m) {
 
 static void watch_member(struct operation *op, void *arg) {
   struct member *m = arg;
+  struct monitored_host listed = {.host = m->host, .down_since_ms = &m->down_since_ms};
+  monitored_host_add(op->loop, &listed);
   while (!m->set->closing && needs_watch(m)) {
     m->look_now = false;
     ask(op, m);
     arena_reset(op->arena);
     if (!wait_interval(op, m)) break;
   }
+  monitored_host_remove(&listed);
   m->op = NULL;
   replica_set_unref(m->set);
 }
