@@ -128,6 +128,8 @@ export interface Member {
   timers?: { fault: 'kill' | 'pause' | 'cut' | 'delay' | 'lag' | 'stall'; from?: string; endsAtMs: number; remainingMs: number }[];
   /** The injected replication lag. It is missing if there is none. */
   lagMs?: number;
+  /** The delay in the configuration of its replica set. It is missing if there is none, or if the member does not respond. */
+  secondaryDelaySecs?: number;
   /** True if the daemon has died without being told to, and has not been revived. */
   failed?: boolean;
 }
@@ -227,6 +229,41 @@ export interface ClusterEvent {
   set: string;
   /** A description for people. Its wording may change. */
   text: string;
+}
+
+/** A line of `shardlet watch --json` about an election. The optional fields appear if the members' records show them. */
+export interface ElectionEvent {
+  /** The time of the election, in milliseconds since 1970. */
+  at: number;
+  /** The time at which the line was printed. */
+  reportedAt?: number;
+  event: 'election';
+  /** The name of the new primary. */
+  name: string;
+  set: string;
+  term?: number;
+  /** An upper bound of the time without a primary. */
+  afterMs?: number;
+  cause?: 'closed connection' | 'silence' | 'handover' | 'no primary';
+  /** The name of the former primary. */
+  former?: string;
+  /** The member with the earliest record of the failure. */
+  noticedBy?: string;
+  /** The time from the former primary's last message to that member until that record. */
+  noticedAfterMs?: number;
+  /** The time from the former primary's last message to the winner until the winner's last round of pre-votes. */
+  stoodAfterMs?: number;
+  handoverReason?: 'step_down' | 'step_up' | 'priority' | 'disk_space' | 'shutdown' | 'removed' | 'ineligible';
+  /** The number of votes that the winner had when it won. */
+  votes?: number;
+  voters?: number;
+  /** The members that gave those votes, including the winner. */
+  votedBy?: string[];
+  refusals?: { name: string; candidate: string; preVote: boolean;
+    reason: 'has_primary' | 'older_log' | 'already_voted' | 'lower_term' | 'installing' | 'not_voter' }[];
+  /** Descriptions for people. Their wording may change. */
+  text: string;
+  explanation?: string;
 }
 
 export interface CollectionReport {

@@ -77,12 +77,37 @@ static void find_primaries(const struct electorate *e, const struct daemon_list 
   }
 }
 
+static bool is_delayed(const struct roster_daemon *d) {
+  return doc_has(d->faults, "secondaryDelaySecs");
+}
+
+static enum backlog_cause backlog_cause_of(const struct electorate *e, const struct roster_daemon *primary,
+                                           const struct roster_daemon *d) {
+  if (!reaches(e, primary, d)) return BACKLOG_UNREACHED;
+  if (d->member.locked) return BACKLOG_LOCK;
+  return is_delayed(d) ? BACKLOG_DELAY : BACKLOG_LAG;
+}
+
+static void judge_point(const struct electorate *e, struct set_verdict *v) {
+  bson_t point;
+  if (!doc_doc(v->primary->faults, "majorityPoint", &point)) return;
+  v->point.is_on = true;
+  v->point.age_seconds = doc_i64(&point, "ageSeconds", 0);
+  v->point.outlasts_history = doc_bool(&point, "historyExhausted", false);
+  for (size_t i = 0; i < e->voters.n; i++) {
+    struct roster_daemon *d = e->voters.items[i];
+    if (link_report_lists(&point, "waitsFor", d->id))
+      daemon_list_add(e->roster->arena, &v->point.awaits[backlog_cause_of(e, v->primary, d)], d);
+  }
+}
+
 static void find_awaited(const struct electorate *e, struct set_verdict *v) {
   size_t current = 0;
   for (size_t i = 0; i < e->voters.n; i++) {
     struct roster_daemon *d = e->voters.items[i];
     if (d->member.arbiter) continue;
-    bool reached = reaches(e, v->primary, d), behind = d != v->primary && (d->member.lagging || d->member.locked);
+    bool reached = reaches(e, v->primary, d),
+         behind = d != v->primary && (d->member.lagging || d->member.locked || is_delayed(d));
     current += reached && !behind;
     if (reached && behind) daemon_list_add(e->roster->arena, &v->majority_awaits, d);
     if (!reached || behind) daemon_list_add(e->roster->arena, &v->index_awaits, d);
@@ -102,6 +127,7 @@ static bool majority_has_space(const struct electorate *e, const struct roster_d
 
 static enum set_condition judge_with_primary(const struct electorate *e, struct set_verdict *v) {
   v->can_elect = true;
+  judge_point(e, v);
   v->has_write_majority = votes_for(e, v->primary, false) >= e->write_majority;
   if (v->has_write_majority) find_awaited(e, v);
   if (v->primary->member.stalled) return SET_STALLED;
@@ -153,6 +179,31 @@ static void find_lost_links(const struct roster *r, const struct daemon_list *me
   }
 }
 
+// A daemon without a link report has just started, so the other daemon may not have tried to reach it since.
+static bool misses(const struct roster *r, const struct roster_daemon *from, const struct roster_daemon *to) {
+  return r->is_cut(from, to) ||
+         (r->trusts_reports && to->links && link_report_lists(from->faults, "unreached", to->id));
+}
+
+static bool is_newest_primary(const struct roster *r, const struct roster_daemon *d) {
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct roster_daemon *rival = r->all.items[i];
+    if (daemon_is(rival, "primary") && !strcmp(rival->set, d->set) && rival->member.term > d->member.term) return false;
+  }
+  return true;
+}
+
+// Sets send their requests to each other's primaries, so only those links matter.
+static void find_unreached(const struct roster *r, struct set_verdict *v) {
+  for (size_t i = 0; i < r->all.n; i++) {
+    struct roster_daemon *d = r->all.items[i];
+    if (!daemon_is(d, "primary") || !takes_part(d) || d->retired || !strcmp(d->set, v->primary->set)) continue;
+    if (!misses(r, v->primary, d) || !is_newest_primary(r, d)) continue;
+    daemon_list_add(r->arena, &v->unreached, d);
+    if (misses(r, d, v->primary)) daemon_list_add(r->arena, &v->unreached_by, d);
+  }
+}
+
 struct set_verdict health_judge(const struct roster *r, const char *set) {
   struct daemon_list members = roster_set(r, set);
   struct electorate e = electorate_of(r, &members);
@@ -168,6 +219,7 @@ struct set_verdict health_judge(const struct roster *r, const char *set) {
   }
   find_primaries(&e, &members, &v);
   find_lost_links(r, &members, &v);
+  if (v.primary && !v.primary->retired) find_unreached(r, &v);
   v.condition = v.primary ? judge_with_primary(&e, &v) : judge_without_primary(&e, &v);
   INVARIANT(!v.can_elect || 2 * v.missing.n < e.voters.n);
   return v;
@@ -213,6 +265,20 @@ void lost_links_append(struct arena *a, const struct lost_links *links, bson_t *
   if (links->one_way) BSON_APPEND_BOOL(out, "oneWay", true);
 }
 
+void point_verdict_append(struct arena *a, const struct point_verdict *point, bson_t *out) {
+  static const char *const causes[BACKLOG_CAUSES] = {"lag", "delay", "lock", "unreached"};
+  struct bson_array rows = {.bson = arena_bson(a)};
+  for (enum backlog_cause cause = 0; cause < BACKLOG_CAUSES; cause++) {
+    for (size_t i = 0; i < point->awaits[cause].n; i++) {
+      bson_t *row = arena_bson(a);
+      BCON_APPEND(row, "name", BCON_UTF8(point->awaits[cause].items[i]->name), "cause", BCON_UTF8(causes[cause]));
+      bson_array_add(&rows, row);
+    }
+  }
+  BCON_APPEND(out, "ageSeconds", BCON_INT64(point->age_seconds), "waitsFor", BCON_ARRAY(rows.bson));
+  if (point->outlasts_history) BSON_APPEND_BOOL(out, "historyExhausted", true);
+}
+
 void health_append(struct arena *a, const struct set_verdict *v, bson_t *out) {
   BCON_APPEND(out, "condition", BCON_UTF8(health_condition_name(v->condition)), "canElect", BCON_BOOL(v->can_elect),
               "members", BCON_INT32(v->members), "voters", BCON_INT32(v->voters));
@@ -233,4 +299,10 @@ void health_append(struct arena *a, const struct set_verdict *v, bson_t *out) {
   if (v->primary) BSON_APPEND_UTF8(out, "primary", v->primary->name);
   if (v->minority_primary) BSON_APPEND_UTF8(out, "minorityPrimary", v->minority_primary->name);
   if (v->mismatch) BSON_APPEND_UTF8(out, "mismatch", v->mismatch);
+  if (v->unreached.n) daemon_list_append(a, &v->unreached, "unreachedPrimaries", out);
+  if (v->point.is_on) BSON_APPEND_BOOL(out, "hasMajorityPoint", true);
+  if (!v->point.age_seconds) return;
+  bson_t *reads = arena_bson(a);
+  point_verdict_append(a, &v->point, reads);
+  BSON_APPEND_DOCUMENT(out, "majorityReads", reads);
 }

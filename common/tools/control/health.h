@@ -27,6 +27,17 @@ struct lost_links {
   struct lost_links *next;
 };
 
+// The reasons for which a voter has not applied a write.
+enum backlog_cause { BACKLOG_LAG, BACKLOG_DELAY, BACKLOG_LOCK, BACKLOG_UNREACHED, BACKLOG_CAUSES };
+
+// The majority commit point, as the primary reports it.
+struct point_verdict {
+  bool is_on;            // majority reads stop at the point, and majority writes wait for it
+  int64_t age_seconds;   // 0 unless the point is notably old; the other fields are then empty
+  bool outlasts_history; // majority reads return newer data than the point
+  struct daemon_list awaits[BACKLOG_CAUSES];
+};
+
 // The lists are in the roster's arena.
 struct set_verdict {
   enum set_condition condition;
@@ -40,12 +51,15 @@ struct set_verdict {
   struct daemon_list starting; // the available members that have not finished their start or their initial sync
   // If there is no primary, these members could be elected once their `ineligible` reason ends.
   struct daemon_list ineligible;
-  // Under realisticFailures, majority writes and index builds wait for these members. The lists are empty unless the
-  // set has a primary with a write majority.
+  // If `point` is on, majority writes and index builds wait for these members. The lists are empty unless the set has a
+  // primary with a write majority.
   struct daemon_list majority_awaits, index_awaits;
   struct lost_links *lost_links; // each pair of members appears at most once
   struct daemon_list detached;   // the members with data whose link to the primary is among them
   struct daemon_list low_disk;   // the available members that lack disk space
+  struct point_verdict point;
+  // The primaries of the roster's other sets that `primary` cannot reach, and those among them that cannot reach it either.
+  struct daemon_list unreached, unreached_by;
 };
 
 struct set_verdict health_judge(const struct roster *r, const char *set);
@@ -57,8 +71,10 @@ bool health_check_unblocked(struct arena *a, const bson_t *faults, const char *s
 const char *health_condition_name(enum set_condition condition);
 // Appends `condition`, `canElect`, `members` and `voters`, and the arrays of names `missing`, `majorityAwaits` and
 // `indexAwaits`. Appends `starting`, `ineligible`, `lostLinks`, `detached`, `lowDiskSpace`, `primary`,
-// `minorityPrimary` and `mismatch` if they are set.
+// `minorityPrimary`, `mismatch`, `unreachedPrimaries`, `hasMajorityPoint` and `majorityReads` if they are set.
 void health_append(struct arena *a, const struct set_verdict *v, bson_t *out);
+// Appends `ageSeconds`, the array `waitsFor` of {name, cause}, and `historyExhausted` if it is true.
+void point_verdict_append(struct arena *a, const struct point_verdict *point, bson_t *out);
 // Appends `name` and `peers`, and `oneWay` if it is true.
 void lost_links_append(struct arena *a, const struct lost_links *links, bson_t *out);
 

@@ -3,6 +3,7 @@
 #include "common/bson/doc_array.h"
 
 enum { LATE_MS = 250 };
+enum { OLD_POINT_MS = 2000 }; // the majority commit point of a busy set trails by less
 
 const bson_t *probe_send(struct operation *op, const struct probe_target *t, const bson_t *body, const char **failure) {
   bool sent = false;
@@ -49,14 +50,32 @@ static void read_membership(struct operation *op, const struct probe_target *t, 
   if (reply && doc_doc(reply, "config", &config)) r->replies.config = doc_copy(op->arena, &config);
 }
 
-// Returns the faults together with the member's lack of disk space, pending writes and rollbacks, which all reports
-// show beside them.
+static void append_delay(const bson_t *status, bson_t *to) {
+  bson_t row;
+  for (struct array_reader rows = array_at(status, "members"); array_next_doc(&rows, &row);)
+    if (doc_bool(&row, "self", false) && doc_has(&row, "secondaryDelaySecs"))
+      BSON_APPEND_INT64(to, "secondaryDelaySecs", doc_i64(&row, "secondaryDelaySecs", 0));
+}
+
+// The index and the exact age would make each probe a new event.
+static void append_majority_point(struct arena *a, const bson_t *status, bson_t *to) {
+  bson_t point, *coarse = arena_bson(a);
+  if (!doc_doc(status, "majorityPoint", &point)) return;
+  int64_t age_ms = doc_i64(&point, "ageMillis", 0);
+  BSON_APPEND_INT64(coarse, "ageSeconds", age_ms < OLD_POINT_MS ? 0 : age_ms / 1000);
+  if (age_ms >= OLD_POINT_MS) bson_copy_to_excluding_noinit(&point, coarse, "index", "ageMillis", NULL);
+  BSON_APPEND_DOCUMENT(to, "majorityPoint", coarse);
+}
+
+// Returns the faults together with the conditions that all reports show beside them (see struct probe_result).
 static const bson_t *with_conditions(struct arena *a, const bson_t *faults, const bson_t *status) {
   bson_t state, history;
   bson_t *all = arena_bson(a);
   (void)bson_concat(all, faults);
   // The number of free bytes would make each probe a new event.
   if (doc_has(status, "lowDiskSpace")) BSON_APPEND_BOOL(all, "lowDiskSpace", true);
+  append_delay(status, all);
+  append_majority_point(a, status, all);
   if (!doc_doc(status, "rollbacks", &state) || !doc_doc(&state, "history", &history)) return all;
   BCON_APPEND(all, "pendingWrites", BCON_INT64(doc_i64(&state, "pendingWrites", 0)), "rollbacks", BCON_ARRAY(&history));
   return all;

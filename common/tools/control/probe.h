@@ -26,7 +26,9 @@ struct probe_result {
   // All are NULL unless the daemon responds, and a router has only `faults`. `own` can be an error, and `status` is the
   // same reply if it is not. `config` is NULL if the member has none, or if the caller already has its version.
   // If the member has the parameter `rollbacks`, `faults` also has `pendingWrites`, and its history as `rollbacks`.
-  // It has `lowDiskSpace: true` if the status has that field.
+  // It has `lowDiskSpace: true` if the status has that field, and `secondaryDelaySecs` if the member is delayed.
+  // If the set has a majority commit point, it has `majorityPoint: {ageSeconds, waitsFor, historyExhausted}`. An age below
+  // two seconds appears as 0, without the other fields.
   struct member_replies replies;
   const char *own_host;   // the host under which the member's configuration lists it, or NULL
   int64_t config_version; // of that configuration, or 0

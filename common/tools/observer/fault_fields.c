@@ -22,8 +22,9 @@ static void copy_if_set(const bson_t *faults, const char *field, bson_t *to) {
 }
 
 void faults_copy_own(const bson_t *faults, bson_t *to) {
-  static const char *const fields[] = {"delayMs",     "jitterMs",    "lagMs",         "clientCuts", "stalled",
-                                       "fsyncLocked", "failCommand", "pendingWrites", "rollbacks",  "lowDiskSpace"};
+  static const char *const fields[] = {
+      "delayMs",     "jitterMs",      "lagMs",     "clientCuts",   "stalled",           "fsyncLocked",
+      "failCommand", "pendingWrites", "rollbacks", "lowDiskSpace", "secondaryDelaySecs"};
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) copy_if_set(faults, fields[i], to);
 }
 
@@ -33,6 +34,8 @@ void faults_copy_all(const bson_t *faults, bson_t *to) {
   copy_if_set(faults, "timers", to);
   copy_if_set(faults, "ineligible", to);
   copy_if_set(faults, "indexBuildWaits", to);
+  copy_if_set(faults, "majorityPoint", to);
+  copy_if_set(faults, "unreached", to);
 }
 
 static const bson_t *launcher_row(struct arena *a, const bson_t *member) {

@@ -127,7 +127,9 @@ void member_probe(struct operation *op, struct member_watch *m) {
   m->role = p.state;
   faults_keep(&m->faults, p.replies.faults, p.state);
   if (!m->replies) {
-    if (!m->failed_ms) m->failed_ms = (began_ms + ended_ms) / 2;
+    if (m->failed_ms) return;
+    m->failed_ms = (began_ms + ended_ms) / 2;
+    m->missed_ms = ended_ms - began_ms < PROBE_SILENT_MS ? ended_ms : ended_ms - PROBE_SILENT_MS;
     return;
   }
   m->failed_ms = 0;
@@ -218,18 +220,78 @@ static void note_presence(struct member_watch *m) {
     m->present_ms = m->replies ? m->probed_ms : last_heard_by_peers(m, &role);
 }
 
+static const struct member_watch *find_watched(const struct member_list *l, const char *host) {
+  const struct member_watch *m = l->first;
+  while (m && (!m->wanted || strcmp(m->host, host) != 0)) m = m->next;
+  return m;
+}
+
 // The members are probed at different times, so a failure or a return of one would briefly look like a lost link. Only
 // the part of a silence during which both members ran counts against the network.
 static bool excuses_silence(const void *member, const char *host, int64_t silent_ms) {
-  const struct member_watch *m = member, *peer = m->list->first;
+  const struct member_watch *m = member, *peer = find_watched(m->list, host);
   const struct picture *p = m->list->observer->picture;
   const struct daemon_state *own = map_gets(p->by_id, m->host), *other = map_gets(p->by_id, host);
-  while (peer && (!peer->wanted || strcmp(peer->host, host) != 0)) peer = peer->next;
   // `status` reads only the first round of probes. The verdict ignores the report if the peer turns out to be down.
   if (!peer || (!peer->absent_ms && !peer->present_ms)) return false;
   if (own && other && daemons_are_cut(own, other)) return true;
   int64_t absent_ms = BSON_MAX(m->absent_ms, peer->absent_ms);
   return peer->present_ms - BSON_MAX(m->status_ms - silent_ms, absent_ms) < LINK_SILENT_MS;
+}
+
+// A monitor needs a few seconds to notice the end of a failure or of an injected cut. Its report on a member of another
+// set counts only if that member has run for longer, and also after the monitor's first failed probe.
+static bool excuses_unreached(const struct member_watch *m, const char *host, int64_t failing_ms) {
+  const struct member_watch *peer = find_watched(m->list, host);
+  if (!peer) return true;
+  if (!peer->absent_ms && !peer->present_ms) return false; // as in excuses_silence()
+  int64_t disturbed_ms = BSON_MAX(BSON_MAX(m->absent_ms, peer->absent_ms), BSON_MIN(m->cut_ms, peer->cut_ms));
+  return peer->present_ms <= m->status_ms - failing_ms || peer->present_ms - disturbed_ms < LINK_SILENT_MS;
+}
+
+static void append_faults(struct arena *a, struct member_watch *m, bson_t *fields) {
+  const struct daemon_state *own = map_gets(m->list->observer->picture->by_id, m->host);
+  struct bson_array unreached = {.bson = arena_bson(a)};
+  struct array_reader hosts = array_at(m->faults, "unreached"), times = array_at(m->faults, "unreachedMs");
+  bson_t *faults = arena_bson(a);
+  const char *host;
+  if (own && (own->cut_from || own->cut_ids)) m->cut_ms = loop_now_ms(m->list->observer->loop);
+  while (m->replies && array_next_str(&hosts, &host) && times.valid && bson_iter_next(&times.it))
+    if (!excuses_unreached(m, host, iter_i64(&times.it))) bson_array_add_str(&unreached, host);
+  bson_copy_to_excluding_noinit(m->faults, faults, "unreached", NULL);
+  BSON_APPEND_ARRAY(faults, "unreached", unreached.bson);
+  faults_copy_all(faults, fields);
+}
+
+// The probes alone can date a failure far too late, for example if the observer was paused. The peers know when the
+// member's heartbeats stopped.
+static struct failure_date date_failure(const struct member_watch *m) {
+  int64_t heard_ms = 0, silent_ms = 0, failed_ms = m->missed_ms;
+  bson_t row;
+  for (const struct member_watch *p = m->list->first; p; p = p->next) {
+    if (!p->replies || !p->status || strcmp(p->set, m->set) != 0) continue;
+    if (!array_find_doc(p->status, "members", "name", m->host, &row) || !reply_date(&row, "lastHeartbeatRecv"))
+      continue;
+    int64_t ms = reply_date(p->status, "date") - reply_date(&row, "lastHeartbeatRecv");
+    if (p->status_ms - ms <= heard_ms) continue;
+    heard_ms = p->status_ms - ms;
+    silent_ms = ms;
+  }
+  // If the member has replied after its heartbeats stopped, their end had another cause.
+  if (silent_ms >= HEARD_MS && heard_ms + HEARD_MS > m->status_ms) failed_ms = BSON_MIN(failed_ms, heard_ms + HEARD_MS);
+  int64_t seen_ms = BSON_MAX(m->status_ms, heard_ms),
+          to_wall_ms = clock_wall_ms() - loop_now_ms(m->list->observer->loop);
+  return (struct failure_date){seen_ms ? seen_ms + to_wall_ms : 0, BSON_MAX(failed_ms, seen_ms) + to_wall_ms};
+}
+
+// The date is computed once, because its variation would make each probe a new event.
+static void append_failure_date(struct member_watch *m, bool has_failed, bson_t *fields) {
+  if (!has_failed) {
+    m->failure = (struct failure_date){0};
+    return;
+  }
+  if (!m->failure.failed_ms) m->failure = date_failure(m);
+  BCON_APPEND(fields, "seen", BCON_INT64(m->failure.seen_ms), "failed", BCON_INT64(m->failure.failed_ms));
 }
 
 void member_tell(struct arena *a, struct member_watch *m) {
@@ -250,7 +312,8 @@ void member_tell(struct arena *a, struct member_watch *m) {
   note_presence(m);
   const bson_t *links = m->replies ? link_report_new(a, m->status, excuses_silence, m) : NULL;
   if (links) BSON_APPEND_DOCUMENT(fields, "links", links);
-  faults_copy_all(m->faults, fields);
+  append_failure_date(m, !m->replies && !seen, fields);
+  append_faults(a, m, fields);
   observer_tell(m->list->observer, "member", fields, &m->told);
 }
 

@@ -26,8 +26,13 @@ struct member_watch {
   int64_t absent_ms;       // the last time at which it was found unable to send messages to its peers, or 0
   int64_t present_ms;      // the last time at which it is known to have run, or 0
   int64_t lag_seconds;
-  enum cluster_match match; // in its last reply
-  bool mismatched;          // its last reply shows that it does not belong to this cluster
+  int64_t cut_ms;    // the last time at which an injected cut concerned it, or 0
+  int64_t missed_ms; // the latest time at which the failure of `failed_ms` can have begun
+  struct failure_date {
+    int64_t seen_ms, failed_ms; // wall times between which it has failed; the first is 0 if it is unknown
+  } failure;                    // zeroed unless an event has reported a failure
+  enum cluster_match match;     // in its last reply
+  bool mismatched;              // its last reply shows that it does not belong to this cluster
   struct told_event told;
   struct member_history history;
   struct member_watch *next;

@@ -58,6 +58,9 @@ void observer_tell(struct observer *o, const char *type, const bson_t *fields, s
   // The verdict on a new member waits for the next roster, because the other members may still be unknown.
   if (p->lacks_members || p->n > known) return;
   const char *only = doc_str(fields, "set", NULL);
-  for (size_t i = 0; i < p->n; i++)
-    if (picture_starts_set(p, i) && (!only || !strcmp(only, p->daemons[i]->set))) publish_health(o, p->daemons[i]->set);
+  for (size_t i = 0; i < p->n; i++) {
+    const char *set = p->daemons[i]->set;
+    if (picture_starts_set(p, i) && (!only || !strcmp(only, set) || picture_may_miss_sets(p, set)))
+      publish_health(o, set);
+  }
 }

@@ -133,6 +133,8 @@ static struct daemon_state *update(struct picture *p, const char *id, const bson
   if (d->is_router || !is_alias(d, d->event_name)) d->name = d->event_name;
   d->probed = keep(p, description, "role");
   d->peers_see = doc_has(description, "peersSee") ? keep(p, description, "peersSee") : NULL;
+  d->seen_ms = doc_i64(description, "seen", 0);
+  d->failed_ms = doc_i64(description, "failed", 0);
   d->slowdown_ms[SLOWDOWN_DELAY] = doc_i64(description, "delayMs", 0);
   d->slowdown_ms[SLOWDOWN_LAG] = doc_i64(description, "lagMs", 0);
   bson_destroy(d->faults);
@@ -258,12 +260,22 @@ static bool is_cut(const struct roster_daemon *a, const struct roster_daemon *b)
   return daemons_are_cut(a->source, b->source);
 }
 
+bool picture_may_miss_sets(const struct picture *p, const char *set) {
+  for (size_t i = 0; i < p->n; i++) {
+    const struct daemon_state *d = p->daemons[i];
+    if (!strcmp(d->set, set) && (d->cut_from || d->cut_ids || doc_has(d->faults, "unreached"))) return true;
+  }
+  return false;
+}
+
 struct roster *picture_roster(struct arena *a, const struct picture *p, const char *set) {
   struct roster *r = arena_alloc(a, sizeof *r);
   *r = (struct roster){.arena = a, .is_cut = is_cut, .trusts_reports = true};
+  bool with_primaries = picture_may_miss_sets(p, set);
   for (size_t i = 0; i < p->n; i++) {
     struct daemon_state *d = p->daemons[i];
-    if (d->removed || d->is_router || strcmp(d->set, set) != 0) continue;
+    if (d->removed || d->is_router) continue;
+    if (strcmp(d->set, set) != 0 && (!with_primaries || strcmp(d->state, "primary") != 0)) continue;
     struct roster_daemon *m = arena_alloc(a, sizeof *m);
     *m = (struct roster_daemon){
         .name = d->name,
@@ -274,6 +286,7 @@ struct roster *picture_roster(struct arena *a, const struct picture *p, const ch
         .faults = d->faults,
         .links = d->links,
         .mismatch = d->mismatch,
+        .is_config = !strcmp(d->set, "config"),
         .responds = !failure_text(d->state),
         .source = d,
     };

@@ -31,11 +31,12 @@ struct daemon_state {
   int64_t slowdown_ms[SLOWDOWNS]; // 0 if the fault is not set
   int64_t lag_seconds;            // measured
   int64_t term;
-  int64_t pid;             // 0 without a launcher, or if the daemon is not running
-  bool replied_as_primary; // in its last reply
-  int64_t elected_ms;      // the wall time of its election, or 0
-  int64_t followed_ms;     // the wall time at which a primary last heard from its predecessor, or 0
-  int64_t answered_ms;     // the wall time of the last reply of a failed primary, or 0
+  int64_t pid;                // 0 without a launcher, or if the daemon is not running
+  bool replied_as_primary;    // in its last reply
+  int64_t elected_ms;         // the wall time of its election, or 0
+  int64_t followed_ms;        // the wall time at which a primary last heard from its predecessor, or 0
+  int64_t answered_ms;        // the wall time of the last reply of a failed primary, or 0
+  int64_t seen_ms, failed_ms; // the observer's wall times between which it has failed; each is 0 if it is unknown
 };
 
 struct picture {
@@ -46,8 +47,9 @@ struct picture {
   struct arena *launcher_arena;
   struct map *launcher_rows; // by host
   const struct daemon_state
-      *observer; // the router that reports; NULL for a plain set, or if the picture was never complete
-  bson_t *hold;  // the fields of the event `hold`; empty if there is no hold
+      *observer;           // the router that reports; NULL for a plain set, or if the picture was never complete
+  bson_t *hold;            // the fields of the event `hold`; empty if there is no hold
+  int64_t clock_offset_ms; // converts a wall time of the observer to one of this process
   bool reaches_nobody;
   bool realistic; // the observer has the parameter realisticFailures
   bool lacks_members, lacks_routers, lacks_launcher;
@@ -63,8 +65,11 @@ bool picture_is_blind(const struct picture *p);
 // Applies an event, or ignores it if it describes no daemon.
 void picture_apply(struct picture *p, const char *type, const bson_t *event);
 
-// Returns the current members of a set, for health_judge(). The `source` of each is its struct daemon_state.
+// Returns the current members of a set, for health_judge(). If picture_may_miss_sets() is true, the primaries of the other
+// sets follow. The `source` of each is its struct daemon_state.
 struct roster *picture_roster(struct arena *a, const struct picture *p, const char *set);
+// Returns true if a member of the set has a cut link, or reports a daemon that it cannot reach.
+bool picture_may_miss_sets(const struct picture *p, const char *set);
 // Returns the array of a daemon's timers, including those that the launcher keeps for it.
 const bson_t *picture_timers(struct arena *a, const struct picture *p, const struct daemon_state *d);
 // Returns the primary with the highest term, or NULL.

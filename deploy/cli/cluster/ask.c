@@ -143,6 +143,14 @@ const char *launcher_request(struct arena *a, const char *folder, const bson_t *
   return NULL;
 }
 
+int launcher_subscribe(const char *folder) {
+  static const char request[] = "{\"do\": \"watch\"}\n";
+  int fd = open_control(folder);
+  if (fd < 0 || send(fd, request, strlen(request), MSG_NOSIGNAL) > 0) return fd;
+  (void)close(fd);
+  return -1;
+}
+
 // Exits with 1 even if the selection is ambiguous, which is not a mistake in the command line.
 static int fail(const struct error *err) {
   (void)print_error(err);

@@ -58,9 +58,8 @@ static bool append_mismatches(struct operation *op, struct fleet *f, bson_t *rep
 // Returns NULL if the set has no problem.
 static const char *verdict_text(struct arena *a, const struct set *set, const struct set_verdict *v) {
   const char *outage = set_verdict_text(a, v, set->name);
-  if (v->condition != SET_WRITABLE || !set->fleet->settings.realistic || set == set->fleet->config ||
-      !v->majority_awaits.n)
-    return outage;
+  bool writes_wait = v->point.is_on || (set->fleet->settings.realistic && set != set->fleet->config);
+  if (v->condition != SET_WRITABLE || !writes_wait || !v->majority_awaits.n) return outage;
   struct bson_array names = {.bson = arena_bson(a)};
   for (size_t i = 0; i < v->majority_awaits.n; i++) bson_array_add_str(&names, v->majority_awaits.items[i]->name);
   return join_sentences(a, outage, client_wait_text(a, set->name, CLIENT_WAIT_MAJORITY, names.bson));

@@ -32,8 +32,9 @@ const bson_t *client_wait_members(struct arena *a, const struct picture *p, cons
   if (kind == CLIENT_WAIT_FROZEN) {
     for (size_t i = 0; waits_for_frozen(p) && i < p->n; i++)
       if (stores_data(p->daemons[i], set) && is_frozen(p->daemons[i])) bson_array_add_str(&names, p->daemons[i]->name);
-  } else if (p->realistic && strcmp(set, CONFIG_SET) != 0) {
+  } else if (strcmp(set, CONFIG_SET) != 0) {
     struct set_verdict v = set_judge(a, p, set);
+    if (!p->realistic && !v.point.is_on) return names.bson;
     if (kind == CLIENT_WAIT_INDEX && !(v.primary && doc_has(v.primary->faults, "indexBuildWaits"))) return names.bson;
     const struct daemon_list *awaited = kind == CLIENT_WAIT_MAJORITY ? &v.majority_awaits : &v.index_awaits;
     for (size_t i = 0; i < awaited->n; i++) bson_array_add_str(&names, awaited->items[i]->name);

@@ -1,6 +1,6 @@
-// The waits that the parameter realisticFailures imposes on clients although a replica set can take writes. They follow
-// from the members' states, so they are reported whether or not a client is waiting. The exception is the wait of
-// an index build, which the primary must confirm. No function here yields.
+// The waits that the parameter realisticFailures or a delayed voter imposes on clients although a replica set can take
+// writes. They follow from the members' states, so they are reported whether or not a client is waiting. The exception is
+// the wait of an index build, which the primary must confirm. No function here yields.
 #ifndef SHARDLET_CLI_WATCH_CLIENT_WAITS_H
 #define SHARDLET_CLI_WATCH_CLIENT_WAITS_H
 
@@ -10,8 +10,8 @@ enum client_wait { CLIENT_WAIT_FROZEN, CLIENT_WAIT_MAJORITY, CLIENT_WAIT_INDEX, 
 
 // Returns the wait's name in JSON.
 const char *client_wait_name(enum client_wait kind);
-// Returns the array of the names of the members that clients wait for. Without realisticFailures, only the frozen
-// members of a plain set count. If the set has no write majority, only frozen members count.
+// Returns the array of the names of the members that clients wait for. Without realisticFailures, frozen
+// members count only in a plain set. If the set has no write majority, only frozen members count.
 const bson_t *client_wait_members(struct arena *a, const struct picture *p, const char *set, enum client_wait kind);
 // Returns a sentence about the wait for these members, or about its end if there are none.
 const char *client_wait_text(struct arena *a, const char *set, enum client_wait kind, const bson_t *members);

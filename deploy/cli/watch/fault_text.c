@@ -79,6 +79,8 @@ void fault_remarks_add(struct arena *a, const bson_t *row, const char *separator
   for (size_t i = 0; i < sizeof durations / sizeof *durations; i++)
     if (doc_has(row, durations[i][0]))
       buf_printf(to, "%s%s %lld ms", separator, durations[i][1], (long long)doc_i64(row, durations[i][0], 0));
+  if (doc_has(row, "secondaryDelaySecs"))
+    buf_printf(to, "%sconfigured delay %lld s", separator, (long long)doc_i64(row, "secondaryDelaySecs", 0));
   if (doc_has(row, "pendingWrites"))
     buf_printf(to, "%s%s", separator, text_count(a, doc_i64(row, "pendingWrites", 0), "pending write"));
   if (doc_has(row, "lowDiskSpace")) buf_printf(to, "%stoo little disk space", separator);

@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <string.h>
 
+#include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/control.h"
@@ -13,12 +14,12 @@
 
 enum {
   FIRST_REPLY_MS = 5000,
-  REPLY_MS = 2500,
   HURRIED_REPLY_MS = 500,
   OPEN_MS = 30000,
   TRIAL_MS = 8000,
   CONFIRMING_POLLS = 4,
-  SEARCH_PAUSE_MS = 10000
+  SEARCH_PAUSE_MS = 10000,
+  MAX_ROUND_TRIP_MS = 100, // of a reply that is used to compare the clocks
 };
 
 struct run {
@@ -68,8 +69,18 @@ static void take_event(struct feed *f, const uint8_t *json, size_t len) {
   bson_destroy(event);
 }
 
-static void take_reply(struct feed *f, const bson_t *reply) {
+// `sent_ms` is the wall time of the request. The clocks count as equal if the router's time lies within the round trip.
+static void compare_clocks(struct feed *f, const bson_t *reply, int64_t sent_ms) {
+  int64_t now_ms = clock_wall_ms(), remote_ms = doc_i64(reply, "now", now_ms);
+  if (remote_ms >= sent_ms && remote_ms <= now_ms)
+    f->picture->clock_offset_ms = 0;
+  else if (now_ms - sent_ms <= MAX_ROUND_TRIP_MS)
+    f->picture->clock_offset_ms = (sent_ms + now_ms) / 2 - remote_ms;
+}
+
+static void take_reply(struct feed *f, const bson_t *reply, int64_t sent_ms) {
   bson_value_t events;
+  compare_clocks(f, reply, sent_ms);
   f->started = doc_i64(reply, "started", 0);
   f->next = doc_i64(reply, "next", 0);
   if (!doc_value(reply, "events", &events) || events.value_type != BSON_TYPE_BINARY) return;
@@ -86,13 +97,14 @@ bool feed_poll(struct operation *op, struct feed *f, struct error *err) {
   if (f->plain) return true;
   bson_t *body = arena_bson(op->arena);
   BCON_APPEND(body, "shardletWatch", BCON_INT32(1), "started", BCON_INT64(f->started), "next", BCON_INT64(f->next));
-  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
+  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = FEED_REPLY_MS};
   const bson_t *reply;
+  int64_t sent_ms = clock_wall_ms();
   if (!call_with_login(op, f->remotes, &f->uri, f->host, &command, &reply, err)) {
     f->connected = false;
     return false;
   }
-  take_reply(f, reply);
+  take_reply(f, reply, sent_ms);
   return true;
 }
 
@@ -117,13 +129,14 @@ static bool try_router(struct operation *op, struct feed *f, const char *host, c
                        struct error *err) {
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT32(body, "shardletWatch", 1);
-  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = f->host ? REPLY_MS : FIRST_REPLY_MS};
+  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = f->host ? FEED_REPLY_MS : FIRST_REPLY_MS};
   if (f->hurries) command.timeout_ms = HURRIED_REPLY_MS;
   const bson_t *reply;
   // An idle connection can lead to a daemon that has taken the router's former address.
   remotes_forget(f->remotes, host);
   if (!expected && !uri_check_set(op, f->remotes, &f->uri, host, command.timeout_ms, err)) return explain(f, host, err);
   if (f->uri.user && !log_in_promptly(op, f->remotes, &f->uri, host, err)) return explain(f, host, err);
+  int64_t sent_ms = clock_wall_ms();
   if (!remote_call(op, f->remotes, host, &command, &reply, err)) return explain(f, host, err);
   const char *router = doc_str(reply, "router", "");
   if (expected && strcmp(router, expected) != 0)
@@ -133,7 +146,7 @@ static bool try_router(struct operation *op, struct feed *f, const char *host, c
   f->router = arena_strdup(f->arena, router);
   f->connected = true;
   picture_await(f->picture, doc_bool(reply, "launcher", false));
-  take_reply(f, reply);
+  take_reply(f, reply, sent_ms);
   return true;
 }
 
@@ -171,6 +184,7 @@ bool feed_complete(struct operation *op, struct feed *f, struct error *err) {
 bool feed_open(struct operation *op, struct feed *f, struct error *err) {
   if (f->accepts_plain && !plain_set_open(op, &f->uri, f->accepts_shard, f->picture, &f->plain, err)) return false;
   f->connected = f->plain != NULL;
+  if (f->plain && f->on_event) plain_set_forward_events(f->plain, f->on_event, f->ctx);
   return (f->connected || feed_connect(op, f, err)) && feed_complete(op, f, err);
 }
 

@@ -7,7 +7,7 @@
 #include "deploy/cli/command_line.h"
 #include "deploy/cli/watch/plain_set.h"
 
-enum { FEED_POLL_MS = 200 };
+enum { FEED_POLL_MS = 200, FEED_REPLY_MS = 2500 };
 
 // All strings live as long as the arena.
 struct feed {

@@ -3,10 +3,13 @@
 #include <string.h>
 
 #include "common/bson/doc_array.h"
+#include "common/tools/control/link_report.h"
 #include "common/workload/watch_database.h"
 #include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/lost_links.h"
+#include "deploy/cli/watch/majority_reads.h"
 #include "deploy/cli/watch/output.h"
+#include "deploy/cli/watch/routes.h"
 
 struct set_verdict set_judge(struct arena *a, const struct picture *p, const char *set) {
   return health_judge(picture_roster(a, p, set), set);
@@ -84,9 +87,13 @@ static const char *other_side_text(const struct set_verdict *v) {
   return "If the unresponsive members are behind a partition, they may have a primary of their own.";
 }
 
+const char *set_condition_text(struct arena *a, const struct set_verdict *v, const char *set) {
+  return join_sentences(a, join_sentences(a, condition_text(a, v, set_text(set)), other_side_text(v)), disk_text(a, v));
+}
+
 const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const char *set) {
-  const char *text = join_sentences(a, condition_text(a, v, set_text(set)), other_side_text(v));
-  return join_sentences(a, join_sentences(a, text, disk_text(a, v)), lost_links_text(a, v, set_text(set)));
+  const char *text = join_sentences(a, set_condition_text(a, v, set), lost_links_text(a, v, set_text(set)));
+  return join_sentences(a, join_sentences(a, text, majority_reads_text(a, v, set)), unreached_sets_text(a, v));
 }
 
 const bson_t *set_verdict_row(struct arena *a, const struct set_verdict *v, const char *set, const char *text) {
@@ -121,7 +128,10 @@ const char *writer_cut_text(struct arena *a, const struct daemon_state *d) {
 
 bool router_misses(const struct picture *p, const struct daemon_state *router, const char *set) {
   const struct daemon_state *primary = picture_primary(p, set);
-  return router && primary && (daemons_are_cut(router, primary) || (router == p->observer && primary->peers_see));
+  if (!router || !primary) return false;
+  if (daemons_are_cut(router, primary)) return true;
+  if (router == p->observer) return primary->peers_see != NULL;
+  return !failure_text(router->state) && link_report_lists(router->faults, "unreached", primary->id);
 }
 
 static bool serves_clients(const struct picture *p, const struct daemon_state *router) {

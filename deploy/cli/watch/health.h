@@ -15,8 +15,10 @@ bool set_is_writable(const struct picture *p, const char *set);
 const char *set_text(const char *set);
 // Joins two strings with a space. Each may be NULL, and the result is NULL if both are.
 const char *join_sentences(struct arena *a, const char *first, const char *second);
-// Returns the sentences that explain why a set is not writable, and that name its foreign members, lost links and full
-// disks. Returns NULL if there is nothing to report.
+// Returns the sentences that explain why a set is not writable, and that name its foreign members and full disks.
+// Returns NULL if there is nothing to report.
+const char *set_condition_text(struct arena *a, const struct set_verdict *v, const char *set);
+// Returns the same sentences, followed by those about lost links, old majority reads and cuts from other sets.
 const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const char *set);
 // Returns an element of the array `sets` of `status --json`. `text` may be NULL.
 const bson_t *set_verdict_row(struct arena *a, const struct set_verdict *v, const char *set, const char *text);

@@ -33,7 +33,8 @@ static const char *outcome_text(struct arena *a, const bson_t *details) {
   if (doc_bool(details, "waiting", false)) return " The router has not been able to retry yet.";
   if (doc_doc(details, "retriedOn", &shards) && !bson_empty(&shards))
     text = arena_printf(a, " The router refreshed and retried on %s.", list_text(a, &shards));
-  return failure ? arena_printf(a, "%s The command failed with %s.", text, failure) : text;
+  if (failure) return arena_printf(a, "%s The command failed with %s.", text, failure);
+  return doc_has(details, "outcomeOf") ? arena_printf(a, "%s The router has replied to the client.", text) : text;
 }
 
 static const char *reply_text(struct arena *a, const bson_t *details) {
@@ -49,13 +50,19 @@ static void report_stale(const struct incidents *x, struct arena *a, const bson_
   const char *command = doc_str(details, "command", "command"), *shard = doc_str(details, "shard", "");
   bson_t *fields = arena_bson(a);
   BSON_APPEND_UTF8(fields, "router", router);
-  bson_copy_to_excluding_noinit(details, fields, "id", "time", NULL);
+  bson_copy_to_excluding_noinit(details, fields, "id", "time", "outcomeOf", NULL);
+  if (doc_has(details, "outcomeOf")) {
+    output_event(&x->dated, "stale", fields, "The %s on %s that %s rejected has ended on %s after %s.%s", command,
+                 doc_str(details, "ns", ""), shard, router, duration_text(a, doc_i64(details, "afterMs", 0)),
+                 outcome_text(a, details));
+    return;
+  }
   if (doc_has(details, "omitted")) {
-    output_event(x->out, "stale", fields, "Shards rejected %s of %s.",
+    output_event(&x->dated, "stale", fields, "Shards rejected %s of %s.",
                  text_count(a, doc_i64(details, "omitted", 0), "more request"), router);
     return;
   }
-  output_event(x->out, "stale", fields, "%s sent %s %s on %s to %s%s. %s %s.%s", router,
+  output_event(&x->dated, "stale", fields, "%s sent %s %s on %s to %s%s. %s %s.%s", router,
                strchr("aeiou", command[0]) ? "an" : "a", command, doc_str(details, "ns", ""), shard,
                version_text(a, doc_str(details, "error", ""), doc_str(details, "sent", NULL)), shard,
                reply_text(a, details), outcome_text(a, details));
@@ -79,20 +86,20 @@ static void report_migration(const struct incidents *x, struct arena *a, const b
   if (doc_bool(details, "steppedDown", false)) {
     BSON_APPEND_BOOL(fields, "steppedDown", true);
     output_event(
-        x->out, "migration", fields,
+        &x->dated, "migration", fields,
         "A former primary of %s has left its attempt to migrate %s %s to %s. Its successor decides the outcome.", from,
         ns, range, to);
     return;
   }
   if (!ok) {
-    output_event(x->out, "migration", fields, "The migration of %s %s from %s to %s failed: %s", ns, range, from, to,
+    output_event(&x->dated, "migration", fields, "The migration of %s %s from %s to %s failed: %s", ns, range, from, to,
                  doc_str(details, "errmsg", "it was aborted."));
     return;
   }
   int64_t blocked_ms = doc_i64(details, "step 5 of 6", 0) + doc_i64(details, "step 6 of 6", 0);
   BSON_APPEND_INT64(fields, "blockedMs", blocked_ms);
-  output_event(x->out, "migration", fields, "%s %s moved from %s to %s. Writes were blocked for %s.", ns, range, from,
-               to, duration_text(a, blocked_ms));
+  output_event(&x->dated, "migration", fields, "%s %s moved from %s to %s. Writes were blocked for %s.", ns, range,
+               from, to, duration_text(a, blocked_ms));
 }
 
 static const char *key_text(struct arena *a, const bson_t *details, const char *field) {
@@ -127,14 +134,14 @@ static void report_change(const struct incidents *x, struct arena *a, const bson
   if (!text || (x->own_database && !strncmp(ns, x->own_database, strlen(x->own_database)))) return;
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "ns", BCON_UTF8(ns), "what", BCON_UTF8(what));
-  output_event(x->out, "catalog", fields, "%s", text);
+  output_event(&x->dated, "catalog", fields, "%s", text);
 }
 
 static void report_chaos(const struct incidents *x, struct arena *a, const bson_t *event) {
   const char *action = doc_str(event, "action", ""), *target = doc_str(event, "target", "");
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "action", BCON_UTF8(action), "target", BCON_UTF8(target));
-  output_event(x->out, "chaos", fields, "The fault '%s' was injected on %s.", action, target);
+  output_event(&x->dated, "chaos", fields, "The fault '%s' was injected on %s.", action, target);
 }
 
 void incidents_report(struct incidents *x, const bson_t *event) {
@@ -142,8 +149,12 @@ void incidents_report(struct incidents *x, const bson_t *event) {
   const char *type = doc_str(event, "type", "");
   int64_t time_ms = doc_i64(event, "time", doc_i64(event, "at", 0));
   bson_t details;
+  bool has_details = doc_doc(event, "details", &details);
+  int64_t outcome_ms = has_details && doc_has(&details, "outcomeOf") ? doc_i64(&details, "afterMs", 0) : 0;
+  time_ms += outcome_ms;
+  x->dated = output_dated(x->out, time_ms + x->feed->picture->clock_offset_ms);
   if (!strcmp(type, "chaos") && is_new(x, doc_text(a, event), time_ms)) report_chaos(x, a, event);
-  if (!doc_doc(event, "details", &details)) return;
+  if (!has_details) return;
   if (!strcmp(type, "change") && is_new(x, doc_str(event, "id", ""), time_ms)) report_change(x, a, event, &details);
   if (strcmp(type, "stale") != 0) return;
   const char *identity =

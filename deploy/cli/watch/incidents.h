@@ -10,6 +10,7 @@ enum { REMEMBERED_INCIDENTS = 4096 };
 struct incidents {
   const struct feed *feed;
   const struct output *out;
+  struct output dated;      // internal: `out` with the time of the current incident
   const char *own_database; // that of --write, whose creation and removal are not reported; NULL = none
   struct {
     uint64_t hash;

@@ -18,18 +18,40 @@ struct reported_daemon {
   bson_t *faults, *timers; // own_faults.h
 };
 
+// The events of the launcher that date the lines here.
+enum announcement { LINK_CUT, LINK_REPAIRED, DELAY_SET, LAG_SET, STALL_SET, ANNOUNCEMENTS };
+enum {
+  CONFIRMING_REPORTS = 15
+}; // an event that the picture does not confirm within this many reports has changed nothing
+
 struct injected {
   const struct picture *picture;
   const struct output *out;
   struct map *daemons; // by id
   bson_t *hold;
-  int64_t due_ms; // the time at which the pending changes are printed, or 0
+  int64_t due_ms;     // the time at which the pending changes are printed, or 0
+  int64_t noticed_ms; // the wall time at which the picture first showed them
+  struct announced {
+    int64_t at_ms;
+    int reports; // for which it remains valid
+  } announced[ANNOUNCEMENTS];
 };
 
 struct injected *injected_new(const struct picture *p, const struct output *out) {
   struct injected *t = arena_alloc(p->arena, sizeof *t);
   *t = (struct injected){p, out, picture_new_map(p), arena_bson(p->arena), clock_mono_ms()};
   return t;
+}
+
+void injected_take_launcher_event(struct injected *t, const bson_t *event) {
+  static const char *const names[ANNOUNCEMENTS] = {"partitioned", "reconnected", "delay", "lag", "stalled"};
+  for (enum announcement kind = 0; kind < ANNOUNCEMENTS; kind++)
+    if (!strcmp(names[kind], doc_str(event, "event", "")))
+      t->announced[kind] = (struct announced){doc_i64(event, "at", 0), CONFIRMING_REPORTS};
+}
+
+static struct output output_for(const struct injected *t, enum announcement kind, int64_t otherwise_ms) {
+  return output_dated(t->out, t->announced[kind].reports ? t->announced[kind].at_ms : otherwise_ms);
 }
 
 static struct reported_daemon *reported_daemon(struct injected *t, const struct daemon_state *d) {
@@ -78,6 +100,7 @@ static void note_link(struct injected *t, const struct daemon_state *d, const ch
 
 // Each line describes one daemon. Those with the most changed links come first, which keeps the lines few.
 static void report_links(struct injected *t, struct arena *a, bool cut) {
+  struct output out = output_for(t, cut ? LINK_CUT : LINK_REPAIRED, t->noticed_ms);
   for (const struct daemon_state *d = most_changed(t, cut); d; d = most_changed(t, cut)) {
     bson_t *fields = arena_bson(a);
     struct bson_array names = {.bson = arena_bson(a)};
@@ -90,7 +113,7 @@ static void report_links(struct injected *t, struct arena *a, bool cut) {
     }
     BCON_APPEND(fields, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "cut", BCON_BOOL(cut), "peers",
                 BCON_ARRAY(names.bson));
-    output_event(t->out, "network", fields, cut ? "%s is cut from %s." : "%s is no longer cut from %s.", d->name,
+    output_event(&out, "network", fields, cut ? "%s is cut from %s." : "%s is no longer cut from %s.", d->name,
                  list_text(a, names.bson));
   }
 }
@@ -120,6 +143,7 @@ static const struct daemon_state *first_changed(struct injected *t, enum slowdow
 static void report_slowdowns(struct injected *t, struct arena *a, enum slowdown kind) {
   const char *event = kind == SLOWDOWN_DELAY ? "delay" : "lag";
   const char *noun = kind == SLOWDOWN_DELAY ? "reply delay" : "replication lag";
+  struct output out = output_for(t, kind == SLOWDOWN_DELAY ? DELAY_SET : LAG_SET, t->noticed_ms);
   for (const struct daemon_state *first = first_changed(t, kind); first; first = first_changed(t, kind)) {
     bson_t *fields = arena_bson(a);
     struct bson_array names = {.bson = arena_bson(a)};
@@ -135,10 +159,10 @@ static void report_slowdowns(struct injected *t, struct arena *a, enum slowdown 
     const char *jitter =
         value.jitter_ms ? arena_printf(a, " with a jitter of %s", duration_text(a, value.jitter_ms)) : "";
     if (value.ms || value.jitter_ms)
-      output_event(t->out, event, fields, "A %s of %s%s is set on %s.", noun, duration_text(a, value.ms), jitter,
+      output_event(&out, event, fields, "A %s of %s%s is set on %s.", noun, duration_text(a, value.ms), jitter,
                    list_text(a, names.bson));
     else
-      output_event(t->out, event, fields, "The %s is no longer set on %s.", noun, list_text(a, names.bson));
+      output_event(&out, event, fields, "The %s is no longer set on %s.", noun, list_text(a, names.bson));
   }
 }
 
@@ -175,12 +199,17 @@ void injected_report_timers(struct injected *t, struct arena *a) {
 
 bool injected_report(struct injected *t, struct arena *a) {
   const struct picture *p = t->picture;
+  for (enum announcement kind = 0; kind < ANNOUNCEMENTS; kind++)
+    t->announced[kind].reports -= t->announced[kind].reports > 0;
+  int64_t stalled_ms = output_for(t, STALL_SET, 0).at_ms;
   for (size_t i = 0; i < p->n; i++)
-    own_faults_report(a, t->out, p->daemons[i], reported_daemon(t, p->daemons[i])->faults);
+    own_faults_report(a, t->out, p->daemons[i], stalled_ms, reported_daemon(t, p->daemons[i])->faults);
   report_hold(t, a);
   if (!t->due_ms && (most_changed(t, true) || most_changed(t, false) || first_changed(t, SLOWDOWN_DELAY) ||
-                     first_changed(t, SLOWDOWN_LAG)))
+                     first_changed(t, SLOWDOWN_LAG))) {
     t->due_ms = clock_mono_ms() + GATHER_MS;
+    t->noticed_ms = clock_wall_ms();
+  }
   if (!t->due_ms || clock_mono_ms() < t->due_ms) return !t->due_ms;
   t->due_ms = 0;
   report_links(t, a, true);

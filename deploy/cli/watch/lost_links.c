@@ -103,6 +103,8 @@ void lost_links_report(const struct output *out, const struct picture *p, const 
   if (hash != reported->hash) reported->changed_ms = clock_mono_ms();
   reported->hash = hash;
   if (clock_mono_ms() - reported->changed_ms < GATHER_MS) return;
-  report_repairs(out, r, reported->pairs);
-  report_losses(r->arena, out, v, set, reported->pairs);
+  int64_t changed_ms = clock_wall_ms() - (clock_mono_ms() - reported->changed_ms);
+  struct output repairs = output_dated(out, changed_ms), losses = output_dated(out, changed_ms - LINK_SILENT_MS);
+  report_repairs(&repairs, r, reported->pairs);
+  report_losses(r->arena, &losses, v, set, reported->pairs);
 }

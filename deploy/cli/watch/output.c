@@ -42,9 +42,25 @@ void output_json(const bson_t *doc) {
   bson_free(json);
 }
 
-static void print_json(struct arena *a, const char *event, const bson_t *fields, const char *text) {
+struct output output_dated(const struct output *out, int64_t at_ms) {
+  struct output dated = *out;
+  dated.at_ms = BSON_MIN(at_ms, clock_wall_ms());
+  return dated;
+}
+
+static void print_line(struct arena *a, const struct output *out, const char *label, const char *text) {
+  char clock[16];
+  time_t seconds = (out->at_ms ? out->at_ms : clock_wall_ms()) / 1000;
+  struct tm parts;
+  (void)strftime(clock, sizeof clock, "%H:%M:%S", localtime_r(&seconds, &parts));
+  print_text(a, arena_printf(a, "%s  %-9s  ", clock, label), text);
+}
+
+static void print_json(struct arena *a, const struct output *out, const char *event, const bson_t *fields,
+                       const char *text) {
   bson_t *doc = arena_bson(a);
-  BCON_APPEND(doc, "at", BCON_INT64(clock_wall_ms()), "event", BCON_UTF8(event));
+  BCON_APPEND(doc, "at", BCON_INT64(out->at_ms ? out->at_ms : clock_wall_ms()), "event", BCON_UTF8(event));
+  if (out->at_ms) BSON_APPEND_INT64(doc, "reportedAt", clock_wall_ms());
   if (fields) (void)bson_concat(doc, fields);
   BSON_APPEND_UTF8(doc, "text", text);
   output_json(doc);
@@ -56,21 +72,21 @@ void output_event(const struct output *out, const char *event, const bson_t *fie
   va_start(arguments, format);
   const char *text = arena_vprintf(a, format, arguments);
   va_end(arguments);
-  if (out->json) {
-    print_json(a, event, fields, text);
-    return;
-  }
-  char now[16];
-  time_t seconds = time(NULL);
-  struct tm parts;
-  (void)strftime(now, sizeof now, "%H:%M:%S", localtime_r(&seconds, &parts));
-  print_text(a, arena_printf(a, "%s  %-9s  ", now, event), text);
+  if (out->json)
+    print_json(a, out, event, fields, text);
+  else
+    print_line(a, out, event, text);
+}
+
+void output_detail(const struct output *out, const char *text) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  if (!out->json) print_line(a, out, "", text);
 }
 
 void output_summary(const struct output *out, const bson_t *fields, const char *text) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   if (out->json)
-    print_json(a, "summary", fields, text);
+    print_json(a, out, "summary", fields, text);
   else
     print_text(a, "", text);
 }

@@ -6,12 +6,18 @@
 
 struct output {
   bool json;
+  int64_t at_ms; // the wall time of the events, or 0 for the present
 };
+
+// Returns a copy that prints its events with an earlier wall time. 0 and a time in the future mean the present.
+struct output output_dated(const struct output *out, int64_t at_ms);
 
 // Prints one event. In a terminal, the text is wrapped at the window's width. `fields` appear only in JSON, and may be
 // NULL.
 void output_event(const struct output *out, const char *event, const bson_t *fields, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+// Prints a further line about the last event, without a label. Prints nothing in JSON.
+void output_detail(const struct output *out, const char *text);
 // Prints the last line, which has no time and no label unless it is JSON.
 void output_summary(const struct output *out, const bson_t *fields, const char *text);
 // Prints a row of a table. If the remarks do not fit into the terminal's line, they follow on indented lines.

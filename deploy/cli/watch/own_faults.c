@@ -67,11 +67,13 @@ static void report_fail_command(const struct fault_report *x) {
                fail_command_text(x->arena, &now));
 }
 
-void own_faults_report(struct arena *a, const struct output *out, const struct daemon_state *d, bson_t *reported) {
-  const struct fault_report x = {a, out, d, reported};
+void own_faults_report(struct arena *a, const struct output *out, const struct daemon_state *d, int64_t stalled_ms,
+                       bson_t *reported) {
+  const struct output of_stall = output_dated(out, doc_has(d->faults, "stalled") ? stalled_ms : 0);
+  const struct fault_report x = {a, out, d, reported}, stall = {a, &of_stall, d, reported};
   if (is_probe_failure(d->probed) || bson_equal(d->faults, reported)) return;
   report_client_cuts(&x);
-  report_flag(&x, "stall", "stalled", "is stalled. It completes no write while it is the primary.",
+  report_flag(&stall, "stall", "stalled", "is stalled. It completes no write while it is the primary.",
               "is no longer stalled.");
   report_flag(&x, "lock", "fsyncLocked", "is locked by fsyncLock.", "is no longer locked.");
   report_flag(&x, "disk", "lowDiskSpace", "has too little disk space to accept writes as a primary.",

@@ -16,6 +16,7 @@
 #include "deploy/cli/watch/injected.h"
 #include "deploy/cli/watch/no_router.h"
 #include "deploy/cli/watch/rollbacks.h"
+#include "deploy/cli/watch/routes.h"
 
 struct status {
   const struct command_line *line;
@@ -54,12 +55,22 @@ static bool consult_other_routers(struct operation *op, struct status *s) {
   return true;
 }
 
+// A new observer does not know whether an unreached primary has only just resumed, so the report must last.
+static bool confirm_routes(struct operation *op, struct status *s) {
+  struct feed *f = &s->feed;
+  int64_t until_ms = loop_now_ms(op->loop) + ROUTE_DOUBT_MS;
+  while (routes_have_report(f->picture) && loop_now_ms(op->loop) < until_ms)
+    if (!op_sleep(op, FEED_POLL_MS, &s->err) || !feed_poll(op, f, &s->err)) return false;
+  return true;
+}
+
 static void fetch(struct operation *op, void *ctx) {
   struct status *s = ctx;
   struct feed *f = &s->feed;
   s->ok = feed_open(op, f, &s->err);
   if (s->ok && picture_is_blind(f->picture) && feed_improve(op, f)) s->ok = feed_complete(op, f, &s->err);
   if (s->ok && !f->plain && !picture_is_blind(f->picture)) s->ok = consult_other_routers(op, s);
+  if (s->ok) s->ok = confirm_routes(op, s);
   if (!s->ok)
     explain_no_router(op, s->line, &s->err);
   else if (f->plain)

@@ -1,6 +1,5 @@
 #include "deploy/cli/watch/transitions.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -8,28 +7,20 @@
 #include "common/bson/doc_array.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/client_waits.h"
+#include "deploy/cli/watch/daemon_changes.h"
 #include "deploy/cli/watch/daemon_fields.h"
+#include "deploy/cli/watch/election_story.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/injected.h"
 #include "deploy/cli/watch/lost_links.h"
-#include "deploy/cli/watch/rollbacks.h"
+#include "deploy/cli/watch/majority_reads.h"
+#include "deploy/cli/watch/routes.h"
 
 // An election can become known before the failure that caused it. Its report waits this long for that of the failure.
 enum { CAUSE_WAIT_MS = 3000 };
+enum { RECORDS_WAIT_MS = 1000 };  // and this long for the records of the other members
 enum { ELECTION_WAIT_MS = 8000 }; // a set that can elect a primary gets this long before its outage is reported
 enum { HEARTBEAT_GAP_MS = 2000 }; // a member that has not heard from its primary for this long has lost it
-// A member that has just returned is far behind for a moment. A lag is reported only if it lasts this long.
-enum { LASTING_LAG_MS = 2000 };
-
-struct reported_daemon {
-  const char *state;
-  int64_t pid;
-  int64_t behind_since_ms;              // or 0
-  bool is_behind;                       // as reported
-  bool is_missed;                       // only the other members reach it
-  const struct daemon_state *missed_by; // the observer at that time
-  struct reported_rollbacks rollbacks;
-};
 
 struct reported_set {
   const struct daemon_state *primary; // the last one, even if it has failed since
@@ -37,140 +28,31 @@ struct reported_set {
   int64_t last_reply_ms;              // of that primary if it has failed, and otherwise 0
   int64_t waits_since_ms;             // for the cause of an election, or 0
   int64_t unwritable_since_ms;        // or 0
+  int64_t outage_ms;                  // the wall time at which that condition began
+  int64_t member_changed_ms;          // daemon_changes_latest_ms() at the last report
   bool lost_majority;                 // that primary still replied when it had lost its majority
   enum set_condition condition;
   bool outage_reported, has_primary;
   bool rejects_writes;           // under SET_DISK_FULL, the primary itself lacks space
   bson_t *awaited[CLIENT_WAITS]; // the names of members, or NULL before the first wait
   struct reported_links links;
+  struct reported_reads reads;
 };
 
 struct transitions {
   const struct picture *picture;
   const struct output *out;
-  struct map *daemons, *sets; // by id and by name
+  struct map *sets;               // by name
+  struct daemon_changes *daemons; // NULL before the summary of the cluster
   struct injected *injected;
+  struct routes *routes;
+  struct election_records *records;
   const struct daemon_state *blind; // the observer, if it was reported to reach nobody
-  bool cluster_reported;
 };
-
-static struct reported_daemon *reported_daemon(struct transitions *t, const struct daemon_state *d) {
-  struct reported_daemon *r = map_gets(t->daemons, d->id);
-  if (r) return r;
-  r = arena_alloc(t->picture->arena, sizeof *r);
-  *r = (struct reported_daemon){.state = "removed", .pid = d->pid};
-  map_puts(t->daemons, d->id, r);
-  return r;
-}
 
 static struct reported_set *reported_set(struct transitions *t, const char *name) {
   if (!map_gets(t->sets, name)) map_puts(t->sets, name, arena_zalloc(t->picture->arena, sizeof(struct reported_set)));
   return map_gets(t->sets, name);
-}
-
-// --- daemons ---
-
-static const char *role_text(const char *state) {
-  if (!strcmp(state, "primary")) return " as the primary";
-  if (!strcmp(state, "secondary")) return " as a secondary";
-  return !strcmp(state, "arbiter") ? " as an arbiter" : "";
-}
-
-static bool is_down(const char *state) {
-  return failure_text(state) || !strcmp(state, "stopping");
-}
-
-// Returns the rest of a sentence about a daemon, or NULL if the change needs no line.
-static const char *change_text(struct arena *a, const struct daemon_state *d, const char *before, const char *state) {
-  const char *set = d->is_router ? "the cluster" : set_text(d->set), *failure = failure_text(state);
-  bool was_primary = !strcmp(before, "primary");
-  if (!strcmp(state, "removed")) return "has left the cluster.";
-  if (failure && is_probe_failure(before) && strcmp(state, "cut off") != 0) return NULL;
-  if (is_probe_failure(state) && failure_text(before) && strcmp(before, "cut off") != 0) return NULL;
-  if (failure && was_primary) return arena_printf(a, "%s. It was the primary of %s.", failure, set);
-  if (failure) return arena_printf(a, "%s.", failure);
-  if (!strcmp(before, "removed")) return arena_printf(a, "has joined %s%s.", set, role_text(state));
-  if (!strcmp(state, "stopping")) return "is shutting down.";
-  if (is_down(before) || d->is_router) return arena_printf(a, "is back%s.", role_text(state));
-  if (was_primary) return arena_printf(a, "is no longer the primary of %s.", set);
-  if (!strcmp(state, "primary") || !strcmp(state, "other")) return NULL;
-  return *role_text(state) ? arena_printf(a, "now serves%s.", role_text(state)) : arena_printf(a, "is %s.", state);
-}
-
-static void print_daemon(struct transitions *t, struct arena *a, const struct daemon_state *d, const char *state,
-                         const char *text) {
-  bson_t *fields = daemon_fields(a, d);
-  BSON_APPEND_UTF8(fields, "state", state);
-  output_event(t->out, d->is_router ? "router" : "member", fields, "%s %s", d->name, text);
-}
-
-static void report_daemon(struct transitions *t, struct arena *a, const struct daemon_state *d) {
-  struct reported_daemon *r = reported_daemon(t, d);
-  const char *state = d->removed ? "removed" : d->state;
-  const char *text = !strcmp(state, r->state) ? NULL : change_text(a, d, r->state, state);
-  // No peer confirms the silence of a router, so it may still answer clients.
-  if (text && d->is_router && !strcmp(state, "unresponsive"))
-    text = arena_printf(a, "does not respond to %s.", t->picture->observer->name);
-  if (text) print_daemon(t, a, d, state, text);
-  // If a restart falls between two probes, only the process id reveals it.
-  bool replaced = r->pid && d->pid && r->pid != d->pid;
-  if (replaced && !is_down(r->state) && !is_down(state)) print_daemon(t, a, d, state, "was restarted.");
-  r->state = state;
-  if (d->pid) r->pid = d->pid;
-}
-
-static void report_reach(struct transitions *t, struct arena *a, const struct daemon_state *d) {
-  struct reported_daemon *r = reported_daemon(t, d);
-  const struct daemon_state *observer = t->picture->observer;
-  bool missed = d->peers_see != NULL, changed = missed != (r->is_missed && r->missed_by == observer);
-  r->is_missed = missed;
-  r->missed_by = observer;
-  if (!changed || failure_text(d->state)) return;
-  bson_t *fields = observer ? daemon_fields(a, observer) : arena_bson(a);
-  BCON_APPEND(fields, "cut", BCON_BOOL(missed), "peers", "[", BCON_UTF8(d->name), "]");
-  output_event(t->out, "network", fields,
-               missed ? "%s cannot reach %s, but other members can." : "%s reaches %s again.",
-               observer ? observer->name : "This command", d->name);
-}
-
-// An injected lag has its own lines.
-static void report_lag(struct transitions *t, struct arena *a, const struct daemon_state *d) {
-  struct reported_daemon *r = reported_daemon(t, d);
-  bool is_measured = !strcmp(d->probed, "secondary") && !d->slowdown_ms[SLOWDOWN_LAG];
-  if (!is_measured || d->lag_seconds < BEHIND_SECONDS)
-    r->behind_since_ms = 0;
-  else if (!r->behind_since_ms)
-    r->behind_since_ms = clock_mono_ms();
-  bool has_lasted = r->behind_since_ms && clock_mono_ms() - r->behind_since_ms >= LASTING_LAG_MS;
-  if (!is_measured || (r->is_behind ? d->lag_seconds > 0 : !has_lasted)) return;
-  r->is_behind = !r->is_behind;
-  bson_t *fields = arena_bson(a);
-  BCON_APPEND(fields, "names", "[", BCON_UTF8(d->name), "]", "lagSeconds", BCON_INT64(d->lag_seconds));
-  if (r->is_behind)
-    output_event(t->out, "lag", fields, "%s is %lld s behind.", d->name, (long long)d->lag_seconds);
-  else
-    output_event(t->out, "lag", fields, "%s has caught up.", d->name);
-}
-
-// Several steps of a rolling restart can fall between two polls. The process ids reveal their order, and the daemon that
-// is down now comes last.
-static int compare_starts(const void *left, const void *right) {
-  const struct daemon_state *a = *(struct daemon_state *const *)left, *b = *(struct daemon_state *const *)right;
-  if (is_down(a->state) != is_down(b->state)) return is_down(a->state) ? 1 : -1;
-  return a->pid == b->pid ? strverscmp(a->name, b->name) : a->pid < b->pid ? -1 : 1;
-}
-
-static void report_daemons(struct transitions *t, struct arena *a) {
-  size_t n = t->picture->n;
-  struct daemon_state **daemons = arena_alloc(a, n * sizeof *daemons);
-  memcpy(daemons, t->picture->daemons, n * sizeof *daemons);
-  qsort(daemons, n, sizeof *daemons, compare_starts);
-  for (size_t i = 0; i < n; i++) {
-    report_daemon(t, a, daemons[i]);
-    report_reach(t, a, daemons[i]);
-    report_lag(t, a, daemons[i]);
-    rollbacks_report(a, t->out, t->picture, daemons[i], &reported_daemon(t, daemons[i])->rollbacks);
-  }
 }
 
 // --- elections ---
@@ -189,6 +71,12 @@ static bool waits_for_cause(struct reported_set *s, const struct daemon_state *p
   return clock_mono_ms() - s->waits_since_ms < CAUSE_WAIT_MS;
 }
 
+static bool waits_for_records(struct reported_set *s, const struct election_story *story) {
+  if (!story->is_known || story->is_complete) return false;
+  if (!s->waits_since_ms) s->waits_since_ms = clock_mono_ms();
+  return clock_mono_ms() - s->waits_since_ms < RECORDS_WAIT_MS;
+}
+
 // Returns a wall time at which the former primary still served, or 0 if none is known or it did not fail. Its last reply
 // is not always such a time, because a primary that is cut from its peers keeps replying to the observer.
 static int64_t outage_start_ms(const struct reported_set *s, const struct daemon_state *successor) {
@@ -196,11 +84,30 @@ static int64_t outage_start_ms(const struct reported_set *s, const struct daemon
   return s->lost_majority || was_unheard ? successor->followed_ms : s->last_reply_ms;
 }
 
+// The time of a failure is often an upper bound, and the election must not seem to precede it.
+static int64_t election_date_ms(struct transitions *t, const struct reported_set *s, const struct daemon_state *primary,
+                                const struct election_story *story) {
+  int64_t at_ms = story->is_known ? story->at_ms : primary->elected_ms;
+  if (!at_ms) return 0;
+  return BSON_MAX(at_ms + t->picture->clock_offset_ms, daemon_changes_failed_ms(t->daemons, s->primary));
+}
+
+static void append_story(struct arena *a, const struct election_story *story, bson_t *fields) {
+  const char *text = join_sentences(a, story->cause, story->votes);
+  if (!text) return;
+  (void)bson_concat(fields, story->fields);
+  BSON_APPEND_UTF8(fields, "explanation", text);
+}
+
 static void report_election(struct transitions *t, struct arena *a, struct reported_set *s,
                             const struct daemon_state *primary) {
+  struct election_story story = election_story_of(a, t->records, primary);
+  if (waits_for_records(s, &story)) return;
+  struct output out = output_dated(t->out, election_date_ms(t, s, primary, &story));
   bson_t *fields = daemon_fields(a, primary);
   int64_t start_ms = outage_start_ms(s, primary), outage_ms = start_ms ? primary->elected_ms - start_ms : 0;
   const char *term = "", *outage = "";
+  if (story.since_heard_ms) outage_ms = BSON_MIN(outage_ms, story.since_heard_ms);
   adopt_primary(s, primary);
   s->lost_majority = false;
   if (s->term) {
@@ -211,8 +118,11 @@ static void report_election(struct transitions *t, struct arena *a, struct repor
     BSON_APPEND_INT64(fields, "afterMs", outage_ms);
     outage = arena_printf(a, ", after at most %s", duration_text(a, outage_ms));
   }
-  output_event(t->out, "election", fields, "%s is the primary of %s%s%s.", primary->name, set_text(primary->set), term,
+  append_story(a, &story, fields);
+  output_event(&out, "election", fields, "%s is the primary of %s%s%s.", primary->name, set_text(primary->set), term,
                outage);
+  if (story.cause) output_detail(&out, story.cause);
+  if (story.votes) output_detail(&out, story.votes);
 }
 
 // The line about a set's only member needs no addition.
@@ -227,8 +137,15 @@ static void report_outage(struct transitions *t, struct arena *a, struct reporte
   s->condition = v->condition;
   s->has_primary = has_primary;
   s->rejects_writes = rejects_writes;
+  int64_t changed_ms = daemon_changes_latest_ms(t->daemons, set);
+  bool follows_change = changed_ms != s->member_changed_ms;
+  // The launcher's line about a failure precedes the picture's verdict.
+  if (v->condition != SET_WRITABLE || !daemon_changes_are_ahead(t->daemons, set)) s->member_changed_ms = changed_ms;
   if (v->condition == SET_WRITABLE) return;
-  if (!s->unwritable_since_ms) s->unwritable_since_ms = clock_mono_ms();
+  if (!s->unwritable_since_ms) {
+    s->unwritable_since_ms = clock_mono_ms();
+    s->outage_ms = follows_change ? changed_ms : clock_wall_ms();
+  }
   bool has_no_space = v->condition == SET_DISK_FULL && (int)v->low_disk.n == v->members;
   bool is_certain = has_primary ? v->condition == SET_STALLED || v->condition == SET_LOCKED || has_no_space
                                 : v->condition != SET_ELECTING;
@@ -237,10 +154,10 @@ static void report_outage(struct transitions *t, struct arena *a, struct reporte
   s->outage_reported = true;
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "set", BCON_UTF8(set), "condition", BCON_UTF8(health_condition_name(v->condition)));
-  struct set_verdict brief = *v;
-  brief.lost_links = NULL; // They get their own lines when all members have reported.
-  output_event(t->out, "outage", fields, "%s",
-               v->lost_links ? set_verdict_text(a, &brief, set) : set_outage_text(a, t->picture, set));
+  struct output out = output_dated(t->out, s->outage_ms);
+  // Lost links, old reads and cuts from other sets get their own lines.
+  output_event(&out, "outage", fields, "%s",
+               v->lost_links || v->primary ? set_condition_text(a, v, set) : set_outage_text(a, t->picture, set));
 }
 
 static void report_set(struct transitions *t, struct arena *a, const char *set) {
@@ -253,6 +170,7 @@ static void report_set(struct transitions *t, struct arena *a, const char *set) 
   if (v.minority_primary && v.minority_primary->source == s->primary) s->lost_majority = true;
   if (v.primary && v.primary->source == s->primary && s->primary->term == s->term) s->lost_majority = false;
   report_outage(t, a, s, set, &v);
+  majority_reads_report(a, t->out, &v, set, &s->reads);
   if (!primary) return;
   bool terms_known = s->term && !failure_text(primary->probed);
   bool is_new = terms_known ? primary->term > s->term : primary != s->primary;
@@ -298,7 +216,6 @@ static void report_cluster(struct transitions *t, struct arena *a) {
   int64_t shards = 0, routers = 0;
   for (size_t i = 0; i < p->n; i++) {
     const struct daemon_state *d = p->daemons[i];
-    if (!d->removed && !failure_text(d->state)) reported_daemon(t, d)->state = d->state;
     routers += d->is_router;
     if (!picture_starts_set(p, i)) continue;
     shards += strcmp(d->set, "config") != 0;
@@ -319,7 +236,7 @@ static void report_cluster(struct transitions *t, struct arena *a) {
     output_event(t->out, "cluster", fields, "The replica set %s has %s. Primary: %s.", set,
                  text_count(a, set_judge(a, p, set).members, "member"), names);
   }
-  t->cluster_reported = true;
+  t->daemons = daemon_changes_new(p, t->out);
 }
 
 static void report_observer(struct transitions *t, struct arena *a) {
@@ -337,9 +254,9 @@ bool transitions_report(struct transitions *t, struct arena *a) {
   if (!picture_is_complete(p)) return false;
   if (p->observer) report_observer(t, a);
   if (picture_is_blind(p)) return true;
-  if (!t->cluster_reported) report_cluster(t, a);
+  if (!t->daemons) report_cluster(t, a);
   bool is_complete = injected_report(t->injected, a);
-  report_daemons(t, a);
+  daemon_changes_report(t->daemons, a);
   if (is_complete) injected_report_timers(t->injected, a);
   for (size_t i = 0; i < p->n; i++) {
     if (!picture_starts_set(p, i)) continue;
@@ -348,11 +265,27 @@ bool transitions_report(struct transitions *t, struct arena *a) {
     for (enum client_wait kind = 0; is_complete && kind < CLIENT_WAITS; kind++)
       report_wait(t, a, p->daemons[i]->set, kind);
   }
+  routes_report(t->routes, a);
   return is_complete;
 }
 
 struct transitions *transitions_new(const struct picture *p, const struct output *out) {
   struct transitions *t = arena_alloc(p->arena, sizeof *t);
-  *t = (struct transitions){p, out, picture_new_map(p), picture_new_map(p), injected_new(p, out)};
+  *t = (struct transitions){
+      p, out, picture_new_map(p), NULL, injected_new(p, out), routes_new(p, out), election_records_new(p)};
   return t;
+}
+
+void transitions_take_event(struct transitions *t, const bson_t *event) {
+  election_records_take(t->records, event);
+}
+
+void transitions_take_launcher_event(struct transitions *t, const bson_t *event) {
+  if (!t->daemons) return;
+  daemon_changes_take_launcher_event(t->daemons, event);
+  injected_take_launcher_event(t->injected, event);
+}
+
+void transitions_lose_router(struct transitions *t, const char *id, const char *state, int64_t since_ms) {
+  if (t->daemons) daemon_changes_lose_router(t->daemons, id, state, since_ms);
 }

@@ -10,6 +10,7 @@
 #include "deploy/cli/watch/commands.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/incidents.h"
+#include "deploy/cli/watch/launcher_events.h"
 #include "deploy/cli/watch/no_router.h"
 #include "deploy/cli/watch/page/watch_page.h"
 #include "deploy/cli/watch/transitions.h"
@@ -33,6 +34,7 @@ enum {
   STOP_SIGNALS = sizeof stop_signals / sizeof *stop_signals,
   SAME_SIGNAL_MS = 1000, // a wrapper such as npx forwards the signal that the terminal has already sent
   SLOW_END_MS = 2000,
+  LAUNCHER_POLL_MS = 100,
 };
 
 struct watch {
@@ -40,6 +42,9 @@ struct watch {
   struct feed feed;
   struct output out;
   struct incidents incidents;
+  struct transitions *transitions;
+  struct launcher_events launcher;
+  uv_timer_t launcher_timer; // reads its events while the feed waits for a router
   struct operation *op;
   struct watch_writer *writer; // NULL until it starts
   uv_signal_t signals[STOP_SIGNALS];
@@ -68,12 +73,38 @@ static void on_signal(uv_signal_t *handle, int number) {
 static void on_event(void *ctx, const bson_t *event) {
   struct watch *w = ctx;
   if (w->writer) w->incidents.own_database = watch_writer_database(w->writer);
+  transitions_take_event(w->transitions, event);
   if (!w->stopped_ms) incidents_report(&w->incidents, event);
+}
+
+static void on_launcher_event(void *ctx, const bson_t *event) {
+  struct watch *w = ctx;
+  if (!w->stopped_ms) transitions_take_launcher_event(w->transitions, event);
+}
+
+static void read_launcher(struct watch *w) {
+  launcher_events_read(&w->launcher, on_launcher_event, w);
+}
+
+static void on_launcher_timer(uv_timer_t *timer) {
+  read_launcher(timer->data);
+}
+
+// The picture cannot be newer than the launcher's events, which are read first.
+static bool report(struct operation *op, struct watch *w) {
+  read_launcher(w);
+  return transitions_report(w->transitions, op->arena);
+}
+
+static void lose_router(struct watch *w, const char *state, int64_t since_ms) {
+  read_launcher(w);
+  if (!w->stopped_ms) transitions_lose_router(w->transitions, w->feed.router, state, since_ms);
 }
 
 static void change_router(struct operation *op, struct watch *w) {
   struct feed *f = &w->feed;
   const char *previous = f->host;
+  int64_t began_ms = clock_wall_ms();
   struct error err;
   if (w->writer) watch_writer_leave_router(w->writer, previous);
   bool connected = feed_connect(op, f, &err), changed = strcmp(previous, f->host) != 0;
@@ -84,9 +115,21 @@ static void change_router(struct operation *op, struct watch *w) {
     BSON_APPEND_UTF8(fields, "router", name);
     output_event(&w->out, "watch", fields, "The connection was lost. This command continues on %s.", name);
   } else if (!connected && !w->reported_no_router) {
+    if (error_is_network(err.code)) lose_router(w, "unreachable", began_ms);
     output_event(&w->out, "watch", fields, "No router is available, and this command keeps trying. %s", err.message);
   }
   w->reported_no_router = !connected;
+}
+
+// The search for another router can take long, so a silent router is reported first. If the timeout came late, this
+// process was stopped itself.
+static bool poll_router(struct operation *op, struct watch *w) {
+  int64_t began_ms = clock_wall_ms();
+  struct error err;
+  if (feed_poll(op, &w->feed, &err)) return true;
+  if (err.code == ERR_NetworkTimeout && clock_wall_ms() - began_ms < 2L * FEED_REPLY_MS)
+    lose_router(w, "unresponsive", began_ms);
+  return false;
 }
 
 static void improve_router(struct operation *op, struct watch *w) {
@@ -130,18 +173,17 @@ static bool has_ended(struct watch *w) {
 }
 
 static void follow(struct operation *op, struct watch *w) {
-  struct transitions *transitions = transitions_new(w->feed.picture, &w->out);
   struct error err;
   leave_minority(op, w);
-  (void)transitions_report(transitions, op->arena);
+  (void)report(op, w);
   improve_router(op, w);
   if (w->writes && !w->stopped_ms) w->writer = watch_writer_start(op->loop, &w->feed, &w->out, NULL, w->concern);
   while (op_sleep(op, FEED_POLL_MS, &err) && !has_ended(w)) {
     arena_reset(op->arena);
-    if (!w->feed.connected || !feed_poll(op, &w->feed, &err)) change_router(op, w);
+    if (!w->feed.connected || !poll_router(op, w)) change_router(op, w);
     explain_slow_end(w);
     leave_minority(op, w);
-    if (w->stopped_ms || (w->feed.connected && transitions_report(transitions, op->arena))) improve_router(op, w);
+    if (w->stopped_ms || (w->feed.connected && report(op, w))) improve_router(op, w);
     if (w->stopped_ms) continue;
     if (w->writer) watch_writer_report(w->writer, op->arena);
     if (output_is_closed()) stop(w);
@@ -157,6 +199,11 @@ static void run(struct operation *op, void *ctx) {
     w->signals[i].data = w;
     (void)uv_signal_start(&w->signals[i], on_signal, stop_signals[i]);
   }
+  w->transitions = transitions_new(w->feed.picture, &w->out);
+  launcher_events_init(&w->launcher, w->line);
+  (void)uv_timer_init(loop_uv(op->loop), &w->launcher_timer);
+  w->launcher_timer.data = w;
+  if (w->launcher.folder) (void)uv_timer_start(&w->launcher_timer, on_launcher_timer, 0, LAUNCHER_POLL_MS);
   bool opened = feed_open(op, &w->feed, &err);
   if (!opened && !w->stopped_ms) explain_no_router(op, w->line, &err);
   struct watch_page *page = NULL;
@@ -167,6 +214,8 @@ static void run(struct operation *op, void *ctx) {
   else if (w->writes)
     (void)fputs("No write was acknowledged, because the command was stopped before it had connected.\n", stderr);
   watch_page_close(op, page);
+  uv_close((uv_handle_t *)&w->launcher_timer, NULL);
+  launcher_events_close(&w->launcher);
   for (size_t i = 0; i < STOP_SIGNALS; i++) {
     uv_close((uv_handle_t *)&w->signals[i], NULL);
     (void)signal(stop_signals[i], SIG_IGN); // a late signal must not replace the exit code

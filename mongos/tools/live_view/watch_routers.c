@@ -23,9 +23,10 @@ struct peer {
   char *name;       // as in config.mongos
   const char *role; // "router", "stopping", "cut off", or a failure of observer_probe()
   bool replies;
-  bool retired;      // its row is from before this router's time, and it has not replied
-  int64_t failed_ms; // a time during the first of the probes that have failed since its last reply, or 0
-  bson_t *faults;    // see faults_keep()
+  bool retired;           // its row is from before this router's time, and it has not replied
+  int64_t failed_ms;      // a time during the first of the probes that have failed since its last reply, or 0
+  int64_t failed_wall_ms; // the latest time at which that failure can have begun
+  bson_t *faults;         // see faults_keep()
   struct chunk_version version;
   bool invalidated;
   int64_t last_rejection; // the id of the last one that was reported
@@ -124,6 +125,8 @@ static void probe_peer(struct operation *op, size_t i, void *ctx) {
   faults_keep(&p->faults, faults, p->role);
   p->replies = faults != NULL;
   if (!faults) {
+    bool has_timed_out = loop_now_ms(op->loop) - began_ms >= PROBE_SILENT_MS;
+    if (!p->failed_ms) p->failed_wall_ms = clock_wall_ms() - (has_timed_out ? PROBE_SILENT_MS : 0);
     if (!p->failed_ms) p->failed_ms = (began_ms + loop_now_ms(op->loop)) / 2;
     return; // a paused router keeps its routing table, so the last version remains valid
   }
@@ -208,11 +211,13 @@ static void find_peers(struct operation *op, struct peers *peers) {
 
 // --- the events ---
 
-static void add_state(struct buf *to, struct arena *a, const char *name, const char *role, const bson_t *faults) {
+static void add_state(struct buf *to, struct arena *a, const char *name, const char *role, const bson_t *faults,
+                      int64_t failed_ms) {
   buf_add_byte(to, '{');
   add_identity(to, a, name);
   buf_printf(to, ",\"role\":\"%s\"", role);
   bson_t *fields = arena_bson(a);
+  if (failed_ms) BSON_APPEND_INT64(fields, "failed", failed_ms);
   faults_copy_all(faults, fields);
   json_fields(to, fields);
   buf_add_byte(to, '}');
@@ -225,11 +230,11 @@ static void tell_states(struct operation *op, const struct peers *peers, struct 
   struct error ignored;
   (void)dispatch_local(rt->dispatcher, op, "admin", probe_command(op->arena, "_shardletFaults"), own, &ignored);
   buf_printf(&text, ",\"routers\":[");
-  add_state(&text, op->arena, rt->host_port, role_of(own), own);
+  add_state(&text, op->arena, rt->host_port, role_of(own), own, 0);
   for (const struct peer *p = peers->all; p < peers->all + peers->n; p++) {
     if (p->retired) continue;
     buf_add_byte(&text, ',');
-    add_state(&text, op->arena, p->name, p->role, p->faults);
+    add_state(&text, op->arena, p->name, p->role, p->faults, p->replies ? 0 : p->failed_wall_ms);
   }
   buf_printf(&text, "]");
   view_tell_state(peers->view, "router_states", &text, last);

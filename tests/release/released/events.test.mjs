@@ -174,3 +174,22 @@ test('a plain set reports the port of its live view', since('0.10.0'), async t =
   const { url } = await w.event('page'), { liveViewPort } = await statusIf(now => now.up);
   for (const address of [url, `http://127.0.0.1:${liveViewPort}/`]) assert.match((await fetch(address)).headers.get('content-type'), /^text\/html/);
 });
+
+test('an election, a cut between sets and old majority reads have their fields', since('0.10.0'), async t => {
+  const { cluster, w, statusIf } = await observe(t, { shards: 1, members: 3, realistic: true }), set = 'sh1';
+  const { names: [former], leads } = await cluster.stepDown(set);
+  assertFields(await w.event('election', { name: leads }), {
+    reportedAt: Number, cause: 'handover', former, handoverReason: 'step_down', votes: 2, voters: 3, votedBy: [leads, String], explanation: String,
+  });
+
+  await cluster.cut(set, { from: 'cfg' });
+  assertFields(await w.event('route'), { name: leads, set, peer: String, peerSet: 'config', cut: true });
+  await statusIf(now => now.sets.find(s => s.set === set).unreachedPrimaries?.length === 1);
+  await cluster.join();
+
+  await cluster.lag(set, '10m');
+  await connect(t, cluster.uri).db('shop').collection('c').insertOne({}, { writeConcern: { w: 1 } });
+  const reads = { ageSeconds: Number, waitsFor: [{ name: String, cause: 'lag' }] };
+  assertFields(await w.event('reads'), { set, ...reads });
+  assertFields((await statusIf(() => true)).sets.find(s => s.set === set), { hasMajorityPoint: true, majorityReads: reads });
+});

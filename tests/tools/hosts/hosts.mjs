@@ -2,7 +2,9 @@
 // None of them has a link to the real network, and they need no root.
 import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
+import net from 'node:net';
 import path from 'node:path';
+import { json } from 'node:stream/consumers';
 import { startDaemon } from '../../support/daemon.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 
@@ -49,4 +51,16 @@ export async function startHosts(names) {
     readdress(name);
   }
   return { hosts, readdress, drop, endDrops: () => rules.splice(0).forEach(rule => gateway.shell(`ip rule delete ${rule}`)) };
+}
+
+/** Returns a function that runs a command from the host. */
+export async function startClient(host) {
+  const address = path.join(newFolder('client'), 'socket');
+  const client = startDaemon(process.execPath, [path.join(import.meta.dirname, 'client.mjs'), address], { wrapper: host.enter });
+  await client.ready(() => client.lines.length);
+  return (uri, database, limitMs, command) => {
+    const socket = net.connect(address);
+    socket.write(`${JSON.stringify({ uri, database, limitMs, command })}\n`);
+    return json(socket);
+  };
 }

@@ -1,15 +1,12 @@
 // Causes failures of which shardlet is not told. Compares the verdicts of `status`, `watch` and the page with the outcome of
 // a client's majority write and read, during each failure and after its repair.
 import assert from 'node:assert/strict';
-import net from 'node:net';
 import path from 'node:path';
-import { json } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { startDaemon, stopDaemons } from '../../support/daemon.mjs';
-import { newFolder } from '../../support/outcome.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { startWatch, status } from '../../support/watching.mjs';
-import { skip, startHosts } from './hosts.mjs';
+import { skip, startClient, startHosts } from './hosts.mjs';
 
 const PORT = 27017, BLOCKED_MS = 3000, SERVED_MS = 60000;
 
@@ -57,18 +54,6 @@ const OUTCOMES = {
   'writable': [true, true], 'disk full': [14031, true], 'no write majority': [false, true], 'partitioned': [false, false], 'no majority': [false, false],
 };
 const WRITE = { insert: 'c', documents: [{}], writeConcern: { w: 'majority' } }, READ = { find: 'c', readConcern: { level: 'majority' } };
-
-/** Returns a function that runs a command from the host. */
-async function startClient(host) {
-  const address = path.join(newFolder('client'), 'socket');
-  const client = startDaemon(process.execPath, [path.join(import.meta.dirname, 'client.mjs'), address], { wrapper: host.enter });
-  await client.ready(() => client.lines.length);
-  return (uri, database, limitMs, command) => {
-    const socket = net.connect(address);
-    socket.write(`${JSON.stringify({ uri, database, limitMs, command })}\n`);
-    return json(socket);
-  };
-}
 
 async function start(t, { members, arbiter, sharded, hasEdge }, options = []) {
   t.after(stopDaemons);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { demoAdvice } from '../../../common/tools/live_view/page/advice.js';
 import { timerTexts } from '../../../common/tools/live_view/page/injected.js';
 import { actionsFor } from '../../../common/tools/live_view/page/menu.js';
-import { outageOf } from '../../../common/tools/live_view/page/outages.js';
+import { awaitedMembers, outageOf } from '../../../common/tools/live_view/page/outages.js';
 import { History, migratingElsewhere } from '../../../common/tools/live_view/page/state.js';
 import { composeEvents, probe, rollback, routers, sentences, verdict } from './events.mjs';
 
@@ -100,6 +100,34 @@ test('without config servers, only a primary that lacks routing tables has an ou
   assert.deepEqual(labels(...configLost, ...elected), ['No routing table', undefined]);
   assert.deepEqual(labels(...configLost, uncached), ['No routing table', undefined]);
   assert.deepEqual(labels(...elected, uncached), [undefined, undefined]);
+});
+
+test('the page explains old majority reads, and a configured delay is no fault', () => {
+  const delayed = probe('sh1', 'b', 'secondary', { lag: 12, secondaryDelaySecs: 12 }), lagging = probe('sh1', 'c', 'secondary', { lagMs: 60000 });
+  const waitsFor = [{ name: lagging.name, cause: 'lag' }, { name: delayed.name, cause: 'delay' }];
+  const held = more => verdict('sh1', { hasMajorityPoint: true, majorityAwaits: [delayed.name, lagging.name], majorityReads: { ageSeconds: 12, waitsFor, ...more } });
+  const { text, moment } = pageAfter(delayed, lagging, held());
+  assert.match(text, /Majority reads on sh1 are 12 s old, because shardlet-sh1c lags and shardlet-sh1b has a configured delay/);
+  assert.deepEqual(awaitedMembers(moment, 'sh1').majority.map(m => m.name), [delayed.name, lagging.name]);
+  assert.match(pageAfter(delayed, lagging, held({ historyExhausted: true })).text, /commit point of sh1 is 12 s old.*reads return newer data/);
+  assert.equal(pageAfter(delayed, verdict('sh1', { hasMajorityPoint: true })).text, pageAfter().text);
+});
+
+test('the page names a cut between two sets once, with its consequence', () => {
+  const cut = (set, peer) => verdict(set, { unreachedPrimaries: [verdict(peer).primary] });
+  const cuts = (...events) => pageAfter(...events).text.match(/The primary of [^.]* cannot reach the primary of (sh\d|the config servers)/g);
+  assert.deepEqual(cuts(cut('sh2', 'sh1')), ['The primary of sh2 cannot reach the primary of sh1']);
+  assert.deepEqual(cuts(cut('sh2', 'sh1'), cut('sh1', 'sh2')), ['The primary of sh1 cannot reach the primary of sh2']);
+  assert.deepEqual(cuts(cut('config', 'sh1'), cut('sh1', 'config')), ['The primary of sh1 cannot reach the primary of the config servers']);
+  assert.match(pageAfter(cut('sh1', 'sh2')).text, /commits of transactions that write to both/);
+});
+
+test('the outcome of a waiting rejection replaces its line', () => {
+  const details = { id: 1, error: 'StaleConfig', command: 'find', ns: 'shop.orders', shard: 'sh1', wanted: '2|1', retriedOn: [] };
+  const stale = more => ({ type: 'stale', time: 1500, router: 'r:1', name: 'r', details: { ...details, ...more } });
+  const { news } = pageAfter(stale({ waiting: true }), stale({ id: 2, outcomeOf: 1, retriedOn: ['sh2'] }));
+  assert.match(news, /retried on sh2/);
+  assert.doesNotMatch(news, /not been able/);
 });
 
 test('with realisticFailures, the page says what clients would wait for', () => {

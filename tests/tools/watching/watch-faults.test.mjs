@@ -76,7 +76,7 @@ test('a rolling restart is reported for every daemon', async t => {
   for (const name of names) await w.line(line => line.includes(`${name} was restarted`) || line.includes(`${name} is back`));
 });
 
-test('a stale router without config servers is reported as waiting', async t => {
+test('a stale router without config servers is reported as waiting, and then with its outcome', async t => {
   const cluster = await launch(t, { shards: 2, routers: 2 }), w = await watch(t, '--data', cluster.data);
   const [first, second] = (await cluster.status()).filter(m => m.set === 'mongos').map(m => new MongoClient(`mongodb://${m.host}`));
   const admin = first.db('admin'), orders = second.db('shop').collection('orders');
@@ -90,6 +90,8 @@ test('a stale router without config servers is reported as waiting', async t => 
     await cluster.join();
     assert.deepEqual(await read, { _id: 1 });
     assert.match(text, /not been able to retry/);
+    const outcome = await w.event('stale', { command: 'find', afterMs: ms => ms >= 2000 });
+    assert.deepEqual([outcome.retriedOn, outcome.waiting, outcome.failure], [['sh2'], undefined, undefined]);
   } finally {
     await Promise.all([first.close(), second.close()]);
   }

@@ -2,7 +2,7 @@
 import { shardletCommand, shellWord } from './advice.js';
 import { cutFrom, cutsOf } from './cuts.js';
 import { delayText, injectedFaults, lagText } from './injected.js';
-import { awaitedMembers, isHiddenFromRouter, lostLinkTexts, mayHaveHiddenPrimary, notableLagSeconds, outageOf } from './outages.js';
+import { awaitedMembers, isHiddenFromRouter, lostLinkTexts, mayHaveHiddenPrimary, notableLagSeconds, oldReadSentences, outageOf, setCutSentences } from './outages.js';
 import { daemonsOf, faultText, isAway, listText, outageText, ownRouter, primaryOf, shardsOf } from './words.js';
 /** @import { Outage } from './outages.js' */
 /** @import { Daemon, Member, Moment } from './state.js' */
@@ -46,7 +46,7 @@ function unaffectedText(moment) {
     || moment.migrations.some(m => m.slow) || moment.cluster?.resharding) return '';
   if (moment.routers.some(r => injectedFaults(moment, r).length)) return '';
   const usable = shardsOf(moment).filter(set => primaryOf(moment, set) && !outageOf(moment, set) && !keepsWaiting(moment, set)
-    && !cutFrom(moment, primaryOf(moment, set)).length
+    && !cutFrom(moment, primaryOf(moment, set)).length && !moment.health[set]?.unreachedPrimaries
     && !primaryOf(moment, set).failCommand);
   return usable.length ? ` Requests that need only ${usable.length > 3 ? `the ${usable.length} available shards` : usable.join(' or ')} continue.` : '';
 }
@@ -124,7 +124,8 @@ function slowdownSentences(moment) {
         `${stale}${waitText(moment, group) || ' The lag has no effect on a primary.'} ${toRun(moment, 'end it', `lag ${target} 0`)}`]);
   }
   for (const m of Object.values(moment.members))
-    if (m.role === 'secondary' && m.lag >= notableLagSeconds && !m.lagMs) all.push([`${m.name} lags by ${m.lag} s`, stale + waitText(moment, [m])]);
+    if (m.role === 'secondary' && m.lag >= notableLagSeconds + (m.secondaryDelaySecs ?? 0) && !m.lagMs)
+      all.push([`${m.name} lags by ${m.lag} s`, stale + waitText(moment, [m])]);
   return all;
 }
 
@@ -158,7 +159,10 @@ function injectedSentences(moment) {
     .map(f => /** @type {Sentence} */ ([f.headline, `${f.effect}${f.kind === 'locked' ? waitText(moment, [d]) : ''} ${f.repair}`])));
 }
 
-/** Describes a set's lost links and full disks, unless its outage does. @param {Moment} moment @param {string} set @returns {Sentence[]} */
+/**
+ * Describes a set's old reads and cuts from other sets, and also its lost links and full disks unless its outage does.
+ * @param {Moment} moment @param {string} set @returns {Sentence[]}
+ */
 function reportedSentences(moment, set) {
   const verdict = moment.health[set], outage = outageOf(moment, set);
   if (!verdict || moment.reachesNobody) return [];
@@ -167,7 +171,7 @@ function reportedSentences(moment, set) {
   /** @type {Sentence[]} */
   const all = outage ? [] : lostLinkTexts(verdict).map(text => [text, `The primary ${primary} reaches a majority, so it accepts majority writes.${stale}`]);
   if (full.length) all.push([`${listText(full)} ${full.length > 1 ? 'have' : 'has'} too little disk space`, 'A secondary stops replicating when its disk is full.']);
-  return all;
+  return [...all, ...oldReadSentences(set, verdict), ...setCutSentences(moment, set)];
 }
 
 /** Returns the other faults. Their explanations assume that there is no outage. @param {Moment} moment @returns {Sentence[]} */

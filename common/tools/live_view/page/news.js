@@ -164,7 +164,7 @@ export function newsOf(before, after, e) {
     case 'stale': {
       const text = rejectionText(after, e); // concurrent requests that are rejected together share a line
       if (after.news.some(n => n.text === text && Math.abs(n.at - e.time) < 1000)) return after.news;
-      return withLine(after.news, { id: `${e.router} ${e.details.id}`, at: e.time, text, mark: e.details.error ?? 'stale', bad: true, ns: e.details.ns });
+      return withLine(after.news, { id: `${e.router} ${e.details.outcomeOf ?? e.details.id}`, at: e.time, text, mark: e.details.error ?? 'stale', bad: true, ns: e.details.ns });
     }
     case 'request': {
       const r = /** @type {Request} */ (/** @type {any} */ (e)), writers = writersOf(r).sort().join(' and ');

@@ -20,6 +20,45 @@ export const lostLinkTexts = verdict => (verdict?.lostLinks ?? []).map(({ name, 
   return peers.length > 1 ? `${name} cannot reach ${listText(peers)}, and they cannot reach it` : `${name} and ${peers[0]} cannot reach each other`;
 });
 
+/** @type {Record<string, [one: string, several: string]>} */
+const backlogCauses = {
+  lag: ['lags', 'lag'],
+  delay: ['has a configured delay', 'have a configured delay'],
+  lock: ['is locked by fsyncLock', 'are locked by fsyncLock'],
+  unreached: ['is out of the primary’s reach', 'are out of the primary’s reach'],
+};
+
+/** Explains a majority commit point that is held back. @param {string} set @param {Verdict} verdict @returns {[string, string][]} */
+export function oldReadSentences(set, { majorityReads: reads }) {
+  if (!reads) return [];
+  const clauses = Object.entries(backlogCauses).flatMap(([cause, [one, several]]) => {
+    const names = reads.waitsFor.filter(m => m.cause === cause).map(m => m.name);
+    return names.length ? `${listText(names)} ${names.length > 1 ? several : one}` : [];
+  });
+  const age = `${reads.ageSeconds} s old${clauses.length ? `, because ${listText(clauses)}` : ''}`;
+  return [reads.historyExhausted
+    ? [`The majority commit point of ${set} is ${age}`, 'Majority reads return newer data, because the primary no longer keeps versions of that age.']
+    : [`Majority reads on ${set} are ${age}`, 'They return only the writes that a majority has applied. Local reads on the primary return all writes.']];
+}
+
+/** @param {string} set @param {string} peer */
+function setCutEffect(set, peer) {
+  if (peer === 'config') return `Migrations and DDL commands on ${set} wait or fail, and so do requests for which it must load a routing table.`;
+  if (set === 'config') return `The migrations and other commands that it sends to ${peer} wait or fail.`;
+  return 'Migrations between them, commits of transactions that write to both, and DDL commands and joins that need both wait or fail.';
+}
+
+/** Names the other sets that a set's primary cannot reach. @param {Moment} moment @param {string} set @returns {[string, string][]} */
+export function setCutSentences(moment, set) {
+  const { primary = '', unreachedPrimaries = [] } = moment.health[set] ?? {};
+  return unreachedPrimaries.flatMap(name => {
+    const peer = moment.members[name]?.set;
+    // A cut in both directions belongs to the shard, or else to the first shard.
+    if (!peer || (moment.health[peer]?.unreachedPrimaries?.includes(primary) && peer !== 'config' && (set === 'config' || set > peer))) return [];
+    return [[`The primary of ${setText(set)} cannot reach the primary of ${setText(peer)}`, setCutEffect(set, peer)]];
+  });
+}
+
 /** @param {Verdict} verdict */
 function electionText({ condition, members, voters, missing, ineligible }) {
   if (condition === 'electing') return 'Enough members are running for an election.';
@@ -119,15 +158,15 @@ export function outageOf(moment, set) {
 }
 
 /**
- * Returns the members that clients wait for under realisticFailures. Requests hang on the `frozen` members, majority writes wait for
- * those in `majority`, and index builds wait for those in `index`.
+ * Returns the members that clients wait for under realisticFailures or beside a delayed voter. Requests hang on the `frozen` members,
+ * majority writes wait for those in `majority`, and index builds wait for those in `index`.
  * @param {Moment} moment @param {string} set @returns {{frozen: Member[], majority: Member[], index: Member[]}}
  */
 export function awaitedMembers(moment, set) {
   const members = moment.realistic ? membersOf(moment, set) : [], verdict = set === 'config' ? undefined : moment.health[set];
   return {
     frozen: members.filter(m => m.role === 'paused' || m.role === 'unresponsive'),
-    majority: members.filter(m => verdict?.majorityAwaits.includes(m.name)),
+    majority: (verdict?.hasMajorityPoint ? membersOf(moment, set) : members).filter(m => verdict?.majorityAwaits.includes(m.name)),
     index: members.filter(m => verdict?.indexAwaits.includes(m.name)),
   };
 }

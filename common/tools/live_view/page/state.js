@@ -16,9 +16,11 @@
  * @typedef {{condition: 'mismatched' | 'no majority' | 'no candidate' | 'partitioned' | 'electing' | 'stalled' | 'locked' | 'disk full' | 'no write majority' | 'writable',
  *   canElect: boolean, members: number, voters: number, missing: string[], majorityAwaits: string[], indexAwaits: string[], primary?: string,
  *   minorityPrimary?: string, mismatch?: string, ineligible?: string[], detached?: string[], lowDiskSpace?: string[],
+ *   unreachedPrimaries?: string[], hasMajorityPoint?: boolean,
+ *   majorityReads?: {ageSeconds: number, waitsFor: {name: string, cause: string}[], historyExhausted?: boolean},
  *   lostLinks?: {name: string, peers: string[], oneWay?: boolean}[]}} Verdict common/tools/control/health.h defines the fields.
  * @typedef {{name: string, host: string, role: string, found: string, set?: string, router?: string, own?: boolean, local?: boolean,
- *   cutFrom?: string[], delayMs?: number, jitterMs?: number, lagMs?: number, stalled?: boolean, fsyncLocked?: boolean,
+ *   cutFrom?: string[], delayMs?: number, jitterMs?: number, lagMs?: number, stalled?: boolean, fsyncLocked?: boolean, secondaryDelaySecs?: number,
  *   failCommand?: FailCommand, clientCuts?: ClientCut[], timers?: Timer[]}} Daemon `found` is the role that the router's own probe found.
  * @typedef {Daemon & {router: string}} Router `router` is its name in config.mongos.
  * @typedef {{shard: string, min: Key, max: Key, documents: number, until: number}} OldCopy

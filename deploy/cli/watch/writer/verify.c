@@ -76,6 +76,14 @@ static void note_missing(struct shard_check *c, const bson_t *numbers, const bso
   }
 }
 
+// A deposed primary could miss acknowledged writes, and only the level linearizable makes it fail instead. That level
+// would wait for lagging or delayed secondaries, although they store the writes.
+static const char *read_level(struct arena *a, const struct shard_check *c) {
+  struct set_verdict v = set_judge(a, c->writer->feed->picture, c->shard);
+  return v.point.is_on && v.has_write_majority && (v.majority_awaits.n || v.point.age_seconds) ? "local"
+                                                                                               : "linearizable";
+}
+
 static bool verify_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct shard_check *c = ctx;
   struct watch_writer *w = c->writer;
@@ -84,8 +92,8 @@ static bool verify_batch(struct operation *op, void *ctx, bool *more, struct err
   bson_t *body = arena_bson(op->arena), values;
   BCON_APPEND(body, "distinct", BCON_UTF8(w->collection), "key", "_id", "query", "{", "_id", "{", "$in",
               BCON_ARRAY(numbers), "}", "}");
-  // A deposed primary could miss acknowledged writes, and only this level makes it fail instead.
-  BCON_APPEND(body, "readConcern", "{", "level", "linearizable", "}", "maxTimeMS", BCON_INT32(READ_MS / 2));
+  BCON_APPEND(body, "readConcern", "{", "level", BCON_UTF8(read_level(op->arena, c)), "}", "maxTimeMS",
+              BCON_INT32(READ_MS / 2));
   do {
     const bson_t *reply = writer_call(op, w, w->database, body, READ_MS, err);
     if (!reply || !doc_doc(reply, "values", &values)) continue;
