@@ -19,7 +19,10 @@ enum {
 void stage_tell_demo(const struct stage *s, const char *name, const char *state, const char *set, const char *error) {
   bson_t *fields = BCON_NEW("name", BCON_UTF8(name), "state", BCON_UTF8(state));
   if (set) BSON_APPEND_UTF8(fields, "set", set);
-  BSON_APPEND_UTF8(fields, "error", error); // NULL becomes null
+  if (error)
+    BSON_APPEND_UTF8(fields, "error", error);
+  else
+    BSON_APPEND_NULL(fields, "error");
   web_publish(s->web, "demo", fields);
   bson_destroy(fields);
 }
