@@ -39,12 +39,14 @@ struct arena {
   struct block *blocks; // newest first
   struct cleanup *cleanups;
   struct holding *holdings;
+  bool uncharged;
 };
 
 // Aligned by hand: every command makes some arenas, and aligned_alloc() takes many times as long as malloc().
-static struct block *block_new(size_t size) {
+static struct block *block_new(size_t size, bool uncharged) {
   size_t whole = sizeof(struct block) + size + BSON_ALIGNMENT - 1;
-  void *memory = memory_resize(NULL, whole);
+  void *memory = uncharged ? malloc(whole) : memory_resize(NULL, whole);
+  if (!memory) memory_exhausted(whole);
   uintptr_t begin = ((uintptr_t)memory + BSON_ALIGNMENT - 1) & ~(uintptr_t)(BSON_ALIGNMENT - 1);
   struct block *b = (struct block *)begin;
   b->next = NULL;
@@ -55,7 +57,7 @@ static struct block *block_new(size_t size) {
 }
 
 struct arena *arena_new(void) {
-  struct block *b = block_new(FIRST_BLOCK);
+  struct block *b = block_new(FIRST_BLOCK, false);
   // The arena lives in its own first block.
   struct arena *a = (struct arena *)b->data;
   b->used = (sizeof *a + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
@@ -63,6 +65,13 @@ struct arena *arena_new(void) {
   a->cleanups = NULL;
   a->holdings = NULL;
   a->bytes = 0;
+  a->uncharged = false;
+  return a;
+}
+
+struct arena *arena_new_uncharged(void) {
+  struct arena *a = arena_new();
+  a->uncharged = true;
   return a;
 }
 
@@ -125,7 +134,7 @@ void arena_cleanup(struct arena **a) {
 
 // Not inlined: what fits its block, which is nearly everything, then saves no registers.
 __attribute__((noinline)) static void *alloc_in_new_block(struct arena *a, size_t need) {
-  struct block *b = a->blocks, *fresh = block_new(need > BLOCK_BYTES / 4 ? need : BLOCK_BYTES);
+  struct block *b = a->blocks, *fresh = block_new(need > BLOCK_BYTES / 4 ? need : BLOCK_BYTES, a->uncharged);
   a->bytes += fresh->size;
   if (need > BLOCK_BYTES / 4 && b->next) {
     // A block of its own goes behind the current one, which still has room for small things.

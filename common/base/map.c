@@ -6,29 +6,11 @@
 #include <string.h>
 
 #include "common/base/buf.h"
-#include "common/base/clock.h"
-#include "common/base/fast_hash.h"
 #include "common/base/memory.h"
+#include "common/base/seeded_hash.h"
 
-// The seed is random, so that a client cannot choose keys that collide. The order of iteration does not depend on it.
-static uint64_t seed;
-
-__attribute__((constructor)) static void choose_seed(void) {
-  seed = random_u64();
-}
-
-// Eight bytes at a time: uthash's own function takes them one by one, and a command asks some twenty maps.
-static unsigned hash_bytes(const unsigned char *key, size_t len) {
-  uint64_t h = hash_mix(len ^ seed), word;
-  for (; len >= sizeof word; len -= sizeof word, key += sizeof word) {
-    memcpy(&word, key, sizeof word);
-    h = hash_mix(hash_mix(h ^ word));
-  }
-  for (word = 0; len; len--) word = word << 8 | *key++;
-  return (unsigned)hash_mix(hash_mix(h ^ word));
-}
-
-#define HASH_FUNCTION(key, len, hash) ((hash) = hash_bytes((const unsigned char *)(key), len))
+// The order of iteration does not depend on the hash.
+#define HASH_FUNCTION(key, len, hash) ((hash) = seeded_hash(key, len))
 #define uthash_fatal(message) memory_exhausted(0)
 #include <uthash.h>
 

@@ -1,7 +1,7 @@
 // See lookup_prefix.h.
 #include "common/query/pipeline/stages/lookup_prefix.h"
 
-#include "common/base/memory_shares.h"
+#include "common/base/cache_memory.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc_array.h"
 #include "common/query/pipeline/dependencies.h"
@@ -23,7 +23,8 @@ struct lookup_prefix {
   const bson_t *own_variables;
   int64_t inputs;       // the number of calls
   int64_t next_attempt; // the call that tries to fill the cache; an earlier call means never
-  struct arena *arena;  // of the fields below
+  struct cache_memory *memory;
+  struct arena *arena;  // of that memory, for the fields below
   const bson_t *stages; // that have filled the cache; NULL if it is not filled
   size_t length;        // the number of parsed stages that the cache replaces
   struct key *docs;
@@ -39,7 +40,8 @@ struct cache_read {
 };
 
 struct lookup_prefix *lookup_prefix_new(struct stage *s, const char *from, const bson_t *own_variables) {
-  struct lookup_prefix c = {s, from, own_variables, .next_attempt = 1, .arena = stage_arena(s)};
+  struct cache_memory *memory = cache_memory_new(s->pipeline->arena);
+  struct lookup_prefix c = {s, from, own_variables, .next_attempt = 1, .memory = memory, .arena = memory->arena};
   return arena_memdup(s->pipeline->arena, &c, sizeof c);
 }
 
@@ -138,22 +140,31 @@ static const bson_t *size_guard(struct arena *a) {
   return stage;
 }
 
-// Reads the results of the stages. Sets *complete unless they are too large or come from a random view.
-static bool read_results(struct lookup_prefix *c, const bson_t *stages, const bson_t *let, bool *complete,
+enum read_outcome {
+  READ_UNSUITABLE, // the results are too large, or they come from a random view
+  READ_NO_MEMORY,  // the budget of all caches is used up for now
+  READ_COMPLETE,
+};
+
+static bool read_results(struct lookup_prefix *c, const bson_t *stages, const bson_t *let, enum read_outcome *outcome,
                          struct error *err) {
   const struct pipeline_host *host = stage_host(c->stage);
-  size_t capacity = 0, max_bytes = memory_for_buffer(PIPELINE_STAGE_MAX_BYTES);
+  size_t capacity = 0;
   struct foreign_read *read;
   const bson_t *doc;
   c->docs = NULL;
   c->n = 0;
   if (!host->open(host->ctx, c->from, stages, let, &read, err)) return false;
   bool ok = true;
-  while (arena_bytes(c->arena) + c->n * LOOKUP_INDEX_BYTES <= max_bytes) {
+  while (arena_bytes(c->arena) + c->n * LOOKUP_INDEX_BYTES <= PIPELINE_STAGE_MAX_BYTES) {
     ok = budget_spend(pipeline_budget(c->stage->pipeline), 2, err) && host->next(read, &doc, err);
     if (!ok || (host->is_repeatable && !host->is_repeatable(read))) break;
-    *complete = !doc;
+    if (!doc) *outcome = READ_COMPLETE;
     if (!doc || (host->in_transaction && doc_has(doc, OVERSIZED_FIELD))) break;
+    if (!cache_memory_admits(c->memory, doc->len + c->n * LOOKUP_INDEX_BYTES)) {
+      *outcome = READ_NO_MEMORY;
+      break;
+    }
     c->docs = arena_grow(c->arena, c->docs, c->n, &capacity, sizeof *c->docs);
     c->docs[c->n++] = (struct key){arena_memdup(c->arena, bson_get_data(doc), doc->len), doc->len};
   }
@@ -163,11 +174,11 @@ static bool read_results(struct lookup_prefix *c, const bson_t *stages, const bs
 
 // Fills the cache if the pipeline has a suitable prefix. Fails only if the plain evaluation would fail too.
 static bool fill(struct lookup_prefix *c, const struct pipeline *p, struct error *err) {
-  arena_reset(c->arena);
+  cache_memory_clear(c->memory);
   struct variables *constants = constant_variables(c, c->arena);
   c->length = constants ? prefix_length(p, constants) : 0;
   bool ends_early = may_end_early(p, c->length), errors_abort = stage_host(c->stage)->in_transaction;
-  bool is_costly = false, complete = false;
+  bool is_costly = false;
   if (!c->length || (ends_early && errors_abort)) return true;
   for (size_t i = 0; i < c->length; i++) is_costly |= blocks(p->stages[i]);
   if (c->inputs == 1 && !is_costly) { // the cache would only slow down the join of a single document
@@ -180,14 +191,15 @@ static bool fill(struct lookup_prefix *c, const struct pipeline *p, struct error
   if (ends_early) bson_array_add(&stages, specification(p->arena, "$limit", value_int64(limit)));
   if (errors_abort) bson_array_add(&stages, size_guard(p->arena));
   struct error failure = {0};
-  bool ok = read_results(c, stages.bson, constants->let, &complete, &failure);
-  if (complete && (int64_t)c->n < limit) {
+  enum read_outcome outcome = READ_UNSUITABLE;
+  bool ok = read_results(c, stages.bson, constants->let, &outcome, &failure);
+  if (outcome == READ_COMPLETE && (int64_t)c->n < limit) {
     c->stages = unlimited;
     if (c->length < p->n) c->index = lookup_index_new(c->arena, p->stages[c->length], constants, c->docs, c->n);
     return true;
   }
-  arena_reset(c->arena);
-  if (complete) c->next_attempt *= RETRY_FACTOR;
+  cache_memory_clear(c->memory);
+  if (outcome != READ_UNSUITABLE) c->next_attempt *= RETRY_FACTOR;
   // The plain evaluation may not reach the failing document, and it need not fit intermediate results into a reply.
   bool is_avoidable = ends_early || failure.code == ERR_BSONObjectTooLarge || failure.code == ERR_Overflow;
   if (ok || (is_avoidable && !errors_abort)) return true;

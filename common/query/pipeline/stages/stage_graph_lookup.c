@@ -1,20 +1,36 @@
 // $graphLookup: the documents of another collection that can be reached from each document, breadth first.
-#include "common/base/map.h"
-#include "common/base/memory_shares.h"
+#include "common/base/cache_memory.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
-#include "common/bson/key.h"
+#include "common/bson/key_table.h"
+#include "common/bson/path.h"
 #include "common/query/pipeline/stages/foreign.h"
 #include "common/query/pipeline/stages/lookup_join.h"
 #include "common/query/type_names.h"
 
-enum { CACHE_ENTRY_BYTES = 256 };
+// A document of the other collection.
+struct vertex {
+  struct key id; // the key of its _id
+  struct key doc;
+};
 
-// The results of one query.
-struct cached {
-  struct key *docs;
+// A value of connectToField, and the documents that have it.
+struct edges {
+  struct key key;
+  const struct vertex **targets;
   size_t n, capacity;
+};
+
+// A value that one search has reached.
+struct wanted {
+  struct key key;
+  struct wanted *next;        // in its frontier
+  const struct edges *cached; // NULL if the value needs a query; only then are the following fields used
+  bson_value_t value;
+  bool is_queried;           // the running query includes it
+  const struct match *match; // selects its documents; NULL until it is needed
+  struct edges *collected;   // for the cache
 };
 
 struct graph_lookup {
@@ -22,10 +38,11 @@ struct graph_lookup {
   struct expression *start;
   const bson_t *restriction; // NULL = none
   int64_t max_depth;         // < 0 = none
-  // The searches for different input documents often repeat a query, such as that for a common ancestor.
-  struct map *cache; // by the bytes of the stages; NULL for the first input document, or if the restriction is random
-  struct arena *cache_arena;
-  size_t cache_bytes, inputs;
+  // The searches for different input documents often reach the same values, such as that of a common ancestor.
+  struct cache_memory *memory; // NULL for the first input document, or if the restriction is random
+  struct key_table cache;      // of struct edges
+  bool cache_is_closed;        // it takes no further values
+  size_t inputs;
 };
 
 // One search.
@@ -33,10 +50,9 @@ struct search {
   struct stage *stage;
   struct graph_lookup *g;
   struct arena *arena;
-  struct map *asked, *found; // values asked for; documents by _id
+  struct key_table wanted, found; // of struct wanted, and of the keys of the results' _ids
   struct buf key;
-  struct bson_array frontier; // values to ask for next
-  bool null_next;             // null is among them, which leads to no document that lacks the field
+  struct wanted *frontier, **frontier_end; // the values of the next depth
   struct bson_array results;
 };
 
@@ -106,16 +122,24 @@ static bool parse_graph_lookup(struct stage_parser *p, struct stage *s, bool *ad
 
 // --- searching ---
 
-// Each value is asked for once.
-static void to_frontier(struct search *x, const bson_value_t *v) {
+// The key is valid until the next use of x->key. Null and undefined are one value here.
+static struct key key_of(struct search *x, const bson_value_t *v) {
+  bson_value_t null = value_null();
   buf_clear(&x->key);
-  key_append_by(pipeline_collation(x->stage->pipeline), &x->key, v, false);
-  if (map_put(x->asked, x->key.data, x->key.len, x)) return;
-  if (value_is_nullish(v)) {
-    x->null_next = true;
-    return;
-  }
-  bson_array_add_value(&x->frontier, *v);
+  key_append_by(pipeline_collation(x->stage->pipeline), &x->key, value_is_nullish(v) ? &null : v, false);
+  return (struct key){x->key.data, x->key.len};
+}
+
+// Each value enters a frontier once.
+static void to_frontier(struct search *x, const bson_value_t *v) {
+  struct key key = key_of(x, v);
+  if (key_table_get(&x->wanted, key)) return;
+  struct wanted *w = arena_alloc(x->arena, sizeof *w);
+  *w = (struct wanted){.key = key_copy(x->arena, &x->key), .cached = key_table_get(&x->g->cache, key)};
+  if (!w->cached) w->value = value_copy(x->arena, v);
+  key_table_add(&x->wanted, x->arena, w);
+  *x->frontier_end = w;
+  x->frontier_end = &w->next;
 }
 
 // May yield.
@@ -128,16 +152,22 @@ static bool all_to_frontier(struct search *x, const bson_t *values, struct error
   return true;
 }
 
-static void begin_frontier(struct search *x) {
-  x->frontier = (struct bson_array){.bson = arena_bson(x->arena)};
-  x->null_next = false;
-}
-
-static bool found(struct search *x, const bson_t *doc, int64_t depth, struct error *err) {
+static struct key id_of(struct search *x, const bson_t *doc) {
   bson_value_t id;
   buf_clear(&x->key);
   if (doc_value(doc, "_id", &id)) key_append(&x->key, &id, false);
-  if (map_put(x->found, x->key.data, x->key.len, x)) return true;
+  return (struct key){x->key.data, x->key.len};
+}
+
+// Adds a document to the results unless they have its _id. May yield.
+static bool visit(struct search *x, struct key id, struct key bytes, int64_t depth, struct error *err) {
+  struct budget *budget = pipeline_budget(x->stage->pipeline);
+  if (key_table_get(&x->found, id)) return budget_spend(budget, 1, err);
+  struct key copy = {arena_memdup(x->arena, id.data, id.len), id.len};
+  key_table_add(&x->found, x->arena, arena_memdup(x->arena, &copy, sizeof copy));
+  bson_t view;
+  const bson_t *doc = &view;
+  doc_view(&view, bytes.data, bytes.len);
   bool deeper = x->g->max_depth < 0 || depth < x->g->max_depth;
   const bson_t *next = deeper ? path_values(x->arena, doc, x->g->connect_from) : NULL;
   if (x->g->depth_field) {
@@ -148,7 +178,7 @@ static bool found(struct search *x, const bson_t *doc, int64_t depth, struct err
     return error_set(err, 40099, "$graphLookup reached maximum memory consumption");
   }
   bson_array_add(&x->results, doc);
-  return !next || all_to_frontier(x, next, err);
+  return (!next || all_to_frontier(x, next, err)) && budget_spend(budget, 20 + bytes.len / 64, err);
 }
 
 static const bson_t *join_two(struct arena *a, const char *operator, const bson_t * first, const bson_t *second) {
@@ -160,64 +190,141 @@ static const bson_t *join_two(struct arena *a, const char *operator, const bson_
   return both;
 }
 
-static const bson_t *stages_for(const struct search *x, struct error *err) {
-  const bson_t *filter = join_filter(x->arena, x->g->connect_to, x->frontier.bson, err);
-  if (!filter) return NULL;
-  if (x->null_next) {
-    bson_t *null = arena_bson(x->arena), type;
-    bson_append_document_begin(null, x->g->connect_to, -1, &type);
-    bson_append_int32(&type, "$type", -1, BSON_TYPE_NULL);
-    bson_append_document_end(null, &type);
-    filter = x->frontier.n ? join_two(x->arena, "$or", filter, null) : null;
-  }
-  return match_stages(x->arena, x->g->restriction ? join_two(x->arena, "$and", filter, x->g->restriction) : filter);
+// Null leads to no document that lacks the field.
+static const bson_t *filter_for(const struct search *x, const struct bson_array *values, bool with_null,
+                                struct error *err) {
+  const bson_t *filter = join_filter(x->arena, x->g->connect_to, values->bson, err);
+  if (!filter || !with_null) return filter;
+  bson_t *null = arena_bson(x->arena);
+  BCON_APPEND(null, x->g->connect_to, "{", "$type", BCON_INT32(BSON_TYPE_NULL), "}");
+  return values->n ? join_two(x->arena, "$or", filter, null) : null;
 }
 
-static bool take_result(struct search *x, const bson_t *doc, int64_t depth, struct error *err) {
-  size_t work = 20 + doc->len / 64;
-  return found(x, doc, depth, err) && budget_spend(pipeline_budget(x->stage->pipeline), work, err);
-}
+// --- the cache ---
 
-// Counts the bytes for the cache. Returns false if the cache is full, and it then stays as it is.
+// Returns false if the cache is full, and it then stays as it is.
 static bool cache_admits(struct graph_lookup *g, size_t bytes) {
-  g->cache_bytes += bytes + CACHE_ENTRY_BYTES;
-  return g->cache_bytes <= memory_for_buffer((size_t)tunables.join_cache_bytes);
+  if (!g->memory || g->cache_is_closed) return false;
+  g->cache_is_closed = arena_bytes(g->memory->arena) + bytes > (size_t)tunables.join_cache_bytes ||
+                       !cache_memory_admits(g->memory, bytes);
+  return !g->cache_is_closed;
 }
 
-static bool run_query(struct search *x, const bson_t *stages, int64_t depth, struct error *err) {
-  const struct pipeline_host *host = stage_host(x->stage);
-  struct graph_lookup *g = x->g;
-  struct cached c = {0};
-  struct foreign_read *read;
-  const bson_t *doc = NULL;
-  if (!host->open(host->ctx, g->from, stages, stage_let(x->stage), &read, err)) return false;
-  bool caches = g->cache && cache_admits(g, stages->len);
-  bool ok = host->next(read, &doc, err);
-  while (ok && doc) {
-    caches = caches && cache_admits(g, doc->len);
-    if (caches) {
-      c.docs = arena_grow(g->cache_arena, c.docs, c.n, &c.capacity, sizeof *c.docs);
-      c.docs[c.n++] = (struct key){arena_memdup(g->cache_arena, bson_get_data(doc), doc->len), doc->len};
-    }
-    ok = take_result(x, doc, depth, err) && host->next(read, &doc, err);
+static bool begin_edges(struct graph_lookup *g, struct wanted *w) {
+  if (w->collected) return true;
+  if (!cache_admits(g, sizeof *w->collected + w->key.len)) return false;
+  struct edges edges = {.key = {arena_memdup(g->memory->arena, w->key.data, w->key.len), w->key.len}};
+  w->collected = arena_memdup(g->memory->arena, &edges, sizeof edges);
+  return true;
+}
+
+// A key proves the equality, unless the value is null or the path can lead through arrays.
+static bool has_value(struct search *x, struct wanted *w, const bson_t *doc) {
+  bool is_null = value_is_nullish(&w->value);
+  if (!is_null && !strchr(x->g->connect_to, '.')) return true;
+  if (!w->match) {
+    const struct pipeline *p = x->stage->pipeline;
+    struct match_options o = {.collation = pipeline_collation(p), .budget = pipeline_budget(p)};
+    struct bson_array values = {.bson = arena_bson(x->arena)};
+    struct error ignored = {0};
+    if (!is_null) bson_array_add_value(&values, w->value);
+    const bson_t *filter = filter_for(x, &values, is_null, &ignored);
+    w->match = filter ? match_parse(x->arena, filter, &o, &ignored) : NULL;
+    x->g->cache_is_closed |= !w->match;
   }
-  caches = caches && (!host->is_repeatable || host->is_repeatable(read));
-  host->end(read);
-  if (ok && caches)
-    (void)map_put(g->cache, bson_get_data(stages), stages->len, arena_memdup(g->cache_arena, &c, sizeof c));
+  return w->match && match_doc(w->match, doc);
+}
+
+struct offer { // of a query's result to the values of that query
+  struct search *search;
+  const bson_t *doc;
+  const struct vertex *vertex;
+};
+
+static bool offer_to(const struct offer *o, const bson_value_t *v) {
+  struct search *x = o->search;
+  struct wanted *w = key_table_get(&x->wanted, key_of(x, v));
+  if (w && w->is_queried && has_value(x, w, o->doc) && begin_edges(x->g, w)) {
+    struct edges *e = w->collected;
+    e->targets = arena_grow(x->g->memory->arena, e->targets, e->n, &e->capacity, sizeof(struct vertex *));
+    e->targets[e->n++] = o->vertex;
+  }
+  return budget_spend(pipeline_budget(x->stage->pipeline), 1, NULL);
+}
+
+static bool offer_value(void *offer, const bson_value_t *v) {
+  bson_iter_t it;
+  if (!v) return true;
+  bool ok = offer_to(offer, v);
+  if (!value_is_array(v)) return ok;
+  for (value_iter(v, &it); ok && bson_iter_next(&it);) ok = offer_to(offer, bson_iter_value(&it));
   return ok;
 }
 
+// Records a result of the running query under each of its values. If the budget ends, the next spending fails.
+static void collect_result(struct search *x, const bson_t *doc) {
+  struct arena *a = x->g->memory->arena;
+  struct vertex *vertex = arena_alloc(a, sizeof *vertex);
+  (void)id_of(x, doc);
+  *vertex = (struct vertex){key_copy(a, &x->key), {arena_memdup(a, bson_get_data(doc), doc->len), doc->len}};
+  bson_t copy;
+  bson_value_t v;
+  doc_view(&copy, vertex->doc.data, vertex->doc.len);
+  struct offer o = {x, &copy, vertex};
+  if (strchr(x->g->connect_to, '.'))
+    (void)path_each(&copy, x->g->connect_to, offer_value, &o);
+  else if (doc_value(&copy, x->g->connect_to, &v))
+    (void)offer_value(&o, &v);
+}
+
+// --- one depth ---
+
+static bool run_query(struct search *x, const bson_t *filter, int64_t depth, struct error *err) {
+  const struct pipeline_host *host = stage_host(x->stage);
+  struct graph_lookup *g = x->g;
+  struct foreign_read *read;
+  const bson_t *doc = NULL;
+  if (g->restriction) filter = join_two(x->arena, "$and", filter, g->restriction);
+  if (!host->open(host->ctx, g->from, match_stages(x->arena, filter), stage_let(x->stage), &read, err)) return false;
+  bool ok = host->next(read, &doc, err);
+  while (ok && doc) {
+    if (cache_admits(g, doc->len)) collect_result(x, doc);
+    ok = visit(x, id_of(x, doc), (struct key){bson_get_data(doc), doc->len}, depth, err) && host->next(read, &doc, err);
+  }
+  g->cache_is_closed |= host->is_repeatable && !host->is_repeatable(read);
+  host->end(read);
+  return ok;
+}
+
+// Visits the documents of the frontier's values. A single query serves all values that are not cached.
 static bool search_at(struct search *x, int64_t depth, struct error *err) {
-  const bson_t *stages = stages_for(x, err);
-  if (!stages) return false;
-  begin_frontier(x);
-  const struct cached *c = x->g->cache ? map_get(x->g->cache, bson_get_data(stages), stages->len) : NULL;
-  if (!c) return run_query(x, stages, depth, err);
-  for (size_t i = 0; i < c->n; i++) {
-    bson_t doc;
-    doc_view(&doc, c->docs[i].data, c->docs[i].len);
-    if (!take_result(x, &doc, depth, err)) return false;
+  struct graph_lookup *g = x->g;
+  struct budget *budget = pipeline_budget(x->stage->pipeline);
+  struct wanted *frontier = x->frontier;
+  struct bson_array values = {.bson = arena_bson(x->arena)};
+  bool with_null = false;
+  x->frontier = NULL;
+  x->frontier_end = &x->frontier;
+  for (struct wanted *w = frontier; w; w = w->next) {
+    if (!budget_spend(budget, 1, err)) return false;
+    for (size_t i = 0; w->cached && i < w->cached->n; i++) {
+      if (!visit(x, w->cached->targets[i]->id, w->cached->targets[i]->doc, depth, err)) return false;
+    }
+    if (w->cached) continue;
+    w->is_queried = true;
+    if (value_is_nullish(&w->value))
+      with_null = true;
+    else
+      bson_array_add_value(&values, w->value);
+  }
+  if (!values.n && !with_null) return true;
+  const bson_t *filter = filter_for(x, &values, with_null, err);
+  if (!filter || !run_query(x, filter, depth, err)) return false;
+  for (struct wanted *w = frontier; w; w = w->next) {
+    if (!budget_spend(budget, 1, err)) return false;
+    if (w->is_queried && begin_edges(g, w) && cache_admits(g, key_table_growth(&g->cache)))
+      key_table_add(&g->cache, g->memory->arena, w->collected);
+    w->is_queried = false;
   }
   return true;
 }
@@ -225,7 +332,7 @@ static bool search_at(struct search *x, int64_t depth, struct error *err) {
 static bool search(struct search *x, const bson_t *doc, struct error *err) {
   bson_value_t start;
   if (!expression_eval(x->g->start, x->arena, doc, &start, err)) return false;
-  begin_frontier(x);
+  x->frontier_end = &x->frontier;
   if (value_is_missing(&start)) return true;
   if (value_is_array(&start)) {
     if (!all_to_frontier(x, arena_bson_view(x->arena, start.value.v_doc.data, start.value.v_doc.data_len), err))
@@ -233,31 +340,22 @@ static bool search(struct search *x, const bson_t *doc, struct error *err) {
   } else {
     to_frontier(x, &start);
   }
-  for (int64_t depth = 0; x->frontier.n || x->null_next; depth++) {
+  for (int64_t depth = 0; x->frontier; depth++) {
     if (!search_at(x, depth, err)) return false;
   }
   return true;
-}
-
-static void free_cache(void *map) {
-  map_free(map, NULL);
 }
 
 static bool next_graph_lookup(struct stage *s, const bson_t **doc, struct error *err) {
   struct graph_lookup *g = s->state;
   if (!stage_pull(s, doc, err)) return false;
   if (!*doc) return true;
-  if (++g->inputs == 2 && (!g->restriction || stages_are_repeatable(g->restriction))) {
-    g->cache = map_new();
-    g->cache_arena = stage_arena(s);
-    arena_on_free(s->pipeline->arena, free_cache, g->cache);
-  }
+  if (++g->inputs == 2 && (!g->restriction || stages_are_repeatable(g->restriction)))
+    g->memory = cache_memory_new(s->pipeline->arena);
   const bson_t *from = arena_bson_copy(s->scratch, bson_get_data(*doc), (*doc)->len);
-  struct search x = {.stage = s, .g = g, .arena = arena_new(), .asked = map_new(), .found = map_new()};
+  struct search x = {.stage = s, .g = g, .arena = arena_new()};
   x.results.bson = arena_bson(s->scratch);
   bool ok = search(&x, from, err);
-  map_free(x.asked, NULL);
-  map_free(x.found, NULL);
   buf_free(&x.key);
   arena_free(x.arena);
   if (!ok) return false;

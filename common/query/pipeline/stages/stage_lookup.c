@@ -1,6 +1,7 @@
 // $lookup: an array of what another collection has for each document, by equal fields, by a pipeline, or by both.
 #include <string.h>
 
+#include "common/base/cache_memory.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
@@ -21,7 +22,7 @@ struct let_variable {
 
 // Results that are the same for every document.
 struct kept {
-  struct arena *arena;
+  struct cache_memory *memory;
   const bson_t **docs;
   size_t n, cap, bytes;
   const bson_t *array; // of all of them, in the arena; NULL until it is needed, or if they are large
@@ -129,14 +130,13 @@ static void free_lookup(void *arg) {
   struct lookup *l = s->state;
   end_read(s, l);
   arena_free(l->held);
-  arena_free(l->kept.arena);
 }
 
 static bool parse_lookup(struct stage_parser *p, struct stage *s, bool *added) {
   struct lookup *l = arena_zalloc(p->arena, sizeof *l);
   s->state = l;
   l->held = arena_new();
-  l->kept.arena = arena_new();
+  l->kept.memory = cache_memory_new(p->arena);
   arena_on_free(p->arena, free_lookup, s);
   if (!value_is_doc(&s->spec)) {
     return error_set(p->err, ERR_FailedToParse, "the $lookup stage specification must be an object, but found %s",
@@ -241,13 +241,13 @@ static bool next_by_pipeline(struct stage *s, struct lookup *l, struct error *er
 static void keep(struct kept *k, const bson_t *doc) {
   if (k->refused) return;
   k->bytes += doc->len;
-  k->refused = k->bytes > RESULT_MAX_BYTES;
+  k->refused = k->bytes > RESULT_MAX_BYTES || !cache_memory_admits(k->memory, doc->len);
   if (k->refused) {
-    arena_reset(k->arena);
+    cache_memory_clear(k->memory);
     return;
   }
-  k->docs = arena_grow(k->arena, k->docs, k->n, &k->cap, sizeof *k->docs);
-  k->docs[k->n++] = arena_bson_copy(k->arena, bson_get_data(doc), doc->len);
+  k->docs = arena_grow(k->memory->arena, k->docs, k->n, &k->cap, sizeof *k->docs);
+  k->docs[k->n++] = arena_bson_copy(k->memory->arena, bson_get_data(doc), doc->len);
 }
 
 static bool result_of_pipeline(struct stage *s, struct lookup *l, const bson_t **result, struct error *err) {
@@ -318,8 +318,9 @@ static bool next_lookup(struct stage *s, const bson_t **doc, struct error *err) 
     }
     bson_array_add(&list, result);
   }
-  if (l->kept.whole && !l->kept.array && list.bson->len <= tunables.lookup_array_bytes)
-    l->kept.array = doc_copy(l->kept.arena, list.bson);
+  if (l->kept.whole && !l->kept.array && list.bson->len <= tunables.lookup_array_bytes &&
+      cache_memory_admits(l->kept.memory, list.bson->len))
+    l->kept.array = doc_copy(l->kept.memory->arena, list.bson);
   bson_value_t v = value_array(l->kept.array ? l->kept.array : list.bson);
   *doc = doc_with_path(s->scratch, l->doc, l->as, &v);
   return true;

@@ -1,0 +1,47 @@
+// The caches of queries share one budget, and they do not count toward the limit of their command.
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "common/base/arena_held.h"
+#include "common/base/cache_memory.h"
+#include "common/base/memory.h"
+#include "common/base/memory_shares.h"
+
+static void a_cache_is_not_charged_to_its_owner(void **state) {
+  memory_command_limit_mb = 1;
+  struct memory_account *account = memory_account_open();
+  memory_charge_to(account);
+  struct arena *owner = arena_new();
+  (void)arena_zalloc(cache_memory_new(owner)->arena, 2 << 20);
+  assert_true(memory_check(NULL));
+  assert_int_equal(arena_held(owner), 0);
+  arena_free(owner);
+  memory_charge_to(NULL);
+  memory_account_close(account);
+}
+
+static void caches_share_a_budget(void **state) {
+  size_t large = memory_for_buffer(SIZE_MAX) / 3 * 2;
+  struct arena *first_owner = arena_new(), *second_owner = arena_new();
+  struct cache_memory *first = cache_memory_new(first_owner), *second = cache_memory_new(second_owner);
+  assert_true(cache_memory_admits(first, large));
+  assert_false(cache_memory_admits(second, large));
+  assert_true(cache_memory_admits(second, 1000));
+  cache_memory_clear(first);
+  assert_true(cache_memory_admits(second, large));
+  arena_free(second_owner);
+  assert_true(cache_memory_admits(first, large));
+  arena_free(first_owner);
+}
+
+int main(void) {
+  const struct CMUnitTest tests[] = {
+      cmocka_unit_test(a_cache_is_not_charged_to_its_owner),
+      cmocka_unit_test(caches_share_a_budget),
+  };
+  return cmocka_run_group_tests(tests, NULL, NULL);
+}
