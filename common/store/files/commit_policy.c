@@ -12,6 +12,7 @@
 #include "common/base/memory_shares.h"
 #include "common/base/tunables.h"
 #include "common/store/files/page_cache.h"
+#include "common/store/files/read_ahead.h"
 #include "common/store/internal.h"
 
 enum {
@@ -54,7 +55,6 @@ void policy_start(struct store *s, size_t cache_bytes) {
     total = memory / 16 > clean ? smaller(memory / 16, MOST_CACHE_BYTES) : clean;
   }
   page_cache_set_limits(clean, total);
-  s->policy.clean_cache_bytes = clean;
   s->limits.defer_until = total / 4 * 3;
   s->limits.pending_from = (size_t)tunables.pending_from_bytes;
   s->limits.pending_cost = smaller(total / 2, (size_t)tunables.pending_cost);
@@ -214,13 +214,19 @@ void policy_release_memory(struct operation *op, struct store *s, int64_t now_ms
   bool quiet = accesses - p->window_accesses < QUIET_ACCESSES;
   p->window_ms = now_ms;
   p->window_accesses = accesses;
+  bool idle = quiet && now_ms - p->busy_ms >= tunables.idle_ms;
+  page_cache_begin_period(idle);
   if (!quiet) {
+    size_t clean = page_cache_stats().clean_limit;
     p->busy_ms = now_ms;
     p->quiet_windows_left = QUIET_WINDOWS;
-    if (now_ms - p->deferred_ms >= tunables.idle_ms) shrink_cache(op, p->clean_cache_bytes + p->clean_cache_bytes / 2);
+    if (now_ms - p->deferred_ms >= tunables.idle_ms) shrink_cache(op, clean + clean / 2);
     return;
   }
-  if (now_ms - p->busy_ms >= tunables.idle_ms) shrink_cache(op, IDLE_CACHE_BYTES);
+  if (idle) {
+    read_ahead_release();
+    shrink_cache(op, IDLE_CACHE_BYTES);
+  }
   if (!p->quiet_windows_left) return;
   p->quiet_windows_left--;
   (void)malloc_trim(0);

@@ -30,7 +30,6 @@ struct operation;
 struct store;
 
 struct commit_policy {
-  size_t clean_cache_bytes;    // the size to which the cache returns when no commit is deferred
   size_t disk_share;           // the disk space that deferred transactions may need, as of the last tick
   int64_t apply_us;            // the total time spent applying entries
   uint64_t single_writes;      // the total number of entries that changed exactly one document of a user's collection

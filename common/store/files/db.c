@@ -222,7 +222,8 @@ bool db_open(struct db *d, bool create, struct error *err) {
   bool new = create &&is_new(d);
   int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | (create ? SQLITE_OPEN_CREATE : 0);
   page_cache_share(true);
-  bool opened = sqlite3_open_v2(d->path, &d->sql, flags, wal_vfs()) == SQLITE_OK && set_up(d, create, new);
+  bool opened =
+      sqlite3_open_v2(d->path, &d->sql, flags, wal_vfs_reading_ahead()) == SQLITE_OK && set_up(d, create, new);
   page_cache_share(false);
   if (!opened) return open_failed(d, err);
   bool has = false;

@@ -1,9 +1,12 @@
 // See page_cache.h.
 #include "common/store/files/page_cache.h"
 
+#include <endian.h>
+#include <limits.h>
 #include <sqlite3.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/base/buf.h"
 #include "common/base/invariant.h"
@@ -18,6 +21,9 @@ enum {
   PREFETCH_BYTES = 10 * CACHE_LINE,
   SCAN_GAP = 16,                          // pages of indexes that may lie between two consecutive pages of a table
   LOCK_PAGE = (1 << 30) / PAGE_BYTES + 1, // SQLite gives a page this number briefly while it reorders pages
+  FILE_PAGES_FIELD = 28,                  // the offset in the first page at which SQLite stores the number of pages
+  RECENT_READS = 64,                      // a scan has left a page after this many further reads
+  REPLACED_DIVISOR = 8,
 };
 
 struct page {
@@ -25,6 +31,8 @@ struct page {
   struct page *next;          // in its hash bucket, or in the free list of its slab
   unsigned key;
   bool pinned;
+  bool scanned;        // it is evicted first
+  uint16_t read_at;    // the low bits of pool.reads when it was read
   struct cache *cache; // NULL = free
   struct slab *slab;
   struct page *newer, *older; // in the LRU list, if it is not pinned
@@ -47,6 +55,8 @@ struct cache {         // of one connection
   unsigned n_buckets, n_pages;
   unsigned highest; // no key is higher, except LOCK_PAGE
   unsigned fetched; // the key of the last page that SQLite requested
+  uint8_t *scanned; // has a bit for each page that a scan has read since the idle period `scanned_since`
+  size_t scanned_bytes, scanned_since;
 };
 
 static struct {
@@ -55,6 +65,11 @@ static struct {
   size_t first_free; // the slabs before this one are full
   struct page *newest, *oldest;
   size_t pinned, clean, most_clean, most, accesses; // numbers of pages
+  size_t least_clean;                               // the initial value of most_clean
+  size_t reads, replaced;                           // from files; by scans in this period
+  size_t idle_periods;
+  struct page *added; // the newest page until it is read or discarded, or NULL
+  bool added_by_eviction;
   bool forces_spills;
 } pool;
 
@@ -101,10 +116,10 @@ static void pin(struct page *p) {
 }
 
 static void unpin(struct page *p) {
-  p->newer = NULL;
-  p->older = pool.newest;
-  *(pool.newest ? &pool.newest->newer : &pool.oldest) = p;
-  pool.newest = p;
+  p->newer = p->scanned ? pool.oldest : NULL;
+  p->older = p->scanned ? NULL : pool.newest;
+  *(p->newer ? &p->newer->older : &pool.newest) = p;
+  *(p->older ? &p->older->newer : &pool.oldest) = p;
   p->pinned = false;
   pool.pinned--;
   pool.clean++;
@@ -152,6 +167,7 @@ static void resize(struct cache *c, unsigned n_buckets) {
 static void discard(struct page *p) {
   pin(p);
   pool.pinned--;
+  if (p == pool.added) pool.added = NULL;
   unlink_page(p);
   p->cache->n_pages--;
   p->cache = NULL;
@@ -176,7 +192,8 @@ static void discard_from(struct cache *c, unsigned limit) {
 static struct page *add_page(struct cache *c, unsigned key) {
   size_t used = pool.pinned + pool.clean;
   bool must_grow = used >= pool.n_slabs * SLAB_PAGES;
-  if (pool.oldest && (used >= pool.most || (must_grow && pool.clean >= pool.most_clean))) discard(pool.oldest);
+  pool.added_by_eviction = pool.oldest && (used >= pool.most || (must_grow && pool.clean >= pool.most_clean));
+  if (pool.added_by_eviction) discard(pool.oldest);
   if (c->n_pages >= c->n_buckets) resize(c, 2 * c->n_buckets);
   struct page *p = take_free_page();
   p->handle = (sqlite3_pcache_page){.pBuf = p->data, .pExtra = p->extra};
@@ -184,6 +201,8 @@ static struct page *add_page(struct cache *c, unsigned key) {
   p->key = key;
   p->cache = c;
   p->pinned = true;
+  p->scanned = false;
+  pool.added = p;
   pool.pinned++;
   c->n_pages++;
   link_page(c, p);
@@ -241,6 +260,7 @@ static sqlite3_pcache_page *on_fetch(sqlite3_pcache *handle, unsigned key, int c
   c->fetched = key;
   p = find(c, key);
   if (p) {
+    if (p->scanned && (uint16_t)(pool.reads - p->read_at) > RECENT_READS) p->scanned = false;
     pin(p);
     return &p->handle;
   }
@@ -284,6 +304,7 @@ static void on_destroy(sqlite3_pcache *handle) {
   else
     discard_from(c, 0);
   INVARIANT(!c->n_pages);
+  free(c->scanned);
   free(c->buckets);
   free(c);
 }
@@ -310,7 +331,7 @@ void page_cache_install(void) {
 }
 
 void page_cache_set_limits(size_t clean_bytes, size_t total_bytes) {
-  pool.most_clean = clean_bytes / sizeof(struct page);
+  pool.most_clean = pool.least_clean = clean_bytes / sizeof(struct page);
   pool.most = total_bytes / sizeof(struct page);
 }
 
@@ -320,6 +341,58 @@ void page_cache_share(bool share) {
 
 void page_cache_force_spills(bool force) {
   pool.forces_spills = force;
+}
+
+static bool file_fits(const struct cache *c) {
+  const struct page *first = find(c, 1); // it is pinned during a transaction
+  uint32_t pages = 0;
+  if (first) memcpy(&pages, first->data + FILE_PAGES_FIELD, sizeof pages);
+  return be32toh(pages) < pool.most && c->highest < pool.most;
+}
+
+// Records that a scan has read the page. Returns true if a scan has read it before.
+static bool is_scanned_again(const struct page *p) {
+  struct cache *c = p->cache;
+  size_t at = p->key / CHAR_BIT;
+  uint8_t bit = (uint8_t)(1u << p->key % CHAR_BIT);
+  if (c->scanned_since != pool.idle_periods) c->scanned_bytes = 0;
+  c->scanned_since = pool.idle_periods;
+  if (at >= c->scanned_bytes) {
+    size_t bytes = 2 * (at + 1);
+    uint8_t *grown = realloc(c->scanned, bytes);
+    if (!grown) memory_exhausted(bytes);
+    memset(grown + c->scanned_bytes, 0, bytes - c->scanned_bytes);
+    c->scanned = grown;
+    c->scanned_bytes = bytes;
+  }
+  bool again = c->scanned[at] & bit;
+  c->scanned[at] |= bit;
+  return again;
+}
+
+void page_cache_note_read(const void *data, bool by_scan) {
+  struct page *p = pool.added;
+  if (!p || data != p->data) return;
+  pool.added = NULL;
+  p->read_at = (uint16_t)++pool.reads;
+  if (by_scan && !is_scanned_again(p)) {
+    p->scanned = true;
+    return;
+  }
+  bool may_grow = pool.most_clean < pool.most;
+  if (may_grow && pool.clean + RECENT_READS >= pool.most_clean) pool.most_clean++;
+  if (!by_scan) return;
+  bool replaces =
+      !may_grow && pool.added_by_eviction && pool.replaced < pool.most / REPLACED_DIVISOR && file_fits(p->cache);
+  pool.replaced += replaces;
+  p->scanned = !replaces;
+}
+
+void page_cache_begin_period(bool idle) {
+  pool.replaced = 0;
+  if (!idle) return;
+  pool.most_clean = pool.least_clean;
+  pool.idle_periods++;
 }
 
 static bool has_pinned_page(const struct slab *s) {
@@ -346,6 +419,8 @@ bool page_cache_release_slab(size_t bytes) {
 }
 
 struct page_cache_stats page_cache_stats(void) {
-  return (struct page_cache_stats){
-      .bytes = pool.n_slabs * SLAB_BYTES, .pinned_pages = pool.pinned, .accesses = pool.accesses};
+  return (struct page_cache_stats){.bytes = pool.n_slabs * SLAB_BYTES,
+                                   .clean_limit = pool.most_clean * sizeof(struct page),
+                                   .pinned_pages = pool.pinned,
+                                   .accesses = pool.accesses};
 }

@@ -10,6 +10,8 @@
 #include "common/base/durability.h"
 #include "common/base/memory.h"
 #include "common/store/files/disk_space.h"
+#include "common/store/files/page_cache.h"
+#include "common/store/files/read_ahead.h"
 
 enum {
   WAL_HEADER = 32,
@@ -224,12 +226,16 @@ static int skip_sync(sqlite3_file *file, int flags) {
   return SQLITE_OK;
 }
 
+static struct patience *patience_behind(const sqlite3_vfs *lower, sqlite3_file *file) {
+  return (struct patience *)((char *)file + lower->szOsFile);
+}
+
 static int open_patient(sqlite3_vfs *lower, const char *path, sqlite3_file *file, int flags, int *out_flags) {
   int rc = lower->xOpen(lower, path, file, flags, out_flags);
   if ((rc & 0xff) == SQLITE_CANTOPEN && path && flags & SQLITE_OPEN_CREATE && create_patiently(path, ""))
     rc = lower->xOpen(lower, path, file, flags, out_flags);
   if (rc != SQLITE_OK) return rc;
-  struct patience *p = (struct patience *)((char *)file + lower->szOsFile);
+  struct patience *p = patience_behind(lower, file);
   *p = (struct patience){*file->pMethods, file->pMethods, path};
   p->methods.xWrite = patient_write;
   if (!sync_files) p->methods.xSync = skip_sync;
@@ -238,26 +244,77 @@ static int open_patient(sqlite3_vfs *lower, const char *path, sqlite3_file *file
   return rc;
 }
 
+// --- reading ahead ---
+
+static int ahead_read(sqlite3_file *file, void *to, int n, sqlite3_int64 at) {
+  bool scans;
+  int rc = read_ahead(file, patience_of(file)->own->xRead, to, n, at, &scans);
+  page_cache_note_read(to, scans);
+  return rc;
+}
+
+static int ahead_write(sqlite3_file *file, const void *data, int n, sqlite3_int64 at) {
+  read_ahead_forget(file);
+  return patient_write(file, data, n, at);
+}
+
+static int ahead_truncate(sqlite3_file *file, sqlite3_int64 size) {
+  read_ahead_forget(file);
+  return patience_of(file)->own->xTruncate(file, size);
+}
+
+static int ahead_close(sqlite3_file *file) {
+  read_ahead_forget(file);
+  return patience_of(file)->own->xClose(file);
+}
+
+// The locks of a database also protect its WAL, which is another file. They therefore end the streams of all files.
+static int ahead_lock(sqlite3_file *file, int level) {
+  read_ahead_forget(NULL);
+  return patience_of(file)->own->xLock(file, level);
+}
+
+static int ahead_lock_wal(sqlite3_file *file, int offset, int n, int flags) {
+  read_ahead_forget(NULL);
+  return patience_of(file)->own->xShmLock(file, offset, n, flags);
+}
+
+static void add_read_ahead(sqlite3_io_methods *m) {
+  m->xRead = ahead_read;
+  m->xWrite = ahead_write;
+  m->xTruncate = ahead_truncate;
+  m->xClose = ahead_close;
+  m->xLock = ahead_lock;
+  if (m->xShmLock) m->xShmLock = ahead_lock_wal;
+}
+
 // --- the VFS ---
 
 struct wal_vfs {
   sqlite3_vfs vfs; // a copy of `lower` but for what follows; must be first
   sqlite3_vfs *lower;
+  bool reads_ahead;
 };
 
+static int open_lower(const struct wal_vfs *v, const char *path, sqlite3_file *file, int flags, int *out_flags) {
+  int rc = open_patient(v->lower, path, file, flags, out_flags);
+  if (rc == SQLITE_OK && v->reads_ahead && flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL))
+    add_read_ahead(&patience_behind(v->lower, file)->methods);
+  return rc;
+}
+
 static int open_file(sqlite3_vfs *vfs, const char *path, sqlite3_file *file, int flags, int *out_flags) {
-  sqlite3_vfs *lower = ((struct wal_vfs *)vfs)->lower;
-  if (!(flags & SQLITE_OPEN_WAL)) return open_patient(lower, path, file, flags, out_flags);
+  const struct wal_vfs *v = (struct wal_vfs *)vfs;
+  if (!(flags & SQLITE_OPEN_WAL)) return open_lower(v, path, file, flags, out_flags);
   struct wal_file *w = wal_of(file);
   *w = (struct wal_file){.real = (sqlite3_file *)(w + 1)};
   w->real->pMethods = NULL;
-  int rc = open_patient(lower, path, w->real, flags, out_flags);
+  int rc = open_lower(v, path, w->real, flags, out_flags);
   if (w->real->pMethods) w->file.pMethods = &methods; // so that SQLite closes it
   return rc;
 }
 
-const char *wal_vfs(void) {
-  static const char name[] = "shardlet-wal";
+static const char *registered(const char *name, bool reads_ahead) {
   if (sqlite3_vfs_find(name)) return name;
   sqlite3_vfs *lower = sqlite3_vfs_find(NULL);
   struct wal_vfs *v = malloc(sizeof *v);
@@ -265,7 +322,7 @@ const char *wal_vfs(void) {
     free(v);
     return NULL;
   }
-  *v = (struct wal_vfs){.vfs = *lower, .lower = lower};
+  *v = (struct wal_vfs){.vfs = *lower, .lower = lower, .reads_ahead = reads_ahead};
   v->vfs.zName = name;
   v->vfs.pNext = NULL;
   v->vfs.szOsFile = (int)sizeof(struct wal_file) + lower->szOsFile + (int)sizeof(struct patience);
@@ -273,4 +330,12 @@ const char *wal_vfs(void) {
   if (sqlite3_vfs_register(&v->vfs, 0) == SQLITE_OK) return name; // SQLite keeps it as long as the process lives
   free(v);
   return NULL;
+}
+
+const char *wal_vfs(void) {
+  return registered("shardlet-wal", false);
+}
+
+const char *wal_vfs_reading_ahead(void) {
+  return registered("shardlet-wal-ahead", true);
 }

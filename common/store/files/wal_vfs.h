@@ -13,5 +13,8 @@
 // Its name for sqlite3_open_v2(); registered at the first call, over the VFS that is the default then. NULL (SQLite's
 // default) when there is no memory for it.
 const char *wal_vfs(void);
+// Returns a variant for the connections that share the page cache, which only the event loop's thread uses. It also reads
+// ahead for scans (read_ahead.h), and reports each read to the cache.
+const char *wal_vfs_reading_ahead(void);
 
 #endif
