@@ -2,6 +2,7 @@
 #include "common/base/memory_shares.h"
 
 #include <malloc.h>
+#include <stdlib.h>
 
 #include "common/base/memory.h"
 
@@ -34,4 +35,13 @@ void memory_adapt_allocator(void) {
   if (memory_of_process() >= SCARCE_BYTES) return;
   (void)mallopt(M_MMAP_THRESHOLD, THRESHOLD_BYTES);
   (void)mallopt(M_TRIM_THRESHOLD, THRESHOLD_BYTES);
+}
+
+// Freeing a mapped block raises glibc's trim threshold to twice its size, but only if it is smaller than 32 MiB.
+bool memory_keep_batches(void) {
+  enum { BLOCK_BYTES = 31 << 20 };
+  if (memory_for_batch(BLOCK_BYTES) < BLOCK_BYTES) return false;
+  void *volatile block = malloc(BLOCK_BYTES); // may be NULL
+  free(block);
+  return true;
 }

@@ -28,5 +28,8 @@ bool memory_admits(size_t bytes, unsigned copies, struct error *err);
 
 // Makes the allocator return freed memory to the system early if memory is scarce. Call it when the process starts.
 void memory_adapt_allocator(void);
+// Makes the allocator keep enough free memory for the copies of a full batch. Their page faults would otherwise cost more
+// than the rest of a dump. Returns false and does nothing in a small container. The caller should call malloc_trim() later.
+bool memory_keep_batches(void);
 
 #endif

@@ -1,8 +1,10 @@
 // Turns for large requests, and the end of connections that hold memory and move nothing.
 #include "common/net/server/buffers.h"
 
+#include <malloc.h>
 #include <utlist.h>
 
+#include "common/base/memory_shares.h"
 #include "proto/message.h"
 
 enum {
@@ -15,6 +17,8 @@ enum {
   STUCK_LOOKS = 10,
   OVERDRAFT = 4,
   UNSENT_BYTES = 256 * MIB, // at OVERDRAFT times as much one idle look is enough
+  LARGE_REPLY_BYTES = 4 * MIB,
+  TRIM_LOOKS = 10,
 };
 
 static const struct {
@@ -141,7 +145,14 @@ static void look(uv_timer_t *timer) {
     buffers_set_unsent(b, c, 0);
     b->hooks->stalled(c);
   }
-  if (b->unsent > UNSENT_BYTES) keep_looking(b);
+  if (b->looks_until_trim && !--b->looks_until_trim) (void)malloc_trim(0);
+  if (b->unsent > UNSENT_BYTES || b->looks_until_trim) keep_looking(b);
+}
+
+void buffers_note_reply(struct buffers *b, size_t bytes) {
+  if (bytes < LARGE_REPLY_BYTES || !memory_keep_batches()) return;
+  b->looks_until_trim = TRIM_LOOKS;
+  keep_looking(b);
 }
 
 void buffers_status(const struct buffers *b, bson_t *network) {

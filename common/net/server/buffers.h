@@ -31,7 +31,7 @@ struct buffer_hooks {
 
 struct buffers {
   const struct buffer_hooks *hooks;
-  uv_timer_t timer; // runs while anybody waits, or too much is unsent
+  uv_timer_t timer; // runs while anybody waits, too much is unsent, or a trim is due
   struct size_class {
     struct claim *waiting, *admitted;
     size_t bytes;
@@ -39,6 +39,7 @@ struct buffers {
   } classes[BUFFERS_CLASSES];
   struct claim *replies;
   size_t unsent;
+  int looks_until_trim;    // 0 unless a large reply has left free memory in the allocator
   int64_t queued, stalled; // since the start
 };
 
@@ -49,6 +50,8 @@ void buffers_close(struct buffers *b); // the timer; claims may still come and g
 void buffers_claim_request(struct buffers *b, struct claim *c, size_t bytes);
 void buffers_release_request(struct buffers *b, struct claim *c); // in any state; others may be admitted inside
 void buffers_set_unsent(struct buffers *b, struct claim *c, size_t bytes);
+// Reports the size of a reply. The allocator keeps the memory of large replies until they have paused for some seconds.
+void buffers_note_reply(struct buffers *b, size_t bytes);
 
 void buffers_status(const struct buffers *b, bson_t *network); // appends `buffers`
 

@@ -371,6 +371,7 @@ static void send_message(struct connection *c, int32_t response_to, int32_t opco
                          const bson_t *body) {
   struct buf *out = &c->server->out;
   memory_expect_copies(c->request.len + body->len);
+  buffers_note_reply(&c->server->buffers, body->len);
   buf_clear(out);
   if (opcode == OP_QUERY)
     message_write_op_reply(out, ++c->last_id, response_to, body);
