@@ -22,6 +22,7 @@
 #include "common/node/aggregation/initial_stages.h"
 #include "common/node/aggregation/member_writer.h"
 #include "common/node/internal.h"
+#include "common/node/plans/group_scan.h"
 #include "common/node/plans/reading.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/streams/change_stream.h"
@@ -192,7 +193,8 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   // The keys and the text score are computed from the whole document, as it comes out of the sort.
   const bool *asked = q->options.metadata->asked;
   bool needs_keys = asked[META_SORT_KEY] || asked[META_INDEX_KEY];
-  if (pipeline_leading_sort(g->pipeline, &sort, &limit)) {
+  bool skips_groups = group_scan_prepare(a, request_collection(r, ns), g->pipeline, q);
+  if (!skips_groups && pipeline_leading_sort(g->pipeline, &sort, &limit)) {
     if (!query_parse_sort(a, sort, q, err)) return false;
     const bson_t *needed = q->sort ? pipeline_drop_leading_sort(g->pipeline) : NULL;
     if (needed && !asked[META_SCORE] && !needs_keys)
@@ -200,7 +202,7 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   }
   struct pipeline_demand demand = pipeline_demand(a, g->pipeline);
   q->needs = needs_keys ? NULL : demand.paths;
-  q->distinct = demand.first_of;
+  if (!skips_groups) q->distinct = demand.first_of;
   q->sample = pipeline_leading_sample(g->pipeline);
   // The query may return empty documents for the $skip stage to discard. They would have no metadata.
   q->skip = metadata_asked(q->options.metadata) ? 0 : demand.skip;

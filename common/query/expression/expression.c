@@ -408,8 +408,30 @@ static struct expression *parse_object(struct expr_parser *p, const bson_value_t
 
 // --- operators ---
 
+// A number that comes from small arguments has needed no memory that is worth a check.
+static inline bool call_operator(const struct expression *e, struct evaluation *v, const bson_value_t *args, size_t n,
+                                 bson_value_t *out) {
+  struct expr_call c = {v, e, args, n};
+  size_t work = expr_work_on(args, n);
+  if (!expr_spend(v, work) || !e->op->call(&c, out)) return false;
+  bson_type_t type = out->value_type;
+  bool is_number = type == BSON_TYPE_INT32 || type == BSON_TYPE_INT64 || type == BSON_TYPE_DOUBLE;
+  return is_number && work == 1 && n <= 2 ? !v->stopped : expr_account(v, out);
+}
+
+// Evaluates an operator with two arguments that are both given.
+static inline bool eval_pair(const struct expression *e, struct evaluation *v, bson_value_t *out) {
+  bson_value_t args[2];
+  const struct expression *first = e->args[0], *second = e->args[1];
+  args[0] = args[1] = value_missing();
+  if (!expr_spend(v, 0) || !first->eval(first, v, &args[0]) || v->stopped) return false;
+  bool is_decided = e->op->null_decides && value_is_nullish(&args[0]);
+  return (is_decided || second->eval(second, v, &args[1])) && call_operator(e, v, args, 2, out);
+}
+
 static bool eval_call(const struct expression *e, struct evaluation *v, bson_value_t *out) {
   enum { FEW = 2 };
+  if (e->n == 2 && e->args[0] && e->args[1]) return eval_pair(e, v, out);
   bson_value_t few[FEW], *args = e->n <= FEW ? few : arena_alloc(v->scratch, e->n * sizeof *args);
   for (size_t i = 0; i < e->n; i++) {
     if (!expr_argument(e, i, v, &args[i])) return false;
@@ -417,8 +439,7 @@ static bool eval_call(const struct expression *e, struct evaluation *v, bson_val
     if (decides && e->args[i] && value_is_nullish(&args[i]))
       while (++i < e->n) args[i] = value_missing();
   }
-  struct expr_call c = {v, e, args, e->n};
-  return expr_spend(v, expr_work_on(args, e->n)) && e->op->call(&c, out) && expr_account(v, out);
+  return call_operator(e, v, args, e->n, out);
 }
 
 static int32_t code_or(int32_t code, int32_t otherwise) {

@@ -76,20 +76,34 @@ static bool add_to_date(const struct expr_call *c, const bson_value_t *date, con
   return true;
 }
 
-static bool is_plain_number(const bson_value_t *v) {
-  return v->value_type == BSON_TYPE_INT32 || v->value_type == BSON_TYPE_DOUBLE;
+static inline bool is_plain_number(const bson_value_t *v) {
+  return v->value_type == BSON_TYPE_INT32 || v->value_type == BSON_TYPE_INT64 || v->value_type == BSON_TYPE_DOUBLE;
 }
 
-// Handles the most frequent call, which has two int32 values or doubles. Returns false for any other arguments.
+static inline int64_t plain_integer(const bson_value_t *v) {
+  return v->value_type == BSON_TYPE_INT32 ? v->value.v_int32 : v->value.v_int64;
+}
+
+static inline double plain_double(const bson_value_t *v) {
+  return v->value_type == BSON_TYPE_DOUBLE ? v->value.v_double : (double)plain_integer(v);
+}
+
+// Handles the most frequent call, which has two integers or doubles. Returns false for any other arguments, and if an
+// integer overflows.
 static inline bool combine_pair(const struct expr_call *c, bool product, bson_value_t *out) {
   if (c->n != 2 || !is_plain_number(&c->args[0]) || !is_plain_number(&c->args[1])) return false;
   const bson_value_t *a = &c->args[0], *b = &c->args[1];
-  if (a->value_type == BSON_TYPE_INT32 && b->value_type == BSON_TYPE_INT32) {
-    int64_t x = a->value.v_int32, y = b->value.v_int32;
-    *out = value_number(product ? x * y : x + y);
-  } else { // a sum starts at 0, so it is never -0
-    *out = value_real(product ? value_double(a) * value_double(b) : 0.0 + value_double(a) + value_double(b));
+  if (a->value_type == BSON_TYPE_DOUBLE || b->value_type == BSON_TYPE_DOUBLE) {
+    double x = plain_double(a), y = plain_double(b); // a sum starts at 0, so it is never -0
+    *out = (bson_value_t){BSON_TYPE_DOUBLE, .value.v_double = product ? x * y : 0.0 + x + y};
+    return true;
   }
+  int64_t x = plain_integer(a), y = plain_integer(b), n;
+  if (product ? __builtin_mul_overflow(x, y, &n) : __builtin_add_overflow(x, y, &n)) return false;
+  if (a->value_type == BSON_TYPE_INT32 && b->value_type == BSON_TYPE_INT32 && n == (int32_t)n)
+    *out = (bson_value_t){BSON_TYPE_INT32, .value.v_int32 = (int32_t)n};
+  else
+    *out = (bson_value_t){BSON_TYPE_INT64, .value.v_int64 = n};
   return true;
 }
 

@@ -46,7 +46,15 @@ static bson_decimal128_t from_double(double v, int digits) {
 }
 
 bson_decimal128_t decimal_from_double(double v) {
-  return from_double(v, v == 0 ? 1 : DBL_DIG);
+  // The conversion goes through a string, and an expression often converts the same constant for each document.
+  static _Thread_local struct {
+    double from;
+    bson_decimal128_t to;
+  } last;
+  if (v == 0) return from_double(v, 1);
+  if (v != last.from) last.to = from_double(v, DBL_DIG);
+  last.from = v;
+  return last.to;
 }
 
 // Whether a finite double has no more digits than a decimal holds.

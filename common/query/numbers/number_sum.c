@@ -34,6 +34,10 @@ static void add_in_order(struct number_sum *s, double v) {
 static void add_long(struct number_sum *s, int64_t n) {
   int64_t low = n % ((int64_t)1 << 32);
   s->integers += n;
+  if (s->widest == BSON_TYPE_INT64 && s->owed == 0 && fabs(s->running) < 0x1p52 && fabs((double)n) < 0x1p52) {
+    s->running += (double)n; // this sum is exact, so it needs no compensation
+    return;
+  }
   add_in_order(s, (double)low);
   add_in_order(s, (double)(n - low));
 }

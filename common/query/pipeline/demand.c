@@ -1,18 +1,14 @@
 #include "common/query/pipeline/demand.h"
 
 #include "common/query/pipeline/dependencies.h"
-
-static const char *path_of(bson_value_t v) {
-  const char *text = value_is_string(&v) ? v.value.v_utf8.str : "";
-  return text[0] == '$' && text[1] != '$' ? text + 1 : NULL;
-}
+#include "common/query/pipeline/group_order.h"
 
 // A $group by one field, with no accumulator but $first.
 static const char *first_of(const struct stage *s) {
   bson_iter_t it;
   if (stage_is(s, "$_internalGroupEnds")) {
-    bson_value_t last = stage_option(s, "last");
-    return value_truthy(&last) ? NULL : path_of(stage_option(s, "by"));
+    bson_value_t last = stage_option(s, "last"), by = stage_option(s, "by");
+    return value_truthy(&last) ? NULL : group_single_path(&by);
   }
   if (!stage_is(s, "$group")) return NULL;
   for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
@@ -20,7 +16,8 @@ static const char *first_of(const struct stage *s) {
     iter_doc(&accumulator, &it);
     if (strcmp(bson_iter_key(&it), "_id") != 0 && !doc_has(&accumulator, "$first")) return NULL;
   }
-  return path_of(stage_option(s, "_id"));
+  bson_value_t id = stage_option(s, "_id");
+  return group_single_path(&id);
 }
 
 static bool takes_all(const struct pipeline *p) {

@@ -4,6 +4,7 @@
 // is divided as its placement says, and everything behind it runs on the router. Only the fields that the router's part
 // depends on leave the shards.
 #include "common/query/pipeline/dependencies.h"
+#include "common/query/pipeline/group_order.h"
 #include "common/query/variables.h"
 
 struct stages {
@@ -80,6 +81,7 @@ static void keep_group_ends(struct halves *h, struct stages rest) {
   bson_t *spec = arena_bson(h->arena);
   doc_append_value(spec, "by", &id);
   BSON_APPEND_BOOL(spec, "last", last);
+  if (last && group_takes_only_last(rest.at[0])) BSON_APPEND_BOOL(spec, "onlyLast", true);
   append(&h->shards, "$_internalGroupEnds", value_doc(spec));
   h->reduced = true;
 }

@@ -200,13 +200,32 @@ test('the cache of a $lookup neither causes nor hides errors', async () => {
   for (const run of transactions) await run('admin', { commitTransaction: 1 });
 });
 
-generatedTest('the cache of a $graphLookup keeps its results', { seed: seed(), rounds: 6 }, async r => {
-  const node = () => r.below(12), documents = times(12, _id => ({ _id, next: r.pick([node(), node(), node(), null, times(2, node)]) }));
-  const search = [{ $graphLookup: { from: 'c', startWith: '$next', connectFromField: 'next', connectToField: '_id', as: 'found', depthField: 'depth',
-    maxDepth: r.pick([1, 9]) } }, { $unwind: '$found' }];
+generatedTest('the cache of a $graphLookup keeps its results', { seed: seed(), rounds: 12 }, async r => {
+  const node = () => r.chance(0.7) ? r.below(10) : r.pick([null, 'a', 'A', new Double(1), { x: 1 }, /a/]);
+  const nodes = () => r.pick([node(), node(), times(2, node), [times(1, node), node()], undefined]);
+  const documents = times(14, _id => ({ _id, next: nodes(), name: nodes(), o: r.pick([{ name: nodes() }, [{ name: nodes() }, [{ name: node() }], {}]]) }));
+  const connectToField = ['_id', 'name', 'o.name', 'name.0'][r.number % 4], options = r.chance(0.3) ? { collation: ANY_CASE } : {};
+  const search = [{ $graphLookup: { from: 'c', startWith: '$next', connectFromField: 'next', connectToField, as: 'found', depthField: 'depth',
+    maxDepth: r.pick([1, 9]), ...r.chance(0.3) && { restrictSearchWithMatch: { _id: { $gt: 2 } } } } }, { $unwind: '$found' }];
   await fill('c', documents);
-  const singly = await Promise.all(documents.map(({ _id }) => aggregate(member, 'c', [{ $match: { _id } }, ...search])));
-  await compare(r, 'c', search, singly.flat(), {});
+  const singly = await Promise.all(documents.map(({ _id }) => aggregate(member, 'c', [{ $match: { _id } }, ...search], options)));
+  await compare(r, 'c', search, singly.flat(), { options });
+});
+
+test('the caches of joins do not count as memory of idle cursors', async () => {
+  await fill('wide', times(30, _id => ({ _id, n: _id, text: 'x'.repeat(200000) })));
+  await fill('few', times(30, _id => ({ _id })));
+  const stages = [{ $lookup: { from: 'wide', let: { v: '$_id' }, pipeline: [{ $limit: 99 }, EQUALS_V], as: 'found' } },
+    { $graphLookup: { from: 'wide', startWith: '$_id', connectFromField: 'none', connectToField: 'n', as: 'found' } }];
+  for (const run of [member, router]) {
+    const { was } = await run('admin', { setParameter: 1, idleCursorMemoryLimitMB: 2 });
+    try {
+      for (const stage of stages)
+        assert.equal((await aggregate(run, 'few', [stage, { $project: { n: { $size: '$found' } } }], { cursor: { batchSize: 20 } })).length, 20);
+    } finally {
+      await run('admin', { setParameter: 1, idleCursorMemoryLimitMB: was });
+    }
+  }
 });
 
 test('a $graphLookup draws its restriction again for each document', async () => {
@@ -242,6 +261,61 @@ generatedTest('long scans, groups and merged ranges equal a model', { seed: seed
       times(9, i => ({ _id: _id > 0 ? i : documents.length - 1 - i })), { ordered: true, options: { hint }, runs: [member] });
   }
   await member('db', { dropIndexes: 'c', index: '*' });
+});
+
+const PATHS = ['$a', '$k', '$b', '$o', '$o.a', '$o.b.c', '$a.a', '$$ROOT.o.a', '$absent', '$u'];
+
+generatedTest('a group finds the fields of its expressions in one walk', { seed: seed(), rounds: 2 }, async r => {
+  await fill('grouped', drawDocuments(r, 0, 150).map(doc => r.chance(0.3) ? widen(r, doc) : doc), [member]);
+  const path = () => r.pick(PATHS), operand = () => r.pick([path(), path(), { $ifNull: [path(), path()] }, [path(), path()],
+    { $let: { vars: { CURRENT: { a: path() } }, in: '$a' } }, { $map: { input: [1, 2], in: path() } }]);
+  await Promise.all(times(20, async () => {
+    const _id = r.pick([null, path(), { x: { $type: path() }, y: '$k' }]);
+    const calls = times(2 + r.below(4), () => [r.pick(['$push', '$push', '$sum', '$avg', '$min', '$max', '$first', '$last']), { $ifNull: [operand(), null] }])
+      .map(([name, input]) => [name, r.chance(0.5) ? path() : input]);
+    const group = (id, inputs) => ({ $group: { _id: id, ...Object.fromEntries(calls.map(([name], i) => [`f${i}`, { [name]: inputs[i] }])) } });
+    // A projection evaluates each reference by itself, and $getField is no field path.
+    const evaluated = { $replaceWith: { id: _id, ...Object.fromEntries(calls.map(([, input], i) => [`v${i}`, input])) } };
+    const expected = await aggregate(member, 'grouped', [evaluated, group({ $getField: 'id' }, calls.map((_, i) => ({ $getField: `v${i}` })))]);
+    await compare(r, 'grouped', [group(_id, calls.map(([, input]) => input))], expected, { runs: [member] });
+  }));
+});
+
+test('sums and products of two numbers equal those of three', async () => {
+  const numbers = [0, -1, 2 ** 31 - 1, -(2 ** 31), Long.ONE, Long.MAX_VALUE, Long.MIN_VALUE, Long.fromNumber(2 ** 53), new Double(-0), 0.1, NaN, null];
+  await fill('pairs', numbers.flatMap(a => numbers.map(b => ({ a, b, zero: 0, one: 1 }))), [member]);
+  const results = (zero, one) => aggregate(member, 'pairs', [{ $project: { _id: 0, r: [{ $add: [...zero, '$a', '$b'] }, { $multiply: [...one, '$a', '$b'] }] } },
+    { $project: { r: { $map: { input: '$r', in: [{ $type: '$$this' }, { $toString: '$$this' }] } } } }]);
+  assert.deepEqual(await results([], []), await results(['$zero'], ['$one']));
+});
+
+function drawEnds(r) {
+  const sign = r.pick([1, -1]), order = r.pick([{ at: sign }, { at: sign }, { 'm.id': r.pick([1, -1]), at: sign }, { n: sign }, { at: sign, 'm.id': 1 }]);
+  const _id = r.pick(['$m.id', '$m.id', { id: '$m.id' }, '$m', { id: '$m.id', zone: '$m.zone' }]), ranked = name => ({ [name]: { sortBy: order, output: ['$n', '$at'] } });
+  const sorted = (...calls) => [{ $sort: order }, { $group: { _id, ...Object.fromEntries(calls.map((call, i) => [`f${i}`, call])) } }];
+  return r.pick([sorted({ $first: '$n' }, { $first: '$at' }), sorted({ $last: '$n' }), sorted({ $lastN: { n: r.pick([1, 2]), input: '$n' } }),
+    sorted({ $first: '$n' }, { $last: '$n' }), sorted({ $last: '$n' }, { $max: '$at' }), sorted({ $first: '$n' }, { $sum: 1 }),
+    [{ $group: { _id, f: ranked('$top') } }], [{ $group: { _id, f: ranked('$bottom') } }], [{ $group: { _id, f: ranked('$top'), g: ranked('$bottom') } }],
+    [{ $group: { _id, f: { $topN: { ...ranked('$top').$top, n: r.pick([1, 2]) } } } }], [{ $group: { _id, f: { [r.pick(['$min', '$max'])]: '$at' } } }]]);
+}
+
+generatedTest('an index finds the ends of groups', { seed: seed(), rounds: 4, mustReach: ['$first', '$last', '$top', '$bottom', '$max', 'scanned'] }, async r => {
+  const isSeries = r.number % 2 === 1, name = isSeries ? `ends${r.number}` : 'c', runs = isSeries ? [member] : [member, router], total = 300;
+  const series = [...[0, 1, 'a', 'A', null].flatMap(id => [{ id, zone: 1 }, { id, zone: null }, { id }]), { zone: 1 }];
+  const documents = r.shuffle(times(total, n => n)).map((n, _id) => ({ _id, at: new Date(n), m: r.pick(series), n }));
+  const keys = [{ 'm.id': 1, at: -1 }, { 'm.id': -1, 'm.zone': 1, at: 1 }, ...isSeries ? [] : [{ 'm.zone': 1, 'm.id': 1, n: 1 }, { m: 1, at: 1 }]];
+  if (isSeries) await member('db', { create: name, timeseries: { timeField: 'at', metaField: 'm' } });
+  await (isSeries ? member('db', { insert: name, documents }) : fill(name, documents));
+  for (const run of runs) await run('db', { createIndexes: name, indexes: keys.map((key, i) => ({ key, name: `ends${i}` })) });
+  for (let i = 0; i < 50; i++) {
+    const $match = r.pick([{}, {}, {}, { 'm.zone': 1 }, { 'm.id': { $in: [0, 'a'] } }, { at: { $lt: new Date(150) } }, { n: { $mod: [2, 0] } }]);
+    const pipeline = [{ $match }, ...drawEnds(r), { $unset: '_id' }], options = r.chance(0.1) ? { collation: ANY_CASE } : {};
+    const expected = await aggregate(member, name, plain(pipeline), options), before = await examined();
+    await compare(r, name, pipeline, expected, { options, runs });
+    const [accumulator] = Object.keys(Object.values(pipeline.at(-2).$group)[1]), isWhole = !Object.keys($match).length;
+    if (isWhole) r.reach(await examined() - before < total / 4 ? accumulator : 'scanned');
+  }
+  for (const run of runs) await run('db', { dropIndexes: name, index: keys.map((_, i) => `ends${i}`) });
 });
 
 generatedTest('skipping series keeps the results', { seed: seed(), rounds: 2, mustReach: ['skipped', 'scanned'] }, async r => {

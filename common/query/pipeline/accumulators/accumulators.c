@@ -81,21 +81,45 @@ static void partial_avg(struct accumulator *a, struct arena *scratch, bson_value
 
 // --- $min, $max, $first, $last ---
 
+static void hold(struct accumulator *a, const bson_value_t *v) {
+  switch (v->value_type) {
+  case BSON_TYPE_INT32:
+  case BSON_TYPE_INT64:
+  case BSON_TYPE_DOUBLE:
+  case BSON_TYPE_DECIMAL128:
+  case BSON_TYPE_DATE_TIME:
+  case BSON_TYPE_OID:
+  case BSON_TYPE_BOOL:
+  case BSON_TYPE_NULL: // these values point to no other memory
+    a->held.value = *v;
+    a->any = true;
+    return;
+  default: accumulator_hold(a, v);
+  }
+}
+
+static inline int compare_with_held(const struct accumulator *a, const bson_value_t *v) {
+  const bson_value_t *held = &a->held.value;
+  if (v->value_type == BSON_TYPE_DOUBLE && held->value_type == BSON_TYPE_DOUBLE) {
+    double x = v->value.v_double, y = held->value.v_double;
+    if (!isunordered(x, y)) return (x > y) - (x < y);
+  }
+  return value_compare_by(a->collation, v, held);
+}
+
 static bool add_min(struct accumulator *a, const bson_value_t *v, struct error *err) {
-  if (!value_is_nullish(v) && (!a->any || value_compare_by(a->collation, v, &a->held.value) < 0))
-    accumulator_hold(a, v);
+  if (!value_is_nullish(v) && (!a->any || compare_with_held(a, v) < 0)) hold(a, v);
   return true;
 }
 
 static bool add_max(struct accumulator *a, const bson_value_t *v, struct error *err) {
-  if (!value_is_nullish(v) && (!a->any || value_compare_by(a->collation, v, &a->held.value) > 0))
-    accumulator_hold(a, v);
+  if (!value_is_nullish(v) && (!a->any || compare_with_held(a, v) > 0)) hold(a, v);
   return true;
 }
 
 static void hold_or_null(struct accumulator *a, const bson_value_t *v) {
   bson_value_t null = value_null();
-  accumulator_hold(a, value_is_missing(v) ? &null : v);
+  hold(a, value_is_missing(v) ? &null : v);
 }
 
 static bool add_first(struct accumulator *a, const bson_value_t *v, struct error *err) {
@@ -279,6 +303,8 @@ const struct accumulator_type *accumulator_find(const char *name) {
 }
 
 void accumulator_init(struct accumulator *a, const struct accumulator_type *type, struct arena *arena) {
-  *a = (struct accumulator){.type = type, .arena = arena};
+  memset(a, 0, sizeof *a); // an initializer would clear only one member of the union
+  a->type = type;
+  a->arena = arena;
   if (type->result == result_list || type->result == result_merge_objects) a->list = arena_bson(arena);
 }

@@ -28,7 +28,7 @@ struct accumulator_call {
 
 // A value that belongs to whoever holds it; the memory is used again when it is replaced.
 struct owned_value {
-  bson_t *holder; // {"": value}; NULL = never set
+  bson_t *holder; // {"": value}; NULL if no value has needed a copy
   bson_value_t value;
 };
 
@@ -37,19 +37,23 @@ struct accumulator {
   struct arena *arena;                 // of the $group; lives as long as the accumulator
   const struct accumulator_call *call; // NULL: of a type that needs none
   struct ranking *ranking;             // $topN, $minN, $firstN...
-  struct quantiles *quantiles;         // $median, $percentile
   const bson_t *doc;                   // that is being taken in, for those that sort by it
   const struct collation *collation;   // NULL = simple
-  struct number_sum sum;
   int64_t count;
-  double mean, squares; // $stdDev: Welford's running mean and sum of squared distances from it
-  struct owned_value held;
-  bson_t *list;  // $push, $addToSet; $mergeObjects: fields, some of them repeated
-  size_t joined; // $mergeObjects: the list's length when none was
-  uint32_t n;
-  struct element_set *seen; // $addToSet: the elements of `list`; NULL while there are few
-  bool any;
   size_t bytes; // memory held, roughly
+  uint32_t n;
+  bool any;
+  union {                  // a $group can have millions of accumulators
+    struct number_sum sum; // $sum, $count, $avg
+    struct {
+      struct quantiles *quantiles; // $median, $percentile
+      double mean, squares;        // $stdDev: Welford's running mean and sum of squared distances from it
+      struct owned_value held;
+      bson_t *list;             // $push, $addToSet; $mergeObjects: fields, some of them repeated
+      size_t joined;            // $mergeObjects: the list's length when none was
+      struct element_set *seen; // $addToSet: the elements of `list`; NULL while there are few
+    };
+  };
 };
 
 struct accumulator_type {

@@ -8,12 +8,12 @@
 
 #include "common/base/arena_held.h"
 #include "common/base/fast_hash.h"
-#include "common/base/map.h"
 #include "common/base/memory_shares.h"
 #include "common/base/tunables.h"
 #include "common/bson/edit.h"
 #include "common/bson/field_subset.h"
-#include "common/bson/key.h"
+#include "common/bson/key_table.h"
+#include "common/query/expression/field_slots.h"
 #include "common/query/pipeline/accumulators/accumulators.h"
 #include "common/query/pipeline/dependencies.h"
 #include "common/query/pipeline/pipeline_internal.h"
@@ -30,9 +30,9 @@ struct group_field {
 };
 
 struct group {
+  struct key key; // must be first
   bson_value_t id;
   struct accumulator *accumulators;
-  struct key key;
 };
 
 struct group_stage {
@@ -43,7 +43,7 @@ struct group_stage {
   const struct field_subset *subset; // see plan_subset(); NULL = all expressions read the document itself
   // Running.
   struct arena *held; // the groups in memory
-  struct map *by_key;
+  struct key_table by_key;
   struct group **groups; // malloc'd
   size_t n, cap, given;
   struct runs *runs;               // NULL: none are on disk
@@ -54,6 +54,7 @@ struct group_stage {
   bool has_one_group; // the _id is a constant
   // Finds a group by the bytes of its _id, which saves encoding a key. It is NULL for the first documents.
   struct group **recent;
+  struct field_slots *slots; // NULL for the first documents, or if the expressions read few fields
   size_t documents;
 };
 
@@ -85,7 +86,6 @@ static bool parse_flags(struct group_stage *g, const bson_value_t *spec, size_t 
 
 static void free_groups(void *arg) {
   struct group_stage *g = arg;
-  map_free(g->by_key, NULL);
   free(g->groups);
   buf_free(&g->key);
 }
@@ -156,7 +156,6 @@ static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
   bson_value_t constant;
   g->has_one_group = expression_is_constant(g->id, &constant);
   plan_subset(s, g);
-  g->by_key = map_new();
   g->held = stage_arena(s);
   arena_on_free(p->arena, free_groups, g);
   arena_holds_bytes(p->arena, &g->bytes);
@@ -178,23 +177,21 @@ static struct group *group_new(struct stage *s, struct group_stage *g, const bso
 }
 
 static struct group *group_of(struct stage *s, struct group_stage *g, const bson_value_t *id, struct error *err) {
-  enum { MAP_ENTRY_BYTES = 100 };
-  struct group *group = map_get(g->by_key, g->key.data, g->key.len);
+  struct group *group = key_table_get(&g->by_key, (struct key){g->key.data, g->key.len});
   if (group) return group;
   group = group_new(s, g, id, (struct key){g->key.data, g->key.len}, err);
   if (!group) return NULL;
-  map_put(g->by_key, g->key.data, g->key.len, group);
+  key_table_add(&g->by_key, g->held, group);
   g->groups = array_grow(g->groups, &g->cap, g->n + 1, sizeof *g->groups);
   g->groups[g->n++] = group;
-  g->bytes += MAP_ENTRY_BYTES + g->key.len;
+  g->bytes += 2 * sizeof(struct group *);
   for (size_t i = 0; i < g->n_fields; i++) g->bytes += group->accumulators[i].bytes;
   return group;
 }
 
-// Its document, in the stage's scratch; NULL: err is set. It is not looked up again.
+// Its document, in the stage's scratch; NULL: err is set.
 static const bson_t *finish_group(struct stage *s, struct group_stage *g, struct group *group, bool partial,
                                   struct error *err) {
-  map_remove(g->by_key, group->key.data, group->key.len); // one by one, for freeing a large map holds the thread
   arena_reset(s->scratch);
   struct buf *out = arena_buf(s->scratch, 0);
   size_t start = writer_begin(out);
@@ -251,8 +248,6 @@ static struct group *group_for(struct stage *s, struct group_stage *g, const bso
   bson_value_t id;
   if (g->n && g->has_one_group) return g->groups[0]; // counts and totals need no key
   if (!evaluate_id(s, g->id, doc, &id, err)) return NULL;
-  if (++g->documents == (size_t)tunables.recent_groups_from)
-    g->recent = arena_zalloc(s->pipeline->arena, sizeof(struct group *) << RECENT_BITS);
   struct key bytes = bytes_of(&id);
   struct group *uncached = NULL, **slot = &uncached;
   if (g->recent && g->n <= 2 << RECENT_BITS && bytes.len && bytes.len <= MAX_RECENT_BYTES) {
@@ -265,16 +260,35 @@ static struct group *group_for(struct stage *s, struct group_stage *g, const bso
   return *slot;
 }
 
+// Prepares the shortcuts that pay only for many documents.
+static void begin_shortcuts(struct stage *s, struct group_stage *g) {
+  struct arena *a = s->pipeline->arena;
+  struct expression **inputs = arena_alloc(s->scratch, (g->n_fields + 1) * sizeof(struct expression *));
+  for (size_t i = 0; i < g->n_fields; i++) inputs[i] = g->fields[i].call.input;
+  inputs[g->n_fields] = g->id;
+  g->slots = field_slots_new(a, inputs, g->n_fields + 1);
+  if (!g->has_one_group) g->recent = arena_zalloc(a, sizeof(struct group *) << RECENT_BITS);
+}
+
+static bool take_input(struct stage *s, struct accumulator *a, const bson_t *doc, bool merging, struct error *err) {
+  const bson_value_t *known = merging ? NULL : field_slots_value(a->call->input, doc);
+  if (!known) return accumulator_take(a, doc, merging, s->scratch, err);
+  a->doc = doc;
+  return a->type->add(a, known, err) && budget_spend(a->call->budget, 1, err);
+}
+
 static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
   enum { MAX_BYTES = 16 << 10 }; // a larger document mostly has large values, which are slow to copy
   bool extracts = g->subset && doc->len >= tunables.subset_from_bytes && doc->len <= MAX_BYTES;
   const bson_t *subset = extracts ? field_subset_copy(g->subset, s->scratch, doc) : doc;
+  if (++g->documents == (size_t)tunables.recent_groups_from) begin_shortcuts(s, g);
+  if (g->slots) field_slots_select(g->slots, subset);
   struct group *group = group_for(s, g, subset, err);
   if (!group) return false;
   for (size_t i = 0; i < g->n_fields; i++) {
     struct accumulator *a = &group->accumulators[i];
     size_t before = a->bytes;
-    if (!accumulator_take(a, g->fields[i].reads_subset ? subset : doc, g->merging, s->scratch, err)) return false;
+    if (!take_input(s, a, g->fields[i].reads_subset ? subset : doc, g->merging, err)) return false;
     g->bytes += a->bytes - before;
   }
   return true;
@@ -295,6 +309,7 @@ static bool write_run(struct stage *s, struct group_stage *g, struct error *err)
   }
   runs_end_one(g->runs);
   g->n = g->bytes = 0;
+  g->by_key = (struct key_table){0};
   if (g->recent) memset(g->recent, 0, sizeof(struct group *) << RECENT_BITS);
   arena_reset(g->held);
   return true;

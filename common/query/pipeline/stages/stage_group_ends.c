@@ -1,6 +1,7 @@
 // {$_internalGroupEnds: {by: expression, last: bool}}: a shard's part of a $sort with a $group behind it that asks only
 // for $first and $last. Of each group it lets the first document through, and the last if that is wanted, in their
-// order: the router merges and groups these as it would all.
+// order: the router merges and groups these as it would all. With the further option `onlyLast`, the shard's query may
+// omit the first document (group_order.h).
 //
 // Letting more through is never wrong. So it works in rounds of bounded memory, each of which begins anew.
 #include "common/base/map.h"
