@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { ELECTION_TIMEOUT_MS, command, connect, diskBytes, eventually, flush, readBuild, resources, startMongoDB, startShardlet } from './clusters.mjs';
 import { SIZE, figure } from './data.mjs';
+import { domains, runDomain } from './domains.mjs';
 import { operatorRows } from './operator-rows.mjs';
 import { measureOperator, prepareOperators, selectorsOf } from './operators.mjs';
 import { measureWithPauses, operations } from './pauses.mjs';
@@ -28,6 +29,8 @@ const shapes = {
   pauses: { title: 'Three members, with pauses', rows: ['pauses', ...operations.map(({ id }) => id)], run: runWithPauses },
   set: { title: 'A plain replica set of three members', rows: [...loadedRows, 'queries', ...queries.map(({ id }) => id)], run: runPlainSet },
   operators: { title: 'Stages and operators at two sizes', rows: operatorRows.flatMap(selectorsOf), run: runOperators },
+  domains: { title: 'Application domains on a plain set of one member', rows: Object.keys(domains), run: order => runDomains(order, 0) },
+  'sharded-domains': { title: 'Application domains on two shards of one member', rows: Object.keys(domains), run: order => runDomains(order, 2) },
 };
 const chosenShapes = process.env.SHAPES?.match(/\S+/g) ?? Object.keys(shapes);
 if (!chosenShapes.every(name => Object.hasOwn(shapes, name))) giveUp(`SHAPES can contain: ${Object.keys(shapes).join(' ')}.`);
@@ -222,6 +225,25 @@ async function runOperators(order) {
       const samples = await skipIfRejected([{ name: row.id }], () => measureOperator(clusters, order, row));
       samples?.forEach((sample, system) => record(row.id, system, sample));
     }
+  } finally {
+    await stopAll(clusters);
+  }
+}
+
+/**
+ * @param {number[]} order
+ * @param {number} shards
+ */
+async function runDomains(order, shards) {
+  const clusters = [];
+  try {
+    for (const system of order) {
+      const cluster = clusters[system] = await starters[system]({ shards, members: 1 });
+      cluster.client = await connect(cluster.port);
+      cluster.shards = await connectMembers(cluster);
+      if (shards) await command(cluster.port, { balancerStop: 1 });
+    }
+    for (const domain of Object.keys(domains).filter(name => chosen.includes(name))) await runDomain(clusters, order, domain, shards > 0);
   } finally {
     await stopAll(clusters);
   }

@@ -26,6 +26,12 @@ test('every table of a debug build is marked', async () => {
   assert.deepEqual(headings.map(heading => heading.includes('debug build')), [true, true, true, true]);
 });
 
+test('the domains are measured with and without a router', async () => {
+  const { measured } = await benchmark({ SHAPES: 'domains sharded-domains', ROWS: 'events restore' }, {});
+  assert.equal(measured.length, 2 * 8);
+  assert.deepEqual(measured.slice(4, 8), ['restore: load', 'restore: build the indexes', 'restore: dump', 'restore: migration of one tenant']);
+});
+
 const rejections = {
   'a read under load': {
     variables: { SHAPES: 'one', ROWS: 'group top' }, command: 'aggregate', code: 40324,
