@@ -54,7 +54,7 @@ static bool check_kill(struct arena *a, const struct stage *s, const struct daem
 }
 
 static bool check_lag(struct arena *a, const struct stage *s, const struct daemon_state *primary, struct error *err) {
-  if (!strcmp(primary->set, "config"))
+  if (stage_is_sharded(s) && !strcmp(primary->set, "config"))
     return error_set(err, ERR_IllegalOperation, "This demonstration needs a shard. Select one first.");
   struct set_verdict v = health_judge(picture_roster(a, s->observer->picture, primary->set), primary->set);
   if (v.voters < 3)
@@ -100,7 +100,7 @@ static const char *choose_set(const struct stage *s, const struct set_demo *demo
   const char *first = NULL;
   for (size_t i = 0; i < p->n; i++) {
     const char *set = p->daemons[i]->set;
-    if (!picture_starts_set(p, i) || (p->observer && !strcmp(set, "config"))) continue;
+    if (!picture_starts_set(p, i) || (stage_is_sharded(s) && !strcmp(set, "config"))) continue;
     if (suitable_primary(s, demo, set, err)) return set;
     if (!first) first = set;
   }
@@ -109,7 +109,7 @@ static const char *choose_set(const struct stage *s, const struct set_demo *demo
 }
 
 static bool await_survey(struct operation *op, const struct stage *s, struct error *err) {
-  for (int64_t waited_ms = 0; !picture_is_complete(s->observer->picture); waited_ms += STAGE_POLL_MS) {
+  for (int64_t waited_ms = 0; !stage_knows_members(s); waited_ms += STAGE_POLL_MS) {
     if (waited_ms >= SURVEY_MS) return error_set(err, ERR_ExceededTimeLimit, "The members' states are not known yet.");
     if (!op_sleep(op, STAGE_POLL_MS, err)) return false;
   }
@@ -127,7 +127,7 @@ static bool await_return(struct operation *op, const struct stage *s, const stru
                          struct error *err) {
   bool has_timer = stage_is_launched(s, d);
   int64_t earliest_ms = (has_timer ? end_ms : loop_now_ms(op->loop)) + NOTICE_MS;
-  while (loop_now_ms(op->loop) < end_ms + RETURN_MS && picture_is_complete(s->observer->picture)) {
+  while (loop_now_ms(op->loop) < end_ms + RETURN_MS && stage_knows_members(s)) {
     int64_t now_ms = loop_now_ms(op->loop);
     bool may_return = !has_timer && (now_ms < end_ms || runs_in_container());
     if (now_ms >= earliest_ms && !stage_is_recovering(s, d->set) && (serves(d) || !may_return)) break;

@@ -40,7 +40,16 @@ void stage_tell_order(const struct stage *s, const char *action, const char *mem
   bson_destroy(fields);
 }
 
-// --- calls ---
+// --- the members ---
+
+// A router's own picture has no routers, so it is never complete.
+bool stage_knows_members(const struct stage *s) {
+  return !s->observer->picture->lacks_members && !s->observer->picture->lacks_launcher;
+}
+
+bool stage_is_sharded(const struct stage *s) {
+  return *s->observer->own_id != 0;
+}
 
 bool stage_call(struct operation *op, const struct stage *s, const struct daemon_state *d, const char *db,
                 const bson_t *body, const bson_t **reply, struct error *err) {
@@ -124,7 +133,7 @@ static bool returns_soon(struct arena *a, const struct picture *p, const struct 
 bool stage_is_recovering(const struct stage *s, const char *set) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const struct picture *p = s->observer->picture;
-  for (size_t i = 0; i < p->n && picture_is_complete(p); i++) {
+  for (size_t i = 0; i < p->n && stage_knows_members(s); i++) {
     const struct daemon_state *d = p->daemons[i];
     if (d->removed || d->is_router || (set && strcmp(d->set, set) != 0)) continue;
     if (returns_soon(a, p, d)) return true;

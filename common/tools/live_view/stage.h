@@ -37,6 +37,10 @@ void stage_tell_progress(const struct stage *s, const char *set, const char *tex
 // Publishes the event `order`, which announces a fault.
 void stage_tell_order(const struct stage *s, const char *action, const char *member);
 
+// Returns true if the picture has the current state of every member. It does not while no page is open.
+bool stage_knows_members(const struct stage *s);
+bool stage_is_sharded(const struct stage *s);
+
 // Runs a command on a member through a control connection. *reply is in op's arena.
 bool stage_call(struct operation *op, const struct stage *s, const struct daemon_state *d, const char *db,
                 const bson_t *body, const bson_t **reply, struct error *err);

@@ -193,7 +193,7 @@ static bool play_rollback(struct operation *op, const struct trial *t, struct er
 
 static bool fail_without_mode(const struct stage *s, const struct daemon_state *primary, const char *reason,
                               const char *mode, const char *variable, const char *parameter, struct error *err) {
-  const char *shape = s->observer->picture->observer ? "--members 3" : "--shards 0";
+  const char *shape = stage_is_sharded(s) ? "--members 3" : "--shards 0";
   if (runs_in_pod())
     return error_set(err, ERR_IllegalOperation, "%s Upgrade the Helm release with `--set %s=true`", reason, mode);
   if (runs_in_container())
