@@ -116,7 +116,8 @@ static bool unknown_option(struct arena *a, const struct option_group *const *gr
   const char *hint = "Use --help to list the options.", *password = strcasestr(name, "password");
   for (; *groups; groups++) {
     for (const struct option *x = (*groups)->options; x->name; x++) {
-      if (x->help && is_similar(x->name, name)) hint = arena_printf(a, "Did you mean %s%s?", dashes, x->name);
+      if (x->help && is_similar(x->name, name))
+        hint = arena_printf(a, "Did you mean %s%s?", *dashes ? "--" : "", x->name);
     }
   }
   // A password may be joined to the misspelled name of its option.
@@ -141,7 +142,9 @@ static bool read_option(struct reader *r, char **argv, int *i, struct error *err
   const char *word = argv[*i] + (argv[*i][1] == '-' ? 2 : 1), *next = argv[*i + 1];
   const char *name = arena_strndup(a, word, strcspn(word, "=")), *value = strchr(word, '=');
   const struct option *x = option_find(r->groups, name);
-  if (!x) return unknown_option(a, r->groups, arena_printf(a, "shardlet %s", argv[0]), "--", name, err);
+  if (!x)
+    return unknown_option(a, r->groups, arena_printf(a, "shardlet %s", argv[0]), argv[*i][1] == '-' ? "--" : "-", name,
+                          err);
   const char *place = arena_printf(a, "--%s", x->name);
   if (value) return add_value(r, x, value + 1, place, err) && read_further_values(r, x, argv, i, err);
   if (x->type == OPTION_FLAG || (value_is_optional(x) && (!next || next[0] == '-')))

@@ -94,6 +94,8 @@ struct election election_describe(const struct roster *r, const char *set, int64
     e.text = arena_printf(r->arena, "%s is available", d->name);
   else if (former_term && former_term == d->member.term)
     e.text = arena_printf(r->arena, "%s is still the primary", d->name);
+  else if (after_ms < 100) // One decimal would round the time to 0.0 s.
+    e.text = arena_printf(r->arena, "%s became the primary after %.2f s", d->name, BSON_MAX(seconds, 0.01));
   else
     e.text = arena_printf(r->arena, "%s became the primary after %.1f s", d->name, seconds);
   return e;

@@ -73,13 +73,31 @@ bool target_fail_missing(const struct roster *r, const char *command, struct err
                    target_example_set(r));
 }
 
+// Adds a name to a list unless it is there already. A long list ends with "...", so that it fits into an error message.
+static const char *with_name(struct arena *a, const char *list, const char *name) {
+  enum { MAX_LIST_BYTES = 250 };
+  if (strlen(list) > MAX_LIST_BYTES) name = "...";
+  if (strstr(arena_printf(a, " %s,", list), arena_printf(a, " %s,", name))) return list;
+  return arena_printf(a, "%s%s%s", list, *list ? ", " : "", name);
+}
+
+static bool fail_unknown(const struct roster *r, const char *what, struct error *err) {
+  const char *sets = "", *daemons = "", *example = target_example_set(r);
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct roster_daemon *d = r->all.items[i];
+    if (d->external || d->retired) continue;
+    if (!d->is_router) sets = with_name(r->arena, sets, d->set);
+    daemons = with_name(r->arena, daemons, d->name);
+  }
+  return error_set(err, ERR_BadValue,
+                   "there is no '%s'. These targets exist:\n  Replica sets: %s\n  Daemons: %s\n"
+                   "  Roles, such as %s-primary and %s-secondary",
+                   what, sets, daemons, example, example);
+}
+
 static bool select_role(const struct roster *r, const char *what, struct daemon_list *out, struct error *err) {
-  const char *named = target_set_of_role(r->arena, what), *example = target_example_set(r);
-  if (!named || !collect(r, is_in_set, named, out))
-    return error_set(err, ERR_BadValue,
-                     "there is no '%s'. Specify a daemon from 'shardlet status', a replica set (%s) or a role "
-                     "(%s-primary, %s-secondary).",
-                     what, example, example, example);
+  const char *named = target_set_of_role(r->arena, what);
+  if (!named || !collect(r, is_in_set, named, out)) return fail_unknown(r, what, err);
   const char *set = out->items[0]->set, *role = what + strlen(named) + 1;
   struct roster_daemon *d = !strcmp(role, "primary") ? election_primary(r, set) : find_secondary(r, set);
   if (!d) return error_set(err, ERR_BadValue, "%s has no %s that responds at the moment", set, role);
