@@ -76,8 +76,12 @@ RUN echo 'mongosh: {forceDisableTelemetry: true, disableGreetingMessage: true, u
   >/etc/mongosh.conf && chmod +x /usr/local/bin/mongosh
 ENTRYPOINT ["/usr/local/bin/mongosh"]
 
-# A shell with shardlet and mongosh, for deploy/docs/experiments.md. The settings open the live view to a published port.
+# A shell with shardlet, mongosh and sqlite3, for deploy/docs/experiments.md. The settings open the live view to a
+# published port.
 FROM shell AS lab
+COPY deploy/image/follow-archive.sh /tmp/
+RUN (bash /tmp/follow-archive.sh && apt-get install -y --no-install-recommends sqlite3) >/tmp/log 2>&1 \
+  && rm -r /var/lib/apt/lists/* /tmp/log /tmp/follow-archive.sh || (cat /tmp/log; exit 1)
 COPY --from=slim /usr/lib/shardlet/ /usr/lib/shardlet/
 RUN printf 'bind: 0.0.0.0\nliveViewForwarded: true\n' >/etc/shardlet.yaml && useradd --create-home shardlet
 ENV PATH=/usr/lib/shardlet/bin:$PATH SHARDLET_CONFIG=/etc/shardlet.yaml

@@ -35,6 +35,7 @@
 #include "mongos/analysis/sampler.h"
 #include "mongos/tools/chaos/chaos.h"
 #include "mongos/tools/chaos/fault_commands.h"
+#include "mongos/tools/chunks/command.h"
 #include "mongos/cursors/leases.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/departed_drops.h"
@@ -82,6 +83,7 @@ static const struct command *const command_tables[] = {
     router_maintenance_commands,
     router_analysis_commands,
     router_testing_commands,
+    router_chunk_list_commands,
     process_commands,
     monitor_commands,
     router_session_commands,

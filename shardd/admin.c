@@ -170,6 +170,7 @@ static bool cleanup_orphaned(struct request *r, bson_t *reply, struct error *err
   if (!r->coll) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   const struct collection *c;
   bool waits = !doc_bool(r->body, "justLook", false); // another shard's question
+  if (waits) range_deleter_wake(sh->deleter); // orphanCleanupDelaySecs may have been lowered while the deleter slept
   while ((c = store_collection(sh->node.store, r->coll)) && range_deleter_has_any(sh->deleter, c->uuid)) {
     if (!waits) return error_set(err, ERR_OrphanedRangeCleanUpFailed, "%s still has orphans here", r->coll);
     if (!range_deleter_wait_change(r->op, sh->deleter, err)) return false;

@@ -37,18 +37,23 @@
 #include "shardd/reshard/janitor.h"
 #include "shardd/reshard/part.h"
 #include "shardd/status.h"
+#include "shardd/tools/range_files.h"
 #include "shardd/transactions/coordinator.h"
 
 enum { TAKE_OVER_RETRY_MS = 500 };
 
 static const struct command *const tables[] = {
-    shardd_create_commands,       shardd_drop_commands,         shardd_rename_commands,
-    shardd_participant_commands,  shardd_retry_record_commands, shardd_admin_commands,
-    shardd_consistency_commands,  shardd_donor_commands,        shardd_recipient_commands,
-    shardd_split_commands,        shardd_merge_commands,        shardd_move_collection_commands,
-    shardd_move_primary_commands, shardd_reshard_commands,      shardd_reshard_part_commands,
-    shardd_balancing_commands,    shardd_transaction_commands,  shardd_definition_commands,
-    shardd_range_use_commands,    shardd_fault_commands,        NULL,
+    shardd_create_commands,       shardd_drop_commands,
+    shardd_rename_commands,       shardd_participant_commands,
+    shardd_retry_record_commands, shardd_admin_commands,
+    shardd_consistency_commands,  shardd_donor_commands,
+    shardd_recipient_commands,    shardd_split_commands,
+    shardd_merge_commands,        shardd_move_collection_commands,
+    shardd_move_primary_commands, shardd_reshard_commands,
+    shardd_reshard_part_commands, shardd_balancing_commands,
+    shardd_transaction_commands,  shardd_definition_commands,
+    shardd_range_use_commands,    shardd_fault_commands,
+    shardd_range_file_commands,   NULL,
 };
 
 // --- roles ---

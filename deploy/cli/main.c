@@ -4,12 +4,14 @@
 
 #include "common/base/arguments.h"
 #include "common/base/version.h"
+#include "deploy/cli/chunks/command.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/cluster/fault_commands.h"
 #include "deploy/cli/help.h"
 #include "deploy/cli/cluster/launcher.h"
 #include "deploy/cli/plan/command.h"
 #include "deploy/cli/ready.h"
+#include "deploy/cli/suggestions.h"
 #include "deploy/cli/test/commands.h"
 #include "deploy/cli/test/own_servers.h"
 #include "deploy/cli/text.h"
@@ -26,6 +28,8 @@ static const struct option_group *const plan_groups[] = {&plan_group, &candidate
 static const struct option_group *const router_groups[] = {&selection_group, &router_group, &help_group, NULL};
 static const struct option_group *const watch_groups[] = {&watch_group, &selection_group, &router_group, &help_group,
                                                           NULL};
+static const struct option_group *const chunks_groups[] = {&chunks_group, &selection_group, &router_group, &help_group,
+                                                           NULL};
 static const struct option_group *const ready_groups[] = {&ready_group, &help_group, NULL};
 static const struct option_group *const logs_groups[] = {&logs_group, &help_group, NULL};
 static const struct option_group *const cluster_groups[] = {&selection_group, &help_group, NULL};
@@ -70,8 +74,15 @@ static const struct launcher_command commands[] = {
     {"status", "", "Show each daemon's state, address, process id and injected faults.", router_groups, 1,
      command_status, .example = "--json", .page = "watching.md",
      .details = "Under a launcher, the exit code is 1 if the cluster is still starting, if a daemon has died "
-                "unexpectedly, or if a replica set does not belong to the cluster. Without a launcher, or with --uri, "
-                "it is 1 if a replica set has no primary or no router is reachable."},
+                "unexpectedly, or if a replica set does not belong to the cluster. It is 0 even if a replica set has "
+                "no primary, so check the field sets of --json for that. Without a launcher, or with --uri, it is 1 if "
+                "a replica set has "
+                "no primary or no router is reachable."},
+    {"chunks", "[NAMESPACE]", "Show each chunk's range, version, shard and SQLite file, and the stale routers.",
+     chunks_groups, 1, command_chunks, .example = "shop.orders", .page = "sharding.md#chunks-on-disk",
+     .details =
+         "Without NAMESPACE, the command shows every sharded collection. It changes nothing, and it refreshes no "
+         "routing table. A shard that is down is marked, and the exit code stays 0."},
     {"ready", "", "Exit with 0 if a daemon can serve, and otherwise print the reason.", ready_groups, 0, command_ready,
      .example = "--port 27018", .page = "reference/cli.md#readiness"},
     {"watch", "", "Print failures, elections, migrations and stale routers as they occur.", watch_groups, 0,
@@ -84,7 +95,9 @@ static const struct launcher_command commands[] = {
     {"down", "", "Stop the cluster.", cluster_groups, 1, ask_down, .example = "--port 27017", .page = "cluster.md",
      .details = "The command also succeeds if no cluster is running."},
     {"demo", "", "Show a failover that loses no write, and a stale router.", demo_groups, 0, launcher_demo,
-     .example = "", .page = "install.md"},
+     .example = "", .page = "install.md",
+     .details =
+         "The command starts a temporary cluster, which keeps running after the demonstration until you press Ctrl-C."},
 
     {"plan", "", "Recommend shard keys from a dump and a query log, and rehearse them.", plan_groups, 0, command_plan,
      "Choose a shard key", .example = "--dump dump --queries mongod.log --report plan.html", .page = "planning.md",
@@ -175,7 +188,7 @@ static const char goals_help[] =
     "  Find sharding mistakes and unsafe retries  shardlet test --chaos -- npm test\n"
     "  Choose a shard key                         shardlet plan --dump dump/ --queries mongod.log\n";
 
-static void print_commands(struct arena *a, FILE *to) {
+static void print_commands(struct arena *a) {
   __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
   buf_printf(&out, "shardlet runs a MongoDB-compatible sharded cluster that you can break on purpose.\n%s", goals_help);
   for (const struct launcher_command *c = commands; c->name; c++) {
@@ -185,7 +198,7 @@ static void print_commands(struct arena *a, FILE *to) {
   buf_printf(&out, "%sIf several clusters are running, select one with --data DIR or --port N.\n", target_help);
   buf_printf(&out, "Use 'shardlet COMMAND --help' to see an example and the options of a command.\n");
   buf_printf(&out, "The manual starts at " MANUAL_FOLDER "README.md in shardlet's repository.\n");
-  (void)fputs(buf_str(&out), to);
+  (void)fputs(buf_str(&out), stdout);
 }
 
 static void print_help(struct arena *a, const struct launcher_command *c) {
@@ -217,7 +230,11 @@ static int run_command(struct arena *a, const struct launcher_command *c, int ar
     (void)fputs("shardlet demo takes no arguments, and ignores them.\n", stderr);
     argc = 1;
   }
-  if (!command_line_read(a, c->groups, argc, argv, &line, &err)) return print_error(&err);
+  if (!command_line_read(a, c->groups, argc, argv, &line, &err)) {
+    const char *advice = c->groups == kill_groups ? suggest_for_signal(a, argv + 1) : NULL;
+    if (advice) (void)error_set(&err, ERR_BadValue, "shardlet kill takes no signal. %s", advice);
+    return print_error(&err);
+  }
   if (options_has(line.options, "help")) {
     print_help(a, c);
     return 0;
@@ -236,6 +253,15 @@ static const struct launcher_command *find_command(const char *name) {
   return c->name ? c : NULL;
 }
 
+static int reject_command(struct arena *a, const char *word) {
+  const char *names[sizeof commands / sizeof *commands + 1] = {"help"};
+  for (size_t i = 0; commands[i].name; i++) names[i + 1] = commands[i].name;
+  size_t shown = strcspn(word, "=:"); // the rest may be a password
+  (void)fprintf(stderr, "shardlet: unknown command '%s%s'.\n%s\n", text_plain(a, arena_strndup(a, word, shown)),
+                word[shown] ? "..." : "", suggest_command(a, word, names));
+  return 2;
+}
+
 int main(int argc, char **argv) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   argv = arguments_hide_passwords(a, argc, argv);
@@ -247,11 +273,11 @@ int main(int argc, char **argv) {
     (void)printf("shardlet %s, compatible with MongoDB %s\n", shardlet_own_version, shardlet_version);
     return 0;
   }
-  bool asked = !strcmp(name, "help") || !strcmp(name, "--help") || !strcmp(name, "-h");
-  if (!asked) (void)fprintf(stderr, "shardlet: unknown command '%s'.\n\n", text_plain(a, name));
-  if (asked && argc > 2 && (c = find_command(argv[2])))
+  if (strcmp(name, "help") != 0 && strcmp(name, "--help") != 0 && strcmp(name, "-h") != 0)
+    return reject_command(a, name);
+  if (argc > 2 && (c = find_command(argv[2])))
     print_help(a, c);
   else
-    print_commands(a, asked ? stdout : stderr);
-  return asked ? 0 : 2;
+    print_commands(a);
+  return 0;
 }

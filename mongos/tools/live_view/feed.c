@@ -73,6 +73,8 @@ static bool run_router_state(struct request *r, bson_t *reply, struct error *err
     chunk_version_append(reply, "version", &version);
     BSON_APPEND_BOOL(reply, "invalidated", routing_cache_is_invalidated(rt->cache, ns));
   }
+  BSON_APPEND_BOOL(reply, "cached", cached != NULL); // A collection that is cached as untracked has no version.
+  BSON_APPEND_BOOL(reply, "awaitsRefresh", cached && routing_cache_is_invalidated(rt->cache, ns));
   const char *config = replica_set_string(rt->config);
   BSON_APPEND_UTF8(reply, "config", config);
   bson_t wanted, history;

@@ -3,7 +3,7 @@
 //   node tests/release/docs/tutorials.mjs [PAGE...]        BIN is the directory with the programs (default: build)
 //
 // A line that begins with "$ " runs in bash, and a line that begins with "> " runs in mongosh. In the expected output,
-// "..." matches any text, and times and member numbers match any value. A command that changes nothing is
+// "..." matches any text, and times, member numbers and file numbers match any value. A command that changes nothing is
 // repeated for a while until its output matches.
 //
 // A mongosh line that ends with "{" continues until the line "  }". If a mongosh line shows no output, it runs in the
@@ -49,6 +49,7 @@ function extract(page) {
 const varying = [
   [/\\\.\\\.\\\./g, '[^]*'],
   [/\d+\\\.\d(?= s\b)/g, '[\\d.]+'],
+  [/ +\d+\\\.sqlite */g, ' +\\d+\\.sqlite *'],
   [/\b(cfg|sh1|sh2)-\d\b/g, '$1-\\d'],
 ];
 function pattern(shown) {
@@ -87,7 +88,7 @@ async function failToStart(folder) {
   if (status !== 1) throw new Error(`a start without shardd exited with ${status}`);
 }
 
-const changesNothing = command => command.startsWith('mongosh ')
+const changesNothing = command => /^(mongosh|sqlite3 -readonly) /.test(command)
   && !/insert|update|shardCollection|createIndex|rs\.(remove|reconfig)|&$/.test(command);
 
 async function check(shell, command, shown) {

@@ -31,6 +31,7 @@ const varying = [
   [/(at most )?\d[\d\\.]* m?s\b/g, '(at most )?[\\d.]+ m?s'],
   [/(?<=term )\d+|\d[\d,]*(?= writes| were rolled|\/s)/g, '[1-9][\\d,]*'],
   [/(?<=-sh\d)[abc]/g, '[abc]'],
+  [/\d+(?=\\\.sqlite)/g, '\\d+'],
   [/is unreachable|does not respond/g, '(is unreachable|does not respond)'],
   [/is back as/g, '(is back|now serves) as'],
   [/\s+/g, '\\s+'],

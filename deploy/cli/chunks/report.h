@@ -1,0 +1,18 @@
+// Formats the tables of `shardlet chunks`.
+#ifndef SHARDLET_CLI_CHUNKS_REPORT_H
+#define SHARDLET_CLI_CHUNKS_REPORT_H
+
+#include <bson/bson.h>
+
+#include "common/base/buf.h"
+
+struct report_style {
+  bool all;         // nothing is summarized or shortened
+  bool one_chunk;   // --find has selected the chunk
+  const char *base; // the paths below this directory are shown relative to it; may be NULL
+};
+
+// Appends the tables for an element of `collections` in the command's JSON. All text is escaped for a terminal.
+void chunk_report_add(struct buf *out, const bson_t *collection, struct report_style style);
+
+#endif

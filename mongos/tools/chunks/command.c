@@ -1,0 +1,77 @@
+#include "mongos/tools/chunks/command.h"
+
+#include <string.h>
+
+#include "common/bson/doc_array.h"
+#include "common/tools/control/discovery.h"
+#include "mongos/tools/chunks/listing.h"
+#include "mongos/tools/chunks/routers.h"
+
+enum { PAGE_BYTES = 4 << 20 }; // about 20,000 chunks; the rest of a reply is left for the files and the orphans
+
+static bool outline_cluster(struct operation *op, struct cluster_outline *c, struct error *err) {
+  struct router *rt = c->rt;
+  struct discovery_seeds seeds = {.config = arena_strdup(op->arena, replica_set_string(rt->config)),
+                                  .with_routers = true,
+                                  .own_router = rt->host_port,
+                                  .dispatcher = rt->dispatcher};
+  if (!catalog_load_shards(op, rt->config, &c->shards, &c->n_shards, err)) return listing_catalog_failed(err);
+  c->roster = discover_cluster(op, &seeds, err);
+  if (c->roster) c->routers = routers_select(op, c->roster);
+  return c->roster != NULL;
+}
+
+// Lists the users' sharded collections in the order of their names, starting at `first`.
+static bool list_namespaces(struct operation *op, struct router *rt, const char *first, struct bson_array *names,
+                            struct error *err) {
+  bson_t *filter = arena_bson(op->arena), *sort = arena_bson(op->arena);
+  const bson_t **rows;
+  size_t n;
+  BCON_APPEND(filter, "_id", "{", "$gte", BCON_UTF8(first), "}");
+  BSON_APPEND_INT32(sort, "_id", 1);
+  if (!catalog_find(op, rt->config, "collections", filter, sort, 0, &rows, &n, err)) return listing_catalog_failed(err);
+  for (size_t i = 0; i < n; i++) {
+    const char *ns = doc_str(rows[i], "_id", "");
+    if (!doc_bool(rows[i], "unsplittable", false) && strncmp(ns, "config.", strlen("config.")) != 0)
+      bson_array_add_str(names, ns);
+  }
+  return true;
+}
+
+static bool run_chunks(struct request *r, bson_t *reply, struct error *err) {
+  struct operation *op = r->op;
+  struct cluster_outline cluster = {.rt = router_of(r)};
+  struct bson_array names = {.bson = arena_bson(op->arena)}, collections = {.bson = arena_bson(op->arena)};
+  bson_t find, from = BSON_INITIALIZER;
+  const bson_t *next = NULL;
+  const char *first = doc_doc(r->body, "next", &from) ? doc_str(&from, "ns", "") : "";
+  if (r->coll && !namespace_valid(r->coll, err)) return false;
+  if (r->coll) bson_array_add_str(&names, r->coll);
+  if (!outline_cluster(op, &cluster, err) || (!r->coll && !list_namespaces(op, cluster.rt, first, &names, err)))
+    return false;
+  struct listing_request request = {.find = r->coll && doc_doc(r->body, "find", &find) ? &find : NULL};
+  bson_iter_t it;
+  for ((void)bson_iter_init(&it, names.bson); !next && bson_iter_next(&it);) {
+    bson_t *doc = arena_bson(op->arena);
+    request.ns = bson_iter_utf8(&it, NULL);
+    if (collections.bytes >= PAGE_BYTES) {
+      BSON_APPEND_UTF8(doc, "ns", request.ns);
+      next = doc;
+      break;
+    }
+    request.next = !strcmp(request.ns, first) && doc_has(&from, "min") ? &from : NULL;
+    request.bytes = PAGE_BYTES - collections.bytes;
+    if (listing_append(op, &cluster, &request, doc, &next, err))
+      bson_array_add(&collections, doc);
+    else if (r->coll || err->code != ERR_NamespaceNotFound) // A listed collection can have been dropped since.
+      return false;
+  }
+  if (next) BSON_APPEND_DOCUMENT(reply, "next", next);
+  return BSON_APPEND_ARRAY(reply, "collections", collections.bson);
+}
+
+const struct command router_chunk_list_commands[] = {
+    {"_shardletChunks", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_INTERNAL, run_chunks,
+     "Returns the chunks with their files, for shardlet chunks."},
+    {0},
+};
