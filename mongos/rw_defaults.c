@@ -56,8 +56,10 @@ void router_rw_defaults_load(struct operation *op, struct router *rt) {
 const bson_t *router_write_concern(const struct request *r) {
   if (r->has_write_concern) return &r->write_concern;
   const bson_t *custom = router_of(r)->defaults.write;
-  return custom || !majority_may_trail() || !operation_concern(r->op)->for_application ? custom
-                                                                                       : concern_implicit_default();
+  const struct concern_state *state = operation_concern(r->op);
+  return custom || !majority_may_trail() || !state->for_application || state->wants_no_majority
+             ? custom
+             : concern_implicit_default();
 }
 
 // Shards do not know the cluster's default, so the body that is forwarded to them needs the complete write concern.
@@ -77,6 +79,7 @@ void router_concern_admit(struct request *r) {
   if (client_is_daemon(r)) return;
   struct concern_state *state = operation_concern(r->op);
   state->for_application = true; // the router may learn of a delayed voter during this request
+  state->wants_no_majority = request_concern_is_weak(r);
   state->for_client = limit_ms || majority_may_trail();
   state->limit_ms = limit_ms;
 }

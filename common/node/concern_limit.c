@@ -64,12 +64,14 @@ void concern_limit_admit(struct request *r) {
   // A nested command has no connection. It shares the state that its outermost command has set here.
   if (r->conn && may_need_state && has_client_concern(r)) {
     state->for_client = !(flags & CMD_INTERNAL);
+    state->wants_no_majority = request_concern_is_weak(r);
     state->limit_ms = flags & CMD_WRITE ? limit_ms : 0;
   }
   if (!state->for_client || !(flags & CMD_WRITE)) return;
   // If the outermost command has set no limit, the nested write's own write concern supplies it.
   if (!state->limit_ms) state->limit_ms = limit_ms;
-  if (default_waits && (!r->has_write_concern || request_concern_is_partial(r))) apply_implicit_default(r);
+  if (default_waits && (r->has_write_concern ? request_concern_is_partial(r) : !state->wants_no_majority))
+    apply_implicit_default(r);
 }
 
 void concern_limit_follow_delay(struct request *r) {

@@ -59,7 +59,7 @@ enum outcome outcome_of(struct worker *w, const char *kind, bool ok, bool is_wri
   return o;
 }
 
-bool w1_writes_can_be_lost;
+bool w1_writes_can_be_lost, majority_reads_can_trail;
 
 const char *weakest_safe_w(void) {
   return w1_writes_can_be_lost ? "'majority'" : "1";

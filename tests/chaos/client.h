@@ -15,6 +15,8 @@ int64_t key_number(int64_t n);
 // With the daemons' parameter rollbacks, which only the simulation sets, a write with w: 1 can be lost, a local read can
 // return such a write, and a majority read can be stale. The workloads then use stronger concerns for the same checks.
 extern bool w1_writes_can_be_lost;
+// With a majority commit point, a majority read can miss an acknowledged write with w: 1.
+extern bool majority_reads_can_trail;
 const char *weakest_safe_w(void);  // Returns the weakest `w`, as JSON, whose acknowledged writes survive.
 const char *committed_level(void); // Returns the weakest read concern level that returns only committed writes.
 const char *current_level(void);   // Returns the weakest level at which a primary returns all acknowledged writes.

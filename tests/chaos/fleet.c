@@ -373,7 +373,8 @@ static bool set_default_concern(struct fleet *f) {
     if (!primary) continue;
     mongoc_client_t *c = fleet_direct_client(primary, 5000);
     bson_t reply;
-    ok = command(c, "admin", &reply, "{'setDefaultRWConcern':1,'defaultWriteConcern':{'w':%s}}", weakest_safe_w());
+    ok = command(c, "admin", &reply, "{'setDefaultRWConcern':1,'defaultWriteConcern':{'w':%s}}",
+                 majority_reads_can_trail ? "'majority'" : weakest_safe_w());
     bson_destroy(&reply);
     mongoc_client_destroy(c);
   }

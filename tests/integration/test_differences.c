@@ -156,7 +156,6 @@ static void replica_set_configurations(void **state) {
   static const struct {
     const char *of_member, *of_set, *named;
   } table[] = {
-      {",'priority':0,'secondaryDelaySecs':5", "", "delayed members"},
       {",'priority':0,'buildIndexes':false", "", "buildIndexes"},
       {"", ",'writeConcernMajorityJournalDefault':false", "writeConcernMajorityJournalDefault"},
   };

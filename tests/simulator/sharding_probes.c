@@ -243,6 +243,7 @@ bool __wrap_node_enter(struct request *r, struct arena *a, const char *ns, bool 
   const struct node *n = request_node(r);
   const struct collection *c = store_collection(n->store, ns);
   note_last_member(r, n);
+  if (!write) probe_lag_read(r, x);
   if (write || !c || !x->owner_map || x->view || !repl_is_primary(n->repl)) return true;
   struct rule_range all = range_of(c, chunk_map_key(x->owner_map)->pattern);
   if (rules_is_current(machine_current()->index, set_number(x->shard)))

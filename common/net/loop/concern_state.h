@@ -14,11 +14,12 @@ struct concern_state {
   int64_t limit_ms; // the longest wait for a majority; 0 = unlimited
   // The operation runs a client's command. The flag is maintained only if there is a limit or a majority write can wait.
   bool for_client;
-  bool for_application; // works like for_client on a router, but is always maintained
-  bool reads_for_write; // the operation runs a pipeline that writes to its own source
-  bool times_itself;    // the current wait observes the limit, so the operation need not be killed
-  bool outlives_client; // a disconnect does not kill the operation (common/net/server/disconnects.h)
-  bool client_has_left; // such a disconnect has happened, so no reply will be sent
+  bool for_application;   // works like for_client on a router, but is always maintained
+  bool wants_no_majority; // the client's command has w: 0 or w: 1, so its nested writes do not get the implicit default
+  bool reads_for_write;   // the operation runs a pipeline that writes to its own source
+  bool times_itself;      // the current wait observes the limit, so the operation need not be killed
+  bool outlives_client;   // a disconnect does not kill the operation (common/net/server/disconnects.h)
+  bool client_has_left;   // such a disconnect has happened, so no reply will be sent
   // The code of the error that has ended the wait for a proposed write, or 0. The reply reports that write's result with
   // a writeConcernError. The operation must not write again, because a further statement would not see that write.
   int32_t unconfirmed;

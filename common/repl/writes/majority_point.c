@@ -149,9 +149,8 @@ static bool is_history_exhausted(const struct repl *r) {
 void majority_point_tick(struct repl *r) {
   majority_point_advance(r);
   store_keep_history(r->store, may_trail(r) ? majority_point(r).ts : 0);
-  if (age_ms(r) < WARNING_AGE_MS) return;
-  release_if_log_is_short(r);
-  if (r->point.has_warned || !is_history_exhausted(r)) return;
+  if (trails(r)) release_if_log_is_short(r);
+  if (r->point.has_warned || age_ms(r) < WARNING_AGE_MS || !is_history_exhausted(r)) return;
   r->point.has_warned = true;
   log_warn("REPL",
            "The replication lag has outlasted the history; majority reads and change streams now return writes that a "

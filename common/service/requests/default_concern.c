@@ -7,6 +7,11 @@ bool request_concern_is_partial(const struct request *r) {
   return r->has_write_concern && !doc_has(&r->write_concern, "w");
 }
 
+bool request_concern_is_weak(const struct request *r) {
+  bson_iter_t w;
+  return r->has_write_concern && doc_get(&r->write_concern, "w", &w) && iter_is_number(&w) && iter_i64(&w) <= 1;
+}
+
 static void copy_field(bson_t *to, const bson_t *from, const char *name) {
   bson_iter_t it;
   if (doc_get(from, name, &it)) doc_append_iter(to, NULL, &it);

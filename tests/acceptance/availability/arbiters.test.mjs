@@ -50,7 +50,6 @@ test('a reconfiguration checks its arbiters', async t => {
   await insert(primary, 'majority');
   await assert.rejects(add(primary, 2, other, ARBITER), { code: 103, message: /Multiple arbiters/ });
   await assert.rejects(reconfigure(primary, list => list.map(m => ({ ...m, arbiterOnly: false }))), { code: 103 });
-  await assert.rejects(add(primary, 2, other, { priority: 0, secondaryDelaySecs: 60 }), { code: 93, message: /delayed members.*shardlet lag/ });
 });
 
 test('a shard with an arbiter migrates and commits without its secondary', async t => {

@@ -72,7 +72,7 @@ async function elect(t) {
   t.set.primary = successor;
   Object.assign(t, { hasQuorum: true, behind: t.minority });
   await t.replicate();
-  t.commit(state);
+  t.commit(state, true);
 }
 
 /** Ends all faults, and waits until the members agree. */

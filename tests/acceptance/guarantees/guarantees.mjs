@@ -8,6 +8,7 @@ import assert from 'node:assert/strict';
 import { newSession } from '../../support/requests.mjs';
 import { until } from '../../support/wait.mjs';
 import { readFile } from '../rollbacks/set.mjs';
+import { prepareForms, shows, writeAndRead } from './acknowledged.mjs';
 import { BASES, INCREMENT, READS, countOf, dependentWrites, independentWrites, stateAfter } from './forms.mjs';
 import { LIMIT, MAX_TIME_EXPIRED, WRITE_CONCERN_FAILED, assertCode, assertSame, codeOf, each } from './trial.mjs';
 
@@ -32,7 +33,12 @@ async function write(t) {
   const state = stateAfter(t.committed(), writes);
   if (!t.commits) return void (t.uncommitted = state);
   // If an arbiter supplies the successor's majority, the writes are pending until this read commits them.
-  if (t.mode.rollbacks && t.current.length === 1) await t.client.run({ find: 'keys', ...level('linearizable') });
+  if (t.mode.rollbacks && t.current.length === 1) {
+    await until(async () => {
+      await t.client.send({ find: 'keys', ...level('linearizable'), ...LIMIT });
+      return !Number((await statusOf(t.set.primary)).rollbacks.pendingWrites);
+    });
+  }
   t.commit(state);
 }
 
@@ -46,14 +52,14 @@ const retry = (t, writes, concern, code = 0) => each(writes, async ({ command, r
 
 /** Without --rollbacks, a primary confirms its role before it returns committed data. */
 const readCommitted = (t, member, options) => t.isUnconfirmed(member) && !t.mode.rollbacks
-  ? t.assertReadsWait(member, options) : t.assertReads(member, options, t.committed(member), t.needsAllForms(member, 'committed'));
+  ? t.assertReadsWait(member, options) : t.assertReads(member, options, t.readable(member), t.needsAllForms(member, 'committed') || t.waitsForPoint(member));
 
 /** Returns true if the member can now satisfy the write concern. */
 function satisfies(t, member, { w = t.mode.arbiter ? 1 : 'majority' } = {}) {
   if (w === 1 && t.mode.rollbacks) return true;
   if (t.isUnconfirmed(member)) return false;
   if (w !== 'majority') return t.current.length >= (w === 'twoZones' ? 2 : w);
-  return t.current.length > t.mode.size / 2 || (t.failure.lags && !t.mode.realistic && !t.mode.arbiter);
+  return t.current.length > t.mode.size / 2 || (t.failure.lags && !t.hasPoint && !t.mode.arbiter);
 }
 
 async function begin(t, command, options) {
@@ -129,6 +135,7 @@ export const GUARANTEES = {
     always: t => each(t.members, member => {
       if (!t.mode.router) return readCommitted(t, member, level('snapshot'));
       // The router chooses a time that includes all writes that it has seen acknowledged.
+      if (t.waitsForPoint(member)) return t.assertReadsWait(member, level('snapshot'));
       if (t.commits && t.current.includes(member)) return t.assertReads(member, level('snapshot'), t.committed());
       return (t.commits || (t.mode.rollbacks && !t.withholds)) && t.assertReadsWait(member, level('snapshot'));
     }),
@@ -138,7 +145,7 @@ export const GUARANTEES = {
     always: t => each(t.mode.router ? [t.set.primary] : t.members, async member => {
       const options = level('linearizable');
       if (!t.leads(member)) assertCode(await t.reader(member).send({ find: 'c', ...options }), NOT_PRIMARY);
-      else if (t.isUnconfirmed(member)) await t.assertReadsWait(member, options);
+      else if (t.isUnconfirmed(member) || t.waitsForPoint(member)) await t.assertReadsWait(member, options);
       else if (!t.withholds) await t.assertReads(member, options, t.committed());
     }),
   },
@@ -154,6 +161,7 @@ export const GUARANTEES = {
       await each(t.members, member => each(['local', 'majority'], name => {
         const options = { readConcern: { level: name, afterClusterTime: operationTime }, $clusterTime };
         if (name === 'local' && t.showsPending(member) && (member === t.set.primary || t.leads(member))) return t.assertReads(member, options, t.uncommitted);
+        if (name === 'majority' && t.waitsForPoint(member)) return t.assertReadsWait(member, options);
         if (t.commits && t.current.includes(member)) return t.assertReads(member, options, t.committed());
         return !t.withholds && t.assertReadsWait(member, options);
       }));
@@ -162,7 +170,7 @@ export const GUARANTEES = {
 
   'change streams': {
     always: t => each(t.mode.router ? [t.set.primary] : t.members, async member => {
-      const reader = t.withholds ? t.direct(member) : t.reader(member), { events, documents } = t.committed(member);
+      const reader = t.withholds ? t.direct(member) : t.reader(member), { events, documents } = t.readable(member);
       // The lookup is a majority read.
       const looksUp = t.mode.rollbacks || !t.isUnconfirmed(member);
       const $changeStream = { startAtOperationTime: t.startTime, ...looksUp && { fullDocument: 'updateLookup' } };
@@ -189,6 +197,11 @@ export const GUARANTEES = {
   'arbiters': {
     applies: t => t.mode.arbiter,
     always: t => each(['local', 'majority'], async name => assertCode(await t.direct(t.set.arbiter).send({ find: 'c', ...level(name) }), NOT_READABLE)),
+  },
+
+  'a delayed voter': {
+    applies: t => t.mode.delayed,
+    always: async t => assert.deepEqual(await t.direct(t.set.delayed).read({ find: 'keys' }), []),
   },
 
   'cursors': {
@@ -279,6 +292,23 @@ export const GUARANTEES = {
       assertSame(await t.direct(member).read({ distinct: 'concerns', key: '_id', query: { _id: { $in: durable } } }), durable, member.name)),
   },
 
+  // If the point trails, these writes are still waiting when the failure ends.
+  'majority reads after majority writes': {
+    applies: t => !t.failure.replaces,
+    async before(t, kept) {
+      for (const run of await prepareForms(t)) await writeAndRead(t.client, run);
+      kept.runs = await prepareForms(t);
+    },
+    async during(t, kept) {
+      if (!t.trails) return;
+      kept.results = Promise.allSettled(kept.runs.map(run => writeAndRead(t.client, run)));
+      await each(kept.runs, run => until(() => shows(t.client, run, 'local')));
+    },
+    async after(t, kept) {
+      for (const { reason } of await kept.results ?? []) assert.ifError(reason);
+    },
+  },
+
   // These batches are still running when the failure ends.
   'concurrent updates': {
     before: t => t.client.run({ insert: 'counters', documents: [{ _id: 1, n: 0 }], ...MAJORITY }),
@@ -298,7 +328,7 @@ export const GUARANTEES = {
       if (t.commits) return;
       const reply = await t.client.send({ insert: 'final', documents: [{ key: 'deleted' }, { key: 'upserted', n: 1 }], ...BRIEF_MAJORITY });
       assert.deepEqual([reply.n, codeOf(reply)], [2, WRITE_CONCERN_FAILED]);
-      if (!t.mode.rollbacks) kept.read = t.client.send({ count: 'final', query: { key: 'upserted' }, ...level('majority') });
+      if (!t.hasPoint) kept.read = t.client.send({ count: 'final', query: { key: 'upserted' }, ...level('majority') });
       kept.later = each([{ delete: 'final', deletes: [{ q: { key: 'deleted' }, limit: 0 }] },
         { update: 'final', updates: [{ q: { key: 'upserted' }, u: INCREMENT, upsert: true }] }], command => t.client.send({ ...command, ...MAJORITY }));
     },

@@ -6,13 +6,14 @@ import { parameters } from '../rollbacks/set.mjs';
 const DIMENSIONS = [
   { 'plain set': {}, 'router': { router: true } },
   { 'default': {}, '--realistic': { realistic: true }, '--rollbacks': { realistic: true, rollbacks: true } },
-  { 'three members': { size: 3 }, 'arbiter': { size: 3, arbiter: true }, 'five members, strict': { size: 5, strict: true } },
+  { 'three members': { size: 3 }, 'arbiter': { size: 3, arbiter: true }, 'five members, strict': { size: 5, strict: true },
+    'a delayed voter': { size: 3, delayed: true } },
 ];
 
-/** Has each combination of the dimensions, except that no shard has five members. */
+/** Has each combination of the dimensions, except that no shard has five members. A delayed voter is tested without an option. */
 export const MODES = DIMENSIONS.reduce((modes, choices) => modes.flatMap(mode =>
   Object.entries(choices).map(([name, flags]) => ({ ...mode, ...flags, name: mode.name ? `${mode.name}, ${name}` : name }))), [{}])
-  .filter(mode => !mode.router || mode.size === 3);
+  .filter(mode => (!mode.router || mode.size === 3) && !(mode.delayed && mode.realistic));
 
 // With the long failover time, a primary keeps its role without a majority, and only the test starts elections.
 const settingsOf = mode => ({ enableTestCommands: true, failoverTimeMillis: 600000,
@@ -59,13 +60,15 @@ async function startRouter(cluster, mode, startedSet, tags) {
   return router;
 }
 
-/** Starts the daemons of a mode. Returns {mode, router, voters, members, arbiter, primary}, where `members` omits the arbiter. */
+/** Starts the daemons of a mode. Returns {mode, router, voters, members, arbiter, delayed, primary}. `members` omits the arbiter and the delayed voter. */
 export async function deploy(cluster, mode) {
   // A router selects a member by its tag. The other shard has the tags of all members.
   const tags = Array.from({ length: mode.size }, (_, i) => ({ [`member${i}`]: 'yes' }));
-  const options = tags.map((tag, i) => mode.arbiter && i === 2 ? { arbiterOnly: true } : { tags: { ...tag, zone: `zone${i}` } });
+  const special = mode.arbiter ? { arbiterOnly: true } : mode.delayed && { priority: 0, secondaryDelaySecs: 86400 };
+  const options = tags.map((tag, i) => (i === 2 && special) || { tags: { ...tag, zone: `zone${i}` } });
   const startedSet = startSet(cluster, mode, mode.router ? 'shardd' : 'mongod', 'rs', options);
   const router = mode.router && await startRouter(cluster, mode, startedSet, Object.assign({}, ...tags));
   const voters = (await startedSet).map((member, i) => ({ ...member, tag: tags[i] }));
-  return { mode, router, voters, members: voters.filter(each => !each.arbiterOnly), arbiter: voters.find(each => each.arbiterOnly), primary: voters[0] };
+  return { mode, router, voters, members: voters.filter(each => each.tags), primary: voters[0],
+    arbiter: voters.find(each => each.arbiterOnly), delayed: voters.find(each => each.secondaryDelaySecs) };
 }

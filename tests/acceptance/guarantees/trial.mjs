@@ -33,7 +33,7 @@ function clientWith(daemon, name, fields) {
   return { name, send, run, getMore, drain, read: async (command, session) => drain(await run({ ...command, ...session }), session) };
 }
 
-const SHARD_KEYS = { c: '_id', accounts: '_id', moving: 'key' }, EMPTIED = [...Object.keys(SHARD_KEYS), 'clustered', 'concerns', 'counters', 'final'];
+const SHARD_KEYS = { c: '_id', accounts: '_id', moving: 'key', forms: '_id', movingForms: 'key' }, EMPTIED = [...Object.keys(SHARD_KEYS), 'clustered', 'concerns', 'counters', 'final'];
 const OPTIONS = { view: { viewOn: 'c' }, capped: { capped: true, size: 4096 }, series: { timeseries: { timeField: 'time' } }, clustered: { clusteredIndex: { key: { _id: 1 }, unique: true } } };
 const ROTATION = 11; // A check uses one in this many forms of read.
 
@@ -49,6 +49,7 @@ export class Trial {
   /** Has the writes of each phase. */
   writes = {};
   #states = new Map();
+  #readable = new Map();
   #turn = 0;
 
   /** `set` is the result of deploy(). */
@@ -61,6 +62,10 @@ export class Trial {
   get current() { return this.members.filter(member => !this.behind.includes(member)); }
   /** Is true if the set commits the primary's writes. */
   get commits() { return this.hasQuorum && !this.withholds; }
+  /** Is true if a primary has a majority commit point. */
+  get hasPoint() { return Boolean(this.mode.realistic || this.mode.delayed); }
+  /** Is true if the primary's commits stay beyond its majority commit point, because too few members apply them. */
+  get trails() { return this.hasPoint && this.commits && this.current.length <= this.mode.size / 2; }
   /** Is the write concern that waits for all members that can apply a write. */
   get everywhere() { return { writeConcern: { w: this.current.length } }; }
   /** Is the client of an application that uses the primary. */
@@ -86,7 +91,14 @@ export class Trial {
   committed(member = this.set.primary) { return this.#states.get(member); }
   local(member) { return this.showsPending(member) ? this.uncommitted : this.committed(member); }
   /** Records that the current members have applied the state. */
-  commit(state) { for (const member of this.current) this.#states.set(member, state); }
+  commit(state, isInherited = false) {
+    for (const member of this.current) this.#states.set(member, state);
+    if (isInherited || !this.trails) this.#readable.set(this.set.primary, state);
+  }
+  /** Returns the state that majority reads and change streams show. */
+  readable(member) { return (this.leads(member) ? this.#readable : this.#states).get(member); }
+  /** Returns true if the member's reads wait for a majority commit point that cannot advance. */
+  waitsForPoint(member) { return this.trails && member === this.set.primary; }
 
   /** Waits until the current members have applied the primary's log. Returns the reply to the write that proves this. */
   replicate(fields) { return untilNoError(() => this.client.run({ insert: 'marks', documents: [{}], ...this.everywhere, ...fields })); }
@@ -120,7 +132,9 @@ export class Trial {
   #forms(all, { readConcern, session }) {
     const turn = this.#turn++, allowsCount = !session && readConcern?.level !== 'snapshot';
     const fitsTransaction = (name, command) => name !== '$unionWith' && !(this.mode.router && (command.distinct || name === '$graphLookup'));
-    const isAllowed = (name, command) => command.count ? allowsCount : !session || fitsTransaction(name, command);
+    // As on MongoDB, a count without a filter uses the statistics, which do not stop at the majority commit point.
+    const isExact = command => command.query || readConcern?.level !== 'majority' || !this.hasPoint || this.phase === 'before';
+    const isAllowed = (name, command) => command.count ? allowsCount && isExact(command) : !session || fitsTransaction(name, command);
     return Object.entries(READS).filter(([name, [command]], i) => (all || (i + turn) % ROTATION === 0) && isAllowed(name, command));
   }
 

@@ -33,6 +33,7 @@ struct scenario { // everything that the seed decides before the cluster starts
   int failover_ms;          // failoverTimeMillis of all daemons
   bool realistic;           // realisticFailures of all daemons
   bool rollbacks;           // the parameter rollbacks of all daemons, which implies `realistic`
+  bool delays;              // the operator of delays.h runs beside the workload
   bool risks_writes;        // the clients of rollbacks.h run beside the workload
   bool reconfigures;        // the workload changes the voters of a set
   int stranded_percent;     // of the episodes, which leave a primary without a majority while it accepts writes

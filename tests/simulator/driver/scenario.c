@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "tests/chaos/client.h"
+#include "tests/simulator/driver/delays.h"
 #include "tests/simulator/driver/driver.h"
 #include "tests/simulator/driver/idle.h"
 #include "tests/simulator/driver/latency.h"
@@ -136,6 +137,7 @@ int driver_main(const struct run_request *request) {
   scenario.realistic = rng_chance(&rng, 20);
   draw_rollbacks(&rng, w);
   if (w->weight && rng_chance(&rng, 15)) scenario.clock_skew = 12 * HOUR;
+  scenario.delays = w->weight && scenario.members > 1 && rng_chance(&rng, 14);
   char selected[80] = "", *argv[MAX_WORDS] = {(char *)w->name};
   int argc = 1;
   if (w->main == chaos_main) {
@@ -155,9 +157,10 @@ static void print_settings(const struct fleet *f) {
   const struct machine *m = &scenario.machine;
   (void)printf("cluster: %d config servers, %d sets of %d members%s, failoverTimeMillis %d, electionTimeoutMillis %d, "
                "minBackgroundPeriodMillis %d, "
-               "%d episodes%s\n",
+               "%d episodes%s%s\n",
                f->plan.config_members, f->plan.shards, f->plan.members, f->plan.arbiter ? " with an arbiter" : "",
                scenario.failover_ms, f->plan.election_ms, scenario.background_period_ms, scenario.episodes,
+               scenario.delays ? ", delays" : "",
                scenario.rollbacks   ? ", rollbacks"
                : scenario.realistic ? ", realisticFailures"
                                     : "");
@@ -176,7 +179,9 @@ bool rounds_interrupted(void) {
 
 void rounds_disturb(struct run *run, uint64_t seed, int seconds, uint32_t without) {
   if (scenario.risks_writes) rollback_clients_start(run);
+  if (scenario.delays) delays_start(run);
   episodes_run(run, seed, without);
+  if (scenario.delays && !rounds_interrupted()) delays_finish();
   if (scenario.risks_writes && !rounds_interrupted()) rollback_clients_finish();
 }
 
@@ -215,6 +220,7 @@ int rounds_run(const struct rounds *r) {
   plan.config_members = scenario.config_members;
   plan.arbiter = scenario.arbiter;
   w1_writes_can_be_lost = scenario.rollbacks;
+  majority_reads_can_trail = scenario.realistic || scenario.delays;
   plan.election_ms = scenario.election_ms;
   plan.tuned_percent = scenario.tuned_percent;
   mongoc_log_set_handler(NULL, NULL);

@@ -136,7 +136,7 @@ static void count_collection(struct writer *w, int collection) {
       TEXT(a, "'distinct':'c%d','key':'%s','query':%s", collection, rng_chance(&a->rng, 50) ? "_id" : "u", filter),
       TEXT(a, "'aggregate':'c%d','pipeline':[{'$match':%s},{'$count':'n'}],'cursor':{}", collection, filter)};
   // A majority read may return the old version if a prepared participant cannot reach its coordinator (prepared_wait.h).
-  const char *level = fleet_is_sharded(&a->run->fleet) ? "linearizable" : current_level();
+  const char *level = fleet_is_sharded(&a->run->fleet) || majority_reads_can_trail ? "linearizable" : current_level();
   q.command = TEXT(a, "%s,'readConcern':{'level':'%s'},'maxTimeMS':10000", ONE_OF(a, commands), level);
   const bson_t *reply = actor_call(a, STORAGE_DB, q.command);
   report_count(&a->run->report, "count", reply_code(reply) ? OUTCOME_FAILED : OUTCOME_OK);

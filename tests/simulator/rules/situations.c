@@ -24,6 +24,8 @@ static const struct {
     [SITUATION_LAST_SECONDARY] = {"A secondary without a primary serves a checked read"},
     [SITUATION_LAST_PRIMARY] = {"A former primary without a successor serves a checked read"},
     [SITUATION_REALISTIC_RECOVERY] = {"A cluster with realisticFailures recovers from a failover"},
+    [SITUATION_READ_AT_POINT] = {"A majority read stops before the last applied entry"},
+    [SITUATION_DELAY] = {"A member gets a delay"},
     [SITUATION_PENDING_READ] = {"rollbacks: A client reads a pending write"},
     [SITUATION_PENDING_COMMITTED] = {"rollbacks: Pending writes commit", "The pending writes have committed"},
     [SITUATION_PENDING_RETRY] = {"rollbacks: A client retries a pending write with a stronger write concern"},

@@ -1,0 +1,99 @@
+// A cluster without options whose shards have a delayed majority. No protocol waits for the delay, and no document disappears from majority reads.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { Cluster } from '../../support/manual-cluster.mjs';
+import { run } from '../../support/replica-set.mjs';
+import { clientOf, errorOf, newSession } from '../../support/requests.mjs';
+import { HOUR, LIMIT_MS, MAJORITY, PASSIVE, W1, ids, setDelay } from './set.mjs';
+
+const ALL = [-2, -1, 1, 2];
+let cluster, admin, databases = 0;
+
+before(async () => {
+  cluster = new Cluster();
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const shards = await Promise.all(['sh1', 'sh2'].map(name => cluster.replicaSet('shardd', name, 2, i => i ? PASSIVE : {})));
+  cluster.client = await (await cluster.router()).client();
+  admin = cluster.client.db('admin');
+  await admin.command({ balancerStop: 1 });
+  for (const { hosts } of shards) await admin.command({ addShard: hosts });
+});
+after(() => cluster.stop());
+
+const delay = (names, seconds) => Promise.all(names.map(name => setDelay(cluster.sets[name].members[0], cluster.sets[name].members.slice(1), seconds)));
+
+/** Runs the body with the documents ALL in a collection on sh1. If `splits` is true, sh2 has the positive keys. */
+const scenario = (name, { delayed = ['sh1', 'sh2'], sharded = true, splits = false }, body) => test(name, async t => {
+  const db = cluster.client.db(`d${++databases}`), c = db.collection('c'), ns = c.namespace;
+  await admin.command({ enableSharding: db.databaseName, primaryShard: 'sh1' });
+  if (sharded) await admin.command({ shardCollection: ns, key: { key: 1 } });
+  if (sharded) await admin.command({ split: ns, middle: { key: 0 } });
+  if (splits) await admin.command({ moveChunk: ns, find: { key: 1 }, to: 'sh2' });
+  await c.insertMany(ALL.map(_id => ({ _id, key: _id })), { writeConcern: { w: 2 } });
+  await delay(delayed, HOUR);
+  t.after(() => delay(delayed, 0));
+  await body({ db, c, ns });
+});
+
+const CHANGES = {
+  moveChunk: [{}, ({ ns }) => ({ moveChunk: ns, find: { key: 1 }, to: 'sh2' })],
+  reshardCollection: [{ splits: true }, ({ ns }) => ({ reshardCollection: ns, key: { _id: 1 }, numInitialChunks: 1 })],
+  unshardCollection: [{ splits: true }, ({ ns }) => ({ unshardCollection: ns, toShard: 'sh2' })],
+  moveCollection: [{ sharded: false }, ({ ns }) => ({ moveCollection: ns, toShard: 'sh2' })],
+  movePrimary: [{ sharded: false }, ({ db }) => ({ movePrimary: db.databaseName, to: 'sh2' })],
+  shardCollection: [{ sharded: false }, ({ ns }) => ({ shardCollection: ns, key: { _id: 1 } })],
+};
+for (const [name, [options, command]] of Object.entries(CHANGES)) {
+  scenario(`${name} finishes and hides no document`, options, async x => {
+    await admin.command({ ...command(x), ...W1 });
+    assert.deepEqual(await ids(x.c, MAJORITY), ALL);
+  });
+}
+
+scenario('a rename and $out hide no document', { sharded: false }, async ({ db, c }) => {
+  await c.aggregate([{ $out: 'copy' }], W1).toArray();
+  await c.rename('renamed', W1);
+  for (const name of ['copy', 'renamed']) assert.deepEqual(await ids(db.collection(name), MAJORITY), ALL);
+});
+
+for (const shard of ['sh1', 'sh2']) {
+  scenario(`a document that changes its shard appears once if only ${shard} lags`, { splits: true, delayed: [shard] }, async ({ c }) => {
+    await c.updateOne({ key: -1 }, { $set: { key: 3 } }, W1);
+    assert.deepEqual(await ids(c, MAJORITY), ALL);
+  });
+}
+
+scenario('the default write concern waits on a new router', { splits: true, delayed: ['sh2'] }, async ({ db, c }) => {
+  const router = clientOf({ host: (await cluster.router()).hostPort }), $db = db.databaseName;
+  const commands = [{ insert: 'c', documents: [-3, 3, -4].map(_id => ({ _id, key: _id })) }, { insert: 'c', documents: [{ _id: 4, key: 4 }] },
+    { aggregate: 'c', pipeline: [{ $match: { _id: 1 } }, { $set: { _id: 5, key: 5 } }, { $merge: 'c' }], cursor: {} }];
+  for (const command of commands) assert.ok(errorOf(await router.send({ ...command, maxTimeMS: LIMIT_MS, $db })), JSON.stringify(command));
+  assert.deepEqual((await ids(c, MAJORITY)).filter(id => id > 0), [1, 2]);
+});
+
+scenario('a commit that another router repeats waits for all shards', { splits: true, delayed: ['sh2'] }, async ({ db, c }) => {
+  const [first, second] = [cluster.routers[0], await cluster.router()].map(router => clientOf({ host: router.hostPort }));
+  const session = { ...newSession(), autocommit: false }, insert = _id => ({ insert: 'c', documents: [{ _id, key: _id }], ...session, $db: db.databaseName });
+  await first.run({ ...insert(-3), startTransaction: true });
+  const { recoveryToken } = await first.run(insert(3)), commit = { commitTransaction: 1, ...session, recoveryToken };
+  await first.run({ ...commit, ...W1 });
+  assert.equal(errorOf(await second.send({ ...commit, writeConcern: { w: 'majority', wtimeout: LIMIT_MS } }))?.code, 64);
+  await delay(['sh2'], 0);
+  await second.run(commit);
+  assert.deepEqual(await ids(c, MAJORITY), [-3, ...ALL, 3]);
+});
+
+scenario('a change stream waits for the lagging shard', { splits: true, delayed: ['sh2'] }, async ({ c }) => {
+  const stream = c.watch([], { maxAwaitTimeMS: LIMIT_MS, fullDocument: 'updateLookup' });
+  await stream.tryNext();
+  for (const key of [1, -1]) await c.updateOne({ key }, { $set: { n: 1 } }, W1);
+  assert.equal(await stream.tryNext(), null);
+  await delay(['sh2'], 0);
+  assert.deepEqual([(await stream.next()).fullDocument.key, (await stream.next()).fullDocument.key], [1, -1]);
+  await stream.close();
+});
+
+scenario('shardletReset does not wait for a delayed majority', { splits: true }, async ({ c }) => {
+  await run(cluster.routers[0], { shardletReset: 1 });
+  assert.deepEqual(await ids(c), []);
+});
