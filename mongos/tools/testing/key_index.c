@@ -25,6 +25,7 @@ bool key_index_create(struct request *r, const char *ns, const bson_t *key, cons
   bson_t *body = BCON_NEW("createIndexes", BCON_UTF8(collection_name(ns)), "indexes", "[", "{", "key",
                           BCON_DOCUMENT((bson_t *)key), "name", BCON_UTF8(name), "collation", "{", "locale", "simple",
                           "}", "}", "]", "comment", RULE_COMMENT);
+  append_majority(body); // does not wait for delayed secondaries
   return command_on(r->op, router_of(r), ns, body, err) != NULL;
 }
 
@@ -58,6 +59,7 @@ bool key_index_drop(struct request *r, const char *ns, const char *name) {
   struct error ignored;
   bson_t *body =
       BCON_NEW("dropIndexes", BCON_UTF8(collection_name(ns)), "index", BCON_UTF8(name), "comment", RULE_COMMENT);
+  append_majority(body); // does not wait for delayed secondaries
   return command_on(r->op, router_of(r), ns, body, &ignored) != NULL;
 }
 

@@ -81,6 +81,7 @@ static void note_outcome(struct testing *t, const char *ns, const bson_t *key, c
 static bool shard(struct operation *op, struct testing *t, const char *ns, const bson_t *key, struct error *err) {
   bson_t *body = BCON_NEW("shardCollection", BCON_UTF8(ns), "key", BCON_DOCUMENT((bson_t *)key), "collation", "{",
                           "locale", "simple", "}");
+  append_majority(body); // waits only for the commit, because the secondaries may be delayed for hours
   if (own_command(op, t->rt, "admin", body, err) == NULL) return false;
   note_outcome(t, ns, key, NULL);
   return true;

@@ -80,6 +80,7 @@ static bool move_parts(struct request *r, const struct placement *p, const bson_
         part + 1 < parts ? bound_at(a, key, values, (part + 1) * n_values / parts) : shard_key_global_max(key, a);
     bson_t *body = BCON_NEW("moveRange", BCON_UTF8(p->ns), "toShard", BCON_UTF8(shards[i].name), "min",
                             BCON_DOCUMENT((bson_t *)min), "max", BCON_DOCUMENT((bson_t *)max));
+    append_majority(body); // does not wait for delayed secondaries
     if (own_command(r->op, router_of(r), "admin", body, err) == NULL) return false;
   }
   *done = true;

@@ -48,6 +48,7 @@ static bool move_home(struct request *r, const struct placement *p, struct stray
   bson_t *body =
       BCON_NEW("moveRange", BCON_UTF8(p->ns), "toShard", BCON_UTF8(s->home), "min", BCON_DOCUMENT((bson_t *)min), "max",
                BCON_DOCUMENT((bson_t *)max), "forceJumbo", BCON_BOOL(true));
+  append_majority(body); // does not wait for delayed secondaries
   return own_command(r->op, router_of(r), "admin", body, err) != NULL;
 }
 
@@ -101,6 +102,7 @@ static bool unshard_by_copy(struct request *r, const struct placement *p, struct
   struct error ignored;
   for (int tries = 1;; tries++) {
     bson_t *command = BCON_NEW("unshardCollection", BCON_UTF8(p->ns), "toShard", BCON_UTF8(p->primary));
+    append_majority(command); // does not wait for delayed secondaries
     if (own_command(r->op, router_of(r), "admin", command, err) != NULL) return true;
     if (err->code == ERR_NamespaceNotSharded || err->code == ERR_NamespaceNotFound) return true;
     // A migration, a failover or another router may be in the way.

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { expectExit } from '../../support/program.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
-import { until, untilNoError } from '../../support/wait.mjs';
+import { PATIENCE_MS, until, untilNoError } from '../../support/wait.mjs';
 import { agreeingStatus, status, watch } from '../../support/watching.mjs';
 
 const DELAY_SECONDS = 3600;
 
-async function start(t, shards) {
-  const started = await startForFaults({ shards, members: 3, waitsForElections: true }), { cluster, connect, member } = started, set = shards ? 'sh1' : 'rs0';
+async function start(t, shards, options) {
+  const started = await startForFaults({ shards, members: 3, waitsForElections: true, ...options }), { cluster, connect, member } = started, set = shards ? 'sh1' : 'rs0';
   t.after(started.stop);
   const members = (await cluster.status()).filter(m => m.set === set);
   const c = connect(cluster.uri).db('app').collection('c');
@@ -95,4 +95,11 @@ test('lagging secondaries are named as the cause', async t => {
   assert.match((await w.event('reads')).text, /^Majority reads on rs0 are \d+ s old, because rs0-\d and rs0-\d lag\.$/);
   await cluster.lag('rs0', 0);
   await w.event('reads', { ageSeconds: 0 });
+});
+
+test('a shard key rule does not wait for two delayed voters', async t => {
+  const { cluster, connect, delay } = await start(t, 1, { shardKeys: { 'ruled.c': { k: 1 } } }), client = connect(cluster.uri);
+  await delay(2);
+  await client.db('ruled').collection('c').insertOne({ k: 1 }, { writeConcern: { w: 1 }, maxTimeMS: PATIENCE_MS });
+  assert.deepEqual((await client.db('config').collection('collections').findOne({ _id: 'ruled.c' })).key, { k: 1 });
 });
