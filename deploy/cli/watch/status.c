@@ -58,8 +58,7 @@ static bool consult_other_routers(struct operation *op, struct status *s) {
 // A new observer does not know whether an unreached primary has only just resumed, so the report must last.
 static bool confirm_routes(struct operation *op, struct status *s) {
   struct feed *f = &s->feed;
-  int64_t until_ms = loop_now_ms(op->loop) + ROUTE_DOUBT_MS;
-  while (routes_have_report(f->picture) && loop_now_ms(op->loop) < until_ms)
+  for (int64_t waited_ms = 0; waited_ms < ROUTE_DOUBT_MS && routes_have_report(f->picture); waited_ms += FEED_POLL_MS)
     if (!op_sleep(op, FEED_POLL_MS, &s->err) || !feed_poll(op, f, &s->err)) return false;
   return true;
 }

@@ -75,6 +75,7 @@ static struct set_verdict judge(struct arena *a, const char *kinds, const char *
     struct roster_daemon *d = arena_alloc(a, sizeof *d);
     *d = (struct roster_daemon){.name = arena_printf(a, "%c", 'a' + i),
                                 .set = "rs0",
+                                .faults = arena_bson(a),
                                 .responds = states[i] != '-',
                                 .isolated = states[i] == 'i',
                                 .mismatch = states[i] == 'm' ? "foreign" : NULL,
