@@ -26,6 +26,8 @@ struct stage {
   // Reads back the set's inserts since start_writer(), and counts the missing ones. Returns false if that fails.
   bool (*count_lost)(struct operation *op, void *ctx, const char *set, int64_t *lost);
   void (*suspend_writer)(void *ctx, bool suspended);
+  // Returns the address at which a client reaches a member. If the hook is NULL, that is the member's host.
+  const char *(*address_of)(void *ctx, const char *host);
   // Returns the name of a database that is stored on the set, or NULL after an error.
   const char *(*own_database)(struct operation *op, void *ctx, const char *set, struct error *err);
 };

@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
+#include "common/net/remote/application.h"
 #include "common/service/faults/daemon_names.h"
 #include "common/tools/observer/history_events.h"
 
@@ -22,6 +23,7 @@ struct trial {
   const char *demo, *set, *db;
   const struct daemon_state *primary;
   struct daemon_list others; // the other members
+  struct remotes *client;    // A primary would not acknowledge a pending write on a daemon's connection.
 };
 
 struct request_record {
@@ -38,8 +40,11 @@ static const bson_t *run_request(struct operation *op, const struct trial *t, co
                                  struct request_record *r) {
   const bson_t *reply;
   bson_t failure;
+  const struct stage *s = t->stage;
+  const char *address = s->address_of ? s->address_of(s->ctx, r->member->host) : r->member->host;
+  struct remote_command command = {.db = t->db, .body = body, .timeout_ms = 2L * REQUEST_MS};
   r->sent_us = clock_mono_us();
-  bool ok = stage_call(op, t->stage, r->member, t->db, body, &reply, &r->error);
+  bool ok = remote_call(op, t->client, address, &command, &reply, &r->error);
   r->replied_us = clock_mono_us();
   if (!ok) return NULL;
   r->error = (struct error){0};
@@ -216,10 +221,12 @@ static bool run(struct operation *op, const struct stage *s, const char *demo, c
     if (members.items[i]->source != primary) daemon_list_add(op->arena, &t.others, members.items[i]);
   t.db = s->own_database(op, s->ctx, t.set, err);
   if (!t.db) return false;
+  t.client = application_remotes_new(op->loop, "shardlet live view");
   s->suspend_writer(s->ctx, true);
   bool ok = op_sleep(op, QUIET_MS, err) && write_stock(op, &t, "setup", FIRST_STOCK, true, err) &&
             op_sleep(op, QUIET_MS, err) && play(op, &t, err);
   s->suspend_writer(s->ctx, false);
+  remotes_close(t.client);
   return ok;
 }
 

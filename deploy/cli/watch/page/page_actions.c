@@ -10,6 +10,7 @@ enum { FIRST_INSERTS = 30, FIRST_INSERTS_MS = 10000 };
 
 struct page_actions {
   struct stage stage;
+  struct plain_set *set;
   struct page_writer *writer;
   const struct set_demo *demo;
   struct operation *demonstrating; // NULL if no demonstration runs
@@ -51,6 +52,11 @@ static void suspend_writer(void *actions, bool suspended) {
   page_writer_suspend(x->writer, suspended);
 }
 
+static const char *address_of(void *actions, const char *host) {
+  const struct page_actions *x = actions;
+  return plain_set_address(x->set, host);
+}
+
 static const char *own_database(struct operation *op, void *actions, const char *set, struct error *err) {
   return PAGE_DATABASE;
 }
@@ -83,6 +89,7 @@ bool page_actions_start(struct page_actions *x, const bson_t *order, struct erro
 struct page_actions *page_actions_new(struct plain_set *set, const struct uri *uri, struct web *web) {
   struct observer *o = plain_set_observer(set);
   struct page_actions *x = arena_zalloc(o->picture->arena, sizeof *x);
+  x->set = set;
   x->writer = page_writer_new(set, uri, web);
   x->stage = (struct stage){.web = web,
                             .observer = o,
@@ -91,6 +98,7 @@ struct page_actions *page_actions_new(struct plain_set *set, const struct uri *u
                             .start_writer = start_writer,
                             .count_lost = count_lost,
                             .suspend_writer = suspend_writer,
+                            .address_of = address_of,
                             .own_database = own_database};
   return x;
 }
