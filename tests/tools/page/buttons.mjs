@@ -16,12 +16,22 @@ const shuffled = list => list.map(item => [random(), item]).sort(([a], [b]) => a
 const faults = async () => (await cluster.status())
   .filter(m => !['primary', 'secondary', 'router'].includes(m.state) || m.cutFrom || m.lagMs || m.delayMs).map(m => `${m.name} ${m.state}`);
 
+/** Takes a screenshot on a phone and on a laptop. */
+async function snapBoth(name) {
+  for (const size of [{ width: 390, height: 844 }, { width: 1366, height: 720 }]) {
+    await page.setViewportSize(size);
+    await page.waitForTimeout(300);
+    await snap(`buttons-${name.toLowerCase().replaceAll(' ', '-')}-${size.width}`);
+  }
+}
+
 async function play(name) {
   const began = Date.now();
   await press(name);
   await page.locator('#demos button:disabled').first().waitFor({ state: 'attached' });
   if (name.startsWith('Step through')) {
     await says('#why', 'Step 1 of');
+    await snapBoth(`${name} held`);
     if (random() < 0.5) await page.getByRole('button', { name: /^Kill the (recipient|participant)/ }).click();
     await press('Run to the end');
   }
@@ -29,12 +39,13 @@ async function play(name) {
   assert.equal(await textOf('#notice'), '', name);
   assert.equal(await page.locator('#stage').count(), Number(inSetView.test(name)), `${name} leads to its view`);
   console.log(`     ${name}: ${((Date.now() - began) / 1000).toFixed(0)} s`);
+  await snapBoth(name);
 }
 
 /** Presses each button once in every round. The user's fault must outlast them, and no other fault may. */
 async function pressAll(expectedButtons, userFaults) {
-  await counts('#demos button', expectedButtons);
-  const names = await page.locator('#demos button').allTextContents();
+  await counts('#demos button:not(#more)', expectedButtons);
+  const names = await page.locator('#demos button:not(#more)').allTextContents();
   for (let round = 0; round < rounds; round++) {
     for (const name of shuffled(names)) await play(name);
     await until(async () => String(await faults()) === String(userFaults), 'only the user’s faults remain');
@@ -43,7 +54,8 @@ async function pressAll(expectedButtons, userFaults) {
 
 const mode = { members: 3, rollbacks: true, failoverTime: '3s', waitsForElections: true };
 
-export const stop = () => cluster.stop();
+const usualWindow = page.viewportSize();
+export const stop = () => page.setViewportSize(usualWindow).then(() => cluster.stop());
 
 export const steps = {
   'the buttons of a plain set work in any order': async () => {
@@ -52,7 +64,6 @@ export const steps = {
     await cluster.kill(name);
     await open(cluster.port + 5);
     await pressAll(4, [`${name} killed`]);
-    await snap('buttons-plain');
     await page.goto('about:blank');
     await cluster.stop();
   },

@@ -226,7 +226,7 @@ export const steps = {
   }),
   ...demo('Jumbo chunk', 'No jumbo chunk remains', {
     during: async () => {
-      await says('#progress', '“Jumbo chunk” ends in about');
+      await says('#progress', 'Jumbo chunk: about');
       await sees('has marked the chunk as jumbo');
       assert.equal((await config('chunks', { jumbo: true })).length, 1);
       await until(async () => (await pixelsOf('orange')).some(p => p.map > 5000));

@@ -45,7 +45,9 @@ export class DemoProgress {
     if (e.type === 'demo') Object.assign(this, { begun: e.state === 'begins' ? e : null, step: '' });
     if (e.type === 'progress') this.step = e.text;
     if (e.type === 'show' && this.begun && !this.begun.set) this.step = ''; // the wait before a demonstration of the map has ended
-    say(this.place, this.textAt(e.at));
+    const text = this.textAt(e.at);
+    if (this.place.title !== text) this.place.title = text; // the bar may cut the text off
+    say(this.place, text);
   }
 
   /** @param {number} at */
@@ -54,7 +56,7 @@ export class DemoProgress {
     const { name } = this.begun, usual = usualSeconds[name];
     if (this.step || !usual) return this.step && `${this.step} …`;
     const left = Math.ceil(usual - (at - this.begun.at) / 1000);
-    return `“${titles[name]}” ${left > 0 ? `ends in about ${left} s` : 'takes longer than usual'}`;
+    return `${titles[name]}: ${left > 0 ? `about ${left} s left` : 'slower than usual'}`;
   }
 }
 
