@@ -111,7 +111,7 @@ export async function open(port) {
     globalThis.said = [];
     const text = id => document.getElementById(id).textContent;
     new MutationObserver(() => globalThis.said.push(`${new Date().toISOString().slice(14, 21)} ${text('what')} / ${text('why')} / ${text('notice')}`))
-      .observe(document.getElementById('sentence'), { subtree: true, childList: true, characterData: true });
+      .observe(document.querySelector('#sentence, #headline'), { subtree: true, childList: true, characterData: true });
   });
 }
 
