@@ -72,6 +72,13 @@ test('a quoted cluster role selects the config server', () => withMongod(
 test('a file of name=value lines is read', () => withMongod(['-f', file('\ufeff# old\r\nslowms = 7 # ms\r\nlogappend=true\r\nverbose=vvv\r\n')],
   async ({ admin }) => assert.deepEqual([(await admin({ profile: -1 })).slowms, (await admin({ getParameter: 1, logLevel: 1 })).logLevel], [7, 3])));
 
+test('strictMode can be set at run time', () => withMongod([], async ({ admin, client }) => {
+  const series = await client.db('plant').createCollection('readings', { timeseries: { timeField: 'at' } });
+  await series.findOneAndDelete({}, { sort: { at: 1 } });
+  await admin({ setParameter: 1, strictMode: true });
+  await assert.rejects(series.findOneAndDelete({}, { sort: { at: 1 } }), { code: 72 });
+}));
+
 test('noauth=false turns access control on, as in MongoDB', () => withMongod(['-f', file('noauth=False\n')],
   ({ admin }) => assert.rejects(admin({ getCmdLineOpts: 1 }), { code: 13 })));
 
