@@ -11,7 +11,7 @@ import { until } from '../../../support/wait.mjs';
 
 for (const shards of [0, 1]) {
   test(`the manual's recipe for an overloaded server works with ${shards} shards`, async t => {
-    const cluster = await launchCluster({ shards }), client = new MongoClient(cluster.uri, { appName: 'shop' });
+    const cluster = await launchCluster({ shards, setParameter: { enableTestCommands: true } }), client = new MongoClient(cluster.uri, { appName: 'shop' });
     t.after(() => client.close().then(() => cluster.stop()));
     assert.match((await client.options.metadata).driver.version, /^8\./);
     const section = fs.readFileSync(`${root}/deploy/docs/reference/fail-points.md`, 'utf8').split('## An overloaded server')[1];
