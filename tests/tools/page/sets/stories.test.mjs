@@ -1,0 +1,136 @@
+// The stories and pictures of the replica set view, without a browser. The files in histories/ are recorded streams of events.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { test } from 'node:test';
+import { layOut } from '../../../../common/tools/live_view/page/set_layout.js';
+import { tabulate } from '../../../../common/tools/live_view/page/set_logs.js';
+import { FRAMES, measure, pictureProblems, readHistory, storiesIn, storyProblems, textOf } from './checks.mjs';
+
+const folder = new URL('histories/', import.meta.url), eventsOf = name => readHistory(new URL(`${name}.json.gz`, folder));
+const storyAfter = (events, term) => storiesIn(events).find(story => story.id === `after ${term}`);
+/** A kill in term 2, a pause in term 3, a step-down in term 4, a cut in term 5, a cut secondary, and two kills in term 6. */
+const three = eventsOf('three-members');
+
+/** Returns the arrows of a step, as "label sender>receiver". */
+function arrowsOf({ marks, lanes }, step) {
+  const name = id => lanes.find(lane => lane.id === id).name;
+  return marks.filter(m => m.type === 'arrow' && m.step === step - 1)
+    .map(m => [m.labels[0]?.replace('\n', ' '), ...m.legs.map(leg => `${name(leg.from)}>${name(leg.to)}${leg.lost ? ' lost' : ''}`)].filter(Boolean).join(' '));
+}
+const statesOf = (step, row, part = 'cells') => tabulate(step.logs, 7).rows[row][part].map(cell => cell.state);
+const says = (story, ...patterns) => patterns.forEach(pattern => assert.match(textOf(story), pattern));
+
+test('every stored history is drawn without a fault', () => {
+  for (const file of fs.readdirSync(folder)) assert.deepEqual(storiesIn(readHistory(new URL(file, folder))).flatMap(storyProblems), [], file);
+});
+
+test('each incomplete stream of events is drawn without a fault', () => {
+  const ends = three.flatMap((e, i) => (e.type === 'history' ? [i + 1] : []));
+  for (const end of ends.slice(0, 24)) assert.deepEqual(storiesIn(three.slice(0, end)).slice(-1).flatMap(storyProblems), [], `after ${end} events`);
+});
+
+test('the checks find overlapping labels and backward arrows', () => {
+  const picture = layOut(storyAfter(three, 2), 2, FRAMES[0], measure), [label] = picture.labels, [stroke] = picture.strokes;
+  assert.match(pictureProblems({ ...picture, labels: [label, { ...label, x: label.x + 2 }] }).join(), /overlaps/);
+  assert.match(pictureProblems({ ...picture, strokes: [{ ...stroke, x2: stroke.x1 - 1 }] }).join(), /does not lead forward/);
+});
+
+test('a kill has six steps, and the end of the old log is unknown until the member returns', () => {
+  const story = storyAfter(three, 2);
+  assert.deepEqual(story.steps.map(step => step.name), ['Last write', 'Notice', 'Election', 'Commit', 'Resume', 'Return']);
+  says(story, /sh1-1 was killed, and sh1-3 took over after 36 ms/, /wins with 2 of 3 votes/, /The acknowledged entry 45 is safe/, /sh1-1 had nothing to discard/);
+  assert.deepEqual(arrowsOf(story, 3), ['pre-vote sh1-3>sh1-2', 'yes sh1-2>sh1-3', 'vote sh1-3>sh1-2', 'yes sh1-2>sh1-3']);
+  assert.deepEqual([2, 5].map(i => statesOf(story.steps[i], 0).includes('unknown')), [true, false]);
+});
+
+test('only the launcher justifies "killed" and "paused", and only the writer "no error"', () => {
+  const unlaunched = three.filter(e => e.type !== 'launcher');
+  assert.deepEqual([2, 3].map(term => storyAfter(unlaunched, term).mark), ['sh1-1 exited', 'sh1-3 stalled']);
+  assert.doesNotMatch(textOf(storyAfter(three, 2)), /no error|was lost/);
+  const { at } = storyAfter(three, 2), written = lost => storyAfter([...three,
+    { type: 'writer_set', at, set: 'sh1', longest: { sentAt: at + 1, ms: 45, attempts: 1, errors: 0 } }, { type: 'writer_checked', at, set: 'sh1', through: at + 2000, lost }], 2);
+  says(written(0), /The client saw no error and waited 45 ms/, /No acknowledged write was lost/);
+  says(written(2), /2 acknowledged writes are missing/);
+});
+
+test('a pause shows the refused pre-vote and the discarded entry, and omits the late answers of the old primary', () => {
+  const story = storyAfter(three, 3);
+  says(story, /sh1-2 gives up first, after 1,185 ms/, /sh1-1 refused sh1-2, because it still trusted its primary/, /discards 1 entry/);
+  assert.deepEqual(arrowsOf(story, 2).slice(-2), ['pre-vote sh1-2>sh1-1', 'no, I have a primary sh1-1>sh1-2']);
+  assert.doesNotMatch(arrowsOf(story, 6).join(), /no, /);
+  assert.equal(statesOf(story.steps[5], 2, 'discarded').filter(state => state === 'discarded').length, 1);
+  const labels = layOut(story, 5, FRAMES[0], measure).labels.map(label => label.lines.join(' '));
+  for (const text of ['no, I have a primary', 'pre-vote', 'vote', 'waits 1,500 ms']) assert.ok(labels.includes(text), `A laptop has no room for "${text}".`);
+});
+
+test('a step-down, a cut, a false suspicion and two faults in a row are told apart', () => {
+  says(storyAfter(three, 4), /sh1-1 stepped down/, /It was asked to step down/);
+  says(storyAfter(three, 5), /sh1-2 was cut off/, /It had stepped down without a majority/);
+  says(storyAfter(three, 6), /The election needed several rounds/, /too few members answered/);
+  const doubt = storiesIn(three).find(story => story.id.startsWith('doubt'));
+  assert.deepEqual([doubt.minor, doubt.steps.length, doubt.headline[0]], [true, 1, 'sh1-2 lost contact with the primary sh1-1']);
+});
+
+test('a kill is drawn without any record of the killed process, and events may repeat', () => {
+  const { run } = three.find(e => e.type === 'history' && e.name === 'sh1-1'), survivors = three.filter(e => e.run !== run && e.type.endsWith('history'));
+  const story = storyAfter([...survivors, ...survivors], 2);
+  says(story, /sh1-1 exited, and sh1-3 took over after 36 ms/);
+  assert.equal(arrowsOf(story, 3).length, 4);
+});
+
+test('a clock with an error neither reorders messages nor gives exact durations', () => {
+  const skewed = three.map(e => (e.type === 'history' && e.name === 'sh1-2' ? { ...e, offset: e.offset - 8, error: 10 } : e)), story = storyAfter(skewed, 2);
+  assert.deepEqual(arrowsOf(story, 3), arrowsOf(storyAfter(three, 2), 3));
+  says(story, /took over after about/);
+});
+
+test('seven members lose their majority, and the story ends with the election', () => {
+  const events = eventsOf('seven-members'), story = storyAfter(events, 5);
+  says(storyAfter(events, 2), /wins with 4 of 7 votes/);
+  says(story, /sh1-2 lost its majority, and no member has taken over/, /Too few members can vote/, /a candidate needs 4 of 7 votes/);
+  assert.equal(story.steps.length, 3);
+});
+
+test('an arbiter votes but does not stand', () => {
+  says(storyAfter(eventsOf('arbiter'), 2), /sh2-2 is an arbiter, so it does not stand/, /sh2-2 voted for sh2-1/);
+});
+
+/** Returns the events of members that have made these records. Each is [time, member, kind, term, role, further fields]. */
+function scripted(records) {
+  const indexes = { last: 9, lastTerm: 2, commit: 9, applied: 9, majority: 9 }, members = [...'abc'].map(host => ({ host, votes: 1 }));
+  return [...new Set(records.map(record => record[1]))].map(host => ({
+    type: 'history', at: 1e6, set: 'rs0', host, name: host, run: host, offset: 1e6, error: 0, time: 1e6 + 5000, state: { ...indexes, terms: [[1, 2]], members },
+    records: records.filter(record => record[1] === host).map(([mono, , kind, term, role, more], n) => ({ n, mono, kind, term, role, ...indexes, ...more })),
+  }));
+}
+
+test('a split vote shows both candidates and the later winner', () => {
+  const ballot = (time, from, to, forTerm, preVote, reason) => {
+    const term = preVote ? forTerm - 1 : forTerm, vote = { forTerm, preVote, granted: !reason };
+    return [[time, from, 'vote_requested', term, 'candidate', { peer: to, forTerm, preVote }], [time + 1, to, 'vote_answered', term, forTerm > 3 && !preVote ? 'follower' : 'candidate', { peer: from, ...vote, reason }],
+      [time + 2, from, 'vote_received', term, 'candidate', { peer: to, ...vote }]];
+  };
+  const [story] = storiesIn(scripted([
+    ...[['b', 'c'], ['c', 'b']].flatMap(([host, other], i) => [[1500 + i / 4, host, 'timeout', 2, 'candidate', { peer: 'a', reason: 'silence', silenceMs: 1500 }],
+      ...ballot(1500.1 + i / 4, host, other, 3, true), ...ballot(1503 + i / 4, host, other, 3, false, 'already_voted')]),
+    [3000, 'c', 'timeout', 3, 'candidate', { reason: 'retry' }], ...ballot(3001, 'c', 'b', 4, true), ...ballot(3004, 'c', 'b', 4, false),
+    [3007, 'c', 'won', 4, 'elected', { votes: 2, voters: 3 }], [3010, 'c', 'writable', 4, 'primary'],
+  ].sort((a, b) => a[0] - b[0])));
+  says(story, /a fell silent, and c took over/, /split the vote/);
+  assert.deepEqual(arrowsOf(story, 3).filter(text => text.startsWith('no')), ['no, I have voted c>b', 'no, I have voted b>c']);
+  assert.deepEqual(storyProblems(story), []);
+});
+
+test('the demonstration of lag shows the values of its own requests, and the majority point', () => {
+  const story = storiesIn(eventsOf('demonstrations')).find(s => s.mark === 'lag');
+  assert.deepEqual([2, 3, 5].map(step => arrowsOf(story, step).at(-1).replace(/ sh1.*/, '')), ['stock: 4', 'stock: 5', 'stock: 4']);
+  const primary = tabulate(story.steps[2].logs, 7).rows.find(row => story.steps[2].statuses[row.host].word === 'primary');
+  assert.deepEqual([primary.majority, primary.commit].map(column => primary.cells[column].text), ['stock: 5', 'stock: 4']);
+});
+
+test('the demonstration of a rollback shows the pending writes, and then their file', () => {
+  const story = storyAfter(eventsOf('demonstrations'), 2), old = story.lanes.filter(lane => !lane.note).findIndex(lane => lane.name === 'sh1-1');
+  says(story, /sh1-1 was cut off/, /rolls back 2 writes/, /`rollback\/.*removed\..*bson`/);
+  assert.equal(statesOf(story.steps[1], old).filter(state => state === 'pending').length, 2);
+  assert.deepEqual(tabulate(story.steps[5].logs, 7).rows[old].discarded.map(cell => cell.text).filter(text => text.startsWith('stock')), ['stock: 4', 'stock: 3']);
+});
