@@ -31,9 +31,10 @@ function lagStory(recording, requests) {
   marks.request(majority, { bad: isBehind });
   for (const host of holders.filter(h => during.some(log => log.host === h && log.last && log.applied < write.index))) {
     const applied = after.some(log => log.host === host && log.applied >= write.index);
-    marks.band(write.t + write.ms * 0.6, host, applied ? 'timer' : 'idle timer', [`${stored.includes(host) ? 'has stored' : 'lacks'} ${entry}${stored.includes(host) ? ', but has not applied it' : ''}`, 'lags'], { fires: applied });
-    if (!applied) continue;
-    marks.band(lagEnd - 2e-3, host, 'secondary', ['secondary']);
+    const kind = applied ? 'timer' : 'idle timer';
+    marks.band(write.t + write.ms * 0.6, host, kind, stored.includes(host) ? [`has stored ${entry}, but has not applied it`, 'has only stored it', 'lags'] : [`lacks ${entry}`, 'lags']);
+    marks.band(lagStart, host, kind, ['waits to apply it', 'lags'], { fires: applied, roomy: true });
+    if (applied) marks.band(lagEnd - 2e-3, host, 'secondary', ['secondary']);
   }
   const appliers = holders.filter(host => after.some(log => log.host === host && log.applied >= write.index));
   if (appliers.length) marks.arrow(lagEnd - 1e-3, appliers.map(from => ({ from, to: primary })), [`applied ${write.index}`, 'applied']);

@@ -27,7 +27,7 @@ export function reignsOf({ facts }) {
     const host = leads(f) ? f.host : namesLeader.includes(f.kind) || isSuspicion(f) ? f.peer : undefined;
     if (!host || (!leads(f) && f.kind !== 'following' && f.kind !== 'first_append' && [...reigns.keys()].some(term => term > f.term))) continue;
     /** @type {Reign} */
-    const reign = reigns.get(f.term) ?? { host, term: f.term, t: f.t, established: false };
+    const reign = reigns.get(f.term) ?? { host, term: f.term, t: f.t - (f.peer === host ? f.silenceMs ?? 0 : 0), established: false };
     reigns.set(f.term, reign);
     if (f.kind === 'won') Object.assign(reign, { host, t: f.t, won: f });
     if (f.kind === 'writable') reign.writable ??= f;

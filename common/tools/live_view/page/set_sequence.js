@@ -46,10 +46,10 @@ export function timerOf(e, host) {
     const ms = refused ? timeout.t - refused.t : timeout.silenceMs;
     return ms === undefined ? undefined : { from: Math.max(timeout.t - ms, e.heard), to: timeout.t, ms, fires: true };
   }
-  if (!refused) return undefined;
-  const ended = e.facts.find(f => f.host === host && f.t > refused.t && (f.term > refused.term || f.role !== 'follower'));
-  const postponed = own.findLast(f => f.kind === 'postponed' && f.delayMs);
-  return { from: refused.t, to: ended?.t ?? Infinity, ms: postponed ? postponed.t + postponed.delayMs - refused.t : refused.delayMs, fires: false };
+  const postponed = own.findLast(f => f.kind === 'postponed' && f.delayMs), planned = postponed ?? refused, from = refused?.t ?? e.heard;
+  if (!planned) return undefined;
+  const ended = e.facts.find(f => f.host === host && f.t > planned.t && (f.term > planned.term || f.role !== 'follower'));
+  return { from, to: ended?.t ?? Infinity, ms: planned.t - from + planned.delayMs, fires: false };
 }
 
 /** @param {Marks} marks @param {Episode} e @param {string} host @param {[number, number][]} periods that the picture shows */
@@ -100,7 +100,7 @@ function addBallot(marks, ballot, succeeded) {
   const drawn = succeeded || refused.length ? answered : ballot.replies, name = ballot.preVote ? 'pre-vote' : 'vote';
   if (!drawn.length) return;
   const legs = drawn.map(r => ({ from: ballot.host, to: r.peer, lost: r.granted === undefined }));
-  const request = marks.arrow(ballot.t, legs, answered.length ? [name] : [`${name},\nno answer`, 'no\nanswer'], { bad: !answered.length });
+  const request = marks.arrow(ballot.t, legs, answered.length ? [name, name.replace('-', '-\n')] : [`${name},\nno answer`, 'no\nanswer'], { bad: !answered.length });
   /** @type {Map<string, Reply[]>} */
   const groups = new Map();
   for (const reply of answered.filter(r => !r.granted || !succeeded || wasCounted(ballot, r))) {

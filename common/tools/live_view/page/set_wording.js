@@ -140,6 +140,7 @@ export class Wording {
     }
     const first = timers.find(timer => timer.fires), doubted = rounds.some(r => r.t < asked && refusalsOf(r).length);
     if (cause === 'step down') return [`${this.old} steps down`, join(this.lostMajority ? 'It has not heard from a majority for an election timeout.' : 'It names no successor.', first && 'The others then wait for their timeouts.')];
+    if (!first && timers.length) return ['Only silence shows the fault', 'The secondaries have noticed it, and wait for the failover time.'];
     if (!first) return cause === 'start' ? ['The members know no primary', 'A member starts an election.'] : ['The detection is unknown', 'No record shows who noticed the fault.'];
     return ['Only silence shows the fault',
       join(`${this.name(first.host)} gives up first, after ${span(first.ms)}.`, doubted ? 'Its pre-vote fails, because one member’s doubt is not enough.' : 'Each secondary waits for a random time.')];
