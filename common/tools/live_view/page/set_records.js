@@ -1,4 +1,4 @@
-// Collects the events that describe replica sets. common/repl/history.h lists the kinds of a member's records.
+// Collects the events that describe replica sets. common/tools/observer/README.md lists the kinds of records.
 //
 // Every `t` is in milliseconds since `Archive.origin`. Times since 1970 would be too coarse to separate two records.
 
