@@ -107,7 +107,7 @@ function showStory(story) {
     return item;
   }));
   renew($('results'), [story.id, story.results, story.noticeMs, story.mark], () => [...story.results.map(result => passageOf(result, 'p', 'box')), ...comparisonOf(story)]);
-  const columns = narrow.matches ? 4 : $('stage').clientWidth < 900 || step.logs?.extra ? 6 : 7, title = narrow.matches ? 'Logs' : `Logs at step ${selected + 1}`;
+  const columns = narrow.matches ? (step.logs?.extra ? 2 : 4) : $('stage').clientWidth < 900 || step.logs?.extra ? 6 : 7, title = narrow.matches ? 'Logs' : `Logs at step ${selected + 1}`;
   renew($('logs'), [step.logs, step.statuses, title, columns, story.lanes], () => (step.logs ? drawLogs(step.logs, title, story.lanes, step.statuses, columns) : []));
   renew($('note'), step.note ?? null, () => (step.note ? [passageOf(step.note, 'p')] : []));
   // The room for the logs is the same in every step, so that the lanes do not move.

@@ -96,8 +96,20 @@ function lastWriteOf({ facts, old, voters, config, routing, heard, asked, next }
   return entry && { t: Math.min(heard, entry.t - entry.receivedAgo), index: entry.index, term: entry.entryTerm, noop: !!entry.noop, holders: holdersOf(entry.index), acknowledged: acknowledged && routing?.lastWrite };
 }
 
+/**
+ * Returns the rollback of a member's pending writes. If no record names it, it is the one that first appears after the discard.
+ * @param {Recording} recording @param {Fact[]} own the member's records @param {number} from @param {number} until
+ */
+function rollbackOf({ readings, latest }, own, from, until) {
+  const named = own.find(f => f.kind === 'rolled_back' && f.t >= from), cause = named ?? own.find(f => f.kind === 'discarded' && f.pending && f.t >= from);
+  const all = [...readings, ...latest.values()].filter(r => r.run === cause?.run && r.rollbacks), before = all.findLast(r => r.t < from);
+  if (named) return all.flatMap(r => r.rollbacks).findLast(r => r.id === named.id);
+  const known = before?.rollbacks.at(-1)?.id ?? 0;
+  return before && all.filter(r => r.t < until).flatMap(r => r.rollbacks).find(r => r.id > known);
+}
+
 /** @param {Episode} e @returns {Comeback | undefined} */
-function comebackOf({ recording, facts, old, next }) {
+function comebackOf({ recording, facts, old, next, until }) {
   if (!old || !next || old.host === next.host) return undefined;
   const own = facts.filter(f => f.host === old.host), following = own.find(f => f.kind === 'following' && f.term === next.term);
   if (!following) return undefined;
@@ -106,11 +118,9 @@ function comebackOf({ recording, facts, old, next }) {
   const end = since.findLast(f => ['caught_up', 'first_append', 'discarded', 'snapshot'].includes(f.kind) && since.find(x => x.kind === f.kind) === f) ?? following;
   const woke = own.findLast(f => (f.kind === 'started' || f.kind === 'stood_still') && f.t <= following.t);
   const learned = own.find(f => f.term === next.term && f.run === following.run) ?? following, t = Math.min(woke?.t ?? Infinity, learned.t);
-  const id = own.find(f => f.kind === 'rolled_back' && f.t >= t)?.id;
-  const rollbacks = [...recording.readings, ...recording.latest.values()].filter(r => r.run === following.run).flatMap(r => r.rollbacks ?? []);
   return {
     t, facts: own.filter(f => f.t >= t && f.t <= end.t), restarted: own.some(f => f.kind === 'started' && f.t <= following.t),
-    discarded: own.filter(f => f.kind === 'discarded' && f.term === next.term), rollback: rollbacks.findLast(r => r.id === id),
+    discarded: own.filter(f => f.kind === 'discarded' && f.term === next.term), rollback: rollbackOf(recording, own, t, until),
     refused: facts.find(f => f.kind === 'stale_append' && f.peer === old.host && f.t > t - 1000 && f.t < end.t + 1000),
   };
 }

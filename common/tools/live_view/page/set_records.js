@@ -150,6 +150,7 @@ export class Archive {
   addProbe(e) {
     const recording = this.of(e.set);
     if (recording.probes.get(e.host)?.role !== e.role) recording.addSighting(e.host, e.role, e.at - this.origin);
+    if (!recording.probes.has(e.host) && this.launched.has(e.host)) recording.addSighting(e.host, `launcher ${this.launched.get(e.host)}`, e.at - this.origin);
     recording.probes.set(e.host, e);
   }
 
@@ -157,11 +158,9 @@ export class Archive {
   addLauncher(e) {
     for (const [host, name, state] of e.daemons) {
       this.names.set(host, name);
-      for (const recording of this.sets.values()) {
-        if (!recording.probes.has(host) || this.launched.get(host) === state) continue;
-        recording.addSighting(host, `launcher ${state}`, e.at - this.origin);
-        this.launched.set(host, state);
-      }
+      if (this.launched.get(host) === state) continue;
+      this.launched.set(host, state);
+      for (const recording of this.sets.values()) if (recording.probes.has(host)) recording.addSighting(host, `launcher ${state}`, e.at - this.origin);
     }
   }
 

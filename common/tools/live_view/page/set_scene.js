@@ -58,7 +58,7 @@ export class Marks {
   /** Draws a request of a demonstration and its reply. @param {import('./set_records.js').ClientRequest} r @param {Partial<Arrow>} [more] for the reply */
   request(r, more = {}) {
     const writes = r.what === 'write', concern = r.w === 1 ? 'w: 1' : 'majority';
-    const sent = this.arrow(r.t, [{ from: 'client', to: r.member }], writes ? [`set stock: ${r.value}\n${concern}`, `set ${r.value}\n${concern}`] : [`${r.what}\nread`, r.what]);
+    const sent = this.arrow(r.t, [{ from: 'client', to: r.member }], writes ? [`set stock: ${r.value}\n${concern}`, `set ${r.value}\n${concern}`] : [`${r.what}\nread`, r.what === 'local' ? 'local\nread' : 'maj.\nread']);
     const reply = r.error ? ['error'] : writes ? ['ok'] : [`stock: ${r.value}`, `${r.value}`];
     return this.arrow(r.t + r.ms, [{ from: r.member, to: 'client' }], reply, { answers: sent, step: sent.step, bad: !!r.error, ...more });
   }

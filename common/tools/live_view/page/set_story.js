@@ -82,14 +82,14 @@ function stepsOf(e, words, boundaries, requests) {
   }
   const steps = [
     step(0, 'Last write', words.lastWrite(), logs => words.lastWriteNote(logs)),
-    { ...step(1, e.cause === 'handover' ? 'Handover' : 'Notice', words.notice(), logs => words.noticeNote(logs)), bad: e.cause !== 'handover' },
+    { ...step(1, e.cause === 'handover' ? 'Handover' : 'Notice', words.isolatedWrites(requests) ?? words.notice(), logs => words.noticeNote(logs)), bad: e.cause !== 'handover' },
     { ...step(2, 'Election', words.election(), logs => words.electionNote(logs)), bad: !e.next },
   ];
   if (!e.next) return steps;
   const pause = (e.comeback?.t ?? 0) - boundaries[5];
   return [...steps,
     step(3, 'Commit', words.commit(), () => words.commitNote(), withQuorums(e, words, logsDuring(e, boundaries[4] - margin / 2))),
-    step(4, 'Resume', words.resume(), () => words.resumeNote()),
+    step(4, 'Resume', words.successorRead(requests) ?? words.resume(), () => words.resumeNote()),
     { ...step(5, 'Return', words.comeback(), () => words.comebackNote(), logsAfterComeback(e)), bad: !!e.comeback?.discarded.length, after: e.comeback && pause > 50 ? `${span(pause)} later` : undefined }];
 }
 

@@ -5,7 +5,7 @@ import { timerOf } from './set_sequence.js';
 import { listText, many } from './words.js';
 /** @import { Episode } from './set_episodes.js' */
 /** @import { Logs } from './set_logs.js' */
-/** @import { Fact, PageEvent } from './set_records.js' */
+/** @import { ClientRequest, Fact, PageEvent } from './set_records.js' */
 /** @import { Passage } from './set_scene.js' */
 
 /** @type {Record<string, string>} */
@@ -144,6 +144,19 @@ export class Wording {
     if (!first) return cause === 'start' ? ['The members know no primary', 'A member starts an election.'] : ['The detection is unknown', 'No record shows who noticed the fault.'];
     return ['Only silence shows the fault',
       join(`${this.name(first.host)} gives up first, after ${span(first.ms)}.`, doubted ? 'Its pre-vote fails, because one member’s doubt is not enough.' : 'Each secondary waits for a random time.')];
+  }
+
+  /** Describes the demonstration's requests to a primary that is cut off. @param {ClientRequest[]} requests @returns {Passage | undefined} */
+  isolatedWrites(requests) {
+    const [write, local, majority] = ['write', 'local', 'majority'].map(step => requests.findLast(r => r.step === step && !r.error));
+    if (!write || !local || !majority) return undefined;
+    return [`${this.old} still acknowledges w: 1`, `A local read returns stock: ${local.value}, and a majority read stock: ${majority.value}. The secondaries hear nothing, and wait.`];
+  }
+
+  /** @param {ClientRequest[]} requests @returns {Passage | undefined} */
+  successorRead(requests) {
+    const read = requests.find(r => r.step === 'successor' && !r.error);
+    return read && [`${this.next} returns stock: ${read.value}`, `The writes of ${this.old} after the cut have never reached it.`];
   }
 
   /** Explains the first refusal of each kind. @param {number} from @param {number} to */
