@@ -29,7 +29,7 @@ export function statusAt(e, host, t) {
     const labels = kind === 'stalled' ? [`${length}, as it reported afterwards`, length, word] : word === 'silent' ? ['silent: dead, paused or cut off', word] : [word];
     return { kind, labels, word, symbol: kind === 'exited' ? 'exited' : 'silent', bad: true };
   }
-  if (role === 'primary' && e.next && term !== undefined && term < e.next.term && t > e.next.t)
+  if (role === 'primary' && term !== undefined && term < ((e.next && t > e.next.t ? e.next : e.old)?.term ?? 0))
     return { kind: 'primary', labels: [`still term ${term}`, `term ${term}`], word: 'old primary', symbol: 'primary', bad: true };
   if (role === 'primary' && e.isolated && host === e.old?.host && term === e.old.term && t >= e.heard)
     return { kind: 'primary', labels: ['cut off, but still primary', 'cut off'], word: 'cut off', symbol: 'primary', bad: true };
@@ -91,7 +91,7 @@ export function addNotice(marks, e) {
   const before = e.facts.filter(f => f.t <= (e.next?.t ?? Infinity));
   const refused = before.filter(f => f.kind === 'connection_refused' && f.peer === e.old?.host), hosts = [...new Set(refused.map(f => f.host))];
   if (hosts.length) marks.arrow(refused[0].t - tick, hosts.map(from => ({ from, to: refused[0].peer, lost: true })), ['connection refused', 'connection\nrefused'], { bad: true });
-  for (const f of before.filter(x => x.kind === 'transfer_received').slice(-2)) marks.arrow(f.t - tick, [{ from: f.peer, to: f.host }], ['take over', 'take\nover']);
+  for (const f of before.filter(x => x.kind === 'transfer_received').slice(-2)) marks.arrow(Math.max(f.t - tick, e.heard), [{ from: f.peer, to: f.host }], ['take over', 'take\nover']);
 }
 
 /** @param {Marks} marks @param {Ballot} ballot @param {boolean} succeeded */

@@ -189,7 +189,8 @@ export class Wording {
     if (!final) return [title, 'No record of the votes has survived.'];
     if (failed.some(r => refusalsOf(r).length)) return [title, this.refusals(asked, Infinity)];
     if (unanswered && failed.some(r => repliesOf(r).some(x => x.granted === undefined))) return [title, 'Earlier rounds failed, because too few members answered.'];
-    if (cause === 'handover') return [title, 'It has the whole log, and asks for votes without a pre-vote.'];
+    if (failed.length) return [title, 'An earlier round ended without a known winner.'];
+    if (cause === 'handover' && !final.ballots[0].preVote) return [title, 'It has the whole log, and asks for votes without a pre-vote.'];
     const trial = rounds.some(r => r.t < asked) ? `Now a majority ${next.host === this.e.old?.host ? 'knows no primary' : `has given up on ${this.old}`}, and the winner’s log is new enough.` : 'It asks first, and its log is new enough.';
     return [title, join(trial, abstains || (!rounds.some(r => r.t < asked) && final.ballots[0].preVote && 'A pre-vote is a trial that changes no term.'))];
   }
