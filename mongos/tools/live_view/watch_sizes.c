@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 #include "mongos/tools/live_view/internal.h"
 #include "mongos/tools/live_view/key_json.h"
 
@@ -154,6 +154,26 @@ static bool take_range(void *ctx, const struct chunk *c) {
   return true;
 }
 
+// Appends the field `stored` of a size event. The shard only looks the range up, so this request costs no scan.
+static void add_files(struct operation *op, struct view *v, const struct routing *r, const struct range *x,
+                      struct buf *to) {
+  bson_t *body = arena_bson(op->arena), file;
+  const bson_t *reply;
+  BCON_APPEND(body, "_shardletRangeFiles", BCON_UTF8(r->ns), "key", BCON_DOCUMENT(r->collection.key), "ranges", "[",
+              "{", "min", BCON_DOCUMENT(x->min), "max", BCON_DOCUMENT(x->max), "}", "]");
+  doc_append_uuid(body, "uuid", r->collection.uuid);
+  if (!ask(op, v, x->shard, "admin", body, &reply)) return;
+  buf_printf(to, ",\"stored\":{\"shard\":");
+  json_text(to, x->shard);
+  buf_printf(to, ",\"files\":[");
+  const char *separator = "";
+  for (struct array_reader files = array_at(reply, "ranges.0.files"); array_next_doc(&files, &file); separator = ",") {
+    buf_printf(to, "%s", separator);
+    json_text(to, arena_printf(op->arena, "%s/%s", doc_str(reply, "directory", ""), doc_str(&file, "name", "")));
+  }
+  buf_printf(to, "]}");
+}
+
 // Returns how long the shard has worked, in milliseconds. Waiting for a failed or paused primary does not count.
 static int64_t tell_size(struct operation *op, struct view *v, const struct routing *r, const struct range *x) {
   bson_t *body = arena_bson(op->arena);
@@ -165,6 +185,8 @@ static int64_t tell_size(struct operation *op, struct view *v, const struct rout
   BSON_APPEND_DOCUMENT(body, "min", x->min);
   BSON_APPEND_DOCUMENT(body, "max", x->max);
   if (ask(op, v, x->shard, db, body, &reply)) {
+    __attribute__((cleanup(buf_cleanup))) struct buf files = {0};
+    add_files(op, v, r, x, &files); // It yields, so it must precede the event.
     struct buf *to = journal_event(v->journal, "size");
     buf_printf(to, ",\"ns\":");
     json_text(to, r->ns);
@@ -174,6 +196,7 @@ static int64_t tell_size(struct operation *op, struct view *v, const struct rout
     json_key(to, op->arena, x->max);
     buf_printf(to, ",\"documents\":%lld,\"bytes\":%lld", (long long)doc_i64(reply, "numObjects", 0),
                (long long)doc_i64(reply, "size", 0));
+    buf_printf(to, "%s", buf_str(&files));
     journal_end(v->journal);
     web_news(v->web);
   }

@@ -121,6 +121,7 @@ export const steps = {
   'arrows read the ranges': async () => {
     await page.locator('#space').press('ArrowRight');
     await says('#notice', 'Min – 100 is on sh');
+    await page.keyboard.press('Escape');
   },
   'terms are explained on focus and on hover': async () => {
     await page.locator('#facts [data-term=version]').focus();

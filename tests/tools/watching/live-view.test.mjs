@@ -78,7 +78,7 @@ test('the rate of a collection counts all its completed writes, and no others', 
 test('the page learns the sizes of the chunks, and the settings that affect the threshold', async () => {
   await admin.command({ configureCollectionBalancing: 'shop.orders', enableBalancing: false });
   await awaitEvent('totals', event => event.balancing === false && event.major === 2);
-  await awaitEvent('size', event => event.max?.[1] === '100' && event.documents === 30);
+  await awaitEvent('size', event => event.max?.[1] === '100' && event.documents === 30 && /\/\d+\.sqlite$/.test(event.stored?.files[0]));
   await awaitEvent('balancer', event => event.classic === false);
 });
 

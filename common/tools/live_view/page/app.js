@@ -475,14 +475,26 @@ $('space').addEventListener('wheel', e => {
 }, { passive: false });
 
 let readRange = -1;
+/** Describes a chunk of the map, with its files. @param {number} index */
+function selectChunk(index) {
+  const c = history.collection(time.at, ns);
+  if (!c) return;
+  readRange = Math.max(0, Math.min(c.ranges.length - 1, index));
+  const r = c.ranges[readRange], known = c.sizes[r.min[0]], files = known?.stored?.shard === r.shard ? known.stored.files : [];
+  const about = `Its version is ${r.major}|${r.minor}${known?.measured ? `, and it contains ${size(known.bytes)}` : ''}.`;
+  const stored = files.length ? `The primary stores it in ${files.map(file => `\`${file}\``).join('')}` : 'The command "shardlet chunks" shows its file.';
+  notice(`The chunk ${rangeText(r.min, c.ranges[readRange + 1]?.min ?? null)} is on ${r.shard}. ${about} ${stored}`);
+}
+$('space').onclick = e => {
+  const index = space.chunkAt(e.offsetX, e.offsetY);
+  if (index !== undefined) selectChunk(index);
+};
+
 /** Arrows move the time; on the map they go from range to range, and say it. @param {number} by */
 function arrow(by) {
   const c = history.collection(time.at, ns);
   if (document.activeElement?.id !== 'space' || !c) return leaveLive(0, time.at + by * 250);
-  readRange = Math.max(0, Math.min(c.ranges.length - 1, readRange + by));
-  const r = c.ranges[readRange], known = c.sizes[r.min[0]];
-  const about = `Its version is ${r.major}|${r.minor}${known?.measured ? `, and it contains ${size(known.bytes)}` : ''}.`;
-  return notice(`The chunk ${rangeText(r.min, c.ranges[readRange + 1]?.min ?? null)} is on ${r.shard}. ${about}`);
+  return selectChunk(readRange + by);
 }
 
 /** @type {Record<string, () => void>} */

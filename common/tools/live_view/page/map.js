@@ -249,6 +249,16 @@ export class Space {
     return [x, this.x(edges[i + 1]) - x];
   }
 
+  /** Returns the number of the chunk that is drawn at a point, or undefined. @param {number} x @param {number} y */
+  chunkAt(x, y) {
+    const shard = this.rows.find(row => row.y <= y && y < row.y + row.h)?.shard;
+    if (!this.places || x > this.width) return undefined;
+    return this.inView().find(i => {
+      const [left, w] = this.span(i);
+      return this.placed?.ranges[i].shard === shard && left <= x && x < left + Math.max(w, leastBlock);
+    });
+  }
+
   /** The numbers of the ranges that are in view. */
   inView() {
     const { edges } = /** @type {Places} */ (this.places);

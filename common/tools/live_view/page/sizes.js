@@ -3,7 +3,8 @@ import { rangeAt } from './ranges.js';
 import { shardsOf, size } from './words.js';
 /** @import { Collection, Moment, Range } from './state.js' */
 /**
- * @typedef {{bytes: number, measured: boolean}} Size A size that is not measured is an estimate.
+ * @typedef {{bytes: number, measured: boolean, stored?: {shard: string, files: string[]}}} Size A size that is not measured is an estimate.
+ *   `stored` has the paths of the chunk's files at the time of the measurement.
  * @typedef {Size & {width: number, level: number}} Block `width` is at least 1, and `level` is the filled fraction of the height.
  */
 

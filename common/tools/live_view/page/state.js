@@ -305,7 +305,7 @@ export class History {
         put(from, { narration: { sentence: [e.headline, e.text], at: from } });
         this.readUntil = from + e.text.split(' ').length * readingMsPerWord;
         break;
-      case 'size': if (c && isChunk(c.ranges, e.min, e.max)) put(from, { sizes: { ...c.sizes, [e.min[0]]: { bytes: e.bytes, measured: true } } }); break;
+      case 'size': if (c && isChunk(c.ranges, e.min, e.max)) put(from, { sizes: { ...c.sizes, [e.min[0]]: { bytes: e.bytes, measured: true, ...e.stored && { stored: e.stored } } } }); break;
       case 'totals': if (c) put(from, totalsAfter(c, e, this.moves.some(m => m.ns === e.ns && m.commits === null && m.ends > from))); break;
       case 'hold': case 'migrations': for (const m of lastingMigrations(moment)) this.cancelAnimation(m, e.at); break;
       case 'change': if (c && !walks) this.tellMove(e, c, from); break;

@@ -1,0 +1,41 @@
+// Selects a chunk on the map, and compares its file with that of `shardlet chunks`.
+import assert from 'node:assert/strict';
+import { MongoClient } from 'mongodb';
+import { launchCluster } from '../../support/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { chunksOf } from '../chunks/listing.mjs';
+import { open, page, says, snap, textOf } from './browser.mjs';
+
+let cluster, client;
+const fileOf = async k => (await chunksOf(['--data', cluster.data]).one('shop.orders', '--find', `{k: ${k}}`)).file;
+
+/** Repeats a selection until the page has learned the chunk's file. */
+const selectUntilShown = (select, file) => until(async () => {
+  await page.keyboard.press('Escape');
+  await select();
+  return (await textOf('#notice')).includes(file);
+}, file);
+
+export const stop = () => client.close().then(() => cluster.stop());
+
+export const steps = {
+  'a chunk shows its file when the arrow keys select it': async () => {
+    cluster = await launchCluster({ setParameter: { rangeFileMergeIntervalSecs: 0 } });
+    client = new MongoClient(cluster.uri);
+    await client.db('admin').command({ enableSharding: 'shop', primaryShard: 'sh1' });
+    await client.db('admin').command({ shardCollection: 'shop.orders', key: { k: 1 } });
+    await client.db('admin').command({ split: 'shop.orders', middle: { k: 100 } });
+    await client.db('shop').collection('orders').insertMany([{ k: 1 }, { k: 100 }]);
+    await open(cluster.port);
+    await says('#as-text', 'Min – 100');
+    await selectUntilShown(() => page.locator('#space').press('ArrowLeft'), await fileOf(1));
+  },
+  'a click selects a migrated chunk, which has a file on its new shard': async () => {
+    await client.db('admin').command({ moveChunk: 'shop.orders', find: { k: 100 }, to: 'sh2' });
+    const file = await fileOf(100), { x, width } = await page.locator('#space').boundingBox();
+    const row = await page.locator('#names [data-member="sh2"]').boundingBox();
+    await selectUntilShown(() => page.mouse.click(x + width * 0.6, row.y + row.height / 2), file);
+    assert.match(await textOf('#notice'), /100 – Max is on sh2/);
+    await snap('chunk-file');
+  },
+};
