@@ -150,7 +150,8 @@ static void look(uv_timer_t *timer) {
 }
 
 void buffers_note_reply(struct buffers *b, size_t bytes) {
-  if (bytes < LARGE_REPLY_BYTES || !memory_keep_batches()) return;
+  // Only the first reply of a series calls the allocator, because that call can itself make it return memory.
+  if (bytes < LARGE_REPLY_BYTES || (!b->looks_until_trim && !memory_keep_batches())) return;
   b->looks_until_trim = TRIM_LOOKS;
   keep_looking(b);
 }
