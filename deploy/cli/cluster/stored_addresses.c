@@ -41,7 +41,8 @@ static bool stores_current(struct operation *op, struct set *store, const char *
   return any;
 }
 
-// Reads the timestamp of the member's last applied write. Unlike a write concern, this also works for an arbiter.
+// Reads the timestamp of the member's last applied write. Unlike a write concern, this also works for an arbiter. A
+// delayed member counts as having applied everything, because its delay may last for hours.
 static bool read_applied(struct operation *op, const struct member *m, uint64_t *ts, struct error *err) {
   const bson_t *hello;
   bson_iter_t top, found;
@@ -49,7 +50,7 @@ static bool read_applied(struct operation *op, const struct member *m, uint64_t 
   if (!member_ask(op, m, "hello", CALL_MS, &hello, err)) return false;
   if (bson_iter_init(&top, hello) && bson_iter_find_descendant(&top, "lastWrite.opTime.ts", &found))
     bson_iter_timestamp(&found, &seconds, &increment);
-  *ts = (uint64_t)seconds << 32 | increment;
+  *ts = doc_has(hello, "secondaryDelaySecs") ? UINT64_MAX : (uint64_t)seconds << 32 | increment;
   return true;
 }
 
