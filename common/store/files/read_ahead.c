@@ -54,9 +54,10 @@ static struct stream *stream_for(const sqlite3_file *file, int64_t page) {
 static void fill(struct stream *s, sqlite3_file *file, file_reader *read, int64_t at) {
   int bytes = BLOCK_BYTES + (at % PAGE_BYTES ? PAGE_BYTES : 0); // the pages of a WAL are not aligned
   if (!s->buffer) s->buffer = aligned_alloc(PAGE_BYTES, BLOCK_BYTES + PAGE_BYTES);
+  if (!s->buffer) return;
   s->previous_block = s->block;
   s->block = at / BLOCK_BYTES;
-  s->bytes = s->buffer && read(file, s->buffer, bytes, s->block * BLOCK_BYTES) == SQLITE_OK ? bytes : 0;
+  s->bytes = read(file, s->buffer, bytes, s->block * BLOCK_BYTES) == SQLITE_OK ? bytes : 0;
 }
 
 int read_ahead(sqlite3_file *file, file_reader *read, void *to, int n, sqlite3_int64 at, bool *scans) {
