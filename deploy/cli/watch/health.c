@@ -9,7 +9,6 @@
 #include "deploy/cli/watch/lost_links.h"
 #include "deploy/cli/watch/majority_reads.h"
 #include "deploy/cli/watch/output.h"
-#include "deploy/cli/watch/routes.h"
 
 struct set_verdict set_judge(struct arena *a, const struct picture *p, const char *set) {
   return health_judge(picture_roster(a, p, set), set);
@@ -85,6 +84,41 @@ static const char *other_side_text(const struct set_verdict *v) {
   for (size_t i = 0; i < v->missing.n; i++) silent += daemon_is(v->missing.items[i], "unresponsive");
   if (silent < 2 || 2 * silent <= v->voters) return NULL;
   return "If the unresponsive members are behind a partition, they may have a primary of their own.";
+}
+
+#define BETWEEN_SHARDS_TEXT                                                                                            \
+  "Migrations between them, commits of transactions that write to both, and DDL commands and joins that need both "    \
+  "wait or fail."
+
+static const char *to_config_text(struct arena *a, const char *shard) {
+  return arena_printf(
+      a, "Migrations and DDL commands on %s wait or fail, and so do requests for which it must load a routing table.",
+      shard);
+}
+
+static const char *cut_text(struct arena *a, const struct roster_daemon *from, const struct roster_daemon *to) {
+  const char *effect = BETWEEN_SHARDS_TEXT;
+  if (to->is_config) effect = to_config_text(a, from->set);
+  if (from->is_config)
+    effect = arena_printf(a, "The migrations and other commands that it sends to %s wait or fail.", to->set);
+  return arena_printf(a, "The primary of %s cannot reach the primary of %s. %s", set_text(from->set), set_text(to->set),
+                      effect);
+}
+
+// A cut in both directions belongs to the shard, whose text names the graver consequence, or else to the first shard.
+static bool owns_cut(const struct set_verdict *v, const struct roster_daemon *peer) {
+  if (!daemon_list_has(&v->unreached_by, peer) || peer->is_config) return true;
+  return !v->primary->is_config && strverscmp(v->primary->set, peer->set) < 0;
+}
+
+const char *set_cut_text(struct arena *a, const struct set_verdict *v, const struct roster_daemon *peer) {
+  return owns_cut(v, peer) ? cut_text(a, v->primary, peer) : NULL;
+}
+
+static const char *unreached_sets_text(struct arena *a, const struct set_verdict *v) {
+  const char *text = NULL;
+  for (size_t i = 0; i < v->unreached.n; i++) text = join_sentences(a, text, set_cut_text(a, v, v->unreached.items[i]));
+  return text;
 }
 
 const char *set_condition_text(struct arena *a, const struct set_verdict *v, const char *set) {

@@ -20,6 +20,9 @@ const char *join_sentences(struct arena *a, const char *first, const char *secon
 const char *set_condition_text(struct arena *a, const struct set_verdict *v, const char *set);
 // Returns the same sentences, followed by those about lost links, old majority reads and cuts from other sets.
 const char *set_verdict_text(struct arena *a, const struct set_verdict *v, const char *set);
+// Names the cut from `peer`, an element of v->unreached, and its consequence. Returns NULL if the cut has both directions
+// and the peer's set describes it.
+const char *set_cut_text(struct arena *a, const struct set_verdict *v, const struct roster_daemon *peer);
 // Returns an element of the array `sets` of `status --json`. `text` may be NULL.
 const bson_t *set_verdict_row(struct arena *a, const struct set_verdict *v, const char *set, const char *text);
 // Works like set_verdict_text(), but allows for members that only the observer cannot reach.

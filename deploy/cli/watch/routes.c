@@ -9,41 +9,6 @@
 
 enum { GATHER_MS = 1000 }; // the two ends of a cut are probed at different times
 
-// --- sentences ---
-
-#define BETWEEN_SHARDS_TEXT                                                                                            \
-  "Migrations between them, commits of transactions that write to both, and DDL commands and joins that need both "    \
-  "wait or fail."
-
-static const char *to_config_text(struct arena *a, const char *shard) {
-  return arena_printf(
-      a, "Migrations and DDL commands on %s wait or fail, and so do requests for which it must load a routing table.",
-      shard);
-}
-
-static const char *cut_text(struct arena *a, const struct roster_daemon *from, const struct roster_daemon *to) {
-  const char *effect = BETWEEN_SHARDS_TEXT;
-  if (to->is_config) effect = to_config_text(a, from->set);
-  if (from->is_config)
-    effect = arena_printf(a, "The migrations and other commands that it sends to %s wait or fail.", to->set);
-  return arena_printf(a, "The primary of %s cannot reach the primary of %s. %s", set_text(from->set), set_text(to->set),
-                      effect);
-}
-
-// A cut in both directions belongs to the shard, whose text names the graver consequence, or else to the first shard.
-static bool owns_cut(const struct set_verdict *v, const struct roster_daemon *peer) {
-  if (!daemon_list_has(&v->unreached_by, peer) || peer->is_config) return true;
-  return !v->primary->is_config && strverscmp(v->primary->set, peer->set) < 0;
-}
-
-const char *unreached_sets_text(struct arena *a, const struct set_verdict *v) {
-  const char *text = NULL;
-  for (size_t i = 0; i < v->unreached.n; i++)
-    if (owns_cut(v, v->unreached.items[i]))
-      text = join_sentences(a, text, cut_text(a, v->primary, v->unreached.items[i]));
-  return text;
-}
-
 // --- reports of daemons ---
 
 // Returns the next running primary that the daemon reports as unreached without an injected cut, or NULL at the end.
@@ -124,7 +89,7 @@ static void note_set(struct routes *r, struct arena *a, const char *set) {
   struct set_verdict v = set_judge(a, r->picture, set);
   for (size_t i = 0; i < v.unreached.n; i++) {
     const struct roster_daemon *peer = v.unreached.items[i];
-    note_cut(r, a, v.primary->source, peer->source, owns_cut(&v, peer) ? cut_text(a, v.primary, peer) : NULL);
+    note_cut(r, a, v.primary->source, peer->source, set_cut_text(a, &v, peer));
   }
 }
 

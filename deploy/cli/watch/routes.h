@@ -1,17 +1,13 @@
-// Describes the cuts between the primaries of two sets, and those between a router and a primary. No function yields.
+// Reports the cuts between the primaries of two sets, and those between a router and a primary. No function yields.
 #ifndef SHARDLET_CLI_WATCH_ROUTES_H
 #define SHARDLET_CLI_WATCH_ROUTES_H
 
-#include "common/tools/control/health.h"
 #include "common/tools/observer/picture.h"
 #include "deploy/cli/watch/output.h"
 
 // A daemon's report can outlast a failure of the other daemon for this long.
 enum { ROUTE_DOUBT_MS = 3500 };
 
-// Returns sentences that name the sets that the primary cannot reach, and the consequences. Returns NULL if there are
-// none. A cut in both directions appears in the text of only one set.
-const char *unreached_sets_text(struct arena *a, const struct set_verdict *v);
 // Returns true if a daemon reports that it cannot reach a running primary, and no injected cut explains that.
 bool routes_have_report(const struct picture *p);
 
