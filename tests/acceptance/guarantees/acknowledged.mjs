@@ -16,6 +16,7 @@ async function transaction(run, _id, concern, ids) {
 const FORMS = {
   insert: { write: (run, _id, concern) => run({ insert: 'forms', documents: [{ _id, done: true }], ...concern }) },
   'an ordered insert on two shards': {
+    hasSteps: true,
     write: (run, _id, concern) => run({ insert: 'forms', documents: [-_id, _id, -_id - 0.5].map(id => ({ _id: id, done: true })), ...concern }),
   },
   upsert: { write: (run, _id, concern) => run({ ...upsert('forms', _id), ...newSession(), ...concern }) },
@@ -29,7 +30,7 @@ const FORMS = {
   },
   'a transaction': { write: (run, _id, concern) => transaction(run, _id, concern, [_id]) },
   'a transaction on two shards': { write: (run, _id, concern) => transaction(run, _id, concern, [-_id, _id]) },
-  $merge: { write: (run, _id, concern) => run({ ...pipeline(_id, { $merge: 'forms' }), ...concern }) },
+  $merge: { hasSteps: true, write: (run, _id, concern) => run({ ...pipeline(_id, { $merge: 'forms' }), ...concern }) },
   'a shard key update': {
     collection: 'movingForms',
     prepare: _id => ({ _id, key: -_id }),

@@ -302,7 +302,8 @@ export const GUARANTEES = {
     async during(t, kept) {
       if (!t.trails) return;
       kept.results = Promise.allSettled(kept.runs.map(run => writeAndRead(t.client, run)));
-      await each(kept.runs, run => until(() => shows(t.client, run, 'local')));
+      // A form with several writes can wait for the point before its last one.
+      await each(kept.runs.filter(run => !run.hasSteps), run => until(() => shows(t.client, run, 'local')));
     },
     async after(t, kept) {
       for (const { reason } of await kept.results ?? []) assert.ifError(reason);
