@@ -18,7 +18,7 @@ const QUICK = {
   'plain set, --rollbacks, three members': ['lagging secondaries', 'a replaced primary', 'a step-down without a successor'],
   'plain set, --rollbacks, arbiter': ['a lost secondary that becomes primary'],
   'router, default, arbiter': ['a replaced primary'],
-  'router, default, a delayed voter': ['a lost secondary'],
+  'plain set, default, a delayed voter': ['a lost secondary'],
   'router, --rollbacks, three members': ['a replaced primary'],
 };
 
