@@ -36,7 +36,7 @@ const termOf = async member =>
 
 /** Checks the election of the set's current primary on both sides, and returns its record `won`. */
 async function checkElection(set) {
-  const primary = await memberIn(set, 'primary'), term = await termOf(primary), own = { set, host: primary.host };
+  const primary = await memberIn(set === 'config' ? 'cfg' : set, 'primary'), term = await termOf(primary), own = { set, host: primary.host };
   const won = await record({ ...own, kind: 'won', term });
   has(won, { votes: 2, voters: 3 });
   const vote = { forTerm: term, preVote: undefined };
@@ -91,7 +91,7 @@ test('a paused primary is noticed by its silence, and reports its own gap', asyn
 });
 
 test('a step-down of the config servers is recorded as a transfer', async () => {
-  const old = await memberIn('config', 'primary');
+  const old = await memberIn('cfg', 'primary');
   await suite.connect(`mongodb://${old.host}/`, { directConnection: true }).db('admin').command({ replSetStepDown: 10, secondaryCatchUpPeriodSecs: 9 });
   const won = await checkElection('config');
   await record({ set: 'config', kind: 'transfer', host: old.host, peer: won.host, reason: 'step_down' });
