@@ -74,6 +74,7 @@ void standing_update(struct repl *r) {
   write_blocks_note_ineligible(standing_obstacle(r));
   consensus_set_eligible(r->consensus, electable);
   int64_t silence_ms = BSON_MAX((int64_t)r->election.timeout_ms, failover_duration_ms(r));
+  r->election.failover_ms = failover_duration_ms(r);
   r->election.silence_ms = (uint64_t)silence_ms;
   consensus_set_step_down_delay(r->consensus, (uint32_t)silence_ms);
   election_times_note(failover_duration_ms(r), silence_ms);
@@ -98,13 +99,16 @@ static bool would_take_over(const struct repl *r, uint64_t id) {
 // The demands on a successor. Each includes the preceding one.
 enum demand {
   ELECTABLE,
-  UNHINDERED,     // the member has reported neither a lack of space nor a lack of reachable voters
+  UNHINDERED,     // the member lacks neither space nor reachable voters, and its last takeover has not just failed
   REPORTED_SPACE, // excludes releases before 0.9, which would return the role to a full member of higher priority
 };
 
-static bool meets(const struct report *told, enum demand demand) {
+static bool meets(const struct repl *r, uint64_t id, enum demand demand) {
+  const struct report *told = transport_report(r->transport, id);
   if (demand == ELECTABLE) return true;
-  return !told->lacks_space && !told->in_minority && (demand == UNHINDERED || told->has_space);
+  if (told->space < SPACE_FOR_TAKEOVER || told->in_minority) return false;
+  if (!backoff_allows(&r->election.backoff, id, loop_now_ms(r->loop))) return false;
+  return demand == UNHINDERED || told->has_level;
 }
 
 // The voter to hand over to: of the highest priority among those that would take over and have at least `least` of the
@@ -118,7 +122,7 @@ static const struct member *best_successor(const struct repl *r, uint64_t least,
     if (c->id == r->id || c->role != ROLE_VOTER || consensus_match(r->consensus, c->id) < least ||
         !would_take_over(r, c->id))
       continue;
-    if (!meets(transport_report(r->transport, c->id), demand)) continue;
+    if (!meets(r, c->id, demand)) continue;
     double priority = priority_of(r, c->address);
     if (priority > best_priority) {
       best = c;
@@ -142,21 +146,23 @@ size_t standing_rank(const struct repl *r, uint64_t excluded) {
 }
 
 // Transfers the leadership to a member that has space and has kept up for a while. That member needs a higher priority,
-// unless this primary lacks space. A paused primary keeps its role, because a successor would accept writes.
+// unless it would accept writes for which this primary lacks the space. A paused primary keeps its role, because a
+// successor would accept writes.
 static void consider_takeover(struct repl *r) {
   uint64_t last = consensus_last(r->consensus), least = last > MAX_INFLIGHT ? last - MAX_INFLIGHT : 0;
-  bool rejects_writes = full_disk_rejects_writes(r);
-  enum demand demand = rejects_writes ? REPORTED_SPACE : UNHINDERED;
-  double above = rejects_writes ? 0 : priority_of(r, r->self);
+  bool for_space = full_disk_favors_transfer(r);
+  enum demand demand = for_space ? REPORTED_SPACE : UNHINDERED;
+  double above = for_space ? 0 : priority_of(r, r->self);
   const struct member *m = repl_is_primary(r) && !r->pause.requested ? best_successor(r, least, above, demand) : NULL;
   r->election.takeover_checks = m ? r->election.takeover_checks + 1 : 0;
   if (r->election.takeover_checks < TAKEOVER_CHECKS) return;
   r->election.takeover_checks = 0;
-  if (rejects_writes)
+  backoff_note_transfer(&r->election.backoff, m->id, loop_now_ms(r->loop) + (int64_t)r->election.timeout_ms);
+  if (for_space)
     log_warn("REPL", "Transferring leadership to a member with free disk space", "to:s", m->address);
   else
     log_info("REPL", "Transferring leadership to a member with a higher priority", "to:s", m->address);
-  (void)consensus_transfer(r->consensus, drive_now(), m->id, rejects_writes ? "disk_space" : "priority");
+  (void)consensus_transfer(r->consensus, drive_now(), m->id, for_space ? "disk_space" : "priority");
   drive_settle(r);
 }
 
@@ -208,7 +214,7 @@ static void check_majority(struct repl *r) {
   int voters = 0, reachable = 0;
   for (const struct member *c = m->list; c < m->list + m->n; c++) {
     voters += c->role == ROLE_VOTER;
-    reachable += c->role == ROLE_VOTER && (c->id == r->id || status_is_healthy(r, c->id));
+    reachable += c->role == ROLE_VOTER && (c->id == r->id || transport_reaches(r->transport, c->id));
   }
   e->in_minority = voters && 2 * reachable <= voters;
   if (leader) e->led_last = leader == r->id;
@@ -225,11 +231,17 @@ static void check_majority(struct repl *r) {
            "reachableVotes:d neededVotes:d totalVotes:d", reachable, voters / 2 + 1, voters);
 }
 
+static void note_primary(struct repl *r) {
+  uint64_t leader = consensus_leader(r->consensus);
+  const struct report *told = transport_report(r->transport, leader);
+  if (told && told->state == MEMBER_PRIMARY) backoff_note_primary(&r->election.backoff, leader);
+}
+
 static void standing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep_periodic(op, CHECK_MS, NULL)) {
     repl_history_running(r, drive_now());
-    r->election.lacks_space = full_disk_bars_takeover(r);
+    note_primary(r);
     standing_update(r);
     check_majority(r);
     if (!r->election.electable) note_candidates(r);

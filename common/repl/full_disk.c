@@ -2,12 +2,13 @@
 #include "common/repl/full_disk.h"
 
 #include "common/base/log.h"
+#include "common/repl/consensus/transport.h"
+#include "common/repl/members/arbiter.h"
 #include "common/repl/repl_internal.h"
 #include "common/store/files/disk_space.h"
 
 // Some entries are taken: a set whose members share the disk keeps its primary so.
 enum { BACKLOG_BYTES = 1 << 20 };
-enum { TAKEOVER_MARGIN_BYTES = 8 << 20 };
 
 // Who is on the way to serving goes on with what room there is, or nothing could be read.
 static bool serves(const struct repl *r) {
@@ -34,16 +35,64 @@ bool full_disk_refuses(const struct repl *r, const struct consensus_message *m) 
          (m->kind == RAFT_MSG_APPEND && m->n_entries && raft_log_bytes_after(r->log, r->apply.index) > BACKLOG_BYTES);
 }
 
-bool full_disk_rejects_writes(const struct repl *r) {
-  return store_free_bytes(r->store) < LEAST_FREE_BYTES;
+enum space_level full_disk_level(const struct repl *r) {
+  return space_level_of(store_free_bytes(r->store));
 }
 
-bool full_disk_bars_takeover(const struct repl *r) {
-  return store_free_bytes(r->store) < LEAST_FREE_BYTES + TAKEOVER_MARGIN_BYTES;
+struct electorate {
+  struct voter_space voters[CONSENSUS_MAX_MEMBERS];
+  const char *hosts[CONSENSUS_MAX_MEMBERS];
+  size_t n;
+};
+
+static void list_voters(const struct repl *r, struct electorate *e) {
+  const struct members *m = consensus_members(r->consensus);
+  e->n = 0;
+  for (const struct member *c = m->list; c < m->list + m->n; c++) {
+    if (c->role != ROLE_VOTER) continue;
+    struct voter_space v = {.reachable = c->id == r->id || transport_reaches(r->transport, c->id),
+                            .arbiter = arbiter_is_at(r, c->address)};
+    if (v.reachable) v.level = c->id == r->id ? full_disk_level(r) : transport_report(r->transport, c->id)->space;
+    e->hosts[e->n] = c->address;
+    e->voters[e->n++] = v;
+  }
+}
+
+static bool majority_admits(const struct repl *r, enum space_level needed, unsigned megabytes, struct error *err) {
+  struct electorate e;
+  list_voters(r, &e);
+  if (!space_lacks_majority(e.voters, e.n, needed)) return true;
+  __attribute__((cleanup(buf_cleanup))) struct buf hosts = {0};
+  for (size_t i = 0; i < e.n; i++)
+    if (e.voters[i].reachable && e.voters[i].level < needed)
+      buf_printf(&hosts, "%s%s", hosts.len ? ", " : "", e.hosts[i]);
+  return error_set(err, ERR_OutOfDiskSpace,
+                   "Writes are rejected, because the other available members are too few for a majority, and less than "
+                   "%u MiB or %u inodes are free on %s",
+                   megabytes, megabytes, buf_str(&hosts));
+}
+
+bool full_disk_admits(const struct repl *r, enum space_level needed, struct error *err) {
+  unsigned megabytes = (needed == SPACE_FOR_DELETES ? DELETE_FREE_BYTES : LEAST_FREE_BYTES) >> 20;
+  if (full_disk_level(r) < needed)
+    return error_set(
+        err, ERR_OutOfDiskSpace,
+        "less than %u MiB or %u inodes are free in the file system of the data directory: writes are refused",
+        megabytes, megabytes);
+  return !r->consensus || !transport_any_lacks_space(r->transport, needed) ||
+         majority_admits(r, needed, megabytes, err);
+}
+
+bool full_disk_favors_transfer(const struct repl *r) {
+  enum space_level own = full_disk_level(r);
+  struct electorate e;
+  if (own >= SPACE_FOR_WRITES) return false;
+  list_voters(r, &e);
+  return space_favors_transfer(e.voters, e.n, own);
 }
 
 void full_disk_append_status(const struct repl *r, bson_t *reply) {
-  if (!full_disk_rejects_writes(r)) return;
+  if (full_disk_level(r) >= SPACE_FOR_WRITES) return;
   BCON_APPEND(reply, "lowDiskSpace", "{", "availableBytes", BCON_INT64((int64_t)store_free_bytes(r->store)),
               "requiredBytes", BCON_INT64(LEAST_FREE_BYTES), "}");
 }

@@ -5,17 +5,19 @@
 
 #include "common/repl/consensus/consensus.h"
 #include "common/repl/repl.h"
+#include "common/repl/space_rules.h"
 
 void full_disk_notice(struct repl *r); // looks at the disk, and sets r->full
 // Whether a message is to be taken for lost: what cannot be written would pile up in memory.
 bool full_disk_refuses(const struct repl *r, const struct consensus_message *m);
 
-// Returns true if the member has too little space to accept writes as a primary. This begins before its disk is full.
-bool full_disk_rejects_writes(const struct repl *r);
-// Returns true if the member has too little space to take the role from a primary. The limit is higher than that of
-// writes, so that members on one disk do not pass the role to each other.
-bool full_disk_bars_takeover(const struct repl *r);
-// Appends `lowDiskSpace` to a reply of replSetGetStatus if full_disk_rejects_writes() is true.
+enum space_level full_disk_level(const struct repl *r); // Returns this member's own level.
+// Fails with OutOfDiskSpace unless this primary and a majority have the level `needed`, which is SPACE_FOR_DELETES or
+// SPACE_FOR_WRITES. `err` may be NULL. Does not yield.
+bool full_disk_admits(const struct repl *r, enum space_level needed, struct error *err);
+// Returns true if this primary lacks space, and a successor with space would accept more writes.
+bool full_disk_favors_transfer(const struct repl *r);
+// Appends `lowDiskSpace` to a reply of replSetGetStatus if this member has too little space to accept writes.
 void full_disk_append_status(const struct repl *r, bson_t *reply);
 
 #endif

@@ -146,8 +146,9 @@ void repl_history_add(void *repl, const struct consensus_note *note) {
 
 void repl_history_appended(struct repl *r, uint64_t index, uint64_t term, uint64_t ts) {
   struct append_slot *slots = r->history.appends;
+  uint64_t leader = r->consensus ? consensus_leader(r->consensus) : 0;
   slots[0] = slots[1];
-  slots[1] = (struct append_slot){index, term, ts, consensus_leader(r->consensus), .arrived_us = clock_mono_us()};
+  slots[1] = (struct append_slot){index, term, ts, leader, .arrived_us = clock_mono_us()};
 }
 
 // The discarded entries may have had no user's writes, and then the id never changes.
@@ -232,7 +233,7 @@ static void append_state(const struct repl *r, bson_t *state) {
   append_position(r, state);
   if (leader) BSON_APPEND_UTF8(state, "primary", leader);
   BCON_APPEND(state, "first", NUMBER(consensus_first(r->consensus)), "stored", NUMBER(raft_log_durable(r->log)),
-              "electionTimeoutMs", NUMBER(r->election.timeout_ms), "failoverTimeMs", NUMBER(failover_duration_ms(r)));
+              "electionTimeoutMs", NUMBER(r->election.timeout_ms), "failoverTimeMs", NUMBER(r->election.failover_ms));
   if (majority_point_is_on(r)) BSON_APPEND_BOOL(state, "majorityLags", true);
   append_terms(r, state);
   append_entries(r, state);

@@ -1,8 +1,8 @@
 #include "common/repl/periodic_noop.h"
 
+#include "common/repl/full_disk.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/stall.h"
-#include "common/store/files/disk_space.h"
 
 enum { MAX_INTERVAL_S = 10 }; // drivers assume this interval when they apply maxStalenessSeconds
 
@@ -18,7 +18,7 @@ void periodic_noop_add_parameters(struct parameters *p) {
 // A no-op must not make a blocked primary look healthy, or change the files that fsyncLock protects.
 static bool accepts_writes(struct repl *r) {
   return repl_is_primary(r) && !repl_is_stalled(r) && !r->pause.requested && !r->pause.disk_full &&
-         !r->shutdown.retiring && !r->proposals.next_deferred && store_free_bytes(r->store) >= LEAST_FREE_BYTES;
+         !r->shutdown.retiring && !r->proposals.next_deferred && full_disk_admits(r, SPACE_FOR_WRITES, NULL);
 }
 
 void periodic_noop_tick(struct repl *r, struct idle_period *idle) {

@@ -21,6 +21,7 @@
 #include "common/repl/history.h"
 #include "common/repl/log/log.h"
 #include "common/repl/metrics.h"
+#include "common/repl/takeover_backoff.h"
 #include "common/repl/writes/proposal.h"
 #include "common/repl/repl.h"
 
@@ -78,9 +79,9 @@ struct repl_role {
 
 // Eligibility for elections (elections.c).
 struct repl_election {
-  bool in_minority;     // this member hears no majority of the voters
-  bool lacks_space;     // the last result of full_disk_bars_takeover()
+  bool in_minority;     // this member reaches no majority of the voters
   uint64_t timeout_ms;  // electionTimeoutMillis
+  int64_t failover_ms;  // the last result of failover_duration_ms()
   uint64_t silence_ms;  // how long a primary stays without a majority
   bool founder;         // this member initiated a set that has had no leader yet, so it stands first
   bool electable;       // the value last passed to consensus_set_eligible()
@@ -92,6 +93,7 @@ struct repl_election {
   bool led_last;        // this member was the last leader that it knows of
   int minority_checks;  // consecutive checks without a leader and a majority; it stops at the check that logs this
   struct elections metrics;
+  struct takeover_backoff backoff;
 };
 
 // Changes of the configuration and of Raft's member list (members/).

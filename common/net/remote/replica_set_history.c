@@ -99,7 +99,6 @@ struct call_trace call_trace_begin(struct operation *op, struct replica_set *s, 
   const char *write = write_name(command);
   // The live view's writer has no connection. The router's own writes go to the database config.
   if (!operation_serves_client(op) && (!write || !strcmp(command->db, "config"))) return (struct call_trace){0};
-  s->refs++;
   return (struct call_trace){.set = s, .command = command, .write = write, .began_us = clock_mono_us()};
 }
 
@@ -185,5 +184,4 @@ void call_trace_end(struct call_trace *t, bool ok, const char *host, const bson_
   if (ok) note_success(t, host, reply);
   // An error of the command itself, such as a stale routing table, is not the outage's doing.
   if (is_affected(t)) settle(t, !ok && (!reply || error_is_retriable(err->code)));
-  replica_set_unref(t->set);
 }

@@ -47,7 +47,7 @@ void set_history_name(struct replica_set *s, const char *shard);
 void set_history_primary_lost(const struct member *m, const char *reason);
 void set_history_primary_found(const struct member *m);
 
-// A trace keeps the set alive until call_trace_end().
+// The caller must keep a reference to the set until call_trace_end().
 struct call_trace call_trace_begin(struct operation *op, struct replica_set *s, enum read_mode mode,
                                    const struct remote_command *command);
 void call_trace_waiting(struct call_trace *t); // Call it before a wait for a primary.

@@ -294,9 +294,11 @@ static bool call_with_retries(struct operation *op, struct replica_set *s, enum 
 bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
                       bool idempotent, const struct remote_command *cmd, const bson_t **reply, const char **host,
                       struct error *err) {
+  s->refs++; // The owner may release the set during the call.
   struct call_trace trace = call_trace_begin(op, s, mode, cmd);
   bool ok = call_with_retries(op, s, mode, preference, idempotent, cmd, &trace, reply, host, err);
   call_trace_end(&trace, ok, *host, *reply, err);
+  replica_set_unref(s);
   return ok;
 }
 

@@ -153,6 +153,8 @@ int consensus_step(struct consensus *c, struct raft_event *e) {
   struct step_origin before = notes_origin(c);
   int rv = filter_cannot_commit(c, e) ? step_without_commit(c, e, &u) : raft_step(&c->raft, e, &u);
   if (rv) return rv;
+  if (e->type == RAFT_TIMEOUT && before.timer_expired)
+    c->notes.withheld = c->raft.state == RAFT_CANDIDATE && !filter_may_stand(c);
   notes_stepped(c, &before, e, &u);
   if (u.flags & (RAFT_UPDATE_CURRENT_TERM | RAFT_UPDATE_VOTED_FOR))
     c->out.vote(c->out.ctx, raft_current_term(&c->raft), raft_voted_for(&c->raft));

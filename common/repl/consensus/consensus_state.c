@@ -29,7 +29,7 @@ uint64_t consensus_silence_ms(const struct consensus *c, uint64_t now) {
 
 uint64_t consensus_election_delay_ms(const struct consensus *c, uint64_t now) {
   uint64_t due = raft_timeout(&c->raft);
-  if (filter_delays_failover(c)) due = BSON_MAX(due, c->leader_heard + c->failover.delay_ms);
+  if (c->failover.term == consensus_term(c)) due = BSON_MAX(due, c->leader_heard + c->failover.delay_ms);
   return due > now ? due - now : 0;
 }
 

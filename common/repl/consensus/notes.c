@@ -92,7 +92,6 @@ static void note_timeout(struct consensus *c, const struct step_origin *before) 
       note_timer(c, "postponed", consensus_installing(c) ? "installing" : "storing", bson_new());
     return;
   }
-  c->notes.withheld = c->raft.state == RAFT_CANDIDATE && !filter_may_stand(c);
   note_timer(c, "timeout", timeout_reason(c, before), bson_new());
   if (!c->notes.withheld) return;
   bool is_outdated = trail_term(&c->trail, c->trail.last) < c->required_term;

@@ -8,8 +8,24 @@ enum {
   FLAG_PONG = 8,
   FLAG_LACKS_SPACE = 16,
   FLAG_HAS_SPACE = 32,
-  FLAG_IN_MINORITY = 64
+  FLAG_IN_MINORITY = 64,
+  FLAG_ACCEPTS_WRITES = 128
 };
+
+// Release 0.9 ignores the other flags of space if FLAG_LACKS_SPACE is set.
+static const int space_flags[] = {
+    [SPACE_FOR_DROPS] = FLAG_LACKS_SPACE | FLAG_HAS_SPACE,
+    [SPACE_FOR_DELETES] = FLAG_LACKS_SPACE,
+    [SPACE_FOR_WRITES] = FLAG_LACKS_SPACE | FLAG_ACCEPTS_WRITES,
+    [SPACE_FOR_TAKEOVER] = FLAG_HAS_SPACE,
+};
+
+static enum space_level decode_space(int flags) {
+  if (flags & FLAG_DISK_FULL) return SPACE_FOR_DROPS;
+  if (!(flags & FLAG_LACKS_SPACE)) return SPACE_FOR_TAKEOVER;
+  if (flags & FLAG_HAS_SPACE) return SPACE_FOR_DROPS;
+  return flags & FLAG_ACCEPTS_WRITES ? SPACE_FOR_WRITES : SPACE_FOR_DELETES;
+}
 
 static void put_u64(struct buf *to, uint64_t v) {
   buf_add_u32le(to, (uint32_t)v);
@@ -28,7 +44,7 @@ void report_encode(struct buf *out, const struct report *report) {
   buf_add_byte(out, (uint8_t)report->state);
   buf_add_byte(out, (uint8_t)((report->electable ? FLAG_ELECTABLE : 0) | (report->disk_full ? FLAG_DISK_FULL : 0) |
                               (report->ping ? FLAG_PING : 0) | (report->pong ? FLAG_PONG : 0) |
-                              (report->lacks_space ? FLAG_LACKS_SPACE : 0) | (report->has_space ? FLAG_HAS_SPACE : 0) |
+                              (report->has_level ? space_flags[report->space] : 0) |
                               (report->in_minority ? FLAG_IN_MINORITY : 0)));
   put_u64(out, report->applied);
   put_u64(out, report->last.ts);
@@ -42,8 +58,8 @@ bool report_decode(const uint8_t *data, size_t len, struct report *out) {
       .state = (enum member_state)data[1],
       .electable = data[2] & FLAG_ELECTABLE,
       .disk_full = data[2] & FLAG_DISK_FULL,
-      .lacks_space = data[2] & FLAG_LACKS_SPACE,
-      .has_space = data[2] & FLAG_HAS_SPACE,
+      .has_level = data[2] & (FLAG_LACKS_SPACE | FLAG_HAS_SPACE),
+      .space = decode_space(data[2]),
       .in_minority = data[2] & FLAG_IN_MINORITY,
       .ping = data[2] & FLAG_PING,
       .pong = data[2] & FLAG_PONG,

@@ -7,6 +7,7 @@
 
 #include "common/base/buf.h"
 #include "common/repl/repl.h"
+#include "common/repl/space_rules.h"
 
 enum { REPORT_KIND = 100 }; // differs from each enum message_kind
 
@@ -14,12 +15,13 @@ struct report {
   enum member_state state;
   uint64_t applied; // the index of the last applied entry
   struct optime last;
-  int64_t wall_ms;             // the wall time of that entry
-  bool electable;              // the member has a priority and is not frozen
-  bool disk_full;              // the member accepts few entries; see full_disk.h
-  bool lacks_space, has_space; // see full_disk_bars_takeover(); releases before 0.9 send and read neither
-  bool in_minority;            // the member hears too few voters to win an election; releases before 0.9 omit it
-  bool ping, pong;             // a ping requests an immediate report with `pong`; release 0.3 ignores both
+  int64_t wall_ms;        // the wall time of that entry
+  bool electable;         // the member has a priority and is not frozen
+  bool disk_full;         // the member accepts few entries; see full_disk.h
+  bool has_level;         // false for releases before 0.9, whose `space` is guessed from `disk_full`
+  enum space_level space; // release 0.9 reports every lack of space as SPACE_FOR_DELETES
+  bool in_minority;       // the member reaches too few voters to win an election; releases before 0.9 omit it
+  bool ping, pong;        // a ping requests an immediate report with `pong`; release 0.3 ignores both
 };
 
 // Appends the report's frame to `out`.

@@ -17,6 +17,7 @@
 #include "common/bson/doc.h"
 #include "common/net/remote/stream_reply.h"
 #include "common/repl/consensus/log_format.h"
+#include "common/repl/full_disk.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/delay.h"
 #include "common/repl/members/initial_sync.h"
@@ -35,6 +36,7 @@ enum {
   FORGET_MS = 30000,
   NOTE_BYTES = 16,
   PING_MS = 2000,
+  PING_VALID_MS = 2 * PING_MS,
   DIAGNOSE_MS = 2000,
 };
 
@@ -56,6 +58,7 @@ struct peer {
   bool ignores_starts;     // it outlasts the connection, because the same release may return
   int64_t ping_at;         // loop_now_ms() at which the next ping is due
   int64_t pinged_us;       // clock_mono_us() of the last ping
+  int64_t answers_until;   // loop_now_ms() until which its last answer to a ping counts
   int64_t round_trip_ms;   // of the last answered ping
   int64_t diagnose_at;     // loop_now_ms() from which a failed connection is diagnosed again
   char *mismatch;          // why the process at `host` is not this member; NULL = no such reason is known
@@ -128,6 +131,18 @@ int64_t transport_heard(const struct transport *t, uint64_t id) {
 bool transport_is_connected(const struct transport *t, uint64_t id) {
   for (const struct incoming *in = t->incoming; in; in = in->next)
     if (in->id == id) return true;
+  return false;
+}
+
+bool transport_reaches(const struct transport *t, uint64_t id) {
+  const struct peer *p = find_peer(t, id);
+  int64_t now = loop_now_ms(t->r->loop);
+  return p && p->open && now < p->answers_until && now - p->heard < PING_MS && transport_is_connected(t, id);
+}
+
+bool transport_any_lacks_space(const struct transport *t, enum space_level needed) {
+  for (size_t i = 0; i < t->n_peers; i++)
+    if (t->peers[i]->reported && t->peers[i]->report.space < needed) return true;
   return false;
 }
 
@@ -207,6 +222,7 @@ static void on_open(void *ctx) {
   int64_t format = doc_i64(stream_reply(p->out), LOG_FORMAT_FIELD, 0);
   p->open = true;
   p->connections++;
+  p->ping_at = 0;
   set_mismatch(p, NULL);
   p->reads_flags = format != 0;
   p->answers_roll_calls = doc_bool(stream_reply(p->out), ANSWERS_ROLL_CALLS_FIELD, false);
@@ -441,8 +457,8 @@ static void tell_one(struct peer *p, bool pong) {
                        .electable = r->election.electable};
   if (p->reads_flags) {
     own.disk_full = r->pause.disk_full;
-    own.lacks_space = r->election.lacks_space;
-    own.has_space = !own.lacks_space;
+    own.has_level = true;
+    own.space = full_disk_level(r);
     own.in_minority = r->election.in_minority;
     own.ping = !pong && begin_ping(p);
     own.pong = pong;
@@ -488,6 +504,7 @@ static bool take_report(struct peer *p, const uint8_t *data, size_t len) {
   p->reported = true;
   majority_point_advance(p->t->r);
   if (p->report.pong && p->pinged_us) p->round_trip_ms = (clock_mono_us() - p->pinged_us) / 1000;
+  if (p->report.pong) p->answers_until = loop_now_ms(p->t->r->loop) + PING_VALID_MS;
   if (p->report.ping && !p->t->r->apply.mid_entry && !p->t->r->shutdown.stopping) tell_one(p, true);
   event_signal(&p->t->r->progressed);
   return true;

@@ -27,6 +27,11 @@ void transport_release(struct transport *t, size_t votes);
 int64_t transport_heard(const struct transport *t, uint64_t id);
 // Returns true if the member has an open connection to this one.
 bool transport_is_connected(const struct transport *t, uint64_t id);
+// Returns true if the member is connected, is not silent and has recently answered a ping. Messages then pass in both
+// directions, and transport_report() has a result.
+bool transport_reaches(const struct transport *t, uint64_t id);
+// Returns true if the last report of any member has a level of space below `needed`.
+bool transport_any_lacks_space(const struct transport *t, enum space_level needed);
 // Returns the last measured round-trip time to a member, or 0 if there is none.
 int64_t transport_round_trip_ms(const struct transport *t, uint64_t id);
 // Returns the reason if the process at a member's address belongs to another set, and NULL otherwise.

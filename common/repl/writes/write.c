@@ -17,6 +17,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/wait_reason.h"
+#include "common/repl/full_disk.h"
 #include "common/repl/breathe.h"
 #include "common/repl/consensus/transport.h"
 #include "common/repl/overlay/hooks.h"
@@ -28,7 +29,6 @@
 #include "common/repl/writes/write_internal.h"
 #include "common/store/entry_events.h"
 #include "common/store/backpressure.h"
-#include "common/store/files/disk_space.h"
 
 enum {
   BEHIND_MS = 5,
@@ -564,15 +564,12 @@ uint64_t write_last_index(const struct write *w) {
   return w->last_index;
 }
 
-static bool admit(struct operation *op, struct repl *r, enum store_work work, unsigned least_bytes, struct error *err) {
+static bool admit(struct operation *op, struct repl *r, enum store_work work, enum space_level needed,
+                  struct error *err) {
   struct proposals *ps = &r->proposals;
   for (int64_t since = clock_mono_ms();;) {
     enum store_wait why = store_why_wait(r->store, work, since);
-    if (why != WAIT_WAL_RELEASE && store_free_bytes(r->store) < least_bytes)
-      return error_set(
-          err, ERR_OutOfDiskSpace,
-          "less than %u MiB or %u inodes are free in the file system of the data directory: writes are refused",
-          least_bytes >> 20, least_bytes >> 20);
+    if (why != WAIT_WAL_RELEASE && !full_disk_admits(r, needed, err)) return false;
     if (why == WAIT_NONE && ps->bytes < (size_t)tunables.in_flight_bytes) break;
     if (why == WAIT_NONE) overlay_release(r);
     if (why == WAIT_NONE ? !event_wait(op, &ps->room, err) : !op_sleep(op, BEHIND_MS, err))
@@ -582,10 +579,10 @@ static bool admit(struct operation *op, struct repl *r, enum store_work work, un
 }
 
 bool write_admit(struct operation *op, struct repl *r, struct error *err) {
-  return admit(op, r, WORK_PROPOSING, LEAST_FREE_BYTES, err);
+  return admit(op, r, WORK_PROPOSING, SPACE_FOR_WRITES, err);
 }
 
 bool write_admit_batch(struct operation *op, struct repl *r, struct batch_kind kind, struct error *err) {
   return admit(op, r, kind.is_bulk ? WORK_BULK_PROPOSING : WORK_PROPOSING,
-               kind.only_deletes ? DELETE_FREE_BYTES : LEAST_FREE_BYTES, err);
+               kind.only_deletes ? SPACE_FOR_DELETES : SPACE_FOR_WRITES, err);
 }

@@ -119,7 +119,8 @@ void write_abandon(struct write *w); // Discards the unproposed changes and rele
 uint64_t write_last_index(const struct write *w);
 
 // Applies backpressure before a statement is evaluated. Waits while 32 MiB of entries are proposed but not applied,
-// while checkpoints are behind, and while writes are paused. Fails with OutOfDiskSpace if the disk is nearly full.
+// while checkpoints are behind, and while writes are paused. Fails with OutOfDiskSpace if the disks of this member or of a majority
+// are nearly full.
 bool write_admit(struct operation *op, struct repl *r, struct error *err);
 struct batch_kind {
   bool is_bulk;      // the command has already worked for a time slice, so it also waits during a large checkpoint

@@ -115,14 +115,16 @@ static void find_awaited(const struct electorate *e, struct set_verdict *v) {
   if (current >= e->write_majority) v->majority_awaits.n = 0;
 }
 
-// A secondary with little space still replicates. It stops only when its disk is full.
+// Follows space_lacks_majority() in common/repl. The primary must reach a write majority.
 static bool majority_has_space(const struct electorate *e, const struct roster_daemon *primary) {
-  size_t n = 0;
+  size_t voters = 0, writers = 0;
   for (size_t i = 0; i < e->voters.n; i++) {
     const struct roster_daemon *d = e->voters.items[i];
-    n += reaches(e, primary, d) && !d->member.arbiter && strcmp(d->member.ineligible, INELIGIBLE_DISK_FULL) != 0;
+    if (!reaches(e, primary, d) || d->member.low_disk || !strcmp(d->member.ineligible, INELIGIBLE_DISK_FULL)) continue;
+    voters++;
+    writers += !d->member.arbiter;
   }
-  return n >= e->write_majority;
+  return voters >= e->majority && writers >= e->write_majority;
 }
 
 static enum set_condition judge_with_primary(const struct electorate *e, struct set_verdict *v) {

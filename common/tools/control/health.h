@@ -14,7 +14,7 @@ enum set_condition {
   SET_ELECTING,          // there is no primary, but an election can succeed
   SET_STALLED,           // the primary completes no write
   SET_LOCKED,            // fsyncLock blocks the primary's writes
-  SET_DISK_FULL,         // the primary lacks disk space, or its write majority needs a member whose disk is full
+  SET_DISK_FULL,         // the primary lacks disk space, or its majority needs a member that lacks it
   SET_NO_WRITE_MAJORITY, // the primary needs an arbiter's vote, so only writes with w: 1 are acknowledged
   SET_WRITABLE,
 };

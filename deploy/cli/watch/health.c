@@ -52,7 +52,7 @@ static const char *condition_text(struct arena *a, const struct set_verdict *v, 
   if (v->condition == SET_STALLED || v->condition == SET_LOCKED) return health_blocked_text(a, v->condition, name);
   if (v->condition == SET_DISK_FULL && !v->primary->member.low_disk)
     return arena_printf(
-        a, "Majority writes to %s need a secondary whose disk is full. They wait once it has a backlog of 1 MB.", name);
+        a, "Too few members of %s have disk space, so its primary rejects writes with OutOfDiskSpace (14031).", name);
   if (v->condition == SET_DISK_FULL)
     return arena_printf(a, "The primary of %s rejects writes with OutOfDiskSpace (14031), but reads continue.", name);
   if (v->primary || v->minority_primary)

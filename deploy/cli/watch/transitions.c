@@ -33,7 +33,7 @@ struct reported_set {
   bool lost_majority;                 // that primary still replied when it had lost its majority
   enum set_condition condition;
   bool outage_reported, has_primary;
-  bool rejects_writes;           // under SET_DISK_FULL, the primary itself lacks space
+  bool primary_is_full;          // under SET_DISK_FULL, the primary itself lacks space
   bson_t *awaited[CLIENT_WAITS]; // the names of members, or NULL before the first wait
   struct reported_links links;
   struct reported_reads reads;
@@ -129,14 +129,14 @@ static void report_election(struct transitions *t, struct arena *a, struct repor
 static void report_outage(struct transitions *t, struct arena *a, struct reported_set *s, const char *set,
                           const struct set_verdict *v) {
   bool has_primary = v->primary || v->minority_primary;
-  bool rejects_writes = v->condition == SET_DISK_FULL && v->primary->member.low_disk;
-  if (s->condition != v->condition || s->has_primary != has_primary || s->rejects_writes != rejects_writes) {
+  bool primary_is_full = v->condition == SET_DISK_FULL && v->primary->member.low_disk;
+  if (s->condition != v->condition || s->has_primary != has_primary || s->primary_is_full != primary_is_full) {
     s->unwritable_since_ms = 0;
     s->outage_reported = false;
   }
   s->condition = v->condition;
   s->has_primary = has_primary;
-  s->rejects_writes = rejects_writes;
+  s->primary_is_full = primary_is_full;
   int64_t changed_ms = daemon_changes_latest_ms(t->daemons, set);
   bool follows_change = changed_ms != s->member_changed_ms;
   // The launcher's line about a failure precedes the picture's verdict.

@@ -97,11 +97,41 @@ for (const [megabytes, inodes] of [[MARGINAL, PLENTY], [63, PLENTY], [22, PLENTY
   });
 }
 
+/** Waits until the primary accepts the writes that this many megabytes allow, and rejects the others. */
+function awaitLimit(primary, free) {
+  const writes = [[64, { insert: 'c', documents: [{}] }], [16, deleteOne], [0, { drop: 'c' }]];
+  return until(async () => {
+    for (const [needed, command] of writes) {
+      const reply = await primary.send({ ...command, writeConcern: { w: 'majority' }, $db: 'app' });
+      if (errorOf(reply)?.code !== (free < needed ? OUT_OF_DISK_SPACE : undefined)) return false;
+    }
+    return true;
+  }, `the limits of ${free} MB`);
+}
+
 async function assertKeepsRole(primary) {
   await sleep(TAKEOVER_MS);
   await awaitPrimary(primary);
   assert.deepEqual(fs.readFileSync(primary.log, 'utf8').match(/Transferring leadership.*/g), null);
 }
+
+test('the limits also apply to the space of a majority', async () => {
+  await preferred.setSpace(PLENTY);
+  for (const [first, second, free] of [[40, MARGINAL, MARGINAL], [40, 63, 63], [15, 40, 40], [15, 15, 15], [MARGINAL, MARGINAL, MARGINAL]]) {
+    await Promise.all([passive.setSpace(first), isolated.setSpace(second)]);
+    await awaitLimit(preferred, free);
+  }
+});
+
+test('a primary keeps its role if its successor would have to reject the same writes', async () => {
+  await Promise.all([preferred.setSpace(40), passive.setSpace(40)]);
+  await sleep(TAKEOVER_MS); // The reports of these members must precede that of the successor.
+  await successor.setSpace(PLENTY);
+  await assertKeepsRole(preferred);
+  await awaitLimit(preferred, 40);
+  await Promise.all([preferred.setSpace(PLENTY), successor.setSpace(MARGINAL)]);
+  await awaitLimit(preferred, PLENTY);
+});
 
 test('the role passes only to an electable member that has space and reaches a majority', async () => {
   await Promise.all([preferred.setSpace(40), passive.setSpace(PLENTY)]);
@@ -111,8 +141,9 @@ test('the role passes only to an electable member that has space and reaches a m
 
   await successor.setSpace(80);
   await awaitPrimary(successor);
-  await successor.run({ insert: 'c', documents: [{}], $db: 'app' });
+  await awaitLimit(successor, 63); // It does not reach the isolated member, so a majority needs the former primary.
   await preferred.setSpace(MARGINAL);
+  await awaitLimit(successor, PLENTY);
   await assertKeepsRole(successor);
 
   await preferred.setSpace(80);

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { startDaemon, stopDaemons } from '../../support/daemon.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { startWatch, status } from '../../support/watching.mjs';
@@ -210,13 +211,26 @@ test('members that start while two others are silent keep their link', { skip },
   }
 });
 
+test('the preferred member does not get the role while a firewall blocks its own connections', { skip }, async t => {
+  const set = await start(t, { members: 'abcde' }), w = set.watch();
+  await checkHealthy(set, w);
+  await set.fail('block a c, block a d, block a e');
+  await w.event('network', { cut: true });
+  await until(async () => ![undefined, null, 'a'].includes((await set.status()).sets[0].primary));
+  await sleep(6000); // One transfer can begin before the member misses the answers to its pings.
+  const primary = await until(async () => (await set.status()).sets[0].primary);
+  await set.fail(`hold ${primary}, hold ${primary}`);
+  set.repair();
+  await checkHealthy(set, w);
+});
+
 test('watch reports a second outage if the primary runs out of space after its secondaries', { skip }, async t => {
   const set = await start(t, { members: 'abc' }), w = set.watch();
   await checkHealthy(set, w);
   await set.fail('fill b 4000000, fill c 4000000');
-  await w.event('outage', { text: text => text.includes('need a secondary whose disk is full') });
+  await w.event('outage', { text: text => text.includes('Too few members') });
   await set.fail('fill a');
-  await w.event('outage', { text: text => text.includes('OutOfDiskSpace (14031)') });
+  await w.event('outage', { text: text => text.includes('(14031), but reads continue') });
   await checkClient(set, 'disk full');
   set.repair();
   await checkHealthy(set, w);

@@ -38,7 +38,7 @@ test('lost links and full disks are named with their effect', () => {
     [leaderless('sh1', 'partitioned', { lostLinks }), /cannot elect.*a and b cannot reach each other. c cannot reach a and b\..*Writes to sh1 wait.*Check the network/],
     [verdict('sh1', { lostLinks, detached: ['b'] }), /^a and b cannot reach each other.*accepts majority writes. Reads from b return old data/],
     [verdict('sh1', { condition: 'disk full', lowDiskSpace: ['shardlet-sh1a', 'b'] }), /14031.*reads continue.*b has too little disk space/],
-    [verdict('sh1', { condition: 'disk full', lowDiskSpace: ['b', 'c'] }), /need a secondary whose disk is full.*b and c have too little/],
+    [verdict('sh1', { condition: 'disk full', lowDiskSpace: ['b', 'c'] }), /Too few members have disk space.*b and c have too little/],
     [verdict('config', { lowDiskSpace: ['b'] }), /^b has too little disk space/],
   ]) assert.match(pageAfter(event).text, expected);
 });

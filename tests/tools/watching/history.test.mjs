@@ -107,6 +107,7 @@ test('no record is published twice, and shardletWatch returns the past ones', as
 });
 
 test('ordinary writes add no record, and the command accepts any cursor', async () => {
+  await insert(clients[0]);
   const member = await suite.member('sh1', 'primary'), ask = fields => member.db('admin').command({ _shardletHistory: 1, ...fields });
   const first = await ask({}), cursor = { run: first.run, after: first.records.at(-1).n };
   for (let i = 0; i < 20; i++) await insert(clients[0]);

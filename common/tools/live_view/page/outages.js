@@ -115,7 +115,7 @@ function blockedWrites(set, { condition: kind, primary, lowDiskSpace }) {
     case 'disk full': return {
       kind, label: 'Disk full', headline: `A full disk blocks the writes to ${setText(set)}`,
       cause: lowDiskSpace?.includes(primary ?? '') ? `${primary} has too little disk space, so it rejects writes with OutOfDiskSpace (14031).`
-        : 'Majority writes need a secondary whose disk is full. They wait once it has a backlog of 1 MB.',
+        : `Too few members have disk space, so ${primary} rejects writes with OutOfDiskSpace (14031).`,
     };
     case 'no write majority': return {
       kind, label: 'No write majority', headline: `Majority writes to ${setText(set)} must wait`,

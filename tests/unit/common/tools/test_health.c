@@ -120,7 +120,10 @@ static const struct example examples[] = {
     {"eee", "Ddd", "", "disk full", "a", "", ""},
     {"eee", "Pff", "", "disk full", "a", "", ""},
     {"eee", "Pf-", "", "disk full", "a", "", "c"},
-    {"eee", "Pdf", "", "writable", "a", "", ""},
+    {"eee", "Pdf", "", "disk full", "a", "", ""},
+    {"eee", "Pds", "", "writable", "a", "", ""},
+    {"eea", "Pds", "", "disk full", "a", "", ""},
+    {"eea", "Psd", "", "writable", "a", "", ""},
     {"eee", "mmm", "", "mismatched", "", "", ""},
     {"eee", "Psm", "", "writable", "a", "", "c"},
 };
