@@ -111,7 +111,18 @@ static void add_with_slots(struct repl *r, const struct consensus_note *note) {
   add_record(r, now_us, note);
 }
 
+// The id changes some time after entries were discarded, when their rollback files are durable.
+static void notice_rollback(struct repl *r) {
+  int32_t id = rollback_id(r);
+  if (id == r->history.rollback_id) return;
+  r->history.rollback_id = id;
+  bson_t *fields = BCON_NEW("id", NUMBER(id));
+  add_with_slots(r, &(struct consensus_note){"rolled_back", .subject = (uint64_t)id, .fields = fields});
+  bson_destroy(fields);
+}
+
 void repl_history_running(struct repl *r, uint64_t now_ms) {
+  if (r->history.rollback_id) notice_rollback(r);
   uint64_t gap_ms = r->history.running_ms ? now_ms - r->history.running_ms : 0;
   r->history.running_ms = now_ms;
   if (gap_ms < STALL_MS || gap_ms < (uint64_t)period_effective_ms(HISTORY_RUNNING_MS) + STALL_MS) return;
@@ -136,10 +147,8 @@ void repl_history_add(void *repl, const struct consensus_note *note) {
   struct repl *r = repl;
   struct consensus_note complete = *note;
   if (!strcmp(note->kind, "withheld") && !strcmp(note->reason, NOTE_INELIGIBLE)) complete.reason = ineligibility(r);
-  if (!strcmp(note->kind, "discarded") && !r->history.awaits_rollback) {
-    r->history.awaits_rollback = overlay_is_enabled(r);
+  if (!strcmp(note->kind, "discarded") && !r->history.rollback_id && overlay_is_enabled(r))
     r->history.rollback_id = rollback_id(r);
-  }
   repl_history_running(r, (uint64_t)clock_mono_ms());
   add_with_slots(r, &complete);
 }
@@ -151,21 +160,9 @@ void repl_history_appended(struct repl *r, uint64_t index, uint64_t term, uint64
   slots[1] = (struct append_slot){index, term, ts, leader, .arrived_us = clock_mono_us()};
 }
 
-// The discarded entries may have had no user's writes, and then the id never changes.
-static void notice_rollback(struct repl *r) {
-  int32_t id = rollback_id(r);
-  r->history.awaits_rollback = raft_log_durable(r->log) < raft_log_last(r->log);
-  if (id == r->history.rollback_id) return;
-  r->history.rollback_id = id;
-  bson_t *fields = BCON_NEW("id", NUMBER(id));
-  repl_history_add(r, &(struct consensus_note){"rolled_back", .subject = (uint64_t)id, .fields = fields});
-  bson_destroy(fields);
-}
-
 void repl_history_stored(struct repl *r) {
   for (struct append_slot *slot = r->history.appends; slot < r->history.appends + 2; slot++)
     if (slot->index && !slot->stored_us && slot->index <= raft_log_durable(r->log)) slot->stored_us = clock_mono_us();
-  if (r->history.awaits_rollback) notice_rollback(r);
 }
 
 // --- the state ---

@@ -21,8 +21,7 @@ struct repl_history {
   struct record_ring ring;
   struct append_slot appends[2]; // oldest first; the newest append may never have been acknowledged
   uint64_t running_ms;           // see repl_history_running()
-  bool awaits_rollback;          // entries were discarded, so the rollback id may change
-  int32_t rollback_id;           // the id before that change
+  int32_t rollback_id;           // the last known one; 0 until a member with rollbacks discards entries
 };
 
 // Adds a record with the member's current term, role and indexes. `repl` is a member of a set.
@@ -31,7 +30,8 @@ void repl_history_add(void *repl, const struct consensus_note *note);
 void repl_history_appended(struct repl *r, uint64_t index, uint64_t term, uint64_t ts);
 // Reports that changes of the log have become durable.
 void repl_history_stored(struct repl *r);
-// Reports that the process runs at the time `now_ms` of drive_now(), and records a preceding stall. Call it at least every
+// Reports that the process runs at the time `now_ms` of drive_now(), and records a preceding stall or rollback.
+// Call it at least every
 // HISTORY_RUNNING_MS, or at the effective period of that length (period.h).
 void repl_history_running(struct repl *r, uint64_t now_ms);
 enum { HISTORY_RUNNING_MS = 200 };
