@@ -28,9 +28,6 @@
 #include "common/service/requests/request.h"
 #include "common/service/requests/system_variables.h"
 #include "common/service/start_note.h"
-#include "common/tools/tracker/failed_operations.h"
-#include "common/tools/tracker/outage.h"
-#include "common/tools/tracker/tracker.h"
 #include "mongos/analysis/analyze.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/tools/chaos/chaos.h"
@@ -47,7 +44,7 @@
 #include "mongos/routing/shard_errors.h"
 #include "mongos/routing/stale_log.h"
 #include "mongos/rw_defaults.h"
-#include "mongos/tools/testing/stand_in.h"
+#include "mongos/tools/hooks.h"
 #include "mongos/tools/testing/testing.h"
 #include "mongos/transactions/own_transaction.h"
 #include "mongos/users.h"
@@ -124,18 +121,16 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   client_note(r, rt->host_port);
   default_max_time_apply(rt->default_max_time_ms, r);
   router_concern_admit(r);
-  if (rt->watched) view_request_begins(rt->view, r);
+  rt->hooks->request_begins(r);
   if (r->has_lsid && !logical_sessions_use(rt->sessions, r, r->lsid, err)) return false;
   // A getMore is interrupted in its handler instead, which knows whether the error needs the label of a change stream.
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE) && command_counter(r->command) != COUNTER_GETMORE) {
     return error_set(err, ERR_ShutdownInProgress, "The server is in quiesce mode and will shut down");
   }
   if (!quiesce_admit(r, err)) return false;
-  tracker_arrive(r);
+  rt->hooks->request_arrives(r);
   return fail_command_before(r, err) && transactions_enter(r, err) && departed_drops_admit(r, err) &&
-         (!process_tracker->outage || outage_admit(process_tracker->outage, r, err)) &&
-         (!process_tracker->errors || failed_operations_admit(process_tracker->errors, r, err)) &&
-         testing_admit(r, err) && chaos_admit(r, err);
+         rt->hooks->admit(r, err);
 }
 
 // Whether a driver may send the same write again: under its txnNumber every shard executes it once.
@@ -152,16 +147,14 @@ static bool retry_helps(const struct request *r, const bson_t *reply, const stru
 
 static void finish(void *daemon, struct request *r, bson_t *reply, const struct error *err) {
   struct router *rt = daemon;
-  if (rt->watched_requests > 0) view_request_ends(rt->view, r, err);
+  rt->hooks->request_ends(r, err);
   stale_log_request_ends(rt->stale_log, r, err);
   bool gone = err != NULL ? err->code == ERR_ClientDisconnect : !fail_command_after(r, reply);
   if (err == NULL) sampler_take(rt->sampler, r);
-  testing_finish(r, reply, err);
+  rt->hooks->record(r, reply, err);
   load_balancer_pin(r, reply);
   transactions_leave(r, reply, err);
-  if (!chaos_finish(r, reply, err)) gone = true;
-  if (process_tracker->outage && !outage_finish(process_tracker->outage, r, reply, &err)) gone = true;
-  if (process_tracker->errors) failed_operations_finish(process_tracker->errors, r, reply, &err);
+  if (!rt->hooks->finish(r, reply, &err)) gone = true;
   if (retry_helps(r, reply, err)) {
     bson_t labels;
     bson_append_array_begin(reply, "errorLabels", -1, &labels);
@@ -180,7 +173,8 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
 }
 
 static void handle(void *ctx, struct operation *op, struct connection *c, const struct message *m, bson_t *reply) {
-  if (!stand_in_answer(ctx, op, c, m, reply)) dispatch(((struct router *)ctx)->dispatcher, op, c, m, reply);
+  struct router *rt = ctx;
+  if (!rt->hooks->answer(rt, op, c, m, reply)) dispatch(rt->dispatcher, op, c, m, reply);
   router_cursor_end_if_abandoned(ctx, c, reply);
 }
 
@@ -230,7 +224,7 @@ static bool wait_for_config_servers(struct operation *op, struct router *rt, str
 
 // A failure does not stop the router, because it reads the settings again every ten seconds.
 static bool load_testing_settings(struct operation *op, struct router *rt, struct error *err) {
-  return testing_load(op, rt, err) || op_check(op, err);
+  return rt->hooks->load_settings(op, rt, err) || op_check(op, err);
 }
 
 static char *own_name(const struct options *o) {
@@ -363,6 +357,7 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
   struct arena *a = arena_new();
   struct router *rt = arena_zalloc(a, sizeof *rt);
   rt->arena = a;
+  rt->hooks = &tool_hooks;
   rt->command_line = o;
   rt->loop = l;
   rt->started_ms = clock_wall_ms();

@@ -32,6 +32,7 @@ enum opcounter { OPS_INSERT, OPS_QUERY, OPS_UPDATE, OPS_DELETE, OPS_GETMORE, OPS
 enum { OPCOUNTERS = 6 };
 
 struct router {
+  const struct router_hooks *hooks; // router_hooks.h
   struct loop *loop;
   struct remotes *remotes;
   struct replica_set *config; // the config servers

@@ -10,9 +10,9 @@
 #include "common/sharding/catalog_client.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/diagnostics/maintenance.h"
+#include "mongos/router_hooks.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/rw_defaults.h"
-#include "mongos/tools/testing/testing.h"
 
 enum { UPTIME_PERIOD_MS = 10000, ADD_SHARD_RETRY_MS = 20, ADD_SHARD_LOG_EVERY = 100, CALL_TIMEOUT_MS = 30000 };
 
@@ -68,13 +68,13 @@ static void uptime_run(struct operation *op, void *arg) {
     if (!config_call(op, rt, "config", uptime_command(rt, op->arena), true, &reply, &err)) {
       log_info("SHARDING", "Failed to report this router's uptime", "error:e", &err);
     }
-    (void)testing_load(op, rt, &err);
+    (void)rt->hooks->load_settings(op, rt, &err);
     router_rw_defaults_load(op, rt);
     cluster_parameters_load(op, rt);
     sampler_tick(op, rt->sampler);
     // What goes to all shards goes to those that were added through other routers, too.
     (void)shard_registry_reload(op, rt->shards, &err);
-    testing_announce_strict(op, rt);
+    rt->hooks->announce_settings(op, rt);
     load_chunk_size(op, rt);
     arena_reset(op->arena);
   } while (op_sleep(op, UPTIME_PERIOD_MS, &err));

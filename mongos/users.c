@@ -8,8 +8,8 @@
 #include "common/bson/doc.h"
 #include "common/net/remote/control.h"
 #include "common/service/requests/rejection.h"
-#include "common/tools/control/fault_command.h"
 #include "mongos/cursors/router_cursor.h"
+#include "mongos/router_hooks.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
 
@@ -128,6 +128,6 @@ struct auth *router_auth_new(struct router *rt) {
                              .find_user = find_user,
                              .knows_anybody = knows_anybody,
                              .cursor_claim = cursor_claim,
-                             .fault_controls_process = fault_controls_process};
+                             .fault_controls_process = rt->hooks->fault_controls_process};
   return auth_new(rt->loop, &hooks, &rt->parameters);
 }

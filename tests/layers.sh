@@ -21,4 +21,7 @@ for daemon in $(sed -n 's/^DAEMONS := //p' Makefile); do
   allowed="$layers|$daemon"
   check "$daemon"
 done
+# main.c creates the router's tools and lists their commands. The other files call them through mongos/router_hooks.h.
+found=$(grep -rnE '^#include "(mongos|common)/tools/' --include='*.[ch]' --exclude-dir=tools mongos | grep -v '^mongos/main.c:' || true)
+[[ -z "$found" ]] || { echo "The router includes a tool instead of using struct router_hooks:"; echo "$found"; wrong=1; }
 exit $wrong

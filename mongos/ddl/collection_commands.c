@@ -11,10 +11,10 @@
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/reads/read_find.h"
+#include "mongos/router_hooks.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_names.h"
-#include "mongos/tools/testing/testing.h"
 
 static bool run_shard_collection(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"shardCollection", "shardcollection", "key", "writeConcern", "lsid",
@@ -139,7 +139,7 @@ static bool coll_mod(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool run_coll_mod(struct request *r, bson_t *reply, struct error *err) {
-  return testing_run_index_change(r, coll_mod, reply, err);
+  return hooks_of(r)->run_index_change(r, coll_mod, reply, err);
 }
 
 static bool check_unsharded(struct broadcast *b, const struct placement *p, struct error *err) {

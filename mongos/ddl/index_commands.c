@@ -4,9 +4,9 @@
 #include "common/bson/doc.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
+#include "mongos/router_hooks.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
-#include "mongos/tools/testing/testing.h"
 
 // Uniqueness can be kept over several shards only when equal keys are on the same one.
 static bool check_unique(struct broadcast *b, const struct placement *p, struct error *err) {
@@ -31,7 +31,7 @@ static bool check_unique(struct broadcast *b, const struct placement *p, struct 
 static bool prepare_creation(struct broadcast *b, const struct placement *p, struct error *err) {
   // MongoDB's router confirms existing indexes without the config primary, and it gives up on a lost shard. The
   // coordinator does neither, so with realisticFailures the router always asks the shards first.
-  b->probably_done = testing_repeats_indexes(b->r, p) || call_is_for_client(b->r->op);
+  b->probably_done = hooks_of(b->r)->repeats_indexes(b->r, p) || call_is_for_client(b->r->op);
   return check_unique(b, p, err);
 }
 
@@ -48,7 +48,7 @@ static bool create_indexes(struct request *r, bson_t *reply, struct error *err) 
 }
 
 static bool run_create_indexes(struct request *r, bson_t *reply, struct error *err) {
-  return testing_run_index_change(r, create_indexes, reply, err);
+  return hooks_of(r)->run_index_change(r, create_indexes, reply, err);
 }
 
 static bool run_drop_indexes(struct request *r, bson_t *reply, struct error *err) {

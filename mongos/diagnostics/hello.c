@@ -10,7 +10,7 @@
 #include "common/net/server/advertised.h"
 #include "mongos/load_balancer.h"
 #include "mongos/quiesce.h"
-#include "mongos/tools/testing/stand_in.h"
+#include "mongos/router_hooks.h"
 
 enum { SESSION_TIMEOUT_MINUTES = 30 };
 
@@ -43,7 +43,7 @@ static bool answer(struct request *r, const char *primary_field, bson_t *reply, 
   if (!quiesce_check(err) || !topology_await(r, topology, err) || !quiesce_check(err)) return false;
   if (!load_balancer_hello(r, reply, err)) return false;
   bson_t *as_member = arena_bson(r->op->arena);
-  if (stand_in_describe(router_of(r), primary_field, as_member)) {
+  if (hooks_of(r)->describe_role(router_of(r), primary_field, as_member)) {
     advertised_append(r->op->arena, r->conn, as_member, reply);
   } else {
     bson_append_bool(reply, primary_field, -1, true);

@@ -11,9 +11,9 @@
 #include "common/service/profiling/profile.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/cursors/router_cursor.h"
+#include "mongos/router_hooks.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
-#include "mongos/tools/testing/stand_in.h"
 #include "mongos/transactions/transactions.h"
 #include "mongos/writes/write_counts.h"
 
@@ -107,7 +107,7 @@ bool run_server_status(struct request *r, bson_t *reply, struct error *err) {
   router_rw_defaults_append_status(rt, reply);
   sampler_append_status(rt->sampler, reply);
   append_transactions(rt, reply);
-  stand_in_append_status(rt, reply);
+  rt->hooks->server_status(rt, reply);
   append_memory(reply);
   append_metrics(rt, reply);
   return true;

@@ -7,8 +7,8 @@
 #include "common/query/pipeline/view_query.h"
 #include "common/service/aggregation/foreign_reads.h"
 #include "mongos/cursors/router_cursor.h"
+#include "mongos/router_hooks.h"
 #include "mongos/routing/forward.h"
-#include "mongos/tools/testing/testing.h"
 
 // A statement of a transaction has left its session's fields with the router (transactions_enter()).
 static const bson_t *in_transaction(const struct request *r, const bson_t *command) {
@@ -27,7 +27,7 @@ bool views_read(struct request *r, bool (*run)(struct request *r, bson_t *reply,
   const bson_t *command;
   bson_t inner, *answer = arena_bson(r->op->arena);
   if (run(r, reply, err)) return true;
-  if (!view_of_error(r->op->arena, err, &v) || !testing_note_view(r, &v, err)) return false;
+  if (!view_of_error(r->op->arena, err, &v) || !hooks_of(r)->note_view(r, &v, err)) return false;
   bool explains = doc_doc(r->body, "explain", &inner);
   if (!view_command(r->op->arena, r->body, &v, &command, err)) return false;
   command = in_transaction(r, command);

@@ -5,7 +5,7 @@
 
 #include "common/net/loop/operation_internal.h"
 #include "common/net/remote/realistic.h"
-#include "mongos/tools/testing/testing.h"
+#include "mongos/router_hooks.h"
 
 bool call_is_for_client(const struct operation *op) {
   if (!realistic_failures || !operation_serves_client(op)) return false;
@@ -15,5 +15,5 @@ bool call_is_for_client(const struct operation *op) {
   const struct request *r = operation_request(running);
   // The router accesses its own state in the config database under locks that other requests need.
   if (r->conn == NULL && strcmp(r->db, "config") == 0) return false;
-  return !testing_holds_claim(router_of(r), op);
+  return !hooks_of(r)->holds_claim(router_of(r), op);
 }

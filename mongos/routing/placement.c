@@ -10,10 +10,10 @@
 #include "common/query/match/implied.h"
 #include "common/service/requests/rejection.h"
 #include "common/sharding/targeting.h"
+#include "mongos/router_hooks.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
-#include "mongos/tools/testing/testing.h"
 
 static void release_routing(void *routing) {
   routing_unref(routing);
@@ -71,7 +71,7 @@ bool placement_get(struct operation *op, struct router *rt, const char *ns, bool
                    struct error *err) {
   bool changed = false;
   if (!look_up(op, rt, ns, create, out, err)) return false;
-  if (create && out->kind == PLACE_PRIMARY && !testing_before_creation(op, rt, out, &changed, err)) return false;
+  if (create && out->kind == PLACE_PRIMARY && !rt->hooks->before_creation(op, rt, out, &changed, err)) return false;
   return !changed || look_up(op, rt, ns, create, out, err);
 }
 

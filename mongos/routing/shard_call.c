@@ -9,18 +9,14 @@
 #include "common/net/remote/realistic.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
-#include "common/service/requests/rejection.h"
-#include "common/sharding/chunk_moves.h"
-#include "mongos/tools/chaos/chaos.h"
 #include "mongos/cursors/leases.h"
-#include "mongos/tools/live_view/live_view.h"
+#include "mongos/router_hooks.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_errors.h"
 #include "mongos/routing/snapshot.h"
 #include "mongos/routing/stale_log.h"
 #include "mongos/rw_defaults.h"
-#include "mongos/tools/testing/testing.h"
 #include "mongos/transactions/transaction.h"
 #include "proto/reply.h"
 
@@ -162,17 +158,13 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   if (kind != CALL_DDL) client_pass_on(r, call->body);
   if (strict_mode() && !doc_has(call->body, STRICT_MODE_FIELD))
     BSON_APPEND_INT64(call->body, STRICT_MODE_FIELD, strict_mode_stamp());
-  if (strict_mode() && kind == CALL_WRITE && call->target.versioned && testing_created_for_transaction(r))
-    BSON_APPEND_BOOL(call->body, CREATED_BY_RULE_FIELD, true);
-  if (kind == CALL_WRITE && call->target.routing != NULL && chaos_migrates(rt))
-    BSON_APPEND_BOOL(call->body, REPLACES_ORPHANS_FIELD, true);
   struct remote_command cmd = {.db = call->db != NULL ? call->db : r->db,
                                .body = call->body,
                                .sequences = call->sequences,
                                .n_sequences = call->n_sequences,
                                .for_client = for_client};
   stale_log_call_begins(rt->stale_log, r, &call->target);
-  struct view_leg *leg = rt->watched ? view_leg_begins(rt->view, r, call, kind) : NULL;
+  void *begun = rt->hooks->call_begins(r, call, kind);
   call->ok = kind == CALL_PARTIAL_READ
                  ? call_if_answers(r, op, set, call, &cmd, &err)
                  : call_set(r, op, set, call, kind, may_repeat(r, kind, cmd.for_client), &cmd, &err);
@@ -188,12 +180,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   }
   if (call->ok && operation_concern(op)->for_client) digest_concern_error(r, op, call);
   stale_log_call_ends(rt->stale_log, r, call, kind);
-  if (leg != NULL) view_leg_ends(rt->view, leg, call);
+  rt->hooks->call_ends(r, op, call, kind, begun);
   if (call->reply != NULL) note_operation_time(r, call->reply);
-  if (kind == CALL_WRITE && call->ok && testing_settings(rt)->record)
-    r->changed_shard_key |= doc_has(call->reply, SHARD_KEY_CHANGED_FIELD);
-  if (kind == CALL_WRITE && call->reply != NULL && testing_settings(rt)->record)
-    rejections_note(op, (unsigned)doc_i64(call->reply, REJECTIONS_FIELD, 0));
   if (op->arena != keep) { // a parallel branch's memory ends with it
     if (call->reply != NULL) call->reply = doc_copy(keep, call->reply);
     if (call->host != NULL) call->host = arena_strdup(keep, call->host);

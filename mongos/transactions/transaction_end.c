@@ -18,7 +18,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/net/remote/delayed_voters.h"
 #include "common/service/requests/concern_error.h"
-#include "mongos/tools/chaos/chaos.h"
+#include "mongos/router_hooks.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/rw_defaults.h"
@@ -104,7 +104,7 @@ static bool commit_writes(struct request *r, bson_t *reply, struct error *err) {
     if (t->recovery_shard == NULL || strcmp(p->shard, t->recovery_shard) != 0) continue;
     bson_t *body = arena_bson(r->op->arena);
     transaction_append_commit(t, p, body);
-    if (transaction_writers(t) > 1 && chaos_displaced(r)) BSON_APPEND_BOOL(body, DISPLACED_FIELD, true);
+    if (transaction_writers(t) > 1 && hooks_of(r)->is_displaced(r)) BSON_APPEND_BOOL(body, DISPLACED_FIELD, true);
     return call_and_forward(r, p->shard, body, reply, err);
   }
   INVARIANT(transaction_writers(t) == 0);

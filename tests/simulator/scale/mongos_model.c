@@ -1,10 +1,9 @@
 // A router: its real cache, targeting, calls and retries, under two commands that count keys.
 #include "common/bson/doc.h"
-#include "mongos/tools/chaos/chaos.h"
+#include "mongos/router_hooks.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/stale_log.h"
 #include "mongos/routing/shard_call.h"
-#include "mongos/tools/testing/testing.h"
 #include "tests/simulator/scale/simulation.h"
 
 struct model {
@@ -17,16 +16,15 @@ struct statement {
   bool write;
 };
 
-// Replaces the real function: a simulated router has no shard key rules and records nothing.
-const struct testing_settings *testing_settings(const struct router *rt) {
-  static const struct testing_settings none;
-  return &none;
+static void *call_begins(struct request *r, struct shard_call *call, enum call_kind kind) {
+  return NULL;
 }
 
-// Replaces the real function: a simulated router injects no faults of its own.
-bool chaos_migrates(const struct router *rt) {
-  return false;
-}
+static void call_ends(struct request *r, struct operation *op, const struct shard_call *call, enum call_kind kind,
+                      void *begun) {}
+
+// A simulated router has no tools, and its requests reach only these hooks.
+static const struct router_hooks no_tools = {.call_begins = call_begins, .call_ends = call_ends};
 
 static bool attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx, struct error *err) {
   const struct statement *s = ctx;
@@ -103,6 +101,7 @@ struct sim_node *sim_router_start(int number) {
   struct router *rt = &m->router;
   m->node.crashed = crashed;
   sim_node_add(&m->node, arena_printf(a, "mongos%d", number));
+  rt->hooks = &no_tools;
   rt->loop = sim.loop;
   rt->remotes = m->node.remotes;
   rt->config = replica_set_watch(sim.loop, rt->remotes, SIM_CONFIG, NULL);
