@@ -8,7 +8,7 @@
 //
 // - A proposal that is not applied yet (common/repl/writes/unawaited.h). Commands read only applied data, so a later
 //   command or transaction waits for that proposal before it starts. A batch of writes postpones this wait while its locks
-//   suffice (`unawaited_ts` in crud/write_batch.h). A new primary applies its whole log before it admits a command.
+//   suffice (`unawaited_ts` in crud/batch_view.h). A new primary applies its whole log before it admits a command.
 //   With the parameter rollbacks, a write can read the proposal instead (rule U7 in common/repl/overlay/overlay.h).
 // - A router's request that is running or unread on a shard. The router closes that connection before it replies, and
 //   the shard ends the request before it admits a later one. This requires that the network does not deliver the later

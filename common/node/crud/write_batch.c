@@ -21,12 +21,9 @@
 #include "common/node/transactions/moved_documents.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/node/transactions/transaction.h"
-#include "common/repl/overlay/overlay.h"
 #include "common/repl/stall.h"
 #include "common/repl/writes/confirm.h"
 #include "common/repl/writes/limited.h"
-#include "common/repl/writes/own_view.h"
-#include "common/repl/writes/unawaited.h"
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/query_counters.h"
 #include "common/service/requests/transaction_protocol.h"
@@ -39,7 +36,6 @@
 enum {
   // A version check stops to hold only when metadata changes, which takes a migration or a DDL step.
   MAX_RECHECKS = 20,
-  MAX_OVERLAYS = 4, // that can change during one statement; see leave_overlay()
 };
 
 static bool enter(struct batch *b, struct error *err) {
@@ -71,7 +67,7 @@ static void find_client(struct batch *b) {
 
 static struct write *begin_write(const struct batch *b) {
   struct write *w = write_begin(b->op, b->n->repl);
-  write_sees_overlay(w, b->sees_overlay);
+  write_sees_overlay(w, b->view.sees_overlay);
   return w;
 }
 
@@ -93,8 +89,7 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   b->expects_uuid = doc_has(r->body, COLLECTION_UUID);
   b->transaction = r->transaction;
   b->started_at = b->n->clock.time;
-  b->sees_overlay = overlay_serves(r);
-  if (!b->transaction) b->unawaited_ts = (b->sees_overlay ? repl_newest_hidden : repl_newest_unawaited)(b->n->repl);
+  batch_view_begin(b);
   find_client(b);
   b->write_errors = arena_bson(a);
   b->retried = arena_bson(a);
@@ -112,34 +107,14 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
 
 // --- locks ---
 
-static bool overlay_changed(const struct batch *b) {
-  return b->sees_overlay && !overlay_is_current(b->n->repl, b->overlay);
-}
-
-bool batch_own_view_is_outdated(const struct batch *b) {
-  return b->own_view && !own_view_is_current(b->own_view);
-}
-
-bool batch_view_changed(const struct batch *b) {
-  return overlay_changed(b) || batch_own_view_is_outdated(b);
-}
-
-// A statement gets one attempt on the view, so it cannot start again without end.
-static bool may_build_own_view(const struct batch *b) {
-  return !b->transaction && !b->unawaited_ts && !b->tried_own_view;
-}
-
-bool batch_wants_own_view(const struct batch *b) {
-  return may_build_own_view(b) && write_blocks_itself(b->w);
-}
-
 static bool names_one_document(const struct query *q) {
   bson_value_t id;
   return !q->options.collation && match_equality(q->match, "_id", &id);
 }
 
 bool batch_concerns_pending(const struct batch *b, const struct query *q) {
-  return (b->unawaited_ts && !names_one_document(q)) || (!b->own_view && pending_may_match(b->pending, b->op, q));
+  return (b->view.unawaited_ts && !names_one_document(q)) ||
+         (!b->view.own_view && pending_may_match(b->pending, b->op, q));
 }
 
 enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err) {
@@ -231,7 +206,7 @@ enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid
 }
 
 void batch_wrote(struct batch *b, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
-  if (!b->transaction && !b->own_view) return;
+  if (!b->transaction && !b->view.own_view) return;
   struct memory_account *account = memory_charge_to(NULL); // both kinds of view have a limit of their own
   view_put(b->access->view, c, file, rid, doc);
   memory_charge_to(account);
@@ -299,7 +274,7 @@ static void end_many(struct batch *b) {
 static enum step conclude(struct batch *b, enum step step, struct error *err) {
   struct error too_old;
   if (step != STEP_FAILED && (step != STEP_DONE || b->acted)) return step;
-  if (b->unawaited_ts) return STEP_WAIT; // no lock protects this result (rule F1)
+  if (b->view.unawaited_ts) return STEP_WAIT; // no lock protects this result (rule F1)
   enum step session = check_session(b, step == STEP_DONE ? err : &too_old);
   return session == STEP_DONE ? step : session;
 }
@@ -326,10 +301,7 @@ bool batch_work(struct batch *b, struct error *err) {
 
 bool batch_wait(struct batch *b, struct error *err) {
   end_reservation(b);
-  if (!write_wait(b->op, b->w, err)) return false;
-  if (!(b->sees_overlay ? repl_await_hidden : repl_await_proposals)(b->op, b->n->repl, b->unawaited_ts, err))
-    return false;
-  b->unawaited_ts = 0;
+  if (!write_wait(b->op, b->w, err) || !batch_view_await(b, err)) return false;
   pending_clear(b->pending);
   return true;
 }
@@ -348,7 +320,7 @@ static bool fail_command(const struct batch *b, struct error *err) {
 
 // overlay_conclude() knows whether the write concern needs the barrier, and it keeps the result if that wait fails.
 static bool confirm_primary(struct batch *b, struct error *err) {
-  if (!b->sees_overlay) return repl_confirm(b->op, b->n->repl, err);
+  if (!b->view.sees_overlay) return repl_confirm(b->op, b->n->repl, err);
   operation_concern(b->op)->needs_barrier = true;
   return repl_in_office(b->n->repl) || error_set(err, ERR_NotWritablePrimary, "not primary");
 }
@@ -367,10 +339,10 @@ static bool commit_evaluated(struct batch *b, struct error *err) {
 
 bool batch_commit(struct batch *b, struct error *err) {
   // A current own view has changes that are still to be applied, and their commit confirms the primary.
-  bool has_changes = !write_is_empty(b->w) || (b->own_view && own_view_is_current(b->own_view));
+  bool has_changes = !write_is_empty(b->w) || (b->view.own_view && !batch_own_view_is_outdated(b));
   if (b->transaction || !has_changes) return commit_evaluated(b, err);
   end_reservation(b);
-  if (b->sees_overlay) operation_concern(b->op)->needs_barrier = false;
+  if (b->view.sees_overlay) operation_concern(b->op)->needs_barrier = false;
   return node_commit_last(b->op, b->w, b->retryable, err) || fail_command(b, err);
 }
 
@@ -531,57 +503,14 @@ static const bson_t *find_answer(struct batch *b) {
   return answer;
 }
 
-// If a slow set alternates between stalls and commits, a long scan could start again without end. Such a set still
-// commits, so the rest of the batch can wait for the locks instead. The caller must continue with batch_wait().
-static void leave_overlay(struct batch *b) {
-  b->sees_overlay = false;
-  write_sees_overlay(b->w, false);
-  b->unawaited_ts = repl_newest_unawaited(b->n->repl);
-}
-
-static void drop_own_view(struct batch *b) {
-  b->own_view = NULL;
-  arena_reset(b->own_arena);
-}
-
-// Returns true if the statement can be evaluated again at once, on a view with the changes of the earlier statements.
-static bool build_own_view(struct batch *b) {
-  if (!may_build_own_view(b)) return false;
-  b->tried_own_view = true;
-  if (!b->own_arena) b->own_arena = arena_child(b->op->arena);
-  b->own_view = own_view_build(b->own_arena, b->w);
-  if (!b->own_view) drop_own_view(b);
-  return b->own_view != NULL;
-}
-
-// An overlay needs no own view, because a wait publishes the batch's changes at once.
-static void attach_view(struct batch *b) {
-  if (b->sees_overlay) b->overlay = node_attach_overlay(b->r, b->plans, b->access);
-  if (b->own_view && (b->overlay || batch_own_view_is_outdated(b))) drop_own_view(b);
-  b->tried_own_view |= b->own_view || b->overlay;
-  if (!b->own_view) return;
-  b->access->view = own_view_enter(b->own_view);
-  b->access->kind = ACCESS_OVERLAY;
-}
-
-static void detach_view(struct batch *b) {
-  if (b->own_view) own_view_leave(b->own_view);
-  if (!b->own_view && !b->sees_overlay) return;
-  b->overlay = NULL;
-  b->access->view = NULL;
-  b->access->kind = ACCESS_CURRENT;
-}
-
 static enum step attempt_statement(struct batch *b, batch_evaluate evaluate, void *statement, struct error *err) {
-  attach_view(b);
+  batch_view_attach(b);
   enum step step = evaluate(b, statement, err);
-  // The store's history can overflow while a statement holds an overlay, and a scan gives up an outdated own view.
-  bool outdated = (b->overlay || b->own_view) && step == STEP_FAILED && err->code == ERR_SnapshotTooOld;
+  bool outdated = step == STEP_FAILED && batch_view_explains(b, err);
   step = outdated ? STEP_WAIT : conclude(b, step, err);
-  bool changed = (outdated && b->overlay) || (step == STEP_WAIT && overlay_changed(b));
+  bool lost_overlay = step == STEP_WAIT && batch_view_lost_overlay(b, outdated);
   arena_reset(b->plans); // no scan is open when others run
-  detach_view(b);
-  if (changed && ++b->overlay_changes == MAX_OVERLAYS) leave_overlay(b);
+  batch_view_detach(b, lost_overlay);
   return step;
 }
 
@@ -604,7 +533,7 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
     case STEP_DONE: return OUTCOME_DONE;
     case STEP_FAILED: return record_error(b, i, total, err);
     case STEP_WAIT:
-      if (!build_own_view(b) && !batch_wait(b, err)) return OUTCOME_ABORT;
+      if (!batch_view_build_own(b) && !batch_wait(b, err)) return OUTCOME_ABORT;
       break;
     case STEP_LONG:
       if (!batch_work(b, err)) return OUTCOME_ABORT;
@@ -624,8 +553,8 @@ void batch_abandon(struct batch *b) {
 
 enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
                        const bson_t **answer, struct error *err) {
-  b->partly = b->prepared_checked = b->tried_own_view = false;
-  b->overlay_changes = 0;
+  b->partly = b->prepared_checked = false;
+  batch_view_next_statement(b);
   enum outcome outcome = run_statement(b, i, total, evaluate, statement, answer, err);
   batch_next_document(b);
   end_many(b);

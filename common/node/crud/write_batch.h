@@ -28,6 +28,7 @@
 #define SHARDLET_NODE_WRITE_BATCH_H
 
 #include "common/bson/index_keys.h"
+#include "common/node/crud/batch_view.h"
 #include "common/node/node.h"
 #include "common/node/sessions/attempts.h"
 #include "common/node/sessions/sessions.h"
@@ -96,16 +97,7 @@ struct batch {
   int64_t started_us;
   uint64_t started_at;   // the cluster time at which the command began
   bool prepared_checked; // batch_await_prepared() has been called for the current statement
-  // The result of repl_newest_unawaited() when the command began, or 0 after batch_wait() (rule F1). An insert, or a change
-  // of a document by its _id, need not wait for those proposals, because it would conflict with their locks. Such writes
-  // thus keep reporting their results while a majority is missing, as they do in MongoDB.
-  uint64_t unawaited_ts;
-  bool sees_overlay;
-  struct overlay *overlay;   // of the current attempt, or NULL; `plans` holds it
-  int overlay_changes;       // how often the current statement has started again because the overlay changed
-  struct own_view *own_view; // lasts from one attempt to the next while it is current; may be NULL
-  struct arena *own_arena;   // holds it; NULL until it is needed
-  bool tried_own_view;       // the current statement will not build one
+  struct batch_view view;
   // --- The reply ---
   bson_t *write_errors, *retried;
   uint32_t n_errors, n_retried;
@@ -149,7 +141,7 @@ enum outcome batch_refuse(struct batch *b, size_t i, size_t total, struct error 
 enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err);
 // Proposes the changes, yields, and waits until write_admit() allows further evaluation.
 bool batch_pause(struct batch *b, struct error *err);
-// Proposes the changes and waits for the lock that was not available and for `unawaited_ts`. batch_run() calls it after
+// Proposes the changes and waits for the lock that was not available and for `view.unawaited_ts`. batch_run() calls it after
 // STEP_WAIT.
 bool batch_wait(struct batch *b, struct error *err);
 
@@ -167,12 +159,6 @@ struct query;
 bool batch_concerns_pending(const struct batch *b, const struct query *q);
 // Applies the rule of transactions/prepared_wait.h before a statement searches. Returns STEP_WAIT if it has yielded.
 enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err);
-// Returns true if the attempt has not read the current overlay, or has read an outdated own view. The caller must then
-// return STEP_WAIT (rules U2 and W1). Does not yield.
-bool batch_view_changed(const struct batch *b);
-bool batch_own_view_is_outdated(const struct batch *b); // Does not yield.
-// Returns true if a statement that has met a lock should return STEP_WAIT to get an own view. Does not yield.
-bool batch_wants_own_view(const struct batch *b);
 // Adds a new version to `pending`. Does not yield.
 void batch_remember(struct batch *b, const bson_t *after);
 // Performs the last checks before a statement adds its effects. It takes the session and namespace locks, and checks

@@ -1,0 +1,59 @@
+// Chooses the data that a statement of a write batch reads. Outside a transaction, an attempt has one of three views:
+//
+// - The applied data.
+// - An overlay, which adds the published entries under the parameter rollbacks (common/repl/overlay/overlay.h).
+// - An own view, which adds the changes of the batch's earlier statements (common/repl/writes/own_view.h).
+//
+// A transaction always reads its own snapshot. No function here yields, except batch_view_await().
+#ifndef SHARDLET_NODE_BATCH_VIEW_H
+#define SHARDLET_NODE_BATCH_VIEW_H
+
+#include "common/base/error.h"
+
+struct batch;
+
+// These rules hold between two attempts, and batch_view_detach() checks them:
+//
+// - A transaction has no own view, and it waits for no unawaited proposal.
+// - There is no overlay, and the batch's access refers to neither kind of view.
+// - An own view has its arena, and the current statement builds no other.
+// - If the overlay has changed too often during a statement, the batch no longer sees overlays.
+struct batch_view {
+  // The result of repl_newest_unawaited() when the command began, or 0 after batch_wait() (rule F1). An insert, or a change
+  // of a document by its _id, need not wait for those proposals, because it would conflict with their locks. Such writes
+  // thus keep reporting their results while a majority is missing, as they do in MongoDB.
+  uint64_t unawaited_ts;
+  bool sees_overlay;
+  struct overlay *overlay;   // of the current attempt, or NULL; the batch's `plans` holds it
+  int overlay_changes;       // how often the current statement has started again because the overlay changed
+  struct own_view *own_view; // lasts from one attempt to the next while it is current; may be NULL
+  struct arena *own_arena;   // holds it; NULL until it is needed
+  bool tried_own_view;       // the current statement will not build one
+};
+
+// Returns true if the attempt has not read the current overlay, or has read an outdated own view. The caller must then
+// return STEP_WAIT (rules U2 and W1).
+bool batch_view_changed(const struct batch *b);
+bool batch_own_view_is_outdated(const struct batch *b);
+// Returns true if a statement that has met a lock should return STEP_WAIT to get an own view.
+bool batch_wants_own_view(const struct batch *b);
+
+// --- For write_batch.c ---
+
+// Initializes b->view. The batch's request and transaction must be set.
+void batch_view_begin(struct batch *b);
+void batch_view_next_statement(struct batch *b);
+// Chooses the view of an attempt, and puts it into b->access.
+void batch_view_attach(struct batch *b);
+// Returns true if an attempt has failed with `err` only because its view was outdated.
+bool batch_view_explains(const struct batch *b, const struct error *err);
+// Returns true if the attempt must be repeated because of its overlay. `outdated` is the result of batch_view_explains().
+bool batch_view_lost_overlay(const struct batch *b, bool outdated);
+// Ends an attempt, after its scans are closed. If it has lost its overlay, the caller must continue with batch_wait().
+void batch_view_detach(struct batch *b, bool lost_overlay);
+// Returns true if the statement can be evaluated again at once, on a view with the changes of the earlier statements.
+bool batch_view_build_own(struct batch *b);
+// Waits for the proposals up to `unawaited_ts`. May yield.
+bool batch_view_await(struct batch *b, struct error *err);
+
+#endif
