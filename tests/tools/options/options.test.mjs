@@ -196,3 +196,8 @@ test('options that would change results or security are rejected by name', () =>
     assert.equal(status, 2);
   }
 });
+
+test('an injected overload error has its name', () => withMongod(['--setParameter', 'enableTestCommands=1'], async ({ admin }) => {
+  await admin({ configureFailPoint: 'failCommand', mode: { times: 1 }, data: { failCommands: ['listDatabases'], errorCode: 462 } });
+  await assert.rejects(admin({ listDatabases: 1 }), { code: 462, codeName: 'IngressRequestRateLimitExceeded' });
+}));

@@ -20,7 +20,7 @@ for (const shards of [0, 1]) {
     await client.db('admin').command(recipe);
     await orders.insertOne({});
     await client.db('admin').command({ ...recipe, mode: { times: 3 } });
-    await assert.rejects(orders.insertOne({}), error => error.code === 462 && error.hasErrorLabel('SystemOverloadedError'));
+    await assert.rejects(orders.insertOne({}), error => error.codeName === 'IngressRequestRateLimitExceeded' && error.hasErrorLabel('SystemOverloadedError'));
     assert.equal(await orders.countDocuments(), 1);
   });
 }
