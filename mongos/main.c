@@ -19,7 +19,6 @@
 #include "common/service/aggregation/spill_files.h"
 #include "common/service/faults/fail_command.h"
 #include "common/service/faults/faults.h"
-#include "common/service/logical_sessions.h"
 #include "common/service/parameters/cluster_parameters.h"
 #include "common/service/process_commands.h"
 #include "common/service/profiling/client.h"
@@ -27,6 +26,7 @@
 #include "common/service/profiling/query_stats.h"
 #include "common/service/requests/request.h"
 #include "common/service/requests/system_variables.h"
+#include "common/service/session_commands.h"
 #include "common/service/start_note.h"
 #include "mongos/analysis/analyze.h"
 #include "mongos/analysis/sampler.h"
@@ -83,7 +83,7 @@ static const struct command *const command_tables[] = {
     router_chunk_list_commands,
     process_commands,
     monitor_commands,
-    router_session_commands,
+    session_commands,
     router_transaction_commands,
     fail_point_commands,
     fault_commands,
@@ -319,6 +319,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   parameters_add_bool(&rt->parameters, "orderedWritesTogether", &rt->ordered_together, true);
   parameters_add_int(&rt->parameters, "loadBalancerPort", &rt->load_balancer_port, 0, UINT16_MAX, false);
   rt->sessions = logical_sessions_new(&rt->parameters);
+  session_commands_init(&router_session_hooks);
   rt->auth = router_auth_new(rt);
   rt->testing = testing_new(rt);
   rt->chaos = chaos_new(rt);

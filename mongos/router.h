@@ -88,6 +88,8 @@ void uptime_start(struct router *rt);
 // ready.
 bool add_shards(struct operation *op, struct router *rt, const char *const *connection_strings, struct error *err);
 
+extern const struct session_hooks router_session_hooks; // common/service/session_commands.h
+
 // Command tables, each of which ends with name == NULL. Other tables are declared in the header of their subject.
 // main.c has the complete list.
 extern const struct command router_read_commands[];        // find getMore killCursors count distinct aggregate explain
@@ -104,7 +106,6 @@ extern const struct command router_shard_commands[];       // addShard removeSha
 extern const struct command router_cache_commands[];       // getShardVersion flushRouterConfig
 extern const struct command router_diagnostic_commands[];  // hello ping buildInfo ...
 extern const struct command router_operation_commands[];   // currentOp killOp
-extern const struct command router_session_commands[];     // endSessions killSessions ...
 extern const struct command router_transaction_commands[]; // commitTransaction abortTransaction
 
 #endif

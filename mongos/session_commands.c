@@ -1,41 +1,18 @@
 // Sessions: what they have on this router ends here, what they have on the shards there.
 #include "common/bson/doc.h"
-#include "common/service/logical_sessions.h"
+#include "common/service/session_commands.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/transactions/transactions.h"
 
 enum { KILL_TIMEOUT_MS = 5000 };
 
-static bool run_start_session(struct request *r, bson_t *reply, struct error *err) {
-  session_append_new(reply);
-  return true;
+static struct logical_sessions *sessions_of(const struct request *r) {
+  return router_of(r)->sessions;
 }
 
-static void forget(struct router *rt, const uint8_t lsid[16]) {
-  router_cursors_kill_session(rt->cursors, lsid);
-  transactions_forget(rt->transactions, lsid);
-  logical_sessions_forget(rt->sessions, lsid);
-}
-
-static bool run_end_sessions(struct request *r, bson_t *reply, struct error *err) {
-  session_id *ids;
-  size_t n;
-  if (!session_ids_of(r, &ids, &n, err)) return false;
-  for (size_t i = 0; i < n; i++) {
-    forget(router_of(r), ids[i]);
-    logical_sessions_remove_record(router_of(r)->sessions, ids[i]);
-  }
-  return true;
-}
-
-static bool run_refresh_sessions(struct request *r, bson_t *reply, struct error *err) {
-  session_id *ids;
-  size_t n;
-  if (!session_ids_of(r, &ids, &n, err)) return false;
-  for (size_t i = 0; i < n; i++) {
-    if (!logical_sessions_use(router_of(r)->sessions, r, ids[i], err)) return false;
-  }
-  return true;
+static void release(const struct request *r, const uint8_t lsid[16]) {
+  router_cursors_kill_session(router_of(r)->cursors, lsid);
+  transactions_forget(router_of(r)->transactions, lsid);
 }
 
 // --- killing ---
@@ -77,28 +54,5 @@ static bool kill_on_shards(struct request *r, struct error *err) {
   return true;
 }
 
-static bool run_kill_sessions(struct request *r, bson_t *reply, struct error *err) {
-  session_id *ids;
-  size_t n;
-  if (!session_ids_of(r, &ids, &n, err)) return false;
-  for (size_t i = 0; i < n; i++) {
-    session_operations_kill(r, ids[i]);
-    forget(router_of(r), ids[i]);
-  }
-  return n == 0 || kill_on_shards(r, err);
-}
-
-static bool run_kill_all_sessions(struct request *r, bson_t *reply, struct error *err) {
-  session_operations_kill(r, NULL);
-  forget(router_of(r), NULL);
-  return kill_on_shards(r, err);
-}
-
-const struct command router_session_commands[] = {
-    {"startSession", NULL, CMD_ANY_STATE, run_start_session, "Returns a new session id."},
-    {"endSessions", NULL, CMD_ANY_STATE, run_end_sessions, "Ends sessions and closes their cursors."},
-    {"refreshSessions", NULL, CMD_ANY_STATE, run_refresh_sessions, "Keeps sessions from expiring."},
-    {"killSessions", NULL, CMD_ANY_STATE, run_kill_sessions, "Kills sessions and their operations."},
-    {"killAllSessions", NULL, CMD_ANY_STATE, run_kill_all_sessions, "Kills all sessions and their operations."},
-    {NULL, NULL, 0, NULL, NULL},
-};
+const struct session_hooks router_session_hooks = {
+    .sessions = sessions_of, .release = release, .forward_kill = kill_on_shards};

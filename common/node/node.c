@@ -27,7 +27,7 @@
 #include "common/repl/members/script_data.h"
 #include "common/repl/members/standalone.h"
 #include "common/repl/writes/majority_point.h"
-#include "common/service/logical_sessions.h"
+#include "common/service/session_commands.h"
 #include "common/tools/observer/member_command.h"
 #include "common/service/process_commands.h"
 #include "common/service/profiling/profile.h"
@@ -66,12 +66,38 @@ enum {
   RECORDS_TIMEOUT_MS = 60000,
 };
 
-static const struct command *const node_tables[] = {
-    node_crud_commands,        node_user_commands,          login_commands,           node_ddl_commands,
-    node_stats_commands,       node_diagnostic_commands,    node_repl_commands,       node_sync_commands,
-    node_stream_commands,      node_transaction_commands,   process_commands,         monitor_commands,
-    node_maintenance_commands, node_between_tests_commands, fail_point_commands,      fault_commands,
-    observed_member_commands,  node_testing_commands,       node_rolled_back_commands};
+static const struct command *const node_tables[] = {node_crud_commands,
+                                                    node_user_commands,
+                                                    login_commands,
+                                                    node_ddl_commands,
+                                                    node_stats_commands,
+                                                    node_diagnostic_commands,
+                                                    session_commands,
+                                                    node_repl_commands,
+                                                    node_sync_commands,
+                                                    node_stream_commands,
+                                                    node_transaction_commands,
+                                                    process_commands,
+                                                    monitor_commands,
+                                                    node_maintenance_commands,
+                                                    node_between_tests_commands,
+                                                    fail_point_commands,
+                                                    fault_commands,
+                                                    observed_member_commands,
+                                                    node_testing_commands,
+                                                    node_rolled_back_commands};
+
+static struct logical_sessions *sessions_of(const struct request *r) {
+  return request_node(r)->sessions;
+}
+
+static void release_session(const struct request *r, const uint8_t lsid[16]) {
+  cursors_kill_session(request_node(r), lsid);
+  transactions_kill_session(request_node(r), lsid);
+}
+
+static const struct session_hooks session_hooks = {
+    .sessions = sessions_of, .release = release_session, .refresh = cursors_renew};
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
@@ -268,6 +294,7 @@ static void make_private(struct node *n, const struct node_options *o) {
   topology_init(&n->own->topology);
   n->started_ms = clock_mono_ms();
   n->cursors = cursors_new(&n->parameters);
+  session_commands_init(&session_hooks);
   n->sessions = logical_sessions_new(&n->parameters);
 }
 

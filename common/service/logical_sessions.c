@@ -12,7 +12,6 @@
 #include "common/bson/doc_array.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/service/profiling/client.h"
-#include "common/query/type_names.h"
 
 enum { TIMEOUT_MINUTES = 30, MAX_SESSIONS = 1000000, REFRESH_MS = 5 * 60 * 1000, RECORDS_A_COMMAND = 1000 };
 
@@ -239,49 +238,6 @@ void logical_sessions_keep_records(struct operation *op, struct logical_sessions
 
 bool sessions_only_there(struct error *err) {
   return error_set(err, ERR_InvalidNamespace, "$listSessions may only be run against config." SESSIONS_COLLECTION);
-}
-
-bool session_ids_of(const struct request *r, session_id **ids, size_t *n, struct error *err) {
-  bson_iter_t it = r->first, one;
-  *n = 0;
-  if (!BSON_ITER_HOLDS_ARRAY(&it)) {
-    return error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' is the wrong type '%s', expected type 'array'", r->name,
-                     r->name, type_name(bson_iter_type(&it)));
-  }
-  size_t cap = 0;
-  *ids = NULL;
-  bson_iter_recurse(&it, &one);
-  while (bson_iter_next(&one)) {
-    if (!BSON_ITER_HOLDS_DOCUMENT(&one)) {
-      return error_set(err, ERR_TypeMismatch, "BSON field '%s.%s.%s' is the wrong type '%s', expected type 'object'",
-                       r->name, r->name, bson_iter_key(&one), type_name(bson_iter_type(&one)));
-    }
-    bson_t session;
-    iter_doc(&session, &one);
-    *ids = arena_grow(r->op->arena, *ids, *n, &cap, sizeof **ids);
-    if (!doc_uuid(&session, "id", (*ids)[*n])) {
-      return error_set(err, doc_has(&session, "id") ? ERR_TypeMismatch : ERR_IDLFailedToParse,
-                       "BSON field '%s.%s.id' must be a UUID", r->name, r->name);
-    }
-    (*n)++;
-  }
-  return true;
-}
-
-struct choice {
-  const struct operation *killer;
-  const uint8_t *lsid;
-};
-
-static bool is_of_session(void *ctx, const struct operation *op) {
-  const struct choice *x = ctx;
-  const struct request *r = operation_request(op);
-  if (op == x->killer || !r || !r->has_lsid) return false;
-  return !x->lsid || !memcmp(r->lsid, x->lsid, sizeof(session_id));
-}
-
-void session_operations_kill(const struct request *r, const uint8_t lsid[16]) {
-  operations_kill(r->op->loop, ERR_Interrupted, is_of_session, &(struct choice){r->op, lsid});
 }
 
 void session_append_new(bson_t *reply) {

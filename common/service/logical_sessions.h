@@ -1,4 +1,4 @@
-// The sessions that this daemon has served lately, and the commands about them, which every daemon answers alike.
+// The sessions that this daemon has served lately.
 //
 // A session lives for 30 minutes after its last command (refreshSessions is one). While it lives its cursors do.
 //
@@ -37,10 +37,6 @@ void logical_sessions_keep_records(struct operation *op, struct logical_sessions
 
 bool sessions_only_there(struct error *err); // refuses $listSessions on any other collection; returns false
 
-// The ids in {killSessions: [{id: UUID}, ...]}; err: the array or an element has another type.
-bool session_ids_of(const struct request *r, session_id **ids, size_t *n, struct error *err);
-// Ends what runs in the session (NULL: in any) with Interrupted, but for the request that asks for it.
-void session_operations_kill(const struct request *r, const uint8_t lsid[16]);
 void session_append_id(bson_t *to, const char *field, const uint8_t lsid[16]); // field: {id, uid}
 // Appends startSession's reply.
 void session_append_new(bson_t *reply);

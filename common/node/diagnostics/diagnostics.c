@@ -1,18 +1,15 @@
-// Small commands about this member: its parameters, commands, sessions.
+// Small commands about this member: its parameters and commands.
 #include <string.h>
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
-#include "common/service/logical_sessions.h"
 #include "common/service/process_commands.h"
 #include "common/service/profiling/profile.h"
 #include "common/node/commands.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/internal.h"
 #include "common/node/rw_defaults.h"
-#include "common/node/sessions/cursors.h"
-#include "common/node/transactions/transaction.h"
 
 static bool get_parameter_run(struct request *r, bson_t *reply, struct error *err) {
   return parameters_get(&request_node(r)->parameters, r, reply, err);
@@ -51,56 +48,6 @@ static bool list_commands_run(struct request *r, bson_t *reply, struct error *er
   return true;
 }
 
-static void forget_session(struct node *n, const uint8_t lsid[16]) {
-  cursors_kill_session(n, lsid);
-  transactions_kill_session(n, lsid);
-  logical_sessions_forget(n->sessions, lsid);
-}
-
-static bool end_sessions_run(struct request *r, bson_t *reply, struct error *err) {
-  session_id *ids;
-  size_t n;
-  if (!session_ids_of(r, &ids, &n, err)) return false;
-  for (size_t i = 0; i < n; i++) {
-    forget_session(request_node(r), ids[i]);
-    logical_sessions_remove_record(request_node(r)->sessions, ids[i]);
-  }
-  return true;
-}
-
-static bool kill_sessions_run(struct request *r, bson_t *reply, struct error *err) {
-  session_id *ids;
-  size_t n;
-  if (!session_ids_of(r, &ids, &n, err)) return false;
-  for (size_t i = 0; i < n; i++) {
-    session_operations_kill(r, ids[i]);
-    forget_session(request_node(r), ids[i]);
-  }
-  return true;
-}
-
-static bool kill_all_sessions_run(struct request *r, bson_t *reply, struct error *err) {
-  session_operations_kill(r, NULL);
-  forget_session(request_node(r), NULL);
-  return true;
-}
-
-static bool refresh_sessions_run(struct request *r, bson_t *reply, struct error *err) {
-  session_id *ids;
-  size_t n;
-  cursors_renew(r, reply);
-  if (!session_ids_of(r, &ids, &n, err)) return false;
-  for (size_t i = 0; i < n; i++) {
-    if (!logical_sessions_use(request_node(r)->sessions, r, ids[i], err)) return false;
-  }
-  return true;
-}
-
-static bool start_session_run(struct request *r, bson_t *reply, struct error *err) {
-  session_append_new(reply);
-  return true;
-}
-
 static bool hash_element_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   bson_value_t v = *bson_iter_value(&it);
@@ -132,11 +79,6 @@ const struct command node_diagnostic_commands[] = {
     {"listCommands", NULL, CMD_ANY_STATE, list_commands_run, "Lists the commands of this server."},
     {"currentOp", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, current_op_run, "Lists the running operations."},
     {"killOp", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, kill_op_run, "Kills an operation."},
-    {"startSession", NULL, CMD_ANY_STATE, start_session_run, "Returns a new session id."},
-    {"refreshSessions", NULL, CMD_ANY_STATE, refresh_sessions_run, "Keeps sessions from expiring."},
-    {"endSessions", NULL, CMD_ANY_STATE, end_sessions_run, "Ends sessions and closes their cursors."},
-    {"killSessions", NULL, CMD_ANY_STATE, kill_sessions_run, "Kills sessions and their operations."},
-    {"killAllSessions", NULL, CMD_ANY_STATE, kill_all_sessions_run, "Kills all sessions and their operations."},
     {"_hashBSONElement", NULL, CMD_ANY_STATE | CMD_INTERNAL, hash_element_run,
      "Returns the hash of a value in a hashed index."},
     {0},
