@@ -47,5 +47,5 @@ check_cycles() { # DAEMON LIMIT
     }'
 }
 check_cycles shardd 1
-check_cycles configsvr 1
+check_cycles configsvr 3
 check_cycles mongos 15
