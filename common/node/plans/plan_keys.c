@@ -46,12 +46,25 @@ static void use_for_filter(struct arena *a, const struct query *q, uint32_t know
   if (open) p->keys.filter = match_part_of(a, q->match, &p->bounds, known);
 }
 
+// Returns true if a field that precedes `field` in the sort follows it in the key. An index can still give that sort if
+// the filter fixes one of the two. A group scan (group_scan.h) needs a document for each value of the preceding fields.
+static bool reorders_sort(const struct query *q, const struct plan *p, size_t field) {
+  bson_iter_t it;
+  bool has_later_field = false;
+  for (bson_iter_init(&it, q->sort_spec); bson_iter_next(&it);) {
+    size_t at = plan_field(p, bson_iter_key(&it));
+    if (at == field) return has_later_field;
+    has_later_field |= at > field;
+  }
+  return false;
+}
+
 // How many leading fields of the key it takes to know the value of q->distinct; 0: it is not known.
 static size_t value_fields(const struct query *q, const struct access *x, const struct plan *p) {
   size_t field = plan_field(p, q->distinct);
   if (field == p->bounds.n_fields || !p->bounds.fields[field].direction || p->collated || q->options.collation)
     return 0;
-  if (!p->covers_filter || (q->sort && !p->gives_sort)) return 0;
+  if (!p->covers_filter || (q->sort && (!p->gives_sort || reorders_sort(q, p, field)))) return 0;
   if (!q->by_elements && p->multikey) return 0;
   // A view gives a document for one of its keys only.
   return !p->arrays[field] || (plan_reads_all_elements(p, field) && !(x && x->view)) ? field + 1 : 0;

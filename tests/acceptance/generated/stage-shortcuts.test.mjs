@@ -318,6 +318,17 @@ generatedTest('an index finds the ends of groups', { seed: seed(), rounds: 4, mu
   for (const run of runs) await run('db', { dropIndexes: name, index: keys.map((_, i) => `ends${i}`) });
 });
 
+test('the ends of groups are complete if another index has the leading fields in another order', async () => {
+  await fill('swapped', times(30, _id => ({ _id, zone: _id % 3, id: _id % 2, at: _id * 7 % 30 })), [member]);
+  await member('db', { createIndexes: 'swapped', indexes: [{ key: { zone: 1, id: 1, at: 1 }, name: 'byZone' }, { key: { id: 1, zone: 1, at: 1 }, name: 'byId' }] });
+  for (const id of [0, 1]) for (const end of ['$top', '$bottom']) {
+    const pipeline = [{ $match: { id, zone: { $gte: 0 } } }, { $group: { _id: '$id', at: { [end]: { sortBy: { at: 1 }, output: '$at' } } } }];
+    const expected = await aggregate(member, 'swapped', plain(pipeline)), before = await examined();
+    assert.deepEqual(await aggregate(member, 'swapped', pipeline), expected);
+    assert(await examined() - before <= 3, 'the scan reads one document for each zone');
+  }
+});
+
 generatedTest('skipping series keeps the results', { seed: seed(), rounds: 2, mustReach: ['skipped', 'scanned'] }, async r => {
   const name = `series${r.number}`, total = 1500, series = [...KEYS.map(id => ({ id, zone: 1 })), ...times(9, zone => ({ id: 3, zone })), null, undefined, 1];
   const condition = () => r.pick([...times(4, () => ({ 'm.id': r.pick(KEYS) ?? null })), { 'm.id': { [r.pick(['$gt', '$ne', '$lte'])]: 1 } },
