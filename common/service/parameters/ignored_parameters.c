@@ -121,10 +121,18 @@ bool parameter_is_ignored(const char *name) {
   return !parameter_belongs_to_one_role(name) && (matches_word(families, name) || matches_word(names, name));
 }
 
+struct explanation {
+  const char *names, *sentence;
+};
+
+static const char *explain(const struct explanation *list, const char *name, const char *text) {
+  if (text && (!*text || !strcmp(text, "false") || !strcmp(text, "0"))) return NULL;
+  while (list->names && !matches_word(list->names, name)) list++;
+  return list->sentence;
+}
+
 const char *parameter_obstacle(const char *name, const char *text) {
-  static const struct {
-    const char *names, *reason;
-  } obstacles[] = {
+  static const struct explanation obstacles[] = {
       {"tlsMode sslMode clusterAuthMode", "Restart the daemon with the option of this name."},
       {"tlsCATrusts", "Every authority of --tlsCAFile is trusted for all roles."},
       {"clusterIpSourceAllowlist", "Members authenticate each other only with --keyFile."},
@@ -132,11 +140,22 @@ const char *parameter_obstacle(const char *name, const char *text) {
       {"multitenancySupport", "There are no tenants."},
       {"recoverFromOplogAsStandalone recoverToOplogTimestamp startupRecoveryForRestore",
        "A member always recovers all of its committed writes."},
+      {NULL},
   };
-  if (text && (!*text || !strcmp(text, "false") || !strcmp(text, "0"))) return NULL;
-  for (size_t i = 0; i < sizeof obstacles / sizeof *obstacles; i++)
-    if (matches_word(obstacles[i].names, name)) return obstacles[i].reason;
-  return NULL;
+  return explain(obstacles, name, text);
+}
+
+const char *parameter_missing_protection(const char *name, const char *text) {
+  static const struct explanation protections[] = {
+      {"opensslCipherConfig opensslCipherSuiteConfig opensslDiffieHellmanParameters",
+       "TLS uses the ciphers and key exchanges of the system's OpenSSL configuration."},
+      {"ocspEnabled", "Revoked certificates are recognized only with --tlsCRLFile."},
+      {"tlsWithholdClientCertificate sslWithholdClientCertificate", "Outgoing connections present the certificate."},
+      {"scramIterationCount scramSHA256IterationCount", "New passwords get MongoDB's default number of iterations."},
+      {"requireApiVersion", "Commands without apiVersion are accepted."},
+      {NULL},
+  };
+  return explain(protections, name, text);
 }
 
 bool parameter_belongs_to_one_role(const char *name) {

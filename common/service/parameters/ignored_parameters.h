@@ -11,6 +11,10 @@ bool parameter_is_ignored(const char *name);
 // Returns NULL otherwise. `text` is the value at start, or NULL at run time.
 const char *parameter_obstacle(const char *name, const char *text);
 
+// Returns a sentence if the value of an ignored parameter would tighten a check, and NULL otherwise. `text` is as above.
+// Such a value causes a warning at start, and an error at run time.
+const char *parameter_missing_protection(const char *name, const char *text);
+
 // Returns true for a parameter of MongoDB that only some kinds of daemon have. The others accept it at start without an
 // effect, because tools pass one list of arguments or one configuration file to several roles.
 bool parameter_belongs_to_one_role(const char *name);

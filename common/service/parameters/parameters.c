@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/base/log.h"
+#include "common/base/log_recent.h"
 #include "common/base/map.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
@@ -165,7 +166,11 @@ static bool set_text(struct parameters *all, const char *assignment, struct erro
   const char *obstacle = p ? NULL : parameter_obstacle(name, equals + 1);
   if (obstacle) return error_set(err, ERR_BadValue, "--setParameter %s is not supported. %s", name, obstacle);
   if (!p && (parameter_is_ignored(name) || parameter_belongs_to_one_role(name))) {
-    log_ignored(name);
+    const char *missing = parameter_missing_protection(name, equals + 1);
+    if (missing)
+      log_startup_warning("CONTROL", arena_printf(a, "The parameter %s has no effect. %s", name, missing));
+    else
+      log_ignored(name);
     return true;
   }
   if (p && p->list) return set_names(a, name, p->list, equals + 1, err);
@@ -300,6 +305,7 @@ bool parameters_set(struct parameters *p, const struct request *r, bson_t *reply
       continue;
     }
     const char *obstacle = one ? NULL : parameter_obstacle(name, NULL);
+    if (!one && !obstacle && bson_iter_as_bool(&it)) obstacle = parameter_missing_protection(name, NULL);
     if (obstacle) return error_set(err, ERR_InvalidOptions, "The parameter %s is not supported. %s", name, obstacle);
     if (!one && parameter_is_ignored(name)) {
       log_ignored(name);

@@ -119,6 +119,16 @@ test('every parameter of MongoDB is accepted with its default', async () => {
   }
 });
 
+test('a parameter that would tighten security is never ignored silently', () => withMongod(
+  ['opensslCipherConfig=HIGH:!SHA1', 'scramSHA256IterationCount=100000', 'requireApiVersion=false'].map(assignment => `--setParameter=${assignment}`),
+  async ({ admin }) => {
+    const { log } = await admin({ getLog: 'startupWarnings' });
+    assert.deepEqual(log.map(line => /parameter (\w+)/.exec(line)?.[1]), ['opensslCipherConfig', 'scramSHA256IterationCount']);
+    for (const setting of [{ scramSHA256IterationCount: 100000 }, { requireApiVersion: true }])
+      await assert.rejects(admin({ setParameter: 1, ...setting }), /is not supported/);
+    await admin({ setParameter: 1, requireApiVersion: false });
+  }));
+
 test('authenticationMechanisms disables the other mechanisms', () => withMongod(
   ['--keyFile', file('\ufeff---\n# two keys\n- abcdefgh # new\n- ijklmnop\n'), '--setParameter', 'authenticationMechanisms=SCRAM-SHA-256'],
   async ({ admin, connect }) => {
