@@ -81,7 +81,8 @@ export async function demoHasEnded() {
 export async function playsInSetView(name) {
   await press(name);
   await page.waitForURL(/set\.html#set=sh/, { timeout: patience });
-  await page.locator('#demos button:disabled').first().waitFor({ state: 'attached', timeout: patience });
+  // On a slow machine, the demonstration can end before the view has loaded.
+  await says('#facts', 'majority');
   await demoHasEnded();
   await page.locator('#back').click();
   await page.locator('#collection').waitFor({ timeout: patience });
