@@ -7,8 +7,8 @@ import { isSuspicion, Life, reignsOf } from './set_lives.js';
 
 /**
  * @typedef {'exit' | 'silence' | 'handover' | 'step down' | 'restart' | 'start' | 'unknown'} Cause How the members learned that they needed a primary.
- * @typedef {{t: number, index: number, term: number, noop: boolean, holders: Fact[], acknowledged?: Fact}} LastWrite The last entry that a majority stored before the fault.
- *   `holders` are the secondaries' records of it, and `acknowledged` is the router's record of its reply.
+ * @typedef {{t: number, index: number, term: number, noop: boolean, holders: Fact[], acknowledged?: Record<string, any>}} LastWrite The last entry that a majority stored before the fault.
+ *   `holders` are the secondaries' records of it, and `acknowledged` names its `command` if the router or the writer has received its reply.
  * @typedef {{host: string, lastWrite?: Fact, lost?: Fact, interrupted?: Fact, waiting?: Fact, found?: Fact, resumed?: Fact, settled?: Fact}} Routing
  * @typedef {{t: number, facts: Fact[], restarted: boolean, discarded: Fact[], refused?: Fact, rollback?: Record<string, any>}} Comeback
  *   The old primary's records from the end of its absence until it has caught up. `refused` is another member's record of its stale message.
@@ -84,16 +84,22 @@ function routingOf({ recording, heard, until, next }) {
   return routings.sort((a, b) => weight(b) - weight(a))[0];
 }
 
+/** Returns the only entry that arrived during an insert. The writer does not know its entries' timestamps. @param {Fact[]} copies @param {ClientRequest} insert */
+function entryOf(copies, { t, ms }) {
+  const during = copies.filter(f => !f.noop && f.t - f.receivedAgo >= t && f.t - f.receivedAgo <= t + ms);
+  return during.every(f => f.index === during[0].index) ? during[0] : undefined;
+}
+
 /** @param {Episode} e @returns {LastWrite | undefined} */
-function lastWriteOf({ facts, old, voters, config, routing, heard, asked, next }) {
+function lastWriteOf({ facts, old, voters, config, routing, insert, heard, asked, next }) {
   if (!old) return undefined;
   const isVoter = (/** @type {Fact} */ f) => config.some(m => m.host === f.host && m.votes);
   const copies = facts.filter(f => f.kind === 'last_append' && f.peer === old.host && f.entryTerm === old.term && f.t <= (next?.t ?? asked + 60000));
   const holdersOf = (/** @type {number} */ index) => [...new Set(copies.filter(f => f.last >= index).map(f => f.host))]
     .map(host => /** @type {Fact} */ (copies.find(f => f.host === host && f.index === index) ?? copies.findLast(f => f.host === host)));
   const safe = copies.filter(f => 2 * (holdersOf(f.index).filter(isVoter).length + 1) > voters || f.commit >= f.index).sort((a, b) => b.index - a.index);
-  const acknowledged = safe.find(f => f.ts && String(f.ts) === String(routing?.lastWrite?.ts)), entry = acknowledged ?? safe[0];
-  return entry && { t: Math.min(heard, entry.t - entry.receivedAgo), index: entry.index, term: entry.entryTerm, noop: !!entry.noop, holders: holdersOf(entry.index), acknowledged: acknowledged && routing?.lastWrite };
+  const acknowledged = routing ? safe.find(f => f.ts && String(f.ts) === String(routing.lastWrite?.ts)) : insert?.previous && entryOf(safe, insert.previous), entry = acknowledged ?? safe[0];
+  return entry && { t: Math.min(heard, entry.t - entry.receivedAgo), index: entry.index, term: entry.entryTerm, noop: !!entry.noop, holders: holdersOf(entry.index), acknowledged: acknowledged && (routing?.lastWrite ?? { command: 'insert' }) };
 }
 
 /**
@@ -154,9 +160,9 @@ function episodeOf({ recording, lives, rounds: all }, outline, until) {
   if (e.kind === 'doubt') return e;
   e.isolated = e.cause === 'silence' && !e.absence && !!old && lives.get(old.host)?.isRecorded(Math.min(e.asked, facts.at(-1)?.t ?? e.asked));
   e.routing = routingOf(e);
-  e.write = lastWriteOf(e);
   e.comeback = comebackOf(e);
   e.insert = next && recording.inserts.filter(i => i.t < (next.writable ?? next).t && i.t + i.ms > next.t).sort((a, b) => b.ms - a.ms)[0];
+  e.write = lastWriteOf(e);
   return e;
 }
 

@@ -38,6 +38,12 @@ export function statusAt(e, host, t) {
   return { kind: word === 'elected' || word === 'candidate' ? 'candidate' : 'secondary', labels: [word], word, symbol: 'member' };
 }
 
+/** Returns the time of a member's state in the first step. A member that was absent at the write has received it later. @param {Episode} e @param {string} host */
+export function lastWriteTime({ write, heard }, host) {
+  const copy = write?.holders.find(f => f.host === host);
+  return Math.min(heard, copy ? copy.t - copy.receivedAgo + 1 : write?.t ?? heard) - tick;
+}
+
 /** Returns the election timer of a secondary, if its records show one. @param {Episode} e @param {string} host */
 export function timerOf(e, host) {
   const own = e.facts.filter(f => f.host === host && f.term === e.old?.term && f.peer === e.old?.host && f.t < (e.next?.t ?? e.until));
@@ -58,7 +64,7 @@ export function addMember(marks, e, host, periods) {
   const changes = [...life?.facts.map(f => f.t) ?? [], ...life?.absences.flatMap(a => [a.from, a.to]) ?? [], ...life?.reigns.map(r => r.t) ?? [],
     ...(timer ? [timer.from, timer.to] : []), ...(e.next && host === e.old?.host ? [e.next.t + tick] : []), e.heard].sort((a, b) => a - b);
   // The old primary had its role at the last write, even if its absence began a moment before the winner last heard it.
-  const first = host === e.old?.host ? { kind: /** @type {BandKind} */ ('primary'), labels: [`primary, term ${e.old.term}`, 'primary'] } : statusAt(e, host, (e.write?.t ?? e.heard) - tick);
+  const first = host === e.old?.host ? { kind: /** @type {BandKind} */ ('primary'), labels: [`primary, term ${e.old.term}`, 'primary'] } : statusAt(e, host, lastWriteTime(e, host));
   let shown = first.labels[0];
   marks.band(-Infinity, host, first.kind, first.labels);
   for (const t of periods.flatMap(([from, to]) => [from, ...changes.filter(x => x > from && x <= to && x < Infinity)])) {

@@ -3,7 +3,7 @@ import { episodesOf } from './set_episodes.js';
 import { lagStories } from './set_lag.js';
 import { logsAfterComeback, logsDuring } from './set_logs.js';
 import { Marks, roughSpan, span } from './set_scene.js';
-import { addComeback, addCommit, addDirectInsert, addLastWrite, addMember, addNotice, addRounds, addRouter, resumedRequest, statusAt } from './set_sequence.js';
+import { addComeback, addCommit, addDirectInsert, addLastWrite, addMember, addNotice, addRounds, addRouter, lastWriteTime, resumedRequest, statusAt } from './set_sequence.js';
 import { Wording } from './set_wording.js';
 /** @import { Episode } from './set_episodes.js' */
 /** @import { Logs } from './set_logs.js' */
@@ -46,7 +46,7 @@ function addClients(marks, e, requests) {
     addLastWrite(marks, e, write?.acknowledged ? ['client', 'router'] : []);
     addRouter(marks, e);
   } else {
-    addLastWrite(marks, e, insert?.previous && !write?.noop ? ['client'] : []);
+    addLastWrite(marks, e, write?.acknowledged ? ['client'] : []);
     addDirectInsert(marks, e);
   }
   const hasClient = marks.all.some(m => m.type === 'arrow' && m.legs.some(leg => leg.from === 'client'));
@@ -74,7 +74,7 @@ function stepsOf(e, words, boundaries, requests) {
   function step(i, name, says, note, given) {
     const end = boundaries[i + 1] - margin / 2, found = given ?? logsDuring(e, end), logs = found && { ...found, values };
     /** @type {Step['statuses']} */
-    const statuses = Object.fromEntries(e.hosts.map(host => [host, statusAt(e, host, i ? end : (e.write?.t ?? e.heard) - margin)]));
+    const statuses = Object.fromEntries(e.hosts.map(host => [host, statusAt(e, host, i ? end : lastWriteTime(e, host))]));
     if (!i && e.old) statuses[e.old.host] = { word: 'primary', symbol: 'primary' };
     const ms = i && i < 5 && boundaries[i + 1] < Number.MAX_VALUE ? boundaries[i + 1] - (i === 1 ? e.fault : boundaries[i]) : 0;
     const timed = ms > 0.001 && (i > 1 || !['unknown', 'restart'].includes(e.cause));

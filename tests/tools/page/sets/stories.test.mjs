@@ -10,6 +10,8 @@ const folder = new URL('histories/', import.meta.url), eventsOf = name => readHi
 const storyAfter = (events, term) => storiesIn(events).find(story => story.id === `after ${term}`);
 /** A kill in term 2, a pause in term 3, a step-down in term 4, a cut in term 5, a cut secondary, and two kills in term 6. */
 const three = eventsOf('three-members');
+/** A kill in term 2, a pause without a successor and a step-down in term 3, kills in terms 4 and 5, two paused secondaries in term 7, and a pause and a kill under the writer. */
+const plain = eventsOf('plain-set');
 
 /** Returns the arrows of a step, as "label sender>receiver". */
 function arrowsOf({ marks, lanes }, step) {
@@ -133,4 +135,16 @@ test('the demonstration of a rollback shows the pending writes, and then their f
   says(story, /sh1-1 was cut off/, /rolls back 2 writes/, /`rollback\/.*removed\..*bson`/);
   assert.equal(statesOf(story.steps[1], old).filter(state => state === 'pending').length, 2);
   assert.deepEqual(tabulate(story.steps[5].logs, 7).rows[old].discarded.map(cell => cell.text).filter(text => text.startsWith('stock')), ['stock: 4', 'stock: 3']);
+});
+
+test('the last entry does not arrive at a member that is drawn as absent', () => {
+  assert.deepEqual(Object.values(storyAfter(plain, 7).steps[0].statuses).map(status => status.word), ['primary', 'secondary', 'secondary']);
+});
+
+test('the writer of a plain set gets its reply only for the entry of its own insert', () => {
+  const story = storyAfter(plain, 9);
+  says(story, /The acknowledged entry 314 is safe/);
+  assert.deepEqual([arrowsOf(story, 1).at(-1), statesOf(story.steps[0], 0).at(-1)], ['ok rs0-1>Client', 'applied']);
+  const earlier = plain.map(e => (e.previous ? { ...e, previous: { ...e.previous, sentAt: e.previous.sentAt - 1000 } } : e));
+  assert.doesNotMatch(arrowsOf(storyAfter(earlier, 9), 1).join(), /Client/);
 });
