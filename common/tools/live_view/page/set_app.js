@@ -18,7 +18,7 @@ const archive = new Archive(), narrow = matchMedia('(max-width: 760px)'), dark =
  * which selects a story until one happens after `selectedAt`.
  * `seen` is the newest story at the time of the user's choice. A later one ends that choice. `step` is -1 until the user or a replay selects one.
  */
-const view = { set: '', choice: 'newest', near: 0, selectedAt: 0, seen: '', shown: '', step: -1, replay: 0, offset: 0, pending: 0, hasMap: false };
+const view = { set: '', choice: 'newest', near: 0, selectedAt: 0, seen: '', shown: '', shownAt: 0, step: -1, replay: 0, offset: 0, pending: 0, hasMap: false };
 /** @type {Map<string, Story[]>} */
 const derived = new Map();
 
@@ -36,6 +36,9 @@ const newestOf = all => all.findLast(story => !story.minor);
 
 function currentStory() {
   const all = stories(), newest = newestOf(all), distance = (/** @type {Story} */ s) => Math.abs(archive.origin + s.t - view.near);
+  // An outage becomes a minor story if the primary keeps its role. The view must not fall back to an earlier failover then.
+  if (view.shown && !all.some(s => s.id === view.shown) && (newest?.t ?? -Infinity) < view.shownAt - 1000)
+    Object.assign(view, { choice: all.at(-1)?.minor ? all.at(-1)?.id : 'live', seen: newest?.id ?? '', near: 0 });
   if (view.choice !== 'newest' && newest && newest.id !== view.seen) view.choice = 'newest';
   if (newest && archive.origin + newest.t > view.selectedAt) view.near = 0;
   if (view.near) return all.filter(s => !s.minor).sort((a, b) => distance(a) - distance(b))[0];
@@ -148,7 +151,7 @@ function draw() {
   const story = currentStory(), present = presentOf(archive.sets.get(view.set), view.set);
   if ((story?.id ?? '') !== view.shown) {
     stopReplay();
-    Object.assign(view, { shown: story?.id ?? '', step: -1 });
+    Object.assign(view, { shown: story?.id ?? '', shownAt: story?.t ?? 0, step: -1 });
   }
   const [what, why] = connection.lostSince && !story ? ['The page has lost its connection', 'It reconnects by itself. The logs below are the last known ones.'] : (story ?? present).headline;
   renew($('what'), what, () => prose(what));

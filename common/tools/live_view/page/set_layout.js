@@ -50,15 +50,16 @@ function labelGap(arrow, ids) {
   return hub === upper ? upper : lower - 1;
 }
 
-/** Places the marks of one step as closely as possible. @param {Mark[]} marks @param {string[]} ids @param {number} detail @param {Measure} measure */
-function pack(marks, ids, detail, measure) {
-  const gapEnds = ids.map(() => 0), laneEnds = ids.map(() => 0);
+/** Places the marks of one step as closely as possible. @param {Mark[]} marks @param {string[]} ids @param {number} detail @param {boolean} alone true if no band can continue in a further column @param {Measure} measure */
+function pack(marks, ids, detail, alone, measure) {
+  const gapEnds = ids.map(() => 0), laneEnds = ids.map(() => 0), labelEnds = ids.map(() => 0);
   const choose = (/** @type {string[]} */ labels) => (detail === noLabels ? undefined : labels.at(detail === shortLabels ? -1 : 0));
   let cursor = 0;
   const placed = marks.map(/** @returns {Placed} */ mark => {
     const label = choose(mark.labels);
     if (mark.type === 'band') {
-      const lane = ids.indexOf(mark.lane), x = Math.max(cursor && cursor + 2, laneEnds[lane]);
+      const lane = ids.indexOf(mark.lane), x = Math.max(cursor && cursor + 2, laneEnds[lane], labelEnds[lane]);
+      if (mark.labelled && label) labelEnds[lane] = x + widthOf(measure, mark.labels.at(-1) ?? '', isBold(mark.kind)) + 14;
       laneEnds[lane] = x + (mark.roomy && label ? widthOf(measure, label, isBold(mark.kind)) + 16 : mark.kind === 'unknown' ? 20 : mark.t === -Infinity ? 0 : 8);
       cursor = x;
       return { mark, x };
@@ -71,7 +72,7 @@ function pack(marks, ids, detail, measure) {
     if (label && !onLeft) gapEnds[gap] = cursor + 7 + w;
     return { mark, x, label, gap, onLeft };
   });
-  return { placed, width: Math.max(cursor + 10, ...gapEnds.map(x => x + 3), ...laneEnds) };
+  return { placed, width: Math.max(cursor + 10, ...gapEnds.map(x => x + 3), ...laneEnds, ...alone ? labelEnds : []) };
 }
 
 /** Chooses the detail of each visible step, so that all fit if possible. @param {Scene} scene @param {number[]} visible @param {number} selected @param {number} room @param {Measure} measure */
@@ -79,7 +80,7 @@ function packAll({ lanes, steps, marks }, visible, selected, room, measure) {
   const ids = lanes.map(lane => lane.id);
   const columns = visible.map(step => {
     const header = 36 + Math.max(measure(steps[step].name, true), measure(steps[step].time ?? ''), measure(steps[step].after ?? '') - 36);
-    const choices = [fullLabels, shortLabels, noLabels].map(detail => pack(marks.filter(m => m.step === step), ids, detail, measure));
+    const choices = [fullLabels, shortLabels, noLabels].map(detail => pack(marks.filter(m => m.step === step), ids, detail, visible.length === 1, measure));
     return { step, detail: fullLabels, choices: choices.map(c => ({ ...c, needs: Math.max(c.width, header) })) };
   });
   const saving = (/** @type {typeof columns[0]} */ c, /** @type {number} */ detail) => c.choices[c.detail].needs - c.choices[detail].needs;

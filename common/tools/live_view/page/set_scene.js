@@ -4,8 +4,8 @@
 /**
  * @typedef {{id: string, name: string, note?: string}} Lane The id of a member's lane is its host. Only the other lanes have a `note`.
  * @typedef {'line' | 'primary' | 'secondary' | 'candidate' | 'timer' | 'idle timer' | 'wait' | 'exited' | 'stalled' | 'silent' | 'unknown'} BandKind
- * @typedef {{type: 'band', step: number, t: number, lane: string, kind: BandKind, labels: string[], roomy?: boolean, fires?: boolean}} Band
- *   It lasts until the next band of its lane. A `roomy` band widens its column for its label.
+ * @typedef {{type: 'band', step: number, t: number, lane: string, kind: BandKind, labels: string[], roomy?: boolean, labelled?: boolean, fires?: boolean}} Band
+ *   It lasts until the next band of its lane. A `roomy` band widens its column for its label, and a `labelled` one for its shortest label.
  * @typedef {{from: string, to: string, lost?: boolean}} Leg
  * @typedef {{type: 'arrow', step: number, t: number, legs: Leg[], labels: string[], bad?: boolean, answers?: Arrow}} Arrow
  *   Messages of one kind, which share a label. An arrow without legs is a remark.

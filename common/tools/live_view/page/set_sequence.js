@@ -73,7 +73,8 @@ export function addMember(marks, e, host, periods) {
     if (waits) [kind, labels] = [timer.fires ? 'timer' : 'idle timer', [`${timer.fires ? 'waits' : 'would wait'} ${span(timer.ms)}`, ...timer.fires ? [span(timer.ms)] : []]];
     if (labels[0] === shown) continue;
     shown = labels[0];
-    marks.band(t, host, kind, labels, { roomy: !!waits || labels[0] === 'candidate' || kind === 'exited' || (periods.length > 1 && t >= periods[1][0] && host === e.old?.host), fires: kind === 'timer' });
+    const roomy = !!waits || labels[0] === 'candidate' || kind === 'exited' || (periods.length > 1 && t >= periods[1][0] && host === e.old?.host);
+    marks.band(t, host, kind, labels, { roomy, labelled: ['stalled', 'silent', 'candidate'].includes(kind), fires: kind === 'timer' });
   }
 }
 

@@ -75,9 +75,23 @@ export class Wording {
     return cause === 'silence' ? ['fell silent', 'silent'] : ['lost its role', 'replaced'];
   }
 
+  /** Names the other members that were away when the outage began. */
+  absentees() {
+    const { hosts, lives, old, fault } = this.e;
+    const away = hosts.filter(host => host !== old?.host && (lives.get(host)?.absenceAt(fault)?.kind ?? 'unknown') !== 'unknown');
+    return away.length ? `${this.names(away)} ${away.length > 1 ? 'were' : 'was'} not responding.` : '';
+  }
+
+  /** Returns a member that was not eligible when its timer expired, and the reason. */
+  withheld() {
+    const { facts, next } = this.e, f = facts.find(x => x.kind === 'withheld' && x.t <= (next?.t ?? Infinity) && x.host !== next?.host);
+    const reason = f && (withheldReasons[f.reason] ?? 'is not eligible');
+    return f && { host: f.host, t: f.t, reason, text: `${this.name(f.host)} ${reason}, so it does not stand.` };
+  }
+
   mark() {
-    const { kind, cause, old } = this.e;
-    if (kind === 'doubt') return `${this.old} doubted`;
+    const { kind, cause, old, absence } = this.e;
+    if (kind === 'doubt' && !absence) return `${this.old} suspected`;
     return old ? `${this.old} ${this.fault()[1]}` : cause === 'start' ? 'first election' : `${this.next} elected`;
   }
 
@@ -85,6 +99,7 @@ export class Wording {
   headline() {
     const { kind, cause, old, next, fault, facts, comeback } = this.e;
     if (kind === 'doubt') {
+      if (this.e.absence) return [`${this.old} ${this.fault()[0]}, and kept its role`, join('No other member was elected meanwhile.', this.absentees())];
       const doubters = facts.filter(f => (f.kind === 'timeout' || f.kind === 'postponed') && f.t <= (this.e.end ?? Infinity)).map(f => f.host);
       return [`${this.names(doubters)} lost contact with the primary ${this.old}`, 'No other member was elected. The arrows show the recorded messages.'];
     }
@@ -93,11 +108,12 @@ export class Wording {
     const after = cause === 'unknown' || cause === 'restart' ? '' : ` after ${roughSpan((next.writable ?? next).t - fault, this.error)}`;
     const outcome = next.host === old.host ? 'was elected again' : `${this.next} ${next.writable || !next.won ? 'took over' : 'was elected'}`;
     const repeated = this.e.rounds.some(r => r !== this.e.final && r.t >= this.e.asked) && next.t - this.e.asked > 500;
-    const why = repeated ? `The election needed several rounds, and took ${span(next.t - this.e.asked)}.` : {
+    const obstacles = cause === 'exit' && !this.isRealistic && this.e.asked - fault > 1000 && join(this.absentees(), this.withheld()?.text);
+    const why = repeated ? join(this.absentees(), `The election needed several rounds, and took ${span(next.t - this.e.asked)}.`) : obstacles || {
       exit: this.isRealistic ? 'Its port was closed, but --realistic makes the members wait for the failover time.' : 'Its closed port showed the exit at once, so no member waited for a timeout.',
       silence: this.e.isolated ? 'It kept running, but the others could not hear it, and waited for a timeout.' : 'No connection was refused, so only a timeout could reveal the fault.',
       handover: 'It chose its successor, so no member waited for a timeout.',
-      'step down': this.lostMajority ? 'A primary that hears from no majority steps down.' : 'It named no successor, so the others waited for a timeout.',
+      'step down': this.lostMajority ? join(this.absentees(), 'A primary that hears from no majority steps down.') : 'It named no successor, so the others waited for a timeout.',
       restart: this.e.voters > 1 ? 'No surviving record shows its exit.' : 'A set with one voter has no primary while that member is down.',
       start: '', unknown: 'No record shows how the others noticed.',
     }[cause];
@@ -135,7 +151,8 @@ export class Wording {
     if (cause === 'exit') {
       const refused = facts.filter(f => f.kind === 'connection_refused' && f.t <= asked), several = new Set(refused.map(f => f.host)).size > 1;
       const who = several ? 'The secondaries notice' : `${this.name(refused[0]?.host ?? timers[0]?.host ?? '')} notices`;
-      const wait = this.isRealistic ? 'The election waits for the failover time.' : several && 'They wait for different times, to avoid a split vote.';
+      const withheld = this.withheld(), delayed = withheld && asked - withheld.t > 500 && withheld.text;
+      const wait = this.isRealistic ? 'The election waits for the failover time.' : delayed || (several && 'They wait for different times, to avoid a split vote.');
       return [`${who} the exit`, join(`Its connections close, and ${refused[0] ? `${span(refused[0].t - fault)} later ` : ''}its port refuses new ones.`, wait)];
     }
     const first = timers.find(timer => timer.fires), doubted = rounds.some(r => r.t < asked && refusalsOf(r).length);
@@ -173,9 +190,8 @@ export class Wording {
 
   /** @returns {Passage} */
   election() {
-    const { next, rounds, final, asked, voters, cause, facts } = this.e, failed = rounds.filter(r => r !== final && r.t >= asked);
-    const withheld = facts.find(f => f.kind === 'withheld' && f.t <= (next?.t ?? Infinity) && f.host !== next?.host);
-    const abstains = withheld && `${this.name(withheld.host)} ${withheldReasons[withheld.reason] ?? 'is not eligible'}, so it does not stand.`;
+    const { next, rounds, final, asked, voters, cause } = this.e, failed = rounds.filter(r => r !== final && r.t >= asked);
+    const withheld = this.withheld(), abstains = withheld?.text;
     const unanswered = failed.length > 0 && failed.every(r => !refusalsOf(r).length && !r.won && r.ballots.every(b => b.preVote));
     if (!next) {
       const why = unanswered ? `Too few members answer, and a candidate needs ${majorityOf(voters)} of ${voters} votes.` : this.refusals(asked, Infinity);
@@ -184,7 +200,8 @@ export class Wording {
     if (voters === 1) return [`${this.next} elects itself`, 'It is the only voter, so its own vote is a majority.'];
     const title = next.won ? `${this.next} wins with ${next.won.votes} of ${next.won.voters} votes` : `${this.next} wins term ${next.term}`;
     const interim = failed.findLast(r => r.won), split = failed.some(r => !r.won && refusalsOf(r).some(x => x.answer?.reason === 'already_voted'));
-    if (interim) return [title, `${this.name(interim.host)} won first, but ${interim.won?.caretaker ? 'it may not be primary, so it passed its log and its role on' : 'it lost that role before it accepted writes'}.`];
+    if (interim?.won?.caretaker) return [title, `${this.name(interim.host)} won first. It ${withheld?.host === interim.host ? withheld.reason : 'is not eligible'}, so it only passed on its log and its role.`];
+    if (interim) return [title, `${this.name(interim.host)} won first, but it lost that role before it accepted writes.`];
     if (split) return [title, 'Candidates split the vote at first, because each member votes once in a term. Random timers break the tie.'];
     if (!final) return [title, 'No record of the votes has survived.'];
     if (failed.some(r => refusalsOf(r).length)) return [title, this.refusals(asked, Infinity)];

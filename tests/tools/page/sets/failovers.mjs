@@ -128,10 +128,19 @@ export const steps = {
       await snapSteps(`set-${name}`);
     }
   },
-  'a lost majority ends without a winner': async () => {
+  'an outage that ends without an election does not lead back to an earlier failover': async () => {
     await untilHealthy();
     const primary = await primaryOf('sh1'), other = (await cluster.status()).find(m => m.set === 'sh1' && m.state === 'secondary');
-    await Promise.all([other, primary].map(({ name }) => cluster.kill(name)));
+    await cluster.kill(other.name);
+    process.kill(primary.pid, 'SIGSTOP');
+    await says('#what', 'no member has taken over');
+    process.kill(primary.pid, 'SIGCONT');
+    // On a slow machine, the primary can step down before it hears from the secondary.
+    await until(async () => !(await textOf('#what')).includes('no member has taken over'));
+    assert.match(await textOf('#what'), new RegExp(`^${primary.name} `));
+  },
+  'a lost majority ends without a winner': async () => {
+    await cluster.kill((await primaryOf('sh1')).name);
     await says('#what', 'no member has taken over');
     await says('#lessons', 'a candidate needs 2 of 3 votes');
     await snapAll('set-no-majority');

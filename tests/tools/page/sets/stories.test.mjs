@@ -148,3 +148,14 @@ test('the writer of a plain set gets its reply only for the entry of its own ins
   const earlier = plain.map(e => (e.previous ? { ...e, previous: { ...e.previous, sentAt: e.previous.sentAt - 1000 } } : e));
   assert.doesNotMatch(arrowsOf(storyAfter(earlier, 9), 1).join(), /Client/);
 });
+
+test('a story names the members whose absence or freeze prolonged the outage', () => {
+  says(storyAfter(plain, 5), /rs0-1 was not responding. rs0-3 is frozen, so it does not stand/, /rs0-3 won first. It is frozen/);
+  const story = storyAfter(plain, 7);
+  says(story, /rs0-2 and rs0-3 were not responding/);
+  assert.equal(layOut(story, 1, FRAMES[0], measure).labels.filter(label => label.kind === 'on stalled').length, 2);
+});
+
+test('a paused primary that nobody can replace keeps its role', () => {
+  says(storiesIn(plain).find(story => story.id.startsWith('doubt')), /rs0-3 was paused for 3.0 s, and kept its role/);
+});
