@@ -86,12 +86,12 @@ function comparisonOf(story) {
   if (story.noticeMs === undefined) return [];
   const card = element('div', '', 'box comparison');
   card.append(element('b', 'Time until the election began'));
-  for (const { mark, noticeMs = 0 } of timed) {
-    const bar = element('i');
+  for (const other of timed) {
+    const { mark, noticeMs = 0 } = other, bar = element('i');
     bar.style.width = `${Math.max(2, (100 * noticeMs) / longest)}%`;
-    card.append(element('span', mark), bar, element('span', span(noticeMs)));
+    card.append(element('span', `${clockOf(other)} ${mark}`), bar, element('span', span(noticeMs)));
   }
-  card.appendChild(element('p')).append(...prose('MongoDB waits about 10 s, and its secondaries pull the oplog. --realistic waits as long.'));
+  card.appendChild(element('p')).append(...prose('MongoDB waits about 10 s after a kill or a pause. With --realistic, shardlet does too.'));
   return [card];
 }
 

@@ -104,7 +104,8 @@ function cellsOf(cells, focus, { commit, majority }) {
 /** @param {Row[]} rows */
 function legendOf(rows) {
   const has = (/** @type {string} */ state) => rows.some(row => [...row.cells, ...row.discarded ?? []].some(cell => cell.state === state)), legend = element('p', '', 'legend');
-  const items = [['entry applied', 'applied'], ['entry stored', 'only stored'], has('pending') && ['entry pending', 'visible without a majority'],
+  const items = [['entry applied', 'applied'], ['entry stored', 'only stored'], rows.some(row => row.cells.some(cell => cell.fresh)) && ['entry applied fresh', 'new term'],
+    has('pending') && ['entry pending', 'visible without a majority'],
     ['point commit', 'commit point, as the member knows it'], rows.some(row => row.majority >= 0) && ['point majority', 'majority point']];
   for (const [kind, text] of items.filter(item => !!item)) legend.appendChild(element('span')).append(element('i', '', kind), text);
   return legend;

@@ -9,7 +9,7 @@ import { span } from './set_scene.js';
 /**
  * @typedef {(text: string, bold?: boolean, size?: number) => number} Measure Returns the width of one line.
  * @typedef {{x: number, y: number, w: number, h: number, lines: string[], kind: string, size: number, bold: boolean, backing?: BandKind}} Label
- *   `x` and `y` are its top left corner. A label with `backing` covers the arrows that cross its band.
+ *   `x` and `y` are its top left corner. A label with `backing` covers the hatching of its band and the arrows that cross it.
  * @typedef {{x1: number, y1: number, x2: number, y2: number, lost: boolean, tone: string, selected: boolean, mark: Arrow}} Stroke
  * @typedef {{x: number, w: number, y: number, kind: BandKind, fires: boolean, labels: string[]}} Strip
  * @typedef {{step: number, x: number, w: number, share?: {x: number, w: number}}} Column `share` is its part of the bar that is to scale.
@@ -30,6 +30,8 @@ const widthOf = (measure, text, bold) => Math.max(...text.split('\n').map(line =
 const isBold = kind => ['primary', 'candidate', 'exited', 'stalled', 'silent'].includes(kind);
 /** @param {BandKind} kind */
 const isThin = kind => kind === 'line' || kind === 'exited';
+/** @param {BandKind} kind */
+const isHatched = kind => kind === 'stalled' || kind === 'silent';
 
 /** Returns each leg's lanes and its offset from the arrow's position. @param {Arrow} arrow @param {string[]} ids of the lanes */
 function legsOf(arrow, ids) {
@@ -222,7 +224,7 @@ class Layout {
     for (const text of labels) {
       const needs = this.measure(text, bold), fits = (/** @type {number} */ start) => start + needs <= x + w - pad + 2;
       const clear = starts.find(start => fits(start) && !crossings.some(s => s.x2 + 3 > start && s.x1 - 3 < start + needs));
-      if (clear !== undefined || fits(starts[0])) return this.label(text, clear ?? starts[0], y, `on ${kind}`, { bold, backing: clear === undefined || isThin(kind) ? kind : undefined });
+      if (clear !== undefined || fits(starts[0])) return this.label(text, clear ?? starts[0], y, `on ${kind}`, { bold, backing: clear === undefined || isThin(kind) || isHatched(kind) ? kind : undefined });
     }
     return undefined;
   }

@@ -26,7 +26,7 @@ function headlineOf({ probes, health, latest }, away, needs) {
   const missing = away.length ? `${listText(away)} ${away.length > 1 ? 'do' : 'does'} not reply. ` : '';
   if (!primary) return ['No primary is known', `${missing}${verdictText(health)}`];
   const old = !latest.size && 'Its members have sent no records. Members of releases before 0.10.0 keep none.';
-  return [`${primary.name} is the primary in term ${primary.term}`, old || `${missing}It commits an entry when ${needs} have stored it.`];
+  return [`${primary.name} is the primary in term ${primary.term}`, old || `${missing}An entry is committed when ${needs} have stored it.`];
 }
 
 /** @param {Recording | undefined} recording @param {string} set */

@@ -20,6 +20,11 @@ const refusalLabels = {
 /** @param {Episode} e @param {string} host */
 const isArbiter = (e, host) => e.config.some(m => m.host === host && m.arbiter);
 
+/** Returns the refusals of a member's pre-votes before the election began. @param {Episode} e @param {string} host */
+const earlyRefusals = (e, host) => e.rounds.filter(r => r.host === host && r.t < e.asked && r.ballots.every(b => b.preVote)).flatMap(refusalsOf);
+/** Returns true if a member's pre-vote was refused before the election, and it has not stood in that election yet. @param {Episode} e @param {string} host @param {number} t */
+const wasPremature = (e, host, t) => earlyRefusals(e, host).some(r => r.t < t) && !e.rounds.some(r => r.host === host && r.t >= e.asked && r.t <= t);
+
 /** Returns a member's role or absence at a time. @param {Episode} e @param {string} host @param {number} t @returns {Status & {kind: BandKind, labels: string[]}} */
 export function statusAt(e, host, t) {
   const life = e.lives.get(host), absence = life?.absenceAt(t), { role, term } = life?.roleAt(t) ?? { role: 'unknown' };
@@ -34,8 +39,10 @@ export function statusAt(e, host, t) {
   if (role === 'primary' && e.isolated && host === e.old?.host && term === e.old.term && t >= e.heard)
     return { kind: 'primary', labels: ['cut off, but still primary', 'cut off'], word: 'cut off', symbol: 'primary', bad: true };
   if (role === 'primary') return { kind: 'primary', labels: [`primary, term ${term}`, 'primary'], word: 'primary', symbol: 'primary' };
-  const word = role === 'elected' ? role : isArbiter(e, host) ? 'arbiter' : role === 'follower' ? 'secondary' : role;
-  return { kind: word === 'elected' || word === 'candidate' ? 'candidate' : 'secondary', labels: [word], word, symbol: 'member' };
+  if (role === 'candidate' && wasPremature(e, host, t)) return { kind: 'secondary', labels: ['waits again', 'waits'], word: 'secondary', symbol: 'member' };
+  if (role === 'elected') return { kind: 'candidate', labels: [role, 'won'], word: role, symbol: 'member' };
+  const word = isArbiter(e, host) ? 'arbiter' : role === 'follower' ? 'secondary' : role;
+  return { kind: word === 'candidate' ? 'candidate' : 'secondary', labels: [word], word, symbol: 'member' };
 }
 
 /** Returns the time of a member's state in the first step. A member that was absent at the write has received it later. @param {Episode} e @param {string} host */
@@ -62,7 +69,7 @@ export function timerOf(e, host) {
 export function addMember(marks, e, host, periods) {
   const life = e.lives.get(host), timer = timerOf(e, host);
   const changes = [...life?.facts.map(f => f.t) ?? [], ...life?.absences.flatMap(a => [a.from, a.to]) ?? [], ...life?.reigns.map(r => r.t) ?? [],
-    ...(timer ? [timer.from, timer.to] : []), ...(e.next && host === e.old?.host ? [e.next.t + tick] : []), e.heard].sort((a, b) => a - b);
+    ...earlyRefusals(e, host).map(r => r.t + tick), ...(timer ? [timer.from, timer.to] : []), ...(e.next && host === e.old?.host ? [e.next.t + tick] : []), e.heard].sort((a, b) => a - b);
   // The old primary had its role at the last write, even if its absence began a moment before the winner last heard it.
   const first = host === e.old?.host ? { kind: /** @type {BandKind} */ ('primary'), labels: [`primary, term ${e.old.term}`, 'primary'] } : statusAt(e, host, lastWriteTime(e, host));
   let shown = first.labels[0];
@@ -149,7 +156,7 @@ export function addCommit(marks, { facts, next }) {
   const from = sent?.from ?? taken[0]?.from, to = Math.max(sent?.to ?? taken[0]?.to, ...acknowledged.map(f => f.index));
   const request = marks.arrow(sent?.t ?? next.t + 3 * tick, peers.map(peer => ({ from: next.host, to: peer })), from === undefined ? [] : [to > from ? `${from}–\n${to}` : `${from}`]);
   if (to > from && to < 1000) request.labels = [`${from}${to > from + 1 ? '–' : ', '}${to}`, ...request.labels];
-  if (acknowledged.length) marks.arrow(acknowledged[0].t, acknowledged.map(f => ({ from: f.peer, to: next.host })), ['stored', 'ok'], { answers: request });
+  if (acknowledged.length) marks.arrow(acknowledged[0].t, acknowledged.map(f => ({ from: f.peer, to: next.host })), ['stored'], { answers: request });
 }
 
 /** Returns the request that waited in the router, or that directly followed the outage. @param {Episode} e */
@@ -158,22 +165,34 @@ export function resumedRequest({ routing }) {
   return resumed && found && resumed.t - resumed.waitedMs < found.t + 200 ? resumed : undefined;
 }
 
+/** Returns the writer's insert if it ended with the outage. @param {Episode} e */
+export function resumedInsert(e) {
+  const { insert } = e, resumed = resumedRequest(e);
+  return insert && (!e.routing || (resumed && Math.abs(insert.t + insert.ms - resumed.t) < 250)) ? insert : undefined;
+}
+
+/** Describes a request's wait. The bar above the steps starts at the fault, so an earlier part is named. @param {Episode} e @param {string} command @param {number} sentAt @param {number} ms */
+function waitLabels({ fault }, command, sentAt, ms) {
+  const text = `The next ${command} waits ${span(ms)}`;
+  return [...fault - sentAt >= 1 ? [`${text}, including ${span(fault - sentAt)} before the bar starts`] : [], text, `waits ${span(ms)}`];
+}
+
 /** @param {Marks} marks @param {Episode} e */
 export function addRouter(marks, e) {
   const { lost, interrupted, waiting, found } = e.routing ?? {}, resumed = resumedRequest(e), late = (/** @type {number} */ t) => Math.max(t, e.heard + 3 * tick);
   const command = (interrupted ?? waiting ?? resumed)?.command, began = interrupted ? late(interrupted.t - interrupted.sentAgo) : waiting && late(waiting.t);
-  const isWriter = e.insert && resumed && Math.abs(e.insert.t + e.insert.ms - resumed.t) < 250;
+  const insert = resumedInsert(e);
   // The first request that waits need not be the first that succeeds. Only the same request gets a name and a duration.
-  const waited = isWriter ? e.insert?.ms : resumed && resumed.command === command && resumed.t - resumed.waitedMs < (began ?? 0) + 50 ? resumed.waitedMs : undefined;
+  const waited = insert ? insert.ms : resumed && resumed.command === command && resumed.t - resumed.waitedMs < (began ?? 0) + 50 ? resumed.waitedMs : undefined;
   const held = waited === undefined ? 'requests' : `the ${command}`, failed = e.routing?.settled?.failed;
   if (began !== undefined) {
     const several = [...failed ? [`Requests wait, and ${failed} ${failed > 1 ? 'fail' : 'fails'}`] : [], 'Requests wait'];
-    marks.band(began - 2 * tick, 'client', 'wait', waited === undefined ? several : [`The next ${command} waits ${span(waited)}`, `waits ${span(waited)}`]);
+    marks.band(began - 2 * tick, 'client', 'wait', waited === undefined ? several : waitLabels(e, command, insert?.t ?? (resumed?.t ?? 0) - waited, waited));
     marks.arrow(began - tick, [{ from: 'client', to: 'router' }]);
   }
   if (interrupted && began !== undefined) {
     const rejected = /NotWritable|NotPrimary|ReplStateChange|SteppedDown|Shutdown/.test(interrupted.error), peer = e.recording.nameOf(interrupted.peer);
-    marks.band(began, 'router', 'wait', [`waits for the reply of ${peer}`, 'waits']);
+    marks.band(began, 'router', 'wait', [`waits for the reply of ${peer}`, 'waits'], { labelled: true });
     const sent = marks.arrow(began + tick, [{ from: 'router', to: interrupted.peer, lost: !rejected }], rejected ? [] : ['no reply', '']);
     if (rejected && marks.stepAt(interrupted.t) < 5) marks.arrow(interrupted.t, [{ from: interrupted.peer, to: 'router' }], ['not\nprimary'], { bad: true, answers: sent });
   }
@@ -191,10 +210,11 @@ export function addRouter(marks, e) {
 }
 
 /** Draws the insert of a writer that connects directly to the set. @param {Marks} marks @param {Episode} e */
-export function addDirectInsert(marks, { insert, next, heard }) {
+export function addDirectInsert(marks, e) {
+  const { insert, next, heard } = e;
   if (!insert || !next) return;
   const end = insert.t + insert.ms;
-  marks.band(Math.max(insert.t, heard + tick), 'client', 'wait', [`The next insert waits ${span(insert.ms)}`, `waits ${span(insert.ms)}`]);
+  marks.band(Math.max(insert.t, heard + tick), 'client', 'wait', waitLabels(e, 'insert', insert.t, insert.ms));
   const sent = marks.arrow(end - 3 * tick, [{ from: 'client', to: next.host }], [insert.attempts > 1 ? 'retry' : 'insert']);
   marks.band(marks.arrow(end - 2 * tick, [{ from: next.host, to: 'client' }], ['ok'], { answers: sent }).t + tick, 'client', 'line');
 }
@@ -206,7 +226,7 @@ export function addComeback(marks, { comeback, old, next }) {
   /** @type {Arrow | undefined} */
   let before;
   if (refused && learned?.kind === 'stepped_down') {
-    const labels = refused.from ? [`${entriesText(refused.from, refused.to)}\nis refused`, 'entry\nrefused'] : ['refused'];
+    const labels = refused.from ? [`${entriesText(refused.from, refused.to)}\nis refused`, 'entry\nrefused'] : ['heartbeat\nrefused', 'old\nterm'];
     before = marks.arrow(Math.max(comeback.t + tick, Math.min(refused.t, learned.t - 2 * tick)), [{ from: old.host, to: refused.host, lost: true }], labels, { bad: true });
   }
   if (learned?.peer && !comeback.restarted) before = marks.arrow(Math.max(comeback.t, learned.t - tick), [{ from: learned.peer, to: old.host }], [`term ${next.term}`, `term\n${next.term}`], { answers: before });

@@ -3,7 +3,7 @@ import { episodesOf } from './set_episodes.js';
 import { lagStories } from './set_lag.js';
 import { logsAfterComeback, logsDuring } from './set_logs.js';
 import { Marks, roughSpan, span } from './set_scene.js';
-import { addComeback, addCommit, addDirectInsert, addLastWrite, addMember, addNotice, addRounds, addRouter, lastWriteTime, resumedRequest, statusAt } from './set_sequence.js';
+import { addComeback, addCommit, addDirectInsert, addLastWrite, addMember, addNotice, addRounds, addRouter, lastWriteTime, resumedInsert, resumedRequest, statusAt } from './set_sequence.js';
 import { Wording } from './set_wording.js';
 /** @import { Episode } from './set_episodes.js' */
 /** @import { Logs } from './set_logs.js' */
@@ -23,10 +23,10 @@ function requestsOf({ recording, heard, until, next, old, asked }) {
 
 /** Returns the times at which the steps start, and the end of the last one. @param {Episode} e @param {ClientRequest[]} requests */
 function boundariesOf(e, requests) {
-  const { next, routing, insert, comeback, facts } = e, ends = (/** @type {ClientRequest} */ r) => r.t + r.ms;
+  const { next, routing, comeback, facts } = e, insert = resumedInsert(e), ends = (/** @type {ClientRequest} */ r) => r.t + r.ms;
   if (!next) return [-Infinity, e.heard, Math.min(e.asked, Number.MAX_VALUE), Number.MAX_VALUE];
   const writable = next.writable?.t ?? facts.findLast(f => f.kind === 'first_append' && f.term === next.term && f.t < next.t + 100)?.t ?? next.t;
-  const resumed = requests.length ? requests.filter(r => r.step === 'successor').map(ends) : [routing?.found?.t, resumedRequest(e)?.t, insert && !routing ? ends(insert) : undefined];
+  const resumed = requests.length ? requests.filter(r => r.step === 'successor').map(ends) : [routing?.found?.t, resumedRequest(e)?.t, insert && ends(insert)];
   const returned = [comeback?.facts.at(-1)?.t, ...requests.filter(r => r.step === 'returned').map(ends)];
   const latest = (/** @type {(number | undefined)[]} */ times) => Math.max(...times.map(t => t ?? -Infinity)) + margin;
   const boundaries = [-Infinity, e.heard, e.asked, next.t + margin, writable + margin, latest(resumed), latest(returned)];

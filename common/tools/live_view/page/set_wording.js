@@ -110,9 +110,9 @@ export class Wording {
     const repeated = this.e.rounds.some(r => r !== this.e.final && r.t >= this.e.asked) && next.t - this.e.asked > 500;
     const obstacles = cause === 'exit' && !this.isRealistic && this.e.asked - fault > 1000 && join(this.absentees(), this.withheld()?.text);
     const why = repeated ? join(this.absentees(), `The election needed several rounds, and took ${span(next.t - this.e.asked)}.`) : obstacles || {
-      exit: this.isRealistic ? 'Its port was closed, but --realistic makes the members wait for the failover time.' : 'Its closed port showed the exit at once, so no member waited for a timeout.',
+      exit: this.isRealistic ? 'Its port was closed, but --realistic makes the members wait for the failover time.' : 'The closed port showed the exit at once, without an election timeout.',
       silence: this.e.isolated ? 'It kept running, but the others could not hear it, and waited for a timeout.' : 'No connection was refused, so only a timeout could reveal the fault.',
-      handover: 'It chose its successor, so no member waited for a timeout.',
+      handover: `${this.old} chose its successor, so no member waited for an election timeout.`,
       'step down': this.lostMajority ? join(this.absentees(), 'A primary that hears from no majority steps down.') : 'It named no successor, so the others waited for a timeout.',
       restart: this.e.voters > 1 ? 'No surviving record shows its exit.' : 'A set with one voter has no primary while that member is down.',
       start: '', unknown: 'No record shows how the others noticed.',
@@ -152,8 +152,8 @@ export class Wording {
       const refused = facts.filter(f => f.kind === 'connection_refused' && f.t <= asked), several = new Set(refused.map(f => f.host)).size > 1;
       const who = several ? 'The secondaries notice' : `${this.name(refused[0]?.host ?? timers[0]?.host ?? '')} notices`;
       const withheld = this.withheld(), delayed = withheld && asked - withheld.t > 500 && withheld.text;
-      const wait = this.isRealistic ? 'The election waits for the failover time.' : delayed || (several && 'They wait for different times, to avoid a split vote.');
-      return [`${who} the exit`, join(`Its connections close, and ${refused[0] ? `${span(refused[0].t - fault)} later ` : ''}its port refuses new ones.`, wait)];
+      const wait = this.isRealistic ? 'The election waits for the failover time.' : delayed || (several && 'The secondaries’ waits differ, to avoid a split vote.');
+      return [`${who} the exit`, join(`${this.old} closes its connections, and refuses new ones${refused[0] ? ` ${span(refused[0].t - fault)} later` : ''}.`, wait)];
     }
     const first = timers.find(timer => timer.fires), doubted = rounds.some(r => r.t < asked && refusalsOf(r).length);
     if (cause === 'step down') return [`${this.old} steps down`, join(this.lostMajority ? 'It has not heard from a majority for an election timeout.' : 'It names no successor.', first && 'The others then wait for their timeouts.')];
@@ -215,8 +215,8 @@ export class Wording {
   /** @returns {Passage} */
   commit() {
     const { next } = this.e;
-    if (next?.writable) return ['It commits an entry of its own', `That commits all earlier entries too. Only now does ${this.next} accept writes.`];
-    return next?.won ? ['It must commit an entry of its own', `Until a majority has stored that entry, ${this.next} accepts no writes.`] : ['The first commit is unknown', `The records of ${this.next} have not survived.`];
+    if (next?.writable) return [`${this.next} commits in the new term`, 'That commits all earlier entries too. Only now does it accept writes.'];
+    return next?.won ? [`${this.next} must commit in the new term`, 'It accepts no writes until a majority has stored an entry of that term.'] : ['The first commit is unknown', `The records of ${this.next} have not survived.`];
   }
 
   /** @returns {Passage} */
@@ -239,7 +239,7 @@ export class Wording {
     const discarded = comeback.discarded.reduce((sum, f) => sum + f.to - f.from + 1, 0), caughtUp = comeback.facts.some(f => f.kind === 'caught_up');
     const rest = [`learns of term ${next.term}`, ...discarded ? [`discards ${many(discarded, 'entry', 'entries')}`] : [], ...caughtUp ? ['catches up'] : []];
     if (comeback.restarted) return [`${this.old} returns as a secondary`, `It restarts, ${listText(rest)}.`.replace('restarts, learns', rest.length > 1 ? '$&' : 'restarts and learns')];
-    if (comeback.facts.some(f => f.kind === 'stood_still')) return [`${this.old} resumes and steps down`, `It still considers itself primary. Then it ${listText(rest)}.`];
+    if (comeback.facts.some(f => f.kind === 'stood_still')) return [`${this.old} runs again and steps down`, `It still considers itself primary. Then it ${listText(rest)}.`];
     return [`${this.old} follows ${this.next}`, join(this.lostMajority && 'It had stepped down without a majority.', `It ${listText(rest)}.`)];
   }
 
@@ -255,11 +255,13 @@ export class Wording {
   /** @param {Logs} logs @returns {Passage | undefined} */
   noticeNote({ members }) {
     const { old, cause, fault, asked } = this.e, log = members.find(m => m.host === old?.host);
+    const isUnrecorded = cause === 'exit' && this.e.lives.get(old?.host ?? '')?.absenceAt(fault - 1e-3)?.kind === 'unknown';
     if (log?.pending) return [`Only a minority has ${entriesText(log.pending[0], log.pending[1])}.`, `${this.old} has acknowledged such writes with w: 1, and local reads see them. Majority reads do not.`];
     if (cause === 'handover') return ['A handover loses nothing.', 'The primary accepts no further entry until its successor has all of them.'];
     if (cause === 'silence')
       return ['Silence proves nothing.', join('After a kill, a closed port usually shows the exit at once. A paused or cut-off member closes no port, so the others must wait.', this.refusals(fault, asked))];
-    return log?.open ? [`The end of ${this.old}’s log is unknown.`, `It may have stored entries that it never sent. ${this.hasRollbacks ? 'Only w: 1 can have acknowledged those.' : 'None of those was acknowledged.'}`] : undefined;
+    return log?.open ? [`The end of ${this.old}’s log is unknown.`, join('It may have stored entries that it never sent.',
+      this.hasRollbacks ? 'Only w: 1 can have acknowledged those.' : 'None of those was acknowledged.', isUnrecorded && 'The hatched part of its lane is the time from its last message until its exit.')] : undefined;
   }
 
   /** @param {Logs} logs @returns {Passage} */
@@ -267,7 +269,7 @@ export class Wording {
     const rule = 'A member never votes for a candidate whose log is older than its own.', electors = this.electors();
     const ends = new Set([this.e.final?.host, ...electors].map(host => members.find(log => log.host === host)?.last));
     if (!electors.length) return ['A candidate needs a majority.', 'Two majorities always share a member, so a term cannot have two primaries.'];
-    return [`${this.names(electors)} voted for ${this.next}.`, join(ends.size === 1 && [...ends][0] && `Their logs end with the same entry.`, rule)];
+    return [`${this.names(electors)} voted for ${this.next} in term ${this.e.next?.term}.`, join('Terms number the elections.', ends.size === 1 && [...ends][0] && 'These members’ logs end with the same entry.', rule)];
   }
 
   /** @returns {Passage | undefined} */
@@ -280,24 +282,27 @@ export class Wording {
 
   /** @returns {Passage | undefined} */
   resumeNote() {
-    const { voters, old, next } = this.e;
+    const { voters, old, next, routing, insert } = this.e;
     if (voters === 1) return undefined;
-    return [`${majorityOf(voters)} of ${voters} members are a majority.`, old && old.host !== next?.host && voters > 2 ? `The set can commit new writes without ${this.old}.` : 'They suffice to commit new writes.'];
+    return [`${majorityOf(voters)} of ${voters} members are a majority.`, join(
+      old && old.host !== next?.host && voters > 2 ? `The set can commit new writes without ${this.old}.` : 'They suffice to commit new writes.',
+      (insert || routing?.resumed) && 'This step omits the arrows of their replication.', routing?.found && `The router finds ${this.next} by its reply to the command hello.`)];
   }
 
   /** @returns {Passage | undefined} */
   comebackNote() {
     const { comeback, next } = this.e;
     if (!comeback) return undefined;
-    const { discarded, rollback, facts } = comeback;
-    if (!discarded.length) return facts.some(f => f.kind === 'first_append') ? [`${this.old} had nothing to discard.`, `The log of ${this.next} contains all its entries.`] : undefined;
+    const { discarded, rollback, facts, refused } = comeback;
+    const refusal = refused && `${this.name(refused.host)} refused its ${refused.from ? entriesText(refused.from, refused.to) : 'heartbeat'}, because term ${refused.ofTerm} was over.`;
+    if (!discarded.length) return facts.some(f => f.kind === 'first_append') ? [`${this.old} had nothing to discard.`, join(`The log of ${this.next} contains all its entries.`, refusal)] : undefined;
     const entries = entriesText(Math.min(...discarded.map(f => f.from)), Math.max(...discarded.map(f => f.to)));
     if (rollback) {
       const file = rollback.files[0]?.path.replace(/.*\/(?=rollback\/)/, '').replaceAll('`', '\'');
       return [`${this.old} rolls back ${many(rollback.writes, 'write')}.`, join(`No majority had stored ${entries}.`, file && `It saved ${many(rollback.documents, 'document')} in \`${file}\``)];
     }
     const acknowledged = discarded.some(f => f.pending) ? 'Writes with w: 1 in there are lost.' : 'No write was acknowledged without a majority.';
-    return ['An old primary can commit nothing.', `No majority stored its ${entries}, and the log of term ${next?.term} replaces that part. ${acknowledged}`];
+    return ['An old primary can commit nothing.', join(refusal, `No majority stored its ${entries}, and the log of term ${next?.term} replaces that part.`, acknowledged)];
   }
 
   /** Returns the verdicts on the writes. Only the page's own writer can show that none was lost. @returns {Passage[]} */

@@ -42,7 +42,7 @@ export async function checkSetView() {
     const kill = await failPrimary({ name: 'kill', fault: 'docker kill', repair: 'docker start', comeback: 'returns as a secondary', afterFault: open });
     assert.match(kill, /notices? the exit|Only silence shows the fault/);
     await press('Start writer');
-    const pause = await failPrimary({ name: 'pause', fault: 'docker kill -s STOP', repair: 'docker kill -s CONT', comeback: 'resumes and steps down' });
+    const pause = await failPrimary({ name: 'pause', fault: 'docker kill -s STOP', repair: 'docker kill -s CONT', comeback: 'runs again and steps down' });
     assert.match(pause, /Only silence shows the fault/);
     assert.match(await textOf('#what'), /stalled for/);
     assert.deepEqual(wrong, []);

@@ -95,7 +95,7 @@ export const steps = {
     await says('#lessons', 'Only silence shows the fault');
     process.kill(old.pid, 'SIGCONT');
     await seesSuccessor('sh1', old);
-    await says('#lessons', `${old.name} resumes and steps down`);
+    await says('#lessons', `${old.name} runs again and steps down`);
     assert.match(await textOf('#what'), /(stalled|was paused) for/);
   },
   'a page that opens after a step-down of the config servers shows the handover': async () => {
@@ -116,7 +116,7 @@ export const steps = {
     await page.locator('#map').waitFor();
   },
   'the demonstrations of a kill and a pause show the client’s wait, and that no write was lost': async () => {
-    for (const [button, name, text] of [['Kill a primary', 'kill', 'returns as a secondary'], ['Pause a primary', 'pause', 'resumes and steps down']]) {
+    for (const [button, name, text] of [['Kill a primary', 'kill', 'returns as a secondary'], ['Pause a primary', 'pause', 'runs again and steps down']]) {
       await openView('sh1');
       await untilHealthy();
       const old = await primaryOf('sh1');

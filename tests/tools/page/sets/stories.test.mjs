@@ -159,3 +159,19 @@ test('a story names the members whose absence or freeze prolonged the outage', (
 test('a paused primary that nobody can replace keeps its role', () => {
   says(storiesIn(plain).find(story => story.id.startsWith('doubt')), /rs0-3 was paused for 3.0 s, and kept its role/);
 });
+
+test('a member waits again after its refused pre-vote, and a refused message of the old primary has its reason', () => {
+  const story = storyAfter(plain, 8);
+  assert.deepEqual(story.marks.filter(m => m.lane === '127.0.0.1:41102').slice(2, 4).map(m => m.labels[0]), ['candidate', 'waits again']);
+  says(story, /refused its heartbeat, because term 8 was over/);
+});
+
+test('a client’s wait fits into the bar, or names its earlier part', () => {
+  const { at } = storyAfter(three, 2), story = storyAfter([...three, { type: 'writer_set', at, set: 'sh1', longest: { sentAt: at - 20, ms: 120, attempts: 1, errors: 0 } }], 2);
+  assert.equal(Math.round(story.steps.reduce((sum, step) => sum + (step.ms ?? 0), 0)), 100);
+  assert.match(story.marks.find(m => m.lane === 'client' && m.kind === 'wait').labels[0], /waits 120 ms, including 20 ms before/);
+});
+
+test('a phone has room for the label of the winner’s band', () => {
+  assert.ok(layOut(storyAfter(three, 2), 2, FRAMES[1], measure).labels.some(label => ['elected', 'won'].includes(label.lines[0]) && label.kind === 'on candidate'));
+});
