@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { Double } from 'mongodb';
+import { longOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { newMember } from '../../support/member.mjs';
 import { fails, range } from '../../support/suite-cluster.mjs';
@@ -157,7 +158,7 @@ test('every writing command has a case', async () => {
 
 for (const [cases, options] of [[onCollections, Object.values(kinds)], [onUsers, [{}]]]) {
   for (const [command, histories] of Object.entries(cases)) {
-    test(`the oplog reproduces ${command}`, async () => {
+    test(`the oplog reproduces ${command}`, longOnly(), async () => {
       for (const history of histories) {
         const accepted = await Promise.all(options.map(one => roundTrip(one, history)));
         assert.ok(accepted.includes(true), `no kind of collection accepts ${JSON.stringify(history).slice(0, 300)}`);
