@@ -26,6 +26,7 @@
 #include "common/node/catalog/ddl.h"
 #include "common/service/faults/fail_points.h"
 #include "common/sharding/split_points.h"
+#include "common/store/mvcc/floor.h"
 #include "common/store/tables/rebuild.h"
 #include "shardd/background.h"
 #include "shardd/change_log.h"
@@ -362,6 +363,9 @@ static bool commit_on_config(struct operation *op, struct migration_donor *d, st
   INVARIANT(d->in_section && d->documents_written && d->doc.decision == DECISION_NONE);
   section_block_reads(d->sh, d->request.ns, d->doc.session_id);
   section_outcome_unknown(d->sh, d->request.ns, d->doc.session_id, true);
+  // A document may have entered or left the range since the majority commit point. The recipient shows the range as it is
+  // now, so a majority read of older data on this shard would return that document twice or miss it.
+  view_raise_floor(d->sh->node.store, d->request.ns, repl_last_applied(d->sh->node.repl).ts);
   const bson_t *reply = NULL;
   if (commit_tell(op, d, &reply, err))
     d->doc.decision = DECISION_COMMITTED;

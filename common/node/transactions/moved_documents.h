@@ -1,8 +1,8 @@
 // Documents that a transaction moves to another shard, because their shard key changes.
 //
 // If only one of the two shards lagged, majority reads would miss such a document or return it twice until the lag ends.
-// The commit therefore raises the collection's floor (common/store/mvcc/floor.h) on both shards, as a migration does on
-// its recipient. No function here yields.
+// The commit therefore raises the collection's floor (common/store/mvcc/floor.h) on both shards, as a migration does.
+// No function here yields.
 #ifndef SHARDLET_NODE_MOVED_DOCUMENTS_H
 #define SHARDLET_NODE_MOVED_DOCUMENTS_H
 

@@ -63,6 +63,14 @@ for (const shard of ['sh1', 'sh2']) {
   });
 }
 
+for (const [key, direction] of [[-1, 'enters'], [1, 'leaves']]) {
+  scenario(`a document appears once if it ${direction} a chunk before the chunk migrates`, { delayed: ['sh1'] }, async ({ c, ns }) => {
+    await c.updateOne({ key }, { $set: { key: -3 * key } }, W1);
+    await admin.command({ moveChunk: ns, find: { key: 1 }, to: 'sh2', ...W1 });
+    assert.deepEqual(await ids(c, MAJORITY), ALL);
+  });
+}
+
 scenario('the default write concern waits on a new router', { splits: true, delayed: ['sh2'] }, async ({ db, c }) => {
   const router = clientOf({ host: (await cluster.router()).hostPort }), $db = db.databaseName;
   const commands = [{ insert: 'c', documents: [-3, 3, -4].map(_id => ({ _id, key: _id })) }, { insert: 'c', documents: [{ _id: 4, key: 4 }] },
