@@ -38,10 +38,11 @@ struct aggregation {
   const bson_t *command; // with the collection's collation
   struct variables *vars;
   struct pipeline *pipeline;
-  struct operation *op; // of the command that pulls now
-  bool own_source;      // the first stage makes its own documents
-  bson_iter_t made;     // over them
-  struct arena *row;    // the present one of them
+  const struct pipeline_host *host; // NULL unless the pipeline reads other collections
+  struct operation *op;             // of the command that pulls now
+  bool own_source;                  // the first stage makes its own documents
+  bson_iter_t made;                 // over them
+  struct arena *row;                // the present one of them
 };
 
 struct reading *aggregation_reading(struct aggregation *g) {
@@ -209,6 +210,8 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   INVARIANT(!limit || limit > q->skip); // the limit of a sort includes the skipped documents
   q->limit = limit ? limit - q->skip : demand.limit;
   if (!reading_open(r, a, ns, &g->reading, err)) return false;
+  uint64_t snapshot = node_snapshot_time(r, g->reading.access);
+  if (g->host && snapshot) foreign_reads_set_snapshot(a, g->host, snapshot);
   if (g->reading.executor && q->sort) executor_limit(g->reading.executor, limit);
   pipeline_start(g->pipeline, collection_source(a, &g->reading, &g->op, &demand));
   return true;
@@ -240,7 +243,8 @@ static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *
   if (!pipeline_optimize(g->pipeline, o, err)) return false;
   if (pipeline_reads_others(g->pipeline)) {
     if (r->transaction && !transaction_view(r->transaction, r, err)) return false; // only this request names its time
-    pipeline_set_host(g->pipeline, own_collections(r, a, command, g));
+    g->host = own_collections(r, a, command, g);
+    pipeline_set_host(g->pipeline, g->host);
   }
   g->command = command;
   g->vars = vars;

@@ -220,3 +220,14 @@ const struct pipeline_host *foreign_reads_new(struct arena *a, const struct requ
   all->envelope = envelope;
   return &all->host;
 }
+
+void foreign_reads_set_snapshot(struct arena *a, const struct pipeline_host *host, uint64_t ts) {
+  struct foreign_reads *all = host->ctx;
+  bson_t *envelope = arena_bson(a), concern;
+  bson_copy_to_excluding_noinit(all->envelope, envelope, "readConcern", NULL);
+  BSON_APPEND_DOCUMENT_BEGIN(envelope, "readConcern", &concern);
+  BSON_APPEND_UTF8(&concern, "level", "snapshot");
+  doc_append_ts(&concern, "atClusterTime", ts);
+  bson_append_document_end(envelope, &concern);
+  all->envelope = envelope;
+}

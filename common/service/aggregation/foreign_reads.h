@@ -23,6 +23,10 @@ struct foreign_reads_options {
 const struct pipeline_host *foreign_reads_new(struct arena *a, const struct request *r,
                                               const struct foreign_reads_options *o);
 
+// Makes the later reads use the snapshot at `ts`, which the member has chosen for the pipeline's own collection. `a` is the
+// arena of `host`.
+void foreign_reads_set_snapshot(struct arena *a, const struct pipeline_host *host, uint64_t ts);
+
 // The results of an aggregate command as it is given, by the same means: for `host`'s next() and end().
 bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, struct foreign_read **out,
                           struct error *err);

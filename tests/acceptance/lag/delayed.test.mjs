@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { BSON } from 'mongodb';
 import { add, configOf, hello, newCluster, newStableCluster, primaryOf, remove, restart, run, startSet } from '../../support/replica-set.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { DELAYED, HOUR, MAJORITY, PASSIVE, W1, argvOf, collectionOn, ids, setDelay, statusOf } from './set.mjs';
+import { DELAYED, HOUR, LIMIT_MS, MAJORITY, PASSIVE, W1, argvOf, collectionOn, ids, setDelay, statusOf } from './set.mjs';
 
 const start = (cluster, members, settings) => startSet(cluster, members, argvOf(settings), 'mongod');
 const awaitSecondary = member => untilNoError(async () => (await hello(member)).secondary, 'a secondary');
@@ -121,6 +121,19 @@ test('$out with w: 1 and shardletReset do not wait for a delayed majority', asyn
   await c.aggregate([{ $out: 'copy' }], W1).toArray();
   await run(primary, { shardletReset: 1 });
   assert.deepEqual(await ids(c), []);
+});
+
+test('a snapshot read joins collections at one time, with and without the point', async t => {
+  const { members, primary, c } = await startDelayed(newStableCluster(t), [{}, PASSIVE], [1]), db = c.client.db('app');
+  const snapshot = { readConcern: { level: 'snapshot' } }, union = [{ $unionWith: 'c' }];
+  await c.aggregate([{ $out: 'copy' }], W1).toArray();
+  // The copy is newer than the point, so the read of `c` at that time has to wait.
+  await assert.rejects(db.collection('copy').aggregate(union, { maxTimeMS: LIMIT_MS, ...snapshot }).toArray(), { code: 50 });
+  await setDelay(primary, [members[1]], 0);
+  const cursor = db.collection('copy').aggregate(union, { batchSize: 1, ...snapshot });
+  await cursor.next();
+  await c.insertOne({ _id: 3 });
+  assert.deepEqual(await cursor.toArray(), [{ _id: 2 }, { _id: 1 }, { _id: 2 }]);
 });
 
 test('config servers reject a delay', async t => {
