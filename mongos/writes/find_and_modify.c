@@ -53,18 +53,23 @@ static bool touched_something(const bson_t *reply) {
   return doc_doc(reply, "lastErrorObject", &last) && doc_i64(&last, "n", 0) > 0;
 }
 
-// Asks all shards for their record of this statement. *reply NULL: none has one.
-static bool probe(const struct modify_job *j, const struct placement *p, const bson_t **reply, struct error *err) {
+// Asks all shards for their record of this statement. *reply is NULL if no shard has a record or, if the probe `waits` for
+// the write concern, a writeConcernError.
+static bool probe(const struct modify_job *j, const struct placement *p, bool waits, const bson_t **reply,
+                  struct error *err) {
   struct arena *a = j->r->op->arena;
   struct target *targets;
   size_t n = placement_all(a, p, &targets);
-  struct shard_call *calls =
-      shard_calls_new(a, targets, n, with_query(j, two_phase_no_match(a, &j->query), NULL, true));
+  bson_t *body = with_query(j, two_phase_no_match(a, &j->query), NULL, true);
+  if (!waits && two_phase_may_wait(j->r)) body = two_phase_without_wait(j->r, body);
+  struct shard_call *calls = shard_calls_new(a, targets, n, body);
   shard_calls_run(j->r, j->r->op, calls, n, CALL_WRITE);
   *reply = NULL;
   if (!shard_calls_ok(router_of(j->r), p, calls, n, err)) return false;
   for (size_t i = 0; i < n; i++) {
-    if (reply_is_retried(calls[i].reply) || touched_something(calls[i].reply)) *reply = calls[i].reply;
+    bool has_record = reply_is_retried(calls[i].reply) || touched_something(calls[i].reply);
+    if (has_record || (waits && *reply == NULL && doc_has(calls[i].reply, "writeConcernError")))
+      *reply = calls[i].reply;
   }
   return true;
 }
@@ -94,7 +99,8 @@ static void reply_nothing(const struct modify_job *j) {
 static bool one_attempt(const struct modify_job *j, const struct placement *p, const struct filter_spec *f,
                         struct error *err) {
   const bson_t *reply = NULL;
-  if (j->r->has_txn_number && !probe(j, p, &reply, err)) return false;
+  if (j->r->has_txn_number && !probe(j, p, false, &reply, err)) return false;
+  if (reply != NULL && two_phase_may_wait(j->r) && !probe(j, p, true, &reply, err)) return false;
   for (int tries = 0; reply == NULL; tries++) {
     if (tries == TWO_PHASE_TRIES) {
       return error_set(err, ERR_WriteConflict, "the document that was found had changed at each of %d tries", tries);
@@ -103,8 +109,8 @@ static bool one_attempt(const struct modify_job *j, const struct placement *p, c
     if (!two_phase_find(j->r, p, f, j->has_sort ? &j->sort : NULL, &d, err)) return false;
     if (!d.found && !j->upsert) {
       if (!two_phase_update_check(j->r->op->arena, f, j->r->body, "update", err)) return false;
-      reply_nothing(j);
-      return true;
+      if (two_phase_may_wait(j->r) && !probe(j, p, true, &reply, err)) return false;
+      break;
     }
     if (!d.found) {
       if (!upsert(j, p, f, &reply, err)) return false;
@@ -114,7 +120,10 @@ static bool one_attempt(const struct modify_job *j, const struct placement *p, c
     if (!ask(j, &d.target, with_query(j, query, NULL, false), &reply, err)) return false;
     if (!touched_something(reply)) reply = NULL; // changed between the phases
   }
-  forward_reply(j->reply, reply);
+  if (reply != NULL)
+    forward_reply(j->reply, reply);
+  else
+    reply_nothing(j);
   return true;
 }
 

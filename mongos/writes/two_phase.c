@@ -10,11 +10,14 @@
 #include "common/bson/path.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/work.h"
+#include "common/net/remote/delayed_voters.h"
 #include "common/query/match/random_seed.h"
 #include "common/query/sort.h"
 #include "common/service/requests/collection_uuid.h"
+#include "common/service/requests/concern_error.h"
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/body.h"
+#include "mongos/rw_defaults.h"
 
 // --- attempts ---
 
@@ -49,6 +52,19 @@ bool attempt_again(struct attempts *x, struct request *r, struct error *err) {
 }
 
 // --- preparation ---
+
+bool two_phase_may_wait(const struct request *r) {
+  const bson_t *concern = majority_may_trail() && r->transaction == NULL ? router_write_concern(r) : NULL;
+  return concern != NULL && concern_is_majority(concern);
+}
+
+bson_t *two_phase_without_wait(const struct request *r, const bson_t *probe) {
+  bson_t *copy = arena_bson(r->op->arena);
+  bson_copy_to_excluding_noinit(probe, copy, "writeConcern", NULL);
+  BCON_APPEND(copy, "writeConcern", "{", "w", BCON_INT32(1), "wtimeout", BCON_INT64(operation_concern(r->op)->limit_ms),
+              "}");
+  return copy;
+}
 
 const bson_t *two_phase_command(struct arena *a, const bson_t *command, const bson_t *filter) {
   bson_t given;

@@ -7,6 +7,9 @@
 //   find     {_id, shard key} of one matching document
 //   write    to its shard, with the client's filter and that _id and key: if it no longer matches, find again
 //   upsert   when nothing matched: the new document is made here and written to the shard that owns its key
+//
+// If a majority write can wait for lagging secondaries, the first probe must not wait, because the write would not be
+// applied meanwhile. If no write follows, a second probe waits for the write concern instead.
 #ifndef SHARDLET_MONGOS_TWO_PHASE_H
 #define SHARDLET_MONGOS_TWO_PHASE_H
 
@@ -32,6 +35,11 @@ void attempt_begin(struct attempts *x, const struct request *r);
 void attempt_append(const struct attempts *x, bool begins, bson_t *body);
 // Whether err says that another attempt has begun since. Then begins the next one, after a pause. false: err stands.
 bool attempt_again(struct attempts *x, struct request *r, struct error *err);
+
+// Returns true if the request's write concern can wait for a majority commit point.
+bool two_phase_may_wait(const struct request *r);
+// Returns a copy of a probe whose write concern does not wait for a majority commit point.
+bson_t *two_phase_without_wait(const struct request *r, const bson_t *probe);
 
 // Returns the command that both phases must use. If the filter is random, it is a copy with a seed in its `let`.
 const bson_t *two_phase_command(struct arena *a, const bson_t *command, const bson_t *filter);

@@ -75,14 +75,17 @@ static bool send_statement(const struct two_phase *t, const struct target *targe
   return !write_error_first(t->r->op->arena, call.reply, err);
 }
 
-// Asks all shards for their record of this statement. *reply NULL: none has one.
-static bool probe(const struct two_phase *t, const bson_t **reply, const char **shard, struct error *err) {
+// Asks all shards for their record of this statement. *reply is NULL if no shard has a record or, if the probe `waits` for
+// the write concern, a writeConcernError.
+static bool probe(const struct two_phase *t, bool waits, const bson_t **reply, const char **shard, struct error *err) {
   struct arena *a = t->r->op->arena;
   struct target *targets;
   struct sequence sequence;
   make_sequence(t, statement_with(t, two_phase_no_match(a, &t->q.filter), NULL, false), &sequence);
   size_t n = placement_all(a, t->p, &targets);
-  struct shard_call *calls = shard_calls_new(a, targets, n, command_for(t, true));
+  bson_t *body = command_for(t, true);
+  if (!waits && two_phase_may_wait(t->r)) body = two_phase_without_wait(t->r, body);
+  struct shard_call *calls = shard_calls_new(a, targets, n, body);
   for (size_t i = 0; i < n; i++) {
     calls[i].db = t->w->db;
     calls[i].sequences = &sequence;
@@ -93,7 +96,8 @@ static bool probe(const struct two_phase *t, const bson_t **reply, const char **
   if (!shard_calls_ok(router_of(t->r), t->p, calls, n, err)) return false;
   for (size_t i = 0; i < n; i++) {
     if (write_error_first(a, calls[i].reply, err)) return false;
-    if (!reply_is_retried(calls[i].reply) && doc_i64(calls[i].reply, "n", 0) == 0) continue;
+    bool has_record = reply_is_retried(calls[i].reply) || doc_i64(calls[i].reply, "n", 0) != 0;
+    if (!has_record && !(waits && *reply == NULL && doc_has(calls[i].reply, "writeConcernError"))) continue;
     *reply = calls[i].reply;
     *shard = calls[i].target.shard;
   }
@@ -128,14 +132,19 @@ static bool one_attempt(const struct two_phase *t, size_t op, struct write_resul
   const bson_t *reply = NULL;
   const char *shard = NULL;
   if (!check_time_series(t, err) || (t->q.upsert && !two_phase_check_upsert(r->op->arena, &f, err))) return false;
-  if (r->has_txn_number && !probe(t, &reply, &shard, err)) return false;
+  if (r->has_txn_number && !probe(t, false, &reply, &shard, err)) return false;
+  if (reply != NULL && two_phase_may_wait(r) && !probe(t, true, &reply, &shard, err)) return false;
   for (int tries = 0; reply == NULL; tries++) {
     if (tries == TWO_PHASE_TRIES) {
       return error_set(err, ERR_WriteConflict, "the document that was found had changed at each of %d tries", tries);
     }
     struct found_document d;
     if (!two_phase_find(r, t->p, &f, sorted ? &sort : NULL, &d, err)) return false;
-    if (!d.found && !t->q.upsert) return two_phase_update_check(r->op->arena, &f, &t->q.statement, "u", err); // n 0
+    if (!d.found && !t->q.upsert) {
+      if (!two_phase_update_check(r->op->arena, &f, &t->q.statement, "u", err)) return false;
+      if (two_phase_may_wait(r) && !probe(t, true, &reply, &shard, err)) return false;
+      break;
+    }
     if (!d.found) {
       if (!upsert(t, &f, &reply, &shard, err)) return false;
       break;
@@ -145,7 +154,7 @@ static bool one_attempt(const struct two_phase *t, size_t op, struct write_resul
     shard = d.target.shard;
     if (doc_i64(reply, "n", 0) == 0) reply = NULL; // changed between the phases
   }
-  write_result_add(out, reply, &op, 1, shard);
+  if (reply != NULL) write_result_add(out, reply, &op, 1, shard);
   return true;
 }
 

@@ -4,6 +4,7 @@ import { after, before, test } from 'node:test';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { run } from '../../support/replica-set.mjs';
 import { clientOf, errorOf, newSession } from '../../support/requests.mjs';
+import { PATIENCE_MS } from '../../support/wait.mjs';
 import { HOUR, LIMIT_MS, MAJORITY, PASSIVE, W1, ids, setDelay } from './set.mjs';
 
 const ALL = [-2, -1, 1, 2];
@@ -77,6 +78,19 @@ scenario('the default write concern waits on a new router', { splits: true, dela
     { aggregate: 'c', pipeline: [{ $match: { _id: 1 } }, { $set: { _id: 5, key: 5 } }, { $merge: 'c' }], cursor: {} }];
   for (const command of commands) assert.ok(errorOf(await router.send({ ...command, maxTimeMS: LIMIT_MS, $db })), JSON.stringify(command));
   assert.deepEqual((await ids(c, MAJORITY)).filter(id => id > 0), [1, 2]);
+});
+
+scenario('a write without the shard key waits after it is applied, and also if it changes nothing', { splits: true, delayed: ['sh2'] }, async ({ db, c }) => {
+  const router = clientOf({ host: cluster.routers[0].hostPort }), update = { $inc: { n: 1 } };
+  const send = (command, concern) => router.send({ ...command, writeConcern: { w: 'majority', wtimeout: LIMIT_MS }, ...concern, $db: db.databaseName });
+  await c.updateMany({}, [{ $set: { label: '$_id' } }], W1);
+  for (const form of [q => ({ update: 'c', updates: [{ q, u: update }] }), query => ({ findAndModify: 'c', query, update })]) {
+    assert.ifError(errorOf(await send({ ...form({ label: -1 }), ...newSession() }, { writeConcern: { w: 'majority' }, maxTimeMS: PATIENCE_MS })));
+    const retryable = { ...form({ label: 1 }), ...newSession() }, idle = form({ label: 0 });
+    for (const command of [retryable, retryable, idle, { ...idle, ...newSession() }])
+      assert.equal((await send(command)).writeConcernError?.code, 64, JSON.stringify(command));
+  }
+  assert.deepEqual(await c.distinct('_id', { n: 2 }), [-1, 1]);
 });
 
 scenario('a commit that another router repeats waits for all shards', { splits: true, delayed: ['sh2'] }, async ({ db, c }) => {
