@@ -44,6 +44,14 @@ static bool confirm_committed_read(struct request *r, struct error *err) {
   return !repl_in_office(repl) || overlay_serves(r) || repl_confirm(r->op, repl, err);
 }
 
+// MongoDB confirms the primary with a no-op, so the read waits for a delayed voter even if the set is idle. A barrier is
+// cheaper, but it has no time, and committed_read_await() does not wait for it.
+static bool confirm_linearizable_read(struct request *r, struct error *err) {
+  struct node *n = request_node(r);
+  if (!repl_barrier(r->op, n->repl, err)) return false;
+  return !majority_point_is_held(n->repl) || repl_reach_time(r->op, n->repl, cluster_clock_tick(&n->clock), err);
+}
+
 bool node_read_concern(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   if (r->time_is_guess && repl_last_applied(n->repl).ts > r->at_cluster_time)
@@ -62,7 +70,7 @@ bool node_read_concern(struct request *r, struct error *err) {
     if (!repl_in_office(n->repl)) {
       return error_set(err, ERR_NotWritablePrimary, "cannot satisfy linearizable read concern on non-primary node");
     }
-    return repl_barrier(r->op, n->repl, err);
+    return confirm_linearizable_read(r, err);
   case LEVEL_MAJORITY: return confirm_committed_read(r, err);
   case LEVEL_LOCAL:
   case LEVEL_AVAILABLE: break;

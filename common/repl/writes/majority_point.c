@@ -9,6 +9,7 @@
 #include "common/net/remote/realistic.h"
 #include "common/repl/consensus/transport.h"
 #include "common/repl/members/arbiter.h"
+#include "common/repl/members/delay.h"
 #include "common/repl/repl_internal.h"
 #include "common/store/mvcc/floor.h"
 
@@ -120,6 +121,15 @@ void majority_point_advance(struct repl *r) {
   }
   INVARIANT(r->point.at.index <= r->apply.index);
   repl_tell_news(r);
+}
+
+bool majority_point_is_held(const struct repl *r) {
+  if (!may_trail(r)) return false;
+  const struct members *all = consensus_members(r->consensus);
+  int32_t prompt = 1;
+  for (const struct member *m = all->list; m < all->list + all->n; m++)
+    prompt += is_other_writable_voter(r, m) && status_is_healthy(r, m->id) && !delay_of_member(r, m->address);
+  return prompt < arbiter_count_votes(r).write_majority;
 }
 
 bool majority_point_needs_announcement(const struct repl *r) {

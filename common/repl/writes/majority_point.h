@@ -19,6 +19,8 @@ int64_t majority_point_wall_ms(const struct repl *r);
 // Returns the time up to which majority reads and change streams see changes. It is later than the point if the lag has
 // outlasted the old versions of documents, or half of the log that is kept for change streams.
 uint64_t majority_read_time(const struct repl *r);
+// Returns true if the next write could reach the point only with a delayed or an unhealthy voter.
+bool majority_point_is_held(const struct repl *r);
 // Returns true if the point waits for entries whose commit has not been announced.
 bool majority_point_needs_announcement(const struct repl *r);
 // Sends the commit index to the secondaries, which would otherwise learn it with the next entry or heartbeat.

@@ -136,3 +136,15 @@ test('a delay is validated, and it ends by itself', async t => {
   assert.ok(Date.now() - begun >= 1000, 'The insert has waited for the delay.');
   assert.equal(await read(notes, 'majority'), 'new');
 });
+
+test('a linearizable read waits for a delayed voter although the set is idle', async t => {
+  const [primary, ...others] = await start(t, { writePeriodicNoops: false }), notes = await collectionOn(primary);
+  await setDelay(primary, [others[0]], HOUR);
+  await notes.insertOne({ _id: 1, text: 'new' });
+  assert.equal(await read(notes, 'linearizable'), 'new');
+  await others[1].stop();
+  await until(async () => !(await statusOf(primary)).members[2].health, 'the primary misses the secondary');
+  assert.deepEqual([await read(notes, 'majority'), await outcome(read(notes, 'linearizable', LIMIT))], ['new', 'error 50']);
+  await setDelay(primary, [others[0]], 0);
+  assert.equal(await read(notes, 'linearizable'), 'new');
+});
