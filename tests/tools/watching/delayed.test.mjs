@@ -103,3 +103,16 @@ test('a shard key rule does not wait for two delayed voters', async t => {
   await client.db('ruled').collection('c').insertOne({ k: 1 }, { writeConcern: { w: 1 }, maxTimeMS: PATIENCE_MS });
   assert.deepEqual((await client.db('config').collection('collections').findOne({ _id: 'ruled.c' })).key, { k: 1 });
 });
+
+test('chaos counts the delayed members of a shard', async t => {
+  const { cluster, connect, c, delay } = await start(t, 1, { record: true }), admin = connect(cluster.uri).db('admin');
+  await delay(2);
+  await until(async () => !(await admin.command({ getShardMap: 1 })).map.sh1.includes(','), 'the shard lists only its primary');
+  await admin.command({ shardletConfigure: 1, chaos: ['failovers'], seed: 1 });
+  const reason = await until(async () => {
+    await c.findOne();
+    const { failovers } = (await admin.command({ shardletReport: 1 })).chaos.missed ?? {};
+    return !/too short|too few/.test(failovers) && failovers;
+  });
+  assert.match(reason, /^the last attempt failed: .*electable/i);
+});
