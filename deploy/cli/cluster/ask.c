@@ -208,9 +208,12 @@ static void print_status(struct arena *a, const bson_t *answer) {
     print_faults(a, &one);
     (void)puts(doc_bool(&one, "failed", false) ? " died unexpectedly" : "");
   }
-  for (struct array_reader rows = array_at(answer, "externalMembers"); array_next_doc(&rows, &one);)
-    (void)printf("  %-8s %-11s %-17s not started by the launcher\n", doc_str(&one, "set", ""),
-                 doc_str(&one, "state", ""), text_plain(a, doc_str(&one, "host", "")));
+  for (struct array_reader rows = array_at(answer, "externalMembers"); array_next_doc(&rows, &one);) {
+    (void)printf("  %-8s %-11s %-17s not started by the launcher", doc_str(&one, "set", ""), doc_str(&one, "state", ""),
+                 text_plain(a, doc_str(&one, "host", "")));
+    print_faults(a, &one);
+    (void)puts("");
+  }
   if (doc_doc(answer, "hold", &one)) (void)printf("\n%s\n", text_plain(a, cluster_hold_text(a, &one)));
   for (struct array_reader sets = array_at(answer, "sets"); array_next_doc(&sets, &one);)
     if (doc_has(&one, "text") && !doc_has(&one, "mismatch")) // A mismatch has a note.

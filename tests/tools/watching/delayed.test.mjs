@@ -5,6 +5,7 @@ import { expectExit } from '../../support/program.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { PATIENCE_MS, until, untilNoError } from '../../support/wait.mjs';
 import { agreeingStatus, status, watch } from '../../support/watching.mjs';
+import { ChangedCluster } from '../launcher/changed-sets.mjs';
 
 const DELAY_SECONDS = 3600;
 
@@ -115,4 +116,10 @@ test('chaos counts the delayed members of a shard', async t => {
     return !/too short|too few/.test(failovers) && failovers;
   });
   assert.match(reason, /^the last attempt failed: .*electable/i);
+});
+
+test('status shows the delay of a member that was added later', async t => {
+  const c = await new ChangedCluster(t, 'sh1').start(1);
+  await c.change({ external: { priority: 0, votes: 0, hidden: true, secondaryDelaySecs: DELAY_SECONDS }, state: 'secondary' });
+  assert.match((await c.attempt('status')).stdout, new RegExp(`not started by the launcher  configured delay ${DELAY_SECONDS} s\n`));
 });
