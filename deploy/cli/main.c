@@ -99,36 +99,6 @@ static const struct launcher_command commands[] = {
      .details =
          "The command starts a temporary cluster, which keeps running after the demonstration until you press Ctrl-C."},
 
-    {"plan", "", "Recommend shard keys from a dump and a query log, and rehearse them.", plan_groups, 0, command_plan,
-     "Choose a shard key", .example = "--dump dump --queries mongod.log --report plan.html", .page = "planning.md",
-     .details = "The command needs --dump, --queries or both. It reads only the shard keys from the file of --config, "
-                "and includes them among the candidates."},
-
-    {"test", "-- COMMAND",
-     "Run a test suite or a service on a temporary cluster, and report its sharding and failover bugs. The connection "
-     "string is in MONGODB_URI, MONGO_URL and MONGO_URI.",
-     test_groups, SIZE_MAX, command_test, "Test an application",
-     .example = "--shardKey 'shop.orders={customerId: 1}' --failOn broadcast-write -- npm test",
-     .page = "testing-applications.md",
-     .details = "The command records operations, and it implies --strict. If no rule gives a shard key, it also "
-                "implies --shardAll. With --shards 0, the suite runs on a plain replica set, which has a report only "
-                "with --chaos or an option of the report. Without a report, a set of several members still records "
-                "operations to explain a failed suite, unless you pass --record=false. --errors and --outage use a "
-                "plain set of one member unless you ask for shards.",
-     .listing = {.common = "errors outage check chaos shardKey failOn report baseline config env shards",
-                 .ignored = "record clusterAuthMode"}},
-    {"report", "", "Print the report of a running cluster or replica set.", report_groups, 0, command_report,
-     .example = "--report sharding.html", .page = "testing-applications.md",
-     .details = "The cluster must record its operations, as after 'shardlet up --record'. With --failOn, the command "
-                "fails if the cluster has never done so.",
-     .listing = {.common = "report failOn baseline saveKeys clear"}},
-    {"label", "[NAME]", "Attach NAME to the findings from now on. Without NAME, remove the label.", router_groups, 1,
-     command_between_tests, .example = "checkout", .page = "testing-applications.md#source-lines"},
-    {"reset", "", "Delete all documents. Keep collections, indexes, shard keys and users.", router_groups, 0,
-     command_between_tests, .example = "--port 27017", .page = "testing-applications.md#between-tests"},
-    {"expire", "", "Delete expired documents now, as the TTL monitor would.", router_groups, 0, command_between_tests,
-     .example = "--port 27017", .page = "testing-applications.md#between-tests"},
-
     {"kill", "TARGET", "Kill a daemon with SIGKILL, as in a crash.", kill_groups, 1, command_on_target, "Inject faults",
      .example = "sh1-primary --for 10s", .page = "faults.md#kill-pause-and-cut", .details = process_details},
     {"revive", "[TARGET]", "Restart daemons that have exited.", router_groups, 1, command_on_target, .example = "sh1",
@@ -170,6 +140,36 @@ static const struct launcher_command commands[] = {
      "Resize a cluster", .example = "--port 27017", .page = "cluster.md#resize-a-cluster"},
     {"remove-shard", "SHARD", "Move all data off a shard and remove it from the cluster.", cluster_groups, 1,
      command_remove_shard, .example = "sh2", .page = "cluster.md#resize-a-cluster"},
+
+    {"test", "-- COMMAND",
+     "Run a test suite or a service on a temporary cluster, and report its sharding and failover bugs. The connection "
+     "string is in MONGODB_URI, MONGO_URL and MONGO_URI.",
+     test_groups, SIZE_MAX, command_test, "Test an application",
+     .example = "--shardKey 'shop.orders={customerId: 1}' --failOn broadcast-write -- npm test",
+     .page = "testing-applications.md",
+     .details = "The command records operations, and it implies --strict. If no rule gives a shard key, it also "
+                "implies --shardAll. With --shards 0, the suite runs on a plain replica set, which has a report only "
+                "with --chaos or an option of the report. Without a report, a set of several members still records "
+                "operations to explain a failed suite, unless you pass --record=false. --errors and --outage use a "
+                "plain set of one member unless you ask for shards.",
+     .listing = {.common = "errors outage check chaos shardKey failOn report baseline config env shards",
+                 .ignored = "record clusterAuthMode"}},
+    {"report", "", "Print the report of a running cluster or replica set.", report_groups, 0, command_report,
+     .example = "--report sharding.html", .page = "testing-applications.md",
+     .details = "The cluster must record its operations, as after 'shardlet up --record'. With --failOn, the command "
+                "fails if the cluster has never done so.",
+     .listing = {.common = "report failOn baseline saveKeys clear"}},
+    {"label", "[NAME]", "Attach NAME to the findings from now on. Without NAME, remove the label.", router_groups, 1,
+     command_between_tests, .example = "checkout", .page = "testing-applications.md#source-lines"},
+    {"reset", "", "Delete all documents. Keep collections, indexes, shard keys and users.", router_groups, 0,
+     command_between_tests, .example = "--port 27017", .page = "testing-applications.md#between-tests"},
+    {"expire", "", "Delete expired documents now, as the TTL monitor would.", router_groups, 0, command_between_tests,
+     .example = "--port 27017", .page = "testing-applications.md#between-tests"},
+
+    {"plan", "", "Recommend shard keys from a dump and a query log, and rehearse them.", plan_groups, 0, command_plan,
+     "Choose a shard key", .example = "--dump dump --queries mongod.log --report plan.html", .page = "planning.md",
+     .details = "The command needs --dump, --queries or both. It reads only the shard keys from the file of --config, "
+                "and includes them among the candidates."},
     {0},
 };
 
@@ -179,10 +179,19 @@ static const char target_help[] =
     "Under Docker Compose, a daemon has the name of its service (sh1a) or of its container.\n"
     "Under Kubernetes, it has the name of its pod, or the end of that name (sh1-0).\n";
 
-// The README begins with the same goals.
-static const char goals_help[] =
+// The README presents the same daemons and goals, in the same order.
+static const char introduction[] =
+    "shardlet runs a MongoDB-compatible sharded cluster that you can break on purpose.\n"
+    "\nThe daemons:\n"
+    "  mongos     Routes each request to the right shards, using a cached routing table.\n"
+    "  configsvr  Records which shard owns each chunk (a range of the shard key), and runs the balancer.\n"
+    "  shardd     Stores a shard's chunks in SQLite files, and rejects requests from stale routers.\n"
     "\nWhere to begin:\n"
-    "  See a failover                             shardlet demo\n"
+    "  Start a cluster                            shardlet up --members 3 --routers 2\n"
+    "  Kill a primary                             shardlet kill sh1-primary --for 10s\n"
+    "  Pause a primary                            shardlet pause sh1-primary --for 10s\n"
+    "  Make a router stale                        shardlet demo\n"
+    "  See each chunk's file                      shardlet chunks\n"
     "  Find unhandled errors                      shardlet test --errors -- npm test\n"
     "  Test a service through an outage           shardlet test --outage -- npm start\n"
     "  Find sharding mistakes and unsafe retries  shardlet test --chaos -- npm test\n"
@@ -190,7 +199,7 @@ static const char goals_help[] =
 
 static void print_commands(struct arena *a) {
   __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
-  buf_printf(&out, "shardlet runs a MongoDB-compatible sharded cluster that you can break on purpose.\n%s", goals_help);
+  buf_printf(&out, "%s", introduction);
   for (const struct launcher_command *c = commands; c->name; c++) {
     if (c->section) buf_printf(&out, "\n%s:\n", c->section);
     help_add_entry(&out, arena_printf(a, "shardlet %s %s", c->name, c->arguments), c->description);
