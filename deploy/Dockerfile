@@ -72,6 +72,7 @@ RUN bash /src/install-mongosh.sh ${TARGETARCH:-$(dpkg --print-architecture)}
 FROM debian:bookworm-slim AS shell
 COPY --from=mongosh /opt/mongosh/ /opt/mongosh/
 COPY deploy/image/shell.sh /usr/local/bin/mongosh
+COPY deploy/image/read-rollback.js /opt/
 RUN echo 'mongosh: {forceDisableTelemetry: true, disableGreetingMessage: true, updateURL: "", snippetIndexSourceURLs: ""}' \
   >/etc/mongosh.conf && chmod +x /usr/local/bin/mongosh
 ENTRYPOINT ["/usr/local/bin/mongosh"]

@@ -9,10 +9,11 @@ import { bin, root } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { read, start, work, write } from '../../support/program.mjs';
 import { until } from '../../support/wait.mjs';
+import { PAGES, pattern, readSteps } from './compose/pages.mjs';
 
 const readme = fs.readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
 const goals = [...readme.matchAll(/^\| \[(.+?)\].*`(shardlet .+)` \|$/gm)].map(([, goal, command]) => [goal, command]);
-const commands = [...goals.map(([, command]) => command), ...readme.match(/(?<=^ {4})shardlet .*/gm)].map(line => line.slice('shardlet '.length));
+const commands = goals.map(([, command]) => command.slice('shardlet '.length));
 const commandsOf = verb => commands.map(line => line.split(' ')).filter(([first]) => first === verb);
 const installed = (...words) => start(path.join(work, 'prefix/bin/shardlet'), words, { env: { npm_config_update_notifier: 'false', SHARDLET_OUTAGE_SPEED: '6' } });
 
@@ -25,21 +26,43 @@ async function outputOf({ done }) {
   return stdout + stderr;
 }
 
-async function printed({ child, output }, pattern) {
-  await until(() => pattern.test(output.stdout) || child.exitCode !== null, pattern);
-  assert.match(output.stdout + output.stderr, pattern);
+async function printed({ child, output }, expected) {
+  await until(() => expected.test(output.stdout) || child.exitCode !== null, expected);
+  assert.match(output.stdout + output.stderr, expected);
 }
 
 before(() => outputOf(make('install', `PREFIX=${work}/prefix`)));
 
-test('every command of the README has a case in this file', () => {
-  assert.deepEqual(commands.map(line => line.split(' ')[0]).sort(), ['demo', 'down', 'kill', 'plan', 'test', 'test', 'test', 'up']);
+test('every row of the table of goals has a case in this file', () => {
+  assert.deepEqual(commands.map(line => line.split(' ')[0]), ['test', 'test', 'test', 'plan']);
 });
 
-test('the README and the help begin with the same five goals', async () => {
-  const [, first] = (await outputOf(installed('--help'))).split('\n\n');
-  assert.equal(goals.length, 5);
-  assert.deepEqual(first.split('\n').slice(1).map(line => line.trim().split(/ {2,}/)), goals);
+test('the help begins with the daemons and the goals of the README, in the same order', async () => {
+  const sections = (await outputOf(installed('--help'))).split('\n\n').slice(1, 3);
+  const [daemons, helpGoals] = sections.map(section => section.split('\n').slice(1).map(line => line.trim().split(/ {2,}/)));
+  assert.deepEqual(daemons.map(([name, role]) => `- \`${name}\` ${role[0].toLowerCase()}${role.slice(1)}`), readme.match(/^- `.*/gm));
+  assert.deepEqual(helpGoals.slice(-goals.length), goals);
+  assert.deepEqual(helpGoals.slice(0, -goals.length).map(([goal]) => goal), readme.match(/(?<=^## ).*/gm).slice(0, 5));
+});
+
+test('the stale router and the chunks look as in the README', async t => {
+  const port = await reservePorts(5) + 1, steps = readSteps(PAGES.readme);
+  await outputOf(installed('up', '--routers=2', '--port', port, '--data=sample', '--detach', '--with', process.pid));
+  const watch = installed('watch', '--data=sample');
+  const [first, second] = [port, port - 1].map(router => new MongoClient(`mongodb://127.0.0.1:${router}/`));
+  t.after(async () => {
+    watch.child.kill();
+    await Promise.all([first.close(), second.close()]);
+    await outputOf(installed('down', '--data=sample'));
+  });
+  await printed(watch, /2 shards and 2 routers/);
+  await first.db('admin').command({ enableSharding: 'test', primaryShard: 'sh1' });
+  await first.db('admin').command({ shardCollection: 'test.c', key: { _id: 1 } });
+  await second.db('test').collection('c').insertMany([{ _id: 50 }, { _id: 150 }]);
+  await first.db('admin').command({ moveRange: 'test.c', min: { _id: 100 }, toShard: 'sh2' });
+  assert.deepEqual(await second.db('test').collection('c').findOne({ _id: 150 }), { _id: 150 });
+  await printed(watch, pattern(steps.find(step => step.shown.includes('StaleConfig')).shown.replace('shardlet-mongos2', 'mongos-2')));
+  assert.match(await outputOf(installed('chunks', 'test.c', '--data=sample')), pattern(steps.find(step => step.command?.includes(' chunks ')).shown));
 });
 
 test('make run serves a driver and the live view', async t => {
@@ -62,14 +85,14 @@ test('the demo loses no write and shows a stale router', async t => {
 });
 
 test('watch verifies its writes after the outage of a plain set', async t => {
-  await outputOf(installed(...commandsOf('up')[0], '--port', await reservePorts(3), '--with', process.pid));
+  await outputOf(installed('up', '--shards=0', '--realistic', '--detach', '--port', await reservePorts(3), '--with', process.pid));
   const watch = installed('watch', '--write');
   t.after(() => {
     watch.child.kill();
-    return outputOf(installed(...commandsOf('down')[0]));
+    return outputOf(installed('down'));
   });
   await printed(watch, / writes +[1-9]/);
-  await outputOf(installed(...commandsOf('kill')[0]));
+  await outputOf(installed('kill', 'rs0-primary', '--for', '30s'));
   await printed(watch, /election .* is the primary of rs0/);
   watch.child.kill('SIGINT');
   assert.match(await outputOf(watch), /acknowledged, and none is lost/);

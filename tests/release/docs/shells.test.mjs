@@ -20,6 +20,10 @@ test('each command is one line of portable words', () => {
   for (const command of [INNER_QUOTES, COMMENT, ...others]) assert.doesNotMatch(command, PORTABLE);
 });
 
+test('each command is short enough to be typed', () => {
+  assert.deepEqual(commands.filter(command => command.length > 125), []);
+});
+
 /** Types the lines into a shell, and returns the arguments of each call of a substitute for `docker`. */
 function argumentsIn([shell, ...options], lines) {
   const folder = newFolder(shell);
