@@ -9,8 +9,8 @@ services:
     ports:
       # Only clients on the host need these ports. Each port must have the same number on both sides.
       - 127.0.0.1:27017-27019:27017-27019
-      # The live view may have any port on the host.
-      - 127.0.0.1:${PAGE_PORT:-27020}:27020
+      # Docker chooses a free port for the live view, unless PAGE_PORT is set.
+      - 127.0.0.1:${PAGE_PORT:-}:27020
     volumes: ["data:/data/db"]
 
   # Replace this service with your application. The shell's image serves here because it contains Node.js and its driver.

@@ -34,7 +34,7 @@ services:
     image: shardlet:slim
     pull_policy: never
     command: shardlet watch --uri mongodb://m1:27017,m2:27017,m3:27017/ --page 27020 --liveViewForwarded
-    ports: ["127.0.0.1:${PAGE_PORT:-27020}:27020"]
+    ports: ["127.0.0.1:${PAGE_PORT:-}:27020"] # Docker chooses a free port, unless PAGE_PORT is set
     healthcheck: {disable: true} # the image's check expects a daemon
     depends_on:
       m1: {condition: service_healthy}

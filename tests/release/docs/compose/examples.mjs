@@ -19,14 +19,14 @@ const nextPrimary = (readLog, former) => until(async () => {
   return address !== former && address;
 }, 'a write on a new primary');
 
-/** Waits until the published port serves the replica set view. */
-const checkPage = () => untilNoError(async () => (await (await fetch(`http://127.0.0.1:${port + 3}/`)).text()).includes('set_app.js'));
+/** Waits until the address that Compose has printed serves the replica set view. @param {string} address */
+const checkPage = address => untilNoError(async () => (await (await fetch(`http://${address.trim()}/`)).text()).includes('set_app.js'));
 
 async function checkOneContainer() {
   const compose = composeWith('compose.yaml');
   const fromNeighbour = words => compose(`run --rm mongo shardlet ${words} --uri mongodb://mongo:${port}/`);
   await compose('up -d');
-  await checkPage();
+  await checkPage(await compose(`port mongo ${port + 3}`));
   const onHost = start(process.execPath, [`${cwd}/app.js`], { env: { MONGODB_URI: `mongodb://127.0.0.1:${port}/`, NODE_PATH: `${root}/tests/node_modules` } });
   const logs = [() => compose('logs app'), () => onHost.output.stdout + onHost.output.stderr];
   try {
@@ -69,7 +69,7 @@ async function checkTls() {
 async function checkMembers() {
   const compose = composeWith('members.yaml'), log = () => compose('logs app');
   await compose('up -d');
-  await checkPage();
+  await checkPage(await compose('port page 27020'));
   const primary = await nextPrimary(log);
   const [, service] = await until(async () => (await compose('exec m1 shardlet status')).match(/(m\d) +primary/));
   await compose(`kill ${service}`);
@@ -85,7 +85,7 @@ export async function checkExamples() {
   // It gives the application only the first address, from which the driver must find the other members.
   const text = fs.readFileSync(`${cwd}/compose.yaml`, 'utf8').replace('    ports:', '    command: cluster --port 27017\n$&');
   fs.writeFileSync(`${cwd}/compose.yaml`, text.replace(/,mongo:\d+/g, '').replace(/2701[79]|27020/g, shown => port + (shown - 27017)));
-  fs.writeFileSync(`${cwd}/members.yaml`, fs.readFileSync(`${cwd}/members.yaml`, 'utf8').replaceAll('container_name: ', `$&${cluster}-`).replace(':-27020', `:-${port + 3}`));
+  fs.writeFileSync(`${cwd}/members.yaml`, fs.readFileSync(`${cwd}/members.yaml`, 'utf8').replaceAll('container_name: ', `$&${cluster}-`));
   await checkMembers();
   await checkTls();
   await checkOneContainer();
