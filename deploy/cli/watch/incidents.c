@@ -51,8 +51,9 @@ static void report_stale(const struct incidents *x, struct arena *a, const bson_
   bson_t *fields = arena_bson(a);
   BSON_APPEND_UTF8(fields, "router", router);
   bson_copy_to_excluding_noinit(details, fields, "id", "time", "outcomeOf", NULL);
+  // Programs count the events `stale` as rejections, so the outcome has another name.
   if (doc_has(details, "outcomeOf")) {
-    output_event(&x->dated, "stale", fields, "The %s on %s that %s rejected has ended on %s after %s.%s", command,
+    output_event(&x->dated, "outcome", fields, "The %s on %s that %s rejected has ended on %s after %s.%s", command,
                  doc_str(details, "ns", ""), shard, router, duration_text(a, doc_i64(details, "afterMs", 0)),
                  outcome_text(a, details));
     return;

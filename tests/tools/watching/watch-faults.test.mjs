@@ -90,7 +90,8 @@ test('a stale router without config servers is reported as waiting, and then wit
     await cluster.join();
     assert.deepEqual(await read, { _id: 1 });
     assert.match(text, /not been able to retry/);
-    const outcome = await w.event('stale', { command: 'find', afterMs: ms => ms >= 2000 });
+    const outcome = await w.event('outcome', { command: 'find', afterMs: ms => ms >= 2000 });
+    assert.equal(w.events('stale').filter(e => e.command === 'find').length, 1, 'a program can count the rejections');
     assert.deepEqual([outcome.retriedOn, outcome.waiting, outcome.failure], [['sh2'], undefined, undefined]);
   } finally {
     await Promise.all([first.close(), second.close()]);
