@@ -216,7 +216,7 @@ static bool run(struct operation *op, const struct stage *s, const char *demo, c
                 bool (*play)(struct operation *op, const struct trial *t, struct error *err), struct error *err) {
   struct trial t = {.stage = s, .demo = demo, .set = primary->set, .primary = primary};
   stage_tell_progress(s, t.set, "Writing the document");
-  struct daemon_list members = picture_roster(op->arena, s->observer->picture, t.set)->all;
+  struct daemon_list members = roster_set(picture_roster(op->arena, s->observer->picture, t.set), t.set);
   for (size_t i = 0; i < members.n; i++)
     if (members.items[i]->source != primary) daemon_list_add(op->arena, &t.others, members.items[i]);
   t.db = s->own_database(op, s->ctx, t.set, err);

@@ -89,3 +89,18 @@ test('a router can be made stale more often than the sample has chunks', async t
   }
   assert.ok(renewals > 0);
 });
+
+test('a cut of the user’s neither widens the rollback’s cut nor ends with it', async t => {
+  const { cluster, page, members, inState } = await start(t, { shards: 1, rollbacks: true, failoverTime: '1s' });
+  const secondary = await inState('secondary'), primary = await inState('primary');
+  await cluster.cut(secondary.name, { from: 'cfg' });
+  await page.event('launcher', e => e.daemons.some(([, name, , cutFrom]) => name === secondary.name && cutFrom.length));
+  const cutsOf = async ({ name }) => (await members()).find(m => m.name === name).cutFrom;
+  const own = await cutsOf(secondary);
+  let cut;
+  const run = await page.demo('rollback', { during: async () => { cut = await until(() => cutsOf(primary)); } });
+  assert.equal(run.error, null);
+  assert.deepEqual(cut.filter(name => !name.startsWith('sh1')), []);
+  assert.deepEqual(await cutsOf(secondary), own);
+  await page.event('history', e => e.host === primary.host && e.records.some(r => r.kind === 'rolled_back'));
+});
