@@ -11,6 +11,7 @@
 enum {
   KEPT_RECORDS = 128,    // for each member; a failover needs about 15
   MAX_TOLD_REFUSALS = 2, // the JSON has all
+  BACKLOG_MS = 1000,     // a resumed member reads the messages that have waited for it within this time
 };
 
 // The latest records of a member's current process, in their order. Their times are on the observer's clock.
@@ -145,7 +146,26 @@ static const bson_t *find_notice(const struct search *s, const struct member_rec
   return notice;
 }
 
+// Returns the record of a stall after which the winner read the former primary's last message, or NULL. That message can
+// be as old as the stall.
+static const bson_t *find_stall(const struct search *s, const bson_t *start) {
+  double heard_ms = time_of(start) - doc_double(start, "silenceMs", 0);
+  const bson_t *r;
+  for (size_t age = s->won_age + 1; (r = record_at(s->own, age)) && time_of(r) >= heard_ms - BACKLOG_MS; age++)
+    if (is(r, "stood_still") && time_of(r) - doc_double(r, "ms", 0) < heard_ms) return r;
+  return NULL;
+}
+
 // --- the cause ---
+
+// Returns true if the sender of the handover had been elected although it may not be the primary.
+static bool is_from_caretaker(const struct search *s, const bson_t *start) {
+  const struct member_records *m = map_gets(s->records->members, doc_str(start, "peer", ""));
+  const bson_t *r;
+  for (size_t age = 0; (r = record_at(m, age)); age++)
+    if (is(r, "won") && doc_i64(r, "term", 0) == s->winner->term - 1) return doc_bool(r, "caretaker", false);
+  return false;
+}
 
 // Returns the former primary's reason for a handover, or NULL.
 static const char *find_transfer_reason(const struct search *s, const bson_t *start) {
@@ -169,6 +189,13 @@ static const char *handover_text(const struct search *s, const bson_t *start) {
   };
   const char *reason = find_transfer_reason(s, start), *because = "";
   BCON_APPEND(s->fields, "cause", "handover", "former", BCON_UTF8(peer_name(s, start)));
+  if (is_from_caretaker(s, start)) {
+    BSON_APPEND_UTF8(s->fields, "handoverReason", "ineligible");
+    return arena_printf(s->arena,
+                        "%s could not serve as the primary. It was elected only to pass on its newer log, and handed "
+                        "over to %s.",
+                        peer_name(s, start), s->winner->name);
+  }
   if (reason) BSON_APPEND_UTF8(s->fields, "handoverReason", reason);
   for (size_t i = 0; reason && i < sizeof clauses / sizeof *clauses; i++)
     if (!strcmp(reason, clauses[i][0])) because = arena_printf(s->arena, ", because %s", clauses[i][1]);
@@ -322,9 +349,16 @@ struct election_story election_story_of(struct arena *a, const struct election_r
   struct election_story story = {.is_known = true, .is_complete = has_all_records(&s), .fields = s.fields};
   story.at_ms = llround(time_of(writable ? writable : s.won));
   if (doc_i64(s.won, "voters", 0) < 2) return story; // The only voter needs no election.
-  if (writable && start && doc_has(start, "silenceMs"))
-    story.since_heard_ms = silence_of(start) + ms_between(start, writable);
+  bool has_heard = start && doc_has(start, "silenceMs");
+  const bson_t *stall = has_heard ? find_stall(&s, start) : NULL;
+  if (writable && has_heard && !stall) story.since_heard_ms = silence_of(start) + ms_between(start, writable);
   story.cause = cause_text(&s, start);
+  if (stall) {
+    int64_t ms = doc_i64(stall, "ms", 0);
+    story.stalled_ms = llround(time_of(stall)) - ms;
+    story.cause = arena_printf(a, "%s %s had stood still for %s before it read the last message.", story.cause,
+                               primary->name, duration_text(a, ms));
+  }
   story.votes = votes_text(&s);
   return story;
 }

@@ -9,7 +9,8 @@ struct election_story {
   bool is_known;             // the winner's record of this election has arrived; otherwise the other fields are zero
   bool is_complete;          // so have the records of the other members that respond
   int64_t at_ms;             // the observer's wall time at which the winner became primary
-  int64_t since_heard_ms;    // the time from the former primary's last message to the winner until then, or 0
+  int64_t since_heard_ms;    // the time from the former primary's last message to the winner until then; 0 if unknown
+  int64_t stalled_ms;        // the wall time since which that message may have waited for the winner, or 0
   const char *cause, *votes; // sentences; each may be NULL
   const bson_t *fields;      // for the JSON event
 };

@@ -79,9 +79,12 @@ static bool waits_for_records(struct reported_set *s, const struct election_stor
 
 // Returns a wall time at which the former primary still served, or 0 if none is known or it did not fail. Its last reply
 // is not always such a time, because a primary that is cut from its peers keeps replying to the observer.
-static int64_t outage_start_ms(const struct reported_set *s, const struct daemon_state *successor) {
-  bool was_unheard = successor->followed_ms && s->last_reply_ms - successor->followed_ms > HEARTBEAT_GAP_MS;
-  return s->lost_majority || was_unheard ? successor->followed_ms : s->last_reply_ms;
+static int64_t outage_start_ms(const struct reported_set *s, const struct daemon_state *successor,
+                               const struct election_story *story) {
+  int64_t followed_ms = successor->followed_ms;
+  bool was_unheard = followed_ms && s->last_reply_ms - followed_ms > HEARTBEAT_GAP_MS;
+  if (story->stalled_ms) followed_ms = BSON_MIN(followed_ms, story->stalled_ms);
+  return s->lost_majority || was_unheard ? followed_ms : s->last_reply_ms;
 }
 
 // The time of a failure is often an upper bound, and the election must not seem to precede it.
@@ -105,7 +108,7 @@ static void report_election(struct transitions *t, struct arena *a, struct repor
   if (waits_for_records(s, &story)) return;
   struct output out = output_dated(t->out, election_date_ms(t, s, primary, &story));
   bson_t *fields = daemon_fields(a, primary);
-  int64_t start_ms = outage_start_ms(s, primary), outage_ms = start_ms ? primary->elected_ms - start_ms : 0;
+  int64_t start_ms = outage_start_ms(s, primary, &story), outage_ms = start_ms ? primary->elected_ms - start_ms : 0;
   const char *term = "", *outage = "";
   if (story.since_heard_ms) outage_ms = BSON_MIN(outage_ms, story.since_heard_ms);
   adopt_primary(s, primary);

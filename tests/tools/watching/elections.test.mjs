@@ -1,6 +1,7 @@
 // `watch` explains an election, and its statements agree with the members' own records.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { shardlet, watch } from '../../support/watching.mjs';
@@ -62,4 +63,38 @@ test('the text has two further lines, and a single member needs none', async t =
   assert.match(w.lines.slice(-3).join('\n'), /^(\S+) {2}election {3}rs0-\d is the primary.*\n\1 {13}rs0-\d noticed .*\n\1 {13}rs0-\d won 2 of 3 votes/);
   await single.cluster.restart();
   assert.equal((await alone.event('election')).explanation, undefined);
+});
+
+test('old heartbeats that a resumed member reads do not shorten the outage', async t => {
+  const OUTAGE_MS = 3000, { cluster, stop } = await startForFaults({ shards: 0, waitsForElections: true });
+  t.after(stop);
+  const w = await watch(t, '--data', cluster.data);
+  for (const kills of [false, true]) {
+    const members = await cluster.status(), secondaries = members.filter(m => m.state === 'secondary');
+    const elections = w.events('election').length;
+    for (const { pid } of secondaries) process.kill(pid, 'SIGSTOP');
+    await sleep(500); // lets the primary send some heartbeats
+    await (kills ? cluster.kill(members.find(m => m.state === 'primary').name) : w.event('outage'));
+    await sleep(OUTAGE_MS);
+    for (const { pid } of secondaries) process.kill(pid, 'SIGCONT');
+    const e = await until(() => w.events('election')[elections]);
+    console.log(e.text, e.explanation);
+    assert.ok(!(e.afterMs < OUTAGE_MS), e.text);
+    if (!kills) await until(async () => (await cluster.status()).filter(m => m.state === 'secondary').length === 2);
+  }
+});
+
+test('a caretaker’s handover is not blamed on its earlier step-down', async t => {
+  const { cluster, connect, stop } = await startForFaults({ shards: 0, waitsForElections: true });
+  t.after(stop);
+  const w = await watch(t, '--data', cluster.data), members = await cluster.status(), frozen = members.find(m => m.state === 'primary');
+  await connect(`mongodb://${frozen.host}/`, { directConnection: true }).db('admin').command({ replSetStepDown: 600 });
+  const { name: primary } = await w.event('election'), behind = members.find(m => m !== frozen && m.name !== primary).name;
+  await cluster.kill(behind);
+  await connect(cluster.uri).db('app').collection('c').insertOne({}, { writeConcern: { w: 2 } });
+  await cluster.kill(primary);
+  await cluster.revive(behind);
+  const e = await w.event('election', { name: behind });
+  has(e, { cause: 'handover', former: frozen.name, handoverReason: 'ineligible' });
+  assert.match(e.explanation, /only to pass on its newer log/);
 });
