@@ -324,7 +324,10 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *c, const cha
     if (!stream && !strcmp(method, "POST")) return answer_order(w, c, b);
   }
   struct page_file file;
-  if (reads && find_file(w, url, &file)) return answer_file(w, c, &file);
+  if (reads && find_file(w, url, &file)) {
+    if (strcmp(url, "/") != 0) w->owner.page_loads(w->owner.ctx); // Health checks fetch "/" all the time.
+    return answer_file(w, c, &file);
+  }
   return answer_text(c, reads ? MHD_HTTP_NOT_FOUND : MHD_HTTP_METHOD_NOT_ALLOWED, plain, "Not found.\n");
 }
 

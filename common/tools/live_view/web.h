@@ -22,6 +22,8 @@ struct web_owner {
   // Appends the owner's fields to the event `hello` of a page that connects.
   void (*page_opens)(void *ctx, bson_t *hello);
   void (*page_closes)(void *ctx);
+  // Runs for each file that is served. A browser that changes pages has no stream until it has loaded all files.
+  void (*page_loads)(void *ctx);
   // Starts an action, whose result becomes events.
   bool (*act)(void *ctx, const bson_t *order, struct error *err);
 };

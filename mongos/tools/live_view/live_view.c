@@ -26,6 +26,11 @@ static void page_closes(void *view) {
   v->left_ms = loop_now_ms(v->rt->loop);
 }
 
+static void page_loads(void *view) {
+  struct view *v = view;
+  if (view_has_page(v)) v->left_ms = loop_now_ms(v->rt->loop);
+}
+
 static const char *closure(void *view) {
   const struct view *v = view;
   const struct security *s = loop_security(v->rt->loop);
@@ -61,6 +66,7 @@ struct view *view_new(struct router *rt, bool forwarded) {
       .closure = closure,
       .page_opens = page_opens,
       .page_closes = page_closes,
+      .page_loads = page_loads,
       .act = act});
   v->stage = router_stage(v);
   server_on_http(rt->server, web_accept, v->web);

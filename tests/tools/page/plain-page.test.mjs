@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import http from 'node:http';
 import net from 'node:net';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { launchCluster } from '../../support/cluster.mjs';
 import { startDaemon } from '../../support/daemon.mjs';
 import { openPage } from '../../support/live-view.mjs';
@@ -45,6 +46,16 @@ test('the launcher and watch --page serve the view with its access rules', async
   }
   assert.equal((await w.stop()).code, 0);
 });
+
+test('the journal outlasts a slow change of pages', t => Promise.all([0, 1].map(async shards => {
+  const cluster = await launch(t, { shards }), port = shards ? cluster.port : cluster.port + 1;
+  let close;
+  const first = await openPage({ after: action => { close = action; } }, port), { at } = await first.event('roster');
+  close();
+  // This exceeds the five seconds for which the observation outlasts a page.
+  for (let files = 0; files < 16; files++) await Promise.all([fetch(`http://127.0.0.1:${port}/set.html`).then(reply => reply.text()), sleep(500)]);
+  assert.equal((await (await openPage(t, port)).event('roster')).at, at);
+})));
 
 test('a taken port moves the launcher’s page, and fails watch --page', async t => {
   const port = await reservePorts(2), other = net.createServer().listen(port + 1, '127.0.0.1');

@@ -19,7 +19,7 @@ struct page_server {
   struct journal *journal;
   struct web *web;
   size_t pages;
-  int64_t left_ms; // the time at which the last page closed
+  int64_t left_ms; // the time at which the last page closed, or its successor fetched a file
   uint64_t keyframe;
   bool closing;
   struct operation *observing, *beating; // NULL while they do not run
@@ -107,6 +107,11 @@ static void page_closes(void *server) {
   p->left_ms = loop_now_ms(p->settings.loop);
 }
 
+static void page_loads(void *server) {
+  struct page_server *p = server;
+  if (has_page(p)) p->left_ms = loop_now_ms(p->settings.loop);
+}
+
 const char *page_server_closure(const struct page_server *p) {
   const struct uri *uri = p->settings.uri;
   bool closed = uri->user || uri->security->tls;
@@ -139,6 +144,7 @@ struct page_server *page_server_new(const struct page_settings *settings) {
                                        .closure = closure,
                                        .page_opens = page_opens,
                                        .page_closes = page_closes,
+                                       .page_loads = page_loads,
                                        .act = act});
   return p;
 }
