@@ -1,8 +1,9 @@
-// A mongosh script that prints the first documents of a member's latest rollback. The member's volume must be mounted
-// at /data, as in deploy/docs/tutorial-docker.md.
+// A mongosh script that prints the first documents of a member's latest rollback file. The member's volume must be
+// mounted at /data, as in deploy/docs/tutorial-docker.md.
 /* global print, rs */
 const SHOWN = 3;
-const file = rs.status().rollbacks?.history.at(-1)?.files[0];
+const { rollbacks = { history: [] } } = rs.status();
+const file = rollbacks.history.flatMap(rollback => rollback.files).pop();
 if (!file) throw new Error('This member has no rollback file.');
 
 const documents = [];
