@@ -9,7 +9,7 @@ import { PAGES, readSteps } from './compose/pages.mjs';
 const commands = Object.values(PAGES).flatMap(file => readSteps(file)).flatMap(step => step.command ?? []);
 
 // An argument is a plain word, or text in double quotes that no shell expands. PowerShell splits an option such as -a.b at its dot.
-const PORTABLE = /^(cd|docker)( (-[\w-]+|\w[\w./:-]*|"[^"$!`\\\n]+"))+$/;
+const PORTABLE = /^(cd|docker)( (-[\w-]+|[\w/][\w./:-]*|"[^"$!`\\\n]+"))+$/;
 
 // PowerShell 5.1 drops the inner quotes, and interactive zsh passes the comment as arguments.
 const INNER_QUOTES = 'docker run --eval \'print("a")\'', COMMENT = 'docker ps # a comment';
