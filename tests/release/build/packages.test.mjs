@@ -13,7 +13,7 @@ function systemWithout(release, pattern = 'nothing') {
   const system = new FakeSystem(release);
   const probe = `case "$*" in ${pattern}) test -e "$ROOT/installed" || exit 1 ;; esac; echo /found`;
   for (const name of ['gcc', 'pkg-config']) system.stub(name, probe);
-  for (const name of ['make', 'curl', 'git', 'node', 'npm', 'openssl', 'python3']) system.stub(name);
+  for (const name of ['make', 'curl', 'git', 'node', 'npm', 'openssl', 'python3', 'sqlite3']) system.stub(name);
   for (const zone of ['Europe/Paris', 'US/Pacific']) system.write(`zones/${zone}`, '');
   system.stub('sudo', 'exec "$@"');
   system.stub('dpkg-query', 'case "$*" in *libs2-dev) echo " installed" ;; esac');

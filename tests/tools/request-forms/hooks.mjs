@@ -101,6 +101,7 @@ function run({ folder, daemons, routed }, [program, ...words], injects) {
   }
   const env = {
     NODE_OPTIONS: `--require "${folder}/preload.cjs"`, PYTHONPATH: `${folder}/python`, SHARDLET_SOURCES: work,
+    SHARDLET_OUTAGE_RUN: undefined, // the daemons serve both modes, but the hooks must work as under --errors
     MONGODB_URI: `mongodb://127.0.0.1:${daemons[0].port}/?directConnection=${!routed}`,
   };
   return start(program, words, { env }).done;

@@ -45,7 +45,11 @@ static void second(struct operation *op, struct attempts *x) {
                       .has_txn_number = true,
                       .txn_number = 1};
   memcpy(r.lsid, LSID, sizeof LSID);
+  // The dispatcher counts the collection scans.
+  x->node->dispatcher = dispatcher_new((const struct command *const[]){NULL}, &(struct dispatch_hooks){0});
   x->ok = x->run(&r, x->reply, &err);
+  dispatcher_free(x->node->dispatcher);
+  x->node->dispatcher = NULL;
 }
 
 static void attempt(struct operation *op, size_t i, void *ctx) {
