@@ -13,7 +13,7 @@ const selections = [['--data', cluster.data], ['--uri', cluster.uri]];
 const lock = member => ask(member.host, { fsync: 1, lock: true }), unlock = member => ask(member.host, { fsyncUnlock: 1 });
 
 test('hints name a target of this set', async () => {
-  for (const words of ['kill', 'cut', 'stall', 'stepdown', 'pause nothing'])
+  for (const words of ['kill', 'cut', 'stall', 'step-down', 'pause nothing'])
     assert.match((await shardlet(...words.split(' '))).text, /rs0/, words);
   assert.match(await (await fetch(`http://${primary.host}/`)).text(), /live view needs the router/);
 });
