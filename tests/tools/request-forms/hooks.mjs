@@ -138,7 +138,8 @@ export function testEscapes(target, journal) {
     const { stderr } = await run(target, escapes, true);
     const entries = journal.read(), failures = new Map(entries.filter(entry => entry.failed).map(entry => [entry.marker, entry]));
     assert.ok(failures.size, stderr);
-    const places = entries.filter(entry => entry.through?.every(each => !each.startsWith('test'))).map(entry => {
+    const isOfTest = file => file.startsWith('test'), isOwnedByTests = ({ owners = [] }) => owners.length > 0 && owners.every(isOfTest);
+    const places = entries.filter(entry => entry.through && !entry.through.some(isOfTest) && !isOwnedByTests(entry)).map(entry => {
       const isNote = entry.uncaught || (entry.kind === 'event' && entry.site);
       return isNote ? `${placeOf(entry.site)} note` : `${placeOf(entry.creator ?? entry.site ?? failures.get(entry.escape).frames[0])} ${entry.kind}`;
     });
