@@ -73,7 +73,7 @@ static bool majority_admits(const struct repl *r, enum space_level needed, unsig
 }
 
 bool full_disk_admits(const struct repl *r, enum space_level needed, struct error *err) {
-  unsigned megabytes = (needed == SPACE_FOR_DELETES ? DELETE_FREE_BYTES : LEAST_FREE_BYTES) >> 20;
+  unsigned megabytes = (unsigned)(needed == SPACE_FOR_DELETES ? DELETE_FREE_BYTES : LEAST_FREE_BYTES) >> 20;
   if (full_disk_level(r) < needed)
     return error_set(
         err, ERR_OutOfDiskSpace,
