@@ -129,10 +129,14 @@ static void write_batch(struct writer *w) {
   if (!n) return;
   int n_concerns = sizeof concerns / sizeof *concerns - (a->run->fleet.plan.members == 1);
   bool unordered = n > 1 && rng_chance(&a->rng, 40);
-  if (!unordered && changes->kind == CHANGE_UPDATE && rng_chance(&a->rng, 40)) n = repeat_updates(&a->rng, changes, n);
+  bool repeats = !unordered && changes->kind == CHANGE_UPDATE && rng_chance(&a->rng, 40);
+  if (repeats) n = repeat_updates(&a->rng, changes, n);
   const char *statements = command_of(w, changes, n);
   bool times_out = rng_chance(&a->rng, PERCENT_WTIMEOUT);
   const char *concern = times_out ? draw_wtimeout(a) : concerns[rng_below(&a->rng, n_concerns)];
+  // A router continues an ordered batch after a wtimeout. If an earlier statement is then rolled back, the retry executes
+  // it after the later ones, which the model of a document cannot follow.
+  if (repeats && w1_writes_can_be_lost) concern = "'majority'";
   const char *command = TEXT(a, "%s%s,%s,'writeConcern':{'w':%s}", statements, unordered ? ",'ordered':false" : "",
                              session_next(a, &w->batch_session), concern);
   const bson_t *reply = times_out ? call_with_wtimeout(a, command) : NULL;
