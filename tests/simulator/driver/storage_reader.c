@@ -217,7 +217,9 @@ void read_from_primary(struct writer *w, int collection) {
   if (rng_chance(&a->rng, 25)) return count_collection(w, collection);
   int way = fleet_is_sharded(&a->run->fleet) ? 0 : rng_below(&a->rng, 3);
   if (way == 0) return (void)read_linearizable(w, collection);
-  if (way == 1) return (void)read_collection(w, collection, actor_majority_read_concern(a), NULL);
+  // With a majority commit point, only a causal majority read must return the writer's writes with w: 1.
+  const char *majority = majority_reads_can_trail ? actor_read_concern(a, "majority") : actor_majority_read_concern(a);
+  if (way == 1) return (void)read_collection(w, collection, majority, NULL);
   const char *fields = TEXT(a, "%s,'autocommit':false", session_next(a, &a->session));
   (void)read_collection(w, collection, TEXT(a, "%s,'startTransaction':true", fields),
                         TEXT(a, "'commitTransaction':1,%s", fields));
