@@ -13,10 +13,9 @@
 #   make test-slow     run the slower acceptance tests that make test leaves to CI
 #   make test-long     run all tests, under sanitizers;  make test-sanitized: only the selection that CI runs
 #   make soak          MINUTES=30: search for unknown faults with new seeds
-#   make unit          only the unit tests (unit-common/bson: one layer);  make integration: the tests with real daemons
 #   make fuzz          SECONDS=10: run each parser of external input under libFuzzer
 #   make chaos         SECONDS=60 SEED=1: check a cluster while its daemons are killed, paused and disconnected
-#   make oracle        replay MongoDB's recorded answers (FILE=update-arrays: one subject);  make record: record new ones
+#   make record        record MongoDB's answers again
 #   make references    regenerate the manual's tables of commands, features, options and parameters
 #   make differential  SEED=1 SECONDS=60: compare random statements on shardlet and on a real MongoDB
 #   make administrator SECONDS=60 SEED=1: move, drop and rename collections at random, and check that nothing is lost

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "common/bson/doc.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/harness.h"
 
 static struct process mongod(char folder[256], const char *name, const char *arguments) {
@@ -135,7 +136,7 @@ static void config_servers_by_the_same_name(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(a_single_server),
-      cmocka_unit_test(notes_of_a_member),
+      LONG_ONLY(cmocka_unit_test(notes_of_a_member)), // asserts a time
       cmocka_unit_test(config_servers_by_the_same_name),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "tests/support/case_filter.h"
 #include "tests/support/harness.h"
 
 static char folder[256];
@@ -299,7 +300,7 @@ int main(void) {
       cmocka_unit_test(switches_of_a_collection),
       cmocka_unit_test(zones),
       cmocka_unit_test(settings),
-      cmocka_unit_test(the_balancer_stops_promptly),
+      LONG_ONLY(cmocka_unit_test(the_balancer_stops_promptly)), // asserts a time
       cmocka_unit_test(removing_a_shard),
       cmocka_unit_test(survives_a_kill),
       cmocka_unit_test(drop),

@@ -107,11 +107,10 @@ static int remove_folder(void **state) {
 }
 
 // Checks the subject's exit code, and that its output contains `text`.
-static void expect(const char *pattern, const char *omitted, int code, const char *text) {
+static void expect(const char *pattern, int code, const char *text) {
   char line[1024];
-  (void)snprintf(line, sizeof line,
-                 "ulimit -c 0; unset SHARDLET_KEEP; TMPDIR='%s' CASE='%s' OMIT_CASES='%s' '%s' subject 2>&1", folder,
-                 pattern, omitted, program);
+  (void)snprintf(line, sizeof line, "ulimit -c 0; unset SHARDLET_KEEP; TMPDIR='%s' CASE='%s' '%s' subject 2>&1", folder,
+                 pattern, program);
   FILE *subject = popen(line, "re");
   assert_non_null(subject);
   output[fread(output, 1, sizeof output - 1, subject)] = 0;
@@ -124,7 +123,7 @@ static void expect(const char *pattern, const char *omitted, int code, const cha
 static void expect_failure(const char *name, const char *reason) {
   static const char kept[] = "are kept in ";
   char log[FOLDER_BYTES + 16];
-  expect(name, "", 1, reason);
+  expect(name, 1, reason);
   const char *path = strstr(output, kept);
   assert_non_null(path);
   path += strlen(kept);
@@ -146,14 +145,8 @@ static void a_dead_daemon_fails_and_keeps_the_logs(void **state) {
 }
 
 static void a_declared_kill_passes_and_leaves_nothing(void **state) {
-  expect("passes*", "", 0, "2 test(s) run");
+  expect("passes*", 0, "2 test(s) run");
   assert_int_equal(rmdir(folder), 0);
-}
-
-static void cases_are_omitted_by_their_exact_names(void **state) {
-  expect("passes*", "aborted\npasses\n", 0, "OK ] passes_with_a_restart");
-  assert_null(strstr(output, "] passes\n"));
-  expect("passes", "pass", 2, "unknown case 'pass'");
 }
 
 static void the_launcher_respects_a_reserved_port(void **state) {
@@ -210,7 +203,6 @@ int main(int argc, char **argv) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(a_dead_daemon_fails_and_keeps_the_logs, make_folder, remove_folder),
       cmocka_unit_test_setup_teardown(a_declared_kill_passes_and_leaves_nothing, make_folder, remove_folder),
-      cmocka_unit_test_setup_teardown(cases_are_omitted_by_their_exact_names, make_folder, remove_folder),
       cmocka_unit_test(the_launcher_respects_a_reserved_port),
       cmocka_unit_test(only_a_paused_child_is_resumed_at_its_end),
   };

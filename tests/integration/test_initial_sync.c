@@ -17,6 +17,7 @@
 #include <pthread.h>
 
 #include "tests/integration/raw.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/evidence.h"
 #include "tests/support/harness.h"
 
@@ -491,8 +492,9 @@ static void test_kills(void **state) {
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_emptied),     cmocka_unit_test(test_added), cmocka_unit_test(test_paused),
-      cmocka_unit_test(test_bounded_log), cmocka_unit_test(test_kills),
+      cmocka_unit_test(test_emptied),           SLOW_ONLY(cmocka_unit_test(test_added)),
+      LONG_ONLY(cmocka_unit_test(test_paused)), LONG_ONLY(cmocka_unit_test(test_bounded_log)),
+      LONG_ONLY(cmocka_unit_test(test_kills)), // searches at random
   };
   int failed = cmocka_run_group_tests(tests, set_up, tear_down);
   mongoc_cleanup();

@@ -14,6 +14,7 @@
 #include <cmocka.h>
 
 #include "tests/integration/raw.h"
+#include "tests/support/case_filter.h"
 
 enum { MEMBERS = 3 };
 enum { // error codes
@@ -425,9 +426,12 @@ static void a_founder_stands_still(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(the_founder_is_first),        cmocka_unit_test(any_order),
-      cmocka_unit_test(lists_that_differ),           cmocka_unit_test(not_in_the_list),
-      cmocka_unit_test(a_founder_stands_still),      cmocka_unit_test(whose_member),
+      cmocka_unit_test(the_founder_is_first),
+      cmocka_unit_test(any_order),
+      cmocka_unit_test(lists_that_differ),
+      cmocka_unit_test(not_in_the_list),
+      LONG_ONLY(cmocka_unit_test(a_founder_stands_still)), // needs short elections
+      cmocka_unit_test(whose_member),
       cmocka_unit_test(one_configuration_at_a_time),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);

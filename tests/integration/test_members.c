@@ -13,6 +13,7 @@
 
 #include "tests/chaos/proxy.h"
 #include "tests/integration/raw.h"
+#include "tests/support/case_filter.h"
 
 enum { MEMBERS = 3, SHORT_ELECTION_MS = 1000 };
 enum { INVALID_CONFIG = 93, NOT_PRIMARY = 10107 }; // error codes
@@ -354,10 +355,14 @@ static void config_servers_replaced(void **state) {
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(removed_then_off),         cmocka_unit_test(vote_then_off),
-      cmocka_unit_test(added_before_it_is_there), cmocka_unit_test(one_goes_on),
-      cmocka_unit_test(one_was_emptied),          cmocka_unit_test(broken_connections),
-      cmocka_unit_test(other_commands),           cmocka_unit_test(config_servers_replaced),
+      LONG_ONLY(cmocka_unit_test(removed_then_off)), // needs short elections
+      LONG_ONLY(cmocka_unit_test(vote_then_off)),    // needs short elections
+      cmocka_unit_test(added_before_it_is_there),
+      LONG_ONLY(cmocka_unit_test(one_goes_on)),     // needs short elections
+      LONG_ONLY(cmocka_unit_test(one_was_emptied)), // needs short elections
+      LONG_ONLY(cmocka_unit_test(broken_connections)),
+      cmocka_unit_test(other_commands),
+      cmocka_unit_test(config_servers_replaced),
   };
   int failed = cmocka_run_group_tests(tests, NULL, NULL);
   mongoc_cleanup();

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "tests/integration/moves.h"
+#include "tests/support/case_filter.h"
 
 enum { WRITERS = 4 };
 
@@ -283,11 +284,16 @@ static void a_move_is_shown_on_both_sides(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(internal_work_is_not_killed), cmocka_unit_test(a_move_is_shown_on_both_sides),
-      cmocka_unit_test(moving_under_writers),        cmocka_unit_test(retry_after_move),
-      cmocka_unit_test(index_during_move),           cmocka_unit_test(outside_of_a_unique_index),
-      cmocka_unit_test(same_id_in_another_range),    cmocka_unit_test(kill_at_donor_steps),
-      cmocka_unit_test(kill_at_recipient_steps),     cmocka_unit_test(kill_after_commit),
+      cmocka_unit_test(internal_work_is_not_killed),
+      cmocka_unit_test(a_move_is_shown_on_both_sides),
+      cmocka_unit_test(moving_under_writers),
+      cmocka_unit_test(retry_after_move),
+      cmocka_unit_test(index_during_move),
+      cmocka_unit_test(outside_of_a_unique_index),
+      cmocka_unit_test(same_id_in_another_range),
+      SLOW_ONLY(cmocka_unit_test(kill_at_donor_steps)),
+      SLOW_ONLY(cmocka_unit_test(kill_at_recipient_steps)),
+      cmocka_unit_test(kill_after_commit),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

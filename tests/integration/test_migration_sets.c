@@ -15,6 +15,7 @@
 
 #include "tests/integration/moves.h"
 #include "tests/integration/sets.h"
+#include "tests/support/case_filter.h"
 
 enum { WRITERS = 2, MEMBERS = 3 };
 
@@ -187,8 +188,8 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_teardown(a_repeated_commit_is_no_failure, set_cluster_restore),
       cmocka_unit_test(ended_while_it_adopts),
-      CASE_WITH_SHORT_ELECTIONS(deposed_while_it_adopts),
-      CASE_WITH_SHORT_ELECTIONS(each_line),
+      LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(deposed_while_it_adopts)), // needs short elections
+      LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(each_line)),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

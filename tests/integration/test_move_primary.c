@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "tests/integration/moves.h"
+#include "tests/support/case_filter.h"
 
 enum {
   MAKERS = 2,
@@ -205,7 +206,7 @@ static void all_leaves(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(while_collections_are_made), cmocka_unit_test(killed_before_the_commit),
+      SLOW_ONLY(cmocka_unit_test(while_collections_are_made)), SLOW_ONLY(cmocka_unit_test(killed_before_the_commit)),
       cmocka_unit_test(what_was_known_under_another_primary),
       cmocka_unit_test(all_leaves), // the last one: a shard is gone afterwards
   };

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "common/bson/doc.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/harness.h"
 #include "tests/integration/raw.h"
 
@@ -365,11 +366,16 @@ static void sessions_are_recorded(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(killed_sessions_end_what_runs),   cmocka_unit_test(a_cursor_has_one_time),
-      cmocka_unit_test(cursors_live_with_their_session), cmocka_unit_test(an_error_waits_for_nobody),
-      cmocka_unit_test(slow_commands_are_logged),        cmocka_unit_test(monitoring_is_answered),
-      cmocka_unit_test(the_catalog_is_listed),           cmocka_unit_test(top_counts_by_collection),
-      cmocka_unit_test(partial_results_of_a_new_router), cmocka_unit_test(a_router_has_no_set),
+      cmocka_unit_test(killed_sessions_end_what_runs),
+      LONG_ONLY(cmocka_unit_test(a_cursor_has_one_time)), // asserts a time
+      cmocka_unit_test(cursors_live_with_their_session),
+      cmocka_unit_test(an_error_waits_for_nobody),
+      cmocka_unit_test(slow_commands_are_logged),
+      cmocka_unit_test(monitoring_is_answered),
+      cmocka_unit_test(the_catalog_is_listed),
+      cmocka_unit_test(top_counts_by_collection),
+      cmocka_unit_test(partial_results_of_a_new_router),
+      cmocka_unit_test(a_router_has_no_set),
       cmocka_unit_test(sessions_are_recorded),
   };
   return cmocka_run_group_tests(tests, setup, teardown);

@@ -12,6 +12,7 @@
 
 #include "common/bson/doc.h"
 #include "tests/integration/raw.h"
+#include "tests/support/case_filter.h"
 
 enum { SHARDS = 3, N = 200, DUPLICATE = 11000 };
 
@@ -371,11 +372,16 @@ static void out_of_time_in_the_commit(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(one_command_for_each_shard),    cmocka_unit_test(mongodbs_way_by_parameter),
-      cmocka_unit_test(after_a_transaction_left_open), cmocka_unit_test(in_a_clients_transaction),
-      cmocka_unit_test(an_error_ends_it_there),        cmocka_unit_test(a_repetition_changes_nothing),
-      cmocka_unit_test(writers_of_the_same_documents), cmocka_unit_test(who_sees_the_last_one_sees_all),
-      cmocka_unit_test(out_of_time_in_the_commit),     cmocka_unit_test(a_router_is_killed),
+      cmocka_unit_test(one_command_for_each_shard),
+      cmocka_unit_test(mongodbs_way_by_parameter),
+      cmocka_unit_test(after_a_transaction_left_open),
+      cmocka_unit_test(in_a_clients_transaction),
+      cmocka_unit_test(an_error_ends_it_there),
+      cmocka_unit_test(a_repetition_changes_nothing),
+      cmocka_unit_test(writers_of_the_same_documents),
+      cmocka_unit_test(who_sees_the_last_one_sees_all),
+      LONG_ONLY(cmocka_unit_test(out_of_time_in_the_commit)), // asserts a time
+      LONG_ONLY(cmocka_unit_test(a_router_is_killed)),        // searches at random
   };
   return cmocka_run_group_tests_name("integration/ordered_writes", tests, start, end);
 }

@@ -15,6 +15,7 @@
 
 #include "tests/integration/moves.h"
 #include "tests/integration/sets.h"
+#include "tests/support/case_filter.h"
 
 enum {
   MEMBERS = 3,
@@ -374,10 +375,9 @@ static void killed_somewhere(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(under_writers),
-      CASE_WITH_SHORT_ELECTIONS(killed_before_the_copy),
-      CASE_WITH_SHORT_ELECTIONS(killed_after_the_copy),
-      CASE_WITH_SHORT_ELECTIONS(killed_somewhere),
+      cmocka_unit_test(under_writers), LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(killed_before_the_copy)),
+      LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(killed_after_the_copy)),
+      LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(killed_somewhere)), // searches at random
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

@@ -11,6 +11,7 @@
 
 #include "common/bson/doc.h"
 #include "tests/integration/raw.h"
+#include "tests/support/case_filter.h"
 
 enum { INVALID = 72, TOO_OLD = 225, NO_SUCH = 251, COMMITTED = 256, STARTED = 117, DUPLICATE = 11000 };
 enum { NOT_FOUND = 26, EXISTS = 48, CONFLICT = 112, UNSUPPORTED = 263, UNKNOWN_FIELD = 40415 };
@@ -440,7 +441,7 @@ int main(void) {
       cmocka_unit_test(test_snapshots),
       cmocka_unit_test(test_a_snapshot_has_what_another_router_wrote),
       cmocka_unit_test(test_an_error_leaves_no_cursor),
-      cmocka_unit_test(test_definitions),
+      LONG_ONLY(cmocka_unit_test(test_definitions)), // asserts a time
       cmocka_unit_test(test_on_the_config_server),
       cmocka_unit_test(test_bulk_write),
       cmocka_unit_test(test_creation_comes_too_late),

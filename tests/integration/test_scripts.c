@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "common/bson/doc.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/harness.h"
 
 enum { DOCUMENTS = 300, WORKERS = 16 };
@@ -260,7 +261,7 @@ int main(void) {
       cmocka_unit_test(an_endless_loop_holds_up_nobody_and_is_killed),
       cmocka_unit_test(a_worker_dies_alone),
       cmocka_unit_test(deadlines_are_seen),
-      cmocka_unit_test(errors_say_what_was_too_much),
+      SLOW_ONLY(cmocka_unit_test(errors_say_what_was_too_much)),
       cmocka_unit_test(a_script_cannot_choose_its_error_code),
       cmocka_unit_test(no_operation_sees_what_another_left),
       cmocka_unit_test(more_clients_than_workers_change_one_document),

@@ -15,6 +15,7 @@
 #include "tests/integration/moves.h"
 #include "tests/integration/raw.h"
 #include "tests/integration/sets.h"
+#include "tests/support/case_filter.h"
 
 enum {
   MEMBERS = 3,
@@ -488,17 +489,19 @@ static int start(void **state) {
 
 int main(void) {
   mongoc_init();
-  const struct CMUnitTest tests[] = {cmocka_unit_test(retryable_writes),
-                                     cmocka_unit_test(not_retryable),
-                                     cmocka_unit_test(labels),
-                                     cmocka_unit_test(step_down),
-                                     cmocka_unit_test(oplog),
-                                     cmocka_unit_test(hello_waits),
-                                     cmocka_unit_test(hello_streams),
-                                     CASE_WITH_SHORT_ELECTIONS(stopped_primary),
-                                     cmocka_unit_test_teardown(shell_helpers, set_cluster_restore),
-                                     cmocka_unit_test(primary_without_priority),
-                                     CASE_WITH_SHORT_ELECTIONS(partial_results)};
+  const struct CMUnitTest tests[] = {
+      cmocka_unit_test(retryable_writes),
+      cmocka_unit_test(not_retryable),
+      cmocka_unit_test(labels),
+      cmocka_unit_test(step_down),
+      cmocka_unit_test(oplog),
+      cmocka_unit_test(hello_waits),
+      cmocka_unit_test(hello_streams),
+      LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(stopped_primary)), // asserts a time
+      LONG_ONLY(cmocka_unit_test_teardown(shell_helpers, set_cluster_restore)),
+      LONG_ONLY(cmocka_unit_test(primary_without_priority)),
+      LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(partial_results)), // asserts a time
+  };
   int failed = cmocka_run_group_tests(tests, start, set_cluster_teardown);
   mongoc_cleanup();
   return failed;

@@ -13,6 +13,7 @@
 
 #include "tests/integration/moves.h"
 #include "tests/integration/sets.h"
+#include "tests/support/case_filter.h"
 
 enum { MEMBERS = 3 };
 
@@ -393,10 +394,10 @@ int main(void) {
       cmocka_unit_test_teardown(statement_waits_over_section, set_cluster_restore),
       cmocka_unit_test_teardown(donor_wakes_up_late, set_cluster_restore),
       cmocka_unit_test_teardown(donor_stopped_over_commit, set_cluster_restore),
-      CASE_WITH_SHORT_ELECTIONS(metadata_from_successor),
-      CASE_WITH_SHORT_ELECTIONS(config_primary_wakes_up),
-      CASE_WITH_SHORT_ELECTIONS(no_config_primary),
-      CASE_WITH_SHORT_ELECTIONS(lost_barrier_is_forgotten),
+      LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(metadata_from_successor)),   // needs short elections
+      LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(config_primary_wakes_up)),   // needs short elections
+      LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(no_config_primary)),         // asserts a time
+      LONG_ONLY(CASE_WITH_SHORT_ELECTIONS(lost_barrier_is_forgotten)), // needs short elections
       cmocka_unit_test_teardown(balancer_follows_primary, set_cluster_restore),
       cmocka_unit_test_teardown(secondaries_while_moving, set_cluster_restore),
   };

@@ -15,6 +15,7 @@
 #include "common/bson/doc.h"
 #include "tests/integration/pending.h"
 #include "tests/integration/raw.h"
+#include "tests/support/case_filter.h"
 
 enum { LOCK_TIMEOUT = 24, TIMED_OUT = 50, TOO_OLD = 225, NO_SUCH = 251, PREPARED = 267, MOVED = 272 };
 
@@ -324,11 +325,16 @@ static void test_moves(void **state) {
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_commits_on_both),     cmocka_unit_test(test_aborts_on_both),
-      cmocka_unit_test(test_prepared_and_killed), cmocka_unit_test(test_moves),
-      cmocka_unit_test(test_coordinator_lost),    cmocka_unit_test(test_old_while_committed),
-      cmocka_unit_test(test_session_goes_on),     cmocka_unit_test(test_overtaken_while_it_begins),
-      cmocka_unit_test(test_prepared_creation),   cmocka_unit_test(test_prepared_beside_half_a_range),
+      cmocka_unit_test(test_commits_on_both),
+      cmocka_unit_test(test_aborts_on_both),
+      cmocka_unit_test(test_prepared_and_killed),
+      cmocka_unit_test(test_moves),
+      cmocka_unit_test(test_coordinator_lost),
+      LONG_ONLY(cmocka_unit_test(test_old_while_committed)), // asserts a time
+      cmocka_unit_test(test_session_goes_on),
+      cmocka_unit_test(test_overtaken_while_it_begins),
+      cmocka_unit_test(test_prepared_creation),
+      cmocka_unit_test(test_prepared_beside_half_a_range),
       cmocka_unit_test(test_coordinator_stays), // the last: sh1 is gone then
   };
   int failed = cmocka_run_group_tests(tests, start_cluster, end_cluster);

@@ -4,28 +4,32 @@
 #include <fnmatch.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
 
-static void mark_omitted(const struct CMUnitTest *cases, size_t n, const char *list, bool *omitted) {
-  char *names = strdupa(list), *rest;
-  for (char *name = strtok_r(names, "\n", &rest); name; name = strtok_r(NULL, "\n", &rest)) {
-    size_t i = 0;
-    while (i < n && strcmp(cases[i].name, name) != 0) i++;
-    if (i == n) {
-      print_error("ERROR: OMIT_CASES names the unknown case '%s'.\n", name);
-      exit(2);
-    }
-    omitted[i] = true;
-  }
+static bool is_set(const char *name) {
+  const char *value = getenv(name);
+  return value && *value;
+}
+
+// Removes the function of a case, so that cases_select() omits it. The runner counts the printed lines.
+static struct CMUnitTest leave_out(struct CMUnitTest test, const char *tier) {
+  if (is_set("CASE")) return test;
+  print_message("SKIPPED: %s # a %s case\n", test.name, tier);
+  test.test_func = NULL;
+  return test;
+}
+
+struct CMUnitTest case_long_only(struct CMUnitTest test) {
+  return is_set("LONG") ? test : leave_out(test, "long");
+}
+
+struct CMUnitTest case_slow_only(struct CMUnitTest test) {
+  return is_set("QUICK") ? leave_out(test, "slow") : test;
 }
 
 size_t cases_select(const struct CMUnitTest *cases, size_t n, struct CMUnitTest *selected) {
-  const char *pattern = getenv("CASE"), *list = getenv("OMIT_CASES");
-  bool omitted[n];
-  memset(omitted, 0, sizeof omitted);
-  if (list) mark_omitted(cases, n, list, omitted);
   size_t count = 0;
   for (size_t i = 0; i < n; i++)
-    if (!omitted[i] && (!pattern || !*pattern || fnmatch(pattern, cases[i].name, 0) == 0)) selected[count++] = cases[i];
+    if (cases[i].test_func && (!is_set("CASE") || fnmatch(getenv("CASE"), cases[i].name, 0) == 0))
+      selected[count++] = cases[i];
   return count;
 }

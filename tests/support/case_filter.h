@@ -1,12 +1,16 @@
-// Selects the cases of a cmocka program. CASE is a pattern for the cases to run, and may contain * and ?. OMIT_CASES
-// lists the exact names of cases to omit, one on each line.
+// Selects the cases of a cmocka program by their tiers, or by the pattern in CASE, which may contain * and ?.
 #ifndef SHARDLET_TESTS_CASE_FILTER_H
 #define SHARDLET_TESTS_CASE_FILTER_H
 
 #include "tests/support/assertions.h"
 
-// Copies the selected cases to `selected`, which has space for n cases, and returns their number. Exits with code 2 if
-// OMIT_CASES names an unknown case. A program must therefore have all its cases in one group.
+// These macros wrap an entry in a list of cases. They leave it to the long tiers or to `make test-slow`, unless CASE is set.
+#define LONG_ONLY(...) case_long_only((struct CMUnitTest)__VA_ARGS__)
+#define SLOW_ONLY(...) case_slow_only((struct CMUnitTest)__VA_ARGS__)
+struct CMUnitTest case_long_only(struct CMUnitTest test);
+struct CMUnitTest case_slow_only(struct CMUnitTest test);
+
+// Copies the selected cases to `selected`, which has space for n cases, and returns their number.
 size_t cases_select(const struct CMUnitTest *cases, size_t n, struct CMUnitTest *selected);
 
 #endif

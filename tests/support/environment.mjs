@@ -16,8 +16,14 @@ export function seed() {
   return value;
 }
 
-/**
- * Returns the options of a row of a table that only the long tiers run, if `condition` holds. The other tiers report it as left out.
- * A case with a fixed name belongs in tiers.txt instead.
- */
-export const longOnly = (condition = true) => ({ skip: condition && !process.env.LONG && 'a long case' });
+// These functions return the options that assign a case of node:test to a tier. They have no effect if `applies` is false,
+// so a table can assign single rows. `applies` may also be a text that gives the reason. CASE selects cases of every tier.
+
+/** Leaves a case to the long tiers. The other tiers report it as left out. @param {boolean | string} applies */
+export const longOnly = (applies = true) => applies && !process.env.LONG && !process.env.CASE ? { skip: 'a long case' } : {};
+
+/** Leaves a case of a quick file to `make test-slow`. @param {boolean | string} applies */
+export const slowOnly = (applies = true) => applies && process.env.QUICK ? { skip: 'a slow case' } : {};
+
+/** Adds a case of a slow file to `make test`. A case inside describe() needs the option on both levels. @param {boolean | string} applies */
+export const quickToo = (applies = true) => applies && process.execArgv.includes('--test-only') ? { only: true } : {};

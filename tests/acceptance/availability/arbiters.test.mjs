@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { longOnly, quickToo } from '../../support/environment.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { add, configOf, count, hello, insert, newCluster, newStableCluster, primaryOf, reconfigure, remove, run, startSet } from '../../support/replica-set.mjs';
 
@@ -13,7 +14,7 @@ const setDefault = server => run(server, { setDefaultRWConcern: 1, defaultWriteC
 const write = (server, writeConcern) => run(server, { insert: 'c', documents: [{}], writeConcern }, 'app');
 const awaitArbiter = member => untilNoError(async () => (await status(member)).myState === 7);
 
-test('an arbiter votes, hides its data and does not count for a write concern', async t => {
+test('an arbiter votes, hides its data and does not count for a write concern', quickToo(), async t => {
   const [primary, secondary, arbiter] = await startSet(newStableCluster(t), [{}, { priority: 0 }, ARBITER], [], 'mongod');
   await insert(primary, 'majority');
   await awaitArbiter(arbiter);
@@ -101,7 +102,7 @@ test('without a login, an arbiter can only be inspected and stopped', async t =>
   await exited;
 });
 
-test('a secondary that is behind the start of the log copies the arbiter after the loss of the primary', async t => {
+test('a secondary that is behind the start of the log copies the arbiter after the loss of the primary', longOnly('it needs short elections'), async t => {
   const members = await startSet(newCluster(t), [{}, {}, ARBITER], ['--setParameter', 'logSizeKB=64'], 'mongod');
   const primary = await primaryOf(members), secondary = members.find(m => m !== primary);
   await insert(primary, 2);

@@ -6,6 +6,7 @@ import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
+import { longOnly } from '../../support/environment.mjs';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, shardlet, work } from '../../support/program.mjs';
@@ -112,7 +113,7 @@ test('no daemon follows an address into another cluster', async t => {
 });
 
 for (const members of [1, 3]) {
-  test(`the launcher names an emptied set of ${members} at its start`, async t => {
+  test(`the launcher names an emptied set of ${members} at its start`, longOnly(members === 3), async t => {
     const folder = path.join(work, `emptied-${members}`), data = ['--data', folder], command = (...words) => expectExit(0, [...words, ...data]);
     const up = (...words) => shardlet(['up', '--detach', '--json', '--with', process.pid, ...data, ...words]);
     const cluster = JSON.parse((await up('--shards', 1, '--members', members, '--port', await reservePorts(8))).stdout);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { quickToo } from '../../support/environment.mjs';
 import { logged, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -27,7 +28,7 @@ function begin() {
 }
 
 /** Defines a case with a collection whose keys 0 to 19 and 20 to 39 are in two files of sh2. The other keys are on sh1. */
-const scenario = (title, body) => test(title, async () => {
+const scenario = (title, body, options = {}) => test(title, options, async () => {
   const c = client.db('app').collection(title.replaceAll(/\W/g, ''));
   await admin.command({ shardCollection: c.namespace, key: { k: 1 } });
   await c.insertMany(initial());
@@ -70,7 +71,7 @@ scenario('a merge keeps every kind of change of the open transactions', async (c
   const changes = { 0: { n: 2 }, 1: { n: 1 }, 2: { k: 2.5, n: 1 }, 3: { k: 30.5 }, 22: { n: 1 }, 10: { n: 7 }, 11: { n: 7 }, 31: { n: 7 } };
   await compare(c, [...expected.filter(({ k }) => k !== 4 && k !== 21).map(d => ({ ...d, ...changes[d.k] })), { _id: 80, k: 0.5, n: 1 }]);
   assert.ok((await client.db('app').command({ validate: c.collectionName, full: true })).valid);
-});
+}, quickToo());
 
 scenario('a merge finishes under overlapping transactions, and none of them fails', async (c, expected) => {
   let merged = false;
@@ -108,7 +109,7 @@ scenario('a validation starts again if a merge removes a file during its scan', 
     run(sh2, { waitForFailPoint: point, timesEntered: count + 1, maxTimeMS: 60000 }).then(() => merge(c)).finally(() => failPoint(sh2, point, 'off')),
   ]);
   assert.deepEqual([valid, nrecords, keysPerIndex], [true, 40, { _id_: 40, k_1: 40 }]);
-});
+}, quickToo());
 
 scenario('a range deletion finishes beside an open transaction', async (c, expected) => {
   await failPoint(sh2, 'suspendRangeDeletion', 'alwaysOn');
@@ -120,7 +121,7 @@ scenario('a range deletion finishes beside an open transaction', async (c, expec
   await until(async () => !await sh2.db('config').collection('rangeDeletions').findOne());
   await session.commitTransaction();
   await compare(c, expected);
-});
+}, quickToo());
 
 /** Commits a transaction on both shards. Calls `whileOpen` and `whilePrepared` at these stages of sh2's part. */
 async function commitOnBoth(c, expected, { whileOpen, whilePrepared }) {
@@ -143,7 +144,7 @@ scenario('a merge does not pass a prepared transaction', async (c, expected) => 
   } });
   await merge(c);
   await compare(c, expected);
-});
+}, quickToo());
 
 scenario('a new primary commits a transaction that was prepared after a merge', async (c, expected) => {
   await commitOnBoth(c, expected, { whileOpen: () => merge(c), whilePrepared: () => run(sh2, { replSetStepDown: 60 }) });

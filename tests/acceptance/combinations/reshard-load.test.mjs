@@ -1,6 +1,7 @@
 // Resharding under a bulk load, and with a larger sample.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { longOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, range, start } from '../../support/suite-cluster.mjs';
 
@@ -18,7 +19,7 @@ test('numSamplesPerChunk enlarges the sample', async () => {
   assert.deepEqual(chunks.map(chunk => chunk.min.k), [2000, 4000, 6000]);
 });
 
-test('a resharding ends while clients insert large batches', async () => {
+test('a resharding ends while clients insert large batches', longOnly(), async () => {
   const BATCH = 20000, MOST = 1500000, events = router.db('app').collection('events');
   await admin.command({ shardCollection: 'app.events', key: { _id: 'hashed' } });
   let inserted = 0, done = false;

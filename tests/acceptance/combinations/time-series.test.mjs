@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { range, start } from '../../support/suite-cluster.mjs';
 
@@ -37,7 +38,7 @@ test('listCollections and collStats describe the collection', async () => {
   assert.deepEqual([stats.nindexes, Object.keys(stats.indexSizes), stats.timeseries.bucketsNs], [1, ['m_1_t_1'], 'weather.system.buckets.described']);
 });
 
-test('a time range is read through an index', async () => {
+test('a time range is read through an index', quickToo(), async () => {
   const c = await filled('planned'), t = { $gt: hoursAgo(3) };
   assert.deepEqual(await examined(c, { m: { sensor: 4 }, t }), [3, 3]);
   assert.deepEqual(await examined(c, { t }), [30, 30]);
@@ -114,7 +115,7 @@ test('shardCollection accepts only the meta and time fields', async () => {
   assert.equal(await db.collection('keyed').countDocuments(), 200);
 });
 
-test('a sharded collection migrates, changes, expires and is resharded', async () => {
+test('a sharded collection migrates, changes, expires and is resharded', quickToo(), async () => {
   const c = db.collection('spread'), middle = { 'm.sensor': 5, t: new Date(0) };
   await admin.command({ shardCollection: c.namespace, key: { 'm.sensor': 1, t: 1 }, timeseries });
   await c.insertMany(measurements());

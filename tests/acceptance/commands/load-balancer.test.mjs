@@ -5,6 +5,7 @@ import net from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, range, start } from '../../support/suite-cluster.mjs';
@@ -42,7 +43,7 @@ async function throughProxy(t, header) {
   return { client, cut };
 }
 
-test('a driver works with and without a PROXY header', async t => {
+test('a driver works with and without a PROXY header', quickToo(), async t => {
   for (const header of [Buffer.alloc(0), Buffer.from('PROXY TCP4 127.0.0.1 127.0.0.1 1 2\r\n'), binaryHeader]) {
     const { client } = await throughProxy(t, header), c = client.db('d').collection('c');
     assert.equal((await c.find({}, { batchSize: 7 }).toArray()).length, 200);
@@ -51,7 +52,7 @@ test('a driver works with and without a PROXY header', async t => {
   assert.equal(await router.db('d').collection('c').countDocuments({ n: 3 }), 200);
 });
 
-test('each port is for one kind of driver', async () => {
+test('each port is for one kind of driver', quickToo(), async () => {
   assert.equal((await admin.command({ hello: 1, loadBalanced: true })).serviceId, undefined);
   const ordinary = new MongoClient(`mongodb://127.0.0.1:${loadBalancerPort}/`);
   const rejected = once(ordinary, 'serverHeartbeatFailed'), connected = assert.rejects(ordinary.connect());

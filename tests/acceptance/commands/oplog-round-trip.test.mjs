@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { Double } from 'mongodb';
-import { longOnly } from '../../support/environment.mjs';
+import { longOnly, quickToo } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { newMember } from '../../support/member.mjs';
 import { fails, range } from '../../support/suite-cluster.mjs';
@@ -147,7 +147,7 @@ async function roundTrip(options, history) {
   return accepted && steps.length > 0;
 }
 
-test('every writing command has a case', async () => {
+test('every writing command has a case', quickToo(), async () => {
   const table = fs.readFileSync(new URL('../../../common/service/requests/commands.def', import.meta.url), 'utf8');
   const { commands } = await source.db('admin').command({ listCommands: 1 });
   const writing = table.split(/^COMMAND\("/m).slice(1).map(text => [text.split('"')[0], text])

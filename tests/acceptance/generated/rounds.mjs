@@ -29,9 +29,9 @@ function choices(seed) {
  * Its `spelling` has separate choices for spellings.mjs, so that a new spelling does not change the cases.
  * The test fails if a situation in `mustReach` never occurs. A quick run is too short to promise that for every seed.
  */
-export function generatedTest(name, { seed, rounds, longRounds = LONG_FACTOR * rounds, mustReach = [] }, play) {
+export function generatedTest(name, { seed, rounds, longRounds = LONG_FACTOR * rounds, mustReach = [], skip }, play) {
   const { LONG, ROUND } = process.env, file = path.relative(root, process.argv[1]);
-  test(name, async t => {
+  test(name, { skip }, async t => {
     const reached = {}, reach = situation => { reached[situation] = (reached[situation] ?? 0) + 1; };
     for (const number of ROUND ? [Number(ROUND)] : times(LONG ? longRounds : rounds, i => i)) {
       const notes = [], roundSeed = Math.imul(seed, 1000003) + number;

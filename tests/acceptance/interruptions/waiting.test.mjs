@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { slowOnly } from '../../support/environment.mjs';
 import { range } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { ANY, Deployment, TOPOLOGIES, commit, counters, increment, newRetryableWrite, newTransaction } from './deployment.mjs';
@@ -164,7 +165,7 @@ for (const topology of TOPOLOGIES) {
   }
 }
 
-test('the writes of departed clients are limited in number and in size', async t => {
+test('the writes of departed clients are limited in number and in size', slowOnly(), async t => {
   for (const topology of TOPOLOGIES) {
     const d = await Deployment.start(topology, { realistic: true });
     t.after(() => d.cluster.stop());

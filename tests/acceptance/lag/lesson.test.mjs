@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { configOf, hello, newStableCluster, reconfigure, run, startSet } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
 import { HOUR, LIMIT_MS, MAJORITY, PASSIVE, W1, argvOf, collectionOn, outcome, setDelay, statusOf } from './set.mjs';
@@ -102,7 +103,7 @@ async function lesson([member, ...others], name, hold, whileHeld = []) {
 const start = (t, settings) => startSet(newStableCluster(t), [{}, PASSIVE, PASSIVE], argvOf(settings), 'mongod');
 const failPoint = name => (member, on) => run(member, { configureFailPoint: name, mode: on ? 'alwaysOn' : 'off' });
 
-test('delayed secondaries teach the concerns without an option', async t => {
+test('delayed secondaries teach the concerns without an option', quickToo(), async t => {
   const members = await start(t), [primary, ...others] = members;
   await lesson(members, 'delayed', (member, on) => setDelay(primary, [member], on ? HOUR : 0), [
     ['hello of a delayed member', `true,true,${HOUR}`, () => hello(others[0]).then(reply => [reply.secondary, reply.passive, reply.secondaryDelaySecs])],

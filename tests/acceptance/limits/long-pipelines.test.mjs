@@ -2,6 +2,7 @@
 // release build, whereas the debug build of the recorded answers allows 200.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowOnly } from '../../support/environment.mjs';
 import { newMember } from '../../support/member.mjs';
 import { fails, range, start } from '../../support/suite-cluster.mjs';
 
@@ -62,7 +63,7 @@ test('an update and an aggregation may have 1,000 stages, and no more', () => ch
 test('long pipelines nest', () => checkNesting(plain));
 test('each kind of stage can be repeated', () => checkStages(plain));
 
-test('long pipelines work through a router', async () => {
+test('long pipelines work through a router', slowOnly(), async () => {
   const cluster = await start(), c = await cluster.sharded('long', documents), unsharded = cluster.router.db('long').collection('unsharded');
   await unsharded.insertMany(documents);
   await checkLimit(unsharded);

@@ -1,6 +1,7 @@
 // Requests that need too much memory or too long a step fail alone, and errors of libraries are not taken for results.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member } = await start();
@@ -20,7 +21,7 @@ async function withLimit(client, mb, body) {
 }
 const exceeds = promise => assert.rejects(promise, { code: 146, message: /commandMemoryLimitMB/ });
 
-test('a command that exceeds its memory limit fails and changes nothing', () => withLimit(sh1, 16, async () => {
+test('a command that exceeds its memory limit fails and changes nothing', quickToo(), () => withLimit(sh1, 16, async () => {
   await exceeds(one.aggregate([{ $set: { 'a.copy': '$s' } }]).toArray());
   await exceeds(one.aggregate([{ $unwind: '$a' }, { $sort: { 'a.i': -1 } }]).toArray());
   await exceeds(one.aggregate([{ $unwind: '$a' }, { $group: { _id: null, all: { $push: '$s' } } }]).toArray());

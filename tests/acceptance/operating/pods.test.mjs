@@ -6,6 +6,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import { test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { commandsOn } from '../../support/fault-commands.mjs';
 import { copyImageScripts } from '../../support/image.mjs';
 import { newFolder } from '../../support/outcome.mjs';
@@ -19,7 +20,7 @@ import { certificate, file } from '../auth/fixtures.mjs';
 const becomesReady = daemon => until(async () => (await shardlet(['ready', '--port', daemon.port])).code === 0);
 const isNotReady = (daemon, reason) => commandsOn(`mongodb://${daemon.hostPort}/`).rejects('ready', reason);
 
-test('a member is ready if it has its data and its vote, and knows its primary', async t => {
+test('a member is ready if it has its data and its vote, and knows its primary', quickToo(), async t => {
   const cluster = newStableCluster(t), [primary] = await startSet(cluster, [{}]);
   await becomesReady(primary);
   const member = await cluster.daemon('shardd', 'new', ['--replSet', 'set']);

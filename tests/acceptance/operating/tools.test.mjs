@@ -1,6 +1,7 @@
 // What Compass, mongodb_exporter and mongotop ask, and the fields that they read of it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { has, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member, sharded } = await start();
@@ -68,7 +69,7 @@ test('commandHelp tells of a command and does not give it', async () => {
   assert.ok(await c.findOne({ _id: 1 }));
 });
 
-test('every help line of listCommands is a sentence', async () => {
+test('every help line of listCommands is a sentence', quickToo(), async () => {
   for (const client of [router, shard, cfg]) {
     const { commands } = await client.db('admin').command({ listCommands: 1 });
     for (const [name, { help }] of Object.entries(commands)) assert.match(help, /^[A-Z].*\.$/, name);

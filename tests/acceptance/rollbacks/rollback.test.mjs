@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { newCluster } from '../../support/replica-set.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { ANY_MEMBER, W1, ask, awaitRollback, clientOf, codeOf, contents, ids, kill, primaryAmong, replacePrimary, replicate, start, startSet,
@@ -28,7 +29,7 @@ async function startWithPendingWrites(t, size = 3) {
 const PENDING = [{ _id: 1, n: 2, text: TEXT }, { _id: 3 }];
 const awaitContents = (c, expected) => untilNoError(async () => assert.deepEqual(await contents(c, ANY_MEMBER), expected) ?? true);
 
-test('U4: A rollback discards the overlay, kills its cursors, and saves the documents', async t => {
+test('U4: A rollback discards the overlay, kills its cursors, and saves the documents', quickToo(), async t => {
   const { primary, down, client, c } = await startWithPendingWrites(t);
   const unacknowledged = codeOf(client.db('d').collection('other').insertOne({ _id: 9 }));
   await until(async () => (await statusOf(primary)).pendingWrites === 7);
@@ -118,7 +119,7 @@ test('A write starts again if the history of its overlay overflows', async t => 
   assert.deepEqual(await contents(c), [{ _id: 1, n: 1 }, { _id: 2, n: 1 }]);
 });
 
-test('U1: A stream looks up committed documents without a majority, and its cursor survives the rollback', async t => {
+test('U1: A stream looks up committed documents without a majority, and its cursor survives the rollback', quickToo(), async t => {
   const { primary, others, client } = await startSet(newCluster(t)), c = client.db('d').collection('c');
   await c.insertMany([{ _id: 1 }, { _id: 2 }]);
   const options = { fullDocument: 'updateLookup', maxAwaitTimeMS: 50, ...ANY_MEMBER }, stream = c.watch([], options);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { start } from '../../support/suite-cluster.mjs';
 import * as scenes from './scenes.mjs';
 import { play } from './stage.mjs';
@@ -11,7 +12,7 @@ const { router, member } = await start({ setParameter: { enableTestCommands: 1, 
 const clients = { router, cfg: await member('cfg'), sh1: await member('sh1'), sh2: await member('sh2') };
 
 for (const [name, scene] of Object.entries(scenes))
-  test(name, async () => {
+  test(name, quickToo(['descriptions', 'documents', 'images', 'lookups', 'stages', 'transactions'].includes(name)), async () => {
     const recorded = fs.readFileSync(`${import.meta.dirname}/answers/${name}.txt`, 'utf8').trimEnd().split('\n');
     assert.deepEqual(await play(clients, name, scene), recorded);
   });

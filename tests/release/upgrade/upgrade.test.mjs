@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { slowOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { readContents } from './contents.mjs';
 import { awaitRangeDeletions, checkNewMember, find, open, unpack, validate } from './stored-cluster.mjs';
@@ -34,7 +35,7 @@ async function drain(cluster) {
 
 for (const archive of fs.readdirSync(import.meta.dirname).filter(name => name.endsWith('.tar.xz'))) {
   const name = path.basename(archive, '.tar.xz');
-  test(`${name} opens with its contents, and keeps them through a drain and an initial sync`, async t => {
+  test(`${name} opens with its contents, and keeps them through a drain and an initial sync`, slowOnly(name === 'stored-82939de'), async t => {
     const cluster = await open(t, unpack(file(archive)));
     assert.deepEqual(await readContents(cluster.uri), JSON.parse(fs.readFileSync(file(`${name}.json`))));
     await drain(cluster);

@@ -39,24 +39,13 @@ function killGroup(pid) {
   }
 }
 
-/** Returns a regular expression that matches each of the names. @param {string[]} names */
-const anyOf = names => names.map(name => name.replace(/[^\w ]/g, '\\$&')).join('|');
-
-/** Returns the options that select the cases of a file that uses node:test. @param {string[]} omitted @param {string[]} only @param {string} pattern */
-function nodeTestOptions(omitted, only, pattern) {
-  const options = ['--test-reporter=spec'], names = anyOf(omitted);
-  if (pattern || only.length) return [...options, `--test-name-pattern=${pattern || `^(${anyOf(only)})$`}`];
-  // Node.js 20 has no --test-skip-pattern. It also runs a case if the pattern matches the root of all cases.
-  return names ? [...options, `--test-name-pattern=^(?!(|<root>|${names})$)`] : options;
-}
-
 /** Returns the skipped cases in the output of a script, of cmocka or of node:test. @param {string} output */
 function skippedCases(output) {
   const names = [...output.matchAll(/^(?:SKIPPED: |\[ {2}SKIPPED \] (?=\w+$)| *﹣ )(.*)/gm)].map(match => match[1]);
-  return [...new Set(names)].filter(name => !name.includes('name does not match pattern'));
+  return [...new Set(names)].filter(name => !/name does not match pattern|'only' option not set|# a slow case$/.test(name));
 }
 
-/** Returns whether a skipped case has the option longOnly() of support/environment.mjs. @param {string} name */
+/** Returns whether a skipped case belongs to the long tiers. @param {string} name */
 const isLong = name => name.endsWith('# a long case');
 
 /**
@@ -71,10 +60,10 @@ export async function execute(job, settings, limit, memory) {
   if (absent) return { job, status: 'skipped', elapsed: 0, processor: 0, skipped: [absent], longCases: 0, output: '', folder: '' };
   const folder = makeFolder(memory), log = path.join(folder, 'output.txt'), begun = performance.now();
   const pattern = settings.CASE ?? '', [program, ...words] = job.command;
-  const { omitted: long = [], deferred = [], only = [] } = pattern ? {} : job, omitted = [...long, ...deferred];
+  const only = job.only && !pattern, selection = pattern ? [`--test-name-pattern=${pattern}`] : only ? ['--test-only'] : [];
   const fd = fs.openSync(log, 'a');
-  const child = spawn('bash', ['-c', TIMED, job.file, program, ...usesNodeTest ? nodeTestOptions(omitted, only, pattern) : [], ...words], {
-    env: { ...settings, BIN: job.build.folder, TMPDIR: folder, OMIT_CASES: omitted.join('\n'), ...job.env },
+  const child = spawn('bash', ['-c', TIMED, job.file, program, ...usesNodeTest ? ['--test-reporter=spec', ...selection] : [], ...words], {
+    env: { ...settings, BIN: job.build.folder, TMPDIR: folder, ...job.env },
     stdio: ['ignore', fd, fd, 'pipe'],
     detached: true,
   });
@@ -90,19 +79,17 @@ export async function execute(job, settings, limit, memory) {
   killGroup(pid);
   fs.closeSync(fd);
 
-  const printed = fs.readFileSync(log, 'utf8'), skipped = skippedCases(printed), missing = only.filter(name => !printed.includes(`✔ ${name} (`));
-  if (code === 0) for (const name of missing) fs.appendFileSync(log, `ERROR: tests/tiers.txt names a case that has not run: ${name}\n`);
-  const output = fs.readFileSync(log, 'utf8');
+  const output = fs.readFileSync(log, 'utf8'), skipped = skippedCases(output);
   const ranNothing = hasCases && !/^\[ {7}OK \]|^ℹ pass [1-9]/m.test(output);
   // A file that has neither run nor skipped a case has exited early.
-  const failed = code !== 0 || missing.length > 0 || (ranNothing && !pattern && !skipped.length);
+  const failed = code !== 0 || (ranNothing && !pattern && !skipped.length);
   if (ranNothing && pattern && !failed && !skipped.length) skipped.push(`no case matches '${pattern}'`);
   if (!failed) await fs.promises.rm(folder, { recursive: true, force: true, maxRetries: 10 });
   const kept = failed ? keepFolder(folder) : folder;
   return {
     job,
-    skipped: pattern ? skipped : skipped.filter(name => !isLong(name)),
-    longCases: pattern ? 0 : long.length + skipped.filter(isLong).length,
+    skipped: skipped.filter(name => !isLong(name)),
+    longCases: skipped.filter(isLong).length,
     folder: kept,
     output: output.replaceAll(folder, kept),
     status: failed ? 'FAILED' : ranNothing ? 'skipped' : 'ok',

@@ -10,9 +10,7 @@ import fs from 'node:fs';
  * @property {string[]} targets the targets of make that the job needs in its build
  * @property {string} [label] is printed instead of the file
  * @property {string} [repeat] a command that repeats the job, if T=FILE does not
- * @property {string[]} [omitted] the cases that belong to the long tier
- * @property {string[]} [deferred] the cases of a quick file that belong to the slow tier
- * @property {string[]} [only] the cases of a slow file that the quick tier runs
+ * @property {boolean} [only] the file is slow, and the job runs only its cases with quickToo()
  * @property {boolean} [alone] the job measures times or runs make, so no other job may run beside it
  * @property {string} [absent] explains why the job cannot run
  * @property {Record<string, string>} [env]

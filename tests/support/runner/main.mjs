@@ -46,7 +46,7 @@ function buildFor(jobs, cores) {
 /** Returns the jobs' environment. @param {boolean} long @param {number} seed */
 function environment(long, seed) {
   // The settings of a user's own cluster, and those of make, must not reach a test.
-  const inherited = Object.entries(process.env).filter(([name]) => !/^(PORT|DATA|SHARDS|MEMBERS|BIND|FORCE_COLOR|MAKEFLAGS|MAKELEVEL)$/.test(name));
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(QUICK|PORT|DATA|SHARDS|MEMBERS|BIND|FORCE_COLOR|MAKEFLAGS|MAKELEVEL)$/.test(name));
   return {
     ...Object.fromEntries(inherited),
     PATH: `${path.dirname(process.execPath)}:${process.env.PATH}`,

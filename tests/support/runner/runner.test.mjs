@@ -16,10 +16,13 @@ after(() => fs.rmSync(work, { recursive: true }));
 
 const shellJob = (script, file = 'a.sh') => ({ ...scriptJob(builds.ordinary, file), command: ['bash', '-c', script] });
 
-function nodeJob(source, omitted) {
-  const file = path.join(work, 'a.test.mjs');
-  fs.writeFileSync(file, `import { test } from 'node:test';\n${source}`);
-  return { ...scriptJob(builds.ordinary, file), omitted };
+function nodeJob(source, name = 'a') {
+  const file = path.join(work, `${name}.test.mjs`);
+  fs.mkdirSync(path.dirname(file), { recursive: true });
+  // The names differ, because the runner would otherwise find the marks in this file.
+  fs.writeFileSync(file, `import { test } from 'node:test'; import * as tier from '${new URL('../environment.mjs', import.meta.url)}';
+    ${source.replace(/QUICK|SLOW|LONG/g, word => `tier.${word.toLowerCase()}${word === 'QUICK' ? 'Too' : 'Only'}`)}`);
+  return scriptJob(builds.ordinary, file);
 }
 
 test('only a failed job keeps its directory', async () => {
@@ -56,26 +59,11 @@ test('a job fails if it hangs, is killed or runs no case', async () => {
     assert.equal(result.status, 'FAILED');
 });
 
-test('a long case is omitted, and a skipped case is listed', async () => {
-  const source = "test('a', () => {}); test('b ($x)', () => { throw 1; }); test('c', { skip: 'no root' }, () => {});";
-  const quick = await execute(nodeJob(source, ['b ($x)']), env, 600);
-  assert.equal(quick.status, 'ok');
-  assert.match(quick.skipped.join('\n'), /^c .*no root$/);
-  assert.equal((await execute(nodeJob(source, []), env, 600)).status, 'FAILED');
-  assert.equal((await execute(nodeJob(source, []), { ...env, CASE: 'none' }, 600)).status, 'skipped');
-});
-
-test('the summary counts the long cases of tiers.txt and of longOnly()', async () => {
-  const source = `import { longOnly } from '${new URL('../environment.mjs', import.meta.url)}';
-    test('a', longOnly(false), () => {}); test('b', longOnly(), () => { throw 1; }); test('c', () => {});`;
-  assert.match(summary([await execute(nodeJob(source, ['c']), env, 600)], 'make test', 1), /Left out: long cases.* a \(2\)\./);
-  assert.equal((await execute(nodeJob(source, []), { ...env, LONG: '1' }, 600)).status, 'FAILED');
-});
-
-test('only the quick cases of a slow file run, and each of them must exist', async () => {
-  const job = nodeJob("test('a ($x)', () => {}); test('a ($x) too', () => { throw 1; });");
-  assert.equal((await execute({ ...job, only: ['a ($x)'] }, env, 600)).status, 'ok');
-  assert.match(summary([await execute({ ...job, only: ['a ($x)', 'b'] }, env, 600)], 'make test', 1), /has not run: b.*1 failed/s);
+test('a long case is counted, and a skipped case is listed', async () => {
+  const job = nodeJob("test('a', LONG(false), () => {}); test('b', LONG(), () => { throw 1; }); test('c', { skip: 'no root' }, () => {});");
+  assert.match(summary([await execute(job, env, 600)], 'make test', 1), /: c .*no root\nLeft out: long cases.* a \(1\)\.\n.*\nfiles: 1 passed/);
+  for (const [setting, status] of [[{ LONG: '1' }, 'FAILED'], [{ CASE: 'b' }, 'FAILED'], [{ CASE: 'none' }, 'skipped']])
+    assert.equal((await execute(job, { ...env, ...setting }, 600)).status, status);
 });
 
 test('a wait gives up early on an idle machine, and after an earlier timeout', () => {
@@ -85,27 +73,24 @@ test('a wait gives up early on an idle machine, and after an earlier timeout', (
 });
 
 test('the tiers select and order the files', () => {
-  const files = ['t/x/test_a.c', 't/x/b.test.mjs', 't/y/c.sh'], [a, b, c] = files, jobs = files.map(file => shellJob('', file));
-  const sections = parseTiers(`[long]\nt/y/\n${b}: one: two\n[sanitized]\n${a}\n[first]\n${b}`, jobs);
-  const select = (tier, ...names) => selectJobs(jobs, sections, tier, names).flatMap(job => [job.file, ...job.omitted ?? []]);
-  assert.deepEqual(select('quick'), [b, 'one: two', a]);
-  assert.deepEqual(select('sanitized'), [a]);
-  assert.deepEqual(select('long'), [b, a, c]);
-  assert.deepEqual(select('long', 'a', 'y'), [a, c]);
-  assert.throws(() => select('quick', 'c'), /make test-long T=c/);
-  assert.throws(() => select('quick', 'd'), /No test file/);
-  assert.throws(() => parseTiers('[long]\nt/z/', jobs), /not a test/);
+  const jobs = ['x/a', 'y/b', 'y/c', 'y/d', 'y/e'].map(name => nodeJob('', name)), [a, b, c, d, e] = jobs.map(job => job.file);
+  const sections = parseTiers(`[slow]\n${work}/y/\n[quick]\n${e}\n[long]\n${d}\n[sanitized]\n${b}\n[first]\n${c}`, jobs);
+  const select = (tier, ...names) => selectJobs(jobs, sections, tier, names).map(job => job.file);
+  assert.deepEqual(['quick', 'slow', 'sanitized', 'long'].map(tier => select(tier)), [[a, e], [c, b], [b], [c, a, b, d, e]]);
+  assert.deepEqual([select('quick', 'b'), select('long', 'x', 'd')], [[b], [a, d]]);
+  assert.match(summary([], 'make test', 1, leftOutLines(selectJobs(jobs, sections, 'slow', []), 1)), /slower cases in 2 files.* y \(2\)\.\n.* 1 long files/);
+  assert.throws(() => select('quick', 'd'), /make test-long T=d/);
+  assert.throws(() => select('quick', 'f'), /No test file/);
+  assert.throws(() => parseTiers(`[long]\n${a}: a case`, jobs), /not a test/);
 });
 
-test('the slow tier has exactly the files that the quick tier leaves to CI', () => {
-  const files = ['t/x/a.sh', 't/y/b.sh', 't/y/c.sh', 't/y/d.sh'], [a, b, c, d] = files, jobs = files.map(file => shellJob('', file));
-  const sections = parseTiers(`[slow]\nt/y/\n[long]\n${d}\n[sanitized]\n${b}`, jobs);
-  const select = (tier, ...names) => selectJobs(jobs, sections, tier, names).map(job => job.file);
-  assert.deepEqual(['quick', 'slow', 'sanitized', 'long'].map(tier => select(tier)), [[a], [b, c], [b], files]);
-  assert.deepEqual(select('quick', 'b'), [b]);
-  assert.match(summary([], 'make test', 1, leftOutLines(selectJobs(jobs, sections, 'slow', []), 1)), /slower cases in 2 files.* y \(2\)\.\n.* 1 long files/);
-  const parts = parseTiers(`[slow]\nt/y/\n${a}: two\n[quick]\n${b}\n${c}: one`, jobs);
-  const cases = (tier, ...names) => selectJobs(jobs, parts, tier, names).flatMap(job => [job.file, ...job.only ?? job.deferred ?? []]);
-  assert.deepEqual([cases('quick'), cases('slow'), cases('quick', 'c')], [[a, 'two', b, c, 'one'], [a, c, d], [c]]);
-  assert.throws(() => parseTiers(`[first]\n${b}: one`, jobs), /only files/);
+test('a case can have another tier than its file', async () => {
+  const jobs = [nodeJob("test('1', () => {}); test('2', SLOW(), () => {});"), nodeJob("test('3', QUICK(), () => {}); test('4', () => {});", 'b')];
+  const sections = parseTiers(`[slow]\n${jobs[1].file}`, jobs);
+  for (const [tier, names, expected] of [['quick', [], '13'], ['slow', [], '1234'], ['quick', ['a', 'b'], '1234']]) {
+    const results = await Promise.all(selectJobs(jobs, sections, tier, names).map(job => execute(job, env, 600)));
+    assert.equal(results.flatMap(({ output }) => output.match(/(?<=✔ )\d/g)).join(''), expected);
+    assert.deepEqual(results.flatMap(result => result.skipped), []);
+  }
+  assert.equal((await execute({ ...nodeJob("test('1', QUICK(false), () => {});"), only: true }, env, 600)).status, 'FAILED');
 });

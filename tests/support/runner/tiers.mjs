@@ -1,8 +1,14 @@
 // Reads tests/tiers.txt, and selects the jobs of a tier.
+import fs from 'node:fs';
 import path from 'node:path';
 
 /** @typedef {import('./jobs.mjs').Job} Job */
-/** @typedef {Record<string, {file: string, testCase?: string}[]>} Sections */
+/** @typedef {Record<string, string[]>} Sections */
+
+// A file that calls one of these functions has cases in another tier than its own. See support/environment.mjs.
+const QUICK_MARK = /\bquickToo\(/, SLOW_MARK = /\b(slowOnly|SLOW_ONLY)\(/;
+/** @param {Job} job @param {RegExp} mark */
+const mentions = (job, mark) => mark.test(fs.readFileSync(job.file, 'utf8'));
 
 /** An entry names a file, or a directory if it ends with a slash. @param {string} entry @param {Job} job */
 const covers = (entry, job) => job.file === entry || (entry.endsWith('/') && job.file.startsWith(entry));
@@ -20,11 +26,9 @@ export function parseTiers(text, jobs) {
       section = line.slice(1, -1);
       continue;
     }
-    const [file, testCase] = line.split(/: (.*)/);
     if (!sections[section]) throw new Error(`tests/tiers.txt has the unknown section [${section}].`);
-    if (!jobs.some(job => covers(file, job))) throw new Error(`tests/tiers.txt names ${file}, which is not a test.`);
-    if (testCase && !['slow', 'quick', 'long'].includes(section)) throw new Error(`tests/tiers.txt names a case in [${section}], which takes only files.`);
-    sections[section].push({ file, testCase });
+    if (!jobs.some(job => covers(line, job))) throw new Error(`tests/tiers.txt names ${line}, which is not a test. A case has its tier in its own file.`);
+    sections[section].push(line);
   }
   return sections;
 }
@@ -42,19 +46,14 @@ function hasName(job, name) {
  */
 export function selectJobs(jobs, sections, tier, names) {
   /** @param {string} section @param {Job} job */
-  const position = (section, job) => sections[section].findIndex(entry => !entry.testCase && covers(entry.file, job));
-  /** @param {string} section @param {Job} job */
-  const casesIn = (section, job) => sections[section].filter(entry => entry.file === job.file).flatMap(entry => entry.testCase ?? []);
+  const position = (section, job) => sections[section].findIndex(entry => covers(entry, job));
   /** @param {Job} job */
   const isQuick = job => position('slow', job) < 0 || position('quick', job) >= 0;
   /** @param {Job} job @returns {Job[]} */
-  const quickPart = job => {
-    if (isQuick(job)) return [{ ...job, deferred: casesIn('slow', job) }];
-    return casesIn('quick', job).length ? [{ ...job, only: casesIn('quick', job) }] : [];
-  };
+  const quickPart = job => isQuick(job) || mentions(job, QUICK_MARK) ? [{ ...job, only: !isQuick(job), env: { ...job.env, QUICK: '1' } }] : [];
   /** @param {Job} job */
-  const hasSlowCases = job => !isQuick(job) || casesIn('slow', job).length > 0;
-  let selected = tier === 'long' ? jobs : jobs.filter(job => position('long', job) < 0).map(job => ({ ...job, omitted: casesIn('long', job) }));
+  const hasSlowCases = job => !isQuick(job) || mentions(job, SLOW_MARK);
+  let selected = tier === 'long' ? jobs : jobs.filter(job => position('long', job) < 0);
   if (tier === 'quick' && !names.length) selected = selected.flatMap(quickPart);
   else if (tier !== 'long' && !names.length) selected = selected.filter(job => tier === 'slow' ? hasSlowCases(job) : position(tier, job) >= 0);
   for (const name of names.filter(n => !selected.some(job => hasName(job, n)))) {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, test } from 'node:test';
 import { Long, ObjectId, UUID } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { program, shardlet, start } from '../../support/program.mjs';
 import { range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
@@ -65,7 +66,7 @@ test('the listing is right before, during and after a migration', async () => {
   assert.deepEqual(ranges(await verified(ns)), [[stays, onRecipient], [], []]);
 });
 
-test('it reports stale routers, and refreshes no router and no shard', async () => {
+test('it reports stale routers, and refreshes no router and no shard', quickToo(), async () => {
   const ns = 'shop.stale', read = router => router.db('shop').collection('stale').countDocuments({ k: { $gte: 0 } });
   await first.db('shop').createCollection('stale');
   await read(second);
@@ -123,7 +124,7 @@ test('a merged chunk lists its files until they are merged too', async () => {
   assert.ok(!fileNames(before).includes(merged));
 });
 
-test('--find accepts the values of mongosh, and rejects an incomplete key', async () => {
+test('--find accepts the values of mongosh, and rejects an incomplete key', quickToo(), async () => {
   const id = new ObjectId(), uuid = new UUID(), date = new Date('2026-01-02T03:04:05Z');
   const values = [[`ObjectId('${id}')`, id], [`UUID("${uuid}")`, uuid], [`ISODate('${date.toISOString()}')`, date], ["Long('7')", 7], ['-1.5', -1.5],
     [String.raw`'it\'s "a": b'`, 'it\'s "a": b'], ['null', null], [`{"$oid": "${id}"}`, id]];

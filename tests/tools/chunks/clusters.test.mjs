@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MaxKey, MinKey, MongoClient } from 'mongodb';
+import { longOnly } from '../../support/environment.mjs';
 import { startWithoutLauncher } from '../../support/fault-commands.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
@@ -16,7 +17,7 @@ async function fill(client, n = 10) {
   await client.db('shop').collection('c').insertMany(range(n).map(k => ({ k })));
 }
 
-test('many chunks are summarized, and --all lists them across several replies', async t => {
+test('many chunks are summarized, and --all lists them across several replies', longOnly(), async t => {
   const { cluster, connect, member, stop } = await startForFaults({ shards: 1 }), client = connect(cluster.uri), n = 25000, batch = 5000;
   t.after(stop);
   await fill(client, n);

@@ -1,6 +1,7 @@
 // A stalled primary serves reads and completes no write. The tables in ../../acceptance/protocols test the rules F1 and F2 under a stall.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { longOnly } from '../../support/environment.mjs';
 import { fails, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError, within } from '../../support/wait.mjs';
 
@@ -94,7 +95,7 @@ const endings = {
 };
 
 for (const [ending, end] of Object.entries(endings)) {
-  test(`migrations and two-phase commits survive a stall that ends with ${ending}`, async t => {
+  test(`migrations and two-phase commits survive a stall that ends with ${ending}`, longOnly(), async t => {
     const { cluster, client, db, member } = await start(t, { shards: 2, members: ending === 'a step-down' ? 3 : 1, realistic: ending === 'continue' });
 
     async function stallAt(point, set, work) {

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { currentPage, pagePath } from './fail-points.mjs';
 import { fails, has, range, startForFaults } from '../../support/suite-cluster.mjs';
@@ -87,7 +88,7 @@ test('a script can follow a migration and its range deletion', async () => {
   assert.equal(await c.countDocuments(), 20);
 });
 
-test('hold stops a migration, and release --next steps through it', async () => {
+test('hold stops a migration, and release --next steps through it', quickToo(), async () => {
   const { c, move } = await twoChunks('held'), { steps } = await admin.command({ shardletHold: 1 });
   assert.match((await shardlet('hold', 'migration', 'requested')).text, /will stop at the step 'requested'/);
   const moved = move('sh2');
@@ -136,7 +137,7 @@ test('the manual and the types name every step', async () => {
   }
 });
 
-test('delay holds back replies until it is ended', async () => {
+test('delay holds back replies until it is ended', quickToo(), async () => {
   const { c } = await twoChunks('slow');
   for (const [begin, end] of [
     [() => shardlet('delay', 'sh1', '10m'), () => admin.command({ shardletDelay: 'sh1', millis: 0 })],
@@ -150,7 +151,7 @@ test('delay holds back replies until it is ended', async () => {
   }
 });
 
-test('lag and stopReplProducer keep a secondary behind', async () => {
+test('lag and stopReplProducer keep a secondary behind', quickToo(), async () => {
   const { c } = await twoChunks('late'), secondary = await member('sh1', 'secondary');
   let count = 20;
   for (const [begin, end] of [
@@ -181,7 +182,7 @@ test('wrong arguments are rejected', async () => {
   await fails(admin.command({ shardletLag: 'sh9', millis: 1 }), 2);
 });
 
-test('add-shard and remove-shard keep all data', async () => {
+test('add-shard and remove-shard keep all data', quickToo(), async () => {
   const { c, move } = await twoChunks('grown');
   has(await cluster.addShard(), { shard: 'sh3' });
   await move('sh3');

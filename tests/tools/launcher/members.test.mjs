@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe, test } from 'node:test';
+import { longOnly } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { until } from '../../support/wait.mjs';
 import { ask, ChangedCluster, KINDS, PORTS } from './changed-sets.mjs';
@@ -16,7 +17,7 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     ['cfg', 'an external replacement', otherPort],
     ['sh1', 'an external replacement', otherPort],
   ]) {
-    test(`up changes a cluster whose ${set} has ${title}`, async t => {
+    test(`up changes a cluster whose ${set} has ${title}`, longOnly(title === 'an external replacement'), async t => {
       const c = await new ChangedCluster(t, set).start(1), name = await c.change(KINDS[title]);
       await c.down();
       await c.up(...await words());
@@ -30,7 +31,7 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     ['a hidden member', /sh1 will lose its majority/],
     ['a member without a vote', /sh1 will lose its majority/],
   ]) {
-    test(`${title} is no successor, and it keeps its role on other ports`, async t => {
+    test(`${title} is no successor, and it keeps its role on other ports`, longOnly(title !== 'an arbiter'), async t => {
       const c = await new ChangedCluster(t, 'sh1').start(2), name = await c.change(KINDS[title]);
       const { code, stderr } = await c.attempt('restart', 'sh1');
       assert.equal(code, 0, stderr);
@@ -45,7 +46,7 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     });
   }
 
-  test('restart warns only if the set needs the member, and kill does not wait for a passive member', async t => {
+  test('restart warns only if the set needs the member, and kill does not wait for a passive member', longOnly(), async t => {
     const c = await new ChangedCluster(t, 'sh1').start(3), { name, host } = await c.find('primary');
     assert.equal((await c.attempt('restart', 'sh1-secondary')).stderr, '');
     await c.reconfigure(members => members.map(m => m.host === host ? m : { ...m, priority: 0 }));
@@ -53,7 +54,7 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     assert.match(await c.run('kill', name), /no available member is electable/);
   });
 
-  test('a member that was removed while it was down does not replace the member that got its _id', async t => {
+  test('a member that was removed while it was down does not replace the member that got its _id', longOnly(), async t => {
     const c = await new ChangedCluster(t, 'sh1').start(3), { name, host } = await c.find('secondary');
     const { _id } = (await c.config()).members.find(m => m.host === host), external = await c.startExternal();
     await c.run('kill', name);
@@ -85,7 +86,7 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     await c.awaitState('sh1-1', 'removed');
   });
 
-  test('a change that needs the port or the vote of an added member is rejected', async t => {
+  test('a change that needs the port or the vote of an added member is rejected', longOnly(), async t => {
     const c = await new ChangedCluster(t, 'sh1').start(1);
     await c.reconfigure(members => [...members, { _id: 9, host: `127.0.0.1:${c.port + 3}` }], { pendingVotes: 1 });
     assert.match((await c.attempt('add-shard')).stderr, /is needed, but sh1 has a member there/);
@@ -107,7 +108,7 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     assert.ok(!fs.existsSync(c.file('sh2')));
   });
 
-  test('a copy does not take over the added member of a running cluster', async t => {
+  test('a copy does not take over the added member of a running cluster', longOnly(), async t => {
     const c = await new ChangedCluster(t, 'sh1').start(1), copy = new ChangedCluster(t, 'sh1');
     await c.change(KINDS['an external primary']);
     await c.down();
@@ -138,20 +139,20 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     await c.checkData();
   });
 
-  test('up counts a running voter that was added just before a crash', async t => {
+  test('up counts a running voter that was added just before a crash', longOnly(), async t => {
     const { c } = await crashAfterAdding(t, 'cfg', 1), { code, stderr } = await c.attemptUp('--chunkSize', 2);
     assert.deepEqual([code, stderr], [0, '']);
     await c.checkData();
   });
 
-  test('a change of ports keeps a member that was added just before a crash', async t => {
+  test('a change of ports keeps a member that was added just before a crash', longOnly(), async t => {
     const { c, added } = await crashAfterAdding(t, 'sh1', 2);
     await c.up(...await otherPort());
     assert.ok((await c.config()).members.some(m => m.host === added));
     await c.checkData();
   });
 
-  test('the routers wait if a crash has interrupted the removal of a config server that is down', async t => {
+  test('the routers wait if a crash has interrupted the removal of a config server that is down', longOnly('it needs short elections'), async t => {
     const c = await new ChangedCluster(t, 'cfg').start(1), [own] = await c.members();
     const added = await c.change(KINDS['an external secondary']), config = await c.config();
     // A locked member does not apply its removal, so it keeps its vote for three more seconds.
@@ -170,7 +171,7 @@ describe('changed replica sets', { concurrency: 4 }, () => {
   });
 
   for (const set of ['sh1', 'cfg']) {
-    test(`${set} without a majority rejects changes, and an unfinished change completes after its repair`, async t => {
+    test(`${set} without a majority rejects changes, and an unfinished change completes after its repair`, longOnly(set === 'cfg'), async t => {
       const c = await new ChangedCluster(t, set).start(1);
       await c.change(KINDS['an external primary']);
       await c.external.stop('SIGKILL');

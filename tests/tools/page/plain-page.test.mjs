@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { launchCluster } from '../../support/cluster.mjs';
 import { startDaemon } from '../../support/daemon.mjs';
+import { quickToo } from '../../support/environment.mjs';
 import { openPage } from '../../support/live-view.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { isListening, reservePorts } from '../../support/ports.mjs';
@@ -27,7 +28,7 @@ const isPage = async port => (await textAt(port)).includes('set_app.js');
 const listeningAddress = port => new RegExp(` (\\w{8}):${port.toString(16).toUpperCase().padStart(4, '0')} 0+:0+ 0A`).exec(fs.readFileSync('/proc/net/tcp', 'utf8'))[1];
 const LOOPBACK = '0100007F';
 
-test('the launcher and watch --page serve the view with its access rules', async t => {
+test('the launcher and watch --page serve the view with its access rules', quickToo(), async t => {
   const cluster = await launch(t), w = startWatch(t, ['--uri', cluster.uri, '--page', '0']);
   const watched = Number(new URL((await w.event('page')).url).port);
   assert.equal(await pagePort(t, cluster), cluster.port + 1);

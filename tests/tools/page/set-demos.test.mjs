@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { launchCluster } from '../../support/cluster.mjs';
+import { longOnly } from '../../support/environment.mjs';
 import { openPage } from '../../support/live-view.mjs';
 import { newCluster, primaryOf, startSet } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
@@ -23,7 +24,7 @@ async function start(t, options) {
 const requestsOf = run => run.all('demo_request').map(e => `${e.step} ${e.what} ${e.error ?? e.value}`);
 
 for (const [kind, shards] of [['a cluster', 2], ['a plain set', 0]]) {
-  test(`${kind} fails over and is repaired, but keeps the user’s faults`, async t => {
+  test(`${kind} fails over and is repaired, but keeps the user’s faults`, longOnly(shards > 0), async t => {
     const { cluster, set, page, members, inState, isWhole } = await start(t, { shards });
     for (const name of ['kill', 'pause']) {
       const before = await inState('primary'), run = await page.demo(name);
@@ -51,7 +52,7 @@ for (const [kind, shards] of [['a cluster', 2], ['a plain set', 0]]) {
     assert.deepEqual((await members()).filter(m => !['primary', 'secondary'].includes(m.state)).map(m => [m.name, m.state]), [[paused.name, 'paused']]);
   });
 
-  test(`${kind} shows a lagging majority read and a rollback`, async t => {
+  test(`${kind} shows a lagging majority read and a rollback`, longOnly(shards === 0), async t => {
     const { cluster, page, members, inState, isWhole } = await start(t, { shards: Math.min(shards, 1), rollbacks: true, failoverTime: '3s' });
     const slow = await inState('secondary');
     await cluster.lag(slow.name, '4s');
@@ -70,7 +71,7 @@ for (const [kind, shards] of [['a cluster', 2], ['a plain set', 0]]) {
   });
 }
 
-test('watch --page pauses the primary of a set without a launcher', async t => {
+test('watch --page pauses the primary of a set without a launcher', longOnly('it needs further programs'), async t => {
   const members = await startSet(newCluster(t), [{}, {}, {}], ['--setParameter', 'enableTestCommands=1']), before = await primaryOf(members);
   const w = startWatch(t, ['--uri', `mongodb://${before.hostPort}/`, '--page', '0']), page = await openPage(t, new URL((await w.event('page')).url).port);
   const run = await page.demo('pause');

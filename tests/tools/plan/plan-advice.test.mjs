@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { expectExit, read, work, write } from '../../support/program.mjs';
 import { datasets, findLine, generate, logLine, randomNumbers, writeCollection } from '../../support/datasets.mjs';
 import { assertNear, candidate, collection, expectFailure, fixture, hasKey, kinds, plan } from './plan.mjs';
@@ -36,7 +37,7 @@ for (const [name, { make, keys }] of Object.entries(datasets)) {
   });
 }
 
-test('a queried field with a large value gets a suffix', async () => {
+test('a queried field with a large value gets a suffix', quickToo(), async () => {
   const tenant = () => (random() < 0.3 ? 'big' : `t${below(500)}`);
   const c = await planOne(i => ({ tenant: tenant(), time: new Date(i), paid: i % 2 === 0 }), {
     indexes: [{ key: { time: -1 } }], keys: [{ paid: 1 }], words: ['--shards', '4,2'],
@@ -73,7 +74,7 @@ test('hot values are found in the queries and in the newest documents', async ()
   for (const key of [{ game: 'hashed' }, { day: 'hashed' }, { left: 1 }]) assert.ok(candidate(c, key).layouts[0].largestInsertShare > 0.85, JSON.stringify(key));
 });
 
-test('the times of ObjectIds date the documents of a shuffled dump', async () => {
+test('the times of ObjectIds date the documents of a shuffled dump', quickToo(), async () => {
   const documents = generate(i => ({ serial: i }), 2000).map(document => [random(), document]).sort(([a], [b]) => a - b).map(([, document]) => document);
   writeCollection(path.join(work, 'shuffled'), 'db', 'c', documents);
   assert.deepEqual(kinds(candidate((await plan('--dump', 'shuffled')).collections[0], { serial: 1 })), ['monotonic-key']);
@@ -91,7 +92,7 @@ test('keys that MongoDB rejects are excluded unless they are requested', async (
   assert.deepEqual([both.advice, both.candidates], ['leave-unsharded', []]);
 });
 
-test('updates of a key and a default collation count against it', async () => {
+test('updates of a key and a default collation count against it', quickToo(), async () => {
   const update = (q, u) => logLine('db.c', { q, u }, { type: 'update' });
   const queries = lines(100, i => update({ a: i, b: i, c: i, name: `n${i}` }, i % 2 ? { $set: { a: i + 1, b: i } } : [{ $set: { c: 1 } }]));
   const c = await planOne(() => ({ a: below(999), b: below(999), c: below(999), name: `n${below(999)}` }), { queries, keys: [{ name: 'hashed' }], options: { collation: { locale: 'fr' } } });
@@ -100,7 +101,7 @@ test('updates of a key and a default collation count against it', async () => {
   assert.equal(candidate(c, { name: 'hashed' }).layouts[0].targetedShare, 0);
 });
 
-test('growth enlarges repeated values and adds new ones', async () => {
+test('growth enlarges repeated values and adds new ones', quickToo(), async () => {
   writeCollection(path.join(work, 'small'), 'db', 'c', generate(i => ({ tenant: below(40), order: Math.floor(i / 3) }), 4000));
   const keys = keyOptions('db.c', [{ tenant: 'hashed' }, { order: 'hashed' }]);
   assert.equal((await plan('--dump', 'small', ...keys)).collections[0].advice, 'leave-unsharded');
@@ -117,7 +118,7 @@ test('queries alone give a key, and say what is unknown', async () => {
   assert.match(report.notes.join(), /no documents of db.c.*--dump/);
 });
 
-test('the reports contain values only on request, and names stay text', async () => {
+test('the reports contain values only on request, and names stay text', quickToo(), async () => {
   const name = '<script>a|b*\x1b[2J';
   writeCollection(path.join(work, 'names'), 'db', name, generate(i => ({ [name]: i % 2 ? 'secret<b>' : `secret${i}` }), 300));
   const words = ['plan', '--dump=names', '--growth=100000', '--report=r.json', '--report=r.md', '--report=r.html', '--saveKeys=keys.yaml',
@@ -134,7 +135,7 @@ test('the reports contain values only on request, and names stay text', async ()
   assert.deepEqual(JSON.parse(/^ {2}".*?": (.*)$/m.exec(read('keys.yaml'))[1]), c.candidates[0].key);
 });
 
-test('a configuration file supplies keys, but not its reports', async () => {
+test('a configuration file supplies keys, but not its reports', quickToo(), async () => {
   write('test.yaml', 'shards: 3\nreport: of-the-test.json\nshardKeys:\n  shop.orders: {status: 1, account: 1}\n');
   const orders = collection(await plan('--dump', fixture('dump'), '--config', 'test.yaml'), 'shop.orders');
   assert.equal(candidate(orders, { status: 1, account: 1 }).layouts[0].shards, 4);

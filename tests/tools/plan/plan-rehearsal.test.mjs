@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { expectExit, program, read, start, temporary, work, write } from '../../support/program.mjs';
 import { findLine, generate, logLine, writeCollection } from '../../support/datasets.mjs';
@@ -16,7 +17,7 @@ write('mongod.log', orders.slice(0, 200).map(({ user }, i) =>
   (i % 4 ? findLine('shop.orders', { user }) : logLine('shop.orders', { q: {}, limit: 0 }, { type: 'remove' }))).join(''));
 const words = ['--dump=dump', '--queries=mongod.log', '--shards=2', '--chunkSize=1', '--try'];
 
-test('a large dump is sampled, and the chunk size is scaled', async () => {
+test('a large dump is sampled, and the chunk size is scaled', quickToo(), async () => {
   const { rehearsal } = await plan(...words, '--trySize=1', '--growth=4', '--shardKey=shop.orders={user: 1}', '--report=plan.html', '--report=plan.md');
   const [c] = rehearsal.collections;
   assertNear(c.documents, 1000, 100);

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { BSON, MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
-import { root } from '../../support/environment.mjs';
+import { longOnly, quickToo, root } from '../../support/environment.mjs';
 import { mongoshHome } from '../../support/mongosh.mjs';
 import { expectExit, read, start, work, write } from '../../support/program.mjs';
 import { findLine, generate, toBson, writeCollection } from '../../support/datasets.mjs';
@@ -92,7 +92,7 @@ async function checkResult(name, indexesBefore) {
   return uuid;
 }
 
-test('the script shards every kind of collection, and a second run changes nothing', async () => {
+test('the script shards every kind of collection, and a second run changes nothing', longOnly(), async () => {
   const indexes = {}, rules = [], uuids = [];
   fs.mkdirSync(path.join(work, 'dump/app'), { recursive: true });
   for (const [name, definition] of Object.entries(cases)) {
@@ -115,7 +115,7 @@ test('the script shards every kind of collection, and a second run changes nothi
   assert.doesNotMatch(rehearsal.notes.join(), /rejected/);
 });
 
-test('the script has the recommended key, but no key that MongoDB would reject', async () => {
+test('the script has the recommended key, but no key that MongoDB would reject', quickToo(), async () => {
   writeCollection(path.join(work, 'shop'), 'shop', 'orders', generate((i, random) => ({ user: Math.floor(1e6 * random()), tags: [i] }), 3000));
   const log = write('shop.log', generate((i, random) => ({ user: Math.floor(1e6 * random()) }), 300).map(({ user }) => findLine('shop.orders', { user })).join(''));
   const words = ['plan', '--dump=shop', `--queries=${log}`, '--growth=100000', '--script=shop.js'];

@@ -1,6 +1,7 @@
 // Under chaos, an accepted transaction may create collections, and only its own faults are blamed for an abort.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { longOnly } from '../../support/environment.mjs';
 import { read, shardlet, write } from '../../support/program.mjs';
 
 write('app.cjs', `const comment = process.env.COMMENT;
@@ -49,7 +50,7 @@ const implicitCreations = `for (const level of ['local', 'snapshot']) {
   }, { level });
 }`;
 
-test('a transaction of the baseline creates collections and a database, and uses them again', async () => {
+test('a transaction of the baseline creates collections and a database, and uses them again', longOnly(), async () => {
   const words = ['--chaos=retries,migrations,stale-routers', '--failOn', 'not-retried'];
   await run(implicitCreations, [...words, '--seed', '1', '--saveBaseline', 'b.json']);
   await run(implicitCreations, [...words, '--seed', '2', '--baseline', 'b.json']);
@@ -81,7 +82,7 @@ test('a conflict with shardCollection is not blamed on a migration of another co
   assert.deepEqual(notRetried(report), []);
 });
 
-test('an abort is blamed on a migration of its collection, also with two routers', async () => {
+test('an abort is blamed on a migration of its collection, also with two routers', longOnly(), async () => {
   write('late.cjs', `module.exports = (client, meanwhile) => client.withSession(async session => {
     session.startTransaction();
     await client.db('shop').collection('missing').findOne({}, { session });

@@ -1,6 +1,7 @@
 // The aimed faults, as a driver sees them on a plain replica set and through routers.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { fails, has, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { send } from '../../support/wire.mjs';
@@ -9,7 +10,7 @@ const aimed = ['retries', 'conflicts', 'streams', 'lost-replies'];
 const [HostUnreachable, CursorNotFound, WriteConflict, NoSuchTransaction, InterruptedDueToReplStateChange] = [6, 43, 112, 251, 11602];
 const summary = events => events.map(e => `${e.action} ${e.method} ${e.sites.map(s => `${s.file}:${s.line}`)} ${e.outcome}`);
 
-for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', () => {
+for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', quickToo(!plain), () => {
   const interruption = plain ? InterruptedDueToReplStateChange : HostUnreachable;
   let suite, admin, runs = 0;
   before(async () => {
@@ -41,7 +42,7 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
     await stream.close();
   }
 
-  test('a transaction fails once at its first write and at its commit, and loses one reply', async () => {
+  test('a transaction fails once at its first write and at its commit, and loses one reply', quickToo(), async () => {
     const { failures, events, kinds } = await underChaos(aimed, async ({ c, transact }) => {
       for (const _id of range(3)) await transact(async session => {
         await c.findOne({ _id }, { session, comment: 'app.js:1' });
@@ -55,7 +56,7 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
     assert.deepEqual(kinds, []);
   });
 
-  test('a write that a retry omits is found after either abort', async () => {
+  test('a write that a retry omits is found after either abort', quickToo(), async () => {
     for (const [chaos, copies] of [[aimed, 1], [aimed, 2], [['conflicts'], 1]]) {
       const queue = range(copies);
       const { findings } = await underChaos(chaos, ({ c, transact }) => transact(async session => {
@@ -67,7 +68,7 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
     }
   });
 
-  test('the history knows which errors have reached the application', async () => {
+  test('the history knows which errors have reached the application', quickToo(), async () => {
     const { events, kinds } = await underChaos(aimed, async ({ c, client }) => {
       await c.insertOne({}, { comment: 'shardlet:allow' });
       await c.updateMany({}, { $set: { n: 1 } });
@@ -81,7 +82,7 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
     assert.deepEqual(kinds, ['not-retried', 'not-retried']);
   });
 
-  test('the first write of each shape loses its reply, and the driver keeps its server', async () => {
+  test('the first write of each shape loses its reply, and the driver keeps its server', quickToo(), async () => {
     const { failures, lostServers } = await underChaos(aimed, async ({ c }) => {
       await c.insertOne({ _id: 0 });
       await Promise.all(range(40).map(i => c.updateOne({ _id: 0 }, { $inc: { n: 1 } }, { comment: `app.js:${1 + i % 20}` })));
@@ -90,12 +91,12 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
     assert.deepEqual([failures.map(([, code]) => code), lostServers], [Array(21).fill(interruption), []]);
   });
 
-  test('a rejected commit keeps its own error', async () => {
+  test('a rejected commit keeps its own error', quickToo(), async () => {
     const { events } = await underChaos(aimed, () => send(suite.cluster.port, { commitTransaction: 1, $db: 'admin' }));
     assert.deepEqual(events, []);
   });
 
-  test('each change stream is interrupted at its start and after an event', async () => {
+  test('each change stream is interrupted at its start and after an event', quickToo(), async () => {
     const options = { maxAwaitTimeMS: 20, comment: 'app.js:5' };
     const { failures, events, suspects, lostServers } = await underChaos(['streams'], async ({ c, client }) => {
       for (const source of [c, c, client.db('shop'), client]) await readThree(c, source.watch([], options));
@@ -107,13 +108,13 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
     assert.deepEqual([suspects[0].cause, lostServers], ['stream', []]);
   });
 
-  test('an interruption closes the cursor', () => underChaos(['streams'], ({ c, client }) => client.withSession(async session => {
+  test('an interruption closes the cursor', quickToo(), () => underChaos(['streams'], ({ c, client }) => client.withSession(async session => {
     const run = command => client.db('shop').command(command, { session });
     const { cursor } = await run({ aggregate: c.collectionName, pipeline: [{ $changeStream: {} }], cursor: {} });
     for (const code of [interruption, CursorNotFound]) await fails(run({ getMore: cursor.id, collection: c.collectionName }), code);
   })));
 
-  test('the kind retries touches no write and no stream, and the report counts the streams', async () => {
+  test('the kind retries touches no write and no stream, and the report counts the streams', quickToo(), async () => {
     const { failures, counts, streamsWithoutFaults } = await underChaos(['retries'], async ({ c, transact }) => {
       await readThree(c, c.watch([], { maxAwaitTimeMS: 20 }));
       await transact(session => c.insertOne({}, { session }));
@@ -121,17 +122,17 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', (
     assert.deepEqual([failures, counts.streams, streamsWithoutFaults], [[['commitTransaction', NoSuchTransaction]], undefined, 1]);
   });
 
-  test('a kind for another topology is rejected', () =>
+  test('a kind for another topology is rejected', quickToo(), () =>
     assert.rejects(admin.command({ shardletConfigure: 1, chaos: [plain ? 'pauses' : 'crashes'] }), /needs a .*, because/));
 
-  if (!plain) test('a scheduled fault at a commit names the transaction', async () => {
+  if (!plain) test('a scheduled fault at a commit names the transaction', quickToo(), async () => {
     const { events } = await underChaos(['lost-replies'], async ({ c, transact }) => {
       for (const _id of range(8)) await transact(session => c.insertOne({ _id }, { session, comment: 'app.js:6' }));
     });
     assert.equal(summary(events)[0], 'lost-reply insert app.js:6 retried');
   });
 
-  if (!plain) test('retries succeed on another router', async () => {
+  if (!plain) test('retries succeed on another router', quickToo(), async () => {
     const { kinds } = await underChaos(aimed, async ({ c, transact }) => {
       for (const line of range(12)) {
         const comment = `app.js:${line + 1}`;

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setElectionTimeout } from '../../support/cluster.mjs';
+import { longOnly, quickToo } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { carelessApplication, correctApplication, selfRetryingApplication } from './chaos-application.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
@@ -29,7 +30,7 @@ const missingIn = events => ['failover', 'lost-reply', 'migration', 'pause', 'st
   .filter(name => !events.some(e => e.action === name || e.moment === name));
 
 for (const [seed, workers, rounds] of [[1, 1, 5], [2, 3, 2]]) {
-  test(`a correct application with ${workers} workers meets every kind of fault and sees no error (seed ${seed})`, async () => {
+  test(`a correct application with ${workers} workers meets every kind of fault and sees no error (seed ${seed})`, seed === 1 ? quickToo() : longOnly(), async () => {
     const before = await terms();
     // No fault starts while another one runs, so a single run can miss a kind or a moment.
     const { events, errors, findings } = await underChaos(allKinds, seed, async client => {
@@ -60,7 +61,7 @@ test('a cursor survives the migration of its range after its member has stepped 
 });
 
 for (const kind of ['lost-replies', 'failovers']) {
-  test(`an application that retries updateMany by itself is caught with ${kind}`, async () => {
+  test(`an application that retries updateMany by itself is caught with ${kind}`, quickToo(kind === 'failovers'), async () => {
     const { result, errors, findings } = await underChaos([kind], 3, client => selfRetryingApplication(client, kind, 3));
     assert.ok(errors > 0);
     assert.equal(result, 3 + errors);
@@ -68,7 +69,7 @@ for (const kind of ['lost-replies', 'failovers']) {
   });
 }
 
-test('an application that does not retry its transactions is caught', async () => {
+test('an application that does not retry its transactions is caught', quickToo(), async () => {
   const { result, errors, findings } = await underChaos(['failovers'], 4, client => carelessApplication(client, 'careless', 2));
   assert.ok(result > 0 && errors > 0);
   assert.match(findings[0].explanation, /transaction was aborted during the failover of sh\d/);
@@ -153,7 +154,7 @@ test('a lost write is also caught if the first retry meets a transient error', a
   assert.equal(result, 3);
 });
 
-test('the seed fixes the sequence of faults', async () => {
+test('the seed fixes the sequence of faults', quickToo(), async () => {
   const sequence = async (seed, name) => (await underChaos(['lost-replies'], seed, async client => {
     for (let i = 0; i < 30; i++) await client.db(name).collection('c').insertOne({ _id: i });
   })).events.map(e => e.operation);
@@ -162,7 +163,7 @@ test('the seed fixes the sequence of faults', async () => {
   assert.notDeepEqual(await sequence(6, 'third'), first);
 });
 
-test('chaos leaves a replica set alone if it has no spare member', async () => {
+test('chaos leaves a replica set alone if it has no spare member', longOnly('it needs short elections'), async () => {
   await setElectionTimeout(cluster); // A killed member counts as healthy for that long.
   await Promise.all(['sh1', 'sh2', 'cfg'].map(set => cluster.kill(`${set}-secondary`)));
   for (const { host } of (await cluster.status()).filter(m => m.state === 'primary')) {

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
-import { root } from '../../support/environment.mjs';
+import { longOnly, quickToo, root } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, read, start, work, write } from '../../support/program.mjs';
 import { certificate, endAll, file } from '../../acceptance/auth/fixtures.mjs';
@@ -50,7 +50,7 @@ test('a failed run on a plain set explains itself, and no format mentions shards
   assert.ok(stdout.endsWith(`|--seed|${JSON.parse(read('r.json')).chaos.seed}|--|${process.execPath}|careless.mjs|it's $HOME|a\nb|-p|4|--password=xxxxxx|`), stdout);
 });
 
-test('a retry without statements is not mistaken for a missing retry', async () => {
+test('a retry without statements is not mistaken for a missing retry', quickToo(), async () => {
   write('cart.mjs', `import { MongoClient } from 'mongodb';
     const client = new MongoClient(process.env.MONGODB_URI), cart = [{}];
     await client.withSession(s => s.withTransaction(async session => cart.length && client.db('app').collection('c').insertOne(cart.pop(), { session })));
@@ -84,13 +84,13 @@ test('with shards, only the group aimed interrupts streams', async () => {
   assert.deepEqual(linesOf(JSON.parse(read('r.json')), 'stream'), [8, 8]);
 });
 
-test('the primary crashes at the selected operation, and is revived', async () => {
+test('the primary crashes at the selected operation, and is revived', quickToo(), async () => {
   const output = await expectExit(0, ['test', '--shards', 0, '--chaos=crashes', '--seed', 1, ...node('survivor.mjs')]);
   assert.match(output.replace(/\s+/g, ' '), /killed the primary at survivor\.mjs:4, app\.c createIndexes.* A correct program may see an error/);
   assert.doesNotMatch(output, /No error reached/);
 });
 
-test('a baseline of a plain set spares its findings', async () => {
+test('a baseline of a plain set spares its findings', longOnly(), async () => {
   const tolerant = ['--', 'sh', '-c', `'${process.execPath}' careless.mjs; true`];
   assert.match(await expectExit(1, [...SINGLE, '--chaos', '--failOn=all', ...tolerant]), /--failOn matches 1 finding.*\nTo repeat/);
   await expectExit(0, [...SINGLE, '--chaos', '--saveBaseline=b.json', ...node('careless.mjs')]);
@@ -98,7 +98,7 @@ test('a baseline of a plain set spares its findings', async () => {
   await expectExit(0, [...SINGLE, '--chaos', '--baseline=b.json', '--failOn=all', ...node('careless.mjs')]);
 });
 
-test('chaos on a plain set works with access control and TLS', async () => {
+test('chaos on a plain set works with access control and TLS', longOnly(), async () => {
   certificate('ca', '/CN=authority');
   certificate('server', '/CN=server', { by: 'ca', host: 'IP:127.0.0.1' });
   const files = [`tlsCAFile=${file('ca.crt')}`, `tlsCertificateKeyFile=${file('server.pem')}`];
@@ -108,7 +108,7 @@ test('chaos on a plain set works with access control and TLS', async () => {
   assert.deepEqual(linesOf(await run('--chaos=crashes', '--seed', 2, ...node('survivor.mjs')), 'crash'), [5]);
 });
 
-test('the report of a running set survives a failover and the loss of its majority', async t => {
+test('the report of a running set survives a failover and the loss of its majority', longOnly(), async t => {
   const cluster = await launchCluster({ shards: 0, chaos: true }), client = new MongoClient(cluster.uri), c = client.db('app').collection('c');
   t.after(() => cluster.stop());
   await cluster.label('counting');
@@ -123,7 +123,7 @@ test('the report of a running set survives a failover and the loss of its majori
   await expectExit(2, ['report', '--data', cluster.data, '--saveKeys=k.yaml']);
 });
 
-test('a set that the suite starts gets chaos, and its primary is revived', async () => {
+test('a set that the suite starts gets chaos, and its primary is revived', longOnly(), async () => {
   write('own.test.mjs', `import { spawn } from 'node:child_process';
     import fs from 'node:fs';
     import { MongoClient } from 'mongodb';

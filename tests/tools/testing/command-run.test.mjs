@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { launchCluster } from '../../support/cluster.mjs';
-import { root } from '../../support/environment.mjs';
+import { longOnly, root } from '../../support/environment.mjs';
 import { allowExit } from '../../support/outcome.mjs';
 import { expectExit, shardlet, write } from '../../support/program.mjs';
 
@@ -27,7 +27,7 @@ test('a daemon that exited causes a warning', async () => {
   assert.match(stderr, /sh1 exited while the command ran/);
 });
 
-test('the idle members of a chaos run wake up rarely, and still fail over', async () => {
+test('the idle members of a chaos run wake up rarely, and still fail over', longOnly('it depends on time'), async () => {
   write('idle.mjs', `import fs from 'node:fs';
     import { setTimeout as sleep } from 'node:timers/promises';
     import { MongoClient } from 'mongodb';

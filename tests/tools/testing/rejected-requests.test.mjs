@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { before, test } from 'node:test';
 import { Long } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { expectExit, read, work, write } from '../../support/program.mjs';
 import { start } from '../../support/suite-cluster.mjs';
 
@@ -76,7 +77,7 @@ const REJECTED = [
   ['admin-in-transaction', transaction(admin.collection('own'))],
 ];
 
-test('a request that only a router rejects is one optional finding with its line', async () => {
+test('a request that only a router rejects is one optional finding with its line', quickToo(), async () => {
   for (const [cause, send] of REJECTED) {
     await assert.rejects(send, cause);
     const result = await report();
@@ -88,14 +89,14 @@ test('a request that only a router rejects is one optional finding with its line
   await report();
 });
 
-test('every public command that only a member has is a finding', async () => {
+test('every public command that only a member has is a finding', quickToo(), async () => {
   const namesOf = async client => Object.keys((await client.db('admin').command({ listCommands: 1 })).commands);
   const own = await namesOf(router), missing = (await namesOf(await member('sh1'))).filter(name => !own.includes(name));
   for (const name of missing) await assert.rejects(admin.command({ [name]: 1 }), { code: 59 });
   assert.deepEqual(failures(await report()).map(f => f.method).sort(), missing.sort());
 });
 
-test('a request that a replica set also rejects is no finding, and neither is an accepted one', async () => {
+test('a request that a replica set also rejects is no finding, and neither is an accepted one', quickToo(), async () => {
   for (const send of [
     command('admin', { atlasVersion: 1 }),
     command('admin', { getParameter: 1, misspelled: 1 }),
@@ -110,7 +111,7 @@ test('a request that a replica set also rejects is no finding, and neither is an
   assert.deepEqual(summary(await report()), []);
 });
 
-test('a rejection in a test file is optional, unless the application has it too', async () => {
+test('a rejection in a test file is optional, unless the application has it too', quickToo(), async () => {
   const upsert = comment => assert.rejects(shop.collection('c').updateMany({ a: 1 }, { $set: { b: 1 } }, { upsert: true, comment }));
   await admin.command({ shardletConfigure: 1, shardKeys: [{ pattern: 'shop.c', key: { k: 1 } }] });
   await shop.collection('plain').findOne({}, { comment: IN_APPLICATION });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { read, shardlet, work, write } from '../../support/program.mjs';
 
 fs.mkdirSync(path.join(work, 'src'));
@@ -56,7 +57,7 @@ test('a merged finding shows the caller of its own line', async () => {
   assert.deepEqual(messages, [[1, true], [2, false]]);
 });
 
-test('a failed run has at most 20 lines, and starts with its likeliest cause', async () => {
+test('a failed run has at most 20 lines, and starts with its likeliest cause', quickToo(), async () => {
   const application = `exports.list = db => db.collection('c').find({}).toArray();
     exports.pay = (client, c) => client.withSession(session => session.withTransaction(async () => { await c.insertOne({}, { session }); }));
     exports.page = (db, n) => db.collection('pages' + 'abcdefgh'[n]).find({ ['f' + n]: 1 }).skip(1).toArray();
@@ -111,7 +112,7 @@ test('a rollback during the run is named', async () => {
   assert.match(text, /Warning: rs0-1 rolled back 1 write\./);
 });
 
-test('a read from a secondary explains a failure, unless no secondary exists', async () => {
+test('a read from a secondary explains a failure, unless no secondary exists', quickToo(), async () => {
   const application = `exports.add = db => db.collection('stock').insertOne({});
     exports.count = db => db.collection('stock').countDocuments({}, { readPreference: 'secondaryPreferred' });`;
   const body = code => `await app.add(db); await app.count(db); process.exitCode = ${code};`;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { root } from '../../support/environment.mjs';
+import { longOnly, root } from '../../support/environment.mjs';
 import { program, read, start, work, write } from '../../support/program.mjs';
 
 const sectionsOf = page => fs.readFileSync(path.join(root, 'deploy/docs', page), 'utf8').split(/^## /m);
@@ -41,7 +41,7 @@ async function follow(section, file) {
 }
 
 for (const section of sectionsOf('tutorial-testing.md').filter(text => text.includes('```')))
-  test(section.split('\n')[0], () => follow(section, 'shop.js'));
+  test(section.split('\n')[0], longOnly(section.startsWith('4. Add faults')), () => follow(section, 'shop.js'));
 
 for (const [heading, file] of [['Errors that reach no handler', 'counter.js'], ['Work that does not return', 'mailer.mjs'], ['Code that a retry breaks', 'checkout.mjs']]) {
   test(`${heading}: the guide's program fails, and its fix passes`, () => {

@@ -1,6 +1,7 @@
 // The reports and the commands beside delayed members, whose delay outlasts the test.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { longOnly } from '../../support/environment.mjs';
 import { expectExit } from '../../support/program.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { PATIENCE_MS, until, untilNoError } from '../../support/wait.mjs';
@@ -31,7 +32,7 @@ async function start(t, shards, options) {
 }
 
 for (const [shape, shards] of [['a plain set', 0], ['a shard', 1]]) {
-  test(`status and watch explain the old majority reads of ${shape}`, async t => {
+  test(`status and watch explain the old majority reads of ${shape}`, longOnly(shards > 0), async t => {
     const { cluster, set, c, delay } = await start(t, shards), w = await watch(t, '--data', cluster.data, '--write', '--writeConcern=1');
     const names = await delay(2), sentence = new RegExp(`Majority reads on ${set} are \\d+ s old, because ${names.join(' and ')} have a configured delay`);
     for (const name of names) await w.event('delayed', { name, secondaryDelaySecs: DELAY_SECONDS });
@@ -54,7 +55,7 @@ for (const [shape, shards] of [['a plain set', 0], ['a shard', 1]]) {
   });
 
   for (const delayed of [1, 2]) {
-    test(`the commands finish beside ${delayed} delayed voters of ${shape}`, async t => {
+    test(`the commands finish beside ${delayed} delayed voters of ${shape}`, longOnly(shards > 0 || delayed === 1), async t => {
       const { cluster, shardlet, set, c, members, delay } = await start(t, shards), [name] = await delay(delayed);
       const run = async line => {
         const { code, text } = await shardlet(...line.split(' '));

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { longOnly } from '../../support/environment.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { shardlet, watch } from '../../support/watching.mjs';
@@ -34,7 +35,7 @@ async function start(t, options) {
 }
 
 for (const [shape, options] of [['a plain set', { shards: 0 }], ['a shard', { shards: 1 }], ['five members', { shards: 0, members: 5 }]]) {
-  test(`a kill, a pause and a step-down of ${shape} are explained`, async t => {
+  test(`a kill, a pause and a step-down of ${shape} are explained`, longOnly(options.members === 5), async t => {
     const { cluster, elect, repair, recordsOf } = await start(t, options);
     const hasNotice = async (e, kind) => (await recordsOf(e.noticedBy)).some(r => r.kind === kind && Math.round(r.silenceMs) === e.noticedAfterMs);
     const kill = await elect(target => cluster.kill(target));
@@ -65,7 +66,7 @@ test('the text has two further lines, and a single member needs none', async t =
   assert.equal((await alone.event('election')).explanation, undefined);
 });
 
-test('old heartbeats that a resumed member reads do not shorten the outage', async t => {
+test('old heartbeats that a resumed member reads do not shorten the outage', longOnly(), async t => {
   const OUTAGE_MS = 3000, { cluster, stop } = await startForFaults({ shards: 0, waitsForElections: true });
   t.after(stop);
   const w = await watch(t, '--data', cluster.data);
@@ -84,7 +85,7 @@ test('old heartbeats that a resumed member reads do not shorten the outage', asy
   }
 });
 
-test('a caretaker’s handover is not blamed on its earlier step-down', async t => {
+test('a caretaker’s handover is not blamed on its earlier step-down', longOnly(), async t => {
   const { cluster, connect, stop } = await startForFaults({ shards: 0, waitsForElections: true });
   t.after(stop);
   const w = await watch(t, '--data', cluster.data), members = await cluster.status(), frozen = members.find(m => m.state === 'primary');

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -106,7 +107,7 @@ test('no record is published twice, and shardletWatch returns the past ones', as
   assert.ok(types.includes('history') && types.includes('router_history'));
 });
 
-test('ordinary writes add no record, and the command accepts any cursor', async () => {
+test('ordinary writes add no record, and the command accepts any cursor', quickToo(), async () => {
   await insert(clients[0]);
   const member = await suite.member('sh1', 'primary'), ask = fields => member.db('admin').command({ _shardletHistory: 1, ...fields });
   const first = await ask({}), cursor = { run: first.run, after: first.records.at(-1).n };

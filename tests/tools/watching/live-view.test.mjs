@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { History } from '../../../common/tools/live_view/page/state.js';
+import { quickToo } from '../../support/environment.mjs';
 import { sentences } from '../page/events.mjs';
 import { startCluster } from '../../support/cluster.mjs';
 import { until } from '../../support/wait.mjs';
@@ -31,7 +32,7 @@ after(() => {
   return cluster.stop();
 });
 
-test('requests without the token or from another origin are rejected', async () => {
+test('requests without the token or from another origin are rejected', quickToo(), async () => {
   assert.equal((await fetch(`${origin}/events`)).status, 403);
   for (const action of [{ do: 'balancer', on: false }, { do: 'cut', member: 'sh1' }, { do: 'join', member: 'sh1' }]) {
     assert.equal((await act(action, 'null')).status, 403);
@@ -39,7 +40,7 @@ test('requests without the token or from another origin are rejected', async () 
   }
 });
 
-test('an action stops the balancer, and an event reports it', async () => {
+test('an action stops the balancer, and an event reports it', quickToo(), async () => {
   assert.ok((await act({ do: 'balancer', on: false })).ok);
   await awaitEvent('balancer', event => event.on === false);
   assert.equal((await admin.command({ balancerStatus: 1 })).mode, 'off');
@@ -51,7 +52,7 @@ test('a demonstration does not start the stopped balancer', async () => {
   assert.deepEqual(await cluster.client.db('live_view').listCollections().toArray(), []);
 });
 
-test('a migration is reported while it is held, and then changes the map', async () => {
+test('a migration is reported while it is held, and then changes the map', quickToo(), async () => {
   assert.ok((await act({ do: 'choose', ns: 'shop.orders' })).ok);
   await awaitEvent('map', event => event.ns === 'shop.orders');
   await admin.command({ shardletHold: 'migration', step: 'critical-section' });

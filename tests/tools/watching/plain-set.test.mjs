@@ -7,6 +7,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { startDaemon } from '../../support/daemon.mjs';
+import { longOnly } from '../../support/environment.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { newStableCluster, reconfigure, remove, run, startSet } from '../../support/replica-set.mjs';
@@ -42,7 +43,7 @@ test('the writer follows the primary, and status gives the cause of an outage', 
   assert.deepEqual([(await status(t, ['--data', cluster.data])).code, (await status(t, ['--uri', cluster.uri])).code], [0, 1]);
 });
 
-test('a hand-started set is followed through changes of its members', async t => {
+test('a hand-started set is followed through changes of its members', longOnly(), async t => {
   const members = await startSet(newStableCluster(t), [{}, { priority: 0 }, { arbiterOnly: true }, { priority: 0, votes: 0 }]);
   const through = member => ['--uri', `mongodb://localhost:${member.port}/`], w = await watch(t, ...through(members[3]));
   await remove(members[0], members[3]);
@@ -68,7 +69,7 @@ test('status explains members without a configuration', async t => {
   assert.match((await status(t, ['--uri', `mongodb://${members[0].hostPort}/`])).errors[0], /rs\.initiate/);
 });
 
-test('a lost write is distinguished from a dropped database', async t => {
+test('a lost write is distinguished from a dropped database', longOnly(), async t => {
   const { cluster, connect } = await launch(t, { members: 1 }), client = connect(cluster.uri);
   for (const [damage, field] of [[db => db.dropDatabase(), 'dropped'], [db => db.collection('writes').deleteOne({}), 'lost']]) {
     const w = await watch(t, '--write', '--data', cluster.data), { databases } = await client.db().admin().listDatabases();
@@ -84,7 +85,7 @@ test('a lost write is distinguished from a dropped database', async t => {
   assert.match(w.events('summary')[0].text, /No member of rs0 can be reached/);
 });
 
-test('a write hangs on a frozen primary while new writes succeed', async t => {
+test('a write hangs on a frozen primary while new writes succeed', longOnly(), async t => {
   const { cluster } = await launch(t, { waitsForElections: true }), w = await watch(t, '--write', '--uri', cluster.uri);
   const { names: [name] } = await cluster.pause('rs0-primary'), since = Date.now();
   await w.event('writes', { at: at => at > since, perSecond: n => n > 0, text: includes(`${name} was frozen`) });

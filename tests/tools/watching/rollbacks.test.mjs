@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { startWithoutLauncher } from '../../support/fault-commands.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
@@ -45,14 +46,14 @@ function readDocuments(path) {
   return documents;
 }
 
-test('--writeConcern rejects other values, and it needs --write', async t => {
+test('--writeConcern rejects other values, and it needs --write', quickToo(), async t => {
   for (const words of [['--write', '--writeConcern', '2'], ['--write', '--writeConcern', ''], ['--writeConcern', '1']]) {
     const { code, errors } = await shardlet(t, ['watch', '--data', 'absent', ...words]).ended;
     assert.deepEqual([code, errors[0].split(' ')[0]], [2, '--writeConcern']);
   }
 });
 
-test('pending writes are visible until they reach a majority', async t => {
+test('pending writes are visible until they reach a majority', quickToo(), async t => {
   const { cluster, shardlet: command } = await launch(t), w = await watch(t, ...W1, '--data', cluster.data);
   const { names: [name] } = await cluster.cut('rs0-primary', { from: 'rs0', for: '5m' });
   assert.match((await w.event('pending', { name, pendingWrites: positive })).text, /is accepting writes that no other member has/);
@@ -99,7 +100,7 @@ test('only the writes in a rollback file count as rolled back', async t => {
   assert.deepEqual(late.events('rollback'), []);
 });
 
-test('the final check reaches the rollback files of a shard through a router', async t => {
+test('the final check reaches the rollback files of a shard through a router', quickToo(), async t => {
   const argv = ['enableTestCommands=1', 'rollbacks=1', 'failoverTimeMillis=600000'].flatMap(parameter => ['--setParameter', parameter]);
   const { cluster, uri, run } = await startWithoutLauncher(t, { members: 3, argv, waitsForElections: true }), w = await watch(t, ...W1, '--uri', uri);
   const { names: [name] } = await run('cut sh1-primary --from sh1 --for 5m');

@@ -1,6 +1,7 @@
 // Compares the launcher's `status` with `status --uri` under each fault.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { longOnly } from '../../support/environment.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { agreeingStatus, status } from '../../support/watching.mjs';
@@ -77,9 +78,9 @@ test('both routes agree on a plain set', async t => {
   });
 });
 
-test('both routes agree under the other faults of a plain set', async t => checkRows(t, await launch(t, { shards: 0 }), 'rs0', SLOW));
+test('both routes agree under the other faults of a plain set', longOnly(), async t => checkRows(t, await launch(t, { shards: 0 }), 'rs0', SLOW));
 
-test('both routes agree on a sharded cluster', async t => checkRows(t, await launch(t, { shards: 1 }), 'sh1', { ...QUICK, ...SLOW }));
+test('both routes agree on a sharded cluster', longOnly(), async t => checkRows(t, await launch(t, { shards: 1 }), 'sh1', { ...QUICK, ...SLOW }));
 
 test('the summary names every cut router', async t => {
   const { cluster } = await launch(t, { shards: 1, members: 1, routers: 2 });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { launchCluster } from '../../support/cluster.mjs';
+import { longOnly } from '../../support/environment.mjs';
 import { startWithoutLauncher } from '../../support/fault-commands.mjs';
 import { watch } from '../../support/watching.mjs';
 
@@ -45,7 +46,7 @@ test('a fault that is shorter than a round of probes is reported', async t => {
   assert.deepEqual(pauses, ['mongos', 'sh1', 'sh1']);
 });
 
-test('without a launcher, a silent router is named, and the peers date a failure', async t => {
+test('without a launcher, a silent router is named, and the peers date a failure', longOnly(), async t => {
   const { cluster, uri } = await startWithoutLauncher(t, { members: 3, waitsForElections: true }), [router] = cluster.routers;
   const w = await watch(t, '--uri', uri), primary = await cluster.primary('sh1');
   router.signal('SIGSTOP');

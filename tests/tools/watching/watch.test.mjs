@@ -7,6 +7,7 @@ import path from 'node:path';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
+import { quickToo } from '../../support/environment.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { PATIENCE_MS, until } from '../../support/wait.mjs';
@@ -42,7 +43,7 @@ test('the default log has the connections of applications only', async () => {
   assert.notDeepEqual(accepted(), []);
 });
 
-test('a migration and the rejections of another router are reported and logged', async t => {
+test('a migration and the rejections of another router are reported and logged', quickToo(), async t => {
   const w = await watch(t, ...selection), router = routers[1].name;
   await (await staleCollection('reads')).findOne({ _id: 150 });
   await (await staleCollection('writes')).insertMany([{ _id: 151 }, { _id: 152 }], { ordered: false });
@@ -123,7 +124,7 @@ test('a wrong address or password gives one line', async t => {
 
 const writerDatabases = async client => (await client.db('admin').command({ listDatabases: 1 })).databases.map(db => db.name).filter(name => name.startsWith('shardlet_watch'));
 
-test('a lost write is detected, and a reset loses none', async t => {
+test('a lost write is detected, and a reset loses none', quickToo(), async t => {
   const w = await watch(t, '--write', ...selection), db = first.db((await writerDatabases(first))[0]);
   await cluster.reset();
   await db.collection('writes').deleteOne({ _id: 1 });

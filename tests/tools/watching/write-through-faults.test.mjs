@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { longOnly } from '../../support/environment.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { shardlet, status, watch } from '../../support/watching.mjs';
 
@@ -49,7 +50,7 @@ for (const [kind, shards, set, entry] of [['a plain set', 0, 'rs0', 'rs0-primary
     assert.equal((await w.stop()).code, 0);
   });
 
-  test(`the other faults in ${kind}`, async t => {
+  test(`the other faults in ${kind}`, longOnly(), async t => {
     const { cluster, connect, member, w, act, event, waits, resumes, shows, selections } = await start(t, { shards, realistic: !shards, failoverTime: '2s' });
     await act('cut', entry, '--from', 'app:a\u202eb');
     await shows(/cut from app:a\\u202eb \(silent\)/);
@@ -95,7 +96,7 @@ for (const [kind, shards, set, entry] of [['a plain set', 0, 'rs0', 'rs0-primary
   });
 }
 
-test('the time of a failover starts at the cut, although the primary still replies', async t => {
+test('the time of a failover starts at the cut, although the primary still replies', longOnly(), async t => {
   const { cluster, act, event } = await start(t, { shards: 1, waitsForElections: true, failoverTime: '8s' });
   const { name } = (await cluster.status()).find(m => m.set === 'sh1' && m.state === 'primary'), cut = act('cut', name, '--from', 'sh1');
   await event('network', { cut: true });

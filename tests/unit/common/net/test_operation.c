@@ -3,6 +3,7 @@
 
 #include "common/base/clock.h"
 #include "net_test.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 
 static void sleeping(struct operation *op, void *arg) {
@@ -342,12 +343,12 @@ int main(void) {
       cmocka_unit_test(test_kill),
       cmocka_unit_test(test_failure_is_not_worded_like_kill_op),
       cmocka_unit_test(test_event_timeout),
-      cmocka_unit_test(test_timer_order),
+      LONG_ONLY(cmocka_unit_test(test_timer_order)), // asserts a time
       cmocka_unit_test(test_overdue_timer),
       cmocka_unit_test(test_mutex),
       cmocka_unit_test(test_pool),
       cmocka_unit_test(test_parallel),
-      cmocka_unit_test(test_yield),
+      LONG_ONLY(cmocka_unit_test(test_yield)), // asserts a time
       cmocka_unit_test(test_breathing),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);

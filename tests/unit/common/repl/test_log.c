@@ -19,6 +19,7 @@
 #include "common/base/clock.h"
 #include "common/base/tunables.h"
 #include "common/repl/log/log.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/children.h"
 #include "tests/support/environment.h"
 #include "tests/support/wait.h"
@@ -589,7 +590,7 @@ static void test_backlog_is_limited(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_killed), // forks: before this process has a thread pool
+      LONG_ONLY(cmocka_unit_test(test_killed)), // searches at random; forks: before this process has a thread pool
       cmocka_unit_test(test_restart),
       cmocka_unit_test(test_snapshots),
       cmocka_unit_test(test_old_entries),

@@ -20,6 +20,7 @@
 #include "common/store/change_reader.h"
 #include "common/store/entry_group.h"
 #include "common/store/reads/scan.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/children.h"
 #include "tests/support/environment.h"
 #include "tests/support/folders.h"
@@ -707,7 +708,7 @@ static void test_deposed_during_a_long_entry(void **state) {
 int main(void) {
   (void)log_open("/dev/null", true, NULL);
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_killed), // forks: before this process has a thread pool
+      LONG_ONLY(cmocka_unit_test(test_killed)), // searches at random; forks: before this process has a thread pool
       cmocka_unit_test(test_life),
       cmocka_unit_test(test_groups),
       cmocka_unit_test(test_stopping),

@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/service/requests/command.h"
 #include "common/net/remote/replica_set.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 #include "tests/unit/common/net/net_test.h"
 
@@ -412,7 +413,7 @@ int main(void) {
       cmocka_unit_test(test_staleness),
       cmocka_unit_test(test_failover),
       cmocka_unit_test(test_waits_for_a_primary),
-      cmocka_unit_test(test_silent_primary),
+      LONG_ONLY(cmocka_unit_test(test_silent_primary)), // asserts a time
       cmocka_unit_test(test_other_set),
       cmocka_unit_test(test_optional_call),
   };
