@@ -12,7 +12,7 @@
 #include "configsvr/catalog/settings.h"
 #include "configsvr/catalog/setup.h"
 #include "configsvr/config_server.h"
-#include "configsvr/fault_command.h"
+#include "configsvr/tools/fault_command.h"
 #include "configsvr/shards/shard_sets.h"
 
 enum { STOP_TURN_MS = 5, STOP_TURNS = 1000 };

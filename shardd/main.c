@@ -21,7 +21,7 @@
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/move_primary.h"
 #include "shardd/ddl/retry_records.h"
-#include "shardd/fault_command.h"
+#include "shardd/tools/fault_command.h"
 #include "shardd/identity.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/critical_section.h"

@@ -3,7 +3,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/node/catalog/ddl_fence.h"
 #include "common/node/concern_limit.h"
-#include "common/node/diagnostics/between_tests.h"
+#include "common/node/tools/between_tests.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/final_reply.h"

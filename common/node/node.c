@@ -22,7 +22,7 @@
 #include "common/node/catalog/ddl_fence.h"
 #include "common/node/catalog/feature_version.h"
 #include "common/node/concern_limit.h"
-#include "common/node/diagnostics/between_tests.h"
+#include "common/node/tools/between_tests.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/script_data.h"
 #include "common/repl/members/standalone.h"

@@ -3,7 +3,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/node/diagnostics/between_tests.h"
+#include "common/node/tools/between_tests.h"
 #include "common/node/tools/internal.h"
 #include "common/workload/names.h"
 #include "common/tools/tracker/report_parts.h"

@@ -1,4 +1,4 @@
-#include "configsvr/fault_command.h"
+#include "configsvr/tools/fault_command.h"
 
 #include "common/tools/control/fault_command.h"
 #include "configsvr/config_server.h"

@@ -1,4 +1,4 @@
-#include "shardd/fault_command.h"
+#include "shardd/tools/fault_command.h"
 
 #include "common/tools/control/fault_command.h"
 #include "shardd/shard.h"

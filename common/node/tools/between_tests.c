@@ -1,4 +1,4 @@
-#include "common/node/diagnostics/between_tests.h"
+#include "common/node/tools/between_tests.h"
 
 #include <string.h>
 
