@@ -9,7 +9,7 @@ import { newFolder } from '../support/outcome.mjs';
 import { reservePorts } from '../support/ports.mjs';
 import { Server } from '../support/server.mjs';
 import { until } from '../support/wait.mjs';
-import { Connection } from './wire.mjs';
+import { administer } from '../support/wire.mjs';
 
 const daemons = 10;
 
@@ -54,21 +54,12 @@ export async function realMongoDB() {
   throw new Error(`${program} did not start a server`);
 }
 
-/** @param {string} host @param {object} command */
-async function administer(host, command) {
-  const connection = await Connection.open(host);
-  try {
-    return await connection.run('admin', command);
-  } finally {
-    connection.close();
-  }
-}
-
 /** @param {string} host @returns {Promise<string[]>} */
-export const shardNames = async host => (await administer(host, { listShards: 1 })).shards.map((/** @type {{ _id: string }} */ s) => s._id);
+export const shardNames = async host => (await administer(host.split(',')[0], { listShards: 1 })).shards.map((/** @type {{ _id: string }} */ s) => s._id);
 
-/** The balancer is off, and what has moved away is deleted at once, so that a chunk can come back at once. @param {string} host */
-export async function prepareForMoves(host) {
+/** The balancer is off, and what has moved away is deleted at once, so that a chunk can come back at once. @param {string} hosts */
+export async function prepareForMoves(hosts) {
+  const [host] = hosts.split(',');
   await administer(host, { balancerStop: 1 });
   const { shards } = await administer(host, { listShards: 1 });
   for (const shard of shards)

@@ -1,30 +1,16 @@
 // The daemons that the cases run on, and a client that sends commands with encoded operands.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import net from 'node:net';
 import { BSON } from 'mongodb';
 import { Server } from '../support/server.mjs';
 import { until } from '../support/wait.mjs';
+import * as wire from '../support/wire.mjs';
 import { encode } from './operands.mjs';
 
 /** Sends a command on a new connection. Resolves to the reply, or to `{ closed: true }` if the daemon closes the connection. */
-export async function send(port, command, database = 'admin') {
-  const { bytes } = encode({ ...command, $db: database }), head = Buffer.alloc(21), parts = [];
-  head.writeInt32LE(head.length + bytes.length);
-  head.writeInt32LE(2013, 12);
-  const socket = net.connect(port, '127.0.0.1');
-  socket.write(head);
-  socket.write(bytes);
-  let length = 0;
-  try {
-    for await (const part of socket) {
-      parts.push(part);
-      if ((length += part.length) >= parts[0].readInt32LE()) return BSON.deserialize(Buffer.concat(parts).subarray(head.length), { fieldsAsRaw: { firstBatch: true } });
-    }
-  } catch (error) {
-    if (!error.syscall) throw error;
-  }
-  return { closed: true };
+export function send(port, command, database = 'admin') {
+  const { bytes } = encode({ ...command, $db: database });
+  return wire.send(port, bytes, { fieldsAsRaw: { firstBatch: true } }).catch(error => BSON.BSONError.isBSONError(error) ? Promise.reject(error) : { closed: true });
 }
 
 /** Like send(), but requires success. */

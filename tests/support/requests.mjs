@@ -17,7 +17,7 @@ export const newSession = () => ({ lsid: { id: new UUID() }, txnNumber: Long.ONE
 
 /** Returns a client of a row of the cluster's status. A command goes to the database admin unless it has the field $db. */
 export function clientOf(daemon) {
-  const exchange = pool(Number(daemon.host.split(':').at(-1)));
+  const exchange = pool(daemon.host);
   /** Returns the reply even if it is an error. A closed connection counts as HostUnreachable. */
   const send = (command, signal) => exchange({ ...command, $db: command.$db ?? 'admin' }, signal)
     .catch(error => ({ ok: 0, code: HOST_UNREACHABLE, errmsg: error.message }));

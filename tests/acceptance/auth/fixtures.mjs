@@ -4,13 +4,13 @@ import { execFileSync } from 'node:child_process';
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
-import net from 'node:net';
 import path from 'node:path';
 import tls from 'node:tls';
 import { BSON, MongoClient } from 'mongodb';
 import { startDaemon } from '../../support/daemon.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
+import { Connection, dial, encode } from '../../support/wire.mjs';
 
 export const work = newFolder('auth');
 export const file = name => path.join(work, name);
@@ -49,26 +49,21 @@ export function client(port, options) {
 
 /** A function that sends a command as it is and gives the reply. A field named `x~` is sent as a second `x`. */
 export async function wire(port, secure) {
-  const socket = secure ? tls.connect({ host: '127.0.0.1', port, ...secure }) : net.connect(port, '127.0.0.1');
-  const chunks = socket[Symbol.asyncIterator]();
+  const socket = secure ? tls.connect({ host: '127.0.0.1', port, ...secure }) : dial(port), connection = new Connection(socket);
   socket.setTimeout(180000, () => socket.destroy());
   endings.push(() => socket.destroy());
   await once(socket, secure ? 'secureConnect' : 'connect');
   return async (db, command, announced) => {
-    const body = encode({ ...command, $db: db }), head = Buffer.alloc(21);
-    head.writeInt32LE(announced ?? head.length + body.length);
-    head.writeInt32LE(2013, 12);
-    socket.write(Buffer.concat([head, body]));
-    let reply = Buffer.alloc(0);
-    while (reply.length < 4 || reply.length < reply.readInt32LE()) reply = Buffer.concat([reply, (await chunks.next()).value ?? assert.fail('closed')]);
-    return BSON.deserialize(reply.subarray(head.length), { promoteLongs: false });
+    const message = encode(serialize({ ...command, $db: db }));
+    message.writeInt32LE(announced ?? message.length);
+    return connection.exchange(message);
   };
 }
 
-function encode(doc) {
+function serialize(doc) {
   const fields = Object.entries(doc).map(([key, value]) => {
     const name = key.replace(/~$/, ''), type = { Object: '\x03', Array: '\x04' }[value?.constructor.name];
-    return type ? Buffer.concat([Buffer.from(`${type}${name}\0`), encode(value)]) : BSON.serialize({ [name]: value }).subarray(4, -1);
+    return type ? Buffer.concat([Buffer.from(`${type}${name}\0`), serialize(value)]) : BSON.serialize({ [name]: value }).subarray(4, -1);
   });
   const bytes = Buffer.concat([Buffer.alloc(4), ...fields, Buffer.alloc(1)]);
   bytes.writeInt32LE(bytes.length);

@@ -31,9 +31,8 @@ function serve(socket, identity, onFrame) {
         onFrame(stream, message);
         continue;
       }
-      const command = BSON.deserialize(message.subarray(BODY_OFFSET), { promoteLongs: false }), reply = encode(identity);
-      message.copy(reply, 8, 4, 8); // The request's id becomes responseTo.
-      socket.write(reply);
+      const command = BSON.deserialize(message.subarray(BODY_OFFSET), { promoteLongs: false });
+      socket.write(encode(identity, { responseTo: message.readInt32LE(4) }));
       if (command._raftStream) stream = command;
     }
   });

@@ -1,13 +1,11 @@
 // Delayed members through restarts, elections and reconfigurations, and a lag that outlasts the history.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import fs from 'node:fs';
-import net from 'node:net';
 import { test } from 'node:test';
-import { BSON } from 'mongodb';
 import { add, configOf, hello, newCluster, newStableCluster, primaryOf, remove, restart, run, startSet } from '../../support/replica-set.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
+import { startMock } from '../../support/wire.mjs';
 import { DELAYED, HOUR, LIMIT_MS, MAJORITY, PASSIVE, W1, argvOf, collectionOn, ids, setDelay, statusOf } from './set.mjs';
 
 const start = (cluster, members, settings) => startSet(cluster, members, argvOf(settings), 'mongod');
@@ -141,22 +139,12 @@ test('config servers reject a delay', async t => {
   await assert.rejects(run(primary, { replSetInitiate: conf }), { code: 93, message: /config servers/ });
 });
 
-/** Returns a server that answers each command as a member of release 0.9.0 answers _isSelf. */
-function olderMember() {
-  const body = BSON.serialize({ ok: 1, instance: 1, set: 'set', role: 'shardd', logFormat: 2, maxWireVersion: 25 });
-  return net.createServer(socket => socket.on('error', () => {}).unref().on('data', request => {
-    const header = Buffer.alloc(21);
-    for (const [i, value] of [header.length + body.length, 0, request.readInt32LE(4), 2013].entries()) header.writeInt32LE(value, 4 * i);
-    socket.write(Buffer.concat([header, body]));
-  })).listen(0, '127.0.0.1').unref();
-}
-
 test('only a delay raises the format, and it needs the support of all members', async t => {
-  const older = olderMember();
-  await once(older, 'listening');
+  // A member of release 0.9.0 gives this reply to _isSelf.
+  const older = await startMock(() => ({ ok: 1, instance: 1, set: 'set', role: 'shardd', logFormat: 2, maxWireVersion: 25 }));
   const [primary, other] = await start(newStableCluster(t), [{}, PASSIVE]);
   const copyForFormat3 = () => run(primary, { _initialSyncBegin: 1, set: 'set', id: 2, format: 3 });
-  await assert.rejects(add(primary, 2, { hostPort: `127.0.0.1:${older.address().port}` }, DELAYED), { code: 93, message: /earlier release/ });
+  await assert.rejects(add(primary, 2, { hostPort: older }, DELAYED), { code: 93, message: /earlier release/ });
   assert.equal((await configOf(primary)).members.length, 2);
   await copyForFormat3();
   await setDelay(primary, [other], HOUR);

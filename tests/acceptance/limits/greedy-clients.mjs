@@ -8,10 +8,10 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import zlib from 'node:zlib';
-import { BSON, MongoClient } from 'mongodb';
+import { MongoClient } from 'mongodb';
 import { startCluster } from '../../support/cluster.mjs';
 import { PATIENCE_MS, until } from '../../support/wait.mjs';
+import { Connection, MORE_TO_COME, OP_MSG, compress, encode, integers } from '../../support/wire.mjs';
 
 const MB = 1e6, ExceededMemoryLimit = 146;
 const cluster = await startCluster(2, 1), admin = cluster.client.db('admin'), db = cluster.client.db('limits');
@@ -35,14 +35,7 @@ async function daemonAt(name, port) {
 
 // --- the wire, without a driver's good manners ---
 
-const words = (...numbers) => Buffer.from(Int32Array.from(numbers).buffer);
-const framed = (opcode, ...parts) => Buffer.concat([words(parts.reduce((n, p) => n + p.length, 16), 1, 0, opcode), ...parts]);
-const compressed = m => framed(2012, words(2013, m.length - 16), Buffer.of(2), zlib.deflateSync(m.subarray(16)));
-
-function message(command, documents = [], flags = 0) {
-  const sequence = Buffer.concat([Buffer.from('documents\0'), ...documents.map(d => BSON.serialize(d))]);
-  return framed(2013, words(flags), Buffer.of(0), BSON.serialize({ ...command, $db: 'limits' }), ...(documents.length ? [Buffer.of(1), words(sequence.length + 4), sequence] : []));
-}
+const message = (command, documents, flags) => encode({ ...command, $db: 'limits' }, { flags, sequences: documents && { documents } });
 
 const sockets = [];
 async function dial({ port }) {
@@ -52,17 +45,8 @@ async function dial({ port }) {
   return socket;
 }
 
-async function receive(socket) {
-  const parts = [];
-  let length = 0;
-  for await (const part of socket.iterator({ destroyOnReturn: false })) {
-    parts.push(part);
-    if ((length += part.length) < parts[0].readInt32LE()) continue;
-    const m = Buffer.concat(parts);
-    return BSON.deserialize((m.readInt32LE(12) === 2012 ? zlib.inflateSync(m.subarray(25)) : m.subarray(16)).subarray(5), { useBigInt64: true });
-  }
-  throw new Error('the connection was closed');
-}
+// A socket reads nothing before its first receive().
+const receive = socket => (socket.connection ??= new Connection(socket, { useBigInt64: true })).exchange();
 
 async function send(daemon, bytes) {
   const socket = await dial(daemon);
@@ -136,7 +120,7 @@ const cases = {
     grew(100 * MB);
   },
   '24 messages of 48 MB at once': async () => {
-    const meters = [router.meter(), shard.meter()], packed = compressed(largest);
+    const meters = [router.meter(), shard.meter()], packed = compress(largest);
     await times(24, async i => arrives(await send(i % 4 < 2 ? router : shard, i % 2 ? packed : largest)));
     for (const grew of meters) grew(450 * MB);
   },
@@ -144,8 +128,8 @@ const cases = {
     const stalled = await times(3, () => send(router, largest.subarray(0, MB))), held = async () => (await router.status()).network.buffers;
     await until(async () => (await held()).largeMessageBytes === 3 * largest.length, 'they have their turn');
     await arrives(await send(router, message({ insert: 'large' }, [{ _id: 0, pad: 'x'.repeat(5 * MB) }])));
-    const unanswered = message({ insert: 'large', writeConcern: { w: 0 } }, [{ _id: 1 }, ...Array(20).fill({ _id: 0, pad: 'x'.repeat(MB) })], 2);
-    (await send(router, compressed(unanswered))).end();
+    const unanswered = message({ insert: 'large', writeConcern: { w: 0 } }, [{ _id: 1 }, ...Array(20).fill({ _id: 0, pad: 'x'.repeat(MB) })], MORE_TO_COME);
+    (await send(router, compress(unanswered))).end();
     await arrives(await send(router, largest));
     assert.match((await Promise.any(stalled.map(receive))).errmsg, /rest of a message/);
     await until(() => db.collection('large').findOne({ _id: 1 }), 'what wanted no answer is done');
@@ -169,7 +153,7 @@ const cases = {
     assert.ok(whole >= 15 && whole < 22, `${whole} got their answer`);
     assert.equal((await held()).stalledClosed - before, 22 - whole);
   },
-  'a message that is too large': async () => assert.match((await receive(await send(router, words(48 * MB + 1, 1, 0, 2013)))).errmsg, /out of bounds/),
+  'a message that is too large': async () => assert.match((await receive(await send(router, integers(48 * MB + 1, 1, 0, OP_MSG)))).errmsg, /out of bounds/),
 };
 
 let rounds = 0, running = true;

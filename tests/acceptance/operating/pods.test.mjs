@@ -1,9 +1,7 @@
 // `shardlet ready`, and the behaviour of the tools in a Kubernetes pod. tests/release/kubernetes has the tests with real pods.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
 import fs from 'node:fs';
-import net from 'node:net';
 import os from 'node:os';
 import { test } from 'node:test';
 import { quickToo } from '../../support/environment.mjs';
@@ -14,7 +12,7 @@ import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, shardlet, work } from '../../support/program.mjs';
 import { add, hello, newStableCluster, primaryOf, restart, run, startSet } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
-import { encode } from '../../support/wire.mjs';
+import { startMock } from '../../support/wire.mjs';
 import { certificate, file } from '../auth/fixtures.mjs';
 
 const becomesReady = daemon => until(async () => (await shardlet(['ready', '--port', daemon.port])).code === 0);
@@ -39,15 +37,9 @@ test('a member is ready if it has its data and its vote, and knows its primary',
 });
 
 // A real member leaves this state too quickly.
-test('a secondary with a pending vote is not ready', async t => {
-  const server = net.createServer(socket => socket.on('error', () => {}).on('data', request => {
-    const reply = encode({ ok: 1, setName: 'set', secondary: true, primary: '127.0.0.1:1', votePending: true });
-    reply.writeInt32LE(request.readInt32LE(4), 8); // responseTo
-    socket.write(reply);
-  }));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => server.close());
-  await isNotReady({ hostPort: `127.0.0.1:${server.address().port}` }, /vote does not count/);
+test('a secondary with a pending vote is not ready', async () => {
+  const hostPort = await startMock(() => ({ ok: 1, setName: 'set', secondary: true, primary: '127.0.0.1:1', votePending: true }));
+  await isNotReady({ hostPort }, /vote does not count/);
 });
 
 test('in the image, the temporary server of the initialization is ready only for the scripts', async t => {

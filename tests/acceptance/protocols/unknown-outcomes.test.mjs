@@ -86,7 +86,7 @@ const countOf = reply => reply.n ?? reply.lastErrorObject?.n ?? (reply.nInserted
 const firstRoute = ({ route }) => route === 'direct' ? route : 'router';
 
 function send({ host }, command) {
-  return wire.send(Number(host.split(':').at(-1)), { ...command, $db: command.$db ?? 'app' }).catch(error => ({ ok: 0, code: HOST_UNREACHABLE, errmsg: error.message }));
+  return wire.send(host, { ...command, $db: command.$db ?? 'app' }).catch(error => ({ ok: 0, code: HOST_UNREACHABLE, errmsg: error.message }));
 }
 
 async function run(daemon, command) {

@@ -1,13 +1,11 @@
 // Rules U1 to U7 of common/repl/overlay/overlay.h, on a plain set whose secondaries pause. Rule U4 is in arbiters.test.mjs.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import net from 'node:net';
 import { after, before, test } from 'node:test';
 import { BSON, Binary, Long } from 'mongodb';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { clientOf as rawClientOf, errorOf, newSession } from '../../support/requests.mjs';
 import { until, within } from '../../support/wait.mjs';
-import { encode } from '../../support/wire.mjs';
+import { Connection, encode } from '../../support/wire.mjs';
 import { dependentWrites, pendingDocuments } from './dependent-writes.mjs';
 import { ANY_MEMBER, LIMIT, W1, ask, clientOf, codeOf, contents, ids, replicate, startSet, statusOf, whilePaused } from './set.mjs';
 
@@ -36,13 +34,9 @@ const openConnections = async c => { for (let i = 0; i < 4; i++) await concurren
 
 /** Sends a command as another daemon does, and returns the reply. */
 async function sendAsDaemon(command) {
-  const socket = net.connect(set.primary.port, '127.0.0.1');
-  const call = async body => {
-    socket.write(encode(body));
-    return BSON.deserialize((await once(socket, 'data'))[0].subarray(21));
-  };
+  const connection = new Connection(set.primary.port, {}), call = body => connection.exchange(encode(body));
   await call({ hello: 1, client: { driver: { name: 'shardlet', version: '0' }, os: { type: 'Linux' } }, $db: 'admin' });
-  return call(command).finally(() => socket.destroy());
+  return call(command).finally(() => connection.close());
 }
 
 scenario('The parameter implies realisticFailures, and a healthy set reports nothing pending', async ({ c }) => {

@@ -1,10 +1,7 @@
 // Runs `shardlet report` against a mock router, because no single application causes all kinds of finding.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import net from 'node:net';
-import { after } from 'node:test';
-import { BSON } from 'mongodb';
 import { shardlet, write } from '../../support/program.mjs';
+import { startMock } from '../../support/wire.mjs';
 
 // Users' jobs depend on these lists. A new kind belongs in BY_NAME, and no kind may change its list.
 export const IN_ALL = ['rejected', 'retry-differs', 'outside-transaction', 'parallel-in-transaction', 'not-retried', 'duplicate-id',
@@ -25,26 +22,13 @@ export const conditional = [
   ...OF_TRANSACTIONS.map(kind => finding(kind, { newlyCounted: 1 })),
 ];
 
-const OP_MSG = 2013, BODY_OFFSET = 21;
 let served;
-const router = net.createServer(socket => {
-  let pending = Buffer.alloc(0);
-  socket.on('error', () => {}).on('data', data => {
-    pending = Buffer.concat([pending, data]);
-    if (pending.length < BODY_OFFSET || pending.length < pending.readInt32LE(0)) return;
-    const fields = pending.includes('shardletReport') ? served : { isWritablePrimary: true, msg: 'isdbgrid', maxWireVersion: 25 };
-    const reply = Buffer.concat([Buffer.alloc(BODY_OFFSET), BSON.serialize({ ...fields, ok: 1 })]);
-    [reply.length, 0, pending.readInt32LE(4), OP_MSG].forEach((value, i) => reply.writeInt32LE(value, 4 * i));
-    pending = Buffer.alloc(0);
-    socket.write(reply);
-  });
-}).listen(0, '127.0.0.1');
-await once(router, 'listening');
-after(() => router.close());
+const hello = { isWritablePrimary: true, msg: 'isdbgrid', maxWireVersion: 25 };
+const router = await startMock(request => ({ ...request.includes('shardletReport') ? served : hello, ok: 1 }));
 
 export async function report(findings, words = [], fields = {}) {
   served = { operations: 1, collections: [], findings, ...fields };
-  const { code, stdout, stderr } = await shardlet(['report', '--json', '--uri', `mongodb://127.0.0.1:${router.address().port}`, ...words]);
+  const { code, stdout, stderr } = await shardlet(['report', '--json', '--uri', `mongodb://${router}`, ...words]);
   assert.ok(stdout, stderr);
   const result = JSON.parse(stdout);
   assert.equal(code, result.findings.some(f => f.fails) ? 1 : 0, stderr);
