@@ -1,8 +1,6 @@
 // Replica sets that have lost their data or belong to another cluster.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import fs from 'node:fs';
-import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
@@ -10,6 +8,7 @@ import { longOnly } from '../../support/environment.mjs';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, shardlet, work } from '../../support/program.mjs';
+import { Proxy } from '../../support/proxy.mjs';
 import { configOf, count, insert, primaryOf, restart, run } from '../../support/replica-set.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { startWatch } from '../../support/watching.mjs';
@@ -46,18 +45,6 @@ async function whileStopped({ members }, action) {
 async function initiate({ members, conf }) {
   await run(members[0], { replSetInitiate: conf });
   await primaryOf(members);
-}
-
-/** Leads a stopped member's address to another daemon. As after a change of DNS, open connections outlive the returned server. */
-async function redirect(t, from, to) {
-  const server = net.createServer(near => {
-    const far = net.connect(to.port, '127.0.0.1');
-    for (const socket of [near, far]) socket.unref().on('error', () => {}).on('close', () => { near.destroy(); far.destroy(); });
-    near.pipe(far).pipe(near);
-  });
-  t.after(() => server.close());
-  await once(server.listen(from.port, '127.0.0.1'), 'listening');
-  return server;
 }
 
 test('routers and shards reject emptied config servers until their data returns', async t => {
@@ -100,11 +87,12 @@ test('no daemon follows an address into another cluster', async t => {
   const { _id, settings } = await configOf(member);
   await assert.rejects(run(stranger, { _initialSyncBegin: 1, set: _id, id: 1, format: 3, replicaSetId: settings.replicaSetId }), /in another set/);
   await member.stop();
-  const stale = await redirect(t, member, stranger);
+  // As after a change of DNS, the open connections to the other daemon outlive the proxy.
+  const stale = await Proxy.start({ target: stranger.port }, member.port);
   await assert.rejects(run(router, { listDatabases: 1 }), lost(name));
   await assert.rejects(move(), lost(name));
   await statusNames(name, ...uriOf(router));
-  stale.close();
+  stale.stopListening();
   await member.start();
   await untilNoError(move);
   await counts(router, 1);

@@ -1,14 +1,13 @@
 // The steps of common tutorials for replica sets.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import fs from 'node:fs';
-import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { startDaemon } from '../../support/daemon.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { isListening, reservePorts } from '../../support/ports.mjs';
+import { Proxy } from '../../support/proxy.mjs';
 import { until } from '../../support/wait.mjs';
 import { add, count, hello, insert, newStableCluster, primaryOf, reconfigure, remove, restart, run, startSet } from '../../support/replica-set.mjs';
 
@@ -131,13 +130,7 @@ test('rs.status() explains the last election', async t => {
 
 test('pingMs shows the delay of a link', async t => {
   const cluster = newStableCluster(t), [primary] = await startSet(cluster, [{}]), far = await cluster.daemon('shardd', 'far', IN_SET);
-  const proxy = net.createServer(client => {
-    const server = net.connect(far.port, '127.0.0.1').on('error', () => client.destroy());
-    client.on('data', data => setTimeout(() => server.write(data), 50)).on('error', () => {}).on('close', () => server.destroy());
-    server.pipe(client);
-  });
-  await once(proxy.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => proxy.close());
-  await add(primary, 1, { hostPort: `127.0.0.1:${proxy.address().port}` }, { ...PASSIVE, votes: 0 });
+  const proxy = await Proxy.start({ target: far.port, onRequest: (bytes, forward) => setTimeout(forward, 50, bytes) });
+  await add(primary, 1, proxy, { ...PASSIVE, votes: 0 });
   await until(async () => (await status(primary)).members[1].pingMs >= 45);
 });

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import net from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Proxy } from '../../support/proxy.mjs';
 import { until } from '../../support/wait.mjs';
 import { add, configOf, count, hello, insert, newCluster, primaryOf, restart, run } from '../../support/replica-set.mjs';
 
@@ -216,32 +217,22 @@ test('a recovery does not ignore a survivor that replies late from a new address
   assert.equal(await count(await primaryOf([ahead, behind])), 2);
 });
 
-/** Starts a proxy for a member. It stalls after a request for which stallsAfter() is true, and cut() stops it. */
-async function proxyFor(t, member) {
-  const sockets = [], proxy = { stalled: false, stallsAfter: () => false };
-  const server = net.createServer(socket => {
-    const onward = net.connect(member.port, '127.0.0.1');
-    sockets.push(socket, onward);
-    for (const end of [socket, onward]) end.on('error', () => {}).on('close', () => { socket.destroy(); onward.destroy(); });
-    onward.pipe(socket);
-    socket.on('data', data => {
-      if (proxy.stalled) return;
-      onward.write(data);
-      proxy.stalled = proxy.stallsAfter(data);
-    });
-  });
-  const cut = () => { server.close(); sockets.forEach(socket => socket.destroy()); };
-  t.after(cut);
-  await new Promise(resolve => server.listen(0, '127.0.0.1', resolve));
-  return Object.assign(proxy, { cut, hostPort: `127.0.0.1:${server.address().port}` });
-}
+/** Starts a proxy for a member. It stalls after a request for which stallsAfter() is true. */
+const proxyFor = member => Proxy.start({
+  target: member.port, stalled: false, stallsAfter: () => false,
+  onRequest(bytes, forward) {
+    if (this.stalled) return;
+    forward(bytes);
+    this.stalled = this.stallsAfter(bytes);
+  },
+});
 
 /** Starts a set with one document. The members at the indexes in `proxied` are reachable only through proxies. */
 async function setWithProxies(t, options, proxied) {
   const { members, conf } = await newCluster(t).members('shardd', 'set', options.length), proxies = [];
   options.forEach((fields, i) => Object.assign(conf.members[i], fields));
   for (const i of proxied) {
-    proxies.push(await proxyFor(t, members[i]));
+    proxies.push(await proxyFor(members[i]));
     conf.members[i].host = proxies.at(-1).hostPort;
   }
   await run(members[0], { replSetInitiate: conf });
@@ -307,7 +298,7 @@ test('a member that joins during the loss of the majority becomes a secondary wi
   for (let i = 0; i < 60; i++) await run(primary, { insert: 'c', documents: [{ pad }], writeConcern: { w: 3 } }, 'app');
   await survivor.stop();
   for (let i = 0; i < 30; i++) await insert(primary);
-  const joining = await cluster.daemon('shardd', 'joining', ['--replSet', 'set']), proxy = await proxyFor(t, joining);
+  const joining = await cluster.daemon('shardd', 'joining', ['--replSet', 'set']), proxy = await proxyFor(joining);
   let bytes = 0;
   proxy.stallsAfter = request => (bytes += request.length) > 1500000;
   const added = add(primary, 9, proxy).catch(() => {}); // The primary may be killed before it replies.
@@ -326,7 +317,8 @@ test('a member that joins during the loss of the majority becomes a secondary wi
 test('a recovery is rejected if the listed members have a primary that cannot reach this member', async t => {
   const { members: [a, b, unreachable], proxies: [proxy] } = await setWithProxies(t, [{}, PASSIVE, { priority: 0.5 }], [2]);
   const config = await configOf(unreachable);
-  proxy.cut();
+  proxy.stopListening();
+  proxy.disconnect();
   await sleep(config.settings.electionTimeoutMillis);
   await assert.rejects(run(unreachable, { replSetReconfig: config, force: true }), /has a primary that does not reach/);
   await insert(await primaryOf([a, b]), 'majority');

@@ -1,20 +1,14 @@
 // A router's port for drivers with loadBalanced=true, behind a small TCP proxy.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import net from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { quickToo } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
+import { Proxy } from '../../support/proxy.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, range, start } from '../../support/suite-cluster.mjs';
-
-async function listen(onConnection) {
-  const server = net.createServer(onConnection).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  return server;
-}
 
 const loadBalancerPort = await reservePorts();
 const { router, admin, sharded } = await start({ setParameter: { loadBalancerPort } });
@@ -25,22 +19,17 @@ const binaryHeader = Buffer.concat([Buffer.from('\r\n\r\n\0\r\nQUIT\n'), Buffer.
 
 /** Connects through a proxy that sends the header in two parts. cut() closes the proxy's connections. */
 async function throughProxy(t, header) {
-  const sockets = [], cut = () => sockets.splice(0).forEach(socket => socket.destroy());
-  const proxy = await listen(async incoming => {
-    const outgoing = net.connect(loadBalancerPort, '127.0.0.1');
-    sockets.push(incoming.on('error', () => {}), outgoing.on('error', () => {}));
-    outgoing.write(header.subarray(0, 3));
-    await sleep(10);
-    outgoing.write(header.subarray(3));
-    incoming.pipe(outgoing).pipe(incoming);
+  const proxy = await Proxy.start({
+    target: loadBalancerPort,
+    async onConnection(daemon) {
+      daemon.write(header.subarray(0, 3));
+      await sleep(10);
+      daemon.write(header.subarray(3));
+    },
   });
-  const client = new MongoClient(`mongodb://127.0.0.1:${proxy.address().port}/?loadBalanced=true`);
-  t.after(async () => {
-    await client.close();
-    cut();
-    proxy.close();
-  });
-  return { client, cut };
+  const client = new MongoClient(`mongodb://${proxy.hostPort}/?loadBalanced=true`);
+  t.after(() => client.close());
+  return { client, cut: () => proxy.disconnect() };
 }
 
 test('a driver works with and without a PROXY header', quickToo(), async t => {

@@ -2,13 +2,15 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { Cluster } from '../../support/manual-cluster.mjs';
+import { Proxy } from '../../support/proxy.mjs';
 import { primaryOf, run } from '../../support/replica-set.mjs';
 import { isShardlet } from '../failure-matrix/deployment.mjs';
 import { failures, observe } from './failures.mjs';
-import { PROXY_ADDRESS, Proxy } from './proxy.mjs';
 
 const VERSION = '8.0.23', FILE = new URL(`mongodb-${VERSION}.json`, import.meta.url);
 const ARGUMENTS = ['--replSet', 'rs0', '--wiredTigerCacheSizeGB', '0.25', '--setParameter', 'diagnosticDataCollectionEnabled=false'];
+// A proxy has its member's port on another address, so the client can discover the set under its real names.
+const PROXY_ADDRESS = '127.0.0.2';
 const THROUGH_PROXY = {
   lookup: (name, { all }, done) => process.nextTick(done, null, all ? [{ address: PROXY_ADDRESS, family: 4 }] : PROXY_ADDRESS, 4),
 };
@@ -23,7 +25,7 @@ class MongoSet {
     for (const name of ['a', 'b', 'c']) {
       const member = await cluster.daemon('mongod', name, ARGUMENTS), host = `localhost:${member.port}`;
       this.members[host] = member;
-      this.proxies[host] = await new Proxy().listen(member.port);
+      this.proxies[host] = await Proxy.start({ target: member.port }, member.port, PROXY_ADDRESS);
     }
     const hosts = Object.keys(this.members), [first] = cluster.daemons;
     const { version } = await run(first, { buildInfo: 1 });
@@ -38,9 +40,14 @@ class MongoSet {
   revive(host) { return this.members[host].start(); }
   pause(host) { this.members[host].signal('SIGSTOP'); }
   resume(host) { this.members[host].signal('SIGCONT'); }
-  cut(host, close) { this.proxies[host].cut(close); }
-  join() { for (const proxy of Object.values(this.proxies)) proxy.join(); }
   stop() { return Promise.all(Object.keys(this.members).map(host => this.kill(host))); }
+
+  cut(host, close) {
+    if (close) Object.assign(this.proxies[host], { target: 0 }).disconnect();
+    else this.proxies[host].hold();
+  }
+
+  join() { for (const [host, proxy] of Object.entries(this.proxies)) Object.assign(proxy, { target: this.members[host].port }).release(); }
 }
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(failures), set = new MongoSet();

@@ -1,12 +1,11 @@
 // The statements of `watch`, `status` and the logs about injected faults, majorities and routers, without a launcher.
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import fs from 'node:fs';
-import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newFolder } from '../../support/outcome.mjs';
+import { Proxy } from '../../support/proxy.mjs';
 import { add } from '../../support/replica-set.mjs';
 import { has } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
@@ -210,23 +209,14 @@ test('status shows its router by the address that reached it', async t => {
 });
 
 test('the writer does not use a shard that has taken the address of its router', async t => {
-  const { cluster } = await startWithoutLauncher(t, { shards: 2 }), sockets = new Set();
-  let target = cluster.routers[0].port;
-  const disconnect = () => sockets.forEach(socket => socket.destroy()), proxy = net.createServer(client => {
-    if (!target) return client.destroy();
-    const server = net.connect(target, '127.0.0.1');
-    for (const socket of [client, server]) sockets.add(socket.on('error', () => client.destroy()));
-    return client.pipe(server).pipe(client);
-  }).listen(0, '127.0.0.1');
-  t.after(() => { proxy.close(); disconnect(); });
-  await once(proxy, 'listening');
-  const w = await watch(t, '--write', '--uri', `mongodb://127.0.0.1:${proxy.address().port}/`);
-  target = 0;
-  disconnect();
+  const { cluster } = await startWithoutLauncher(t, { shards: 2 }), proxy = await Proxy.start({ target: cluster.routers[0].port });
+  const w = await watch(t, '--write', '--uri', `mongodb://${proxy.hostPort}/`);
+  proxy.target = 0;
+  proxy.disconnect();
   await w.event('watch');
-  target = cluster.sets.sh1.members[0].port;
+  proxy.target = cluster.sets.sh1.members[0].port;
   await sleep(1500);
-  target = cluster.routers[0].port;
+  proxy.target = cluster.routers[0].port;
   await w.event('watch', { text: includes('continues on') });
   await w.stop();
   has(w.events('summary')[0], { verified: true, lost: 0 });
