@@ -1,7 +1,6 @@
 // Sends many concurrent commands without a driver. The tables of acceptance/protocols choose every field of a request themselves.
 import assert from 'node:assert/strict';
 import { Long, UUID } from 'mongodb';
-import { PATIENCE_MS } from './wait.mjs';
 import { pool } from './wire.mjs';
 
 const HOST_UNREACHABLE = 6;
@@ -27,20 +26,12 @@ export function clientOf(daemon) {
     if (error) assert.fail(`${JSON.stringify(command).slice(0, 150)} has failed with ${error.code}: ${error.errmsg}`);
     return reply;
   }
-  /** Turns a fail point on. */
-  async function failPoint(name, data = {}) {
-    const { count } = await run({ configureFailPoint: name, mode: 'alwaysOn', data });
-    return {
-      reached: () => run({ waitForFailPoint: name, timesEntered: count + 1, maxTimeMS: PATIENCE_MS }),
-      off: () => run({ configureFailPoint: name, mode: 'off' }),
-    };
-  }
   /** Returns the daemon's own running operations that match the filter. */
   async function operations(filter) {
     const pipeline = [{ $currentOp: { localOps: true } }, { $match: filter }, { $project: { opid: 1 } }];
     return (await run({ aggregate: 1, pipeline, cursor: { batchSize: 10000 } })).cursor.firstBatch;
   }
-  return { ...daemon, send, run, failPoint, operations };
+  return { ...daemon, send, run, operations };
 }
 
 /** Returns clients of the two routers, and of each replica set's primary under the name of the set. */

@@ -5,6 +5,7 @@ import net from 'node:net';
 import { after, before, test } from 'node:test';
 import { UUID } from 'mongodb';
 import { longOnly } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { fails, range } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
@@ -42,13 +43,13 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-const failCommand = (mode, data) => admin(shard, { configureFailPoint: 'failCommand', mode, data: { failInternalCommands: true, ...data } });
+const failCommand = (data, mode) => failPoint(shard, 'failCommand', { failInternalCommands: true, ...data }, mode);
 
 /** Fills the router's pool, because a request on a new connection does not reach a paused shard. */
 async function openConnections() {
-  await failCommand('alwaysOn', { failCommands: ['count'], blockConnection: true, blockTimeMS: 200 });
+  const delay = await failCommand({ failCommands: ['count'], blockConnection: true, blockTimeMS: 200 });
   await Promise.all(range(30).map(() => db.command({ count: 'c' })));
-  await failCommand('off');
+  await delay.off();
 }
 
 async function whilePaused(daemon, action) {
@@ -97,7 +98,7 @@ test('a router closes a cursor whose killCursors was lost, and keeps the cursors
   await whilePaused(cluster.sets.sh2.members[0], async () => {
     waiting = db.collection('c').find().toArray();
     await until(async () => await openCursors(shard) === 4);
-    await failCommand({ times: 2 }, { failCommands: ['killCursors'], closeConnection: true });
+    await failCommand({ failCommands: ['killCursors'], closeConnection: true }, { times: 2 });
     await lost.close();
     await until(async () => await openCursors(shard) < 4);
   });
@@ -107,7 +108,7 @@ test('a router closes a cursor whose killCursors was lost, and keeps the cursors
 });
 
 test('a read that fails on one shard closes its cursor on the other', async () => {
-  await failCommand({ times: 1 }, { failCommands: ['find'], namespace: 'app.c', blockConnection: true, blockTimeMS: 100, errorCode: 2 });
+  await failCommand({ failCommands: ['find'], namespace: 'app.c', blockConnection: true, blockTimeMS: 100, errorCode: 2 }, { times: 1 });
   await fails(db.collection('c').find().toArray(), 2);
   await noCursors();
 });
@@ -126,7 +127,7 @@ test('a $out that times out at any step leaves no temporary collection', async (
 });
 
 test('a failed $out drops its temporary collection when the shard is available again', async () => {
-  await failCommand({ times: 2 }, { failCommands: ['insert', '_shardsvrDropCollection'], errorCode: 133 });
+  await failCommand({ failCommands: ['insert', '_shardsvrDropCollection'], errorCode: 133 }, { times: 2 });
   await fails(db.collection('c').aggregate([{ $out: 'copy' }]).toArray(), 133);
   await until(async () => !(await db.listCollections({ name: /^tmp/ }).toArray()).length);
 });

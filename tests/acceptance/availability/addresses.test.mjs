@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
+import { failPoint } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { configOf, count, force, hello, insert, newCluster, primaryOf, restart, run } from '../../support/replica-set.mjs';
 
@@ -309,7 +310,7 @@ test('only the member that forced the current configuration replaces lost member
   await Promise.all([first.start(), restart(second, { port: 0, argv: [...second.argv, '--setParameter', 'enableTestCommands=true'] })]);
   // The second command is adopted by the first member while the first command still waits for the second member.
   const data = { failCommands: ['_raftBootstrap'], failInternalCommands: true, blockConnection: true, blockTimeMS: 1500 };
-  await run(second, { configureFailPoint: 'failCommand', mode: { times: 1 }, data });
+  await failPoint(second, 'failCommand', data, { times: 1 });
   const hosts = [first, second, ...lost].map(member => member.hostPort), earlier = force(first, hosts);
   await until(async () => (await configOf(first)).members[1].host === second.hostPort);
   const config = await configOf(first);

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { longOnly } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { add, configOf, count, hello, insert, newCluster, newStableCluster, primaryOf, remove, restart, run, startSet } from '../../support/replica-set.mjs';
 
@@ -197,12 +198,11 @@ test('a migration that is interrupted during its first write leaves no documents
   await run(router, { addShard: (await cluster.replicaSet('shardd', 'sh2', 1)).hosts });
   await run(router, { shardCollection: 'app.c', key: { _id: 1 } });
   const donation = async () => (await run(primary, { currentOp: 1, migrationId: { $exists: true } })).inprog[0];
-  const hold = mode => run(primary, { configureFailPoint: 'moveChunkHangAtStep2', mode });
-  const { count: entered } = await hold('alwaysOn');
+  const held = await failPoint(primary, 'moveChunkHangAtStep2');
   const move = assert.rejects(run(router, { moveChunk: 'app.c', find: { _id: 0 }, to: 'sh2' }), { code: 11601 });
-  await run(primary, { waitForFailPoint: 'moveChunkHangAtStep2', timesEntered: entered + 1, maxTimeMS: 30000 });
+  await held.reached();
   secondary.signal('SIGSTOP');
-  await hold('off');
+  await held.off();
   // The donor holds this lock while its write waits for a majority.
   await until(async () => (await run(primary, { lockInfo: 1 })).lockInfo.some(lock => lock.resourceId.includes('config.migrationCoordinators')));
   await run(primary, { killOp: 1, op: (await donation()).opid });

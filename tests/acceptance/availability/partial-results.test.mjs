@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
+import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 
 const cluster = await launchCluster({ shards: 2, members: 1, routers: 2, setParameter: { enableTestCommands: true } });
@@ -22,7 +23,7 @@ await db.collection('c').insertMany(range(0, 20).map(_id => ({ _id, r: _id % 10 
 
 afterEach(async () => {
   await Promise.allSettled([cluster.continue(), cluster.revive()]);
-  await untilNoError(() => sh2.db('admin').command({ configureFailPoint: 'failCommand', mode: 'off' }));
+  await untilNoError(() => turnOff(sh2, 'failCommand').then(() => true));
   await untilNoError(() => db.collection('c').find().toArray());
 });
 after(async () => {
@@ -49,10 +50,8 @@ const findAll = list => Promise.all(list.map(async options => {
   return [cursor.firstBatch.map(d => d._id), cursor.partialResultsReturned];
 }));
 
-const slowDown = () => sh2.db('admin').command({
-  configureFailPoint: 'failCommand', mode: 'alwaysOn',
-  data: { failCommands: ['find', 'getMore'], namespace: 'shop.c', blockConnection: true, blockTimeMS: 2000, failInternalCommands: true },
-});
+const slowDown = () => failPoint(sh2, 'failCommand',
+  { failCommands: ['find', 'getMore'], namespace: 'shop.c', blockConnection: true, blockTimeMS: 2000, failInternalCommands: true });
 
 for (const [state, fault] of [['paused', () => cluster.pause('sh2')], ['slow', slowDown], ['killed', () => cluster.kill('sh2')]]) {
   test(`find skips a ${state} shard`, async () => {

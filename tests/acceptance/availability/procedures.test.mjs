@@ -5,6 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { startDaemon } from '../../support/daemon.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { isListening, reservePorts } from '../../support/ports.mjs';
 import { Proxy } from '../../support/proxy.mjs';
@@ -105,7 +106,7 @@ test('one reconfiguration can rename all voters, but it cannot replace two of th
 test('a member that does not apply its log can be removed', async t => {
   const [primary, lagging] = await startSet(newStableCluster(t), [{}, PASSIVE], ['--setParameter', 'enableTestCommands=1']);
   await insert(primary, 2);
-  await run(lagging, { configureFailPoint: 'stopReplProducer', mode: 'alwaysOn' });
+  await failPoint(lagging, 'stopReplProducer');
   await remove(primary, lagging);
   assert.equal((await status(primary)).votingMembersCount, 1);
 });

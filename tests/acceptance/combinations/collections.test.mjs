@@ -1,6 +1,7 @@
 // The properties of a collection in combination with migrations, orphans, DDL, $out and $merge.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { holdAt, turnOff } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, range, start } from '../../support/suite-cluster.mjs';
 
@@ -25,17 +26,14 @@ async function split(c, { waitForDelete = true, ...options } = {}) {
 }
 
 /** Starts `work`, runs `meanwhile` while the shard holds it at the fail point, and returns the result of `work`. */
-async function holding(shard, failPoint, work, meanwhile) {
-  const { count } = await shard.db('admin').command({ configureFailPoint: failPoint, mode: 'alwaysOn' });
-  const result = work();
-  result.catch(() => {});
+async function holding(shard, point, work, meanwhile) {
+  const release = await holdAt(shard, point, work);
   try {
-    await shard.db('admin').command({ waitForFailPoint: failPoint, timesEntered: count + 1, maxTimeMS: 60000 });
     await meanwhile();
   } finally {
-    await shard.db('admin').command({ configureFailPoint: failPoint, mode: 'off' });
+    await turnOff(shard, point);
   }
-  return result;
+  return release();
 }
 const afterClone = (command, meanwhile) => holding(sh2, 'migrateThreadHangAtStep4', () => admin.command(command), meanwhile);
 const moveCollection = (c, toShard) => ({ moveCollection: c.namespace, toShard });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { quickToo } from '../../support/environment.mjs';
+import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { logged, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -15,7 +16,6 @@ await admin.command({ balancerStop: 1 });
 await admin.command({ enableSharding: 'app', primaryShard: 'sh1' });
 
 const run = (shard, command) => shard.db('admin').command(command);
-const failPoint = (shard, configureFailPoint, mode) => run(shard, { configureFailPoint, mode });
 const move = (c, k, toShard) => admin.command({ moveRange: c.namespace, min: { k }, max: { k: k + 20 }, toShard });
 const increment = (c, k, session) => c.updateOne({ k }, { $inc: { n: 1 } }, { session });
 const isPrepared = () => sh2.db('config').collection('preparedTransactions').findOne();
@@ -90,34 +90,31 @@ scenario('a merge finishes under overlapping transactions, and none of them fail
 scenario('a merge finishes although transactions change documents faster than it copies them', async c => {
   const hot = { k: { $lt: 40 }, hot: true };
   await c.insertMany(range(200).map(i => ({ k: i % 40, hot: true, n: 0 })));
-  await failPoint(sh2, 'hangRangeFileMergeAfterCopy', 'alwaysOn');
+  await failPoint(sh2, 'hangRangeFileMergeAfterCopy');
   await merge(c, 'Merging range files');
   let merged = false, n = 0;
   await Promise.all([merge(c).finally(() => { merged = true; }), client.withSession(async session => {
     while (!merged) {
       await session.withTransaction(() => c.updateMany(hot, { $inc: { n: 1 } }, { session }));
-      if (++n === 3) await failPoint(sh2, 'hangRangeFileMergeAfterCopy', 'off');
+      if (++n === 3) await turnOff(sh2, 'hangRangeFileMergeAfterCopy');
     }
   })]);
   assert.equal(await c.countDocuments({ ...hot, n }), 200);
 });
 
 scenario('a validation starts again if a merge removes a file during its scan', async c => {
-  const point = 'hangDuringValidationScan', { count } = await failPoint(sh2, point, 'alwaysOn');
-  const [{ valid, nrecords, keysPerIndex }] = await Promise.all([
-    sh2.db('app').command({ validate: c.collectionName }),
-    run(sh2, { waitForFailPoint: point, timesEntered: count + 1, maxTimeMS: 60000 }).then(() => merge(c)).finally(() => failPoint(sh2, point, 'off')),
-  ]);
+  const held = await failPoint(sh2, 'hangDuringValidationScan'), validated = sh2.db('app').command({ validate: c.collectionName });
+  const [{ valid, nrecords, keysPerIndex }] = await Promise.all([validated, held.reached().then(() => merge(c)).finally(held.off)]);
   assert.deepEqual([valid, nrecords, keysPerIndex], [true, 40, { _id_: 40, k_1: 40 }]);
 }, quickToo());
 
 scenario('a range deletion finishes beside an open transaction', async (c, expected) => {
-  await failPoint(sh2, 'suspendRangeDeletion', 'alwaysOn');
+  await failPoint(sh2, 'suspendRangeDeletion');
   await move(c, 20, 'sh1');
   await c.countDocuments();
   const session = begin();
   expected[0].n += (await increment(c, 0, session)).modifiedCount;
-  await failPoint(sh2, 'suspendRangeDeletion', 'off');
+  await turnOff(sh2, 'suspendRangeDeletion');
   await until(async () => !await sh2.db('config').collection('rangeDeletions').findOne());
   await session.commitTransaction();
   await compare(c, expected);
@@ -128,8 +125,8 @@ async function commitOnBoth(c, expected, { whileOpen, whilePrepared }) {
   const session = begin();
   for (const k of [40, 0, 20]) expected[k].n += (await increment(c, k, session)).modifiedCount;
   await whileOpen?.();
-  await failPoint(sh1, 'hangBeforeWritingDecision', 'alwaysOn');
-  await Promise.all([session.commitTransaction(), until(isPrepared).then(whilePrepared).finally(() => failPoint(sh1, 'hangBeforeWritingDecision', 'off'))]);
+  await failPoint(sh1, 'hangBeforeWritingDecision');
+  await Promise.all([session.commitTransaction(), until(isPrepared).then(whilePrepared).finally(() => turnOff(sh1, 'hangBeforeWritingDecision'))]);
   await until(async () => !await isPrepared());
 }
 

@@ -1,6 +1,7 @@
 // Transactions that take several log entries. A small part size makes a few documents enough.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { failPoint } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, range, start } from '../../support/suite-cluster.mjs';
 
@@ -100,15 +101,14 @@ test('the part size bounds the oplog entries of small changes in a collection wi
 /** Commits 20 inserts on each shard, and returns when sh2 has prepared them. The coordinator waits for release(). */
 async function prepare(t, c) {
   const coordinator = await cluster.member('sh1'), participant = await cluster.member('sh2'), session = begin(t);
-  const hold = mode => admin(coordinator).command({ configureFailPoint: 'hangBeforeWritingDecision', mode });
-  await hold('alwaysOn');
-  t.after(() => hold('off'));
+  const held = await failPoint(coordinator, 'hangBeforeWritingDecision');
+  t.after(held.off);
   await c.insertMany(documents(1, 20), { session });
   await c.insertMany(documents(101, 20), { session });
   const outcome = session.commitTransaction().then(() => 'committed', e => e.codeName);
   await until(() => count(participant, 'preparedTransactions'));
   assert.ok(await count(participant, 'preparedTransactionParts') > 5);
-  return { outcome, release: () => hold('off') };
+  return { outcome, release: held.off };
 }
 
 test('a prepared transaction survives a failover of its participant', async t => {

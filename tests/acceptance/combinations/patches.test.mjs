@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Double, Timestamp } from 'mongodb';
+import { holdAt } from '../../support/fail-points.mjs';
 import { killProcess } from '../../support/outcome.mjs';
 import { until } from '../../support/wait.mjs';
 import { range, start } from '../../support/suite-cluster.mjs';
@@ -75,15 +76,12 @@ test('pre-images and post-images are whole documents', async () => {
 });
 
 test('a migration transfers the documents that are patched after the clone', async () => {
-  const c = await create('moved'), sh1 = (await cluster.member('sh1')).db('admin');
+  const c = await create('moved'), sh1 = await cluster.member('sh1');
   await c.insertMany([large(1), large(200)]);
   await admin.command({ split: 'moved.c', middle: { 'key.part': 100 } });
-  const { count } = await sh1.command({ configureFailPoint: 'moveChunkHangAtStep4', mode: 'alwaysOn' });
-  const moved = admin.command({ moveChunk: 'moved.c', find: { 'key.part': 200 }, to: 'sh2', _waitForDelete: true });
-  await sh1.command({ waitForFailPoint: 'moveChunkHangAtStep4', timesEntered: count + 1, maxTimeMS: 60000 });
+  const release = await holdAt(sh1, 'moveChunkHangAtStep4', () => admin.command({ moveChunk: 'moved.c', find: { 'key.part': 200 }, to: 'sh2', _waitForDelete: true }));
   await c.updateMany({}, { $inc: { n: 1 } });
-  await sh1.command({ configureFailPoint: 'moveChunkHangAtStep4', mode: 'off' });
-  await moved;
+  await release();
   assert.deepEqual(await c.find().sort({ _id: 1 }).toArray(), [large(1, { n: 1 }), large(200, { n: 1 })]);
 });
 

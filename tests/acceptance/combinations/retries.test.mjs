@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Long } from 'mongodb';
+import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, range, start } from '../../support/suite-cluster.mjs';
 
@@ -73,17 +74,15 @@ const steps = db => {
   };
 };
 
-const failCommand = (shard, mode, data) => shard.db('admin').command({ configureFailPoint: 'failCommand', mode, data });
-
 test('addShard fails after a dropDatabase if no shard can send the records', async () => {
   const step = steps('unsent'), shards = [await member('sh1'), await member('sh2')];
   await step.primary('sh1');
   await step.dropDatabase();
-  for (const shard of shards) await failCommand(shard, 'alwaysOn', { failCommands: ['_shardsvrSendRetryRecords'], errorCode: 8 });
+  for (const shard of shards) await failPoint(shard, 'failCommand', { failCommands: ['_shardsvrSendRetryRecords'], errorCode: 8 });
   try {
     await fails(admin.command({ addShard: spare.host, name: 'sh3' }), 133);
   } finally {
-    for (const shard of shards) await failCommand(shard, 'off', {});
+    for (const shard of shards) await turnOff(shard, 'failCommand');
   }
 });
 
@@ -91,7 +90,7 @@ test('a shard that is added during a dropDatabase receives the records', async (
   const step = steps('racing'), sh1 = await member('sh1'), write = attempts('racing', commands('racing')[0]);
   await step.primary('sh2');
   const first = await write();
-  await failCommand(sh1, { times: 1 }, { failCommands: ['_shardsvrStoreRetryRecords'], blockConnection: true, blockTimeMS: 1000 });
+  await failPoint(sh1, 'failCommand', { failCommands: ['_shardsvrStoreRetryRecords'], blockConnection: true, blockTimeMS: 1000 }, { times: 1 });
   let dropped = false;
   const drop = step.dropDatabase().finally(() => { dropped = true; });
   await until(async () => dropped || (await sh1.db('admin').command({ currentOp: 1 })).inprog.some(op => op.command?._shardsvrStoreRetryRecords));
@@ -109,7 +108,7 @@ test('a shard receives the records of a database that is dropped during addShard
   await step.primary('sh2');
   const first = await write();
   // The records of the previous test are on their way to the new shard.
-  await failCommand(sh3, { times: 1 }, { failCommands: ['_shardsvrStoreRetryRecords'], blockConnection: true, blockTimeMS: 1000 });
+  await failPoint(sh3, 'failCommand', { failCommands: ['_shardsvrStoreRetryRecords'], blockConnection: true, blockTimeMS: 1000 }, { times: 1 });
   let added = false;
   const add = admin.command({ addShard: spare.host, name: 'sh3' }).finally(() => { added = true; });
   await until(async () => added || (await sh3.db('admin').command({ currentOp: 1 })).inprog.some(op => op.command?._shardsvrStoreRetryRecords));

@@ -1,6 +1,7 @@
 // Prepared transactions and causal reads on a shard with several members.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, start } from '../../support/suite-cluster.mjs';
 import { accounts, outcome, stopAt } from './two-phase.mjs';
@@ -26,10 +27,8 @@ test('a causal read on a secondary sees what the previous write has read after i
     const { setName, secondary } = await member.db('admin').command({ hello: 1 });
     if (setName === 'sh2' && secondary) secondaries.push(member);
   }
-  const hold = mode => sh2.db('admin').command({ configureFailPoint: 'hangAfterVersionCheckOfWrite', mode });
-  const lag = mode => Promise.all(secondaries.map(m => m.db('admin').command({ configureFailPoint: 'stopReplProducer', mode })));
-  t.after(() => Promise.all([hold('off'), lag('off')]));
-  await hold('alwaysOn');
+  const held = await failPoint(sh2, 'hangAfterVersionCheckOfWrite'), endLag = () => Promise.all(secondaries.map(m => turnOff(m, 'stopReplProducer')));
+  t.after(() => Promise.all([held.off(), endLag()]));
   const write = c.updateMany({ open: true }, { $set: { seen: true } }, { session });
   await until(() => sh1.db('past').collection('c').findOne({ seen: true }));
   const { operationTime, $clusterTime } = await sh1.db('past').command({ find: 'c' });
@@ -37,9 +36,9 @@ test('a causal read on a secondary sees what the previous write has read after i
     own.advanceClusterTime($clusterTime);
     return member.db('past').command({ find: 'c', readConcern: { afterClusterTime: operationTime } }, { session: own });
   });
-  await lag('alwaysOn');
+  for (const member of secondaries) await failPoint(member, 'stopReplProducer');
   await sh2.db('past').collection('c').updateOne({ _id: 101 }, { $set: { open: false } });
-  await hold('off');
+  await held.off();
   assert.equal((await write).matchedCount, 1);
   const direct = secondaries[0].startSession();
   direct.advanceOperationTime(session.operationTime);
@@ -47,7 +46,7 @@ test('a causal read on a secondary sees what the previous write has read after i
   const reads = [maxTimeMS => secondaries[0].db('past').collection('c').findOne({ _id: 101 }, { session: direct, maxTimeMS }),
     maxTimeMS => c.findOne({ _id: 101 }, { session, readPreference: 'secondary', maxTimeMS })];
   for (const read of reads) await fails(read(200), 50);
-  await lag('off');
+  await endLag();
   for (const read of reads) assert.equal((await read(60000)).open, false);
 });
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Binary, Long, MaxKey, ObjectId, Timestamp } from 'mongodb';
+import { failPoint } from '../../support/fail-points.mjs';
 import { range, start } from '../../support/suite-cluster.mjs';
 
 const cluster = await start({ setParameter: { enableTestCommands: true } });
@@ -36,19 +37,18 @@ test('the events of an ordered batch over two shards are in its order, at the ti
 
 test('a stream that is far behind finds a commit that a participant logged much later', async () => {
   const c = await cluster.sharded('behind', [{ _id: 0 }]), sh1 = await cluster.member('sh1'), sh2 = await cluster.member('sh2');
-  const hold = mode => sh1.db('admin').command({ configureFailPoint: 'hangBeforeSendingCommit', mode });
   const startAtOperationTime = await next(c.s.db), session = router.startSession();
   // Each update of the same document is a log entry of its own. A stream settles 1,024 entries at a time.
   const fill = n => sh2.db('behind').command({ update: 'filler', updates: range(n).map(() => ({ q: { _id: 1 }, u: { $inc: { n: 1 } }, upsert: true })) });
   await fill(980);
-  await hold('alwaysOn');
+  const held = await failPoint(sh1, 'hangBeforeSendingCommit');
   const committed = session.withTransaction(async () => {
     for (const _id of [1, 101]) await c.insertOne({ _id }, { session });
   });
   while (!await c.findOne({ _id: 1 }));
   await c.insertOne({ _id: 102 });
   await fill(80);
-  await hold('off');
+  await held.off();
   await committed;
   await session.endSession();
   await c.insertOne({ _id: 103 });

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
 import { quickToo } from '../../support/environment.mjs';
+import { holdAt, turnOff } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { range, start } from '../../support/suite-cluster.mjs';
 
@@ -162,20 +163,16 @@ test('measurements can have the same _id', async () => {
 });
 
 test('measurements with the same _id change while their chunk migrates', async t => {
-  const c = db.collection('moving'), middle = { 'm.sensor': 5 }, donor = shards[0].db('admin');
+  const c = db.collection('moving'), middle = { 'm.sensor': 5 }, [donor] = shards;
   await admin.command({ shardCollection: c.namespace, key: { 'm.sensor': 1 }, timeseries });
   await c.insertMany(withFewIds());
   await admin.command({ split: c.namespace, middle });
-  const hold = mode => donor.command({ configureFailPoint: 'moveChunkHangAtStep4', mode });
-  const { count } = await hold('alwaysOn');
-  t.after(() => hold('off'));
-  const moved = admin.command({ moveChunk: c.namespace, find: middle, to: 'sh2', _waitForDelete: true });
-  await donor.command({ waitForFailPoint: 'moveChunkHangAtStep4', timesEntered: count + 1, maxTimeMS: 60000 });
+  t.after(() => turnOff(donor, 'moveChunkHangAtStep4'));
+  const release = await holdAt(donor, 'moveChunkHangAtStep4', () => admin.command({ moveChunk: c.namespace, find: middle, to: 'sh2', _waitForDelete: true }));
   await c.deleteMany({ v: { $in: [5, 6] } });
   await c.insertMany(range(2).map(() => ({ _id: 0, t: hoursAgo(0), m: { sensor: 9 }, v: 200 })));
   await c.updateMany({ 'm.sensor': 7 }, { $set: { 'm.unit': 'K' } });
-  await hold('off');
-  await moved;
+  await release();
   const expected = [...range(200).filter(v => v !== 5 && v !== 6), 200, 200];
   assert.deepEqual(await values(c), expected);
   assert.equal(await c.countDocuments({ 'm.unit': 'K' }), 20);
@@ -189,16 +186,14 @@ const someIds = [0, 1, [0, 1], [1], [], [[0], 2]];
 
 /** Runs a command that copies the collection, and changes measurements with equal _id values after the clone. */
 async function copyWithChanges(c, command, daemon, point) {
-  const run = body => daemon.db('admin').command(body), all = () => c.find().sort({ v: 1 }).toArray();
-  const { count } = await run({ configureFailPoint: point, mode: 'alwaysOn' }), copied = admin.command(command);
-  await run({ waitForFailPoint: point, timesEntered: count + 1, maxTimeMS: 60000 });
+  const all = () => c.find().sort({ v: 1 }).toArray();
+  const release = await holdAt(daemon, point, () => admin.command(command));
   const before = await all();
   await c.deleteMany({ v: { $in: before.slice(0, 3).map(d => d.v) } });
   await c.insertMany(someIds.map((_id, n) => ({ _id, t: hoursAgo(0), m: { sensor: n }, v: before.at(-1).v + 1 + n })));
   await c.updateMany({ 'm.sensor': 7 }, { $inc: { 'm.version': 1 } });
   const expected = await all();
-  await run({ configureFailPoint: point, mode: 'off' });
-  await copied;
+  await release();
   assert.equal(expected.length, before.length + 3);
   assert.deepEqual(await all(), expected);
   assert.equal((await db.command({ validate: c.collectionName, full: true })).valid, true);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Long, ObjectId } from 'mongodb';
+import { failPoint } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { range, start } from '../../support/suite-cluster.mjs';
 import { accounts, outcome, stopAt } from './two-phase.mjs';
@@ -70,9 +71,8 @@ test('a client that has seen one half of a transaction sees the other half', asy
 
 test('an _id that a prepared transaction deletes is not reported as a duplicate', async t => {
   const c = await cluster.sharded('freed', accounts), session = router.startSession(), other = router.startSession();
-  const hold = mode => sh1.db('admin').command({ configureFailPoint: 'hangBeforeSendingCommit', mode });
-  await hold('alwaysOn');
-  t.after(() => hold('off'));
+  const held = await failPoint(sh1, 'hangBeforeSendingCommit');
+  t.after(held.off);
   session.startTransaction();
   for (const _id of [1, 101]) await c.deleteOne({ _id }, { session });
   const committed = session.commitTransaction();
@@ -82,7 +82,7 @@ test('an _id that a prepared transaction deletes is not reported as a duplicate'
   await other.endSession();
   const inserted = outcome(c.insertOne({ _id: 101, balance: 0 }));
   await until(async () => (await sh2.db('admin').command({ currentOp: 1, op: 'insert', ns: 'freed.c' })).inprog.length || Promise.race([inserted, false]));
-  await hold('off');
+  await held.off();
   await committed;
   await session.endSession();
   assert.equal(await inserted, 'ok');

@@ -6,13 +6,13 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
+import { failPoint, holdAt } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, has, logged, range, start } from '../../support/suite-cluster.mjs';
 
 const DUPLICATE_KEY = 11000, CANNOT_BUILD_KEYS = 201, CANNOT_CONVERT = 359, DIFFERS = /differs from the original/;
 const cluster = await start({ shards: 2, members: 1, setParameter: { enableTestCommands: true } }), { router, admin } = cluster;
 const [sh1, sh2] = [await cluster.member('sh1'), await cluster.member('sh2')];
-const failPoint = (daemon, name, mode, data = {}) => daemon.db('admin').command({ configureFailPoint: name, mode, data });
 const contents = c => c.find().sort({ _id: 1 }).toArray();
 const validate = c => router.db(c.dbName).command({ validate: c.collectionName, full: true });
 
@@ -43,7 +43,7 @@ for (const [name, [key, command]] of Object.entries(copies)) {
   test(`${name} aborts if a document is lost or altered`, async () => {
     const documents = range(50).map(_id => ({ _id, k: _id })), c = await create(name, documents, { key });
     for (const lose of [true, false]) {
-      await failPoint(sh2, 'corruptCopiedDocument', { times: 1 }, { lose });
+      await failPoint(sh2, 'corruptCopiedDocument', { lose }, { times: 1 });
       await assert.rejects(admin.command(command(c.namespace)), DIFFERS);
       assert.deepEqual(await contents(c), documents);
     }
@@ -56,13 +56,11 @@ for (const [name, [key, command]] of Object.entries(copies)) {
 
 test('a migration aborts if a change is lost', async () => {
   const c = await create('change', range(10).map(_id => ({ _id, n: 0 })), { key: { _id: 1 } });
-  const { count } = await failPoint(sh2, 'migrateThreadHangAtStep4', 'alwaysOn');
-  const moved = assert.rejects(admin.command({ moveChunk: c.namespace, find: { _id: 0 }, to: 'sh2' }), DIFFERS);
-  await sh2.db('admin').command({ waitForFailPoint: 'migrateThreadHangAtStep4', timesEntered: count + 1, maxTimeMS: 60000 });
+  const move = () => assert.rejects(admin.command({ moveChunk: c.namespace, find: { _id: 0 }, to: 'sh2' }), DIFFERS);
+  const release = await holdAt(sh2, 'migrateThreadHangAtStep4', move);
   await c.updateOne({ _id: 3 }, { $set: { n: 1 } });
-  await failPoint(sh2, 'corruptCopiedDocument', { times: 1 }, { lose: true });
-  await failPoint(sh2, 'migrateThreadHangAtStep4', 'off');
-  await moved;
+  await failPoint(sh2, 'corruptCopiedDocument', { lose: true }, { times: 1 });
+  await release();
   assert.equal((await c.findOne({ _id: 3 })).n, 1);
 });
 

@@ -5,6 +5,7 @@ import http from 'node:http';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { BSONSymbol, UUID } from 'mongodb';
+import { failPoint } from '../../support/fail-points.mjs';
 import { newMember } from '../../support/member.mjs';
 import { hello, newCluster, newStableCluster, primaryOf, restart, run, startSet } from '../../support/replica-set.mjs';
 import { fails, has, start } from '../../support/suite-cluster.mjs';
@@ -168,7 +169,7 @@ test('serverStatus names the engine that was requested', async () => {
 test('an injected error has a topology version only if it means that the member is not primary', async () => {
   for (const [code, versioned] of [[91, false], [11600, false], [189, true], [10107, true]]) {
     for (const failure of [{ errorCode: code }, { writeConcernError: { code } }]) {
-      await plain.client.db('admin').command({ configureFailPoint: 'failCommand', mode: { times: 1 }, data: { failCommands: ['insert'], ...failure } });
+      await failPoint(plain.client, 'failCommand', { failCommands: ['insert'], ...failure }, { times: 1 });
       const reply = await send(portOf(plain.client), { insert: 'c', documents: [{}], $db: 'injected' });
       assert.equal('topologyVersion' in reply, versioned, JSON.stringify(failure));
     }

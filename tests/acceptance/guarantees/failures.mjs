@@ -1,4 +1,5 @@
 // The failures through which the guarantees must hold. Each step changes the set, and records in the trial what the members must then show.
+import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { isPrimary } from './modes.mjs';
 import { each } from './trial.mjs';
@@ -11,13 +12,12 @@ function setLinks(group, others, cut) {
   return each(ends, ([own, peer]) => own.server.exit || own.run({ _shardletLink: own.host, peer: peer.host, ...state }));
 }
 const freeze = members => each(members, member => member.arbiterOnly || member.run({ replSetFreeze: 3600 }));
-const setLag = (members, mode) => each(members, member => member.run({ configureFailPoint: 'stopReplProducer', mode }));
 const healthyHosts = async member => (await member.send({ replSetGetStatus: 1 })).members?.filter(peer => peer.health).map(peer => peer.name) ?? [];
 const awaitContact = (member, peers) => until(() => healthyHosts(member).then(hosts => peers.every(peer => hosts.includes(peer.host))));
 
 async function lag(t) {
   t.behind = t.secondaries;
-  await setLag(t.behind, 'alwaysOn');
+  await each(t.behind, member => failPoint(member, 'stopReplProducer'));
 }
 
 async function cutSecondary(t) {
@@ -79,7 +79,7 @@ async function elect(t) {
 export async function repair(t) {
   const { voters, primary } = t.set, state = (primary === t.first && t.uncommitted) || t.committed();
   await setLinks(voters, voters, false);
-  await setLag(t.members, 'off');
+  await each(t.members, member => turnOff(member, 'stopReplProducer'));
   if (t.first.server.exit) await t.first.server.start();
   Object.assign(t, { hasQuorum: true, withholds: false, behind: [], hasSteppedDown: primary !== t.first,
     lost: primary !== t.first && t.uncommitted, uncommitted: undefined });

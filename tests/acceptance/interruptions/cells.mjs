@@ -1,6 +1,7 @@
 // The cases whose outcomes are recorded from MongoDB. Each table returns an object with a string for each case.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Long } from 'mongodb';
+import { failPoint } from '../../support/fail-points.mjs';
 import { ANY, commit, counters, increment, newRetryableWrite, newTransaction } from './deployment.mjs';
 
 export const RECORD = new URL('mongodb-8.0.23.json', import.meta.url);
@@ -61,10 +62,10 @@ function badStatements(c) {
 /** Commits a transaction whose second statement has failed. */
 export async function failedStatements(d) {
   const collection = await d.newCollection(), outcomes = {};
-  for (const [name, { failPoint, ...statement }] of Object.entries(badStatements(collection.collectionName))) {
+  for (const [name, { failPoint: failure, ...statement }] of Object.entries(badStatements(collection.collectionName))) {
     const transaction = newTransaction();
     await d.send({ insert: collection.collectionName, documents: [{ name }], ...transaction, startTransaction: true });
-    if (failPoint) await d.admin({ configureFailPoint: 'failCommand', mode: { times: 1 }, data: { failCommands: ['insert'], ...failPoint } });
+    if (failure) await failPoint(d.client, 'failCommand', { failCommands: ['insert'], ...failure }, { times: 1 });
     const reply = await d.send({ ...statement, ...transaction }).catch(() => ({}));
     const ending = describe(await d.send(commit(transaction)));
     outcomes[name] = `${hasFailed(reply) ? 'fails' : 'succeeds'}, commit: ${ending}, stored: ${await collection.countDocuments({ name })}`;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { slowOnly } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { range } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { ANY, Deployment, TOPOLOGIES, commit, counters, increment, newRetryableWrite, newTransaction } from './deployment.mjs';
@@ -58,7 +59,7 @@ function testStatements(deployment, realistic) {
     await d.whilePaused([d.entry], async () => (await d.submit({ ...closed.statement, comment })).destroy());
     await d.send({ ping: 1 });
     await d.untilRunning(comment, 0);
-    await d.admin({ configureFailPoint: 'failCommand', mode: { times: 1 }, data: { failCommands: ['update'], blockConnection: true, blockTimeMS: 300 } });
+    await failPoint(d.client, 'failCommand', { failCommands: ['update'], blockConnection: true, blockTimeMS: 300 }, { times: 1 });
     (await d.submit({ ...blocked.statement, comment })).destroy();
     await d.send({ ping: 1 });
     await d.untilRunning(comment, 0);
@@ -106,7 +107,7 @@ function testDepartedWrites(deployment) {
 
   test('a reset ends the writes of departed clients', async () => {
     const d = deployment(), c = await d.newCollection();
-    await d.admin({ configureFailPoint: 'failCommand', mode: { times: 1 }, data: { failCommands: ['update'], blockConnection: true, blockTimeMS: 600000 } });
+    await failPoint(d.client, 'failCommand', { failCommands: ['update'], blockConnection: true, blockTimeMS: 600000 }, { times: 1 });
     await d.abandon('reset', increment(c, 1));
     const other = d.config ? await d.cluster.daemon('mongos', 'second', ['--configdb', `cfg/${d.config.hostPort}`]) : d.entry;
     assert.equal((await d.send({ shardletReset: 1, $db: 'admin' }, other)).ok, 1);

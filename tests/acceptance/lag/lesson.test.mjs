@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { quickToo } from '../../support/environment.mjs';
+import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { configOf, hello, newStableCluster, reconfigure, run, startSet } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
 import { HOUR, LIMIT_MS, MAJORITY, PASSIVE, W1, argvOf, collectionOn, outcome, setDelay, statusOf } from './set.mjs';
@@ -101,7 +102,6 @@ async function lesson([member, ...others], name, hold, whileHeld = []) {
 }
 
 const start = (t, settings) => startSet(newStableCluster(t), [{}, PASSIVE, PASSIVE], argvOf(settings), 'mongod');
-const failPoint = name => (member, on) => run(member, { configureFailPoint: name, mode: on ? 'alwaysOn' : 'off' });
 
 test('delayed secondaries teach the concerns without an option', quickToo(), async t => {
   const members = await start(t), [primary, ...others] = members;
@@ -115,7 +115,7 @@ test('delayed secondaries teach the concerns without an option', quickToo(), asy
     }],
   ]);
   // Unlike on MongoDB, a lag has no effect on the primary once the last delay is removed.
-  for (const member of others) await failPoint('stopReplProducer')(member, true);
+  for (const member of others) await failPoint(member, 'stopReplProducer');
   const notes = await collectionOn(primary);
   await notes.insertOne({ _id: 1, text: 'new' }, { writeConcern: { w: 'majority' } });
   assert.deepEqual([await read(notes, 'majority'), await read(notes, 'linearizable'), (await statusOf(primary)).majorityPoint], ['new', 'new', undefined]);
@@ -124,7 +124,7 @@ test('delayed secondaries teach the concerns without an option', quickToo(), asy
 test('locks and fail points teach the concerns with realisticFailures', async t => {
   const members = await start(t, { realisticFailures: true });
   await lesson(members, 'fsyncLock', (member, on) => run(member, on ? { fsync: 1, lock: true } : { fsyncUnlock: 1 }));
-  for (const name of ['stopReplProducer', 'rsSyncApplyStop']) await lesson(members, name, failPoint(name));
+  for (const name of ['stopReplProducer', 'rsSyncApplyStop']) await lesson(members, name, (member, on) => (on ? failPoint : turnOff)(member, name));
 });
 
 test('a delay is validated, and it ends by itself', async t => {

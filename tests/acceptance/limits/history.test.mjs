@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Long, MongoClient } from 'mongodb';
 import { startRouter } from '../../support/daemon.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { range, start } from '../../support/suite-cluster.mjs';
 
@@ -70,13 +71,12 @@ test('a router forgets the databases that another router has dropped, and keeps 
 
 test('a router closes the connections of a burst while a light load continues', async () => {
   const BURST = 30, c = router.db('burst').collection('c'), pools = () => admin.command({ connPoolStats: 1 });
-  const hang = mode => shards[0].db('admin').command({ configureFailPoint: 'hangBeforeVersionCheckOfWrite', mode });
   await admin.command({ enableSharding: 'burst', primaryShard: 'sh1' });
   await c.insertOne({});
-  await hang('alwaysOn');
+  const held = await failPoint(shards[0], 'hangBeforeVersionCheckOfWrite');
   const burst = Promise.all(range(BURST).map(() => c.insertOne({})));
   await until(async () => (await pools()).totalInUse >= BURST);
-  await hang('off');
+  await held.off();
   await burst;
   await until(async () => await c.findOne() && (await pools()).totalAvailable < BURST / 2);
 });

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Long, MinKey, UUID } from 'mongodb';
+import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { clientOf, clientsOf, errorOf } from '../../support/requests.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { until, within } from '../../support/wait.mjs';
@@ -57,7 +58,7 @@ async function assertBlocked(command = onTarget('update', updateOf({ k: 0 }))) {
 const lockTarget = () => begin(fields => router.run(onTarget('update', { updates: [0, 2].map(k => ({ q: { k }, u: { $inc: { n: 1 } } })), ...fields })));
 
 const heldAt = (daemon, point, work, data) => async () => {
-  const held = await daemon.failPoint(point, data), ended = work();
+  const held = await failPoint(daemon, point, data), ended = work();
   await held.reached();
   return () => held.off().then(() => ended);
 };
@@ -216,8 +217,8 @@ const clientNamed = (appName, { host } = router) => connect(`mongodb://${host}/`
 const readAs = client => client.db('shop').collection('order').findOne({}, { timeoutMS: LIMIT.maxTimeMS });
 
 test('failCommand spares similar namespaces, commands and applications', async t => {
-  const [target, ...others] = applications.map(name => clientNamed(name)), fail = data => router.failPoint('failCommand', { errorCode: INTERNAL_ERROR, ...data });
-  t.after(() => router.run({ configureFailPoint: 'failCommand', mode: 'off' }));
+  const [target, ...others] = applications.map(name => clientNamed(name)), fail = data => failPoint(router, 'failCommand', { errorCode: INTERNAL_ERROR, ...data });
+  t.after(() => turnOff(router, 'failCommand'));
   await fail({ failCommands: ['find', 'findAndModify', 'collMod'], namespace: TARGET });
   assert.equal((await router.send(onTarget('find'))).code, INTERNAL_ERROR);
   await useBystanders();

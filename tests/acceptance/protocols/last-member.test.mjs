@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { PATIENCE_MS, until, untilNoError } from '../../support/wait.mjs';
 
 const cluster = await launchCluster({ shards: 2, members: 3, routers: 2, setParameter: { enableTestCommands: true } });
@@ -105,13 +106,13 @@ const migrate = (c, options) => admin.command({ moveChunk: c.namespace, find: { 
 
 /** Holds `work` at a fail point of the member until the end of the test. */
 async function hold(member, name, work) {
-  const { count } = await on(member, { configureFailPoint: name, mode: 'alwaysOn' }), done = work().catch(() => {});
+  const point = await failPoint(member.client, name), done = work().catch(() => {});
   cleanups.push(async () => {
-    await on(member, { configureFailPoint: name, mode: 'off' });
+    await point.off();
     await Promise.all([elect(first), elect(recipient)]);
     await done;
   });
-  await on(member, { waitForFailPoint: name, timesEntered: count + 1, maxTimeMS: PATIENCE_MS });
+  await point.reached();
 }
 
 test('V8: a former primary serves sharded and unsharded collections, also to a stale router', async () => {
@@ -224,15 +225,15 @@ for (const [name, command, work] of [
   ['rename', '_configsvrCommitRenameCollection', c => c.rename('other')],
 ]) {
   test(`V8: a primary that steps down during a ${name} needs a primary`, async () => {
-    const c = await sharded(), config = { client: connect((await cluster.status()).find(d => d.set === 'cfg' && d.state === 'primary')) };
+    const c = await sharded(), config = (await cluster.status()).find(d => d.set === 'cfg' && d.state === 'primary');
     const data = { failCommands: [command], errorCode: 6, failInternalCommands: true };
-    const { count } = await on(config, { configureFailPoint: 'failCommand', mode: 'alwaysOn', data }), done = work(c).catch(() => {});
+    const point = await failPoint(config, 'failCommand', data), done = work(c).catch(() => {});
     cleanups.push(async () => {
-      await on(config, { configureFailPoint: 'failCommand', mode: 'off' });
-      await Promise.all([config.client.close(), elect(first)]);
+      await point.off();
+      await elect(first);
       await done;
     });
-    await on(config, { waitForFailPoint: 'failCommand', timesEntered: count + 1, maxTimeMS: PATIENCE_MS });
+    await point.reached();
     await depose(first);
     await assertWaits(c, first);
   });
@@ -277,7 +278,7 @@ test('the reads that wait for a refresh share its failure', async () => {
   const c = await sharded(), command = '_flushRoutingTableCacheUpdates';
   const data = { failCommands: [command], blockConnection: true, blockTimeMS: 1000, errorCode: 8, failInternalCommands: true };
   await awaitSecondary(second);
-  await on(first, { configureFailPoint: 'failCommand', mode: { times: 1 }, data });
+  await failPoint(first, 'failCommand', data, { times: 1 });
   const codes = await Promise.all(ALL.slice(0, 4).map(() => read(router, c, [second]).catch(e => e.code)));
   assert.deepEqual(codes, [8, 8, 8, 8]);
 });

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { after, test } from 'node:test';
 import { longOnly } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { clientsOf, newSession } from '../../support/requests.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { until, within } from '../../support/wait.mjs';
@@ -37,7 +38,7 @@ function pause(daemons) {
   return () => { for (const { pid } of daemons) process.kill(pid, 'SIGCONT'); };
 }
 const undoneBy = (command, repair) => ({ sh1 }) => sh1.run(command).then(() => () => sh1.run(repair));
-const failPoint = (name, data) => async ({ sh1 }) => (await sh1.failPoint(name, data)).off;
+const withFailPoint = (name, data) => async ({ sh1 }) => (await failPoint(sh1, name, data)).off;
 
 // Each function starts a fault, and returns the function that repairs it. These faults keep sh1 from committing any write.
 const blockingFaults = {
@@ -48,7 +49,7 @@ const blockingFaults = {
 };
 const faults = {
   ...blockingFaults,
-  'the primary drops its replies': failPoint('onPrimaryTransactionalWrite'),
+  'the primary drops its replies': withFailPoint('onPrimaryTransactionalWrite'),
   async 'a transaction locks the documents'({ sh1 }, cases) {
     const transaction = { ...newSession(), autocommit: false }, deletes = [{ q: { tag: { $gte: cases[0].tag } }, limit: 0 }];
     await sh1.run({ delete: 'sharded', deletes, ...transaction, startTransaction: true, $db: 'app' });

@@ -1,6 +1,7 @@
 // Queued requests share a failed search for the config servers. Each would otherwise search after the previous one.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { failPoint } from '../../support/fail-points.mjs';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { clientOf } from '../../support/requests.mjs';
 import { times } from '../generated/rounds.mjs';
@@ -11,9 +12,9 @@ const [router, config] = [cluster.routers[0], configServer].map(daemon => client
 after(() => cluster.stop());
 
 test('the requests that wait for the list of shards share a failed search', async () => {
-  const failure = await config.failPoint('failCommand',
+  const failure = await failPoint(config, 'failCommand',
     { failCommands: ['find'], namespace: 'config.shards', failInternalCommands: true, blockConnection: true, blockTimeMS: 300, errorCode: NO_MEMBER_FOUND });
-  const replies = await Promise.all(times(20, () => router.send({ getShardMap: 1 }))), { count } = await failure.off();
+  const replies = await Promise.all(times(20, () => router.send({ getShardMap: 1 }))), count = await failure.off();
   assert.deepEqual(replies.map(reply => reply.code), times(20, () => NO_MEMBER_FOUND));
   assert.ok(count < 20, `${count} searches`);
   await router.run({ getShardMap: 1 });

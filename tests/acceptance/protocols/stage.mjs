@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { after, afterEach } from 'node:test';
 import { Long, MongoClient, UUID } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
+import * as failPoints from '../../support/fail-points.mjs';
 import { newFolder } from '../../support/outcome.mjs';
-import { PATIENCE_MS, untilNoError } from '../../support/wait.mjs';
+import { untilNoError } from '../../support/wait.mjs';
 
 const cluster = await launchCluster({ data: `${newFolder('protocols')}/data`, shards: 3, members: 1, routers: 2, setParameter: { enableTestCommands: true } });
 const daemons = await cluster.status();
@@ -15,7 +16,7 @@ export const admin = router.db('admin');
 await admin.command({ balancerStop: 1 });
 
 const activeFailPoints = [];
-afterEach(() => Promise.all(activeFailPoints.splice(0).map(point => point.off())));
+afterEach(() => Promise.all(activeFailPoints.splice(0).map(([set, name]) => failPoints.turnOff(members[set], name))));
 after(async () => {
   await Promise.all([router, otherRouter, ...Object.values(members)].map(client => client.close()));
   await cluster.stop();
@@ -30,28 +31,19 @@ export const outcome = promise => promise.then(() => 'ok', e => e.codeName ?? e.
 /** The operation must wait. It gets the options that limit its wait. */
 export const assertBlocked = operation => assert.rejects(operation({ maxTimeMS: 200 }), { code: 50 });
 
-export async function failPoint(set, name, data = {}) {
-  const { count } = await on(set, { configureFailPoint: name, mode: 'alwaysOn', data });
-  const point = {
-    reached: (times = 1) => on(set, { waitForFailPoint: name, timesEntered: count + times, maxTimeMS: PATIENCE_MS }),
-    off: () => on(set, { configureFailPoint: name, mode: 'off' }),
-  };
-  activeFailPoints.push(point);
-  return point;
+/** Turns a fail point on, at most until the end of the test. */
+export function failPoint(set, name, data) {
+  activeFailPoints.push([set, name]);
+  return failPoints.failPoint(members[set], name, data);
 }
 
 const INTERNAL_ERROR = 1;
 export const failCommand = (set, command) => failPoint(set, 'failCommand', { failCommands: [command], errorCode: INTERNAL_ERROR });
 
 /** Starts `work` and waits until it has reached the fail point. The returned function releases it and returns its outcome. */
-export async function holdAt(set, name, work) {
-  const point = await failPoint(set, name), result = outcome(work());
-  const early = await Promise.race([point.reached().then(() => null), result]);
-  assert.equal(early, null, `The operation ended with ${early} before ${name}.`);
-  return async () => {
-    await point.off();
-    return result;
-  };
+export function holdAt(set, name, work) {
+  activeFailPoints.push([set, name]);
+  return failPoints.holdAt(members[set], name, () => outcome(work()));
 }
 
 export async function crash(set) {

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Long, UUID } from 'mongodb';
 import { longOnly } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { errorOf } from '../../support/requests.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { PATIENCE_MS, until, untilNoError, within } from '../../support/wait.mjs';
@@ -166,8 +167,8 @@ async function createData(stage, cases) {
 
 // Each of these functions keeps requests running, and returns the function that releases them.
 const holdAt = point => async ({ direct, sh2 }) => {
-  for (const daemon of [direct, sh2]) await admin(daemon, { configureFailPoint: point, mode: 'alwaysOn' });
-  return () => Promise.all([direct, sh2].map(daemon => send(daemon, { configureFailPoint: point, mode: 'off', $db: 'admin' })));
+  const held = [await failPoint(direct, point), await failPoint(sh2, point)];
+  return () => Promise.allSettled(held.map(each => each.off())); // A daemon may have been killed.
 };
 // The secondaries find the dead primary's entries in their sockets, so its successor commits writes that have had no reply.
 async function pauseSecondaries({ direct, secondaries }) {

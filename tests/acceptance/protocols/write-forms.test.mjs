@@ -3,6 +3,7 @@
 // The quick tier sends each form in one envelope and through one router per trial, and it rotates these choices. The long tiers send all envelopes.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { failPoint } from '../../support/fail-points.mjs';
 import { clientsOf, errorOf, newSession } from '../../support/requests.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { until, within } from '../../support/wait.mjs';
@@ -133,7 +134,7 @@ async function prepare({ protocol }, cases) {
 
 /** Turns the fail point on until `work` has finished. `work` gets the promise that a shard has reached it. */
 async function holding(at, point, work) {
-  const held = await Promise.all(at.map(shard => shard.failPoint(point)));
+  const held = await Promise.all(at.map(shard => failPoint(shard, point)));
   try {
     await work(Promise.any(held.map(each => each.reached())));
   } finally {
@@ -155,7 +156,7 @@ for (const trial of heldProtocols) {
     let ended, replied;
     t.after(() => protocol.cleanUp?.());
     await prepare(trial, cases);
-    if (also) t.after((await also[0].failPoint(also[1])).off);
+    if (also) t.after((await failPoint(...also)).off);
     await holding(at, point, async reached => {
       ended = protocol.start(cases);
       await Promise.race([reached, ended.then(reply => assert.ifError(errorOf(reply))).then(() => reached)]);

@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Decimal128, Double, Long, Timestamp, UUID } from 'mongodb';
+import { failPoint } from '../../support/fail-points.mjs';
 import { range, start } from '../../support/suite-cluster.mjs';
-import { PATIENCE_MS, until } from '../../support/wait.mjs';
+import { until } from '../../support/wait.mjs';
 
 const cluster = await start({ setParameter: { enableTestCommands: true } });
 const { router, admin } = cluster, shards = [await cluster.member('sh1'), await cluster.member('sh2')];
@@ -200,7 +201,7 @@ test("a batch ends with its last event's token, unless the log has later entries
 
 test('a transaction that is decided between two updates of an updateMany has its events between them', async () => {
   const c = await cluster.sharded('between', range(10).map(i => ({ _id: 100 + i })));
-  const coordinator = shards[0].db('admin'), point = 'hangBeforeWritingDecision';
+  const [coordinator] = shards, point = 'hangBeforeWritingDecision';
   // The clocks run ahead of the wall clock, so that the decision gets exactly the time after the gossiped one.
   const gossip = (shard, clusterTime) => shard.withSession(async session => {
     const { $clusterTime } = await shard.db('admin').command({ ping: 1 });
@@ -208,16 +209,16 @@ test('a transaction that is decided between two updates of an updateMany has its
     await shard.db('admin').command({ ping: 1 }, { session });
   });
   async function attempt() {
-    const { count } = await coordinator.command({ configureFailPoint: point, mode: 'alwaysOn' });
+    const held = await failPoint(coordinator, point);
     const committed = router.withSession(session => session.withTransaction(async () => {
       for (const _id of [1, 200]) await c.replaceOne({ _id }, { version: new UUID() }, { session, upsert: true });
     }));
-    const { $clusterTime } = await coordinator.command({ waitForFailPoint: point, timesEntered: count + 1, maxTimeMS: PATIENCE_MS });
+    const { $clusterTime } = await held.reached();
     const startAtOperationTime = new Timestamp({ t: $clusterTime.clusterTime.t + 60, i: 1 });
     await gossip(shards[1], startAtOperationTime);
     const { operationTime } = await shards[1].db('between').command({ update: 'c', updates: [{ q: { _id: { $lt: 110 } }, u: { $inc: { n: 1 } }, multi: true }] });
     await gossip(shards[0], new Timestamp(operationTime.toBigInt() - 5n));
-    await coordinator.command({ configureFailPoint: point, mode: 'off' });
+    await held.off();
     await committed;
     const events = await eventsFrom('between', { startAtOperationTime });
     return events.find(e => e.lsid).clusterTime.lessThan(operationTime) && events;

@@ -1,5 +1,6 @@
 // Makes a shard fail a command with failCommand, and describes the router's reply.
 import { Long, UUID } from 'mongodb';
+import { failPoint } from '../../support/fail-points.mjs';
 import * as wire from '../../support/wire.mjs';
 
 export const RECORD = new URL('mongodb-8.0.23.json', import.meta.url);
@@ -84,7 +85,6 @@ export async function runCell(router, shard, operation, fault) {
   const [times, data] = FAULTS[fault], [name] = Object.keys(last);
   // shardlet's router sends the statements of a bulkWrite as ordinary writes.
   const filter = { failCommands: name === 'bulkWrite' ? [name, 'insert'] : [name], failInternalCommands: true, ...last.$db ? {} : { namespace: 'app.c' } };
-  const configure = async mode => Number((await send(shard, { configureFailPoint: 'failCommand', mode, data: { ...filter, ...data }, $db: 'admin' })).count);
-  const before = await configure({ times }), reply = await send(router, last);
-  return `${describe(reply)} (${await configure('off') - before})`;
+  const point = await failPoint({ host: `127.0.0.1:${shard}` }, 'failCommand', { ...filter, ...data }, { times }), reply = await send(router, last);
+  return `${describe(reply)} (${await point.off()})`;
 }

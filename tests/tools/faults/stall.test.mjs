@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { longOnly } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { fails, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError, within } from '../../support/wait.mjs';
 
@@ -100,10 +101,10 @@ for (const [ending, end] of Object.entries(endings)) {
 
     async function stallAt(point, set, work) {
       const [coordinator, target] = [await member('sh1', 'primary'), await member(set, 'primary')];
-      const { count } = await admin(coordinator, { configureFailPoint: point, mode: 'alwaysOn' }), ended = work();
-      await admin(coordinator, { waitForFailPoint: point, timesEntered: count + 1, maxTimeMS: 60000 });
+      const held = await failPoint(coordinator, point), ended = work();
+      await held.reached();
       await stall(target);
-      await admin(coordinator, { configureFailPoint: point, mode: 'off' });
+      await held.off();
       await within(500, ended);
       await end(cluster, set);
       await ended;

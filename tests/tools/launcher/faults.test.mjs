@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { quickToo } from '../../support/environment.mjs';
+import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 import { currentPage, pagePath } from './fail-points.mjs';
 import { fails, has, range, startForFaults } from '../../support/suite-cluster.mjs';
@@ -24,15 +25,6 @@ async function twoChunks(db) {
   await admin.command({ split: `${db}.c`, middle: { _id: 10 } });
   await client.db(db).collection('c').insertMany(range(20).map(_id => ({ _id, n: 0 })));
   return { c: client.db(db).collection('c'), move: (to, more) => admin.command({ moveChunk: `${db}.c`, find: { _id: 10 }, to, ...more }) };
-}
-
-/** Turns a fail point on, and returns functions that wait for it and turn it off. */
-async function failPoint(daemon, name, data = {}, mode = 'alwaysOn') {
-  const run = command => daemon.db('admin').command(command), { count } = await run({ configureFailPoint: name, mode, data });
-  return {
-    reached: () => run({ waitForFailPoint: name, timesEntered: count + 1, maxTimeMS: 60000 }),
-    off: () => run({ configureFailPoint: name, mode: 'off' }),
-  };
 }
 
 const stored = (daemon, db) => daemon.db(db).collection('c').countDocuments({}, { readPreference: 'primaryPreferred' });
@@ -213,5 +205,5 @@ test('the launcher needs no test commands for faults, and access control applies
   for (const command of commands) await owner.command(command);
   has(await closed.cluster.hold('commit', 'decided'), { state: 'waiting' });
   has(await closed.cluster.delay('sh1', 1), { names: ['sh1'] });
-  await fails(owner.command({ configureFailPoint: 'failCommand', mode: 'off' }), 59);
+  await fails(turnOff(owner.client, 'failCommand'), 59);
 });

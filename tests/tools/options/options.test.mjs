@@ -9,6 +9,7 @@ import { Double, Int32, MongoClient } from 'mongodb';
 import { startDaemon } from '../../support/daemon.mjs';
 import { launchCluster } from '../../support/cluster.mjs';
 import { bin } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 
 const folder = newFolder('options');
@@ -207,7 +208,7 @@ test('options that would change results or security are rejected by name', () =>
   }
 });
 
-test('an injected overload error has its name', () => withMongod(['--setParameter', 'enableTestCommands=1'], async ({ admin }) => {
-  await admin({ configureFailPoint: 'failCommand', mode: { times: 1 }, data: { failCommands: ['listDatabases'], errorCode: 462 } });
+test('an injected overload error has its name', () => withMongod(['--setParameter', 'enableTestCommands=1'], async ({ client, admin }) => {
+  await failPoint(client, 'failCommand', { failCommands: ['listDatabases'], errorCode: 462 }, { times: 1 });
   await assert.rejects(admin({ listDatabases: 1 }), { code: 462, codeName: 'IngressRequestRateLimitExceeded' });
 }));

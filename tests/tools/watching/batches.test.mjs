@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
+import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { startWatch, writerCollection } from '../../support/watching.mjs';
@@ -16,21 +17,19 @@ after(stop);
 
 test('watch finds a missing document in the first, a middle and the last batch', async t => {
   const queries = async () => (await admin({ serverStatus: 1 })).metrics.commands.distinct.total;
-  const rejectInserts = mode =>
-    admin({ configureFailPoint: 'failCommand', mode, data: { failCommands: ['insert'], errorCode: 8 } });
-  t.after(() => rejectInserts('off'));
+  t.after(() => turnOff(client, 'failCommand'));
   for (const positions of [[0], [2 * BATCH - 1, 2 * BATCH], [-1], []]) {
     const w = startWatch(t, ['--write', '--uri', cluster.uri], { SHARDLET_WATCH_BATCH: BATCH });
     const writes = await writerCollection(client);
     await until(async () => await writes.countDocuments() > 4 * BATCH);
-    await rejectInserts('alwaysOn');
+    const rejection = await failPoint(client, 'failCommand', { failCommands: ['insert'], errorCode: 8 });
     await w.event('error', { code: 8 });
     const all = await writes.find().sort({ _id: 1 }).toArray(), before = await queries();
     for (const position of positions) await writes.deleteOne(all.at(position));
     has(await w.stop(), { code: positions.length ? 1 : 0 });
     has(w.events('summary')[0], { acknowledged: all.length, verified: true, lost: positions.length });
     assert.equal(await queries() - before, Math.ceil(all.length / BATCH));
-    await rejectInserts('off');
+    await rejection.off();
     await client.db(writes.dbName).dropDatabase();
   }
 });

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import http from 'node:http';
 import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
-import { MongoClient } from 'mongodb';
 import { History } from '../../../common/tools/live_view/page/state.js';
 import { quickToo } from '../../support/environment.mjs';
 import { sentences } from '../page/events.mjs';
 import { startCluster } from '../../support/cluster.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { until } from '../../support/wait.mjs';
 
 process.env.SHARDLET_SET_PARAMETER = 'enableTestCommands=1';
@@ -109,9 +109,8 @@ test('the writer notices the loss of an order that it has already checked', asyn
 test('the sample data is loaded again although the writer still inserts into the dropped collection', async t => {
   const { map } = await admin.command({ getShardMap: 1 }), orders = cluster.client.db('live_view').collection('orders');
   async function delay(set, command, blockTimeMS) {
-    const member = new MongoClient(`mongodb://${map[set].split('/')[1]}/`), failPoint = { configureFailPoint: 'failCommand' };
-    t.after(() => member.db('admin').command({ ...failPoint, mode: 'off' }).finally(() => member.close()));
-    await member.db('admin').command({ ...failPoint, mode: 'alwaysOn', data: { failCommands: [command], blockConnection: true, blockTimeMS } });
+    const member = { host: map[set].split('/')[1] };
+    t.after((await failPoint(member, 'failCommand', { failCommands: [command], blockConnection: true, blockTimeMS })).off);
   }
   await (await cluster.addRouter()).db('live_view').collection('orders').drop();
   // The writer's inserts arrive after the demonstration has looked for documents, but before it shards the collection.

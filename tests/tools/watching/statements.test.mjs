@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { failPoint } from '../../support/fail-points.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { Proxy } from '../../support/proxy.mjs';
 import { add } from '../../support/replica-set.mjs';
@@ -175,7 +176,7 @@ test('a member that resumes slowly is not reported as a fault of the network', a
   const data = { failCommands: ['replSetGetStatus'], appName: 'shardlet control', failInternalCommands: true, blockConnection: true, blockTimeMS: 4000 };
   for (const member of [members.find(m => m !== primary), primary]) {
     const name = `sh1-${members.indexOf(member) + 1}`;
-    await (await member.client()).db('admin').command({ configureFailPoint: 'failCommand', mode: { times: 1 }, data });
+    await failPoint(member, 'failCommand', data, { times: 1 });
     member.signal('SIGSTOP');
     await w.event('member', { name, state: 'unresponsive' });
     member.signal('SIGCONT');

@@ -8,9 +8,10 @@ import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { quickToo } from '../../support/environment.mjs';
+import { holdAt } from '../../support/fail-points.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
-import { PATIENCE_MS, until } from '../../support/wait.mjs';
+import { until } from '../../support/wait.mjs';
 import { shardlet, watch } from '../../support/watching.mjs';
 
 const cluster = await launchCluster({ members: 3, routers: 2, setParameter: { enableTestCommands: 1 } });
@@ -67,17 +68,13 @@ test('a migration and the rejections of another router are reported and logged',
   assert.equal((await w.stop('SIGTERM')).code, 0);
 });
 
-test('a batch that becomes stale while it runs is logged once', async t => {
+test('a batch that becomes stale while it runs is logged once', async () => {
   const ns = 'shop.running', failPoint = 'hangAfterVersionCheckOfWrite';
-  const { host } = daemons.find(daemon => daemon.set === 'sh1'), donor = new MongoClient(`mongodb://${host}/?replicaSet=sh1`);
-  t.after(() => donor.close());
   await admin({ shardCollection: ns, key: { _id: 1 } });
-  const { count } = await donor.db('admin').command({ configureFailPoint: failPoint, mode: 'alwaysOn' });
-  const insert = second.db('shop').collection('running').insertMany([{ _id: 1 }, { _id: 2 }], { ordered: false });
-  await donor.db('admin').command({ waitForFailPoint: failPoint, timesEntered: count + 1, maxTimeMS: PATIENCE_MS });
+  const insert = () => second.db('shop').collection('running').insertMany([{ _id: 1 }, { _id: 2 }], { ordered: false });
+  const release = await holdAt(daemons.find(daemon => daemon.set === 'sh1'), failPoint, insert);
   await admin({ moveChunk: ns, find: { _id: 1 }, to: 'sh2' });
-  await donor.db('admin').command({ configureFailPoint: failPoint, mode: 'off' });
-  await insert;
+  await release();
   assert.deepEqual(logged(routers[1].name, 'rejected a stale').filter(line => line.namespace === ns).map(line => line.shardVersion), ['0|0']);
 });
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { longOnly } from '../../support/environment.mjs';
+import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { shardlet, status, watch } from '../../support/watching.mjs';
 
@@ -70,9 +71,9 @@ for (const [kind, shards, set, entry] of [['a plain set', 0, 'rs0', 'rs0-primary
     await act(() => primary.command({ fsyncUnlock: 1 }));
     await resumes();
 
-    await act(() => admin.command({ configureFailPoint: 'failCommand', mode: 'alwaysOn', data: { failCommands: ['insert'], errorCode: 91 } }));
+    await act(() => failPoint(admin.client, 'failCommand', { failCommands: ['insert'], errorCode: 91 }));
     await Promise.all([event('failpoint'), waits('failCommand is active'), shows(/failCommand for insert \(error 91\)/)]);
-    await act(() => admin.command({ configureFailPoint: 'failCommand', mode: 'off' }));
+    await act(() => turnOff(admin.client, 'failCommand'));
     await Promise.all([event('failpoint', { failCommand: undefined }), resumes()]);
 
     await act('stall', `${set}-primary`);

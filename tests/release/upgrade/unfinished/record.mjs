@@ -7,6 +7,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { MaxKey, MongoClient } from 'mongodb';
 import { bin } from '../../../support/environment.mjs';
+import { failPoint } from '../../../support/fail-points.mjs';
 import { allowExit, isRunning, newFolder } from '../../../support/outcome.mjs';
 import { Server } from '../../../support/server.mjs';
 import { until } from '../../../support/wait.mjs';
@@ -72,9 +73,9 @@ for (const ns of ['old.ttl', 'old.committed', 'old.undecided', 'old.migrated', '
 
 /** Starts an operation, and waits until a fail point has stopped it. */
 async function interrupt(on, name, operation, settings = {}) {
-  const { count } = await on.command({ configureFailPoint: name, mode: 'alwaysOn', data: settings });
+  const point = await failPoint(on.client, name, settings);
   operation().catch(() => {});
-  await on.command({ waitForFailPoint: name, timesEntered: count + 1, maxTimeMS: 30000 });
+  await point.reached();
 }
 
 const deleteEnds = name => client.startSession().withTransaction(async session => {
