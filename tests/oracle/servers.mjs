@@ -5,10 +5,10 @@ import os from 'node:os';
 import path from 'node:path';
 import { launchCluster } from '../support/cluster.mjs';
 import { root } from '../support/environment.mjs';
+import { initiate } from '../support/manual-cluster.mjs';
 import { newFolder } from '../support/outcome.mjs';
 import { reservePorts } from '../support/ports.mjs';
 import { Server } from '../support/server.mjs';
-import { until } from '../support/wait.mjs';
 import { administer } from '../support/wire.mjs';
 
 const daemons = 10;
@@ -29,8 +29,7 @@ export async function startShardlet(members = 1) {
 /** Starts a replica set of one member, without a router. @returns {Promise<Cluster>} */
 export async function startPlainSet() {
   const member = await new Server('shardd', { argv: ['--replSet', 'plain', '--setParameter', 'syncFiles=false'] }).start();
-  await administer(member.hostPort, { replSetInitiate: {} });
-  await until(async () => (await administer(member.hostPort, { hello: 1 })).isWritablePrimary);
+  await initiate([member]);
   return { host: member.hostPort, stop: async () => { await member.stop(); } };
 }
 

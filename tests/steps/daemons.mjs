@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { BSON } from 'mongodb';
+import { initiate } from '../support/manual-cluster.mjs';
 import { Server } from '../support/server.mjs';
 import { until } from '../support/wait.mjs';
 import * as wire from '../support/wire.mjs';
@@ -34,8 +35,7 @@ export class Daemon extends Server {
   /** Starts the daemon, initiates `newSet` if it is given, and waits until the daemon accepts writes. */
   async serve(newSet) {
     await this.start(async () => (await send(this.port, { ping: 1 })).ok);
-    const members = [{ _id: 0, host: this.hostPort }];
-    if (newSet) await run(this.port, { replSetInitiate: { _id: newSet, members, ...(this.kind === 'configsvr' && { configsvr: true }) } });
+    if (newSet) await initiate([this]);
     await until(async () => (await send(this.port, { hello: 1 })).isWritablePrimary);
   }
 

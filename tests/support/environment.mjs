@@ -1,4 +1,5 @@
 // The settings that every test takes from its environment.
+import fs from 'node:fs';
 import path from 'node:path';
 
 // Tests that imitate the container image must behave the same if they run in a pod.
@@ -8,6 +9,13 @@ export const root = path.resolve(import.meta.dirname, '../..');
 
 /** The directory with the programs. */
 export const bin = path.resolve(root, process.env.BIN || 'build');
+
+/** Returns the path of one of MongoDB's programs. @param {string} name */
+export function mongodbProgram(name) {
+  const program = path.resolve(process.env.MONGODB ?? '', name);
+  if (process.env.MONGODB && fs.existsSync(program)) return program;
+  throw new Error(`MONGODB must name a directory with MongoDB's ${name}.`);
+}
 
 /** Returns the seed for a random test, and prints it. */
 export function seed() {

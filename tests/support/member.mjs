@@ -5,6 +5,7 @@ import path from 'node:path';
 import { after } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { bin } from './environment.mjs';
+import { initiate } from './manual-cluster.mjs';
 import { Server } from './server.mjs';
 import { until } from './wait.mjs';
 
@@ -22,7 +23,7 @@ export async function newMemberUnder(wrapper, ...options) {
     log: server.log,
     get host() { return server.hostPort; },
     /** Starts the daemon and waits until `hello` reports the state. Returns the daemon's message if it refuses to start. */
-    async start(initiate = false, state = 'isWritablePrimary') {
+    async start(isNew = false, state = 'isWritablePrimary') {
       fs.writeFileSync(m.log, '');
       try {
         await server.start(() => fs.readFileSync(m.log, 'utf8').includes('Waiting for connections'));
@@ -31,7 +32,7 @@ export async function newMemberUnder(wrapper, ...options) {
       }
       m.client = new MongoClient(`mongodb://${m.host}/`, { directConnection: true });
       m.db = m.client.db('test');
-      if (initiate) await m.client.db('admin').command({ replSetInitiate: { _id: 'set', members: [{ _id: 0, host: m.host }] } });
+      if (isNew) await initiate([server]);
       await until(async () => (await m.db.command({ hello: 1 }))[state]);
     },
     async stop(signal = 'SIGTERM') {

@@ -1,6 +1,5 @@
 // Helpers for tests that start, reconfigure and stop single daemons.
 import { Cluster } from './manual-cluster.mjs';
-import { ELECTION_TIMEOUT_MS } from './cluster.mjs';
 import { until } from './wait.mjs';
 
 /** Creates an empty cluster with the product's election timeout, which recoveries and restarts of whole sets wait for. */
@@ -49,10 +48,4 @@ export const add = (primary, _id, member, options) => reconfigure(primary, list 
 export const remove = (primary, member) => reconfigure(primary, list => list.filter(m => m.host !== member.hostPort));
 
 /** Starts and initiates the replica set "set", with one member for each object of options. Returns the members. */
-export async function startSet(cluster, options, argv = [], kind = 'shardd') {
-  const members = await Promise.all(options.map((_, i) => cluster.daemon(kind, `set-${i}`, ['--replSet', 'set', ...argv])));
-  const settings = cluster.waitsForElections ? {} : { electionTimeoutMillis: ELECTION_TIMEOUT_MS };
-  await run(members[0], { replSetInitiate: { _id: 'set', members: members.map((m, _id) => ({ _id, host: m.hostPort, ...options[_id] })), settings } });
-  await primaryOf(members);
-  return members;
-}
+export const startSet = async (cluster, options, argv = [], kind = 'shardd') => (await cluster.replicaSet(kind, 'set', options, { argv })).members;

@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { MongoClient } from 'mongodb';
 import { startDaemon } from './daemon.mjs';
+import { mongodbProgram } from './environment.mjs';
 import { newFolder } from './outcome.mjs';
 import { isListening, reservePorts } from './ports.mjs';
 
@@ -12,9 +13,10 @@ export class Server {
   /**
    * `kind` is the program. A test may change `argv` and `port` between starts, and the port 0 selects a new one. `wrapper` is a command
    * that executes its arguments. client() adds its clients to `clients`, and the owner of that list closes them.
+   * With `mongodb`, the program is MongoDB's mongos or mongod.
    */
-  constructor(kind, { folder = newFolder(kind), name = kind, argv = [], wrapper = [], clients = [] } = {}) {
-    Object.assign(this, { kind, folder, name, argv, wrapper, clients });
+  constructor(kind, { folder = newFolder(kind), name = kind, argv = [], wrapper = [], clients = [], mongodb = false } = {}) {
+    Object.assign(this, { kind, folder, name, argv, wrapper, clients, mongodb });
   }
 
   get hostPort() { return `127.0.0.1:${this.port}`; }
@@ -30,7 +32,9 @@ export class Server {
     const stores = this.kind !== 'mongos';
     if (stores) fs.mkdirSync(this.data, { recursive: true });
     const argv = ['--port', this.port, '--bind_ip', '127.0.0.1', '--logpath', this.log, ...stores ? ['--dbpath', this.data] : []];
-    this.daemon = startDaemon(this.kind, [...argv, ...this.argv], { wrapper: this.wrapper });
+    if (this.mongodb && stores) argv.push('--wiredTigerCacheSizeGB', '0.5');
+    const program = this.mongodb ? mongodbProgram(stores ? 'mongod' : 'mongos') : this.kind;
+    this.daemon = startDaemon(program, [...argv, ...this.argv], { wrapper: this.wrapper });
     await this.daemon.ready(ready);
     return this;
   }

@@ -5,6 +5,7 @@ import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { failPoint } from '../../support/fail-points.mjs';
+import { configFor, initiate } from '../../support/manual-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { configOf, count, force, hello, insert, newCluster, primaryOf, restart, run } from '../../support/replica-set.mjs';
 
@@ -146,8 +147,7 @@ test('a shard that is emptied and added again is found with its lower term', asy
   await shard.stop();
   fs.rmSync(path.join(cluster.dir, shard.name), { recursive: true });
   await shard.start();
-  await run(shard, { replSetInitiate: { _id: 'sh2', members: [{ _id: 0, host: shard.hostPort }] } });
-  await primaryOf([shard]);
+  await initiate([shard]);
   await run(router, { addShard: hosts });
   await run(router, { enableSharding: 'app', primaryShard: 'sh2' });
   await insert(router);
@@ -212,9 +212,8 @@ test('the cluster does not follow another set that used the address of a shard i
   // The monitors of the former address follow the other set to its second member.
   const [foreign, second] = await Promise.all(['foreign', 'second'].map(name => cluster.daemon('shardd', name, shard.argv)));
   await restart(foreign, { port: first });
-  const members = [{ _id: 0, host: foreign.hostPort }, { _id: 1, host: second.hostPort }];
-  await run(foreign, { replSetInitiate: { _id: 'sh1', members } });
-  await primaryOf([foreign, second]);
+  const conf = configFor([foreign, second]), { members } = conf;
+  await initiate([foreign, second], conf);
   const configLog = () => fs.readFileSync(cluster.daemons[0].log, 'utf8');
   await until(async () => {
     await run(foreign, { replSetStepDown: 60 }).catch(() => {});
@@ -343,13 +342,13 @@ test('replSetInitiate replaces the provisional configuration of the container im
   const [member] = (await cluster.replicaSet('shardd', 'rs0', 1).finally(() => delete process.env.SHARDLET_PROVISIONAL_SET)).members;
   fs.writeFileSync(marker, ''); // A member that starts without a configuration removes this file.
   const added = await cluster.daemon('shardd', 'added', ['--replSet', 'rs0']), hosts = [`localhost:${member.port}`, added.hostPort];
-  const initiate = list => run(member, { replSetInitiate: { _id: 'rs0', members: list.map((host, i) => ({ _id: i + 1, host })) } });
+  const replace = list => run(member, { replSetInitiate: { _id: 'rs0', members: list.map((host, i) => ({ _id: i + 1, host })) } });
   await insert(member);
-  await assert.rejects(initiate([added.hostPort]), { code: 74 });
-  await initiate(hosts);
+  await assert.rejects(replace([added.hostPort]), { code: 74 });
+  await replace(hosts);
   await insert(member, 2);
   assert.deepEqual([(await hello(member)).hosts, fs.existsSync(marker)], [hosts, false]);
-  await assert.rejects(initiate([member.hostPort]), { code: 23 });
+  await assert.rejects(replace([member.hostPort]), { code: 23 });
   await until(async () => (await hello(added)).secondary);
   assert.equal(await count(added), 2);
 });

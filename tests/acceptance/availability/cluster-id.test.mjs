@@ -5,11 +5,11 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { longOnly } from '../../support/environment.mjs';
-import { Cluster } from '../../support/manual-cluster.mjs';
+import { Cluster, initiate } from '../../support/manual-cluster.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, shardlet, work } from '../../support/program.mjs';
 import { Proxy } from '../../support/proxy.mjs';
-import { configOf, count, insert, primaryOf, restart, run } from '../../support/replica-set.mjs';
+import { configOf, count, insert, restart, run } from '../../support/replica-set.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { startWatch } from '../../support/watching.mjs';
 
@@ -42,15 +42,10 @@ async function whileStopped({ members }, action) {
   return result;
 }
 
-async function initiate({ members, conf }) {
-  await run(members[0], { replSetInitiate: conf });
-  await primaryOf(members);
-}
-
 test('routers and shards reject emptied config servers until their data returns', async t => {
   const cluster = await start(t), { cfg, sh1: { members: [shard] } } = cluster.sets, [router] = cluster.routers;
   const restore = await whileStopped(cfg, setAside);
-  await initiate(cfg);
+  await initiate(cfg.members, cfg.conf);
   await restart(shard); // The shard must now read the metadata.
   await assert.rejects(count(router), lost('cfg'));
   await run(router, { flushRouterConfig: 1 });
@@ -70,7 +65,7 @@ test('no member of an emptied shard serves requests, even after a router has res
   const cluster = await start(t, { members: 3 }), { sh1 } = cluster.sets, [router] = cluster.routers;
   await whileStopped(sh1, setAside);
   await assert.rejects(count(router), lost('sh1'));
-  await initiate(sh1);
+  await initiate(sh1.members, sh1.conf);
   await restart(router, { argv: [...router.argv, '--addShards', sh1.hosts] }, 'SIGKILL');
   const client = await router.client(), error = { code: 203, message: lost('sh1') };
   for (const readPreference of ['primary', 'secondary']) await assert.rejects(client.db('app').collection('c').findOne({}, { readPreference }), error);

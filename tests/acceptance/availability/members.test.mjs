@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { initiate } from '../../support/manual-cluster.mjs';
 import { Proxy } from '../../support/proxy.mjs';
 import { until } from '../../support/wait.mjs';
 import { range } from '../../support/suite-cluster.mjs';
@@ -11,14 +12,9 @@ import { newStableCluster } from '../../support/replica-set.mjs';
 
 /** Starts n members that are not initiated. Only the first one can become primary. */
 async function newSet(t, n) {
-  const cluster = newStableCluster(t), set = await cluster.members('shardd', 'set', n, i => (i ? { priority: 0 } : {}));
+  const cluster = newStableCluster(t), set = await cluster.members('shardd', 'set', range(n).map(i => i ? { priority: 0 } : {}));
   set.dir = cluster.dir;
-  set.initiate = async () => {
-    const client = await set.members[0].client({ minPoolSize: 5 });
-    await client.db('admin').command({ replSetInitiate: set.conf });
-    await until(async () => (await client.db('admin').command({ hello: 1 })).isWritablePrimary);
-    return client.db('test');
-  };
+  set.initiate = async () => (await (await initiate(set.members, set.conf)).client({ minPoolSize: 5 })).db('test');
   return set;
 }
 

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { longOnly } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
+import { initiate } from '../../support/manual-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { add, configOf, count, hello, insert, newCluster, newStableCluster, primaryOf, remove, restart, run, startSet } from '../../support/replica-set.mjs';
 
@@ -81,8 +82,7 @@ test('a shard that has lost its data rejects requests until it gets an identity'
   await shard.stop();
   fs.rmSync(path.join(cluster.dir, shard.name), { recursive: true });
   await shard.start();
-  await run(shard, { replSetInitiate: { _id: 'sh1', members: [{ _id: 0, host: shard.hostPort }] } });
-  await primaryOf([shard]);
+  await initiate([shard]);
 
   // MongoDB 8.0.23 gives the same code for each of these commands.
   for (const name of ['sharded', 'c']) {
@@ -215,7 +215,7 @@ test('a migration that is interrupted during its first write leaves no documents
 
 test('a stopped member that waits for its vote does not block an addition', async t => {
   const cluster = newStableCluster(t);
-  const { members: [primary, stopped] } = await cluster.replicaSet('shardd', 'set', 2, i => i ? { priority: 0, votes: 0 } : {});
+  const { members: [primary, stopped] } = await cluster.replicaSet('shardd', 'set', [{}, { priority: 0, votes: 0 }]);
   await insert(primary, 2);
   await until(async () => (await run(primary, { replSetGetStatus: 1 })).members[1].stateStr === 'SECONDARY');
   await stopped.stop('SIGKILL');
@@ -234,7 +234,7 @@ test('the status names a member that has founded another set with the same name'
   fs.rmSync(path.join(path.dirname(lost.log), lost.name), { recursive: true });
   for (const member of [primary, other]) member.signal('SIGSTOP');
   await lost.start();
-  await run(lost, { replSetInitiate: { _id: 'set', members: [{ _id: 0, host: lost.hostPort }] } });
+  await initiate([lost]);
   for (const member of [primary, other]) member.signal('SIGCONT');
   await until(async () => /is in another set/.test((await run(primary, { replSetGetStatus: 1 })).members[2].lastHeartbeatMessage));
   assert.match(fs.readFileSync(primary.log, 'utf8'), /does not belong to this replica set/);

@@ -4,10 +4,12 @@ import { execFileSync } from 'node:child_process';
 import net from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { initiate } from '../../support/manual-cluster.mjs';
 import { Proxy } from '../../support/proxy.mjs';
 import { until } from '../../support/wait.mjs';
 import { add, configOf, count, hello, insert, newCluster, primaryOf, restart, run } from '../../support/replica-set.mjs';
 
+const PASSIVE = { priority: 0 }, NON_VOTER = { priority: 0, votes: 0 }, electable = () => ({ priority: 1, votes: 1 });
 /** Forces a configuration of the survivors on `member`. edit() returns the fields to change in an entry. */
 async function keep(member, survivors, edit = () => ({}), maxTimeMS = 60000) {
   const config = await configOf(member);
@@ -122,7 +124,7 @@ test('a recovery is rejected while the newest survivor is in maintenance mode or
 
 for (const [role, index] of [['the caretaker', 0], ['its follower', 2]]) {
   test(`a configuration can be forced on ${role} if no member takes over`, async t => {
-    const { members } = await newCluster(t).replicaSet('shardd', 'set', 3, i => ({ priority: 2 - i })), [a, b, c] = members;
+    const { members } = await newCluster(t).replicaSet('shardd', 'set', [{ priority: 2 }, { priority: 1 }, PASSIVE]), [a, b, c] = members;
     await insert(await primaryOf([a]), 3);
     await kill([b]);
     await keep(a, members, m => m.host === a.hostPort ? { priority: 0 } : {}).catch(error => assert.equal(error.code, 11602));
@@ -134,7 +136,7 @@ for (const [role, index] of [['the caretaker', 0], ['its follower', 2]]) {
 }
 
 async function setWithOneVoter(t) {
-  const { members } = await newCluster(t).replicaSet('shardd', 'set', 2, i => i ? { priority: 0, votes: 0 } : {});
+  const { members } = await newCluster(t).replicaSet('shardd', 'set', [{}, NON_VOTER]);
   await insert(await primaryOf(members), 2);
   return members;
 }
@@ -159,7 +161,7 @@ test('a non-voter is recovered after its primary has fallen silent', async t => 
 });
 
 test('a non-voter is recovered while its former primary runs without a majority', async t => {
-  const { members } = await newCluster(t).replicaSet('shardd', 'set', 3, i => i === 2 ? { priority: 0, votes: 0 } : {});
+  const { members } = await newCluster(t).replicaSet('shardd', 'set', [{}, {}, NON_VOTER]);
   const former = await primaryOf(members), successor = members[2];
   await insert(former, 3);
   // A member waits for two election timeouts after its start. After that, it passes the command on as soon as it steps down.
@@ -229,18 +231,15 @@ const proxyFor = member => Proxy.start({
 
 /** Starts a set with one document. The members at the indexes in `proxied` are reachable only through proxies. */
 async function setWithProxies(t, options, proxied) {
-  const { members, conf } = await newCluster(t).members('shardd', 'set', options.length), proxies = [];
-  options.forEach((fields, i) => Object.assign(conf.members[i], fields));
+  const { members, conf } = await newCluster(t).members('shardd', 'set', options), proxies = [];
   for (const i of proxied) {
     proxies.push(await proxyFor(members[i]));
     conf.members[i].host = proxies.at(-1).hostPort;
   }
-  await run(members[0], { replSetInitiate: conf });
-  await insert(await primaryOf([members[0]]), members.length);
+  await insert(await initiate([members[0]], conf), members.length);
   return { members, proxies };
 }
 
-const PASSIVE = { priority: 0 }, NON_VOTER = { priority: 0, votes: 0 }, electable = () => ({ priority: 1, votes: 1 });
 const isAdoption = request => request.includes('_raftBootstrap') && request.includes('formerId');
 const holdsForcedConfig = async member => 'formerId' in await run(member, { _isSelf: 1 });
 

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Long, MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
-import { startDaemon } from '../../support/daemon.mjs';
-import { newFolder } from '../../support/outcome.mjs';
+import { initiate } from '../../support/manual-cluster.mjs';
 import { reservePorts } from '../../support/ports.mjs';
+import { Server } from '../../support/server.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 
 const cluster = await launchCluster({ members: 3, waitsForElections: true });
@@ -82,10 +82,9 @@ test('an empty shard with the name and the address of a removed one gets the rec
   await db.createCollection('c');
   await admin({ moveCollection: 'replaced.c', toShard: 'sh2' });
   for (let life = 0; life < 2; life++) {
-    const shard = startDaemon('shardd', ['--shardsvr', '--replSet', 'extra', '--port', port, '--dbpath', newFolder('extra')]);
-    const direct = new MongoClient(`mongodb://${host}/`, { directConnection: true });
+    const shard = await Object.assign(new Server('shardd', { argv: ['--shardsvr', '--replSet', 'extra'] }), { port }).start();
     t.after(() => shard.stop());
-    await direct.db('admin').command({ replSetInitiate: { _id: 'extra', members: [{ _id: 0, host }] } }).finally(() => direct.close());
+    await initiate([shard]);
     await untilNoError(() => admin({ addShard: `extra/${host}` }));
     await admin({ moveCollection: 'replaced.c', toShard: 'extra' });
     assert.equal((await write()).n, 1);

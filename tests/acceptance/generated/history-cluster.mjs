@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { Long, UUID } from 'mongodb';
+import { configFor, initiate } from '../../support/manual-cluster.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { Server } from '../../support/server.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
@@ -42,11 +43,7 @@ class ReplicaSet {
   get running() { return this.members.filter(member => !member.exit); }
   newMember() { return this.cluster.newDaemon(this.name === 'cfg' ? 'configsvr' : 'shardd', this.name, ['--replSet', this.name, ...MEMBER_OPTIONS]); }
 
-  async initiate() {
-    const members = this.members.map((member, _id) => ({ _id, host: member.hostPort })), settings = { electionTimeoutMillis: ELECTION_TIMEOUT_MS };
-    await run(this.members[0], { replSetInitiate: { _id: this.name, members, settings, ...this.name === 'cfg' && { configsvr: true } } });
-    await this.primary();
-  }
+  initiate() { return initiate(this.members, configFor(this.members, [], { electionTimeoutMillis: ELECTION_TIMEOUT_MS })); }
 
   async isPrimary(member) { return (await run(member, { hello: 1 })).isWritablePrimary; }
 

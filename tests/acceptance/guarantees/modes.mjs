@@ -1,6 +1,7 @@
 // The modes in which the guarantees must hold, and the daemons of each mode.
+import { initiateFirst } from '../../support/manual-cluster.mjs';
 import { clientOf } from '../../support/requests.mjs';
-import { until, untilNoError } from '../../support/wait.mjs';
+import { untilNoError } from '../../support/wait.mjs';
 import { parameters } from '../rollbacks/set.mjs';
 
 const DIMENSIONS = [
@@ -26,31 +27,20 @@ export const isPrimary = async member => (await member.send({ hello: 1 })).isWri
 
 /** Starts a set with a member for each object of `options`. Returns their clients, of which the first is the primary. */
 async function startSet(cluster, mode, kind, name, options) {
-  const settings = { ...settingsOf(mode), ...MEMBER_SETTINGS, strictMode: Boolean(mode.strict) };
-  const members = await Promise.all(options.map(async (option, i) => {
-    const server = await cluster.daemon(kind, `${name}-${i}`, ['--replSet', name, ...parameters(settings)]);
-    return clientOf({ ...option, host: server.hostPort, name: server.name, server });
-  }));
-  const [primary] = members, listed = members.map(({ host }, _id) => ({ _id, host, ...options[_id] }));
+  const argv = parameters({ ...settingsOf(mode), ...MEMBER_SETTINGS, strictMode: Boolean(mode.strict) });
   const getLastErrorModes = options.length > 1 ? { twoZones: { zone: 2 } } : {};
   // Without --rollbacks, a primary whose process pauses for a quarter of this time serves nothing until a majority confirms it.
   const electionTimeoutMillis = mode.rollbacks ? 500 : 20000;
-  // The other members get their priority later, so that the first member wins the first election under any load.
-  await primary.run({ replSetInitiate: { _id: name, configsvr: kind === 'configsvr', settings: { electionTimeoutMillis, getLastErrorModes },
-    members: listed.map(member => member._id ? { ...member, priority: 0 } : member) } });
-  await until(async () => await isPrimary(primary) && (await primary.run({ replSetGetStatus: 1 })).votingMembersCount === members.length);
-  const { config } = await primary.run({ replSetGetConfig: 1 });
-  await primary.run({ replSetReconfig: { ...config, version: config.version + 1, members: listed } });
-  return members;
+  const { members, conf } = await cluster.members(kind, name, options, { argv, settings: { electionTimeoutMillis, getLastErrorModes } });
+  await initiateFirst(members, conf);
+  return members.map((server, i) => clientOf({ ...options[i], host: server.hostPort, name: server.name, server }));
 }
 
 /** Starts a router with two shards. The set under test is the primary shard, and the other shard has one member that never fails. */
 async function startRouter(cluster, mode, startedSet, tags) {
-  const [[primary], [config], [other]] = await Promise.all([startedSet, startSet(cluster, mode, 'configsvr', 'cfg', [{}]),
+  const [[primary], , [other]] = await Promise.all([startedSet, startSet(cluster, mode, 'configsvr', 'cfg', [{}]),
     startSet(cluster, mode, 'shardd', 'other', [{ tags }])]);
-  const server = await cluster.daemon('mongos', 'mongos', ['--configdb', `cfg/${config.host}`, ...parameters(settingsOf(mode))]);
-  const router = clientOf({ host: server.hostPort });
-  cluster.routers.push(server);
+  const router = clientOf({ host: (await cluster.router(...parameters(settingsOf(mode)))).hostPort });
   await untilNoError(() => router.run({ balancerStop: 1 }));
   if (mode.arbiter) await router.run({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 1 } });
   for (const addShard of [`rs/${primary.host}`, `other/${other.host}`]) await router.run({ addShard });

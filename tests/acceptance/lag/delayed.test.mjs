@@ -135,7 +135,7 @@ test('a snapshot read joins collections at one time, with and without the point'
 });
 
 test('config servers reject a delay', async t => {
-  const cluster = newStableCluster(t), { members: [primary], conf } = await cluster.members('configsvr', 'cfg', 2, i => i ? DELAYED : {});
+  const cluster = newStableCluster(t), { members: [primary], conf } = await cluster.members('configsvr', 'cfg', [{}, DELAYED]);
   await assert.rejects(run(primary, { replSetInitiate: conf }), { code: 93, message: /config servers/ });
 });
 

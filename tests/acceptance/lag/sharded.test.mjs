@@ -13,7 +13,7 @@ let cluster, admin, databases = 0;
 before(async () => {
   cluster = new Cluster();
   await cluster.replicaSet('configsvr', 'cfg', 1);
-  const shards = await Promise.all(['sh1', 'sh2'].map(name => cluster.replicaSet('shardd', name, 2, i => i ? PASSIVE : {})));
+  const shards = await Promise.all(['sh1', 'sh2'].map(name => cluster.replicaSet('shardd', name, [{}, PASSIVE])));
   cluster.client = await (await cluster.router()).client();
   admin = cluster.client.db('admin');
   await admin.command({ balancerStop: 1 });

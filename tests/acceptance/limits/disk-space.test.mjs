@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ELECTION_TIMEOUT_MS } from '../../support/cluster.mjs';
+import { configFor, initiateFirst } from '../../support/manual-cluster.mjs';
 import { newStableCluster } from '../../support/replica-set.mjs';
 import { clientOf, errorOf, newSession } from '../../support/requests.mjs';
 import { Server } from '../../support/server.mjs';
@@ -43,18 +44,14 @@ async function startMember(name) {
   const server = new Server('shardd', { folder: cluster.dir, name, argv: ['--replSet', 'set', ...asOptions({ enableTestCommands: true, syncFiles: false })],
     wrapper: ['env', `LD_PRELOAD=${library}`, `SPACE_FILE=${file}`, `ASAN_OPTIONS=${process.env.ASAN_OPTIONS}:verify_asan_link_order=0`] });
   cluster.daemons.push(await server.start());
-  return clientOf({ host: server.hostPort, log: server.log, setSpace });
+  return clientOf({ host: server.hostPort, log: server.log, server, setSpace });
 }
 
 const statusOf = member => member.run({ replSetGetStatus: 1 });
 const awaitPrimary = member => until(async () => (await member.run({ hello: 1 })).isWritablePrimary);
 const members = await Promise.all(['preferred', 'isolated', 'successor', 'passive'].map(startMember)), [preferred, isolated, successor, passive] = members;
-const withPriorities = (...priorities) => members.map(({ host }, _id) => ({ _id, host, priority: priorities[_id] }));
-await preferred.run({ replSetInitiate: { _id: 'set', members: withPriorities(3, 0, 0, 0), settings: { electionTimeoutMillis: ELECTION_TIMEOUT_MS } } });
-await awaitPrimary(preferred);
-await until(async () => (await statusOf(preferred)).votingMembersCount === members.length);
-const { config } = await preferred.run({ replSetGetConfig: 1 });
-await preferred.run({ replSetReconfig: { ...config, version: config.version + 1, members: withPriorities(3, 2, 1, 0) } });
+const servers = members.map(member => member.server);
+await initiateFirst(servers, configFor(servers, [3, 2, 1, 0].map(priority => ({ priority })), { electionTimeoutMillis: ELECTION_TIMEOUT_MS }));
 for (const other of [successor, passive]) for (const [own, peer] of [[isolated, other], [other, isolated]])
   await own.run({ _shardletLink: own.host, peer: peer.host, cut: true, version: 1 });
 

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { test } from 'node:test';
+import { initiate } from '../../support/manual-cluster.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { Server } from '../../support/server.mjs';
-import { until } from '../../support/wait.mjs';
 
 // Runs a program as if the kernel had no seccomp.
 const WITHOUT_SECCOMP = `
@@ -23,8 +23,7 @@ int main(int argc, char **argv) {
 async function start(t, wrapper) {
   const server = await new Server('shardd', { argv: ['--replSet', 'set'], wrapper }).start(), client = await server.client();
   t.after(() => client.close().then(() => server.stop()));
-  await client.db('admin').command({ replSetInitiate: {} });
-  await until(async () => (await client.db('admin').command({ hello: 1 })).isWritablePrimary);
+  await initiate([server]);
   const run = async body => (await client.db('test').aggregate([
     { $documents: [{}] }, { $set: { value: { $function: { body: `function () { ${body} }`, args: [], lang: 'js' } } } },
   ]).next()).value;

@@ -5,8 +5,7 @@ import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { LIMIT, W1, allowElections, ask, awaitRollback, codeOf, ids, kill, parameters, primaryAmong, replacePrimary, start, startSet, statusOf,
-  whilePaused } from './set.mjs';
+import { LIMIT, W1, allowElections, ask, awaitRollback, codeOf, ids, kill, parameters, replacePrimary, start, startSet, statusOf, whilePaused } from './set.mjs';
 
 const cluster = new Cluster(), keyFile = path.join(cluster.dir, 'key'), argv = ['--keyFile', keyFile];
 const auth = { username: 'root', password: 'secret' }, ROOT = { createUser: auth.username, pwd: auth.password, roles: ['root'] };
@@ -15,22 +14,18 @@ let shard, router, client, admin, db, c;
 
 before(async () => {
   fs.writeFileSync(keyFile, 'abcdefgh', { mode: 0o600 });
-  const [config, second] = await Promise.all([['configsvr', 'cfg'], ['shardd', 'sh2']].map(async ([kind, name]) => {
-    const member = await cluster.daemon(kind, name, ['--replSet', name, ...argv, ...parameters({ rollbacks: 1 })]);
-    await ask(member, { replSetInitiate: { _id: name, configsvr: kind === 'configsvr', members: [{ _id: 0, host: member.hostPort }] } });
-    return `${name}/${(await primaryAmong([member])).hostPort}`;
-  }));
+  const [, second] = await Promise.all([['configsvr', 'cfg'], ['shardd', 'sh2']].map(([kind, name]) =>
+    cluster.replicaSet(kind, name, 1, { argv: [...argv, ...parameters({ rollbacks: 1 })] })));
   shard = await startSet(cluster, { name: 'sh1', argv });
   await ask(shard.primary, { ...ROOT, writeConcern: { w: 3 } });
   for (const member of shard.members) member.connected = member.client({ auth });
   await allowElections(shard);
-  router = await cluster.daemon('mongos', 'mongos', ['--configdb', config, ...argv, ...parameters({ realisticFailures: 1 })]);
-  cluster.routers.push(router);
+  router = await cluster.router(...argv, ...parameters({ realisticFailures: 1 }));
   await ask(router, ROOT);
   client = await router.client({ auth });
   [admin, db] = [client.db('admin'), client.db('d')];
   c = db.collection('c');
-  for (const command of [{ addShard: shard.hosts }, { addShard: second }, { balancerStop: 1 }, { enableSharding: 'd', primaryShard: 'sh2' },
+  for (const command of [{ addShard: shard.hosts }, { addShard: second.hosts }, { balancerStop: 1 }, { enableSharding: 'd', primaryShard: 'sh2' },
     { shardCollection: 'd.c', key: { _id: 1 } }, { split: 'd.c', middle: { _id: 100 } },
     { moveChunk: 'd.c', find: { _id: 1 }, to: 'sh1', _waitForDelete: true }]) await admin.command(command);
   await c.insertMany([{ _id: 1 }, { _id: 101 }]);

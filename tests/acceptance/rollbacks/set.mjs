@@ -28,13 +28,9 @@ export const primaryAmong = members => untilNoError(async () => {
  * election. With a key file, the caller must create a user and then call allowElections(). Returns {primary, others, members, hosts, client}.
  */
 export async function startSet(cluster, { members: options = [{}, {}, {}], name = 'rs', settings = {}, argv = [] } = {}) {
-  const members = await Promise.all(options.map((_, i) => cluster.daemon('shardd', `${name}-${i}`,
-    ['--replSet', name, ...parameters({ rollbacks: 1, failoverTimeMillis: 600000, ...settings }), ...argv])));
-  const [primary, ...others] = members;
-  const config = members.map((member, _id) => ({ _id, host: member.hostPort, ..._id && { priority: 0 }, ...options[_id] }));
-  await ask(primary, { replSetInitiate: { _id: name, members: config, settings: { electionTimeoutMillis: 1000 } } });
-  await primaryAmong([primary]);
-  const set = { primary, others, members, hosts: `${name}/${members.map(member => member.hostPort)}`, client: await clientOf(primary) };
+  const { members, hosts } = await cluster.replicaSet('shardd', name, options.map((fields, i) => ({ ...i && { priority: 0 }, ...fields })),
+    { argv: [...parameters({ rollbacks: 1, failoverTimeMillis: 600000, ...settings }), ...argv], settings: { electionTimeoutMillis: 1000 } });
+  const [primary, ...others] = members, set = { primary, others, members, hosts, client: await clientOf(primary) };
   if (!argv.includes('--keyFile')) await allowElections(set);
   return set;
 }

@@ -6,7 +6,7 @@ import { Cluster } from '../../support/manual-cluster.mjs';
 import { scenario, check } from './scenario.mjs';
 
 await scenario(async use => {
-  const c = use(await Cluster.start({ shards: 2, members: 3, waitsForElections: true, memberConf: i => ({ tags: { node: `a${i}` }, priority: i === 0 ? 1 : 0 }) }));
+  const c = use(await Cluster.start({ shards: 2, waitsForElections: true, members: [1, 0, 0].map((priority, i) => ({ tags: { node: `a${i}` }, priority })) }));
   const admin = c.client.db('admin'), coll = c.client.db('demo').collection('store_inventory');
   await admin.command({ enableSharding: 'demo', primaryShard: 'sh1' });
   await admin.command({ shardCollection: 'demo.store_inventory', key: { _id: 'hashed' } });

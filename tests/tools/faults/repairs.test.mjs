@@ -133,8 +133,8 @@ test('a release and the end of a delay reach a paused donor when it resumes', as
 });
 
 test('a role prefers a visible secondary, and join finds a member that was removed during its cut', async t => {
-  const memberConf = i => i ? { priority: 0, hidden: i === 1 } : {};
-  const { cluster, run } = await startWithoutLauncher(t, { members: 3, memberConf }), [primary, , visible] = cluster.sets.sh1.members;
+  const members = [{}, { priority: 0, hidden: true }, { priority: 0 }];
+  const { cluster, run } = await startWithoutLauncher(t, { members }), [primary, , visible] = cluster.sets.sh1.members;
   await cluster.client.db('app').collection('c').insertOne({}, { writeConcern: { w: 3 } });
   await until(async () => (await runOn(primary, { replSetGetStatus: 1 })).votingMembersCount === 3);
   has(await run('cut sh1-secondary'), { names: ['sh1-3'] });

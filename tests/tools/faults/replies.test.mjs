@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { commandsOn } from '../../support/fault-commands.mjs';
+import { configFor, initiate } from '../../support/manual-cluster.mjs';
 import { expectExit } from '../../support/program.mjs';
-import { newStableCluster, primaryOf, run as runOn } from '../../support/replica-set.mjs';
+import { newStableCluster } from '../../support/replica-set.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -75,9 +76,8 @@ test('a set whose member ids are not their positions, and whose last member allo
   const cluster = newStableCluster(t), ids = [5, 1, 3];
   const daemons = await Promise.all([1, 1, 0].map((allows, i) =>
     cluster.daemon('shardd', `prod${i}`, ['--replSet', 'prod', '--setParameter', `enableTestCommands=${allows}`])));
-  const members = daemons.map((daemon, i) => ({ _id: ids[i], host: daemon.hostPort, priority: i < 2 ? 1 : 0 }));
-  await runOn(daemons[0], { replSetInitiate: { _id: 'prod', members, settings: { electionTimeoutMillis: 60000 } } });
-  await primaryOf(daemons);
+  const conf = configFor(daemons, ids.map((_id, i) => ({ _id, priority: i < 2 ? 1 : 0 })), { electionTimeoutMillis: 60000 }), { members } = conf;
+  await initiate(daemons, conf);
   const { run, rejects } = commandsOn(`mongodb://${daemons[0].hostPort}/`);
   await until(async () => (await run('status')).members.filter(member => member.state === 'secondary').length === 2);
 

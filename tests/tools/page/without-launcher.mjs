@@ -99,7 +99,7 @@ export const steps = {
   },
   'without faults, the buttons say what to type': async () => {
     await cluster.stop();
-    await start({ shards: 1, members: 3, memberConf: i => ({ arbiterOnly: i === 2 }) });
+    await start({ shards: 1, members: [{}, {}, { arbiterOnly: true }] });
     for (const [name, text] of [['Bulk inserts', 'enableTestCommands=1'], ['Step through a commit', 'enableTestCommands=1'], ['Kill a primary', 'kill -KILL']]) {
       await press(name);
       await says('#notice', text);

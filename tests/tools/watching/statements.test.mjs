@@ -87,8 +87,8 @@ test('a hold counts as blocked time only in the critical section', async t => {
 });
 
 test('a majority consists of the votes that a member can reach', async t => {
-  const memberConf = i => [{ priority: 2 }, {}, { arbiterOnly: true }][i] ?? { votes: 0, priority: 0 };
-  const { cluster, uri, run } = await startWithoutLauncher(t, { members: 5, memberConf, addShards: false, waitsForElections: true });
+  const fields = [{ priority: 2 }, {}, { arbiterOnly: true }, ...Array(2).fill({ votes: 0, priority: 0 })];
+  const { cluster, uri, run } = await startWithoutLauncher(t, { members: fields, addShards: false, waitsForElections: true });
   const { members } = cluster.sets.sh1, admin = cluster.client.db('admin');
   await admin.command({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 1 } });
   await admin.command({ addShard: `sh1/${members[0].hostPort}` });
@@ -104,7 +104,7 @@ test('a majority consists of the votes that a member can reach', async t => {
 });
 
 test('a pending vote does not count for the majority', async t => {
-  const { cluster, uri, run } = await startWithoutLauncher(t, { members: 3, memberConf: i => ({ priority: i ? 0 : 1 }) });
+  const { cluster, uri, run } = await startWithoutLauncher(t, { members: [{}, { priority: 0 }, { priority: 0 }] });
   const { members } = cluster.sets.sh1, absent = await cluster.daemon('shardd', 'absent', members[0].argv);
   await absent.stop();
   await add(members[0], 3, absent, { priority: 0 });

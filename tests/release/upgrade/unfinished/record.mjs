@@ -8,6 +8,7 @@ import fs from 'node:fs';
 import { MaxKey, MongoClient } from 'mongodb';
 import { bin } from '../../../support/environment.mjs';
 import { failPoint } from '../../../support/fail-points.mjs';
+import { initiate } from '../../../support/manual-cluster.mjs';
 import { allowExit, isRunning, newFolder } from '../../../support/outcome.mjs';
 import { Server } from '../../../support/server.mjs';
 import { until } from '../../../support/wait.mjs';
@@ -27,9 +28,7 @@ async function fillExpiring(db) {
 }
 
 const member = Object.assign(new Server('shardd', { folder, name: 'set', argv: ['--replSet', 'set', ...options] }), { port: PORT + 9 });
-const direct = await (await member.start()).client();
-await direct.db('admin').command({ replSetInitiate: { _id: 'set', members: [{ _id: 0, host: member.hostPort }] } });
-await until(async () => (await direct.db('admin').command({ hello: 1 })).isWritablePrimary);
+const direct = await (await initiate([await member.start()])).client();
 await fillExpiring(direct.db('old'));
 await member.stop('SIGKILL');
 
