@@ -139,7 +139,7 @@ simulate: deps
 	$(build) $(BUILD)/simulation/simulate
 	@$(BUILD)/simulation/simulate --seed $(or $(SEED),1) --shards $(or $(SHARDS),1000) --chunks $(or $(CHUNKS),1000000) $(if $(LOG),--log $(LOG))
 
-# --- recorded answers of the real server: see tests/oracle/README.md ---
+# --- recorded answers of the real server: see tests/README.md and tests/oracle/README.md ---
 .PHONY: oracle record differential features
 features: test-deps
 	$(build) all
@@ -147,8 +147,11 @@ features: test-deps
 oracle: test-deps
 	$(build) all
 	@BIN=$(BUILD) "$$(tests/node.sh)" tests/oracle/run.mjs replay $(FILE)
+# FILE selects files of the oracle. The recorder plan-evidence runs `shardlet plan` and mongosh.
 record: test-deps
-	@"$$(tests/node.sh)" tests/oracle/run.mjs record $(FILE)
+	$(build) all
+	@BIN=$(BUILD) "$$(tests/node.sh $(if $(filter plan-evidence,$(or $(T),$(FILE),plan-evidence)),--dev))" \
+	  tests/support/record.mjs "$(or $(T),$(if $(FILE),oracle))" $(FILE) $(ARGS)
 differential: test-deps
 	$(build) all
 	@BIN=$(BUILD) SEED="$(or $(SEED),1)" SECONDS=$(or $(SECONDS),60) "$$(tests/node.sh)" tests/oracle/differential.mjs

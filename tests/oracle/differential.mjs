@@ -106,7 +106,7 @@ try {
     return Array.from({ length: lanesOfAForm }, (_, lane) => workOnPair([real.host, ours.host], form, lane, places));
   }));
 } finally {
-  real.stop();
+  await real.stop();
   await ours.stop();
 }
 console.log(`\n${REPLAY ?? `seed ${seeds.join(', ')}`}: ${tally.statements} statements in ${Math.round((Date.now() - begun) / 1000)} s, ${tally.different} differ without a reason`);

@@ -21,8 +21,8 @@ const batchSize = 10000;
 const tries = 20;
 /** The oracle compares only answers, so its writes need not wait for the disk. */
 export const writeConcern = { w: 1 };
-/** How the names of this run's databases begin. */
-export const databases = process.env.DATABASES ?? 'oracle';
+/** How the names of the databases begin. */
+export const databases = 'oracle';
 
 export class Lane {
   /** @param {string} host @param {string} form @param {string} db @param {string[]} shards the database's own first */

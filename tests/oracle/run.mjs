@@ -88,7 +88,7 @@ async function record(named) {
       return true;
     });
   } finally {
-    real.stop();
+    await real.stop();
   }
   for (const { subject, blocks, missing } of wanted) {
     write(subject, blocks);
@@ -98,13 +98,12 @@ async function record(named) {
 
 /** @param {string[]} named */
 async function recordPlain(named) {
-  const host = process.env.REAL_MONGODB_SET_URI;
-  if (!host) throw new Error('REAL_MONGODB_SET_URI must name the primary of a real replica set; see tests/oracle/README.md');
+  const real = await startPlainSet(true);
   const files = (named.length ? named : subjects()).map(subject => ({ subject, blocks: read(subject) }));
-  await runAll(host, files.flatMap(f => f.blocks), ['plain'], (its, form, { answer }) => {
+  await runAll(real.host, files.flatMap(f => f.blocks), ['plain'], (its, form, { answer }) => {
     its.answers[form] = answer;
     return true;
-  });
+  }).finally(real.stop);
   for (const { subject, blocks } of files) write(subject, blocks);
 }
 
@@ -131,7 +130,7 @@ async function replay(named) {
     const expected = recordedAnswer(its, byRule ? 'hashed' : form);
     if (!agrees(answer, expected) && !last) return false;
     ran++;
-    if (expected === undefined) differs(its, form, '  has no answer yet: make record');
+    if (expected === undefined) differs(its, form, '  has no answer yet: make record T=oracle');
     else if (!agrees(answer, expected)) differs(its, form, `  MongoDB:  ${expected}\n  shardlet: ${answer}${message ? `   (${message})` : ''}`);
     return true;
   }).finally(cluster.stop);

@@ -1,17 +1,8 @@
 // The clusters that cases run on: shardlet's own, started for the run, and a real MongoDB.
-import { spawnSync } from 'node:child_process';
-import fs from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
 import { launchCluster } from '../support/cluster.mjs';
-import { root } from '../support/environment.mjs';
-import { initiate } from '../support/manual-cluster.mjs';
+import { Cluster as ManualCluster } from '../support/manual-cluster.mjs';
 import { newFolder } from '../support/outcome.mjs';
-import { reservePorts } from '../support/ports.mjs';
-import { Server } from '../support/server.mjs';
 import { administer } from '../support/wire.mjs';
-
-const daemons = 10;
 
 /** @typedef {{ host: string, stop: () => void | Promise<void> }} Cluster `host`: its routers' addresses, separated by commas */
 
@@ -27,30 +18,16 @@ export async function startShardlet(members = 1) {
 }
 
 /** Starts a replica set of one member, without a router. @returns {Promise<Cluster>} */
-export async function startPlainSet() {
-  const member = await new Server('shardd', { argv: ['--replSet', 'plain', '--setParameter', 'syncFiles=false'] }).start();
-  await initiate([member]);
-  return { host: member.hostPort, stop: async () => { await member.stop(); } };
+export async function startPlainSet(mongodb = false) {
+  const cluster = new ManualCluster({ mongodb, argv: ['--setParameter', mongodb ? 'enableTestCommands=1' : 'syncFiles=false'] });
+  const { members } = await cluster.replicaSet(mongodb ? 'mongod' : 'shardd', 'plain', 1);
+  return { host: members[0].hostPort, stop: () => cluster.stop() };
 }
 
-/**
- * The real server: REAL_MONGODB_URI names the router of a cluster with two shards, or REAL_MONGODB a program that starts one
- * (`start PORT FOLDER`, the router's port) and ends it (`stop FOLDER`). Its settings are left as they are.
- * @returns {Promise<Cluster>}
- */
+/** Starts a cluster of two shards with the programs in MONGODB. @returns {Promise<Cluster>} */
 export async function realMongoDB() {
-  if (process.env.REAL_MONGODB_URI) return { host: process.env.REAL_MONGODB_URI, stop() {} };
-  const program = process.env.REAL_MONGODB;
-  if (!program) throw new Error('REAL_MONGODB_URI or REAL_MONGODB has to name a real MongoDB; see tests/oracle/README.md');
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'real-mongodb-')), port = await reservePorts(daemons);
-  const started = spawnSync(program, ['start', String(port), folder], { stdio: ['ignore', 'ignore', 'inherit'], cwd: root });
-  const stop = () => {
-    spawnSync(program, ['stop', folder], { stdio: 'ignore', cwd: root });
-    fs.rmSync(folder, { recursive: true, force: true });
-  };
-  if (started.status === 0) return { host: `127.0.0.1:${port}`, stop };
-  stop();
-  throw new Error(`${program} did not start a server`);
+  const cluster = await ManualCluster.start({ mongodb: true, argv: ['--setParameter', 'enableTestCommands=1'] });
+  return { host: cluster.routers[0].hostPort, stop: () => cluster.stop() };
 }
 
 /** @param {string} host @returns {Promise<string[]>} */

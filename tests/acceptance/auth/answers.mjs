@@ -1,10 +1,11 @@
 // Runs cases.mjs on a server whose only user is admin.root, with the password "p".
-//
-//   node tests/acceptance/auth/answers.mjs URI      records answers.jsonl from such a MongoDB (mongod --auth)
+// `make record T=auth` records answers.jsonl from such a MongoDB.
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { MongoClient } from 'mongodb';
+import { Server } from '../../support/server.mjs';
+import { administer } from '../../support/wire.mjs';
 import { attempts, management, people } from './cases.mjs';
 
 const file = new URL('answers.jsonl', import.meta.url);
@@ -52,4 +53,9 @@ export async function answers(uri, options) {
   }
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) fs.writeFileSync(file, (await answers(process.argv[2])).join('\n') + '\n');
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  const server = await new Server('mongod', { mongodb: true, argv: ['--auth'] }).start();
+  await administer(server.port, { createUser: 'root', pwd: 'p', roles: ['root'] });
+  fs.writeFileSync(file, (await answers(`mongodb://${server.hostPort}/`)).join('\n') + '\n');
+  await server.stop('SIGKILL');
+}

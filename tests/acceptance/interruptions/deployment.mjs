@@ -17,27 +17,19 @@ export class Deployment {
    * Starts the daemons. Clients connect to `entry`. `primary` and `secondaries` store the database `app`, except for the
    * documents with an _id from 100 on in a sharded collection.
    */
-  static async start(topology, { realistic = false, members = 1, argv = [] } = {}) {
+  static async start(topology, { realistic = false, members = 1, argv = [], mongodb = false } = {}) {
     const parameters = ['enableTestCommands=1', ...realistic ? ['realisticFailures=1'] : []].flatMap(p => ['--setParameter', p]);
-    const d = Object.assign(new Deployment(), { cluster: new Cluster({ argv: [...parameters, ...argv] }) });
-    const others = topology === 'set' ? [] : [d.#startSet('cfg', 1, '--configsvr'), d.#startSet('sh2', 1, '--shardsvr')];
-    [d.primary, ...d.secondaries] = await d.#startSet('sh1', members, ...others.length ? ['--shardsvr'] : []);
-    [d.config, d.otherShard] = (await Promise.all(others)).flat();
-    d.entry = d.config ? await d.cluster.daemon('mongos', 'mongos', ['--configdb', `cfg/${d.config.hostPort}`]) : d.primary;
+    const cluster = new Cluster({ argv: [...parameters, ...argv], mongodb }), d = Object.assign(new Deployment(), { cluster });
+    const fields = Array.from({ length: members }, (_, i) => ({ priority: i ? 0 : 1 })), settings = members > 1 ? { electionTimeoutMillis: 600000 } : {};
+    const others = topology === 'set' ? [] : [cluster.replicaSet('configsvr', 'cfg', 1), cluster.replicaSet('shardd', 'sh2', 1)];
+    [d.primary, ...d.secondaries] = (await cluster.replicaSet(others.length ? 'shardd' : 'mongod', 'sh1', fields, { settings })).members;
+    [d.config, d.otherShard] = (await Promise.all(others)).flatMap(set => set.members);
+    d.entry = d.config ? await cluster.router() : d.primary;
     d.client = await d.entry.client();
     if (!d.config) return d;
-    for (const addShard of [`sh1/${d.primary.hostPort}`, `sh2/${d.otherShard.hostPort}`]) await untilNoError(() => d.admin({ addShard }));
+    for (const name of ['sh1', 'sh2']) await untilNoError(() => d.admin({ addShard: cluster.sets[name].hosts }));
     await d.admin({ enableSharding: 'app', primaryShard: 'sh1' });
     return d;
-  }
-
-  async #startSet(name, n, ...argv) {
-    const daemons = await Promise.all(Array.from({ length: n }, (_, i) => this.cluster.daemon('mongod', `${name}-${i}`, ['--replSet', name, ...argv])));
-    const admin = (await daemons[0].client()).db('admin'), settings = n > 1 ? { electionTimeoutMillis: 600000 } : {};
-    const members = daemons.map((daemon, _id) => ({ _id, host: daemon.hostPort, priority: _id ? 0 : 1 }));
-    await admin.command({ replSetInitiate: { _id: name, configsvr: name === 'cfg', members, settings } });
-    await untilNoError(async () => (await admin.command({ hello: 1 })).isWritablePrimary || !await admin.command({ replSetStepUp: 1 }));
-    return daemons;
   }
 
   admin(command) { return this.client.db('admin').command(command); }

@@ -1,13 +1,11 @@
 // Adds MongoDB's outcomes to the record of recorded.test.mjs. Some outcomes through a router vary between runs.
-// BIN must be a directory with MongoDB's mongod and mongos.
-//   BIN=/opt/mongodb-8.0.23/bin node tests/acceptance/interruptions/record.mjs
 import fs from 'node:fs';
 import { RECORD, commitTimeLimits, departedClients, failedStatements } from './cells.mjs';
 import { Deployment, TOPOLOGIES } from './deployment.mjs';
 
 const record = JSON.parse(fs.readFileSync(RECORD, 'utf8'));
 for (const topology of TOPOLOGIES) {
-  const d = await Deployment.start(topology, { members: 3 });
+  const d = await Deployment.start(topology, { members: 3, mongodb: true });
   const tables = {
     failedStatements: await failedStatements(d), departedClients: await departedClients(d, 2000), commitTimeLimits: await commitTimeLimits(d),
   };
@@ -15,7 +13,6 @@ for (const topology of TOPOLOGIES) {
     const known = record[topology][table];
     for (const [name, outcome] of Object.entries(outcomes)) known[name] = [...new Set(known[name]).add(outcome)];
   }
-  await Promise.all(d.cluster.clients.map(client => client.close()));
-  await Promise.all(d.cluster.daemons.map(daemon => daemon.stop('SIGKILL')));
+  await d.cluster.stop();
 }
 fs.writeFileSync(RECORD, `${JSON.stringify(record, null, 1).replace(/\n {4}|\n {3}(?=])/g, '')}\n`);

@@ -109,7 +109,7 @@ function testDepartedWrites(deployment) {
     const d = deployment(), c = await d.newCollection();
     await failPoint(d.client, 'failCommand', { failCommands: ['update'], blockConnection: true, blockTimeMS: 600000 }, { times: 1 });
     await d.abandon('reset', increment(c, 1));
-    const other = d.config ? await d.cluster.daemon('mongos', 'second', ['--configdb', `cfg/${d.config.hostPort}`]) : d.entry;
+    const other = d.config ? await d.cluster.router() : d.entry;
     assert.equal((await d.send({ shardletReset: 1, $db: 'admin' }, other)).ok, 1);
     assert.deepEqual(await d.running('reset'), []);
   });

@@ -1,4 +1,4 @@
-// Starts a replica set or a sharded cluster with the programs in BIN, and runs all cases on it.
+// Starts a replica set or a sharded cluster with the programs in BIN or in MONGODB, and runs all cases on it.
 import { Server } from '../../support/server.mjs';
 import { collectionCases, dropAndReadEvents } from './collection-cases.mjs';
 import { Probe } from './probe.mjs';
@@ -6,7 +6,8 @@ import { daemonCases, initiate, removeShardCases, replicaSetCases, shardingCases
 
 export class Topology {
   /** @param {import('./probe.mjs').Observer} observe @param {string[]} memberOptions are given to each daemon that stores data */
-  constructor(observe, memberOptions) {
+  constructor(observe, memberOptions, mongodb = false) {
+    this.mongodb = mongodb;
     this.observe = observe;
     this.memberOptions = memberOptions;
     /** @type {Server[]} */ this.servers = [];
@@ -15,7 +16,8 @@ export class Topology {
 
   /** Starts a daemon, and returns its address. @param {string} kind @param {string[]} options */
   async start(kind, ...options) {
-    const server = new Server(kind, { argv: [...options, '--setParameter', 'enableTestCommands=1', ...kind === 'mongos' ? [] : this.memberOptions] });
+    const argv = [...options, '--setParameter', 'enableTestCommands=1', ...kind === 'mongos' ? [] : this.memberOptions];
+    const server = new Server(kind, { argv, mongodb: this.mongodb });
     this.servers.push(server);
     return (await server.start()).hostPort;
   }

@@ -1,7 +1,6 @@
-// Records MongoDB's outcomes for catalog-conflicts.test.mjs. The cluster must have the shards sh1 and sh2.
-//   node tests/recorded/catalog-conflicts/record.mjs URI_OF_A_REPLICA_SET URI_OF_A_ROUTER
+// Records MongoDB's outcomes for catalog-conflicts.test.mjs.
 import fs from 'node:fs';
-import { MongoClient } from 'mongodb';
+import { Cluster } from '../../support/manual-cluster.mjs';
 import { FIRST_USES, RECORD, TOPOLOGIES, changesOf, createAnchor, runAfterChange, runAfterUse } from './cells.mjs';
 
 const PATIENCE_MS = 2000;
@@ -12,9 +11,9 @@ async function recordUse(client, topology, name, use, tries = 5) {
   return outcome.endsWith('transient 24') && tries > 1 ? recordUse(client, topology, name, use, tries - 1) : outcome;
 }
 
-const [set, router] = process.argv.slice(2), lines = [];
+const cluster = await Cluster.start({ mongodb: true }), { members: [plain] } = await cluster.replicaSet('mongod', 'rs0', 1), lines = [];
 for (const topology of TOPOLOGIES) {
-  const client = await MongoClient.connect(topology === 'set' ? set : router);
+  const client = topology === 'set' ? await plain.client() : cluster.client;
   await createAnchor(client, topology);
   for (const name of changesOf(topology)) {
     const row = await runAfterChange(client, topology, name);
@@ -22,6 +21,6 @@ for (const topology of TOPOLOGIES) {
     row.used = Object.fromEntries(await Promise.all(uses));
     for (const [part, outcomes] of Object.entries(row)) lines.push(` "${topology}/${name}/${part}": ${JSON.stringify(outcomes)}`);
   }
-  await client.close();
 }
+await cluster.stop();
 fs.writeFileSync(RECORD, `{\n${lines.join(',\n')}\n}\n`);

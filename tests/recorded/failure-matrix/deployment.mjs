@@ -1,10 +1,8 @@
 // The daemons of the failure matrix, and the ways to break and repair them.
 // Collections are sharded by _id. Ids that begin with "a" are on sh1, and those that begin with "z" are on sh2, which never fails.
 import fs from 'node:fs';
-import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
-import { bin } from '../../support/environment.mjs';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { hello, run } from '../../support/replica-set.mjs';
 import { PATIENCE_MS, untilNoError, within } from '../../support/wait.mjs';
@@ -22,14 +20,11 @@ const POOL_SIZE = 80; // This exceeds the number of requests that one router has
 /** Routers and drivers get this time to discover a change of the topology. */
 export const SETTLE_MS = 2000;
 
-/** Is false if BIN has the programs of MongoDB. */
-export const isShardlet = fs.existsSync(path.join(bin, 'shardlet'));
-
 export class Deployment {
-  /** Turns on the given parameters in all daemons of shardlet. */
-  constructor(topology, parameters) {
-    const argv = isShardlet ? parameters.flatMap(name => ['--setParameter', `${name}=1`]) : [];
-    Object.assign(this, { topology, sharded: 'cfg' in TOPOLOGIES[topology], cluster: new Cluster({ argv }) });
+  /** Turns on the given parameters in all daemons of shardlet. With `mongodb`, the daemons are MongoDB's. */
+  constructor(topology, parameters, mongodb = false) {
+    const argv = mongodb ? [] : parameters.flatMap(name => ['--setParameter', `${name}=1`]);
+    Object.assign(this, { topology, sharded: 'cfg' in TOPOLOGIES[topology], cluster: new Cluster({ argv, mongodb }) });
   }
 
   async start() {
@@ -47,30 +42,15 @@ export class Deployment {
     await this.client.db('app').collection('items').insertMany(items);
   }
 
-  /** Returns the program for the members of a set, followed by the arguments that only shardlet or only MongoDB needs. */
-  #command(name) {
-    const role = name === 'cfg' ? '--configsvr' : '--shardsvr';
-    if (!isShardlet) return ['mongod', '--wiredTigerCacheSizeGB', '0.5', ...this.sharded ? [role] : []];
+  #startSet(name) {
     // Without this parameter, shardlet by default replaces a killed primary at once, whatever the election timeout is.
     // Routers do not get it, so that they search for a primary for 15 seconds, as MongoDB's do.
-    const pace = ['--setParameter', `failoverTimeMillis=${ELECTION_MS}`];
-    return [!this.sharded ? 'mongod' : name === 'cfg' ? 'configsvr' : 'shardd', ...pace];
-  }
-
-  async #startSet(name) {
-    const [kind, ...own] = this.#command(name);
+    const pace = this.cluster.mongodb ? [] : ['--setParameter', `failoverTimeMillis=${ELECTION_MS}`];
     // A change stream on MongoDB advances only when idle sets write a no-op, by default every ten seconds.
-    const argv = ['--replSet', name, '--setParameter', 'periodicNoopIntervalSecs=2', '--setParameter', 'diagnosticDataCollectionEnabled=false', ...own];
-    const members = await Promise.all(Array.from({ length: TOPOLOGIES[this.topology][name] }, (_, i) => this.cluster.daemon(kind, `${name}-${i}`, argv)));
-    this.cluster.sets[name] = { members, hosts: `${name}/${members.map(member => member.hostPort)}` };
-    await run(members[0], {
-      replSetInitiate: {
-        _id: name,
-        configsvr: name === 'cfg',
-        members: members.map((member, i) => ({ _id: i, host: member.hostPort, arbiterOnly: this.topology === 'psa' && i === 2 })),
-        settings: { electionTimeoutMillis: ELECTION_MS, heartbeatIntervalMillis: ELECTION_MS / 5 },
-      },
-    });
+    const argv = ['--setParameter', 'periodicNoopIntervalSecs=2', '--setParameter', 'diagnosticDataCollectionEnabled=false', ...pace];
+    const members = Array.from({ length: TOPOLOGIES[this.topology][name] }, (_, i) => ({ arbiterOnly: this.topology === 'psa' && i === 2 }));
+    const settings = { electionTimeoutMillis: ELECTION_MS, heartbeatIntervalMillis: ELECTION_MS / 5 };
+    return this.cluster.replicaSet(!this.sharded ? 'mongod' : name === 'cfg' ? 'configsvr' : 'shardd', name, members, { argv, settings });
   }
 
   async #spread(name) {

@@ -3,7 +3,7 @@
 //   node run.mjs [--record] [--without-realistic | --rollbacks] [--tries=N] [--jobs=N] [--cells=PATTERN] [--log=FILE] [FAILURE...]
 import fs from 'node:fs';
 import { parseArgs } from 'node:util';
-import { Deployment, isShardlet } from './deployment.mjs';
+import { Deployment } from './deployment.mjs';
 import { EQUAL, accepted, breaksGuarantee, compare, expectRollbacks, outcomesOfMongoDB, record } from './expectations.mjs';
 import { failures } from './failures.mjs';
 import { Trial } from './trial.mjs';
@@ -15,13 +15,13 @@ const { values: options, positionals } = parseArgs({
     'without-realistic': { type: 'boolean', default: false },
     'rollbacks': { type: 'boolean', default: false },
     'tries': { type: 'string', default: '3' },
-    'jobs': { type: 'string', default: isShardlet ? '4' : '1' },
+    'jobs': { type: 'string' },
     'cells': { type: 'string', default: '' },
     'log': { type: 'string' },
   },
 });
 const names = positionals.length ? positionals : Object.keys(failures);
-const tries = Number(options.tries), jobs = Number(options.jobs), selected = new RegExp(options.cells);
+const tries = Number(options.tries), jobs = Number(options.jobs ?? (options.record ? 1 : 4)), selected = new RegExp(options.cells);
 
 function reject(message) {
   console.error(message);
@@ -30,7 +30,6 @@ function reject(message) {
 for (const name of names) if (!Object.hasOwn(failures, name)) reject(`There is no failure "${name}". The failures are ${Object.keys(failures).join(', ')}.`);
 if (![tries, jobs].every(number => Number.isInteger(number) && number > 0)) reject('--tries and --jobs must be positive whole numbers.');
 if (options.rollbacks && options['without-realistic']) reject('--rollbacks cannot be combined with --without-realistic.');
-if (options.record === isShardlet) reject(isShardlet ? '--record needs the programs of MongoDB in BIN.' : 'BIN does not have the programs of shardlet.');
 
 const parameters = options['without-realistic'] ? [] : [options.rollbacks ? 'rollbacks' : 'realisticFailures'];
 if (options.rollbacks) expectRollbacks();
@@ -38,7 +37,7 @@ if (options.rollbacks) expectRollbacks();
 /** Runs a failure on a new deployment, and returns its selected cells. */
 async function measure(failure) {
   const { topology, run } = failures[failure];
-  const deployment = new Deployment(topology, parameters), trial = new Trial(deployment);
+  const deployment = new Deployment(topology, parameters, options.record), trial = new Trial(deployment);
   try {
     await deployment.start();
     await run(trial, deployment);

@@ -1,14 +1,13 @@
 // Adds one run of MongoDB to the record. See README.md.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { Cluster } from '../../support/manual-cluster.mjs';
+import { Cluster, initiate } from '../../support/manual-cluster.mjs';
 import { Proxy } from '../../support/proxy.mjs';
-import { primaryOf, run } from '../../support/replica-set.mjs';
-import { isShardlet } from '../failure-matrix/deployment.mjs';
+import { run } from '../../support/replica-set.mjs';
 import { failures, observe } from './failures.mjs';
 
 const VERSION = '8.0.23', FILE = new URL(`mongodb-${VERSION}.json`, import.meta.url);
-const ARGUMENTS = ['--replSet', 'rs0', '--wiredTigerCacheSizeGB', '0.25', '--setParameter', 'diagnosticDataCollectionEnabled=false'];
+const ARGUMENTS = ['--setParameter', 'diagnosticDataCollectionEnabled=false'];
 // A proxy has its member's port on another address, so the client can discover the set under its real names.
 const PROXY_ADDRESS = '127.0.0.2';
 const THROUGH_PROXY = {
@@ -17,22 +16,20 @@ const THROUGH_PROXY = {
 
 /** Three members with MongoDB's default timeouts. */
 class MongoSet {
+  cluster = new Cluster({ mongodb: true, waitsForElections: true, argv: ARGUMENTS });
   members = {};
   proxies = {};
 
   async start() {
-    const cluster = new Cluster();
-    for (const name of ['a', 'b', 'c']) {
-      const member = await cluster.daemon('mongod', name, ARGUMENTS), host = `localhost:${member.port}`;
+    const { members, conf } = await this.cluster.members('mongod', 'rs0', 3);
+    for (const [i, member] of members.entries()) {
+      const host = conf.members[i].host = `localhost:${member.port}`;
       this.members[host] = member;
       this.proxies[host] = await Proxy.start({ target: member.port }, member.port, PROXY_ADDRESS);
     }
-    const hosts = Object.keys(this.members), [first] = cluster.daemons;
-    const { version } = await run(first, { buildInfo: 1 });
-    assert.ok(version === VERSION && !isShardlet, `BIN must have the programs of MongoDB ${VERSION}`);
-    await run(first, { replSetInitiate: { _id: 'rs0', members: hosts.map((host, _id) => ({ _id, host })) } });
-    await primaryOf(cluster.daemons);
-    this.uri = `mongodb://${hosts}/?replicaSet=rs0`;
+    assert.equal((await run(members[0], { buildInfo: 1 })).version, VERSION, `MONGODB must have the programs of MongoDB ${VERSION}`);
+    await initiate(members, conf);
+    this.uri = `mongodb://${Object.keys(this.members)}/?replicaSet=rs0`;
   }
 
   stepDown(host) { return run(this.members[host], { replSetStepDown: 10, secondaryCatchUpPeriodSecs: 5 }); }
@@ -40,7 +37,6 @@ class MongoSet {
   revive(host) { return this.members[host].start(); }
   pause(host) { this.members[host].signal('SIGSTOP'); }
   resume(host) { this.members[host].signal('SIGCONT'); }
-  stop() { return Promise.all(Object.keys(this.members).map(host => this.kill(host))); }
 
   cut(host, close) {
     if (close) Object.assign(this.proxies[host], { target: 0 }).disconnect();
@@ -65,5 +61,5 @@ try {
     console.log(name, seen);
   }
 } finally {
-  await set.stop();
+  await set.cluster.stop();
 }

@@ -1,53 +1,36 @@
 // Records fixtures/evidence/ with a real MongoDB. The committed files come from 8.0.23.
-//
-//   MONGODB=DIRECTORY_OF_MONGOD "$(tests/node.sh --dev)" tests/tools/plan/record-evidence.mjs
-//
 // The servers start with their default settings for logging. mongosh runs the command that `shardlet plan` prints for
 // each biased log. Every operation has the name of its period as its comment, so that a test can count the entries.
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import zlib from 'node:zlib';
-import { BSON, MongoClient } from 'mongodb';
+import { BSON } from 'mongodb';
 import { root } from '../../support/environment.mjs';
+import { configFor, initiate } from '../../support/manual-cluster.mjs';
 import { mongoshHome } from '../../support/mongosh.mjs';
-import { reservePorts } from '../../support/ports.mjs';
 import { program, work } from '../../support/program.mjs';
+import { Server } from '../../support/server.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { randomNumbers } from '../../support/datasets.mjs';
 import { fixture } from './plan.mjs';
 
 const SCANNED_DOCUMENTS = 400000; // a scan must take more than 100 ms
 const random = randomNumbers(5), below = n => Math.floor(n * random());
-const running = new Set();
 process.chdir(work);
 
-async function startServer(name, options, { port, executable = 'mongod' } = {}) {
-  port ??= await reservePorts();
-  fs.mkdirSync(name, { recursive: true });
-  const storage = executable === 'mongod' ? ['--dbpath', name, '--wiredTigerCacheSizeGB', '0.5'] : [];
-  const words = ['--port', port, '--bind_ip', '127.0.0.1', '--logpath', `${name}.log`, '--logappend', ...storage, ...options];
-  const child = spawn(path.join(process.env.MONGODB, executable), words, { stdio: 'ignore' });
-  const host = `127.0.0.1:${port}`, uri = `mongodb://${host}/?directConnection=true`, exited = once(child, 'exit');
-  const server = { name, port, host, uri, child, client: new MongoClient(uri) };
-  server.stop = async (signal = 'SIGKILL') => {
-    await server.client.close();
-    child.kill(signal);
-    await exited;
-    running.delete(server);
-  };
-  running.add(server);
-  await server.client.connect();
-  return Object.assign(server, { db: server.client.db('app'), admin: server.client.db('admin') });
+/** The paths are relative, because the logs contain them. */
+async function startServer(name, options, { port, kind = 'mongod' } = {}) {
+  const server = Object.assign(new Server(kind, { folder: '.', name, argv: ['--logappend', ...options], mongodb: true }), { port });
+  const client = await (await server.start()).client();
+  server.daemon.exited.then(() => client.close());
+  return Object.assign(server, { db: client.db('app'), admin: client.db('admin') });
 }
 
 async function startSet(name, size, options = []) {
-  const members = [];
-  for (let i = 0; i < size; i++) members.push(await startServer(`${name}${i}`, ['--replSet', name, ...options]));
-  await members[0].admin.command({ replSetInitiate: { _id: name, members: members.map((m, _id) => ({ _id, host: m.host, priority: _id ? 0 : 1 })) } });
-  await until(async () => (await members[0].admin.command({ hello: 1 })).isWritablePrimary);
+  const members = await Promise.all(Array.from({ length: size }, (_, i) => startServer(`${name}${i}`, ['--replSet', name, ...options])));
+  await initiate(members, { ...configFor(members, [{}, { priority: 0 }]), configsvr: name === 'config' });
   return members;
 }
 
@@ -73,7 +56,7 @@ function followAdvice(server, log) {
   const report = JSON.parse(execFileSync(program, ['plan', '--json', '--queries', log]));
   const { samplingCommand } = report.collections.find(c => c.ns === 'app.orders');
   const mongosh = path.join(root, 'tests/node_modules/.bin/mongosh');
-  execFileSync(process.execPath, [mongosh, server.uri, '--quiet', '--norc', '--eval', samplingCommand], { env: { HOME: mongoshHome() } });
+  execFileSync(process.execPath, [mongosh, `mongodb://${server.hostPort}/?directConnection=true`, '--quiet', '--norc', '--eval', samplingCommand], { env: { HOME: mongoshHome() } });
 }
 
 /** Finds orders by the indexed customer. Each `scanEvery`th query scans for a phone number instead. */
@@ -139,7 +122,7 @@ async function recordReplicaSet() {
     await shop(member, 'fair', count, scanEvery);
     saveLog(`${name}.log`, `${member.name}.log`);
   }
-  await Promise.all([primary.stop(), secondary.stop()]);
+  await Promise.all([primary.stop('SIGKILL'), secondary.stop('SIGKILL')]);
 }
 
 /** Of the operations on the sharded orders, 60% name the key. The invoices are unsharded. */
@@ -155,10 +138,10 @@ async function marketplace(router, count) {
 async function recordCluster() {
   const quickSampling = ['--setParameter', 'queryAnalysisSamplerConfigurationRefreshSecs=1'];
   const [config] = await startSet('config', 1, ['--configsvr']), shards = [];
-  const router = await startServer('mongos', ['--configdb', `config/${config.host}`, ...quickSampling], { executable: 'mongos' });
+  const router = await startServer('mongos', ['--configdb', `config/${config.hostPort}`, ...quickSampling], { kind: 'mongos' });
   for (const name of ['a', 'b']) {
     shards.push(...await startSet(name, 1, ['--shardsvr', '--setParameter', 'queryAnalysisWriterIntervalSecs=1']));
-    await untilNoError(() => router.admin.command({ addShard: `${name}/${shards.at(-1).host}` }));
+    await untilNoError(() => router.admin.command({ addShard: `${name}/${shards.at(-1).hostPort}` }));
   }
   await router.admin.command({ enableSharding: 'app', primaryShard: 'a' });
   await router.admin.command({ shardCollection: 'app.orders', key: { customer: 'hashed' } });
@@ -186,12 +169,9 @@ async function recordCluster() {
     return (await samples().toArray()).length >= 100;
   });
   await saveExport('sampled.json', samples());
+  await Promise.all([router, ...shards, config].map(server => server.stop('SIGKILL')));
 }
 
-try {
-  await recordStandalone();
-  await recordReplicaSet();
-  await recordCluster();
-} finally {
-  await Promise.all([...running].map(server => server.stop()));
-}
+await recordStandalone();
+await recordReplicaSet();
+await recordCluster();

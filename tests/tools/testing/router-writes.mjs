@@ -1,9 +1,9 @@
 // Writes that a router cannot simply forward: statements without the shard key, and commands on a missing database.
-// router-writes.json has the outcomes of MongoDB 8.0.23. To record them again on a test cluster with two shards:
-//   node tests/tools/testing/router-writes.mjs mongodb://127.0.0.1:27017
+// router-writes.json has the outcomes of MongoDB 8.0.23. To record them again, run `make record T=router-writes`.
 import fs from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { Long, MongoClient, UUID } from 'mongodb';
+import { Long, UUID } from 'mongodb';
+import { Cluster } from '../../support/manual-cluster.mjs';
 
 export const RECORD = new URL('router-writes.json', import.meta.url);
 
@@ -128,8 +128,8 @@ export async function missingDatabases(client) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const client = new MongoClient(process.argv[2]);
+  const cluster = await Cluster.start({ mongodb: true }), { client } = cluster;
   const record = { divided: await dividedStatements(client), missing: await missingDatabases(client) };
   fs.writeFileSync(RECORD, `${JSON.stringify(record, null, 1)}\n`);
-  await client.close();
+  await cluster.stop();
 }
