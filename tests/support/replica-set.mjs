@@ -34,6 +34,16 @@ export async function restart(member, changes = {}, signal = 'SIGTERM') {
   await Object.assign(member, changes).start();
 }
 
+/** Runs `action` while the members are paused. */
+export async function whilePaused(members, action) {
+  for (const member of members) member.signal('SIGSTOP');
+  try {
+    return await action();
+  } finally {
+    for (const member of members) member.signal('SIGCONT');
+  }
+}
+
 export async function force(member, hosts) {
   const config = await configOf(member);
   config.members = hosts.map((host, i) => ({ ...config.members[i], host }));

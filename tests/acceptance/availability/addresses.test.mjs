@@ -5,7 +5,7 @@ import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { failPoint } from '../../support/fail-points.mjs';
-import { configFor, initiate } from '../../support/manual-cluster.mjs';
+import { Cluster, configFor, initiate } from '../../support/manual-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { configOf, count, force, hello, insert, newCluster, primaryOf, restart, run } from '../../support/replica-set.mjs';
 
@@ -167,12 +167,15 @@ test('a copy of the only voter does not replicate to the other members', async t
   assert.notDeepEqual((await configOf(copy)).settings.replicaSetId, config.settings.replicaSetId);
 });
 
+/** Starts a cluster with one shard. registered() returns the shard's address in the catalog. */
+async function startWithShard(t, size = 1) {
+  const cluster = await Cluster.start({ shards: 1, members: size, waitsForElections: true }), [router] = cluster.routers, { members, hosts } = cluster.sets.sh1;
+  t.after(() => cluster.stop());
+  return { cluster, router, members, hosts, shard: members[0], registered: async () => (await run(router, { listShards: 1 })).shards[0].host };
+}
+
 test('the cluster follows a shard that returns to an earlier address', async t => {
-  const cluster = newCluster(t);
-  await cluster.replicaSet('configsvr', 'cfg', 1);
-  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router(), first = shard.port;
-  const registered = async () => (await run(router, { listShards: 1 })).shards[0].host;
-  await run(router, { addShard: hosts });
+  const { cluster, router, shard, hosts, registered } = await startWithShard(t), first = shard.port;
   await insert(router);
 
   // The monitors follow the replacement of the member, and then stop watching its address.
@@ -195,16 +198,12 @@ test('the cluster follows a shard that returns to an earlier address', async t =
 });
 
 test('the cluster does not follow another set that used the address of a shard in its absence', async t => {
-  const cluster = newCluster(t);
-  await cluster.replicaSet('configsvr', 'cfg', 1);
-  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router(), first = shard.port;
-  const registered = async () => (await run(router, { listShards: 1 })).shards[0].host;
+  const { cluster, router, shard, hosts, registered } = await startWithShard(t), first = shard.port;
   const moveTo = async port => {
     await restart(shard, { port });
     await force(shard, [shard.hostPort]);
     await until(async () => await registered() === `sh1/${shard.hostPort}`);
   };
-  await run(router, { addShard: hosts });
   await insert(router);
   await run(router, { shardCollection: 'app.before', key: { _id: 1 } });
   await moveTo(0);
@@ -231,11 +230,7 @@ test('the cluster does not follow another set that used the address of a shard i
 });
 
 test('the cluster follows a shard that has moved, but not a copy of a running shard', async t => {
-  const cluster = newCluster(t);
-  await cluster.replicaSet('configsvr', 'cfg', 1);
-  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
-  const registered = async () => (await run(router, { listShards: 1 })).shards[0].host;
-  await run(router, { addShard: hosts });
+  const { cluster, shard, hosts, registered } = await startWithShard(t);
   const copy = await startCopy(cluster, shard);
   await force(copy, [copy.hostPort]);
   await until(async () => /copy of a running shard/.test(fs.readFileSync(copy.log, 'utf8')) || await registered() !== hosts);
@@ -246,11 +241,7 @@ test('the cluster follows a shard that has moved, but not a copy of a running sh
 });
 
 test('the cluster does not follow a copy of one member of a shard of three', async t => {
-  const cluster = newCluster(t);
-  await cluster.replicaSet('configsvr', 'cfg', 1);
-  const { members, hosts } = await cluster.replicaSet('shardd', 'sh1', 3), router = await cluster.router();
-  const registered = async () => (await run(router, { listShards: 1 })).shards[0].host;
-  await run(router, { addShard: hosts });
+  const { cluster, members, registered } = await startWithShard(t, 3);
   const before = await registered(), copy = await startCopy(cluster, await primaryOf(members));
   await force(copy, [copy.hostPort]);
   await until(async () => /copy of a running shard/.test(fs.readFileSync(copy.log, 'utf8')) || await registered() !== before);
@@ -321,9 +312,7 @@ test('only the member that forced the current configuration replaces lost member
 });
 
 test('a shard that is opened without --replSet does not contact its cluster', async t => {
-  const cluster = newCluster(t), [config] = (await cluster.replicaSet('configsvr', 'cfg', 1)).members;
-  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
-  await run(router, { addShard: hosts });
+  const { cluster, router, shard } = await startWithShard(t), [config] = cluster.sets.cfg.members;
   await run(router, { shardCollection: 'app.c', key: { _id: 'hashed' } });
   await insert(router);
   await Promise.all(cluster.clients.map(client => client.close())); // their monitors would reach the listener

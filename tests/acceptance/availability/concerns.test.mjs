@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { Long, UUID } from 'mongodb';
 import { longOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
-import { newStableCluster, restart, run, startSet } from '../../support/replica-set.mjs';
+import { newStableCluster, restart, run, startSet, whilePaused } from '../../support/replica-set.mjs';
 
 const MEMBERS = [{}, { priority: 0 }, { priority: 0 }], REALISTIC = ['--setParameter', 'realisticFailures=true'];
 const writeConcern = { w: 'majority', wtimeout: 50 }, BRIEF = { writeConcern: { w: 'majority', wtimeoutMS: 50 } };
@@ -25,11 +25,6 @@ async function unconfirmed(promise, code = 64) {
 async function incomplete(promise) {
   const { errorResponse: reply, message } = await failure(promise);
   assert.deepEqual([reply.ok, reply.code, reply.writeConcernError?.code, reply.n], [0, 64, 64, undefined], message);
-}
-
-async function whilePaused(members, fn) {
-  for (const member of members) member.signal('SIGSTOP');
-  try { await fn(); } finally { for (const member of members) member.signal('SIGCONT'); }
 }
 
 /** A locked secondary stores the log, but it does not apply it. */

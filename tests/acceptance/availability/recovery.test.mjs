@@ -10,6 +10,7 @@ import { until } from '../../support/wait.mjs';
 import { add, configOf, count, hello, insert, newCluster, primaryOf, restart, run } from '../../support/replica-set.mjs';
 
 const PASSIVE = { priority: 0 }, NON_VOTER = { priority: 0, votes: 0 }, electable = () => ({ priority: 1, votes: 1 });
+
 /** Forces a configuration of the survivors on `member`. edit() returns the fields to change in an entry. */
 async function keep(member, survivors, edit = () => ({}), maxTimeMS = 60000) {
   const config = await configOf(member);

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Long } from 'mongodb';
 import { failPoint } from '../../support/fail-points.mjs';
+import { whilePaused } from '../../support/replica-set.mjs';
 import { ANY, commit, counters, increment, newRetryableWrite, newTransaction } from './deployment.mjs';
 
 export const RECORD = new URL('mongodb-8.0.23.json', import.meta.url);
@@ -95,8 +96,8 @@ const STATEMENTS = {
 
 /** Closes the connections of requests that a fault holds up. `settleMs` gives MongoDB's threads time to notice each step. */
 export async function departedClients(d, settleMs = 0) {
-  const faults = { 'pause': work => d.whilePaused([d.entry], work), 'fsyncLock': work => d.whileLocked(work) }, outcomes = {};
-  if (d.config) faults['pause of the shard'] = work => d.whilePaused([d.primary], work);
+  const faults = { 'pause': work => whilePaused([d.entry], work), 'fsyncLock': work => d.whileLocked(work) }, outcomes = {};
+  if (d.config) faults['pause of the shard'] = work => whilePaused([d.primary], work);
   for (const [fault, during] of Object.entries(faults)) {
     // On MongoDB, fsyncLock waits for the open transactions.
     const cases = await Promise.all(Object.entries({ ...WRITES, ...fault === 'fsyncLock' ? {} : STATEMENTS }).map(async ([name, make]) => {
@@ -133,7 +134,7 @@ export async function commitTimeLimits(d) {
     const collection = await d.newCollection({ sharded: true }), transaction = newTransaction(), replies = [];
     for (const [i, statement] of statementsOf(collection).entries()) await d.send({ ...statement, ...transaction, ...i ? {} : { startTransaction: true } });
     const request = { ...commit(transaction), writeConcern: { w: 'majority' } };
-    await d.whilePaused(d.secondaries, async () => {
+    await whilePaused(d.secondaries, async () => {
       for (let i = 0; i < 3; i++) replies.push(describe(await d.send({ ...request, maxTimeMS: i ? 100 : 1000 })));
     });
     outcomes[name] = `${replies.join(', ')}, after the repair: ${describe(await d.send(request))}, counters: [${await counters(collection)}]`;

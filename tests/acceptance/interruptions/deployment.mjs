@@ -72,12 +72,6 @@ export class Deployment {
     return collection;
   }
 
-  /** Runs `work` while the daemons are paused. */
-  async whilePaused(daemons, work) {
-    for (const daemon of daemons) daemon.signal('SIGSTOP');
-    return work().finally(() => daemons.forEach(daemon => daemon.signal('SIGCONT')));
-  }
-
   /** Runs `work` while the primary is stalled. MongoDB has no such fault. */
   async whileStalled(work) {
     await this.send({ _shardletStallWrites: true, $db: 'admin' }, this.primary);

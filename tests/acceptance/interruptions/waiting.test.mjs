@@ -4,6 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { slowOnly } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
+import { whilePaused } from '../../support/replica-set.mjs';
 import { range } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { ANY, Deployment, TOPOLOGIES, commit, counters, increment, newRetryableWrite, newTransaction } from './deployment.mjs';
@@ -56,7 +57,7 @@ function testStatements(deployment, realistic) {
 
   test('T8: a disconnect during a pause or a blocking failCommand leaves a whole or an aborted transaction', async () => {
     const d = deployment(), closed = await begin(d), blocked = await begin(d), comment = 'left';
-    await d.whilePaused([d.entry], async () => (await d.submit({ ...closed.statement, comment })).destroy());
+    await whilePaused([d.entry], async () => (await d.submit({ ...closed.statement, comment })).destroy());
     await d.send({ ping: 1 });
     await d.untilRunning(comment, 0);
     await failPoint(d.client, 'failCommand', { failCommands: ['update'], blockConnection: true, blockTimeMS: 300 }, { times: 1 });
@@ -128,7 +129,7 @@ function testDepartedWrites(deployment) {
 function testRouter(deployment) {
   test('F1: maxTimeMS cancels a write on a paused shard only if the client gets the reply', async () => {
     const d = deployment(), c = await d.newCollection(), maxTimeMS = 1500;
-    await d.whilePaused([d.primary], async () => {
+    await whilePaused([d.primary], async () => {
       (await d.submit({ ...increment(c, 1), maxTimeMS, comment: 'limited' })).destroy();
       await d.send({ ...increment(c, 2), maxTimeMS });
       await sleep(200);
@@ -140,7 +141,7 @@ function testRouter(deployment) {
   test('F2: the drop of a departed client does not remove a later write', async () => {
     const d = deployment(), c = await d.newCollection(), unrelated = await d.newCollection(), comment = 'later';
     let finished = 0;
-    await d.whilePaused([d.otherShard], async () => {
+    await whilePaused([d.otherShard], async () => {
       await d.abandon('drop', { drop: c.collectionName });
       await unrelated.insertOne({});
       c.insertOne({ n: 7 }, { comment }).then(() => finished++);

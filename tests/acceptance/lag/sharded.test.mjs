@@ -11,13 +11,9 @@ const ALL = [-2, -1, 1, 2];
 let cluster, admin, databases = 0;
 
 before(async () => {
-  cluster = new Cluster();
-  await cluster.replicaSet('configsvr', 'cfg', 1);
-  const shards = await Promise.all(['sh1', 'sh2'].map(name => cluster.replicaSet('shardd', name, [{}, PASSIVE])));
-  cluster.client = await (await cluster.router()).client();
+  cluster = await Cluster.start({ members: [{}, PASSIVE] });
   admin = cluster.client.db('admin');
   await admin.command({ balancerStop: 1 });
-  for (const { hosts } of shards) await admin.command({ addShard: hosts });
 });
 after(() => cluster.stop());
 

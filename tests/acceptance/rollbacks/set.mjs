@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { BSON } from 'mongodb';
+import { whilePaused } from '../../support/replica-set.mjs';
+import { asOptions as parameters } from '../../support/tunables.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 
+export { parameters, whilePaused };
 export const W1 = { writeConcern: { w: 1 } }, ANY_MEMBER = { readPreference: 'secondaryPreferred' };
 /** A command with this limit must wait for a commit that cannot happen, so the test does not depend on the limit's length. */
 export const LIMIT = { maxTimeMS: 100 };
-export const parameters = settings => Object.entries(settings).flatMap(([name, value]) => ['--setParameter', `${name}=${value}`]);
 export const kill = (...members) => Promise.all(members.map(member => member.stop('SIGKILL')));
 export const start = (...members) => Promise.all(members.map(member => member.start()));
 export const clientOf = member => member.connected ??= member.client({ heartbeatFrequencyMS: 500, minHeartbeatFrequencyMS: 20, retryWrites: false });
@@ -47,16 +49,6 @@ export async function allowElections({ primary, members: { length } }) {
 export async function replicate(primary, members) {
   const db = (await clientOf(primary)).db('marks');
   await untilNoError(() => db.collection('c').insertOne({}, { writeConcern: { w: members } }));
-}
-
-/** Runs `action` while the members are paused. */
-export async function whilePaused(members, action) {
-  for (const member of members) member.signal('SIGSTOP');
-  try {
-    return await action();
-  } finally {
-    for (const member of members) member.signal('SIGCONT');
-  }
 }
 
 /** Lets the killed `others` elect a primary without `former`, which is paused meanwhile if it runs. Returns the new primary. */
