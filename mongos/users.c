@@ -6,10 +6,12 @@
 #include "common/auth/names.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/coordinated_work.h"
 #include "common/net/remote/control.h"
 #include "common/service/requests/rejection.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/router_hooks.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
 
@@ -34,6 +36,7 @@ static bool run_on_config(struct request *r, bson_t *reply, struct error *err) {
   if (writes && !check_write_concern(r, err)) return false;
   forward_fields(body, r->sent, own);
   if (writes) append_majority_concern(body, r);
+  COORDINATED_WORK(r->op, call_is_for_client(r->op) ? "user management command" : NULL);
   if (!config_call(r->op, rt, r->db, body, !writes, &answer, err)) return false;
   if (writes) auth_users_changed(rt->auth);
   note_operation_time(r, answer);

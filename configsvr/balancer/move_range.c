@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/coordinated_work.h"
 #include "configsvr/balancer/move_request.h"
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/commands.h"
@@ -85,6 +86,7 @@ static bool ask_donor(struct request *r, const struct move *m, struct error *err
                            .has_secondary_throttle = throttle_given,
                            .secondary_throttle = doc_bool(r->body, "secondaryThrottle", false)};
   const bson_t *reply;
+  COORDINATED_WORK(r->op, "migration", m->ns);
   // Idempotent: a donor that is asked twice joins the migration that runs, or finds the range gone to the target.
   if (shard_call(r->op, cs, m->chunk.shard, "admin", move_request_command(r->op->arena, &q), true, &reply, err))
     return true;

@@ -5,6 +5,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/coordinated_work.h"
 #include "configsvr/catalog/catalog_read.h"
 #include "configsvr/catalog/collection_parts.h"
 #include "configsvr/catalog/commit.h"
@@ -139,6 +140,7 @@ bool config_create_database(struct request *r, bson_t *reply, struct error *err)
   if (!r->coll) return error_set(err, ERR_BadValue, "%s needs a database name", r->name);
   if (!strcmp(r->coll, "config")) return true; // every cluster has it, here
   struct create x = {.db = r->coll, .asked = doc_str(r->body, "primaryShardId", NULL)};
+  COORDINATED_WORK(r->op, "creation", x.db);
   if (!create(r, &x, err)) return error_prefix(err, "Database %s could not be created", x.db);
   database_version_append(reply, "databaseVersion", &x.result.version);
   return true;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/routing_cache.h"
 
 static void read_bound(const bson_t *bounds, const char *at, bson_t *out) {
@@ -81,6 +82,7 @@ const char *lookup_text(struct arena *a, const struct placement *p, enum chunk_l
 
 bool sharded_placement(struct operation *op, struct router *rt, const char *ns, struct placement *out,
                        struct error *err) {
+  if (!client_await_config_primary(op, rt, "change of the chunks", ns, err)) return false;
   routing_cache_invalidate(rt->cache, ns, NULL, NULL);
   if (!placement_get(op, rt, ns, false, out, err)) return false;
   if (placement_sharded(out)) return true;

@@ -3,10 +3,12 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/loop/coordinated_work.h"
 #include "common/net/loop/work.h"
 #include "common/sharding/catalog_client.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/body.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_names.h"
@@ -21,6 +23,7 @@ static bool run_enable_sharding(struct request *r, bson_t *reply, struct error *
   if (primary != NULL) bson_append_utf8(body, "primaryShardId", -1, primary, -1);
   append_majority_concern(body, r);
   const bson_t *ignored;
+  COORDINATED_WORK(r->op, call_is_for_client(r->op) ? "creation" : NULL, db);
   bool ok = config_call(r->op, router_of(r), "admin", body, true, &ignored, err);
   routing_cache_invalidate_database(router_of(r)->cache, db, NULL);
   return ok;
@@ -166,6 +169,7 @@ static bool run_list_databases(struct request *r, bson_t *reply, struct error *e
   if (!body_document(r, "filter", &filter_doc, err)) return false;
   if (!bson_empty(&filter_doc) && (filter = match_parse_without_where(a, &filter_doc, &options, err)) == NULL)
     return false;
+  if (!client_await_config_primary(r->op, rt, "listing of databases", NULL, err)) return false;
   if (!shard_registry_all(r->op, rt->shards, true, &shards, &n, err)) return false;
   if (n == 0 && !check_empty_catalog(r, err)) return false;
   struct target *targets = arena_alloc(a, (n + 1) * sizeof *targets);

@@ -11,6 +11,7 @@
 #include "common/net/loop/work.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/reads/aggregate.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/writes/writing_pipeline.h"
 
 struct rows {
@@ -61,7 +62,8 @@ static bool distribution_rows(struct request *r, const bson_value_t *argument, s
     return error_set(err, ERR_NOT_EMPTY, "The $shardedDataDistribution stage specification must be an empty object");
   }
   if (!admin_only(r, "$shardedDataDistribution", ERR_NOT_ADMIN, err)) return false;
-  return data_distribution(r, &out->docs, &out->n, err);
+  return client_await_config_primary(r->op, router_of(r), "report of the data distribution", NULL, err) &&
+         data_distribution(r, &out->docs, &out->n, err);
 }
 
 static const char *first_stage_name(const bson_t *stages) {

@@ -7,11 +7,13 @@
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/net/loop/work.h"
+#include "common/net/remote/frozen.h"
 #include "common/query/match/implied.h"
 #include "common/service/requests/rejection.h"
 #include "common/sharding/targeting.h"
 #include "mongos/router_hooks.h"
 #include "mongos/routing/body.h"
+#include "mongos/routing/client_call.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
 
@@ -44,8 +46,11 @@ bool placement_get_database(struct operation *op, struct router *rt, const char 
   }
   struct database_type found;
   bool exists;
+  const char *config_primary = replica_set_primary(rt->config); // The refresh can outlast an election.
   if (!routing_cache_database(op, rt->cache, db, &found, &exists, err)) return false;
   if (!exists && create) {
+    COORDINATED_WORK(op, call_is_for_client(op) ? "creation" : NULL, db);
+    if (!frozen_await(op, rt->remotes, config_primary, err)) return false;
     if (!routing_cache_create_database(op, rt->cache, db, create_database, rt, &found, &exists, err)) return false;
     if (!exists) return error_set(err, ERR_NamespaceNotFound, "database %s not found", db); // dropped at once
   }

@@ -237,8 +237,9 @@ static bool get_more(struct operation *op, struct change_stream *s, struct feed 
   BSON_APPEND_UTF8(body, "collection", f->stream->collection);
   BSON_APPEND_INT64(body, "maxTimeMS", left > 0 ? left : 1);
   append_read_fields(s, body);
+  // MongoDB reads the config servers' events from a secondary, so a frozen config primary does not stop the stream.
   struct remote_command cmd = {
-      .db = f->stream->db, .body = body, .movable = true, .for_client = call_is_for_client(op)};
+      .db = f->stream->db, .body = body, .movable = true, .for_client = !is_config(f) && call_is_for_client(op)};
   const bson_t *reply;
   return remote_call(op, s->cursor->rt->remotes, f->stream->host, &cmd, &reply, err) && load(s, f, reply, err);
 }

@@ -17,6 +17,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/remote/delayed_voters.h"
+#include "common/net/remote/realistic.h"
 #include "common/service/requests/concern_error.h"
 #include "mongos/router_hooks.h"
 #include "mongos/routing/forward.h"
@@ -265,6 +266,8 @@ static bool commit_or_recover(struct request *r, bson_t *reply, struct error *er
     return true;
   }
   if (t->state == TRANSACTION_ABORTED) {
+    // On MongoDB, the coordinator replies only after each participant has confirmed the abort.
+    if (realistic_failures && t->n > 1) transaction_abort_now(r->op, router_of(r), t);
     return error_set(err, ERR_NoSuchTransaction, "Transaction with { txnNumber: %" PRId64 " } has been aborted.",
                      t->number);
   }

@@ -7,6 +7,7 @@
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/loop/coordinated_work.h"
 #include "common/sharding/shard_key.h"
 #include "shardd/consistency/ranges.h"
 #include "shardd/ddl/ddl_coordinator.h"
@@ -246,6 +247,7 @@ static bool pass(struct operation *op, void *ctx, bool *more, struct error *err)
 
 static bool run_check(struct request *r, bson_t *reply, struct error *err) {
   struct check c = {.sh = shard_of(r), .r = r, .found = {.bson = arena_bson(r->op->arena)}};
+  COORDINATED_WORK(r->op, "consistency check", r->db);
   return shard_require_identity(c.sh, err) && op_in_batches(r->op, pass, &c, err) &&
          BSON_APPEND_ARRAY(reply, "inconsistencies", c.found.bson);
 }

@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/coordinated_work.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
 #include "shardd/ddl/ddl_run.h"
@@ -242,6 +243,7 @@ static void resume_branch(struct operation *op, size_t i, void *ctx) {
   struct resumption *x = ctx;
   struct error err = {0};
   const char *ns = scope_of(x->docs[i]).ns;
+  COORDINATED_WORK(op, "change", ns);
   if (ddl_enter(op, x->sh, ns, &err)) // completes the operation
     ddl_leave(x->sh, ns);
   else

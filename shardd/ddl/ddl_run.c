@@ -10,6 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/wait_reason.h"
+#include "common/net/remote/frozen.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/internal.h"
 #include "common/repl/writes/majority_point.h"
@@ -112,14 +113,38 @@ static bool note_done(struct operation *op, struct shard *sh, const bson_t *body
   return done_add(&sh->node, op->arena, w, key, reply, err) && write_commit(op, w, err);
 }
 
+static bool creates_sharded(const bson_t *body) {
+  return doc_has(body, "shardKey") && !doc_bool(body, "unsplittable", false);
+}
+
+// Returns the name of a coordinator's work for users, or NULL for a participant's step.
+static const char *noun_of(const struct job *j) {
+  static const char *const nouns[][2] = {{"Drop", "drop"},          {"Rename", "renaming"},    {"Move", "move"},
+                                         {"Reshard", "resharding"}, {"Unshard", "unsharding"}, {"Create", "creation"}};
+  if (!j->scope.ns) return NULL;
+  if (creates_sharded(j->body)) return "sharding";
+  for (size_t i = 0; i < sizeof nouns / sizeof *nouns; i++)
+    if (strstr(j->command->name, nouns[i][0])) return nouns[i][1];
+  return "change";
+}
+
+// On MongoDB, a change of indexes or options and the creation of an unsharded collection need no config primary.
+static bool await_config_primary(struct operation *op, const struct job *j, struct error *err) {
+  bool is_exempt = !strcmp(j->command->name, "_shardsvrChangeDefinition") ||
+                   (!strcmp(j->command->name, "_shardsvrCreateCollection") && !creates_sharded(j->body));
+  return is_exempt || !j->sh->config || frozen_await(op, j->sh->node.remotes, replica_set_primary(j->sh->config), err);
+}
+
 static void run(struct operation *op, void *arg) {
   struct job *j = arg;
   struct request r;
   struct error err = {0};
   j->op = op;
+  COORDINATED_WORK(op, noun_of(j), j->scope.ns);
   request_detached(&r, op, &j->sh->node, j->command, j->db, j->body);
   bool ok = check_not_abandoned(j, &err) && shard_wait_recovered(op, j->sh, &err) &&
-            (done_before(&j->sh->node, op->arena, j->body, j->reply) || j->fn(&r, j->reply, &err)) &&
+            (done_before(&j->sh->node, op->arena, j->body, j->reply) ||
+             (await_config_primary(op, j, &err) && j->fn(&r, j->reply, &err))) &&
             ddl_protect(op, j->sh, &err) && note_done(op, j->sh, j->body, j->reply, &err);
   INVARIANT(!ddl_holds_lock(j->sh->ddl_locks, op));
   // Each queued command would otherwise search for the config servers after the previous one.

@@ -13,6 +13,7 @@
 // If a step before the last one fails, the donor aborts, and the recipient discards its copy. If the commit in step 6
 // fails, its outcome is unknown, and the collection stays blocked until decision_find() has determined it. If the donor
 // loses its primary, the next primary continues from the coordinator document (migration_recovery.h).
+#include "common/net/loop/coordinated_work.h"
 #include "shardd/migration/donor.h"
 
 #include <stdlib.h>
@@ -417,6 +418,7 @@ static bool step_failed(const struct migration_donor *d, struct error *err) {
 static bool run_steps(struct operation *op, struct migration_donor *d, struct error *err) {
   static bool (*const steps[MOVE_STEPS])(struct operation *, struct migration_donor *, struct error *) = {
       accept_request, prepare, start_clone, donor_catch_up, commit_on_recipient, commit_on_config};
+  COORDINATED_WORK(op, "migration", d->request.ns);
   for (int i = 0; i < MOVE_STEPS; i++) {
     donor_show(op, d);
     d->step_began_ms = loop_now_ms(op->loop);

@@ -6,6 +6,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/coordinated_work.h"
 #include "proto/reply.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/migration/migrations.h"
@@ -48,6 +49,7 @@ static bool tell_config(struct operation *op, struct shard *sh, const struct mer
   doc_append_ts(cmd, "timestamp", m->generation.timestamp);
   if (m->unsplittable) BSON_APPEND_BOOL(cmd, "unsplittable", true);
   append_majority(cmd);
+  COORDINATED_WORK(op, "merge", m->ns);
   return config_call(op, sh, cmd, NULL, err) || error_prefix(err, "Failed to commit chunk merge");
 }
 

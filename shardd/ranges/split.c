@@ -4,6 +4,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/loop/coordinated_work.h"
 #include "proto/reply.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/migration/migrations.h"
@@ -155,6 +156,7 @@ static bool tell_config(struct operation *op, struct shard *sh, const struct spl
   BSON_APPEND_ARRAY(cmd, "splitPoints", s->keys);
   BSON_APPEND_UTF8(cmd, "shard", sh->name);
   append_majority(cmd);
+  COORDINATED_WORK(op, "split", s->ns);
   return config_call(op, sh, cmd, NULL, err);
 }
 

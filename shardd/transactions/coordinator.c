@@ -10,6 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/concern_state.h"
+#include "common/net/loop/coordinated_work.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/node/transactions/prepared.h"
@@ -235,6 +236,8 @@ static void deliver_in_background(const struct coordination *original) {
 // Prepares the other participants, logs the decision and delivers it. Returns true if the transaction has committed.
 static bool decide(struct request *r, struct coordination *c, struct transaction *t, bson_t *reply, struct error *err) {
   struct error interruption;
+  // As on MongoDB, the end of the transaction's lifetime also ends the wait for a frozen participant.
+  COORDINATED_WORK(r->op, "two-phase commit", .until_ms = transaction_expiry_ms(t));
   c->sh->counters.two_phase_started++;
   if (prepare_all(r, c, err)) {
     // The commit time is later than every prepare time, because the participants' replies have advanced this clock. The

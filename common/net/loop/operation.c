@@ -7,6 +7,7 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/net/loop/concern_state.h"
+#include "common/net/loop/coordinated_work.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/timers.h"
@@ -24,6 +25,7 @@ struct operation_block {
   int64_t started_us;
   uint64_t event_time;
   struct concern_state concern;
+  struct coordination_state coordination;
   struct running_command command;
   bool has_connection, has_random_input;
   char *wait_reason; // see wait_reason.h; NULL = none
@@ -125,6 +127,15 @@ uint64_t operation_event_time(const struct operation *op) {
 struct concern_state *operation_concern(struct operation *op) {
   while (op->parent) op = op->parent;
   return &((struct operation_block *)op)->concern;
+}
+
+struct coordination_state *operation_coordination(struct operation *op) {
+  return &((struct operation_block *)op)->coordination;
+}
+
+const struct coordinated_work *operation_work(struct operation *op) {
+  while (op->parent && !operation_coordination(op)->work) op = op->parent;
+  return operation_coordination(op)->work;
 }
 
 bool operation_may_write(struct operation *op, struct error *err) {

@@ -2,6 +2,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
+#include "common/net/loop/coordinated_work.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/remote/remote_internal.h"
 #include "common/net/security/user.h"
@@ -47,11 +48,39 @@ static bool may_outlive_client(struct operation *op, const struct remote_command
   return cmd->for_client && operation_concern(op)->outlives_client && !doc_has(cmd->body, "startTransaction");
 }
 
+static bool answers_probe(struct operation *op, struct remotes *r, const char *host) {
+  enum { PROBE_MS = 2000 };
+  bson_t *ping = arena_bson(op->arena);
+  struct remote_command cmd = {.db = "admin", .body = ping, .timeout_ms = PROBE_MS, .probe = true};
+  const bson_t *reply;
+  struct error ignored;
+  BSON_APPEND_INT32(ping, "ping", 1);
+  return remote_call(op, r, host, &cmd, &reply, &ignored) || reply;
+}
+
+// Works like channel_receive(), but suspends the timeout of coordinated work while the host is frozen (frozen.h).
+static bool outwait_freeze(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
+                           struct buf *bytes, struct error *err) {
+  enum { EXTENSION_MS = 5000 };
+  bool is_frozen = false;
+  while (!channel_receive(op, c, until_ms, bytes, err)) {
+    const struct coordinated_work *work = c->patient ? operation_work(op) : NULL;
+    if (!work || err->code != ERR_NetworkTimeout || c->fail_code) return false;
+    int64_t limit_ms = work->until_ms ? work->until_ms : INT64_MAX;
+    if (loop_now_ms(op->loop) >= limit_ms) return false;
+    bool was_frozen = is_frozen; // A host that has just resumed gets one more extension for its reply.
+    is_frozen = !answers_probe(op, r, c->host);
+    if (!is_frozen && !was_frozen) return false;
+    until_ms = BSON_MIN(loop_now_ms(op->loop) + EXTENSION_MS, limit_ms);
+  }
+  return true;
+}
+
 // The other side has the same maxTimeMS, which it began to count a little later. Only its error can say what the command
 // was waiting for, so the reply is awaited briefly beyond the deadline. The caller of an optional command needs that time
 // for the other shards' replies.
-static bool receive(struct operation *op, struct channel *c, const struct remote_command *cmd, int64_t until_ms,
-                    struct buf *bytes, struct error *err) {
+static bool receive(struct operation *op, struct remotes *r, struct channel *c, const struct remote_command *cmd,
+                    int64_t until_ms, struct buf *bytes, struct error *err) {
   enum { GRACE_MS = 100 };
   int64_t deadline = op->deadline_ms;
   bool limited =
@@ -61,7 +90,7 @@ static bool receive(struct operation *op, struct channel *c, const struct remote
   // An abandoned commit holds its session, so it must follow an election. The driver's retry would otherwise hang too.
   if (cmd->for_client && doc_has(cmd->body, "statements"))
     c->patience_has_ended = &operation_concern(op)->client_has_left;
-  bool ok = channel_receive(op, c, until_ms, bytes, err);
+  bool ok = outwait_freeze(op, r, c, until_ms, bytes, err);
   c->patience_has_ended = NULL;
   // A driver with timeoutMS disconnects at the deadline. Closing the channel would then cancel a write that a frozen
   // member has yet to read, and rule F1 requires that only before a reply.
@@ -83,7 +112,7 @@ bool exchange(struct operation *op, struct remotes *r, struct channel *c, const 
   // receive() may have waited beyond the deadline, after which no further part of the write may start.
   if (cmd->for_client && operation_concern(op)->client_has_left && !op_check(op, err)) return false;
   if (!send_command(r, c, cmd, user, sent)) return error_set(err, c->fail_code, "%s", c->fail_text);
-  if (!receive(op, c, cmd, until_ms, &bytes, err)) return false;
+  if (!receive(op, r, c, cmd, until_ms, &bytes, err)) return false;
   return read_reply(op->arena, bytes, c->last_id, reply, err);
 }
 

@@ -14,6 +14,7 @@
 #include "common/net/remote/application.h"
 #include "common/net/remote/control.h"
 #include "common/net/remote/cursor_owner.h"
+#include "common/net/remote/frozen.h"
 #include "common/net/remote/pool.h"
 #include "common/net/remote/provenance.h"
 #include "common/net/remote/remote_internal.h"
@@ -168,6 +169,7 @@ static struct channel *connect_new(struct operation *op, struct remotes *r, stru
   struct opening o = {.control = r == r->loop->control, .patient = patient};
   pool_add_opening(p, &o);
   struct channel *c = channel_open(op, host, r->scratch, &o, open_until_ms, err);
+  if (c) c->patient = patient;
   bool ok = c && shake_hands(op, r, c, until_ms, err) && log_in(op, r, c, host, until_ms, err);
   pool_remove_opening(p, &o);
   if (ok || !c) return c;
@@ -211,16 +213,19 @@ static void report_unanswered(const struct remotes *r, const char *host, const s
   if (r->cursor_owner.id && !r->closed && !cmd->probe) r->cursor_owner.unanswered(r->cursor_owner.ctx, host);
 }
 
-bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
-                 const bson_t **reply, struct error *err) {
+static int64_t timeout_end_ms(struct operation *op, const struct remote_command *cmd) {
+  return cmd->timeout_ms ? loop_now_ms(op->loop) + cmd->timeout_ms : INT64_MAX;
+}
+
+static bool call_on_pool(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
+                         bool patient, const bson_t **reply, struct error *err) {
   bool unused, *sent = cmd->may_have_run ? cmd->may_have_run : &unused;
   *sent = false;
   *reply = NULL;
   if (r->closed) return error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
   sweep_if_due(r);
-  int64_t until_ms = cmd->timeout_ms ? loop_now_ms(op->loop) + cmd->timeout_ms : INT64_MAX;
+  int64_t until_ms = timeout_end_ms(op, cmd);
   struct pool *p = pool_of(cmd->probe ? r->probes : r->pools, host);
-  bool patient = cmd->for_client && !is_silent(r, host);
   for (int attempt = 0;; attempt++) {
     bool fresh;
     struct channel *c = check_out(op, r, p, host, until_ms, patient, &fresh, err);
@@ -229,6 +234,7 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
       return wait_failed(op, err, "a connection to %s", host);
     }
     c->patient = patient;
+    if (patient) until_ms = timeout_end_ms(op, cmd); // The handshake may have waited for a frozen host.
     bool ok = check_cluster(op, r, c, cmd, until_ms, err) && exchange(op, r, c, cmd, until_ms, sent, reply, err);
     // The address must be resolved again if it may have led to the wrong process.
     pool_check_in(p, c, ok && cluster_id_match(cluster_id_own(), c->cluster) == CLUSTER_ACCEPTED);
@@ -245,6 +251,16 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
   uint64_t event_time;
   if (doc_timestamp(*reply, EVENT_TIME_FIELD, &event_time)) operation_note_event(op, event_time);
   return reply_check(*reply, op->arena, err) || wait_failed_elsewhere(op, err);
+}
+
+bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
+                 const bson_t **reply, struct error *err) {
+  if (!frozen_call_waits(op, cmd))
+    return call_on_pool(op, r, host, cmd, cmd->for_client && !is_silent(r, host), reply, err);
+  operation_coordination(op)->awaited = host;
+  bool ok = call_on_pool(op, r, host, cmd, true, reply, err);
+  operation_coordination(op)->awaited = NULL;
+  return ok;
 }
 
 bool remote_is_refused(struct operation *op, struct remotes *r, const char *host, int64_t timeout_ms) {

@@ -27,6 +27,8 @@ enum {
   WANTED_INTERVAL_MS = 25,    // while an operation waits for a member
   HELLO_TIMEOUT_MS = 2000,    // a stopped process accepts connections and never answers
   REPLACED_TIMEOUT_MS = 500,  // of one whose place another took: what runs there can only fail
+  // MongoDB's monitor awaits a hello for 10 seconds, and it allows 10 more seconds for the reply.
+  MONGODB_SILENCE_MS = 20000,
   // The pause between attempts to reach a member that is down is a fraction of its downtime, within these bounds. So a
   // member that starts or restarts quickly is found quickly.
   BACK_OFF_DIVISOR = 8,
@@ -272,6 +274,7 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
   await_take_version(m, hello);
   m->silent = m->replaced = false;
   m->down_since_ms = 0;
+  m->replied_ms = loop_now_ms(s->loop);
   m->last_update_ms = clock_wall_ms();
   const char *set_name = doc_str(hello, "setName", NULL);
   bson_t last_write, tags;
@@ -316,11 +319,12 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
   event_signal(&s->changed);
 }
 
-// Returns true if a primary keeps receiving requests although its hello has failed. MongoDB's router sends requests to a
-// frozen primary until it finds a successor, or until its monitor gives up after more than an election timeout.
-static bool stays_primary(const struct member *m, const struct error *err) {
-  return realistic_failures && m->kind == KIND_PRIMARY && err->code == ERR_NetworkTimeout &&
-         loop_now_ms(m->set->loop) - m->down_since_ms < replica_set_search_ms();
+// Returns true if a member keeps receiving requests although its hello has timed out. MongoDB's monitor gives up on a
+// frozen member only if its awaited hello expires, or if it finds that member's successor as primary.
+static bool keeps_role(const struct member *m, const struct error *err) {
+  bool serves = m->kind == KIND_PRIMARY || m->kind == KIND_SECONDARY;
+  return realistic_failures && serves && err->code == ERR_NetworkTimeout &&
+         loop_now_ms(m->set->loop) + HELLO_TIMEOUT_MS < m->replied_ms + MONGODB_SILENCE_MS;
 }
 
 static void ask(struct operation *op, struct member *m) {
@@ -347,7 +351,7 @@ static void ask(struct operation *op, struct member *m) {
   }
   if (op->killed) return;
   if (!m->down_since_ms) m->down_since_ms = loop_now_ms(op->loop);
-  if (stays_primary(m, &err)) {
+  if (keeps_role(m, &err)) {
     m->look_now = true;
     return;
   }

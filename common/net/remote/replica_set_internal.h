@@ -21,6 +21,7 @@ struct member {
   bool asked;             // once at least, whatever it answered
   int64_t asked_ms;       // since when it is asked (loop time), 0 = it is not
   int64_t down_since_ms;  // loop time of the first failed hello since the last reply, or 0
+  int64_t replied_ms;     // loop time of its last reply to a hello
   bool replaced;          // another one is primary now, and this one has not answered since
   bson_t *topology;       // its topologyVersion; NULL = it gave none
   struct operation *op;   // its monitor

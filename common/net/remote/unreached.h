@@ -17,6 +17,8 @@ struct monitored_host {
 void monitored_host_add(struct loop *l, struct monitored_host *m);
 void monitored_host_remove(struct monitored_host *m);
 
+// Returns true if the host's probes have been failing for a second.
+bool host_is_unreached(struct loop *l, const char *host);
 // Appends the array `unreached` with the hosts whose probes have been failing for a second, and the array `unreachedMs`
 // with the time since the first failure of each. Appends nothing if there is no such host.
 void unreached_append(struct loop *l, bson_t *reply);

@@ -124,6 +124,10 @@ struct transaction *transaction_begin_coordination(struct request *r, struct err
   return NULL;
 }
 
+int64_t transaction_expiry_ms(const struct transaction *t) {
+  return t->started_ms + t->node->own->transactions->lifetime_s * 1000;
+}
+
 bool transaction_decide(struct request *r, struct transaction *t, const char *ns, const bson_t *doc, uint64_t time,
                         bool *unknown, struct error *err) {
   uint64_t index = 0;

@@ -29,6 +29,8 @@ struct transaction *transaction_begin_coordination(struct request *r, struct err
 // true if the entry was proposed and may still commit. Otherwise the transaction is aborted. May yield.
 bool transaction_decide(struct request *r, struct transaction *t, const char *ns, const bson_t *doc, uint64_t time,
                         bool *unknown, struct error *err);
+// Returns the loop time at which the transaction reaches transactionLifetimeLimitSeconds.
+int64_t transaction_expiry_ms(const struct transaction *t);
 // Aborts the transaction, and prevents its number from starting again (rule T4).
 void transaction_abort_and_fence(struct transaction *t);
 // Checks in the result of transaction_begin_coordination().

@@ -8,6 +8,7 @@
 #include "common/base/options.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/cluster_id.h"
+#include "common/net/remote/frozen.h"
 #include "common/net/remote/unreached.h"
 #include "common/net/scripts/workers.h"
 #include "common/net/server/daemon_stream.h"
@@ -215,6 +216,7 @@ static bool state_command(struct request *r, bson_t *reply, struct error *err) {
   write_blocks_append_state(reply);
   election_times_append(reply);
   unreached_append(r->op->loop, reply);
+  frozen_waits_append(r->op->loop, reply);
   fault_timers_append(r->op->arena, NULL, NULL, reply);
   cluster_id_append(reply);
   BCON_APPEND(reply, "pid", BCON_INT64(getpid()), "hostname", BCON_UTF8(own_hostname(r->op->arena)));

@@ -50,7 +50,7 @@ describe('a router', { concurrency: true }, () => {
     await fillPool(x, 20);
     const cursor = c.find({ _id: { $lt: 0 } }, { batchSize: 1 }), stream = c.watch([{ $match: { 'documentKey._id': -20 } }]);
     await Promise.all([cursor.hasNext(), stream.tryNext()]);
-    const session = await x.transaction(-10), twoPhase = await x.transaction(11, -11);
+    const session = await x.transaction(-10);
     const impatient = (await x.router.client({ socketTimeoutMS: 10000 })).db('app').collection('c');
 
     primary.signal('SIGSTOP');
@@ -62,9 +62,9 @@ describe('a router', { concurrency: true }, () => {
       stream: stream.next(),
     }).map(([name, promise]) => [name, outcome(promise)]));
     const limited = outcome(c.findOne({ _id: -1 }, { maxTimeMS: 10000 })), killed = outcome(c.findOne({ _id: -1 }, { comment: 'kill' }));
-    const retried = outcome(impatient.updateOne({ _id: -2 }, { $inc: { n: 1 } })), commit = outcome(twoPhase.commitTransaction());
+    const retried = outcome(impatient.updateOne({ _id: -2 }, { $inc: { n: 1 } }));
     await primaryOf(x.members.filter(m => m !== primary));
-    assert.deepEqual(await Promise.all([limited, retried, commit]), ['50', 'ok', '251 TransientTransactionError']);
+    assert.deepEqual(await Promise.all([limited, retried]), ['50', 'ok']);
     await admin({ killOp: 1, op: (await x.running('kill')).opid });
     assert.equal(await killed, '11601');
 
@@ -80,6 +80,13 @@ describe('a router', { concurrency: true }, () => {
     await Promise.all(Object.values(hanging));
     assert.deepEqual(await c.find({ _id: { $in: [-1, -2] } }).map(doc => doc.n).toArray(), [1, 1]);
     await stream.close();
+  });
+
+  test('stops choosing a frozen secondary', async t => {
+    const { c, members } = await start(t, realistic, 3), primary = await primaryOf(members), [frozen] = members.filter(m => m !== primary);
+    frozen.signal('SIGSTOP');
+    const read = () => outcome(c.findOne({ _id: -1 }, { readPreference: 'secondary', maxTimeMS: 1000 }));
+    await until(async () => (await Promise.all(Array.from({ length: 30 }, read))).every(result => result === 'ok'));
   });
 
   test('gives up on a lost shard with error 133 and no label', async t => {

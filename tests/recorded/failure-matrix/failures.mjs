@@ -8,6 +8,7 @@ import { timeouts } from './timeouts.mjs';
 // This pause outlasts the clients' short limits, and it ends well before an election.
 const BRIEF_PAUSE_MS = 4100;
 const DRIVER_HEARTBEAT_MS = 10000;
+const COMMITS = 40; // This exceeds the number of commits and DDL commands in a wave.
 
 // A shard takes part in one migration at a time, so only one wave of a failure has one.
 const noMigration = { skip: /moveChunk/ };
@@ -75,9 +76,26 @@ async function prepareForPause(trial, deployment) {
   };
 }
 
+/**
+ * Opens connections to the primary of sh1 from the router and from sh2, with transactions that commit together.
+ * MongoDB has separate pools for commits and DDL commands, which warmPool() does not fill.
+ */
+async function warmCommitPools(deployment) {
+  const { client } = deployment, accounts = client.db('app').collection('accounts');
+  for (const sides of [['a'], ['z', 'a']]) {
+    const sessions = Array.from({ length: COMMITS }, () => client.startSession());
+    await Promise.all(sessions.map(async (session, i) => {
+      session.startTransaction();
+      for (const side of sides) await accounts.insertOne({ _id: `${side}-pool-${sides.length}-${i}` }, { session });
+    }));
+    await Promise.all(sessions.map(session => session.commitTransaction()));
+  }
+}
+
 const primaryPaused = (topology, selection) => ({
   topology,
   async run(trial, deployment) {
+    if (deployment.sharded) await deployment.warmPool(deployment.router).then(() => warmCommitPools(deployment));
     const { giveUp, endStreams } = await prepareForPause(trial, deployment);
     const [first, second] = await Promise.all([trial.wave('at once', selection), trial.wave('after the election', { skip: /running|moveChunk/ })]);
     deployment.pause((await deployment.roles('sh1')).primary);

@@ -1,0 +1,30 @@
+// The waits of internal requests for a frozen member, with realisticFailures.
+//
+// MongoDB's daemons send their requests without a network timeout. If a monitor gives up on a member, it closes only the
+// idle connections. A request that has reached the member therefore waits until the member resumes or exits, even if
+// another member has become primary. This applies to a client's request on a router (remote_command.for_client), and to
+// the calls of an operation that is marked with COORDINATED_WORK(). Other background work continues with the new primary.
+//
+// The timeout of a marked call still applies to a member that answers probes.
+#ifndef SHARDLET_NET_REMOTE_FROZEN_H
+#define SHARDLET_NET_REMOTE_FROZEN_H
+
+#include "common/net/loop/coordinated_work.h"
+#include "common/net/remote/remote.h"
+
+// Returns true if the call belongs to coordinated work and must wait for a frozen member. Does not yield.
+bool frozen_call_waits(struct operation *op, const struct remote_command *cmd);
+
+// Waits while the host is frozen, if the operation is marked and realisticFailures is set. `host` may be NULL. Fails only
+// if the operation ends.
+//
+// Call it with the config primary before work that reads the catalog and then changes it. MongoDB reads the catalog from
+// any member, so its change reaches the frozen primary. Here the read would wait for the election, and the change would
+// then reach the successor.
+bool frozen_await(struct operation *op, struct remotes *r, const char *host, struct error *err);
+
+// Appends the array `frozenWaits` with {operation, ns, host} for each coordinated work that waits for a host whose probes
+// are failing. `ns` can be missing. Appends nothing if there is no such wait. Does not yield.
+void frozen_waits_append(struct loop *l, bson_t *reply);
+
+#endif
