@@ -15,6 +15,7 @@
 #include "deploy/cli/cluster/set_page.h"
 #include "deploy/cli/watch/client_waits.h"
 #include "deploy/cli/watch/fault_text.h"
+#include "deploy/cli/watch/frozen_work.h"
 #include "deploy/cli/watch/health.h"
 
 static const bson_t *member_row(const struct roster *r, const struct roster_daemon *d) {
@@ -42,17 +43,16 @@ static void append_hold(const struct roster *r, bson_t *reply) {
   if (!bson_empty(best)) BSON_APPEND_DOCUMENT(reply, "hold", best);
 }
 
-// Appends a note for each set that does not belong to the cluster. Returns false if there is such a set.
-static bool append_mismatches(struct operation *op, struct fleet *f, bson_t *reply) {
-  struct bson_array notes = {.bson = arena_bson(op->arena)};
+// Adds a note for each set that does not belong to the cluster. Returns false if there is such a set.
+static bool note_mismatches(struct operation *op, struct fleet *f, struct bson_array *notes) {
+  size_t before = notes->n;
   for (struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
     if (!set_mismatch_text(op->arena, set)) continue;
     (void)fleet_look(op, f, set); // The shard may have been added since the last look.
     const char *text = set_mismatch_text(op->arena, set);
-    if (text) bson_array_add_str(&notes, text);
+    if (text) bson_array_add_str(notes, text);
   }
-  if (notes.n) BSON_APPEND_ARRAY(reply, "notes", notes.bson);
-  return !notes.n;
+  return notes->n == before;
 }
 
 // Returns NULL if the set has no problem.
@@ -101,7 +101,10 @@ void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
   if (external.n) BSON_APPEND_ARRAY(reply, "externalMembers", external.bson);
   if (set_page_port(f)) BSON_APPEND_INT32(reply, "liveViewPort", set_page_port(f));
   append_hold(r, reply);
-  healthy &= append_mismatches(op, f, reply);
+  struct bson_array notes = {.bson = arena_bson(op->arena)};
+  frozen_work_add_notes(r, &notes);
+  healthy &= note_mismatches(op, f, &notes);
+  if (notes.n) BSON_APPEND_ARRAY(reply, "notes", notes.bson);
   append_verdicts(r, f, reply);
   BSON_APPEND_BOOL(reply, "healthy", healthy);
 }

@@ -12,6 +12,7 @@
 #include "deploy/cli/watch/commands.h"
 #include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/feed.h"
+#include "deploy/cli/watch/frozen_work.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/injected.h"
 #include "deploy/cli/watch/no_router.h"
@@ -145,6 +146,7 @@ static void conclude(struct arena *a, struct status *s) {
     return;
   }
   check_sets(a, s);
+  frozen_work_add_observed_notes(a, p, &s->notes);
   if (p->observer) check_routers(a, s);
   if (!bson_empty(p->hold)) bson_array_add_str(&s->notes, hold_text(a, p->hold));
 }

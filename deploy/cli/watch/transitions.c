@@ -10,6 +10,7 @@
 #include "deploy/cli/watch/daemon_changes.h"
 #include "deploy/cli/watch/daemon_fields.h"
 #include "deploy/cli/watch/election_story.h"
+#include "deploy/cli/watch/frozen_work.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/injected.h"
 #include "deploy/cli/watch/lost_links.h"
@@ -48,6 +49,7 @@ struct transitions {
   struct routes *routes;
   struct election_records *records;
   const struct daemon_state *blind; // the observer, if it was reported to reach nobody
+  bson_t *frozen_work;              // see frozen_work_report()
 };
 
 static struct reported_set *reported_set(struct transitions *t, const char *name) {
@@ -268,6 +270,7 @@ bool transitions_report(struct transitions *t, struct arena *a) {
     for (enum client_wait kind = 0; is_complete && kind < CLIENT_WAITS; kind++)
       report_wait(t, a, p->daemons[i]->set, kind);
   }
+  if (is_complete) frozen_work_report(a, p, t->out, t->frozen_work);
   routes_report(t->routes, a);
   return is_complete;
 }
@@ -276,6 +279,7 @@ struct transitions *transitions_new(const struct picture *p, const struct output
   struct transitions *t = arena_alloc(p->arena, sizeof *t);
   *t = (struct transitions){
       p, out, picture_new_map(p), NULL, injected_new(p, out), routes_new(p, out), election_records_new(p)};
+  t->frozen_work = arena_bson(p->arena);
   return t;
 }
 

@@ -136,6 +136,11 @@ test('with realisticFailures, the page says what clients would wait for', () => 
   assert.match(pageAfter(realistic, lagging, verdict('sh1', { majorityAwaits: b })).text, /Majority writes to sh1 wait for shardlet-sh1b/);
   assert.doesNotMatch(pageAfter(lagging, verdict('sh1', { indexAwaits: b, majorityAwaits: b })).text, /wait/);
   assert.match(pageAfter(realistic, probe('sh1', 'b', 'unresponsive'), verdict('sh1', { missing: b })).text, /new reads and writes. A request that has reached shardlet-sh1b waits/);
+  const frozen = probe('sh1', 'b', 'unresponsive'), { host } = frozen;
+  const frozenWaits = [{ operation: 'drop', ns: 'shop.orders', host }, { operation: 'two-phase commit', host }, { operation: 'split', ns: 'a.b', host: 'other:1' }];
+  const { text } = pageAfter(realistic, frozen, probe('sh2', 'a', 'primary', { frozenWaits }), verdict('sh1', { missing: b }));
+  assert.match(text, /The drop of shop.orders waits for the frozen member shardlet-sh1b. A two-phase commit waits for/);
+  assert.doesNotMatch(text, /The split/);
 });
 
 test('a migration names its collection, which the page can follow', () => {

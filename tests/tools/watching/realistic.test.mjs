@@ -29,6 +29,26 @@ test('a write hangs on a frozen primary after the election', async t => {
   assert.equal((await writer.stop()).code, 0);
 });
 
+test('a drop that waits for a frozen member is named, and it does not hold up a reset', async t => {
+  const { cluster, connect, primary, c } = await start(t, { shards: 2, waitsForElections: true, failoverTime: '1s' });
+  const client = connect(cluster.uri), sentence = `The drop of shop.orders waits for the frozen member ${primary}.`;
+  await client.db('admin').command({ enableSharding: 'shop', primaryShard: 'sh2' });
+  await client.db('admin').command({ shardCollection: 'shop.orders', key: { _id: 'hashed' } });
+  await c.insertOne({});
+  const w = await watch(t, '--data', cluster.data), fields = { name: primary, set: 'sh1', operation: 'drop', ns: 'shop.orders' };
+  const { pid } = (await cluster.status()).find(m => m.name === primary);
+  process.kill(pid, 'SIGSTOP'); // `shardlet pause` would wait for the election.
+  const drop = client.db('shop').dropCollection('orders');
+  await w.event('blocked', { ...fields, blocked: true, text: sentence });
+  await w.event('election', { set: 'sh1' });
+  for (const route of [['--data', cluster.data], ['--uri', cluster.uri]]) assert.ok((await status(t, route)).notes.includes(sentence), route[0]);
+  await cluster.reset();
+  assert.equal(await c.countDocuments(), 0);
+  process.kill(pid, 'SIGCONT');
+  await drop;
+  await w.event('blocked', { ...fields, blocked: false });
+});
+
 test('majority writes and index builds wait for lagging and missing members', async t => {
   const { cluster, shardlet, secondaries, c } = await start(t), [first, second] = secondaries;
   await c.insertOne({ a: 1 });

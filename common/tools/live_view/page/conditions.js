@@ -18,8 +18,16 @@ const toRun = (moment, purpose, words) => `To ${purpose}, run \`${shardletComman
 /** @param {Daemon[]} daemons */
 const namesOf = daemons => listText(daemons.map(d => d.name));
 
-/** @param {Daemon[]} frozen */
-const hangText = frozen => ` A request that has reached ${namesOf(frozen)} waits until that member responds, the connection breaks or the request’s time limit ends.`;
+/** Names the DDL commands, migrations and commits that wait for a frozen member. @param {Moment} moment @param {Daemon} member */
+function blockedWorkText(moment, member) {
+  const waits = daemonsOf(moment).filter(d => !isAway(d.role)).flatMap(d => d.frozenWaits ?? []).filter(w => w.host === member.host);
+  const subjects = new Set(waits.map(({ operation, ns }) => (ns ? `The ${operation} of ${ns}` : `A ${operation}`)));
+  return [...subjects].map(subject => ` ${subject} waits for the frozen member ${member.name}.`).join('');
+}
+
+/** @param {Moment} moment @param {Daemon[]} frozen */
+const hangText = (moment, frozen) => ` A request that has reached ${namesOf(frozen)} waits until that member responds, the connection breaks or the request’s time limit ends.`
+  + frozen.map(member => blockedWorkText(moment, member)).join('');
 
 /** Says which requests wait for these daemons of one replica set. Returns '' if none do. @param {Moment} moment @param {Daemon[]} daemons */
 function waitText(moment, daemons) {
@@ -28,7 +36,7 @@ function waitText(moment, daemons) {
   const { frozen, majority, index } = awaitedMembers(moment, set);
   const among = (/** @type {Daemon[]} */ members) => members.filter(m => daemons.some(d => d.host === m.host));
   return [
-    among(frozen).length ? hangText(among(frozen)) : '',
+    among(frozen).length ? hangText(moment, among(frozen)) : '',
     among(majority).length ? ` Majority writes to ${set} wait for ${namesOf(among(majority))}.` : '',
     among(index).length ? ` An index build over existing documents would wait for ${namesOf(among(index))}.` : '',
   ].join('');
@@ -91,7 +99,7 @@ export function outageSentences(moment) {
     const outage = outageOf(moment, set);
     if (!outage || (isolated && outage.kind === 'no route')) continue;
     const effect = effectText(set, mayHaveHiddenPrimary(moment, set) ? 'no route' : outage.kind) + unaffectedText(moment);
-    const { frozen } = awaitedMembers(moment, set), hangs = frozen.length ? hangText(frozen) : '';
+    const { frozen } = awaitedMembers(moment, set), hangs = frozen.length ? hangText(moment, frozen) : '';
     const links = lostLinkTexts(moment.health[set]).map(text => `${text}. `).join('');
     all.push([outage.headline, `${links}${outage.cause} ${effect}${hangs} ${repairText(moment, set, outage.kind)}`.trim()]);
   }

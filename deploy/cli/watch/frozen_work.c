@@ -1,0 +1,95 @@
+#include "deploy/cli/watch/frozen_work.h"
+
+#include <string.h>
+
+static struct array_reader array_of(const bson_t *array) {
+  struct array_reader r;
+  r.valid = bson_iter_init(&r.it, array);
+  return r;
+}
+
+static bool contains(const bson_t *waits, const bson_t *wait) {
+  bson_t each;
+  for (struct array_reader r = array_of(waits); array_next_doc(&r, &each);)
+    if (bson_equal(&each, wait)) return true;
+  return false;
+}
+
+static const struct roster_daemon *find_frozen(const struct roster *r, const char *host) {
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct roster_daemon *d = r->all.items[i];
+    if (!strcmp(d->id, host) && (daemon_is(d, "paused") || daemon_is(d, "unresponsive"))) return d;
+  }
+  return NULL;
+}
+
+// Returns the array of the distinct waits, each with the fields of its event. A wait for a member that answers
+// the observer is omitted, because a cut between two daemons has its own explanation.
+static const bson_t *current_waits(const struct roster *r) {
+  bson_t row;
+  struct bson_array waits = {.bson = arena_bson(r->arena)};
+  for (size_t i = 0; i < r->all.n; i++) {
+    if (failure_text(r->all.items[i]->state)) continue; // Its last report may be out of date.
+    for (struct array_reader rows = array_at(r->all.items[i]->faults, "frozenWaits"); array_next_doc(&rows, &row);) {
+      const struct roster_daemon *member = find_frozen(r, doc_str(&row, "host", ""));
+      if (!member) continue;
+      bson_t *wait = arena_bson(r->arena);
+      BCON_APPEND(wait, "name", BCON_UTF8(member->name), "set", BCON_UTF8(member->set), "operation",
+                  BCON_UTF8(doc_str(&row, "operation", "")));
+      if (doc_has(&row, "ns")) BSON_APPEND_UTF8(wait, "ns", doc_str(&row, "ns", ""));
+      if (!contains(waits.bson, wait)) bson_array_add(&waits, wait);
+    }
+  }
+  return waits.bson;
+}
+
+// Returns all daemons of the picture, with the fields that current_waits() reads.
+static const struct roster *roster_of(struct arena *a, const struct picture *p) {
+  struct roster *r = arena_zalloc(a, sizeof *r);
+  r->arena = a;
+  for (size_t i = 0; i < p->n; i++) {
+    const struct daemon_state *d = p->daemons[i];
+    if (d->removed) continue;
+    struct roster_daemon *copy = arena_alloc(a, sizeof *copy);
+    *copy = (struct roster_daemon){.name = d->name, .id = d->id, .set = d->set, .state = d->state, .faults = d->faults};
+    daemon_list_add(a, &r->all, copy);
+  }
+  return r;
+}
+
+static const char *wait_text(struct arena *a, const bson_t *wait, bool lasts) {
+  const char *ns = doc_str(wait, "ns", NULL), *operation = doc_str(wait, "operation", "");
+  const char *subject = ns ? arena_printf(a, "The %s of %s", operation, ns) : arena_printf(a, "A %s", operation);
+  return arena_printf(a, "%s %s %s.", subject, lasts ? "waits for the frozen member" : "no longer waits for",
+                      doc_str(wait, "name", ""));
+}
+
+void frozen_work_add_notes(const struct roster *r, struct bson_array *notes) {
+  bson_t wait;
+  for (struct array_reader waits = array_of(current_waits(r)); array_next_doc(&waits, &wait);)
+    bson_array_add_str(notes, wait_text(r->arena, &wait, true));
+}
+
+void frozen_work_add_observed_notes(struct arena *a, const struct picture *p, struct bson_array *notes) {
+  frozen_work_add_notes(roster_of(a, p), notes);
+}
+
+static void report_missing(struct arena *a, const struct output *out, const bson_t *waits, const bson_t *from,
+                           bool lasts) {
+  bson_t wait;
+  for (struct array_reader r = array_of(waits); array_next_doc(&r, &wait);) {
+    if (contains(from, &wait)) continue;
+    bson_t *fields = arena_bson(a);
+    (void)bson_concat(fields, &wait);
+    BSON_APPEND_BOOL(fields, "blocked", lasts);
+    output_event(out, "blocked", fields, "%s", wait_text(a, &wait, lasts));
+  }
+}
+
+void frozen_work_report(struct arena *a, const struct picture *p, const struct output *out, bson_t *reported) {
+  const bson_t *waits = current_waits(roster_of(a, p));
+  report_missing(a, out, reported, waits, false);
+  report_missing(a, out, waits, reported, true);
+  bson_reinit(reported);
+  (void)bson_concat(reported, waits);
+}
