@@ -1,12 +1,14 @@
 // With realisticFailures, the work that a healthy daemon coordinates waits for a frozen member, as on MongoDB 8.0.23.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { ReadPreference } from 'mongodb';
 import { Cluster } from '../../support/manual-cluster.mjs';
-import { primaryOf, run } from '../../support/replica-set.mjs';
+import { hello, primaryOf, run } from '../../support/replica-set.mjs';
 import { until, within } from '../../support/wait.mjs';
 
 const argv = ['--setParameter', 'realisticFailures=true', '--setParameter', 'failoverTimeMillis=1000'];
-const LIMIT_MS = 9000; // This outlasts the election, and also the timeout of a drop's first request to a shard.
+const LIMIT_MS = 8000; // This outlasts the timeout of a drop's first request to a shard.
+const tagged = [0, 1, 2].map(i => ({ tags: { n: String(i) } }));
 const outcome = promise => promise.then(() => 'ok', error => [error.code, ...error.errorLabels].join(' '));
 const outcomes = async promises => Object.fromEntries(await Promise.all(Object.entries(promises).map(async ([name, promise]) => [name, await promise])));
 const outcomesOf = promises => Object.fromEntries(Object.entries(promises).map(([name, promise]) => [name, outcome(promise)]));
@@ -15,11 +17,19 @@ async function assertWaiting(pending) {
   for (const [name, promise] of Object.entries(pending)) assert.equal(await within(1, promise, 'waits'), 'waits', name);
 }
 
+/** Pauses the primary, and returns the function that lets the others elect its successor. A slow request thus cannot miss the pause. */
+async function pauseWithoutElection(primary, others) {
+  const freeze = seconds => Promise.all(others.map(member => run(member, { replSetFreeze: seconds })));
+  await freeze(600);
+  primary.signal('SIGSTOP');
+  return () => freeze(0).then(() => primaryOf(others));
+}
+
 /** Starts a cluster in which the set `large` has three members. The negative ids of app.c are on sh1, and sh2 is the primary shard. */
 async function start(t, large) {
   const cluster = new Cluster({ argv, waitsForElections: true });
   t.after(() => cluster.stop());
-  await Promise.all(['cfg', 'sh1', 'sh2'].map(name => cluster.replicaSet(name === 'cfg' ? 'configsvr' : 'shardd', name, name === large ? 3 : 1)));
+  await Promise.all(['cfg', 'sh1', 'sh2'].map(name => cluster.replicaSet(name === 'cfg' ? 'configsvr' : 'shardd', name, name === large ? tagged : 1)));
   const router = await cluster.router(), client = await router.client(), app = client.db('app'), c = app.collection('c');
   const admin = command => client.db('admin').command(command);
   for (const name of ['sh1', 'sh2']) await admin({ addShard: cluster.sets[name].hosts });
@@ -48,7 +58,7 @@ async function start(t, large) {
 describe('with realisticFailures', { concurrency: true }, () => {
   for (const end of ['SIGCONT', 'SIGKILL']) test(`coordinators wait for a shard's frozen primary until ${end}`, async t => {
     const { client, app, c, admin, primary, others, sh2, transaction } = await start(t, 'sh1'), session = await transaction(10);
-    primary.signal('SIGSTOP');
+    const elect = await pauseWithoutElection(primary, others);
     const pending = outcomesOf({
       drop: app.dropCollection('dropped'),
       shardCollection: admin({ shardCollection: 'app.hashed', key: { _id: 'hashed' } }),
@@ -57,8 +67,8 @@ describe('with realisticFailures', { concurrency: true }, () => {
       newDatabase: client.db('other').collection('c').insertOne({}),
     });
     const limited = outcome(app.command({ drop: 'kept', maxTimeMS: LIMIT_MS })), killed = outcome(app.command({ drop: 'kept2', comment: 'kill' }));
-    await primaryOf(others);
     assert.equal(await limited, '50');
+    await elect();
     const { opid } = await client.db('admin').aggregate([{ $currentOp: { localOps: true } }, { $match: { 'command.comment': 'kill' } }]).next();
     await admin({ killOp: 1, op: opid });
     assert.equal(await killed, '11601');
@@ -92,7 +102,7 @@ describe('with realisticFailures', { concurrency: true }, () => {
   test('changes of the catalog wait for a frozen config primary', async t => {
     const { client, app, c, admin, primary, others } = await start(t, 'cfg'), stream = c.watch();
     await stream.tryNext();
-    primary.signal('SIGSTOP');
+    const elect = await pauseWithoutElection(primary, others);
     const pending = outcomesOf({
       drop: app.dropCollection('dropped'),
       moveChunk: admin({ moveChunk: 'app.moved', find: { _id: 1 }, to: 'sh1' }),
@@ -103,8 +113,8 @@ describe('with realisticFailures', { concurrency: true }, () => {
     });
     const limited = outcome(app.command({ drop: 'unsharded', maxTimeMS: LIMIT_MS }));
     await c.insertOne({ _id: 2 });
-    await primaryOf(others);
     assert.equal(await limited, '50');
+    await elect();
     assert.equal((await stream.next()).documentKey._id, 2);
     await admin({ shardCollection: 'app.later', key: { _id: 1 } });
     await assertWaiting(pending);
@@ -114,14 +124,13 @@ describe('with realisticFailures', { concurrency: true }, () => {
   });
 
   test('a router chooses a frozen secondary although its probes fail', async t => {
-    const { router, c, others: [frozen, healthy] } = await start(t, 'sh1');
-    await healthy.stop('SIGKILL'); // The choice then does not depend on chance.
-    const read = options => outcome(c.findOne({ _id: -1 }, { readPreference: 'secondary', ...options }));
+    const { router, c, others: [frozen] } = await start(t, 'sh1');
+    const readPreference = new ReadPreference('secondary', [(await hello(frozen)).tags]), read = () => outcome(c.findOne({ _id: -1 }, { readPreference }));
     assert.equal(await read(), 'ok');
     frozen.signal('SIGSTOP');
     const first = read();
     await until(async () => (await run(router, { _shardletFaults: 1 })).unreached?.includes(frozen.hostPort));
-    const error = await c.findOne({ _id: -1 }, { readPreference: 'secondary', maxTimeMS: 200 }).catch(failure => failure);
+    const error = await c.findOne({ _id: -1 }, { readPreference, maxTimeMS: 1000 }).catch(failure => failure);
     assert.match(error.message, new RegExp(`waiting for a (reply from|connection to) ${frozen.hostPort}`));
     await assertWaiting({ first });
     frozen.signal('SIGCONT');

@@ -30,7 +30,7 @@ test('a write hangs on a frozen primary after the election', async t => {
 });
 
 test('a drop that waits for a frozen member is named, and it does not hold up a reset', async t => {
-  const { cluster, connect, primary, c } = await start(t, { shards: 2, waitsForElections: true, failoverTime: '1s' });
+  const { cluster, connect, primary, c } = await start(t, { shards: 2, waitsForElections: true, failoverTime: '5s' });
   const client = connect(cluster.uri), sentence = `The drop of shop.orders waits for the frozen member ${primary}.`;
   await client.db('admin').command({ enableSharding: 'shop', primaryShard: 'sh2' });
   await client.db('admin').command({ shardCollection: 'shop.orders', key: { _id: 'hashed' } });
