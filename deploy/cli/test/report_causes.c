@@ -204,7 +204,7 @@ static void add_unknown_outcomes(struct ranking *x) {
 }
 
 // Chaos interrupts each stream at its first getMore, and again at the getMore after its first event. The second fault is
-// missing if the stream has waited in vain.
+// missing if the stream has received no event.
 static void add_waiting_streams(struct ranking *x) {
   struct report *r = x->report;
   struct arena *a = r->arena;
