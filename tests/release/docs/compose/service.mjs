@@ -55,6 +55,21 @@ const cases = {
     assert.match(await mongosh('db.getMongo().getDBNames().join()'), /^admin,config$/m);
   },
 
+  async 'delayed members are healthy, also after a restart of their containers'() {
+    const primary = await primaryOf('sh1'), delayed = ['a', 'b', 'c'].map(letter => `${cluster}-sh1${letter}`).filter(name => name !== primary);
+    const configure = fields => mongosh(`const config = rs.conf();
+      for (const member of config.members) if (member.host !== db.hello().me) Object.assign(member, ${fields});
+      rs.reconfig(config)`, primary);
+    await configure('{priority: 0, secondaryDelaySecs: 3600}');
+    await mongosh('db.delayed.insertOne({}, {writeConcern: {w: 1}})', primary);
+    await run(`docker restart ${delayed[0]}`);
+    await until(async () => (await inspect(...delayed)).every(({ State }) => State.Health.Status === 'healthy'));
+    await untilHealthy();
+    for (const name of delayed) assert.match(await mongosh("db.getMongo().setReadPref('nearest'); db.delayed.countDocuments()", name), /^0$/m);
+    await configure('{priority: 1, secondaryDelaySecs: 0}');
+    await mongosh('db.dropDatabase()', primary);
+  },
+
   async 'a target is a service, a container or a role'() {
     const forms = [name => name.slice(`${cluster}-`.length), name => name, (_, role) => `sh1-${role}`];
     for (const form of forms) {
