@@ -48,16 +48,6 @@ static bool may_outlive_client(struct operation *op, const struct remote_command
   return cmd->for_client && operation_concern(op)->outlives_client && !doc_has(cmd->body, "startTransaction");
 }
 
-static bool answers_probe(struct operation *op, struct remotes *r, const char *host) {
-  enum { PROBE_MS = 2000 };
-  bson_t *ping = arena_bson(op->arena);
-  struct remote_command cmd = {.db = "admin", .body = ping, .timeout_ms = PROBE_MS, .probe = true};
-  const bson_t *reply;
-  struct error ignored;
-  BSON_APPEND_INT32(ping, "ping", 1);
-  return remote_call(op, r, host, &cmd, &reply, &ignored) || reply;
-}
-
 // Works like channel_receive(), but suspends the timeout of coordinated work while the host is frozen (frozen.h).
 static bool outwait_freeze(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
                            struct buf *bytes, struct error *err) {
@@ -69,7 +59,7 @@ static bool outwait_freeze(struct operation *op, struct remotes *r, struct chann
     int64_t limit_ms = work->until_ms ? work->until_ms : INT64_MAX;
     if (loop_now_ms(op->loop) >= limit_ms) return false;
     bool was_frozen = is_frozen; // A host that has just resumed gets one more extension for its reply.
-    is_frozen = !answers_probe(op, r, c->host);
+    is_frozen = !r->answers_probe(op, r, c->host);
     if (!is_frozen && !was_frozen) return false;
     until_ms = BSON_MIN(loop_now_ms(op->loop) + EXTENSION_MS, limit_ms);
   }

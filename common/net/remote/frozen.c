@@ -1,18 +1,10 @@
 #include "common/net/remote/frozen.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
-#include "common/net/remote/realistic.h"
 #include "common/net/remote/unreached.h"
 
 enum { MAX_REPORTED = 16 };
-
-// Requests for the config database are exempt, because other operations share the refreshes of the catalog.
-bool frozen_call_waits(struct operation *op, const struct remote_command *cmd) {
-  return realistic_failures && !cmd->probe && operation_work(op) && strcmp(cmd->db, "config") != 0;
-}
 
 bool frozen_await(struct operation *op, struct remotes *r, const char *host, struct error *err) {
   struct remote_command cmd = {.db = "admin"};

@@ -9,11 +9,17 @@
 #ifndef SHARDLET_NET_REMOTE_FROZEN_H
 #define SHARDLET_NET_REMOTE_FROZEN_H
 
+#include <string.h>
+
 #include "common/net/loop/coordinated_work.h"
+#include "common/net/remote/realistic.h"
 #include "common/net/remote/remote.h"
 
 // Returns true if the call belongs to coordinated work and must wait for a frozen member. Does not yield.
-bool frozen_call_waits(struct operation *op, const struct remote_command *cmd);
+// Requests for the config database are exempt, because other operations share the refreshes of the catalog.
+static inline bool frozen_call_waits(struct operation *op, const struct remote_command *cmd) {
+  return realistic_failures && !cmd->probe && operation_work(op) && strcmp(cmd->db, "config") != 0;
+}
 
 // Waits while the host is frozen, if the operation is marked and realisticFailures is set. `host` may be NULL. Fails only
 // if the operation ends.

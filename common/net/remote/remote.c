@@ -29,6 +29,16 @@ static void free_remotes(void *arg) {
   free(r);
 }
 
+static bool answers_probe(struct operation *op, struct remotes *r, const char *host) {
+  enum { PROBE_MS = 2000 };
+  bson_t *ping = arena_bson(op->arena);
+  struct remote_command cmd = {.db = "admin", .body = ping, .timeout_ms = PROBE_MS, .probe = true};
+  const bson_t *reply;
+  struct error ignored;
+  BSON_APPEND_INT32(ping, "ping", 1);
+  return remote_call(op, r, host, &cmd, &reply, &ignored) || reply;
+}
+
 struct remotes *remotes_new(struct loop *l, const char *app_name) {
   struct remotes *r = object_new(sizeof *r);
   r->loop = l;
@@ -36,6 +46,7 @@ struct remotes *remotes_new(struct loop *l, const char *app_name) {
   r->app_name = arena_strdup(r->arena, app_name);
   r->pools = map_new();
   r->probes = map_new();
+  r->answers_probe = answers_probe;
   loop_at_free(l, free_remotes, r);
   return r;
 }

@@ -24,6 +24,8 @@ struct remotes {
   void (*incoming)(void *ctx, const bson_t *reply);
   void (*outgoing)(void *ctx, bson_t *body);
   void *gossip_ctx;
+  // Returns true if the host replies to a ping within two seconds. It is a hook, because exchange.c is below remote.c.
+  bool (*answers_probe)(struct operation *op, struct remotes *r, const char *host);
   int64_t next_sweep_ms; // the loop's time from which a call closes unused connections
   bool is_application;   // application.h
   bool closed;
