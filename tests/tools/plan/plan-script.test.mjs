@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
+import vm from 'node:vm';
 import { BSON, MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { longOnly, quickToo, root } from '../../support/environment.mjs';
@@ -55,18 +56,11 @@ const cases = {
 
 const documents = generate(i => ({ a: i, b: i % 20, at: new Date(1.7e12 + 1000 * i), org: { id: i % 30 }, tags: [1, 2], [ODD]: i }), 200);
 const fieldsOf = ({ key = { a: 1 } }) => (key instanceof Map ? [...key] : Object.entries(key));
-let cluster, client, uri;
-
-before(async () => {
-  cluster = process.env.PLAN_SCRIPT_URI ? null : await launchCluster();
-  uri = process.env.PLAN_SCRIPT_URI ?? cluster.uri;
-  client = await MongoClient.connect(uri);
+const rules = Object.entries(cases).map(([name, definition]) => {
+  const key = fieldsOf(definition).map(field => field.map(part => JSON.stringify(part)).join(': ')).join(', ');
+  return `--shardKey=app.${name === ODD ? 'x*' : name}={${key.replace('\u2028', '\\u2028')}}`;
 });
-
-after(async () => {
-  await client.close();
-  await cluster?.stop();
-});
+let client;
 
 /** Creates a case's collection, dumps it, and returns the names of its indexes. */
 async function prepare(name, { options, indexes, current, isExport }) {
@@ -92,14 +86,13 @@ async function checkResult(name, indexesBefore) {
   return uuid;
 }
 
-test('the script shards every kind of collection, and a second run changes nothing', longOnly(), async () => {
-  const indexes = {}, rules = [], uuids = [];
+test('the script shards every kind of collection, and a second run changes nothing', longOnly(), async t => {
+  const cluster = process.env.PLAN_SCRIPT_URI ? null : await launchCluster(), uri = process.env.PLAN_SCRIPT_URI ?? cluster.uri;
+  const indexes = {}, uuids = [];
+  client = await MongoClient.connect(uri);
+  t.after(() => client.close().then(() => cluster?.stop()));
   fs.mkdirSync(path.join(work, 'dump/app'), { recursive: true });
-  for (const [name, definition] of Object.entries(cases)) {
-    indexes[name] = await prepare(name, definition);
-    const key = fieldsOf(definition).map(field => field.map(part => JSON.stringify(part)).join(': ')).join(', ');
-    rules.push(`--shardKey=app.${name === ODD ? 'x*' : name}={${key.replace('\u2028', '\\u2028')}}`);
-  }
+  for (const [name, definition] of Object.entries(cases)) indexes[name] = await prepare(name, definition);
   writeCollection(path.join(work, 'dump'), 'config', 'collections', await client.db('config').collection('collections').find().toArray());
   await plan('--dump', 'dump', '--script', 'shard.js', ...rules);
   for (let run = 0; run < 2; run++) {
@@ -113,6 +106,49 @@ test('the script shards every kind of collection, and a second run changes nothi
   const { rehearsal } = await plan('--dump', 'dump', '--try', '--shards=2', ...rules.filter(rule => /=app.(multikey|hidden|seriesField|reshardedCollated)=/.test(rule)));
   assert.deepEqual(rehearsal.collections.map(c => c.chunks > 1), [true, true, true, true]);
   assert.doesNotMatch(rehearsal.notes.join(), /rejected/);
+});
+
+/** Writes the dump that prepare() would get from a server. Returns the names of the indexes. */
+function imitateDump(name, { options = {}, indexes = [], current, isExport }) {
+  const inherited = options.collation ? { collation } : {};
+  const specs = [{ key: { _id: 1 }, name: '_id_' }, ...current ? [{ key: current, collation: simple }] : [], ...indexes]
+    .map(index => ({ name: Object.entries(index.key).flat().join('_'), ...inherited, ...index }));
+  write(`model/app/${encodeURIComponent(name)}.bson`, toBson(documents));
+  if (!isExport) write(`model/app/${encodeURIComponent(name)}.metadata.json`, JSON.stringify({ options, indexes: specs, collectionName: name }));
+  return specs.map(index => index.name);
+}
+
+/** Runs a script on a model of the server. Returns the commands that have succeeded on each collection. */
+function runOnModel(script) {
+  const sent = Object.fromEntries(Object.keys(cases).map(name => [name, []]));
+  const runCommand = command => {
+    const name = Object.values(command)[0].replace(/^app\./, '');
+    if (command.shardCollection && !sent[name].length && (cases[name].builds || name === 'hidden')) throw new Error('Please create an index');
+    sent[name].push(command);
+  };
+  vm.runInThisContext(`(db, print) => {${script}\n}`)({ adminCommand: runCommand, getSiblingDB: () => ({ runCommand }) }, () => {});
+  return sent;
+}
+
+// A time series needs a server for its buckets.
+test('the script has the index and the sharding command that each kind of collection needs', quickToo(), async () => {
+  const rows = Object.entries(cases).filter(([, { options }]) => !options?.timeseries);
+  fs.mkdirSync(path.join(work, 'model/app'), { recursive: true });
+  const existing = Object.fromEntries(rows.map(([name, definition]) => [name, imitateDump(name, definition)]));
+  writeCollection(path.join(work, 'model'), 'config', 'collections', rows.filter(([, row]) => row.current).map(([name, row]) => ({ _id: `app.${name}`, key: row.current })));
+  await plan('--dump', 'model', '--script', 'model.js', ...rules.filter(rule => !/series/i.test(rule)));
+  const sent = runOnModel(read('model.js'));
+  for (const [name, row] of rows) {
+    const expected = [...row.builds ? ['createIndexes'] : name === 'hidden' ? ['collMod'] : [], row.current ? 'reshardCollection' : 'shardCollection'];
+    assert.deepEqual(sent[name].map(command => Object.keys(command)[0]), name === 'kept' ? [] : expected, name);
+    for (const command of sent[name].filter(each => !each.collMod)) {
+      const spec = command.indexes?.[0] ?? command;
+      assert.deepEqual([fieldsOf(spec), spec.collation], [fieldsOf(row), row.isExport || row.options?.collation ? simple : undefined], name);
+      assert.ok(!existing[name].includes(spec.name), name);
+    }
+  }
+  assert.deepEqual(sent.hidden[0].index, { name: 'a_1', hidden: false });
+  assert.deepEqual([sent.resharded, sent.reshardedFewValues].map(commands => commands.at(-1).numInitialChunks), [10, 2]);
 });
 
 test('the script has the recommended key, but no key that MongoDB would reject', quickToo(), async () => {
