@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "tests/support/case_filter.h"
 #include "tests/support/harness.h"
 
 enum { PAD_BYTES = 1000 };
@@ -258,10 +259,13 @@ static void a_draining_shard_empties(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(data_spreads_over_three_shards), cmocka_unit_test(one_frequent_key_makes_a_jumbo_chunk),
-      cmocka_unit_test(stopped_means_stopped),          cmocka_unit_test(classic_policy_counts_chunks),
-      cmocka_unit_test(neighbours_are_merged),          cmocka_unit_test(balancing_survives_a_kill),
-      cmocka_unit_test(a_draining_shard_empties),
+      cmocka_unit_test(data_spreads_over_three_shards),
+      cmocka_unit_test(one_frequent_key_makes_a_jumbo_chunk),
+      SLOW_ONLY(cmocka_unit_test(stopped_means_stopped)),
+      cmocka_unit_test(classic_policy_counts_chunks),
+      cmocka_unit_test(neighbours_are_merged),
+      SLOW_ONLY(cmocka_unit_test(balancing_survives_a_kill)),
+      SLOW_ONLY(cmocka_unit_test(a_draining_shard_empties)),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

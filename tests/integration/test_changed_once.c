@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "tests/integration/raw.h"
+#include "tests/support/case_filter.h"
 
 #define SESSION "'lsid':{'id':{'$binary':{'base64':'AAAAAAAAQACAAAAAAAAAAQ==','subType':'04'}}}"
 
@@ -230,7 +231,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(errors_of_several_shards), cmocka_unit_test(upserts_to_another_shard),
       cmocka_unit_test(only_what_is_left),        cmocka_unit_test(bulk_writes_tell_what_they_did),
-      cmocka_unit_test(one_write_twice),          cmocka_unit_test(many_documents_while_chunks_move),
+      cmocka_unit_test(one_write_twice),          SLOW_ONLY(cmocka_unit_test(many_documents_while_chunks_move)),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "tests/support/case_filter.h"
 #include "tests/support/harness.h"
 
 enum { DOCUMENTS = 60 };
@@ -508,7 +509,7 @@ int main(void) {
       cmocka_unit_test(an_unsharded_collection_moves),
       cmocka_unit_test(zones),
       cmocka_unit_test(a_database_dropped),
-      cmocka_unit_test(a_database_dropped_under_inserts),
+      SLOW_ONLY(cmocka_unit_test(a_database_dropped_under_inserts)),
       cmocka_unit_test(a_shard_drains_to_its_end),
   };
   return cmocka_run_group_tests_name("integration/ddl", tests, set_up, tear_down);

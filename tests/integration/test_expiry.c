@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "tests/integration/moves.h"
+#include "tests/support/case_filter.h"
 
 static struct cluster cluster;
 static mongoc_client_t *router;
@@ -156,7 +157,7 @@ int main(void) {
       cmocka_unit_test(only_what_has_expired),
       cmocka_unit_test(of_clustered_collections),
       cmocka_unit_test(while_its_range_moves),
-      cmocka_unit_test(only_the_members_end_ends_the_monitor),
+      SLOW_ONLY(cmocka_unit_test(only_the_members_end_ends_the_monitor)),
   };
   int failed = cmocka_run_group_tests(tests, start, stop);
   mongoc_cleanup();

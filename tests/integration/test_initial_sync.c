@@ -492,7 +492,7 @@ static void test_kills(void **state) {
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_emptied),           SLOW_ONLY(cmocka_unit_test(test_added)),
+      cmocka_unit_test(test_emptied),           cmocka_unit_test(test_added),
       LONG_ONLY(cmocka_unit_test(test_paused)), LONG_ONLY(cmocka_unit_test(test_bounded_log)),
       LONG_ONLY(cmocka_unit_test(test_kills)), // searches at random
   };

@@ -293,7 +293,7 @@ int main(void) {
       cmocka_unit_test(same_id_in_another_range),
       SLOW_ONLY(cmocka_unit_test(kill_at_donor_steps)),
       SLOW_ONLY(cmocka_unit_test(kill_at_recipient_steps)),
-      cmocka_unit_test(kill_after_commit),
+      SLOW_ONLY(cmocka_unit_test(kill_after_commit)),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

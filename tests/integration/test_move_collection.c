@@ -12,6 +12,7 @@
 
 #include "tests/integration/moves.h"
 #include "tests/integration/pending.h"
+#include "tests/support/case_filter.h"
 
 enum { WRITERS = 4 };
 
@@ -156,7 +157,7 @@ int main(void) {
       cmocka_unit_test(as_it_was),
       cmocka_unit_test(aborted),
       cmocka_unit_test(writes_go_on),
-      cmocka_unit_test(killed_on_the_way),
+      SLOW_ONLY(cmocka_unit_test(killed_on_the_way)),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

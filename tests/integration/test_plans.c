@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "common/base/fast_hash.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/harness.h"
 
 enum { DOCS = 150, QUERIES = 60, TEXT = 1000 };
@@ -302,7 +303,7 @@ static void indexed_is_scanned(void **state) {
   folder_make(folder);
   member_start(&member, folder, "shardd", "rs", "");
   mongoc_client_t *c = client_of(&member);
-  int collections = test_rounds(4, 70);
+  int collections = test_rounds(quick_or(2, 4), 70);
   for (int i = 0; i < collections; i++) one_collection(c);
   print_message("%d collections, %d queries each\n", collections, QUERIES);
   mongoc_client_destroy(c);

@@ -14,6 +14,7 @@
 
 #include "tests/integration/raw.h"
 #include "tests/integration/sets.h"
+#include "tests/support/case_filter.h"
 
 enum {
   MEMBERS = 3,
@@ -371,7 +372,7 @@ int main(void) {
                                      cmocka_unit_test(foreign_time),
                                      cmocka_unit_test(cursor_on_primary),
                                      cmocka_unit_test(cursor_on_secondary),
-                                     cmocka_unit_test(nothing_missed_or_doubled)};
+                                     SLOW_ONLY(cmocka_unit_test(nothing_missed_or_doubled))};
   int failed = cmocka_run_group_tests(tests, start, set_cluster_teardown);
   mongoc_cleanup();
   return failed;

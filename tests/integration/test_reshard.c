@@ -11,6 +11,7 @@
 #include "tests/integration/moves.h"
 #include "tests/integration/pending.h"
 #include "tests/integration/raw.h"
+#include "tests/support/case_filter.h"
 
 #define SESSION "'lsid':{'id':{'$binary':{'base64':'AAAAAAAAQACAAAAAAAAAAQ==','subType':'04'}}}"
 #define NUMBER SESSION ",'txnNumber':{'$numberLong':'%d'}"
@@ -400,7 +401,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup(a_new_key, fill),
       cmocka_unit_test_setup(zones_and_shards_as_asked, fill),
-      cmocka_unit_test_setup(unsharded_and_back, fill),
+      SLOW_ONLY(cmocka_unit_test_setup(unsharded_and_back, fill)),
       cmocka_unit_test_setup(a_refined_key, fill),
       cmocka_unit_test_setup(bad_requests, fill),
       cmocka_unit_test_setup(documents_that_do_not_fit, fill),
@@ -412,9 +413,9 @@ int main(void) {
       cmocka_unit_test_setup(retryable_writes_after_a_failure, fill),
       cmocka_unit_test_setup(a_cursor_reads_on, fill),
       cmocka_unit_test_setup(transactions_are_waited_for, fill),
-      cmocka_unit_test_setup(an_old_transaction_holds_up_no_other, fill),
+      SLOW_ONLY(cmocka_unit_test_setup(an_old_transaction_holds_up_no_other, fill)),
       cmocka_unit_test_setup(too_late_to_abort, fill),
-      cmocka_unit_test(a_multi_update_across_the_switch),
+      SLOW_ONLY(cmocka_unit_test(a_multi_update_across_the_switch)),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "tests/integration/raw.h"
+#include "tests/support/case_filter.h"
 
 static struct cluster the_cluster;
 static mongoc_client_t *a, *b; // clients of the two routers
@@ -362,7 +363,7 @@ int main(void) {
       cmocka_unit_test(bulk_write_rows_are_in_order),
       cmocka_unit_test(bulk_write_ignores_no_field),
       cmocka_unit_test(a_stale_router_is_still_right),
-      cmocka_unit_test(a_killed_routers_cursors_expire),
+      SLOW_ONLY(cmocka_unit_test(a_killed_routers_cursors_expire)),
       cmocka_unit_test(more_clients_than_descriptors_at_first),
       cmocka_unit_test(a_name_goes_to_another_shard_while_somebody_waits),
       cmocka_unit_test(long_operations_are_found_and_killed),

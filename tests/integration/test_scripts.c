@@ -258,13 +258,13 @@ static void noscripting_refuses_all_of_it(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(an_endless_loop_holds_up_nobody_and_is_killed),
+      SLOW_ONLY(cmocka_unit_test(an_endless_loop_holds_up_nobody_and_is_killed)),
       cmocka_unit_test(a_worker_dies_alone),
       cmocka_unit_test(deadlines_are_seen),
       SLOW_ONLY(cmocka_unit_test(errors_say_what_was_too_much)),
       cmocka_unit_test(a_script_cannot_choose_its_error_code),
       cmocka_unit_test(no_operation_sees_what_another_left),
-      cmocka_unit_test(more_clients_than_workers_change_one_document),
+      SLOW_ONLY(cmocka_unit_test(more_clients_than_workers_change_one_document)),
       cmocka_unit_test(groups_take_their_values_in_several_calls),
       cmocka_unit_test(map_reduce_writes_into_a_sharded_collection),
       cmocka_unit_test(map_reduce_has_the_stored_functions_on_every_shard),

@@ -493,7 +493,7 @@ int main(void) {
       cmocka_unit_test(retryable_writes),
       cmocka_unit_test(not_retryable),
       cmocka_unit_test(labels),
-      cmocka_unit_test(step_down),
+      SLOW_ONLY(cmocka_unit_test(step_down)),
       cmocka_unit_test(oplog),
       cmocka_unit_test(hello_waits),
       cmocka_unit_test(hello_streams),

@@ -12,6 +12,7 @@
 #include <pthread.h>
 
 #include "tests/integration/raw.h"
+#include "tests/support/case_filter.h"
 
 enum { LONG_MS = 20000, BAD_VALUE = 2, FAILED_TO_PARSE = 9 };
 
@@ -484,7 +485,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(one_order_over_shards, set_up_cluster, tear_down_cluster),
       cmocka_unit_test_setup_teardown(transactions_are_together, set_up_cluster, tear_down_cluster),
       cmocka_unit_test_setup_teardown(tells_of_moves_when_asked, set_up_cluster, tear_down_cluster),
-      cmocka_unit_test_setup_teardown(shards_come_and_go, set_up_cluster, tear_down_cluster),
+      SLOW_ONLY(cmocka_unit_test_setup_teardown(shards_come_and_go, set_up_cluster, tear_down_cluster)),
   };
   return cmocka_run_group_tests_name("integration/streams", tests, set_up, tear_down);
 }

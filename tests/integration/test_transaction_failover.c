@@ -11,6 +11,7 @@
 
 #include "tests/integration/raw.h"
 #include "tests/integration/sets.h"
+#include "tests/support/case_filter.h"
 
 enum { MEMBERS = 3, PATIENCE_MS = 60000, MAX_TIME_EXPIRED = 50, NO_SUCH = 251 };
 
@@ -285,7 +286,7 @@ int main(void) {
       cmocka_unit_test(concern_holds_on_each_shard),
       cmocka_unit_test(coordinator_killed_before_its_decision),
       cmocka_unit_test(coordinator_killed_after_its_decision),
-      cmocka_unit_test_teardown(participant_replaced, set_cluster_restore),
+      SLOW_ONLY(cmocka_unit_test_teardown(participant_replaced, set_cluster_restore)),
       cmocka_unit_test(secondaries_have_snapshots),
       cmocka_unit_test(abort_interrupted),
       cmocka_unit_test(large_transaction),

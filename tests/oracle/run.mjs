@@ -3,6 +3,7 @@
 //   node tests/oracle/run.mjs replay [SUBJECT...]            BIN: the folder with the daemons (build)
 //   node tests/oracle/run.mjs record [SUBJECT...]            cases without an answer; of subjects that are named, all
 //   node tests/oracle/run.mjs record-plain [SUBJECT...]      the answers of a replica set without a router
+import { quickOr } from '../support/environment.mjs';
 import { forms, read, recordedAnswer, recordedForms, runsOn, subjects, write } from './cases.mjs';
 import { agrees } from './cost.mjs';
 import { Known, line } from './known.mjs';
@@ -14,12 +15,19 @@ import { Connection } from './wire.mjs';
 
 const lanes = 4, slice = 50; // databases of each form at once; cases that one takes at a time
 
+/** Returns the form of a case in the part with this number. The expensive form `moving` gets fewer parts. @param {Case} its @param {number} part */
+function rotatedForm(its, part) {
+  const choices = its.forms.filter(form => form !== 'moving' || part % 5 === 0 || its.forms.length === 1);
+  return choices[part % choices.length];
+}
+
 /**
  * Runs the blocks' cases on each of their forms.
  * @param {string} host @param {Block[]} blocks @param {string[]} wanted forms
  * @param {(its: Case, form: string, answer: import('./lane.mjs').Answer, last: boolean) => boolean} answered whether the answer counts
+ * @param {(its: Case) => boolean} [rotates] selects the cases that run on only one of their forms
  */
-async function runAll(host, blocks, wanted, answered) {
+async function runAll(host, blocks, wanted, answered, rotates = () => false) {
   if (wanted.includes('moving')) await prepareForMoves(host);
   const shards = wanted.includes('plain') ? [] : await shardNames(host);
   /** @type {Lane[]} */ const open = [];
@@ -28,7 +36,9 @@ async function runAll(host, blocks, wanted, answered) {
   /** @type {Set<Lane>} */ const moving = new Set();
   let working = true;
   const work = wanted.map(form => {
-    const queue = parts.map(part => ({ ...part, cases: part.cases.filter(c => runsOn(c, form) || (form === 'range' && recordedForms(c).includes('range') && !wanted.includes('moving'))) }))
+    /** @param {Case} c */
+    const fits = c => runsOn(c, form) || (form === 'range' && recordedForms(c).includes('range') && !wanted.includes('moving'));
+    const queue = parts.map((part, i) => ({ ...part, cases: part.cases.filter(c => fits(c) && (!rotates(c) || form === rotatedForm(c, i))) }))
       .filter(part => part.cases.length);
     return Array.from({ length: Math.min(lanes, queue.length) }, async (_, i) => {
       const lane = await Lane.open(host, form, `${databases}_${form}_${i}`, i % 2 ? [...shards].reverse() : shards);
@@ -121,6 +131,8 @@ async function replay(named) {
     const all = wrong.get(its) ?? new Map();
     wrong.set(its, all.set(how, [...(all.get(how) ?? []), form]));
   };
+  // A known difference must occur on some form, and a dropped index is missing in the next case.
+  const canRotate = (/** @type {Case} */ its) => !known.lines.has(line(its)) && !its.text.includes('dropIndexes');
   const begun = Date.now();
   let ran = 0;
   /** @param {import('./servers.mjs').Cluster} cluster @param {Block[]} selected @param {string[]} wanted */
@@ -133,7 +145,7 @@ async function replay(named) {
     if (expected === undefined) differs(its, form, '  has no answer yet: make record T=oracle');
     else if (!agrees(answer, expected)) differs(its, form, `  MongoDB:  ${expected}\n  shardlet: ${answer}${message ? `   (${message})` : ''}`);
     return true;
-  }).finally(cluster.stop);
+  }, its => wanted.length > 1 && quickOr(canRotate(its), false)).finally(cluster.stop);
   await replayOn(await startShardlet(), blocks, forms);
   if (!underTest) await replayOn(await startPlainSet(), named.length || process.env.LONG ? blocks : blocks.map(dependingOnTopology), ['plain']);
   const { fresh, mended } = known.compare(cases, wrong, !named.length);

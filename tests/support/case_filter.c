@@ -26,6 +26,10 @@ struct CMUnitTest case_slow_only(struct CMUnitTest test) {
   return is_set("QUICK") ? leave_out(test, "slow") : test;
 }
 
+int quick_or(int reduced, int full) {
+  return is_set("QUICK") ? reduced : full;
+}
+
 size_t cases_select(const struct CMUnitTest *cases, size_t n, struct CMUnitTest *selected) {
   size_t count = 0;
   for (size_t i = 0; i < n; i++)

@@ -10,6 +10,9 @@
 struct CMUnitTest case_long_only(struct CMUnitTest test);
 struct CMUnitTest case_slow_only(struct CMUnitTest test);
 
+// Returns `reduced` in `make test`, and `full` otherwise. `make test-slow` runs each test file that calls this function.
+int quick_or(int reduced, int full);
+
 // Copies the selected cases to `selected`, which has space for n cases, and returns their number.
 size_t cases_select(const struct CMUnitTest *cases, size_t n, struct CMUnitTest *selected);
 

@@ -35,3 +35,9 @@ export const slowOnly = (applies = true) => applies && process.env.QUICK ? { ski
 
 /** Adds a case of a slow file to `make test`. A case inside describe() needs the option on both levels. @param {boolean | string} applies */
 export const quickToo = (applies = true) => applies && process.execArgv.includes('--test-only') ? { only: true } : {};
+
+/**
+ * Returns `reduced` in `make test`, and `full` otherwise. `make test-slow` runs each test file that calls this function.
+ * @template T @param {T} reduced @param {T} full
+ */
+export const quickOr = (reduced, full) => process.env.QUICK ? reduced : full;

@@ -6,13 +6,14 @@ import http from 'node:http';
 import https from 'node:https';
 import { Binary, Long, Timestamp, UUID } from 'mongodb';
 import { ELECTION_TIMEOUT_MS } from '../../support/cluster.mjs';
-import { bin } from '../../support/environment.mjs';
+import { bin, quickOr } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { answers, recorded } from './answers.mjs';
 import { client, endAll, file, logIn, start, wire } from './fixtures.mjs';
 
 const overTls = { tls: true, tlsCAFile: file('ca.crt') }, secret = 'correct-horse';
 const open = ['authenticate', 'buildInfo', 'connectionStatus', 'hello', 'isMaster', 'isdbgrid', 'listCommands', 'logout', 'ping', 'saslContinue', 'saslStart'];
+const MEMBERS = quickOr(1, 3);
 let port, root, admin, key;
 
 const as = (username, password = 'p', more) => client(port, { ...overTls, auth: { username, password }, ...more });
@@ -25,7 +26,7 @@ const shardlet = (...args) => execFileSync(`${bin}/shardlet`, [...args, '--data'
 const aggregate = (collection, ...pipeline) => ({ aggregate: collection, pipeline, cursor: {} });
 
 async function primary(set) { // 0: the config servers
-  const send = await stranger(port + 1 + 3 * set);
+  const send = await stranger(port + 1 + MEMBERS * set);
   return Number((await until(async () => (await send('admin', { hello: 1 })).primary, 'a primary')).split(':')[1]);
 }
 
@@ -265,7 +266,7 @@ async function logsNameUsersAndNoSecrets() {
 }
 
 export async function cluster() {
-  ({ port } = await start('shardlet', ['up', '--data', 'cluster', '--members', '3', '--with', String(process.pid), '--auth', '--tlsMode', 'requireTLS', '--tlsCAFile', 'ca.crt',
+  ({ port } = await start('shardlet', ['up', '--data', 'cluster', '--members', String(MEMBERS), '--with', String(process.pid), '--auth', '--tlsMode', 'requireTLS', '--tlsCAFile', 'ca.crt',
     '--tlsCertificateKeyFile', 'server.pem', '--tlsCertificateKeyFilePassword', "key's-secret", '--tlsAllowConnectionsWithoutCertificates']));
   key = fs.readFileSync(file('cluster/cluster.key'), 'utf8');
   await preventUnplannedElections();
@@ -273,7 +274,7 @@ export async function cluster() {
   admin = root.db('admin');
   const everythingIsLogged = async () => { for (const at of [port, await primary(0)]) await works((await member(at))('admin', { profile: 0, slowms: -1 })); };
   for (const step of [theFirstUserClosesTheDoor, answersAreMongoDBs, everyCommandIsGuarded, everythingIsLogged, passwordsAndCertificates, nothingIsSmuggledPast,
-    misplacedSecretsAreNotShown, whatIsAnothersStaysTheirs, aViewShowsEachTheirPart, theClusterWorks, endAll, logsNameUsersAndNoSecrets]) {
+    misplacedSecretsAreNotShown, whatIsAnothersStaysTheirs, aViewShowsEachTheirPart, ...quickOr([], [theClusterWorks]), endAll, logsNameUsersAndNoSecrets]) {
     console.log(`  ${step.name}`);
     await step().catch(e => { console.error(e); process.exitCode = 1; });
   }

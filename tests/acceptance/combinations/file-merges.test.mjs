@@ -71,7 +71,7 @@ scenario('a merge keeps every kind of change of the open transactions', async (c
   const changes = { 0: { n: 2 }, 1: { n: 1 }, 2: { k: 2.5, n: 1 }, 3: { k: 30.5 }, 22: { n: 1 }, 10: { n: 7 }, 11: { n: 7 }, 31: { n: 7 } };
   await compare(c, [...expected.filter(({ k }) => k !== 4 && k !== 21).map(d => ({ ...d, ...changes[d.k] })), { _id: 80, k: 0.5, n: 1 }]);
   assert.ok((await client.db('app').command({ validate: c.collectionName, full: true })).valid);
-}, quickToo());
+});
 
 scenario('a merge finishes under overlapping transactions, and none of them fails', async (c, expected) => {
   let merged = false;

@@ -1,7 +1,6 @@
 // A random condition decides once for each document, however often a query tests that document.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { quickToo } from '../../support/environment.mjs';
 import { range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin } = await start({ shards: 2, members: 1 }), db = router.db('random'), TOTAL = 1000;
@@ -39,7 +38,7 @@ const QUERIES = {
 };
 
 for (const [name, run] of Object.entries(QUERIES)) {
-  test(`${name}: half of the documents match`, quickToo(['branches of $or', 'a pipeline'].includes(name)), async () => {
+  test(`${name}: half of the documents match`, async () => {
     for (const filter of [{ $sampleRate: 0.5 }, { $expr: half }]) assertShare(await run(filter), TOTAL, 0.5, Object.keys(filter)[0]);
   });
 }
@@ -48,7 +47,7 @@ test('a script runs once for a document that several branches find', async () =>
   assertShare(await count(c.find({ $or, $where: 'Math.random() < 0.5' })), TOTAL, 0.5, '$where');
 });
 
-test('separate conditions, queries and equal documents have independent numbers', quickToo(), async () => {
+test('separate conditions, queries and equal documents have independent numbers', async () => {
   for (const filter of [{ $sampleRate: 0.5, $expr: half }, { $expr: { $and: [half, half] } },
     { $expr: { $allElementsTrue: { $map: { input: [1, 2], in: half } } } }])
     assertShare(await c.countDocuments(filter), TOTAL, 0.25, JSON.stringify(filter));

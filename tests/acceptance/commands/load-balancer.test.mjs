@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
-import { quickToo } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { Proxy } from '../../support/proxy.mjs';
 import { until } from '../../support/wait.mjs';
@@ -32,7 +31,7 @@ async function throughProxy(t, header) {
   return { client, cut: () => proxy.disconnect() };
 }
 
-test('a driver works with and without a PROXY header', quickToo(), async t => {
+test('a driver works with and without a PROXY header', async t => {
   for (const header of [Buffer.alloc(0), Buffer.from('PROXY TCP4 127.0.0.1 127.0.0.1 1 2\r\n'), binaryHeader]) {
     const { client } = await throughProxy(t, header), c = client.db('d').collection('c');
     assert.equal((await c.find({}, { batchSize: 7 }).toArray()).length, 200);
@@ -41,7 +40,7 @@ test('a driver works with and without a PROXY header', quickToo(), async t => {
   assert.equal(await router.db('d').collection('c').countDocuments({ n: 3 }), 200);
 });
 
-test('each port is for one kind of driver', quickToo(), async () => {
+test('each port is for one kind of driver', async () => {
   assert.equal((await admin.command({ hello: 1, loadBalanced: true })).serviceId, undefined);
   const ordinary = new MongoClient(`mongodb://127.0.0.1:${loadBalancerPort}/`);
   const rejected = once(ordinary, 'serverHeartbeatFailed'), connected = assert.rejects(ordinary.connect());

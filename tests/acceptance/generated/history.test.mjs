@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe } from 'node:test';
-import { seed } from '../../support/environment.mjs';
+import { seed, slowOnly } from '../../support/environment.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { ClusterWithHistory, each, kill, parameters, run, start } from './history-cluster.mjs';
 import { generatedTest } from './rounds.mjs';
@@ -222,7 +222,7 @@ const SUBJECTS = {
 
 describe('recovery procedures', { concurrency: !process.env.LONG }, () => {
   for (const [subject, [sizes, procedures]] of Object.entries(SUBJECTS)) {
-    generatedTest(`${subject} with a history recovers`, { seed: SEED, rounds: 1, longRounds: 1 }, async r => {
+    generatedTest(`${subject} with a history recovers`, { seed: SEED, rounds: 1, longRounds: 1, ...slowOnly(!sizes.rs0) }, async r => {
       const c = new ClusterWithHistory(r);
       try {
         await c.start(sizes);

@@ -73,16 +73,16 @@ function unfilteredChecks(r, c) {
 const mustReach = ['sorted by the index', 'covered', ...TRANSACTIONS.map(kind => `transaction ${kind}`),
   ...KINDS.flatMap(kind => [kind, `${kind} unused`, `${kind} collated`, ...kind === 'hashed' ? [] : [`${kind} multikey`]])];
 
-generatedTest('indexes agree with a collection scan', { seed: SEED, rounds: 112, mustReach }, r => {
+generatedTest('indexes agree with a collection scan', { seed: SEED, rounds: 112, quickRounds: 28, mustReach }, r => {
   const c = new IndexCase(r), bounded = times(c.kind === 'plain' ? 4 : 0, () => drawBounded(r, c));
   return play(r, c, [...unfilteredChecks(r, c), findCheck(c, c.mergedQuery()), ...bounded]);
 });
 
-generatedTest('the bounds of expressions and of missing fields agree with a collection scan', { seed: SEED, rounds: 42, mustReach: ['plain multikey', 'plain collated', 'hashed', 'sparse'] },
+generatedTest('the bounds of expressions and of missing fields agree with a collection scan', { seed: SEED, rounds: 42, quickRounds: 8, mustReach: ['plain multikey', 'plain collated', 'hashed', 'sparse'] },
   r => play(r, new ExpressionCase(r), []));
 
 // These plans rely on the keys of the index, which a transaction computes itself for the changed documents.
-generatedTest('a compound index supplies merged sorts and distinct values', { seed: SEED, rounds: 10 }, r => {
+generatedTest('a compound index supplies merged sorts and distinct values', { seed: SEED, rounds: 10, quickRounds: 5 }, r => {
   const c = new CompoundCase(r);
   const summaries = [distinctCheck, groupCheck].flatMap(check => [{}, { a: { $gte: 3 } }].flatMap(filter => ['a', 'b'].map(key => check(c, { filter }, key))));
   return play(r, c, [...summaries, ...times(6, () => findCheck(c, c.mergedQuery())), ...times(4, () => drawBounded(r, c))], [false, ...TRANSACTIONS][r.number % 5]);
@@ -102,12 +102,12 @@ generatedTest('a partial index answers only the conditions that imply its own', 
   await runChecks(run, EDGES.map(a => findCheck({}, { filter: { a, b: 1 } })));
 });
 
-generatedTest('text indexes agree with regular expressions', { seed: SEED, rounds: 8, mustReach: ['text'] }, r => {
+generatedTest('text indexes agree with regular expressions', { seed: SEED, rounds: 8, quickRounds: 3, mustReach: ['text'] }, r => {
   const c = new TextCase(r);
   return play(r, c, times(4, () => [checkRanking, { find: 'c', filter: { ...c.search()[0], ...c.otherClauses() }, limit: 1 + r.below(5) }]));
 });
 
-generatedTest('geospatial indexes agree with a collection scan', { seed: SEED, rounds: 8, mustReach: ['2d', '2dsphere'] }, r => {
+generatedTest('geospatial indexes agree with a collection scan', { seed: SEED, rounds: 8, quickRounds: 2, mustReach: ['2d', '2dsphere'] }, r => {
   const c = new GeoCase(r, r.number % 2 ? '2d' : '2dsphere');
   return play(r, c, times(4, () => [checkNearest, { others: c.otherClauses(), nearness: c.nearness() }]));
 });
@@ -144,8 +144,8 @@ async function playSharded(r, Case) {
   for (const drop of ['c', c.copy]) await run({ drop });
 }
 
-generatedTest('a sharded collection with orphans agrees with an unsharded copy', { seed: SEED, rounds: 12 }, r => playSharded(r, IndexCase));
-generatedTest('targeting by expressions and by missing fields agrees with an unsharded copy', { seed: SEED, rounds: 10 }, r => playSharded(r, ExpressionCase));
+generatedTest('a sharded collection with orphans agrees with an unsharded copy', { seed: SEED, rounds: 12, quickRounds: 5 }, r => playSharded(r, IndexCase));
+generatedTest('targeting by expressions and by missing fields agrees with an unsharded copy', { seed: SEED, rounds: 10, quickRounds: 3 }, r => playSharded(r, ExpressionCase));
 
 // A long count passes rows inside SQLite, which must not skip the checks for orphans, arrays and later fields.
 generatedTest('a long count by an index agrees with a collection scan', { seed: SEED, rounds: 1 }, async r => {

@@ -319,7 +319,7 @@ const mustReach = ['prefix', 'prefix before sharding', 'refined zone up to MaxKe
   ...['min', 'max', 'min,max'].map(bounds => `moveRange by ${bounds}`),
   ...['updateZoneKeyRange', 'removeShardFromZone', 'removeShard', 'mergeChunks', 'split'].map(name => `${name} rejected`)];
 
-generatedTest('administrative steps give the predicted placement', { seed: SEED, rounds: 12, mustReach }, async r => {
+generatedTest('administrative steps give the predicted placement', { seed: SEED, rounds: 12, quickRounds: 4, mustReach }, async r => {
   const p = new Procedure(r, KEYS), free = r.shuffle([...ANY_TIME, ...r.number % 3 === 2 ? ['drain'] : []]);
   // Every other round shards a collection that has documents.
   free.splice(r.number % 2 ? 0 : free.length, 0, 'insert');
@@ -335,7 +335,7 @@ generatedTest('administrative steps give the predicted placement', { seed: SEED,
 
 const reshardings = ['replaced zones', 'kept zones', ...['ranges', 'shards', 'neither'].map(form => `distribution by ${form}`)];
 
-generatedTest('a resharding follows the zones and the requested distribution', { seed: SEED, rounds: 4, mustReach: reshardings }, async r => {
+generatedTest('a resharding follows the zones and the requested distribution', { seed: SEED, rounds: 4, quickRounds: 2, mustReach: reshardings }, async r => {
   const p = new Procedure(r, KEYS);
   for (const step of ['begin', 'insert', 'joinZone', 'addRange', 'shardCollection', ...r.number % 2 ? ['drain'] : []]) await p[step]();
   for (const step of [...r.shuffle(['reshard', 'reshard', 'addRange', 'changeRange', 'refineKey']), 'reshard']) {
@@ -345,7 +345,7 @@ generatedTest('a resharding follows the zones and the requested distribution', {
   await p.finish();
 });
 
-generatedTest('presplitHashedZones spreads each zone over its shards', { seed: SEED, rounds: 8, mustReach: ['halved zone', 'shardCollection rejected'] }, async r => {
+generatedTest('presplitHashedZones spreads each zone over its shards', { seed: SEED, rounds: 8, quickRounds: 3, mustReach: ['halved zone', 'shardCollection rejected'] }, async r => {
   const p = new Procedure(r, HASHED_KEYS);
   await p.begin();
   for (const step of r.shuffle(['joinZone', 'joinZone', 'joinZone', ...r.number % 3 ? ['drain'] : []])) await p[step]();

@@ -37,7 +37,7 @@ function assertBiased(r, actual, biases) {
 const periods = ['stated', 'inferred'].flatMap(how => ['fair', 'biased'].flatMap(kind => [`${how} ${kind} filter`, `${how} ${kind} threshold`]));
 const mustReach = ['recommended', 'slow-queries', 'filtered-queries', ...periods, ...Object.keys({ ...LAYOUTS, ...ENCODINGS, ...PACKINGS })];
 
-generatedTest('only the fair periods of a log count', { seed: SEED, rounds: 45, mustReach }, async r => {
+generatedTest('only the fair periods of a log count', { seed: SEED, rounds: 45, quickRounds: 12, mustReach }, async r => {
   const server = new LoggingServer(r);
   server.work();
   for (let steps = r.pick([1, 2, 6, 12, 16]); steps > 0; steps--) {
@@ -95,7 +95,7 @@ const SOURCES = [
   { counted: ['secondary'], bias: 'secondary' },
 ];
 
-generatedTest('the sources of several servers count in any order', { seed: SEED, rounds: 21, mustReach: ['recommended', 'shard', 'secondary', 'joined'] }, async r => {
+generatedTest('the sources of several servers count in any order', { seed: SEED, rounds: 21, quickRounds: SOURCES.length, mustReach: ['recommended', 'shard', 'secondary', 'joined'] }, async r => {
   const { counted, ignored = [], bias } = SOURCES[r.number % SOURCES.length], operations = counted.map(() => drawOperations(r, 'customer', false));
   let files = r.shuffle([...counted.map((role, i) => record(r, role, operations[i])),
     ...[...ignored, ...r.chance(0.5) ? ['slow'] : []].map(role => record(r, role, drawOperations(r, 'phone', false)))]);
@@ -109,7 +109,7 @@ generatedTest('the sources of several servers count in any order', { seed: SEED,
   else await assertEquivalent(r, actual, operations.flat());
 });
 
-generatedTest('operations count alike in every spelling and source', { seed: SEED, rounds: 5 }, async r => {
+generatedTest('operations count alike in every spelling and source', { seed: SEED, rounds: 5, quickRounds: 2 }, async r => {
   const operations = drawVariedOperations(r), recorders = Object.values(RECORDERS);
   const file = recorders[r.number % recorders.length](r.shuffle(operations).map(operation => spellOperation(r, operation)));
   await assertEquivalent(r, await planOf(store(r, path.join(work, `spellings${r.number}`), [file])), operations);
@@ -118,7 +118,7 @@ generatedTest('operations count alike in every spelling and source', { seed: SEE
 const KEY_SPELLINGS = [['{v: 1}', '{"v":1}', "{ 'v' : 1.0 }"], ['{v: "hashed"}', '{"v":"hashed"}', "{ v: 'hashed' }"]], TYPES = Object.keys(VALUE_TYPES);
 
 // A misread value in a dump is another distinct value. In a query, it turns a point into a range, which a hashed key cannot target.
-generatedTest('values count alike in every spelling of JSON', { seed: SEED, rounds: TYPES.length }, async r => {
+generatedTest('values count alike in every spelling of JSON', { seed: SEED, rounds: TYPES.length, quickRounds: 6 }, async r => {
   const type = TYPES[r.number % TYPES.length], values = times(40, () => VALUE_TYPES[type](r)), spell = document => spellJson(r.spelling, document, { shell: true });
   const documents = generate(i => ({ v: values[i % values.length] }), 2 * values.length);
   const entries = documents.map(({ v }) => ({ op: 'query', ns: NS, command: { find: 'orders', filter: { v: { $gte: v, $lte: v } } }, millis: 0 }));
@@ -146,9 +146,9 @@ async function judgeDumps(paths) {
   return Object.fromEntries(collections.map(c => [c.ns, [c.documents, c.bytes, c.verdict, Object.fromEntries(c.candidates.map(describe))]]));
 }
 
-const dumps = Object.keys(DUMP_FORMS).flatMap(form => Object.keys(DUMP_PACKINGS).map(packing => ({ form, packing })));
+const dumps = Object.keys(DUMP_PACKINGS).flatMap((_, shift, packings) => Object.keys(DUMP_FORMS).map((form, i) => ({ form, packing: packings[(i + shift) % packings.length] })));
 
-generatedTest('collections count alike in every form of a dump', { seed: SEED, rounds: dumps.length }, async r => {
+generatedTest('collections count alike in every form of a dump', { seed: SEED, rounds: dumps.length, quickRounds: Object.keys(DUMP_FORMS).length }, async r => {
   const { form, packing } = dumps[r.number % dumps.length], collections = drawCollections(r), folder = path.join(work, `dump${r.number}`);
   r.note({ form, packing, folder });
   for (const { db, name, documents, indexes, options } of collections) {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after } from 'node:test';
 import { Long, MaxKey, Timestamp, UUID } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
-import { longOnly, seed } from '../../support/environment.mjs';
+import { longOnly, seed, slowOnly } from '../../support/environment.mjs';
 import { PATIENCE_MS } from '../../support/wait.mjs';
 import { connect, inTransaction } from './connection.mjs';
 import { generatedTest, show, times } from './rounds.mjs';
@@ -235,6 +235,6 @@ const topologies = await Promise.all([['a replica set', 0], ['a sharded cluster'
 
 for (const { name, run, isSharded } of topologies) {
   const mustReach = ['post-batch token', 'transaction', 'insert', 'update', 'replace', 'delete', 'createIndexes', 'drop', 'rename', 'dropDatabase', 'invalidate'];
-  generatedTest(`streams of ${name} resume from every token`, { seed: SEED, rounds: 2, mustReach }, r => playHistory(r, run, isSharded));
-  generatedTest(`streams of ${name} resume from every fragment`, { seed: SEED, rounds: 1, mustReach: ['fragment'], ...longOnly(!isSharded) }, r => playLargeEvents(r, run, isSharded));
+  generatedTest(`streams of ${name} resume from every token`, { seed: SEED, rounds: 2, quickRounds: 1, mustReach }, r => playHistory(r, run, isSharded));
+  generatedTest(`streams of ${name} resume from every fragment`, { seed: SEED, rounds: 1, mustReach: ['fragment'], ...isSharded ? slowOnly() : longOnly() }, r => playLargeEvents(r, run, isSharded));
 }

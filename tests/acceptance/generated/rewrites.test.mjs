@@ -63,7 +63,7 @@ async function compare(r, db, options) {
 
 const mustReach = ['results', 'targeted by a moved filter', 'indexed by a moved stage'];
 
-generatedTest('rewrites keep the results of pipelines', { seed: seed(), rounds: 12, mustReach }, async r => {
+generatedTest('rewrites keep the results of pipelines', { seed: seed(), rounds: 12, quickRounds: 4, mustReach }, async r => {
   const db = r.number % 4 === 3 ? 'collated' : 'simple', options = r.number % 4 === 1 ? { collation: ANY_CASE } : {};
   for (const [name, documents] of [['c', drawDocuments(r, 0, DOCUMENTS)], ['other', drawDocuments(r, 100, DOCUMENTS / 2)], ['joined', drawDocuments(r, 0, 3)]]) {
     r.note({ [name]: documents });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
-import { root } from '../../support/environment.mjs';
+import { quickOr, root } from '../../support/environment.mjs';
 import { randomNumbers } from '../../support/random.mjs';
 
 const LONG_FACTOR = 5;
@@ -27,13 +27,14 @@ function choices(seed) {
  * Defines a test that calls `play(round)` for each round. A round has the functions of choices(), its `number`,
  * `note(value)` to add a line to the report of a failure, and `reach(name)` to record that a situation has occurred.
  * Its `spelling` has separate choices for spellings.mjs, so that a new spelling does not change the cases.
- * The test fails if a situation in `mustReach` never occurs. A quick run is too short to promise that for every seed.
+ * The test fails if a situation in `mustReach` never occurs. Outside the long tiers, this holds only for the default seed and all `rounds`.
+ * `make test` plays only the first `quickRounds`.
  */
-export function generatedTest(name, { seed, rounds, longRounds = LONG_FACTOR * rounds, mustReach = [], skip }, play) {
-  const { LONG, ROUND } = process.env, file = path.relative(root, process.argv[1]);
+export function generatedTest(name, { seed, rounds, quickRounds = rounds, longRounds = LONG_FACTOR * rounds, mustReach = [], skip }, play) {
+  const { LONG, ROUND } = process.env, file = path.relative(root, process.argv[1]), count = LONG ? longRounds : quickOr(quickRounds, rounds);
   test(name, { skip }, async t => {
     const reached = {}, reach = situation => { reached[situation] = (reached[situation] ?? 0) + 1; };
-    for (const number of ROUND ? [Number(ROUND)] : times(LONG ? longRounds : rounds, i => i)) {
+    for (const number of ROUND ? [Number(ROUND)] : times(count, i => i)) {
       const notes = [], roundSeed = Math.imul(seed, 1000003) + number;
       try {
         await play({ ...choices(roundSeed), spelling: choices(~roundSeed), number, reach, note: value => notes.push(value) });
@@ -43,6 +44,6 @@ export function generatedTest(name, { seed, rounds, longRounds = LONG_FACTOR * r
       }
     }
     t.diagnostic(show(reached));
-    if (!ROUND && (LONG || seed === 1)) assert.deepEqual(mustReach.filter(situation => !reached[situation]), [], 'A situation never occurred.');
+    if (!ROUND && (LONG || (seed === 1 && count === rounds))) assert.deepEqual(mustReach.filter(situation => !reached[situation]), [], 'A situation never occurred.');
   });
 }

@@ -51,7 +51,7 @@ const ENDINGS = [[], [], [{ $project: { a: 1, n: 1, q: 1 } }], [{ $replaceWith: 
   [{ $unionWith: 'other' }, { $project: { 'o.a': 1, p: 1 } }]];
 const ORDERED_ENDINGS = [[{ $sort: { k: 1, u: -1 } }, { $limit: 5 }], [{ $densify: { field: 'u', range: { step: 0.5, bounds: 'full' } } }, { $project: { k: 1 } }]];
 
-generatedTest('unused fields do not change the results of stages', { seed: seed(), rounds: 3 }, async r => {
+generatedTest('unused fields do not change the results of stages', { seed: seed(), rounds: 3, quickRounds: 1 }, async r => {
   for (const [name, firstId, n] of [['c', 0, 16], ['other', 100, 4], ['joined', 0, 3]])
     await fill(name, drawDocuments(r, firstId, n).map(doc => widen(r, doc)));
   await Promise.all(times(80, async () => {
@@ -104,7 +104,7 @@ function withPath(doc, path, value) {
   return { ...doc, [name]: rest.length ? withPath(parent, rest.join('.'), value) : value };
 }
 
-generatedTest('unwound documents equal those of a model', { seed: seed(), rounds: 30 }, async r => {
+generatedTest('unwound documents equal those of a model', { seed: seed(), rounds: 30, quickRounds: 10 }, async r => {
   const numbers = () => times(r.pick([2, 40, 40, 90]), () => r.below(3));
   const elements = () => times(1 + r.below(8), () => r.pick([1, 2, null, 'x'.repeat(r.below(400)), { i: 'a' }, numbers(), numbers()]));
   const documents = times(4, _id => ({ _id, ...widen(r, { a: elements(), list: numbers(), o: widen(r, { a: elements() }) }) }));
@@ -147,7 +147,7 @@ const join = (from, variables, pipeline) => [{ $lookup: { from, let: variables, 
 const uncached = stages => [{ $match: { $expr: { $type: '$$w' } } },
   ...stages.map(stage => stage.$lookup ? { $lookup: { ...stage.$lookup, pipeline: uncached(stage.$lookup.pipeline) } } : stage)];
 
-generatedTest('the cache of a $lookup keeps its results', { seed: seed(), rounds: 2, mustReach: ['cached', 'not cached'] }, async r => {
+generatedTest('the cache of a $lookup keeps its results', { seed: seed(), rounds: 2, quickRounds: 1, mustReach: ['cached', 'not cached'] }, async r => {
   const options = r.number % 2 ? { collation: ANY_CASE } : {};
   for (const [name, n] of [['c', 16], ['other', 6], ['joined', 3]]) await fill(name, drawDocuments(r, 0, n));
   for (let i = 0; i < 30; i++) {
@@ -200,7 +200,7 @@ test('the cache of a $lookup neither causes nor hides errors', async () => {
   for (const run of transactions) await run('admin', { commitTransaction: 1 });
 });
 
-generatedTest('the cache of a $graphLookup keeps its results', { seed: seed(), rounds: 12 }, async r => {
+generatedTest('the cache of a $graphLookup keeps its results', { seed: seed(), rounds: 12, quickRounds: 6 }, async r => {
   const node = () => r.chance(0.7) ? r.below(10) : r.pick([null, 'a', 'A', new Double(1), { x: 1 }, /a/]);
   const nodes = () => r.pick([node(), node(), times(2, node), [times(1, node), node()], undefined]);
   const documents = times(14, _id => ({ _id, next: nodes(), name: nodes(), o: r.pick([{ name: nodes() }, [{ name: nodes() }, [{ name: node() }], {}]]) }));
@@ -238,7 +238,7 @@ test('a $graphLookup draws its restriction again for each document', async () =>
 
 const KEYS = [0, 1, new Double(1), Long.ONE, new Date(1), 2, 'a', 'A', 'ab', '', null, undefined, { x: 1 }, { x: new Double(1) }, [1]];
 
-generatedTest('long scans, groups and merged ranges equal a model', { seed: seed(), rounds: 3 }, async r => {
+generatedTest('long scans, groups and merged ranges equal a model', { seed: seed(), rounds: 3, quickRounds: 2 }, async r => {
   const documents = times(900 + r.below(300), _id => ({ _id, n: r.below(150), k: r.chance(0.5) ? r.pick(KEYS) : r.below(500) }));
   await fill('c', documents.map(doc => r.chance(0.1) ? widen(r, doc) : doc));
   for (const least of [0, r.below(150), 148]) {
@@ -299,7 +299,7 @@ function drawEnds(r) {
     [{ $group: { _id, f: { $topN: { ...ranked('$top').$top, n: r.pick([1, 2]) } } } }], [{ $group: { _id, f: { [r.pick(['$min', '$max'])]: '$at' } } }]]);
 }
 
-generatedTest('an index finds the ends of groups', { seed: seed(), rounds: 4, mustReach: ['$first', '$last', '$top', '$bottom', '$max', 'scanned'] }, async r => {
+generatedTest('an index finds the ends of groups', { seed: seed(), rounds: 4, quickRounds: 2, mustReach: ['$first', '$last', '$top', '$bottom', '$max', 'scanned'] }, async r => {
   const isSeries = r.number % 2 === 1, name = isSeries ? `ends${r.number}` : 'c', runs = isSeries ? [member] : [member, router], total = 300;
   const series = [...[0, 1, 'a', 'A', null].flatMap(id => [{ id, zone: 1 }, { id, zone: null }, { id }]), { zone: 1 }];
   const documents = r.shuffle(times(total, n => n)).map((n, _id) => ({ _id, at: new Date(n), m: r.pick(series), n }));
@@ -329,7 +329,7 @@ test('the ends of groups are complete if another index has the leading fields in
   }
 });
 
-generatedTest('skipping series keeps the results', { seed: seed(), rounds: 2, mustReach: ['skipped', 'scanned'] }, async r => {
+generatedTest('skipping series keeps the results', { seed: seed(), rounds: 2, quickRounds: 1, mustReach: ['skipped', 'scanned'] }, async r => {
   const name = `series${r.number}`, total = 1500, series = [...KEYS.map(id => ({ id, zone: 1 })), ...times(9, zone => ({ id: 3, zone })), null, undefined, 1];
   const condition = () => r.pick([...times(4, () => ({ 'm.id': r.pick(KEYS) ?? null })), { 'm.id': { [r.pick(['$gt', '$ne', '$lte'])]: 1 } },
     { 'm.id': { $type: 'double' } }, { 'm.id': /^a/ }, { 'm.id': { $exists: false } }, { 'm.zone': { $in: [2, 3] } }, { n: { $mod: [3, 1] } },

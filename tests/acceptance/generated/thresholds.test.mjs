@@ -58,7 +58,7 @@ for (const [name, n, documents] of [['wide', 8, 14], ['long', 24, 12], ['constan
   });
 }
 
-generatedTest('pipelines have the same results with each setting', { seed: seed(), rounds: 2 }, async r => {
+generatedTest('pipelines have the same results with each setting', { seed: seed(), rounds: 2, quickRounds: 1 }, async r => {
   for (const [name, firstId, n] of [['c', 0, 16], ['other', 100, 4], ['joined', 0, 6]]) await fill(name, drawDocuments(r, firstId, n));
   const ending = () => r.pick([[], [{ $project: { a: 1, 'o.b': 1 } }], [{ $set: { a: '$k' } }, { $unset: 'b' }]]);
   await Promise.all(times(60, () => same(aggregation('c', [...drawPipeline(r).pipeline, ...ending()]))));
@@ -80,14 +80,14 @@ const SHAPES = [
   (r, n) => [{ $project: { x: { $map: { input: [0, 1, 2, 3], in: { $indexOfArray: [{ $concatArrays: ['$list', [n]] }, '$$this'] } } } } }],
 ];
 
-generatedTest('indexed queries, joins and windows have the same results with each setting', { seed: seed(), rounds: 3 }, async r => {
+generatedTest('indexed queries, joins and windows have the same results with each setting', { seed: seed(), rounds: 3, quickRounds: 1 }, async r => {
   await fill('numbers', numbered(r), { key: { a: 1, b: 1 } }, { key: { b: 1 } }, { key: { list: 1 } });
   for (const shape of SHAPES) assert(Array.isArray(await same(aggregation('numbers', shape(r, r.below(6))))));
   await same({ count: 'numbers', query: { b: { $lt: r.below(9) } }, skip: r.below(9) }, reply => reply.n);
   assert.equal(await same({ validate: 'numbers', full: true }, reply => reply.valid), true);
 });
 
-generatedTest('batches of writes have the same effects with each setting', { seed: seed(), rounds: 8, mustReach: ['duplicate key', 'success'] }, async r => {
+generatedTest('batches of writes have the same effects with each setting', { seed: seed(), rounds: 8, quickRounds: 4, mustReach: ['duplicate key', 'success'] }, async r => {
   await fill('written', times(8, _id => ({ _id, a: r.below(4), u: _id, v: _id })), ...['u', 'v'].map(name => ({ key: { [name]: 1 }, unique: true, sparse: true })));
   const update = () => r.pick([{ $inc: { a: 1 } }, { $set: { a: r.below(4) } }, { $push: { log: r.below(99) } }]);
   const statement = () => r.pick([{ q: { _id: r.below(12) }, u: update(), upsert: true }, { q: { a: r.below(5) }, u: update(), multi: true },
@@ -121,7 +121,7 @@ generatedTest('a cluster with the lowest thresholds has the results of a single 
 });
 
 // The reference needs neither a collation nor a comparison of different numeric types.
-generatedTest('equal values are interchangeable with each setting and on shards', { seed: seed(), rounds: 2 }, async r => {
+generatedTest('equal values are interchangeable with each setting and on shards', { seed: seed(), rounds: 2, quickRounds: 1 }, async r => {
   const documents = drawValueDocuments(r), { list } = documents[0], name = `values${r.number}`, summarize = reply => texts(canonical({ cursor: reply.cursor })).sort();
   const [ofCollection, ofCommand] = r.number % 2 ? [{ collation: ANY_CASE }, {}] : [{}, { collation: ANY_CASE }];
   await members[0]('reference', { insert: name, documents: canonical(documents) });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import os from 'node:os';
 import { describe, test } from 'node:test';
-import { longOnly } from '../../support/environment.mjs';
+import { longOnly, quickOr, slowOnly } from '../../support/environment.mjs';
 import { newCluster } from '../../support/replica-set.mjs';
 import { patienceMs, within } from '../../support/wait.mjs';
 import { FAILURES, repair } from './failures.mjs';
@@ -11,16 +11,17 @@ import { MODES, deploy } from './modes.mjs';
 import { checkRollCalls } from './roll-call.mjs';
 import { Trial } from './trial.mjs';
 
-/** Has the modes and failures of the quick tier. The long tiers run all combinations. */
+/** Has the modes and failures of `make test`, except that it leaves the modes in SLOW to `make test-slow`. The long tiers run all combinations. */
 const QUICK = {
   'plain set, default, three members': ['a lost majority'],
   'plain set, --realistic, five members, strict': ['a killed primary'],
-  'plain set, --rollbacks, three members': ['lagging secondaries', 'a replaced primary', 'a step-down without a successor'],
+  'plain set, --rollbacks, three members': ['lagging secondaries', ...quickOr([], ['a replaced primary', 'a step-down without a successor'])],
   'plain set, --rollbacks, arbiter': ['a lost secondary that becomes primary'],
   'router, default, arbiter': ['a replaced primary'],
   'plain set, default, a delayed voter': ['a lost secondary'],
   'router, --rollbacks, three members': ['a replaced primary'],
 };
+const SLOW = ['plain set, --rollbacks, arbiter', 'router, default, arbiter'];
 
 /** Runs the action, and names it in the error if it fails or hangs. */
 async function attempt(title, action) {
@@ -50,7 +51,7 @@ for (const name of Object.keys(QUICK)) assert.ok(MODES.some(mode => mode.name ==
 
 describe('the guarantees hold', { concurrency: 4 }, () => {
   for (const mode of MODES) {
-    test(mode.name, longOnly(!QUICK[mode.name]), async context => {
+    test(mode.name, QUICK[mode.name] ? slowOnly(SLOW.includes(mode.name)) : longOnly(), async context => {
       const set = await deploy(newCluster(context), mode);
       const possible = Object.keys(FAILURES).filter(name => !FAILURES[name].applies || FAILURES[name].applies(mode));
       await new Trial(set).createCollections();

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
+import { slowOnly } from '../../support/environment.mjs';
 import { RECORD, commitTimeLimits, departedClients, failedStatements } from './cells.mjs';
 import { Deployment, TOPOLOGIES } from './deployment.mjs';
 
@@ -16,7 +17,7 @@ function assertRecorded(outcomes, known, part = text => text) {
 
 for (const topology of TOPOLOGIES) {
   for (const realistic of [false, true]) {
-    test(`a ${topology} ${realistic ? 'with' : 'without'} realisticFailures`, async t => {
+    test(`a ${topology} ${realistic ? 'with' : 'without'} realisticFailures`, slowOnly(!realistic || topology !== 'router'), async t => {
       const d = await Deployment.start(topology, { realistic, members: 3 }), expected = recorded[topology];
       t.after(() => d.cluster.stop());
       assertRecorded(await failedStatements(d), expected.failedStatements);

@@ -156,7 +156,7 @@ function testRouter(deployment) {
 
 for (const topology of TOPOLOGIES) {
   for (const realistic of [false, true]) {
-    describe(`a ${topology} ${realistic ? 'with' : 'without'} realisticFailures`, () => {
+    describe(`a ${topology} ${realistic ? 'with' : 'without'} realisticFailures`, slowOnly(realistic !== (topology === 'router')), () => {
       let d;
       before(async () => { d = await Deployment.start(topology, { realistic }); });
       after(() => d.cluster.stop());

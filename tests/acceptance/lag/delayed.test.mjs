@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { add, configOf, hello, newCluster, newStableCluster, primaryOf, remove, restart, run, startSet } from '../../support/replica-set.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { startMock } from '../../support/wire.mjs';
@@ -21,7 +22,7 @@ async function startDelayed(cluster, options, positions, settings) {
   return { members, primary, c };
 }
 
-test('a delay survives restarts and a removal, and its end takes effect at once', async t => {
+test('a delay survives restarts and a removal, and its end takes effect at once', quickToo(), async t => {
   const { members: [, delayed], primary, c } = await startDelayed(newCluster(t), [{}, PASSIVE], [1]);
   for (const signal of ['SIGKILL', 'SIGTERM']) {
     await restart(delayed, {}, signal);
@@ -71,7 +72,7 @@ test('a new member copies the current data, and its delay begins afterwards', as
   });
 });
 
-test('majority reads of one session do not wait for each other, and a tailable cursor advances', async t => {
+test('majority reads of one session do not wait for each other, and a tailable cursor advances', quickToo(), async t => {
   const { members, primary, c } = await startDelayed(newStableCluster(t), [{}, PASSIVE], [1]);
   await c.client.withSession(async session => {
     for (let i = 0; i < 2; i++) assert.deepEqual(await ids(c, { session, batchSize: 1, ...MAJORITY }), [1]);
@@ -86,7 +87,7 @@ test('majority reads of one session do not wait for each other, and a tailable c
   await cursor.close();
 });
 
-test('a lag that outlasts the history gives newer data and one warning, and it fails no cursor', async t => {
+test('a lag that outlasts the history gives newer data and one warning, and it fails no cursor', quickToo(), async t => {
   const [primary, delayed] = await start(newStableCluster(t), [{}, PASSIVE], { internalHistoryBytes: 64 << 10 }), c = await collectionOn(primary);
   const all = Array.from({ length: 20 }, (_, _id) => _id), rewrite = n => c.updateMany({}, { $set: { n, text: `${n}`.repeat(4000) } }, W1);
   await c.insertMany(all.map(_id => ({ _id, n: 0 })), { writeConcern: { w: 2 } });
@@ -105,7 +106,7 @@ test('a lag that outlasts the history gives newer data and one warning, and it f
   assert.equal(warnings(), 1);
 });
 
-test('a change stream passes the point before the log is cut', async t => {
+test('a change stream passes the point before the log is cut', quickToo(), async t => {
   const members = await startSet(newStableCluster(t), [{}, DELAYED], [...argvOf({ logSizeKB: 256 }), '--oplogSize', '4'], 'mongod');
   const c = await collectionOn(members[0]), stream = c.watch([{ $project: { documentKey: 1 } }], { maxAwaitTimeMS: 50 });
   await stream.tryNext();
@@ -121,7 +122,7 @@ test('$out with w: 1 and shardletReset do not wait for a delayed majority', asyn
   assert.deepEqual(await ids(c), []);
 });
 
-test('a snapshot read joins collections at one time, with and without the point', async t => {
+test('a snapshot read joins collections at one time, with and without the point', quickToo(), async t => {
   const { members, primary, c } = await startDelayed(newStableCluster(t), [{}, PASSIVE], [1]), db = c.client.db('app');
   const snapshot = { readConcern: { level: 'snapshot' } }, union = [{ $unionWith: 'c' }];
   await c.aggregate([{ $out: 'copy' }], W1).toArray();

@@ -1,6 +1,7 @@
 // A cluster without options whose shards have a delayed majority. No protocol waits for the delay, and no document disappears from majority reads.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { run } from '../../support/replica-set.mjs';
 import { clientOf, errorOf, newSession } from '../../support/requests.mjs';
@@ -20,7 +21,7 @@ after(() => cluster.stop());
 const delay = (names, seconds) => Promise.all(names.map(name => setDelay(cluster.sets[name].members[0], cluster.sets[name].members.slice(1), seconds)));
 
 /** Runs the body with the documents ALL in a collection on sh1. If `splits` is true, sh2 has the positive keys. */
-const scenario = (name, { delayed = ['sh1', 'sh2'], sharded = true, splits = false }, body) => test(name, async t => {
+const scenario = (name, { delayed = ['sh1', 'sh2'], sharded = true, splits = false, tier = {} }, body) => test(name, tier, async t => {
   const db = cluster.client.db(`d${++databases}`), c = db.collection('c'), ns = c.namespace;
   await admin.command({ enableSharding: db.databaseName, primaryShard: 'sh1' });
   if (sharded) await admin.command({ shardCollection: ns, key: { key: 1 } });
@@ -41,27 +42,27 @@ const CHANGES = {
   shardCollection: [{ sharded: false }, ({ ns }) => ({ shardCollection: ns, key: { _id: 1 } })],
 };
 for (const [name, [options, command]] of Object.entries(CHANGES)) {
-  scenario(`${name} finishes and hides no document`, options, async x => {
+  scenario(`${name} finishes and hides no document`, { ...options, tier: quickToo(['moveChunk', 'reshardCollection', 'movePrimary'].includes(name)) }, async x => {
     await admin.command({ ...command(x), ...W1 });
     assert.deepEqual(await ids(x.c, MAJORITY), ALL);
   });
 }
 
-scenario('a rename and $out hide no document', { sharded: false }, async ({ db, c }) => {
+scenario('a rename and $out hide no document', { sharded: false, tier: quickToo() }, async ({ db, c }) => {
   await c.aggregate([{ $out: 'copy' }], W1).toArray();
   await c.rename('renamed', W1);
   for (const name of ['copy', 'renamed']) assert.deepEqual(await ids(db.collection(name), MAJORITY), ALL);
 });
 
 for (const shard of ['sh1', 'sh2']) {
-  scenario(`a document that changes its shard appears once if only ${shard} lags`, { splits: true, delayed: [shard] }, async ({ c }) => {
+  scenario(`a document that changes its shard appears once if only ${shard} lags`, { splits: true, delayed: [shard], tier: quickToo() }, async ({ c }) => {
     await c.updateOne({ key: -1 }, { $set: { key: 3 } }, W1);
     assert.deepEqual(await ids(c, MAJORITY), ALL);
   });
 }
 
 for (const [key, direction] of [[-1, 'enters'], [1, 'leaves']]) {
-  scenario(`a document appears once if it ${direction} a chunk before the chunk migrates`, { delayed: ['sh1'] }, async ({ c, ns }) => {
+  scenario(`a document appears once if it ${direction} a chunk before the chunk migrates`, { delayed: ['sh1'], tier: quickToo() }, async ({ c, ns }) => {
     await c.updateOne({ key }, { $set: { key: -3 * key } }, W1);
     await admin.command({ moveChunk: ns, find: { key: 1 }, to: 'sh2', ...W1 });
     assert.deepEqual(await ids(c, MAJORITY), ALL);
@@ -76,7 +77,7 @@ scenario('the default write concern waits on a new router', { splits: true, dela
   assert.deepEqual((await ids(c, MAJORITY)).filter(id => id > 0), [1, 2]);
 });
 
-scenario('a write without the shard key waits after it is applied, and also if it changes nothing', { splits: true, delayed: ['sh2'] }, async ({ db, c }) => {
+scenario('a write without the shard key waits after it is applied, and also if it changes nothing', { splits: true, delayed: ['sh2'], tier: quickToo() }, async ({ db, c }) => {
   const router = clientOf({ host: cluster.routers[0].hostPort }), update = { $inc: { n: 1 } };
   const send = (command, concern) => router.send({ ...command, writeConcern: { w: 'majority', wtimeout: LIMIT_MS }, ...concern, $db: db.databaseName });
   await c.updateMany({}, [{ $set: { label: '$_id' } }], W1);

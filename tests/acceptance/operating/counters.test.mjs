@@ -1,6 +1,7 @@
 // The counters of queries and conflicts in serverStatus. The differences are those of MongoDB 8.0.23.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { newMember } from '../../support/member.mjs';
 import { fails } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
@@ -20,7 +21,7 @@ async function changesOf(work) {
   return Object.fromEntries(Object.entries(await counters()).map(([name, n]) => [name, n - (before[name] ?? 0)]).filter(([, n]) => n));
 }
 
-test('scans, multi-document writes and stages are counted', async () => {
+test('scans, multi-document writes and stages are counted', quickToo(), async () => {
   const scan = { total: 1, nonTailable: 1 };
   for (const [work, expected] of [
     [() => c.find().batchSize(1).toArray(), scan],

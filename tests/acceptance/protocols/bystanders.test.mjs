@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Long, MinKey, UUID } from 'mongodb';
+import { slowOnly } from '../../support/environment.mjs';
 import { failPoint, turnOff } from '../../support/fail-points.mjs';
 import { clientOf, clientsOf, errorOf } from '../../support/requests.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
@@ -193,7 +194,7 @@ test('the changes of a collection neither wait for similar collections nor alter
   ]);
 });
 
-test('a removal by name spares similar indexes, zones and roles', async () => {
+test('a removal by name spares similar indexes, zones and roles', slowOnly(), async () => {
   const names = ['eu', 'e', 'eu2', 'EU'], rest = names.slice(1).sort(), databases = ['shop', 'sho', 'shop2'];
   const rolesOf = async $db => (await router.run({ rolesInfo: 1, $db })).roles.map(({ role }) => role).sort();
   await createTarget();
@@ -233,7 +234,7 @@ test('failCommand spares similar namespaces, commands and applications', async t
   await Promise.all(others.map(readAs));
 });
 
-test('the cut of an application spares similar applications and the other router', async t => {
+test('the cut of an application spares similar applications and the other router', slowOnly(), async t => {
   const [target, ...others] = [...applications.map(name => clientNamed(name)), clientNamed('shop', otherRouter)];
   t.after(() => cluster.join());
   await Promise.all([target, ...others].map(readAs));
@@ -246,7 +247,7 @@ test('the cut of an application spares similar applications and the other router
   await read;
 });
 
-test('a fault of one router or shard spares those with similar names', async t => {
+test('a fault of one router or shard spares those with similar names', slowOnly(), async t => {
   const large = await startForFaults({ shards: 10, routers: 10 });
   t.after(large.stop);
   const daemons = await large.cluster.status(), named = name => clientOf(daemons.find(daemon => daemon.name === name));

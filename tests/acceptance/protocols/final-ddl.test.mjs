@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { longOnly } from '../../support/environment.mjs';
+import { longOnly, quickOr, slowOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { runTable, startStage } from './final-replies.mjs';
 
@@ -192,10 +192,10 @@ async function settle({ router, direct }) {
 
 for (const realistic of [true, false]) {
   for (const { fault, quick, repeats, ...trial } of trials) {
-    test(`F2: ${trial.ending} while ${fault}, ${realistic ? 'with' : 'without'} realisticFailures`, longOnly(!realistic || !quick), async () => {
+    test(`F2: ${trial.ending} while ${fault}, ${realistic ? 'with' : 'without'} realisticFailures`, realistic && quick ? slowOnly(repeats === true) : longOnly(), async () => {
       const stage = await startStage({ realistic }), rows = LONG ? [...conflicts, ...repetitions] : conflicts;
       await runTable(stage, repeats ? rows.map(repeating) : rows, {
-        ...trial, fault: otherFaults[fault] ?? fault, through: LONG ? trial.through : quick, settled: () => settle(stage),
+        ...trial, fault: otherFaults[fault] ?? fault, through: LONG ? trial.through : quick, rotates: quickOr(true, false), settled: () => settle(stage),
       });
     });
   }

@@ -131,14 +131,15 @@ const describe = ({ reply, error }) => error ? `error ${error.code} (${error.mes
  *   fault      a key of `faults`, or such a function
  *   ending     a key of `endings`
  *   through    keys of `routes`; the default is all
+ *   rotates    if true, each row takes only one of these routes
  *   mustReply  if true, the fault lasts until every first command has a reply. Otherwise a command may reply after the repair.
  *   settled()  waits for background work before the checks
  */
-export async function runTable(stage, rows, { fault, ending: endingName, through = Object.keys(routes), mustReply = false, settled }) {
+export async function runTable(stage, rows, { fault, ending: endingName, through = Object.keys(routes), rotates = false, mustReply = false, settled }) {
   const ending = endings[endingName], cases = [], violations = [];
-  for (const row of rows) {
-    const fits = route => !routes[route].includes('direct') || !(row.sharded || row.routed || ending.routed);
-    for (const route of through.filter(fits)) cases.push(await prepare(stage, row, route, ending));
+  for (const [i, row] of rows.entries()) {
+    const fitting = through.filter(route => !routes[route].includes('direct') || !(row.sharded || row.routed || ending.routed));
+    for (const route of rotates ? fitting.filter((_, j) => j === i % fitting.length) : fitting) cases.push(await prepare(stage, row, route, ending));
   }
   for (const { row, observer, first, second } of cases) observer.opened = first.opened = second.opened = await row.open?.(observer);
   await sendDuringFault(stage, cases, faults[fault] ?? fault, ending, mustReply);

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Long, UUID } from 'mongodb';
-import { longOnly } from '../../support/environment.mjs';
+import { longOnly, quickOr, slowOnly } from '../../support/environment.mjs';
 import { runTable, startStage } from './final-replies.mjs';
 
 const insert = (...documents) => ({ insert: 'c', documents });
@@ -149,7 +149,8 @@ for (const realistic of [false, true]) {
   test(`F1: the reply to a write or a commit is final${realistic ? ', with realisticFailures' : ''}`, longOnly(realistic), async t => {
     const stage = await startStage({ realistic });
     for (const trial of trials) {
-      await t.test(`F1: ${trial.ending} while ${trial.fault}`, longOnly(!trial.quick), () => runTable(stage, [...writes, ...commits], trial));
+      await t.test(`F1: ${trial.ending} while ${trial.fault}`, trial.quick ? slowOnly(trial !== trials[0]) : longOnly(),
+        () => runTable(stage, [...writes, ...commits], { ...trial, rotates: quickOr(true, false) }));
     }
 
     await t.test('F1: wtimeout limits the wait for an earlier write, and for a shard that cannot prepare', async () => {

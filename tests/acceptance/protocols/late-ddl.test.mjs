@@ -1,6 +1,7 @@
 // The safety rules of common/node/catalog/ddl_fence.h. Each test records a coordinator's request and delivers it again later.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowOnly } from '../../support/environment.mjs';
 import { admin, countIn, crash, failPoint, migrate, on, outcome, shard, sharded, unsharded } from './stage.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -21,7 +22,7 @@ async function recreateOnSh2(c) {
 }
 
 for (const sender of ['current', 'former']) {
-  test(`D1: a late commit of a ${sender} primary does not bring back a dropped collection`, async () => {
+  test(`D1: a late commit of a ${sender} primary does not bring back a dropped collection`, slowOnly(sender === 'current'), async () => {
     const c = await unsharded();
     const late = await record('cfg', '_configsvrCommitCreateCollection', () => shard(c));
     if (sender === 'former') await crash('sh1');
@@ -49,7 +50,7 @@ test('D2: a late drop spares a recreated database on a restarted shard', async (
 });
 
 for (const [set, name] of [['sh2', '_shardsvrRenameCollectionParticipant'], ['cfg', '_configsvrCommitRenameCollection']]) {
-  test(`D2: a late rename spares a recreated target after a restart of ${set}`, async () => {
+  test(`D2: a late rename spares a recreated target after a restart of ${set}`, slowOnly(set === 'cfg'), async () => {
     const c = await sharded(), target = c.client.db(c.dbName).collection('target');
     const late = await record(set, name, () => c.rename('target'));
     await target.drop();

@@ -1,6 +1,7 @@
 // The safety rules of shardd/migration/migrations.h.
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
+import { slowOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import {
   assertBlocked, counter, countIn, crash, failCommand, failPoint, holdAt, increment, members, migrate, on, otherRouter, outcome, router, sharded, through,
@@ -132,7 +133,7 @@ test('M4: killOp during the commit does not let the donor serve the range', asyn
   await fence.off();
 });
 
-test('a recipient does not report a damaged copy if the donor has aborted and accepts writes again', async () => {
+test('a recipient does not report a damaged copy if the donor has aborted and accepts writes again', slowOnly(), async () => {
   const c = await sharded();
   const adoption = await failPoint('sh2', 'migrateThreadHangAtStep6'), catchUp = await failPoint('sh2', 'migrateThreadHangAtStep5');
   const commit = await failPoint('sh1', 'moveChunkHangAtStep3'), migration = outcome(migrate(c));

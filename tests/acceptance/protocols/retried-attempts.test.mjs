@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { after, test } from 'node:test';
-import { longOnly } from '../../support/environment.mjs';
+import { longOnly, slowOnly } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
 import { clientsOf, newSession } from '../../support/requests.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
@@ -118,7 +118,8 @@ async function runTrial(fault, { fields, interrupt, endsFault }, rotation) {
   await checkCases(router, cases, UNDECIDED);
 }
 
-// The quick tier meets each fault and each ending at least once. A paused member can receive no command, and a step-down needs secondaries.
+// The trials in `quick` meet each fault and each ending at least once, and `make test` runs every fourth one.
+// A paused member can receive no command, and a step-down needs secondaries.
 const ALL_ENDINGS = Object.keys(endings).filter(ending => ending !== 'a step-down');
 const trials = {
   'the secondaries pause': { quick: ['no early reply', 'wtimeout', 'maxTimeMS', 'killOp on the member', 'a disconnect'], all: ALL_ENDINGS },
@@ -134,6 +135,6 @@ const counts = { quick: 0, long: 0 };
 for (const [fault, { quick, all }] of Object.entries(trials)) {
   for (const ending of all) {
     const isLong = !quick.includes(ending), rotation = ++counts[isLong ? 'long' : 'quick'];
-    test(`R1, R2: retries follow ${ending} while ${fault}`, longOnly(isLong), () => runTrial(fault, endings[ending], rotation));
+    test(`R1, R2: retries follow ${ending} while ${fault}`, isLong ? longOnly() : slowOnly(rotation % 4 !== 2), () => runTrial(fault, endings[ending], rotation));
   }
 }

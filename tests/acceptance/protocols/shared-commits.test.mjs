@@ -91,7 +91,7 @@ async function eventsOf({ name, operationTime }) {
 }
 
 generatedTest('W1: a batch has the results and the events of its single statements',
-  { seed: seed(), rounds: 12, mustReach: ['duplicate', 'upsert', 'retry'] }, async round => {
+  { seed: seed(), rounds: 12, quickRounds: 5, mustReach: ['duplicate', 'upsert', 'retry'] }, async round => {
     await primary.run({ setParameter: 1, logPatchMinDocumentBytes: round.pick([0, 4096]) });
     const kind = ['update', 'insert', 'update', 'delete'][round.number % 4], isRetryable = round.chance(0.5);
     const documents = times(6, _id => ({ _id, u: _id, g: _id % 3, n: 0, text: 'x'.repeat(round.below(500)) }));

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Long, UUID } from 'mongodb';
-import { longOnly } from '../../support/environment.mjs';
+import { longOnly, slowOnly } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
 import { errorOf } from '../../support/requests.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
@@ -215,7 +215,7 @@ const setParameter = { enableTestCommands: true, syncFiles: false };
 for (const realistic of [false, true]) {
   describe(`F1, R1, T4: no reply contradicts the data${realistic ? ', with realisticFailures' : ''}`, { concurrency: 3 }, () => {
     for (const { name, quick, members = 1, ...trial } of trials) {
-      test(name, longOnly(realistic || !quick), async t => {
+      test(name, quick && !realistic ? slowOnly(trial.hold !== DECIDED) : longOnly(), async t => {
         const { cluster, stop } = await startForFaults({ shards: 2, members, routers: 2, realistic, setParameter });
         t.after(stop);
         await runTrial(cluster, trial);

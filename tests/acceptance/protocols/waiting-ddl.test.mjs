@@ -1,6 +1,7 @@
 // DDL coordinators that cannot continue: rule F2 of shardd/ddl/ddl_run.h at chosen steps, and the locks of ddl_locks.h.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { slowOnly } from '../../support/environment.mjs';
 import { PATIENCE_MS, until } from '../../support/wait.mjs';
 import {
   admin, assertBlocked, countIn, crash, failCommand, failPoint, members, migrate, otherRouter, outcome, reshard, router, sharded, through, unsharded,
@@ -37,7 +38,7 @@ async function finished() {
 
 for (const [command, run] of Object.entries(removals)) {
   for (const restarts of [false, true]) {
-    test(`F2: ${command} is abandoned if a shard still accepts writes${restarts ? ', even by the next primary' : ''}`, async () => {
+    test(`F2: ${command} is abandoned if a shard still accepts writes${restarts ? ', even by the next primary' : ''}`, slowOnly(restarts !== (command === 'drop')), async () => {
       const c = await onTwoShards(), point = await failCommand('sh2', '_shardsvrParticipantBlock'), result = outcome(run(c));
       await point.reached();
       await interrupt(command, result);
@@ -49,7 +50,7 @@ for (const [command, run] of Object.entries(removals)) {
     });
   }
 
-  test(`F2: a decided ${command} precedes later writes, and the next primary completes it`, async () => {
+  test(`F2: a decided ${command} precedes later writes, and the next primary completes it`, slowOnly(command === 'dropDatabase'), async () => {
     const c = await onTwoShards();
     const point = await failCommand('cfg', command === 'renameCollection' ? '_configsvrCommitRenameCollection' : '_configsvrCommitDropCollection');
     const result = outcome(run(c));
@@ -89,7 +90,7 @@ test('F2: the rename of $out is abandoned with its aggregation', async () => {
   assert.deepEqual(await target.distinct('k'), [-1]);
 });
 
-test('F2: a resharding continues without its client, and a later DDL command waits for it', async () => {
+test('F2: a resharding continues without its client, and a later DDL command waits for it', slowOnly(), async () => {
   const c = await sharded(), point = await failPoint('sh1', 'reshardingPauseCoordinatorBeforeBlockingWrites'), result = outcome(reshard(c));
   await point.reached();
   await interrupt('reshardCollection', result);

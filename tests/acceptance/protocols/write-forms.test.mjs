@@ -1,8 +1,10 @@
 // Every form of write meets every fail point of the sharding protocols, while bystanders continue. write-forms.mjs has the forms and the model.
 //
-// The quick tier sends each form in one envelope and through one router per trial, and it rotates these choices. The long tiers send all envelopes.
+// A trial sends each form in one envelope and through one router, and the trials rotate these choices. `make test` runs every
+// second trial, with a rotating half of the forms. The long tiers send all envelopes.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { quickOr, slowOnly } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
 import { clientsOf, errorOf, newSession } from '../../support/requests.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
@@ -113,6 +115,7 @@ const heldWrites = [
 function newCases(trial) {
   const { allEnvelopes } = trial, rotation = [...heldProtocols, ...heldWrites].indexOf(trial) + 1;
   return forms.flatMap((form, i) => {
+    if ((Math.floor(i / 4) + Math.floor(rotation / 2)) % quickOr(2, 1)) return [];
     const variants = form.envelopes.flatMap(envelope => envelope === RETRYABLE ? [{ envelope }, { envelope, early: true }] : [{ envelope }]);
     const turn = i + rotation, routes = ['router', 'otherRouter'];
     const chosen = process.env.LONG || allEnvelopes ? variants : [variants[turn % variants.length]];
@@ -151,7 +154,7 @@ async function finish({ protocol }, cases) {
 
 for (const trial of heldProtocols) {
   const { protocol, at, point, blocks, also, aborts } = trial;
-  test(`every form of write meets ${point}${also ? ` and ${also[1]}` : ''}`, async t => {
+  test(`every form of write meets ${point}${also ? ` and ${also[1]}` : ''}`, slowOnly(heldProtocols.indexOf(trial) % 2 === 0), async t => {
     const cases = newCases(trial);
     let ended, replied;
     t.after(() => protocol.cleanUp?.());
@@ -174,7 +177,7 @@ for (const trial of heldProtocols) {
 
 for (const trial of heldWrites) {
   const { name, protocol, at, point } = trial;
-  test(`V1, V3: every form of write waits at ${point} on ${at.map(shard => shard.set).join(', ')} during ${name}`, async t => {
+  test(`V1, V3: every form of write waits at ${point} on ${at.map(shard => shard.set).join(', ')} during ${name}`, slowOnly(heldWrites.indexOf(trial) % 2 === 1), async t => {
     const cases = newCases(trial).filter(x => at === shards || (x.envelope !== TRANSACTION && !(x.form.twoPhase && (x.client === router || !x.form.command))));
     let replied;
     t.after(() => protocol.cleanUp?.());
@@ -192,7 +195,7 @@ for (const trial of heldWrites) {
 
 const LAST_POINTS_BEFORE_BLOCKING = [[migration, 'moveChunkHangAtStep4'], [resharding, 'reshardingPauseCoordinatorBeforeBlockingWrites']];
 for (const [protocol, point] of LAST_POINTS_BEFORE_BLOCKING) {
-  test(`V3: a batch that has begun at ${point} continues on the new owner`, async () => {
+  test(`V3: a batch that has begun at ${point} continues on the new owner`, slowOnly(protocol !== migration), async () => {
     const cases = slowForms.flatMap(form => form.envelopes.map(envelope => newCase(form, envelope, TARGET, { client: router, label: 'through router' })));
     const unchanged = commandOn(TARGET, 'count', { query: { _id: { $in: cases.map(x => x.documents[0]._id) }, log: null } });
     let ended, replied;

@@ -1,7 +1,6 @@
 // Periodic no-ops advance the time of an idle replica set, as long as its primary accepts writes.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { quickToo } from '../../support/environment.mjs';
 import { newStableCluster, run, startSet, primaryOf } from '../../support/replica-set.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
@@ -33,7 +32,7 @@ test('hello, replSetGetStatus and the tokens of streams follow the no-ops', asyn
   }));
 });
 
-test('a stall, fsyncLock and writePeriodicNoops=false suspend the no-ops', quickToo(), async () => {
+test('a stall, fsyncLock and writePeriodicNoops=false suspend the no-ops', async () => {
   await cluster.stall('sh1');
   await admin(shards[1], { fsync: 1, lock: true });
   await admin(shards[2], { setParameter: 1, writePeriodicNoops: false });

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { before, test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { findLine, generate, writeCollection } from '../../support/datasets.mjs';
-import { bin, root } from '../../support/environment.mjs';
+import { bin, root, slowOnly } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { read, start, work, write } from '../../support/program.mjs';
 import { until } from '../../support/wait.mjs';
@@ -65,7 +65,7 @@ test('the stale router and the chunks look as in the README', async t => {
   assert.match(await outputOf(installed('chunks', 'test.c', '--data=sample')), pattern(steps.find(step => step.command?.includes(' chunks ')).shown));
 });
 
-test('make run serves a driver and the live view', async t => {
+test('make run serves a driver and the live view', slowOnly(), async t => {
   const port = await reservePorts(4), cluster = make('run', `PORT=${port}`, 'DATA=made'), client = new MongoClient(`mongodb://127.0.0.1:${port}/`);
   t.after(async () => {
     await client.close();
@@ -77,14 +77,14 @@ test('make run serves a driver and the live view', async t => {
   assert.match(await (await fetch(`http://127.0.0.1:${port}/`)).text(), /<title>.*shardlet/);
 });
 
-test('the demo loses no write and shows a stale router', async t => {
+test('the demo loses no write and shows a stale router', slowOnly(), async t => {
   const demo = installed('demo');
   t.after(() => demo.child.kill('SIGINT') && outputOf(demo));
   await printed(demo, /sh1 has version 2\|1 and replied StaleConfig/);
   assert.match(demo.output.stdout, /^(\d+) inserts were acknowledged, \1 are there/m);
 });
 
-test('watch verifies its writes after the outage of a plain set', async t => {
+test('watch verifies its writes after the outage of a plain set', slowOnly(), async t => {
   await outputOf(installed('up', '--shards=0', '--realistic', '--detach', '--port', await reservePorts(3), '--with', process.pid));
   const watch = installed('watch', '--write');
   t.after(() => {
@@ -112,7 +112,7 @@ test('chaos repeats the transaction of a suite', async () => {
   assert.match(await outputOf(installed(...testCommand('--chaos'))), /^repeated: true stored: 1$/m);
 });
 
-test('a poller without a handler fails both --errors and --outage', async () => {
+test('a poller without a handler fails both --errors and --outage', slowOnly(), async () => {
   write('package.json', JSON.stringify({ scripts: { test: 'node poller.mjs 3', start: 'node poller.mjs Infinity' } }));
   write('poller.mjs', `
     import { setTimeout } from 'node:timers/promises';

@@ -4,7 +4,6 @@ import { after, beforeEach, test } from 'node:test';
 import { GridFSBucket, MongoClient } from 'mongodb';
 import { once } from 'node:events';
 import { launchCluster } from '../../support/cluster.mjs';
-import { quickToo } from '../../support/environment.mjs';
 import { expectExit, read, work, write } from '../../support/program.mjs';
 import { until } from '../../support/wait.mjs';
 import { since } from './version.mjs';
@@ -35,7 +34,7 @@ beforeEach(async () => {
   await admin.command({ shardletReport: 1, clear: true });
 });
 
-test('weak evidence gives no advice and no rule', quickToo(), async () => {
+test('weak evidence gives no advice and no rule', async () => {
   const db = client.db('weak');
   await db.collection('users').createIndex({ email: 1 }, { unique: true });
   await db.createCollection('log', { capped: true, size: 4096 });
@@ -66,7 +65,7 @@ async function exercise(collection, documentOf, queries, count = 24) {
   }
 }
 
-test('neither a counter nor the runner-up of a distrusted field is advised', { ...since('0.9.0'), ...quickToo() }, async () => {
+test('neither a counter nor the runner-up of a distrusted field is advised', since('0.9.0'), async () => {
   const half = (all, some) => [all, all, `${all} ${some}`, `${all} ${some}`], both = fields => [fields, fields];
   const cases = [ // the collection, its documents, its queries, the advised field, and the number of documents
     ['pages', n => ({ pageName: `p${n % 4}`, step: n >> 2 }), half('pageName', 'step'), null],
@@ -94,7 +93,7 @@ test('neither a counter nor the runner-up of a distrusted field is advised', { .
   assert.equal(r.saved.length, cases.filter(([, , , key]) => key).length);
 });
 
-test('a field that cannot be a key is neither advised nor withholds another field', { ...since('0.9.0'), ...quickToo() }, async () => {
+test('a field that cannot be a key is neither advised nor withholds another field', since('0.9.0'), async () => {
   const documentOf = n => ({ name: `n${n}`, tenantId: n, sku: n }), queries = ['name', ...Array(3).fill('name tenantId')];
   const changing = field => async c => {
     for (const n of range(60)) await c.updateOne({ tenantId: n, [field]: documentOf(n)[field] }, { $set: { [field]: documentOf(n + 100)[field] } });
@@ -122,7 +121,7 @@ test('a field that cannot be a key is neither advised nor withholds another fiel
   assert.deepEqual(cases.map(([name]) => [name, isAdvised(r.collection(`obstacles.${name}`))]), cases.map(([name, , , advised]) => [name, advised]));
 });
 
-test('a unique index is blamed only if it excludes the keys that the queries use', { ...since('0.9.0'), ...quickToo() }, async () => {
+test('a unique index is blamed only if it excludes the keys that the queries use', since('0.9.0'), async () => {
   const cases = [ // the collection, its unique indexes, its queries, the number of documents, and the advice
     ['wallets', [{ userId: 1 }], ['userId'], 0, 'no-clear-key'],
     ['flags', [{ name: 1 }], ['name'], 2, 'no-clear-key'],
@@ -173,7 +172,7 @@ test('GridFS keeps _id, and an unused collection gets no key', async () => {
   assert.deepEqual(r.findings.filter(f => f.ns === 'mail.storage.chunks'), []);
 });
 
-test('the owner beats free text, and the operations of tests do not count', quickToo(), async () => {
+test('the owner beats free text, and the operations of tests do not count', async () => {
   const db = client.db('app'), events = db.collection('events');
   await events.insertMany(range(120).map(n => ({ user: n % 4, summary: `text ${n}` })));
   for (const n of range(12)) {
@@ -197,7 +196,7 @@ test('the owner beats free text, and the operations of tests do not count', quic
   assert.deepEqual(r.findings.map(f => Object.keys(f.shape).join()).sort(), ['other', 'summary', 'user,summary']);
 });
 
-test('a key is not saved if it would add findings or errors', quickToo(), async () => {
+test('a key is not saved if it would add findings or errors', async () => {
   const db = client.db('worse');
   for (const name of ['writes', 'upserts']) {
     await db.collection(name).insertOne({ tenant: 1 });

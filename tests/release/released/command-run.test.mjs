@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { quickToo, root } from '../../support/environment.mjs';
+import { root } from '../../support/environment.mjs';
 import { isRunning } from '../../support/outcome.mjs';
 import { until } from '../../support/wait.mjs';
 import { expectExit, program, read, start, temporary, work, write } from '../../support/program.mjs';
@@ -29,7 +29,7 @@ async function startScript(prologue) {
   return { ...run, pids: [...own.split(' ').map(Number), cluster.pid, ...cluster.members.map(member => member.pid)] };
 }
 
-test('the command gets the address and the credentials, and its exit code wins', quickToo(), async () => {
+test('the command gets the address and the credentials, and its exit code wins', async () => {
   const env = { MONGO_INITDB_ROOT_USERNAME: 'root', MONGO_INITDB_ROOT_PASSWORD_FILE: write('password', 'p@ss/word\r\n') };
   const stdout = await expectExit(7, [...small, '--auth', '--env', 'DB', '--env', 'WHERE={host}:{port}/app', '--failOn', 'all',
     '--report', 'first.json', '--', node, 'app.mjs', '7'], env);
@@ -39,7 +39,7 @@ test('the command gets the address and the credentials, and its exit code wins',
   assert.deepEqual(fs.readdirSync(temporary), []);
 });
 
-test('--testFiles selects the test files', quickToo(), async () => {
+test('--testFiles selects the test files', async () => {
   for (const pattern of ['app.*', 'other.*']) {
     await expectExit(0, [...small, '--testFiles', pattern, '--report', 'r.json', '--', node, 'app.mjs']);
     assert.equal(JSON.parse(read('r.json')).testsAreApplication, pattern === 'app.*');

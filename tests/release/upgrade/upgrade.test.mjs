@@ -35,7 +35,7 @@ async function drain(cluster) {
 
 for (const archive of fs.readdirSync(import.meta.dirname).filter(name => name.endsWith('.tar.xz'))) {
   const name = path.basename(archive, '.tar.xz');
-  test(`${name} opens with its contents, and keeps them through a drain and an initial sync`, slowOnly(name === 'stored-82939de'), async t => {
+  test(`${name} opens with its contents, and keeps them through a drain and an initial sync`, slowOnly(name !== 'stored-1ca2b1bd'), async t => {
     const cluster = await open(t, unpack(file(archive)));
     assert.deepEqual(await readContents(cluster.uri), JSON.parse(fs.readFileSync(file(`${name}.json`))));
     await drain(cluster);

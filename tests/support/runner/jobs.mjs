@@ -38,9 +38,11 @@ export function cmockaJob(build, file) {
   return { file, build, command: [program], targets: file.startsWith('tests/unit/') ? [program] : ['all', program] };
 }
 
+const NODE = [process.execPath, `--require=${import.meta.dirname}/driver-cache.cjs`];
+
 /** Returns the job of a script. @param {Build} build @param {string} file @param {string[]} words its arguments @returns {Job} */
 export function scriptJob(build, file, ...words) {
-  return { file, build, command: [...file.endsWith('.mjs') ? [process.execPath] : [], file, ...words], targets: ['all'] };
+  return { file, build, command: [...file.endsWith('.mjs') ? NODE : [], file, ...words], targets: ['all'] };
 }
 
 /** Returns every job. A job uses `build` unless it cannot run under the sanitizers. @param {Build} build @returns {Job[]} */
@@ -72,7 +74,7 @@ export function allJobs(build) {
     ...['bulk-round-trips', 'secondary-metadata', 'sharding-transcript', 'versions'].map(name => scriptJob(build, `tests/acceptance/scenarios/${name}.mjs`)),
     scriptJob(ordinary, 'tests/circles.sh', ordinary.folder),
     { ...scriptJob(ordinary, 'tests/simulator/scale/simulation.sh'), targets: [`${ordinary.folder}/simulation/simulate`] },
-    ...['check', 'repeats'].map(name => ({ ...scriptJob(ordinary, `tests/simulator/${name}.sh`), targets: [`${ordinary.folder}/simulator/simulate-cluster`] })),
+    ...['check', 'more', 'repeats'].map(name => ({ ...scriptJob(ordinary, `tests/simulator/${name}.sh`), targets: [`${ordinary.folder}/simulator/simulate-cluster`] })),
     { ...aloneJob('tests/tools/page/sets/seeds.mjs'), targets: [`${ordinary.folder}/simulator/simulate-cluster`] },
     {
       ...scriptJob(build, 'tests/acceptance/conformance.sh', conformance, build.folder),

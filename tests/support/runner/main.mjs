@@ -66,7 +66,7 @@ async function runTier(name, names) {
   const cores = setting('JOBS', os.availableParallelism(), 1), seed = setting('SEED', soaks ? randomInt(1e6, 1e9) : 1, 0);
   const minutes = soaks ? setting('MINUTES', 30, 0) : 0, all = allJobs(['quick', 'slow'].includes(name) ? builds.ordinary : builds.sanitized);
   const sections = parseTiers(fs.readFileSync('tests/tiers.txt', 'utf8'), all);
-  const jobs = soaks ? soakRound(seed) : selectJobs(all, sections, name, names);
+  const jobs = soaks ? soakRound(seed) : selectJobs(all, sections, name, names, !names.length || process.env.QUICK === '1');
   buildFor(jobs.filter(job => !job.absent), cores);
 
   /** @type {import('./execute.mjs').Result[]} */

@@ -49,7 +49,7 @@ export function summary(results, command, seconds, leftOut = []) {
   return [
     ...having('FAILED').flatMap(({ job, output, folder }) => [
       '', `== Failure of ${job.label ?? job.file}`, ...excerpt(output),
-      `The whole output and the logs are in ${folder}.`, `Repeat it with: ${job.repeat ?? `${command} T=${job.file}`}`,
+      `The whole output and the logs are in ${folder}.`, `Repeat it with: ${job.repeat ?? `${command} T=${job.file}${job.env?.QUICK ? ' QUICK=1' : ''}`}`,
     ]),
     '',
     ...results.flatMap(({ job, skipped }) => skipped.map(name => `Skipped in ${job.file}: ${name}`)),

@@ -5,8 +5,8 @@ import path from 'node:path';
 /** @typedef {import('./jobs.mjs').Job} Job */
 /** @typedef {Record<string, string[]>} Sections */
 
-// A file that calls one of these functions has cases in another tier than its own. See support/environment.mjs.
-const QUICK_MARK = /\bquickToo\(/, SLOW_MARK = /\b(slowOnly|SLOW_ONLY)\(/;
+// A file that has one of these marks has cases or rounds in another tier than its own. See support/environment.mjs.
+const QUICK_MARK = /\bquickToo\(/, SLOW_MARK = /\b(slowOnly|SLOW_ONLY|quickOr|quick_or)\(|\bquickRounds:/;
 /** @param {Job} job @param {RegExp} mark */
 const mentions = (job, mark) => mark.test(fs.readFileSync(job.file, 'utf8'));
 
@@ -40,11 +40,12 @@ function hasName(job, name) {
 
 /**
  * Returns the jobs of a tier in the order in which they should start. `names` narrows the selection, and throws if a name
- * matches no job of the tier. A name can select a quick or a slow file in every tier, and it selects the file's slow cases too.
+ * matches no job of the tier. A name can select a quick or a slow file in every tier, and it selects the file's slow cases too
+ * unless `quickOnly` is true.
  * @param {Job[]} jobs @param {Sections} sections @param {string} tier quick, slow, sanitized or long @param {string[]} names
  * @returns {Job[]}
  */
-export function selectJobs(jobs, sections, tier, names) {
+export function selectJobs(jobs, sections, tier, names, quickOnly = !names.length) {
   /** @param {string} section @param {Job} job */
   const position = (section, job) => sections[section].findIndex(entry => covers(entry, job));
   /** @param {Job} job */
@@ -54,12 +55,12 @@ export function selectJobs(jobs, sections, tier, names) {
   /** @param {Job} job */
   const hasSlowCases = job => !isQuick(job) || mentions(job, SLOW_MARK);
   let selected = tier === 'long' ? jobs : jobs.filter(job => position('long', job) < 0);
-  if (tier === 'quick' && !names.length) selected = selected.flatMap(quickPart);
-  else if (tier !== 'long' && !names.length) selected = selected.filter(job => tier === 'slow' ? hasSlowCases(job) : position(tier, job) >= 0);
+  if (['slow', 'sanitized'].includes(tier) && !names.length) selected = selected.filter(job => tier === 'slow' ? hasSlowCases(job) : position(tier, job) >= 0);
   for (const name of names.filter(n => !selected.some(job => hasName(job, n)))) {
     throw new Error(jobs.some(job => hasName(job, name)) ? `'${name}' is a long test. Run it with: make test-long T=${name}`
       : `No test file or directory is named '${name}'. See tests/README.md.`);
   }
+  if (tier === 'quick' && quickOnly) selected = selected.flatMap(quickPart);
   /** @param {Job} job */
   const rank = job => position('first', job) < 0 ? sections.first.length : position('first', job);
   return selected.filter(job => !names.length || names.some(name => hasName(job, name))).sort((a, b) => rank(a) - rank(b));

@@ -40,7 +40,7 @@ async function assertFound(ns, text, isWanted) {
   await untilNoError(async () => readFile(file).some(isWanted), `${text} in ${file}`);
 }
 
-test('the listing is right before, during and after a migration', async () => {
+test('the listing is right before, during and after a migration', quickToo(), async () => {
   const ns = await create('moved'), [file] = fileNames((await chunks.one(ns)).chunks[0]);
   await split(ns, 40);
   const before = await verified(ns);
@@ -97,7 +97,7 @@ test('it reports stale routers, and refreshes no router and no shard', quickToo(
   assert.equal((await tables(ns))[1], 'mongos-2 none');
 });
 
-test('a hashed key is listed with and without its index', async () => {
+test('a hashed key is listed with and without its index', quickToo(), async () => {
   const ns = await create('hashed', { k: 'hashed' }), hashed = first.db('shop').collection('hashed');
   const hashes = new Map((await hashed.aggregate([{ $project: { k: 1, hash: { $toHashedIndexKey: '$k' } } }]).toArray()).map(d => [d.k, Number(d.hash)]));
   await split(ns, Long.fromString('4611686018427387904'));
@@ -108,7 +108,7 @@ test('a hashed key is listed with and without its index', async () => {
   assert.deepEqual((await chunks.one(ns)).chunks, listing.chunks);
 });
 
-test('a merged chunk lists its files until they are merged too', async () => {
+test('a merged chunk lists its files until they are merged too', quickToo(), async () => {
   const ns = await create('merged');
   for (const k of [20, 40, 60, 80]) await split(ns, k);
   for (const k of [20, 40, 60, 80]) await move(ns, k, 'sh2', { _waitForDelete: true });
@@ -145,7 +145,7 @@ test('--find accepts the values of mongosh, and rejects an incomplete key', quic
   }
 });
 
-test('it shows the file of an unsharded collection only on request', async () => {
+test('it shows the file of an unsharded collection only on request', quickToo(), async () => {
   const ns = 'shop.plain';
   await first.db('shop').collection('plain').insertMany(range(5).map(k => ({ k })));
   for (const shard of ['sh1', 'sh2']) {
@@ -157,7 +157,7 @@ test('it shows the file of an unsharded collection only on request', async () =>
   }
 });
 
-test('the table has paths that lead to the files, fits a terminal, and escapes keys', async () => {
+test('the table has paths that lead to the files, fits a terminal, and escapes keys', quickToo(), async () => {
   const ns = await create('text', { k: 1 }, [{ k: 1 }]);
   for (const k of ['a\x1b[2J', 'é'.repeat(100), new ObjectId(), new ObjectId()]) await split(ns, k);
   const { stdout } = await start(program, ['chunks', ns, '--data', cluster.data], { cwd: cluster.data }).done;

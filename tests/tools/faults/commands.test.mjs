@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
+import { slowOnly } from '../../support/environment.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { commandsOn, startWithoutLauncher, timesOut } from '../../support/fault-commands.mjs';
@@ -17,7 +18,7 @@ const clusters = {
 };
 
 for (const [kind, start] of Object.entries(clusters)) {
-  test(`the fault commands work through a router ${kind}`, async t => {
+  test(`the fault commands work through a router ${kind}`, slowOnly(kind === 'with a launcher'), async t => {
     const clients = [], connect = (...args) => clients[clients.push(new MongoClient(...args)) - 1];
     t.after(() => Promise.all(clients.map(client => client.close())));
     const uri = await start(t), { run, rejects } = commandsOn(uri);

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { quickToo } from '../../support/environment.mjs';
 import { expectExit, program, shardlet, start } from '../../support/program.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { certificate, endAll, file } from '../../acceptance/auth/fixtures.mjs';
@@ -42,7 +41,7 @@ test('each client gets an address that it can reach', async t => {
   });
 });
 
-test('--advertise applies to all drivers, but not to the launcher', quickToo(), async t => {
+test('--advertise applies to all drivers, but not to the launcher', async t => {
   const { port } = await up(t, ['--shards', 0], { SHARDLET_ADVERTISE: 'Mongo.invalid' });
   for (const host of ['127.0.0.1', '127.0.0.2']) assert.deepEqual(await reported(`${host}:${port}`), ['mongo.invalid']);
   for (const words of [['step-down', 'rs0'], ['reset'], ['status'], ['delay', `mongo.invalid:${port + 1}`, 0]]) await expectExit(0, [...words, '--port', port]);
@@ -68,7 +67,7 @@ test('up names --advertise if a gateway would get a loopback address', { skip },
   }
 });
 
-test('a router that appears as a member reports the same addresses', quickToo(), async t => {
+test('a router that appears as a member reports the same addresses', async t => {
   const { output, port } = await up(t, ['--shards', 1, '--replSet', 'rs0'], { SHARDLET_RUN_PREFIX: 'daemon-' });
   assert.match(output, /Keep the numbers the same/);
   for (const host of ['127.0.0.1', '127.0.0.2']) assert.deepEqual(await reported(`${host}:${port}`), [host]);

@@ -174,7 +174,7 @@ test('wrong arguments are rejected', async () => {
   await fails(admin.command({ shardletLag: 'sh9', millis: 1 }), 2);
 });
 
-test('add-shard and remove-shard keep all data', quickToo(), async () => {
+test('add-shard and remove-shard keep all data', async () => {
   const { c, move } = await twoChunks('grown');
   has(await cluster.addShard(), { shard: 'sh3' });
   await move('sh3');

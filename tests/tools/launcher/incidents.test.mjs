@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { bin, quickToo } from '../../support/environment.mjs';
+import { bin } from '../../support/environment.mjs';
 import { expectExit, read, shardlet, write } from '../../support/program.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
@@ -12,7 +12,7 @@ test('the options reject bad values', async () => {
   for (const bad of ['--oplogSize=0', '--maxConns=4', '--realistic=maybe']) await expectExit(2, ['up', '--temporary', '--port=0', bad]);
 });
 
-test('with --oplogSize 1, a few megabytes lose the history of a change stream', quickToo(), async t => {
+test('with --oplogSize 1, a few megabytes lose the history of a change stream', async t => {
   const { cluster, connect, stop } = await startForFaults({ shards: 1, oplogSize: 1 });
   t.after(stop);
   const db = connect(cluster.uri).db('app'), orders = db.collection('orders'), first = orders.watch([], { maxAwaitTimeMS: 10 });
@@ -34,7 +34,7 @@ test('with --oplogSize 1, a few megabytes lose the history of a change stream', 
   await fresh.close();
 });
 
-test('--maxConns rejects applications, but not the cluster and its commands', quickToo(), async t => {
+test('--maxConns rejects applications, but not the cluster and its commands', async t => {
   const { cluster, connect, shardlet, stop } = await startForFaults({ shards: 1, routers: 2, maxConns: 6, record: true });
   t.after(stop);
   const uri = `mongodb://127.0.0.1:${cluster.port}/`, early = await watch(t, '--data', cluster.data);

@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { quickToo } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { expectExit, program, start } from '../../support/program.mjs';
@@ -59,7 +58,7 @@ test('a client with two routers sees no error during step-downs and a rolling re
   assert.deepEqual((await cluster.status()).map(m => m.pid), after.map(m => m.pid));
 });
 
-test('a router finishes its commands and aborts its transactions at a restart, but down does not wait', quickToo(), async t => {
+test('a router finishes its commands and aborts its transactions at a restart, but down does not wait', async t => {
   const setParameter = { mongosShutdownTimeoutMillisForSignaledShutdown: 3600000 };
   const { cluster, connect, member, stop } = await startForFaults({ shards: 1, setParameter });
   t.after(stop);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
+import { slowOnly } from '../../support/environment.mjs';
 import { range, startForFaults } from '../../support/suite-cluster.mjs';
 
 async function syncsFiles(cluster) {
@@ -11,7 +12,7 @@ async function syncsFiles(cluster) {
   return (await client.db('admin').command({ getParameter: 1, syncFiles: 1 }).finally(() => client.close())).syncFiles;
 }
 
-test('a temporary cluster keeps its writes without syncing them', async t => {
+test('a temporary cluster keeps its writes without syncing them', slowOnly(), async t => {
   const cluster = await launchCluster({ shards: 1 }), client = new MongoClient(cluster.uri);
   t.after(() => client.close().then(() => cluster.stop()));
   assert.equal(await syncsFiles(cluster), false);

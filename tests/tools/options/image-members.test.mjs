@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { bin, quickToo } from '../../support/environment.mjs';
+import { bin } from '../../support/environment.mjs';
 import { copyImageScripts } from '../../support/image.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { start, work, write } from '../../support/program.mjs';
@@ -160,7 +160,7 @@ test('members that have initiated themselves still form a set', async t => {
   await members[2].has(0, 'new', 'last');
 });
 
-test('a member that has initiated itself keeps its data after a failed initiation, and joins on the retry', quickToo(), async t => {
+test('a member that has initiated itself keeps its data after a failed initiation, and joins on the retry', async t => {
   const [first, automatic, late] = [0, 1, 2].map(n => new Member(t, n));
   fs.renameSync(`${work}/init/1.sh`, `${work}/1.sh`);
   await first.start().finally(() => fs.renameSync(`${work}/1.sh`, `${work}/init/1.sh`));
@@ -180,7 +180,7 @@ const writes = {
   'a transaction': db => db.client.withSession(session => session.withTransaction(() => db.collection('seeds').insertOne({}, { session }))),
 };
 for (const [name, change] of Object.entries(writes)) {
-  test(`a member that has initiated itself joins no other set after ${name}`, quickToo(['an index build', 'a transaction'].includes(name)), async t => {
+  test(`a member that has initiated itself joins no other set after ${name}`, async t => {
     const [first, automatic] = await startAll([0, 1].map(n => new Member(t, n)));
     await initiateThemselves([automatic]);
     const client = new MongoClient(`mongodb://${automatic.host}/?directConnection=true`);

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
-import { bin, quickToo } from '../../support/environment.mjs';
+import { bin } from '../../support/environment.mjs';
 import { copyImageScripts } from '../../support/image.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { read, start, work, write } from '../../support/program.mjs';
@@ -51,7 +51,7 @@ for (const [name, words, env, script, expected] of [
   ['a server with a user', ['mongod'], rootUser, '', 2],
   ['a member with a script', ['--replSet', 'rs0'], {}, 'true', 2],
 ]) {
-  test(`the ready messages of ${name}`, quickToo(name === 'a server with a user'), async t => {
+  test(`the ready messages of ${name}`, async t => {
     const run = newVolume(t, script);
     for (const count of [expected, 1]) {
       const container = run(words, env);
@@ -102,7 +102,7 @@ async function checkInitiated(host) {
 
 const ownHost = `localhost:${port}`, initiate = () => ask({ replSetInitiate: { _id: 'rs0', members: [{ _id: 0, host: ownHost }] } });
 
-test('after the scripts, the set is uninitiated until the user initiates it', quickToo(), async t => {
+test('after the scripts, the set is uninitiated until the user initiates it', async t => {
   const run = newVolume(t, seedScript), words = ['--config', write('mongod.conf', 'replication: {replSetName: rs0}')];
   const first = run(words);
   await first.ready();

@@ -1,7 +1,6 @@
 // The main verdicts of `shardlet test --outage`. tests/unit/deploy/cli has the rules, on written histories.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { slowOnly } from '../../support/environment.mjs';
 import { shardlet } from '../../support/program.mjs';
 import { begin, heartbeat, impatient, lostStream, patient, reopenedStream } from './services.mjs';
 
@@ -24,7 +23,7 @@ describe('--outage', { concurrency: true }, () => {
     assert.deepEqual(errors, ['MongoServerError 133']);
   });
 
-  test('a crash is blamed on its mistake, and not on the work at which the outage began', slowOnly(), async () => {
+  test('a crash is blamed on its mistake, and not on the work at which the outage began', async () => {
     const dropped = "const note = () => { db.collection('failures').insertOne({}); };", poll = "repeat(() => db.collection('jobs').findOne().catch(note));";
     const exits = "process.on('unhandledRejection', () => process.exit(3));";
     const stream = "db.collection('orders').watch([], { maxAwaitTimeMS: 50 }).on('change', () => {});";

@@ -37,7 +37,7 @@ for (const [name, { make, keys }] of Object.entries(datasets)) {
   });
 }
 
-test('a queried field with a large value gets a suffix', quickToo(), async () => {
+test('a queried field with a large value gets a suffix', async () => {
   const tenant = () => (random() < 0.3 ? 'big' : `t${below(500)}`);
   const c = await planOne(i => ({ tenant: tenant(), time: new Date(i), paid: i % 2 === 0 }), {
     indexes: [{ key: { time: -1 } }], keys: [{ paid: 1 }], words: ['--shards', '4,2'],

@@ -4,7 +4,6 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import vm from 'node:vm';
-import { quickToo } from '../../support/environment.mjs';
 import { expectExit, read, work, write } from '../../support/program.mjs';
 import { findLine, generate, logLine, objectId, randomNumbers, writeCollection } from '../../support/datasets.mjs';
 import { assertNear, candidate, collection, kinds, plan } from './plan.mjs';
@@ -154,7 +153,7 @@ test('a printed key is a JavaScript literal', async () => {
   }
 });
 
-test('saved keys apply to a test database with another name, on the planned number of shards', quickToo(), async () => {
+test('saved keys apply to a test database with another name, on the planned number of shards', async () => {
   const words = input(tenants, byTenant(100) + byTenant(100, 'db.unseen'));
   assert.match(await expectExit(0, ['plan', ...words, '--shards=3,8', "--saveKeys=it's.yaml"]), /--config 'it'\\''s.yaml' --/);
   assert.doesNotMatch(read("it's.yaml"), /unseen/);

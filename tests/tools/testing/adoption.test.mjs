@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { Cluster } from '../../../deploy/npm/index.mjs';
-import { longOnly, quickToo } from '../../support/environment.mjs';
+import { longOnly } from '../../support/environment.mjs';
 import { read, shardlet, work, write } from '../../support/program.mjs';
 
 const PATH = `${path.dirname(process.execPath)}:${process.env.PATH}`;
@@ -37,7 +37,7 @@ write('app.cjs', `module.exports = (client, c) => {
 const linesOf = findings => findings.map(f => f.sites[0].line).sort();
 const quickChaos = ['--chaos=retries,lost-replies', '--members', '1', '--failOn', 'all'];
 
-test('chaos spares the operations of a baseline or with a comment, and still finds a new transaction', quickToo(), async () => {
+test('chaos spares the operations of a baseline or with a comment, and still finds a new transaction', async () => {
   const suite = `await app('shift'); await app('order'); await c.updateMany({}, { $inc: { fixture: 1 } });`;
   await run(0, suite, [...quickChaos, '--saveBaseline', 'b.json']);
   assert.deepEqual(linesOf(JSON.parse(read('b.json')).findings), [5, 6]);

@@ -132,7 +132,7 @@ for (const plain of [true, false]) describe(plain ? 'a plain set' : 'routers', q
     assert.equal(summary(events)[0], 'lost-reply insert app.js:6 retried');
   });
 
-  if (!plain) test('retries succeed on another router', quickToo(), async () => {
+  if (!plain) test('retries succeed on another router', async () => {
     const { kinds } = await underChaos(aimed, async ({ c, transact }) => {
       for (const line of range(12)) {
         const comment = `app.js:${line + 1}`;

@@ -69,7 +69,7 @@ for (const kind of ['lost-replies', 'failovers']) {
   });
 }
 
-test('an application that does not retry its transactions is caught', quickToo(), async () => {
+test('an application that does not retry its transactions is caught', async () => {
   const { result, errors, findings } = await underChaos(['failovers'], 4, client => carelessApplication(client, 'careless', 2));
   assert.ok(result > 0 && errors > 0);
   assert.match(findings[0].explanation, /transaction was aborted during the failover of sh\d/);
@@ -154,7 +154,7 @@ test('a lost write is also caught if the first retry meets a transient error', a
   assert.equal(result, 3);
 });
 
-test('the seed fixes the sequence of faults', quickToo(), async () => {
+test('the seed fixes the sequence of faults', async () => {
   const sequence = async (seed, name) => (await underChaos(['lost-replies'], seed, async client => {
     for (let i = 0; i < 30; i++) await client.db(name).collection('c').insertOne({ _id: i });
   })).events.map(e => e.operation);

@@ -50,7 +50,7 @@ test('a failed run on a plain set explains itself, and no format mentions shards
   assert.ok(stdout.endsWith(`|--seed|${JSON.parse(read('r.json')).chaos.seed}|--|${process.execPath}|careless.mjs|it's $HOME|a\nb|-p|4|--password=xxxxxx|`), stdout);
 });
 
-test('a retry without statements is not mistaken for a missing retry', quickToo(), async () => {
+test('a retry without statements is not mistaken for a missing retry', async () => {
   write('cart.mjs', `import { MongoClient } from 'mongodb';
     const client = new MongoClient(process.env.MONGODB_URI), cart = [{}];
     await client.withSession(s => s.withTransaction(async session => cart.length && client.db('app').collection('c').insertOne(cart.pop(), { session })));

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { Long, UUID } from 'mongodb';
+import { slowOnly } from '../../support/environment.mjs';
 import { range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { send } from '../../support/wire.mjs';
@@ -46,7 +47,7 @@ describe('two routers', () => {
   const suite = useCluster({ shards: 1, members: 1, routers: 2 });
   const routers = () => suite.client.options.hosts.map(host => host.port);
 
-  for (const chaos of [aimed, ['lost-replies']]) test(`a correct program leaves no unknown outcome under ${chaos}`, async () => {
+  for (const chaos of [aimed, ['lost-replies']]) test(`a correct program leaves no unknown outcome under ${chaos}`, slowOnly(chaos !== aimed), async () => {
     const { events } = await suite.underChaos(chaos, async c => {
       for (const line of range(10)) {
         const comment = `app.js:${line + 1}`;

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { beforeEach, test } from 'node:test';
 import { GridFSBucket, Long, MongoClient } from 'mongodb';
 import { startRouter } from '../../support/daemon.mjs';
+import { slowOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 
@@ -412,7 +413,7 @@ test('reject fails an operation before it has an effect', async () => {
   assert.deepEqual((await findings('broadcast-write')).map(f => f.count), [1, 1]);
 });
 
-test('shapes beyond the limit are counted as an overflow', async () => {
+test('shapes beyond the limit are counted as an overflow', slowOnly(), async () => {
   const db = router.db('overflow');
   // The rule classifies the statements although the database does not exist, so they cost nothing on the shards.
   await db.command({ delete: 'c', deletes: range(10010).map(n => ({ q: { [`f${n}`]: 1 }, limit: 0 })) });
@@ -501,7 +502,7 @@ test('nothing is recorded while recording is off', async () => {
   has(await report(), { operations: 0, collections: [], findings: [] });
 });
 
-test('the settings survive a restart of the cluster', async () => {
+test('the settings survive a restart of the cluster', slowOnly(), async () => {
   await configure({ strict: true, shardAll: false });
   await admin.command({ shardCollection: 'strict.sharded', key: { _id: 'hashed' } });
   await cluster.restartOn(`${cluster.folder}/data`);

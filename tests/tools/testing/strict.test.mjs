@@ -42,7 +42,7 @@ const ALWAYS_REJECTED = ['Dropping a collection in `admin` 2', 'Dropping `system
 
 for (const [topology, shards] of [['a router', 2], ['a plain set', 0]]) {
   for (const strict of [true, false]) {
-    test(`${topology} ${strict ? 'rejects the requests in strict mode' : 'accepts the requests by default'}`, quickToo(strict), async t => {
+    test(`${topology} ${strict ? 'rejects the requests in strict mode' : 'accepts the requests by default'}`, quickToo(strict && shards === 0), async t => {
       const client = await connect(t, { shards, strict }), differences = [];
       for (const [row, examples] of Object.entries(ROWS)) {
         for (const [i, [routerCode, setCode, run]] of examples.entries()) {

@@ -112,7 +112,7 @@ test('a rollback during the run is named', async () => {
   assert.match(text, /Warning: rs0-1 rolled back 1 write\./);
 });
 
-test('a read from a secondary explains a failure, unless no secondary exists', quickToo(), async () => {
+test('a read from a secondary explains a failure, unless no secondary exists', async () => {
   const application = `exports.add = db => db.collection('stock').insertOne({});
     exports.count = db => db.collection('stock').countDocuments({}, { readPreference: 'secondaryPreferred' });`;
   const body = code => `await app.add(db); await app.count(db); process.exitCode = ${code};`;

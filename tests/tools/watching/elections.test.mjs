@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { longOnly } from '../../support/environment.mjs';
+import { longOnly, quickToo } from '../../support/environment.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { shardlet, watch } from '../../support/watching.mjs';
@@ -35,7 +35,7 @@ async function start(t, options) {
 }
 
 for (const [shape, options] of [['a plain set', { shards: 0 }], ['a shard', { shards: 1 }], ['five members', { shards: 0, members: 5 }]]) {
-  test(`a kill, a pause and a step-down of ${shape} are explained`, longOnly(options.members === 5), async t => {
+  test(`a kill, a pause and a step-down of ${shape} are explained`, options.members === 5 ? longOnly() : quickToo(options.shards === 0), async t => {
     const { cluster, elect, repair, recordsOf } = await start(t, options);
     const hasNotice = async (e, kind) => (await recordsOf(e.noticedBy)).some(r => r.kind === kind && Math.round(r.silenceMs) === e.noticedAfterMs);
     const kill = await elect(target => cluster.kill(target));

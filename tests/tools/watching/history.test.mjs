@@ -53,7 +53,7 @@ async function checkElection(set) {
   return won;
 }
 
-test('a page that opens after a kill receives the failover from the members and both routers', async () => {
+test('a page that opens after a kill receives the failover from the members and both routers', quickToo(), async () => {
   for (const client of clients) await insert(client);
   const old = await memberIn('sh1', 'primary');
   const { operationTime } = await clients[1].db('shop').command({ insert: 'orders', documents: [{}] });

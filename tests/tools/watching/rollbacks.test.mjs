@@ -100,7 +100,7 @@ test('only the writes in a rollback file count as rolled back', async t => {
   assert.deepEqual(late.events('rollback'), []);
 });
 
-test('the final check reaches the rollback files of a shard through a router', quickToo(), async t => {
+test('the final check reaches the rollback files of a shard through a router', async t => {
   const argv = ['enableTestCommands=1', 'rollbacks=1', 'failoverTimeMillis=600000'].flatMap(parameter => ['--setParameter', parameter]);
   const { cluster, uri, run } = await startWithoutLauncher(t, { members: 3, argv, waitsForElections: true }), w = await watch(t, ...W1, '--uri', uri);
   const { names: [name] } = await run('cut sh1-primary --from sh1 --for 5m');

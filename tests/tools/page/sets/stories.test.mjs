@@ -2,9 +2,12 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
+import v8 from 'node:v8';
 import { layOut } from '../../../../common/tools/live_view/page/set_layout.js';
 import { tabulate } from '../../../../common/tools/live_view/page/set_logs.js';
 import { FRAMES, measure, pictureProblems, readHistory, storiesIn, storyProblems, textOf } from './checks.mjs';
+
+v8.setFlagsFromString('--no-opt'); // In such a short run, the optimizing compiler costs more than it saves.
 
 const folder = new URL('histories/', import.meta.url), eventsOf = name => readHistory(new URL(`${name}.json.gz`, folder));
 const storyAfter = (events, term) => storiesIn(events).find(story => story.id === `after ${term}`);

@@ -10,6 +10,7 @@
 #include "common/bson/key.h"
 #include "common/query/expression/expression.h"
 #include "common/query/values.h"
+#include "tests/support/case_filter.h"
 
 #define COUNT(list) ((int)(sizeof(list) / sizeof *(list)))
 #define TEXT(...) arena_printf(a, __VA_ARGS__)
@@ -334,7 +335,7 @@ static const bson_t *numbers_document(void) {
 }
 
 static void loops_agree_with_repeated_evaluation(void **state) {
-  for (int seed = 0; seed < 160; seed++) {
+  for (int seed = 0; seed < quick_or(50, 160); seed++) {
     begin_round(3 * seed + 1);
     const char *text = TEXT(
         "{'$let': {'vars': {'p': '$i', 'q': 2, 'value': 0, 'l': '$x'}, 'in': {'$map': {'input': '$x', 'in': %s}}}}",

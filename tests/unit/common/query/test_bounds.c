@@ -7,6 +7,7 @@
 #include "common/bson/collation.h"
 #include "common/query/index/wildcard.h"
 #include "common/query/match/bounds_checker.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 
 static void texts(void **state) {
@@ -204,6 +205,11 @@ static bool inside(const struct key_range *ranges, size_t n, const struct index_
   return false;
 }
 
+// Divides the number of rounds, and the numbers of interesting cases that they must reach.
+static size_t divisor(void) {
+  return (size_t)quick_or(3, 1);
+}
+
 static void random_bounds(void **state) {
   static const char *const patterns[] = {"{'a': 1}",
                                          "{'a': -1}",
@@ -214,7 +220,7 @@ static void random_bounds(void **state) {
                                          "{'b': 1, 'a': 'hashed'}"};
   struct dice d = {test_seed()};
   size_t matched = 0, covered = 0;
-  for (int round = 0; round < 30000; round++) {
+  for (size_t round = 0; round < 30000 / divisor(); round++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
     const char *filter = random_filter(a, &d, 2);
     const bson_t *pattern = json(a, patterns[roll(&d, sizeof patterns / sizeof *patterns)]);
@@ -243,8 +249,9 @@ static void random_bounds(void **state) {
     matched += match;
     covered += b.covers_filter;
   }
-  if (matched < 2000 || covered < 150) print_error("%zu matched, %zu covered\n", matched, covered);
-  assert_true(matched >= 2000 && covered >= 150); // the test tests something
+  if (matched < 2000 / divisor() || covered < 150 / divisor())
+    print_error("%zu matched, %zu covered\n", matched, covered);
+  assert_true(matched >= 2000 / divisor() && covered >= 150 / divisor()); // the test tests something
 }
 
 // Where the arrays are known: what matches has a key that passes the sieve, and by exact bounds nothing else has.
@@ -257,7 +264,7 @@ static void known_arrays(void **state) {
                                          "{'b': 1, 'a': 'hashed'}"};
   struct dice d = {test_seed()};
   size_t exact = 0;
-  for (int round = 0; round < 30000; round++) {
+  for (size_t round = 0; round < 30000 / divisor(); round++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
     struct buf next __attribute__((cleanup(buf_cleanup))) = {0};
     const char *filter = random_filter(a, &d, 2), *pattern = patterns[roll(&d, sizeof patterns / sizeof *patterns)];
@@ -277,7 +284,7 @@ static void known_arrays(void **state) {
     if (match ? !in : in && b.exact) fail_msg("%s by %s of %s: matches %d", filter, pattern, text, match);
     exact += b.exact && keys.multikey;
   }
-  assert_true(exact >= 100);
+  assert_true(exact >= 100 / divisor());
 }
 
 // Under collations, and in wildcard indexes: what matches is found.
@@ -298,7 +305,7 @@ static void random_forms(void **state) {
   };
   struct dice d = {test_seed()};
   size_t found = 0;
-  for (int round = 0; round < 30000; round++) {
+  for (size_t round = 0; round < 30000 / divisor(); round++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
     const char *filter = random_filter(a, &d, 1), *spec = specs[roll(&d, sizeof specs / sizeof *specs)];
     const char *text = arena_printf(a, "{'a': %s, 'b': %s}", random_value(a, &d, 2), random_value(a, &d, 1));
@@ -323,7 +330,7 @@ static void random_forms(void **state) {
     assert_true(inside(ranges, n, &keys));
     found++;
   }
-  assert_true(found >= 1000);
+  assert_true(found >= 1000 / divisor());
 }
 
 // Neither every way to read the numbers of a path is tried, nor every path of a long filter.

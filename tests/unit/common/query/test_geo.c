@@ -9,6 +9,7 @@
 #include "common/query/geo/near.h"
 #include "common/query/index/index_form.h"
 #include "common/query/match/bounds.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 
 static uint64_t seed;
@@ -89,7 +90,8 @@ static bool inside(const struct key_range *ranges, size_t n, const struct index_
 static void random_places(void **state) {
   static const char *const patterns[] = {"{'g': '2dsphere'}", "{'g': '2d'}", "{'a': 1, 'g': '2dsphere'}"};
   size_t matched = 0, narrowed = 0;
-  for (int round = 0; round < 6000; round++) {
+  size_t divisor = (size_t)quick_or(3, 1);
+  for (size_t round = 0; round < 6000 / divisor; round++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
     const char *which = patterns[roll(3)];
     bool plane = strstr(which, "'2d'") != NULL;
@@ -116,8 +118,9 @@ static void random_places(void **state) {
     matched += matches;
     narrowed += !in;
   }
-  if (matched < 200 || narrowed < 2000) print_error("%zu matched, %zu narrowed\n", matched, narrowed);
-  assert_true(matched >= 200 && narrowed >= 2000); // the test tests something
+  if (matched < 200 / divisor || narrowed < 2000 / divisor)
+    print_error("%zu matched, %zu narrowed\n", matched, narrowed);
+  assert_true(matched >= 200 / divisor && narrowed >= 2000 / divisor); // the test tests something
 }
 
 // Rings around a point: each leaves out what the ones before had, and together they have all that is within.

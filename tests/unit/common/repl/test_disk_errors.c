@@ -1,12 +1,13 @@
 // The n-th write (or sync) of a member's disk fails, and all after it: the process ends with one clear line and a
 // non-zero exit, whichever file it was and whatever it was doing. Without the fault it starts again, and has everything
 // that was acknowledged.
+#include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 #include "tests/unit/common/repl/script_member.h"
 
 #include "common/base/log.h"
 
-enum { ATTEMPTS = 24, FATAL_EXIT = 14, LINES_BYTES = 64 << 10, NO_LINE = -1 };
+enum { FATAL_EXIT = 14, LINES_BYTES = 64 << 10, NO_LINE = -1 };
 
 static const int codes[] = {SQLITE_FULL, SQLITE_IOERR_WRITE};
 
@@ -95,13 +96,14 @@ static void test_every_write(void **state) {
   int64_t first = writes_until(&t, 1), all = writes_until(&t, SCRIPT_ENTRIES / 2), ended = 0;
   assert_true(first > 1000); // the log's first megabytes and the store's files are among them
   struct script random = {.random = test_seed()};
-  for (int i = 0; i < ATTEMPTS; i++) { // most of them after its start
+  int attempts = quick_or(8, 24);
+  for (int i = 0; i < attempts; i++) { // most of them after its start
     int64_t from = i % 4 ? first : 1;
     try_to_fail_at(&t, from + pick(&random, (uint32_t)(all - from)), codes[i % 2], &ended);
   }
   print_message("%d faults at one of %ld writes and syncs (%ld up to the first entry), %ld ended the process\n",
-                ATTEMPTS, all, first, ended);
-  assert_true(ended > ATTEMPTS / 4);
+                attempts, all, first, ended);
+  assert_true(ended > attempts / 4);
   (void)munmap(t.disk, sizeof *t.disk);
   model_free(t.model);
   free(t.model);

@@ -1,5 +1,6 @@
 // The power goes at hundreds of random moments, and takes with it what was not fsynced, whole or in parts: the member
 // always starts again, has everything that was acknowledged, and equals the model. Its recovery is cut as well.
+#include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 #include "tests/unit/common/repl/power_cut.h"
 #include "tests/unit/common/repl/script_member.h"
@@ -97,7 +98,7 @@ static void test_power_cuts(void **state) {
   assert_non_null(d);
   struct script random = {.random = seed};
   struct progress p = {0};
-  int rounds = test_rounds(2, 8);
+  int rounds = test_rounds(quick_or(1, 2), 8);
   for (int round = 0; round < rounds; round++) {
     if (round == 0 || p.acknowledged >= SCRIPT_ENTRIES - 1) { // from nothing
       if (round) remove_tree(dir[0]);                         // The previous round left its image under the same name.

@@ -5,6 +5,7 @@
 #include "common/base/fast_hash.h"
 #include "common/store/files/copy.h"
 #include "common/store/files/pairing.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 #include "tests/unit/common/store/script.h"
 
@@ -133,7 +134,7 @@ static void copy_and_switch(struct operation *op, struct copying *c) {
 
 static void run(struct operation *op, void *arg) {
   struct copying *c = arg;
-  for (int i = 0; i < COPIES; i++) {
+  for (int i = 0; i < quick_or(5, COPIES); i++) {
     (void)snprintf(c->from, sizeof c->from, "%s/store-copy-XXXXXX", test_tmpdir());
     (void)snprintf(c->to, sizeof c->to, "%s/store-copy-XXXXXX", test_tmpdir());
     assert_non_null(mkdtemp(c->from));

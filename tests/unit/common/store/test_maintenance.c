@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 
 #include "common/base/tunables.h"
+#include "tests/support/case_filter.h"
 #include "tests/unit/common/net/net_test.h"
 #include "tests/unit/common/store/fixture.h"
 
@@ -255,7 +256,7 @@ int main(int argc, char **argv) {
   if (argc > 1) return read_from_outside(argv[1]);
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(test_bounded_wal, fixture_setup, fixture_teardown),
-      cmocka_unit_test_setup_teardown(test_readers_outside, fixture_setup, fixture_teardown),
+      SLOW_ONLY(cmocka_unit_test_setup_teardown(test_readers_outside, fixture_setup, fixture_teardown)),
       cmocka_unit_test_setup_teardown(test_scarce_disk, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_commits_by_time, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_removes_files, fixture_setup, fixture_teardown),

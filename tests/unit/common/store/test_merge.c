@@ -1,5 +1,6 @@
 // Files that are merged: the entry, what readers find afterwards, and scans that were open while it happened.
 #include "common/base/fast_hash.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 #include "tests/unit/common/store/fixture.h"
 
@@ -350,7 +351,7 @@ static void test_scans_ids_file(void **state) {
 
 // The first file's own index goes with its first merge: begins anew with each seed.
 static void test_scans_of_both(void **state) {
-  for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+  for (uint64_t seed = 1; seed <= (uint64_t)quick_or(8, SEEDS); seed++) {
     void *own;
     (void)fixture_setup(&own);
     run_model(own, seed, "{}", "{\"k\": 1}", 2);

@@ -5,6 +5,7 @@
 // then mixed: the catalog of one, the files of another, or each file of any.
 #include <sys/wait.h>
 
+#include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 #include "tests/unit/common/store/script.h"
 
@@ -152,8 +153,9 @@ static size_t constant(void *ctx) {
 
 static void test_every_pair(void **state) {
   struct recovery *r = *state;
+  size_t stride = (size_t)quick_or(3, 1);
   for (size_t i = 0; i < STATES; i++) {
-    for (size_t j = 0; j < STATES; j++) {
+    for (size_t j = i % stride; j < STATES; j += stride) {
       char path[PATH_MAX], from[PATH_MAX], what[100];
       (void)snprintf(path, sizeof path, "%s/pair", r->dir);
       assert_int_equal(mkdir(path, 0700), 0);

@@ -13,6 +13,7 @@
 #include <sqlite3.h>
 
 #include "common/store/files/wal_vfs.h"
+#include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 
 enum { HEADER = 24, PAGE = 4096, FRAME = HEADER + PAGE, FIRST = 32 };
@@ -215,7 +216,7 @@ static void commits_survive_a_kill(void **state) {
                 "PRAGMA cache_size = 5; CREATE TABLE t (i INTEGER PRIMARY KEY, n, x); CREATE INDEX j ON t (x)");
   assert_int_equal(sqlite3_open_v2(path, &theirs, SQLITE_OPEN_READWRITE, NULL), SQLITE_OK);
   srandom((unsigned)test_seed());
-  for (int round = 0; round < 100; round++) {
+  for (int round = 0; round < quick_or(40, 100); round++) {
     run_sql(ours, "BEGIN");
     for (long n = 1 + random() % 60; n; n--) {
       (void)snprintf(text, sizeof text, "INSERT OR REPLACE INTO t VALUES (%ld, %ld, randomblob(%ld))", random() % 2000,
