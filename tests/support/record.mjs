@@ -1,4 +1,4 @@
-// Runs the recorders of MongoDB's behaviour. This is the program behind `make record`, and README.md describes it.
+// Runs the recorders of MongoDB's behaviour. This is the program behind `make record`, and tests/README.md describes it.
 //
 //   node tests/support/record.mjs 'NAME...' [ARGUMENT...]
 import { spawnSync } from 'node:child_process';
