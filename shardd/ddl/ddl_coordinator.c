@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/coordinated_work.h"
+#include "common/net/remote/realistic.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
 #include "shardd/ddl/ddl_run.h"
@@ -389,12 +390,28 @@ static bool await_any_member(struct operation *op, struct shard *sh, const char 
   return set != NULL;
 }
 
+// Waits until a majority of a shard has applied a no-op. MongoDB's coordinator writes on every participant, even on one
+// that stores nothing of the namespace.
+static bool await_majority(struct operation *op, struct shard *sh, const char *name, struct error *err) {
+  bson_t *note = arena_bson(op->arena), failure;
+  const bson_t *reply;
+  BCON_APPEND(note, "appendOplogNote", BCON_INT32(1), "data", "{", "reason", "a DDL command needs a majority", "}",
+              "writeConcern", "{", "w", "majority", "}");
+  // A shard that rejects the no-op, for example because its disk is full, must not prevent a drop.
+  if (!peer_call(op, sh, name, "admin", note, 0, true, &reply, err))
+    return !peer_is_unavailable(err) && op_check(op, err);
+  return !doc_doc(reply, "writeConcernError", &failure) ||
+         error_set(err, ERR_WriteConcernFailed, "%s", doc_str(&failure, "errmsg", ""));
+}
+
 static void answer_branch(struct operation *op, size_t i, void *ctx) {
   struct calls *c = ctx;
   struct error err = {0};
   const char *name = c->shards->names[i];
   bool answered = await_any_member(op, c->sh, name, &err) &&
                   peer_call(op, c->sh, name, "admin", c->cmd, ANSWER_MS, true, NULL, &err);
+  if (answered && realistic_failures && strcmp(name, c->sh->name) != 0)
+    answered = await_majority(op, c->sh, name, &err);
   if (answered || err.code == ERR_ShardNotFound) return;
   error_prefix(&err, "Shard %s", name);
   if (!c->error.code) c->error = err;

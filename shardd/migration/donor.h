@@ -32,21 +32,22 @@ struct migration_donor {
   char id_text[37];           // doc.id, for log messages
   struct chunk_version collection_version;
   struct shard_key key;
-  bool unsharded;         // the collection moves as a whole
-  bool delete_now;        // the orphans are deleted without the usual delay
-  struct cloner *cloner;  // serves the recipient's fetches; NULL before step 3
-  struct tally *tally;    // computes the range's checksum, which is complete after step 4
-  struct key_range keys;  // the bounds of the range as encoded shard keys
-  struct operation *op;   // runs the steps; NULL after them
-  bool interrupted;       // killOp or another command has killed the operation of the steps
-  bool documents_written; // the coordinator document and the range deletion may be stored
-  bool in_section;        // the donor holds the critical section
-  bool commit_begun;      // the config server may have received the commit
-  bool delivered;         // the recipient has acknowledged the decision
-  bool forgotten;         // the coordinator document is removed
-  int64_t orphans;        // the number of documents that the recipient has reported
-  int64_t documents;      // the number of documents in the range at the start; 0 = not counted
-  int64_t progress_ms;    // the time of the last progress message
+  const char *recipient_host; // the recipient's primary in step 2; NULL without realisticFailures
+  bool unsharded;             // the collection moves as a whole
+  bool delete_now;            // the orphans are deleted without the usual delay
+  struct cloner *cloner;      // serves the recipient's fetches; NULL before step 3
+  struct tally *tally;        // computes the range's checksum, which is complete after step 4
+  struct key_range keys;      // the bounds of the range as encoded shard keys
+  struct operation *op;       // runs the steps; NULL after them
+  bool interrupted;           // killOp or another command has killed the operation of the steps
+  bool documents_written;     // the coordinator document and the range deletion may be stored
+  bool in_section;            // the donor holds the critical section
+  bool commit_begun;          // the config server may have received the commit
+  bool delivered;             // the recipient has acknowledged the decision
+  bool forgotten;             // the coordinator document is removed
+  int64_t orphans;            // the number of documents that the recipient has reported
+  int64_t documents;          // the number of documents in the range at the start; 0 = not counted
+  int64_t progress_ms;        // the time of the last progress message
   int64_t began_ms, step_began_ms, clone_began_ms, clone_ms, section_began_ms;
   int32_t step_ms[MOVE_STEPS];
   int steps;                                     // the number of completed steps

@@ -13,6 +13,7 @@ enum {
   PROGRESS_MS = 1000,              // between two lines about it
   LONG_WRITES_MS = 10 * 60 * 1000, // the longest wait for updates and deletes of many documents, with new ones let in
   LONG_WRITES_POLL_MS = 20,
+  CONNECT_MS = 1000,
   TALLY_MS = 100, // the time for the tally between two requests for the status
 };
 
@@ -26,6 +27,16 @@ void donor_read_counts(struct migration_donor *d, const bson_t *report) {
   d->steady = doc_i64(&counts, "steady", 0);
 }
 
+// Reports that the recipient's primary does not know the migration. MongoDB's donor polls only the member with which it
+// has started. If that member has died, the donor returns a network error, after which the migration is requested again.
+static bool fail_forgotten(struct operation *op, const struct migration_donor *d, struct error *err) {
+  bool has_died = d->recipient_host && remote_is_refused(op, d->sh->node.remotes, d->recipient_host, CONNECT_MS);
+  return error_set(err, has_died ? ERR_HostUnreachable : ERR_OperationFailed,
+                   "Data transfer error: the recipient does not know this migration any more; it was restarted, or "
+                   "another member of %s became primary",
+                   d->request.to);
+}
+
 static bool ask_status(struct operation *op, struct migration_donor *d, const bson_t **report, struct error *err) {
   bson_t *cmd = arena_bson(op->arena);
   BSON_APPEND_UTF8(cmd, "_recvChunkStatus", d->request.ns);
@@ -37,10 +48,7 @@ static bool ask_status(struct operation *op, struct migration_donor *d, const bs
   if (!strcmp(state, "fail"))
     return error_set(err, ERR_OperationFailed, "Data transfer error: %s", doc_str(*report, "errmsg", "unknown"));
   if (!doc_bool(*report, "active", false) || strcmp(doc_str(*report, "sessionId", ""), d->doc.session_id) != 0)
-    return error_set(err, ERR_OperationFailed,
-                     "Data transfer error: the recipient does not know this migration any more; it was restarted, or "
-                     "another member of %s became primary",
-                     d->request.to);
+    return fail_forgotten(op, d, err);
   donor_read_counts(d, *report);
   return true;
 }

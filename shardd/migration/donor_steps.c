@@ -24,6 +24,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/net/remote/realistic.h"
 #include "common/node/catalog/ddl.h"
 #include "common/service/faults/fail_points.h"
 #include "common/sharding/split_points.h"
@@ -134,10 +135,21 @@ static bool prepare_range(struct operation *op, struct migration_donor *d, const
   return ok;
 }
 
+// MongoDB's donor looks for the recipient's primary before it stores anything. A failed search therefore leaves no decision
+// whose delivery would need a second search.
+static bool find_recipient(struct operation *op, struct migration_donor *d, struct error *err) {
+  if (!realistic_failures) return true;
+  const char *host;
+  struct replica_set *set = shard_registry_get(op, d->sh->shards, d->request.to, err);
+  if (!set || !replica_set_select(op, set, READ_PRIMARY, NULL, &host, err)) return false;
+  d->recipient_host = arena_strdup(d->arena, host);
+  return true;
+}
+
 static bool prepare(struct operation *op, struct migration_donor *d, struct error *err) {
   if (!migration_finish_earlier(op, d->sh, d->request.ns, err)) return false;
   // The recipient's name may have been another replica set's when it was last looked up.
-  if (!shard_registry_follow(op, d->sh->shards, err)) return false;
+  if (!shard_registry_follow(op, d->sh->shards, err) || !find_recipient(op, d, err)) return false;
   struct routing *r;
   if (!metadata_load(op, d->sh->metadata, d->request.ns, &r, err)) return false;
   bool ok = prepare_range(op, d, r, err);

@@ -13,7 +13,9 @@
 #include "common/net/loop/coordinated_work.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/operation_internal.h"
+#include "common/net/remote/realistic.h"
 #include "common/node/transactions/prepared.h"
+#include "common/repl/writes/confirm.h"
 #include "common/service/faults/fail_points.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/service/requests/concern_error.h"
@@ -25,6 +27,7 @@ enum {
   PREPARE_MS_PER_MB = 250,    // a large participant gets this much more time
   DECISION_TIMEOUT_MS = 2000, // for a request that delivers or queries a decision
   RECOVERY_INTERVAL_MS = 1000,
+  REPEAT_MS = 100, // the pause before a request to an unavailable participant is repeated
 };
 
 // Another shard on which the transaction has written.
@@ -33,6 +36,7 @@ struct participant {
   int64_t statements; // the number that the router has counted; -1 = not specified
   uint16_t written_mb;
   bool ok;           // the last request to this shard has succeeded
+  bool unavailable;  // that request has failed without a conclusive reply
   char message[256]; // of the error, if the shard has failed to prepare
   int32_t code;      // of the same error
 };
@@ -85,6 +89,7 @@ static void send_prepare(struct operation *op, size_t i, void *ctx) {
                     NULL, &err);
   (void)snprintf(p->message, sizeof p->message, "%s", err.message);
   p->code = err.code;
+  p->unavailable = !p->ok && peer_is_unavailable(&err);
 }
 
 static void send_decision(struct operation *op, size_t i, void *ctx) {
@@ -93,6 +98,7 @@ static void send_decision(struct operation *op, size_t i, void *ctx) {
   struct error err = {0};
   p->ok =
       peer_call(op, c->sh, p->shard, "admin", decision_command(op->arena, c), DECISION_TIMEOUT_MS, true, NULL, &err);
+  p->unavailable = !p->ok && peer_is_unavailable(&err);
 }
 
 // Returns the first participant whose last request has failed, or NULL.
@@ -100,6 +106,35 @@ static const struct participant *first_failed(const struct coordination *c) {
   for (size_t i = 0; i < c->n; i++)
     if (!c->others[i].ok) return &c->others[i];
   return NULL;
+}
+
+// The repetition of one phase's request to the participants that were unavailable.
+struct repetition {
+  struct coordination *c;
+  void (*send)(struct operation *op, size_t i, void *coordination);
+  bool is_vote;   // any other failure decides the phase
+  int64_t end_ms; // no round starts after this loop time
+};
+
+static bool needs_round(const struct operation *op, const struct repetition *x) {
+  bool any_unavailable = false;
+  for (const struct participant *p = x->c->others; p < x->c->others + x->c->n; p++) {
+    if (x->is_vote && !p->ok && !p->unavailable) return false;
+    any_unavailable |= p->unavailable;
+  }
+  return any_unavailable && repl_in_office(x->c->sh->node.repl) && loop_now_ms(op->loop) < x->end_ms;
+}
+
+static void resend(struct operation *op, size_t i, void *ctx) {
+  const struct repetition *x = ctx;
+  if (x->c->others[i].unavailable) x->send(op, i, x->c);
+}
+
+// Repeats the request until all participants have replied, as MongoDB's coordinator does. Does nothing without
+// realisticFailures, or if the client has a wtimeout.
+static void repeat_request(struct operation *op, struct repetition x) {
+  if (!realistic_failures || operation_concern(op)->limit_ms) return;
+  while (needs_round(op, &x) && op_sleep(op, REPEAT_MS, NULL)) op_parallel(op, x.c->n, resend, &x);
 }
 
 static const bson_t *decision_document(struct arena *a, const struct coordination *c) {
@@ -172,11 +207,14 @@ static bool reply_with_outcome(struct request *r, bson_t *reply, struct error *e
 }
 
 // Runs the first phase. Succeeds only if every other participant has logged its prepare record (rule T1).
-static bool prepare_all(struct request *r, struct coordination *c, struct error *err) {
-  if (!fail_point_pause(r->op, FAIL_hangBeforeWritingParticipantList, err) ||
-      !fail_point_pause(r->op, FAIL_hangBeforeSendingPrepare, err))
-    return false;
+static bool prepare_all(struct request *r, struct coordination *c, int64_t expiry_ms, struct error *err) {
+  if (!fail_point_pause(r->op, FAIL_hangBeforeWritingParticipantList, err)) return false;
+  // MongoDB's coordinator first stores the list of participants on a majority. If it has no majority, its step-down
+  // therefore aborts the transaction.
+  if (realistic_failures && !repl_confirm(r->op, c->sh->node.repl, err)) return false;
+  if (!fail_point_pause(r->op, FAIL_hangBeforeSendingPrepare, err)) return false;
   op_parallel(r->op, c->n, send_prepare, c);
+  repeat_request(r->op, (struct repetition){c, send_prepare, .is_vote = true, .end_ms = expiry_ms});
   const struct participant *failed = first_failed(c);
   // Drivers retry a transaction after NoSuchTransaction, which cannot help if it did something unsupported.
   bool unsupported = failed && failed->code == ERR_OperationNotSupportedInTransaction;
@@ -192,11 +230,13 @@ static bool prepare_all(struct request *r, struct coordination *c, struct error 
 }
 
 // Runs the second phase. Sends the decision to the other participants, and deletes the document of a delivered commit.
-static void deliver_decision(struct operation *op, struct coordination *c) {
+// With realisticFailures, it waits for unavailable participants until the loop time `end_ms`.
+static void deliver_decision(struct operation *op, struct coordination *c, int64_t end_ms) {
   struct error ignored;
   INVARIANT(!c->outcome_unknown);
   if (c->commit && !fail_point_pause(op, FAIL_hangBeforeSendingCommit, &ignored)) return;
   op_parallel(op, c->n, send_decision, c);
+  repeat_request(op, (struct repetition){c, send_decision, .end_ms = end_ms});
   if (c->commit && fail_point_pause(op, FAIL_hangBeforeDeletingCoordinatorDoc, &ignored))
     delete_decision_if_delivered(op, c);
 }
@@ -217,7 +257,7 @@ static void run_background_delivery(struct operation *op, void *arg) {
     bool committed = dispatch_local(c->sh->node.dispatcher, op, "admin", query, local_reply, &err);
     c->outcome_unknown = !read_outcome(c, committed, local_reply, &err);
   }
-  if (!c->outcome_unknown) deliver_decision(op, c); // otherwise the participants will query the decision
+  if (!c->outcome_unknown) deliver_decision(op, c, 0); // otherwise the participants will query the decision
   arena_free(c->arena);
 }
 
@@ -239,7 +279,7 @@ static bool decide(struct request *r, struct coordination *c, struct transaction
   // As on MongoDB, the end of the transaction's lifetime also ends the wait for a frozen participant.
   COORDINATED_WORK(r->op, "two-phase commit", .until_ms = transaction_expiry_ms(t));
   c->sh->counters.two_phase_started++;
-  if (prepare_all(r, c, err)) {
+  if (prepare_all(r, c, transaction_expiry_ms(t), err)) {
     // The commit time is later than every prepare time, because the participants' replies have advanced this clock. The
     // entry is proposed without a yield, so no other entry is proposed after this tick and before the decision.
     INVARIANT(!first_failed(c));
@@ -256,7 +296,7 @@ static bool decide(struct request *r, struct coordination *c, struct transaction
   // A proposed decision may still commit, so the participants get no abort while its outcome is unknown (rule T4).
   // A client whose wtimeout has expired at a participant does not wait until that participant has the abort.
   bool timed_out = !c->commit && first_failed(c) && first_failed(c)->code == ERR_WriteConcernFailed;
-  if (!c->outcome_unknown && !timed_out && op_check(r->op, &interruption)) deliver_decision(r->op, c);
+  if (!c->outcome_unknown && !timed_out && op_check(r->op, &interruption)) deliver_decision(r->op, c, INT64_MAX);
   if (timed_out || !op_check(r->op, &interruption)) deliver_in_background(c);
   if (c->commit && first_failed(c)) BSON_APPEND_BOOL(reply, "undelivered", true);
   return c->commit;

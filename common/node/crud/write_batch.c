@@ -11,6 +11,7 @@
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/work.h"
+#include "common/net/remote/realistic.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/concern_limit.h"
 #include "common/node/crud/pending_versions.h"
@@ -308,11 +309,13 @@ bool batch_wait(struct batch *b, struct error *err) {
 
 // invariant: of a command that fails with NotWritablePrimary nothing was written, so that a router may send it again
 // (common/net/remote/replica_set_select.c). Entries before the one that was refused are applied: a part of it was.
-// MongoDB interrupts a running write at a step-down, so a direct client gets that error even if nothing was written.
+// MongoDB interrupts a running write at a step-down, so a direct client gets that error even if nothing was written. So
+// does a router's client with realisticFailures.
 static bool fail_command(const struct batch *b, struct error *err) {
   if (err->code != ERR_NotWritablePrimary) return false;
   bool partly = write_last_index(b->w) != 0;
-  if (!partly && client_is_daemon(b->r)) return false;
+  bool is_like_direct = realistic_failures && operation_concern(b->op)->for_client;
+  if (!partly && client_is_daemon(b->r) && !is_like_direct) return false;
   return error_set(err, ERR_InterruptedDueToReplStateChange,
                    "interrupted because this member is not primary any more%s",
                    partly ? "; a part of it was written" : "");

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/remote/realistic.h"
 #include "common/net/server/advertised.h"
 #include "common/node/internal.h"
 #include "common/node/node_options.h"
@@ -204,7 +205,9 @@ static bool oplog_note_run(struct request *r, bson_t *reply, struct error *err) 
   if (!doc_timestamp(r->body, "maxClusterTime", &ts)) ts = cluster_clock_tick(&n->clock);
   cluster_clock_advance(&n->clock, ts);
   if (ts > n->clock.time) return error_set(err, ERR_InvalidOptions, "maxClusterTime is too far in the future");
-  return repl_reach_time(r->op, n->repl, ts, err);
+  if (!repl_reach_time(r->op, n->repl, ts, err)) return false;
+  if (realistic_failures) node_write_concern(r, repl_last_applied(n->repl).index, reply);
+  return true;
 }
 
 static bool is_self_run(struct request *r, bson_t *reply, struct error *err) {

@@ -1,0 +1,73 @@
+// With realisticFailures, drops, two-phase commits and running writes end as on MongoDB if a shard loses its majority or its primary.
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { until, untilNoError } from '../../support/wait.mjs';
+import { Deployment } from './deployment.mjs';
+
+const d = await Deployment.start('router', { realistic: true, members: 3 });
+after(() => d.cluster.stop());
+
+const onPrimary = command => d.send({ ...command, $db: 'admin' }, d.primary);
+const primaryRuns = name => until(async () => (await onPrimary({ currentOp: 1, [`command.${name}`]: { $exists: true } })).inprog.length, name);
+const stepDown = async () => assert.equal((await onPrimary({ replSetStepDown: 3600, secondaryCatchUpPeriodSecs: 0, force: true })).ok, 1);
+const counters = async c => (await c.find({ _id: { $ne: 2 } }).sort({ _id: 1 }).toArray()).map(doc => doc.n);
+
+async function stepUp() {
+  await until(async () => (await onPrimary({ replSetFreeze: 0 })).ok);
+  await until(async () => (await onPrimary({ replSetStepUp: 1 })).ok);
+}
+
+/** Returns a session whose transaction has incremented the documents. The shard of the first one coordinates the commit. */
+async function begin(c, ...ids) {
+  const session = d.client.startSession();
+  session.startTransaction();
+  for (const _id of ids) await c.updateOne({ _id }, { $inc: { n: 1 } }, { session });
+  return session;
+}
+
+test('a drop waits for the majority of a shard that stores nothing of the collection', async () => {
+  await d.admin({ enableSharding: 'other', primaryShard: 'sh2' });
+  const c = d.client.db('other').collection('c');
+  await c.insertOne({});
+  let drop;
+  await d.whilePaused(d.secondaries, async () => {
+    drop = c.drop();
+    await primaryRuns('appendOplogNote');
+    assert.equal(await c.countDocuments(), 1);
+  });
+  await drop;
+  assert.equal(await c.countDocuments(), 0);
+});
+
+test('a coordinator repeats a prepare that has got no conclusive reply', async () => {
+  const c = await d.newCollection({ sharded: true }), session = await begin(c, 1, 101);
+  const data = { failCommands: ['prepareTransaction'], errorCode: 91, failInternalCommands: true };
+  await d.send({ configureFailPoint: 'failCommand', mode: { times: 7 }, data, $db: 'admin' }, d.otherShard);
+  await session.commitTransaction();
+  assert.deepEqual(await counters(c), [1, 1]);
+});
+
+test('the step-down of a coordinator without a majority aborts the transaction', async () => {
+  const c = await d.newCollection({ sharded: true }), session = await begin(c, 1, 101);
+  let commit;
+  await d.whilePaused(d.secondaries, async () => {
+    commit = session.commitTransaction().catch(error => error);
+    await primaryRuns('coordinateCommitTransaction');
+    await stepDown();
+  });
+  await stepUp();
+  assert.equal((await commit).code, 251);
+  assert.deepEqual(await untilNoError(() => counters(c)), [0, 0]);
+});
+
+test('a router does not repeat a running write that is not retryable', async () => {
+  const c = await d.newCollection();
+  await begin(c, 1);
+  const update = d.send({ update: c.collectionName, updates: [{ q: { _id: 1 }, u: { $inc: { n: 1 } } }] });
+  await primaryRuns('update');
+  await stepDown();
+  await stepUp();
+  const reply = await update;
+  assert.equal((reply.writeErrors?.[0] ?? reply).code, 6);
+  assert.deepEqual(await untilNoError(() => counters(c)), [0, 0]);
+});
