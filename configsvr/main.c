@@ -3,6 +3,7 @@
 
 #include "common/base/log.h"
 #include "common/net/remote/cluster_id.h"
+#include "common/node/replication/member_quiesce.h"
 #include "common/repl/retire.h"
 #include "common/service/daemon.h"
 #include "common/store/change.h"
@@ -135,6 +136,11 @@ static void end_operations(struct operation *op, struct config_server *cs) {
   }
 }
 
+static void quiesce(struct operation *op, void *state) {
+  struct config_server *cs = state;
+  member_quiesce(op, &cs->node);
+}
+
 static void stop(struct operation *op, void *state) {
   struct config_server *cs = state;
   repl_retire(op, cs->node.repl);
@@ -154,6 +160,7 @@ int main(int argc, char **argv) {
   struct daemon d = {.program = "configsvr",
                      .summary = "keeps a cluster's metadata and balances its shards",
                      .start = start,
-                     .stop = stop};
+                     .stop = stop,
+                     .quiesce = quiesce};
   return daemon_main(&d, argc, argv);
 }

@@ -24,6 +24,7 @@
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/query_stats.h"
+#include "common/service/quiesce_mode.h"
 #include "common/service/requests/request.h"
 #include "common/service/requests/system_variables.h"
 #include "common/service/session_commands.h"
@@ -137,8 +138,9 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
 static bool retry_helps(const struct request *r, const bson_t *reply, const struct error *err) {
   bson_t concern;
   // The Node.js driver retries a write after a rejected handshake only if the handshake's error has the label.
+  // MongoDB's quiesce mode sends none.
   if (err != NULL && err->code == ERR_ShutdownInProgress && r->command != NULL && r->command->flags & CMD_OP_QUERY)
-    return !doc_has(reply, "errorLabels");
+    return !doc_has(reply, "errorLabels") && !quiesce_mode_is_on();
   if (!r->has_txn_number || r->autocommit_given || doc_has(reply, "errorLabels")) return false;
   int32_t code = err != NULL ? err->code : 0;
   if (err == NULL && doc_doc(reply, "writeConcernError", &concern)) code = (int32_t)doc_i64(&concern, "code", 0);

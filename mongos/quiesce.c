@@ -6,13 +6,14 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/operation_internal.h"
+#include "common/net/remote/realistic.h"
 #include "common/service/profiling/client.h"
+#include "common/service/quiesce_mode.h"
 #include "common/workload/watch_database.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/transactions/transactions.h"
 
 enum {
-  DEFAULT_TIMEOUT_MS = 15000,
   POLL_MS = 2,
   NOTICE_MS = 1000,    // the time that a busy driver gets to notice the shutdown
   CONNECTING_MS = 500, // a driver that has just opened a connection may be opening more
@@ -20,13 +21,12 @@ enum {
   IN_FLIGHT_MS = 100,  // for requests that were sent before the driver noticed the shutdown, and for aborts
 };
 
-static int64_t timeout_ms = DEFAULT_TIMEOUT_MS;
 static int64_t last_request_ms, last_statement_ms,
     last_handshake_ms; // loop time; a statement is a request in a transaction
 static bool quiescing;
 
 void quiesce_add_parameter(struct parameters *p) {
-  parameters_add_int(p, "mongosShutdownTimeoutMillisForSignaledShutdown", &timeout_ms, 0, INT32_MAX, true);
+  quiesce_mode_init(p, "mongosShutdownTimeoutMillisForSignaledShutdown", NULL);
 }
 
 bool quiesce_check(struct error *err) {
@@ -99,8 +99,7 @@ static void wait_while(struct operation *op, const struct router *rt, bool (*hol
   while (holds(rt) && loop_now_ms(op->loop) < until_ms && op_sleep(op, POLL_MS, &ignored)) continue;
 }
 
-void quiesce_run(struct operation *op, void *router) {
-  struct router *rt = router;
+static void await_idle_clients(struct operation *op, struct router *rt, int64_t timeout_ms) {
   struct error ignored;
   int64_t start_ms = loop_now_ms(op->loop);
   wait_while(op, rt, has_pinned_clients, start_ms + timeout_ms / 3);
@@ -113,6 +112,16 @@ void quiesce_run(struct operation *op, void *router) {
   wait_while(op, rt, is_busy, start_ms + timeout_ms);
   log_info("COMMAND", "Exiting quiesce mode for mongos shutdown", "runningCommands:l",
            (int64_t)running_now(rt).commands);
+}
+
+void quiesce_run(struct operation *op, void *router) {
+  struct router *rt = router;
+  struct error ignored;
+  int64_t period_ms = quiesce_mode_begin_shutdown().ms;
+  if (realistic_failures && period_ms)
+    quiesce_mode_run(op, &rt->topology, loop_now_ms(op->loop) + period_ms);
+  else
+    await_idle_clients(op, rt, period_ms);
   if (!has_open_transactions(rt)) return;
   // The shards would otherwise keep the locks of these transactions until they expire.
   transactions_forget(rt->transactions, NULL);

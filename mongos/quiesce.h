@@ -3,6 +3,8 @@
 // As in MongoDB, hello fails with ShutdownInProgress, so that drivers turn to other routers while the running commands
 // finish. A driver then cannot continue its cursors and transactions on this router, so the router first waits for a
 // moment at which none is in use. Unlike MongoDB, it exits as soon as it is idle.
+//
+// With realisticFailures, the router uses MongoDB's quiesce mode instead (common/service/quiesce_mode.h).
 #ifndef SHARDLET_MONGOS_QUIESCE_H
 #define SHARDLET_MONGOS_QUIESCE_H
 

@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/node/replication/member_quiesce.h"
 #include "common/repl/retire.h"
 #include "common/service/daemon.h"
 #include "common/store/change.h"
@@ -249,6 +250,11 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
   return true;
 }
 
+static void quiesce(struct operation *op, void *state) {
+  struct shard *sh = state;
+  member_quiesce(op, &sh->node);
+}
+
 static void stop(struct operation *op, void *state) {
   struct shard *sh = state;
   repl_retire(op, sh->node.repl);
@@ -273,6 +279,10 @@ static void stop(struct operation *op, void *state) {
 }
 
 int main(int argc, char **argv) {
-  struct daemon d = {.program = "shardd", .summary = "keeps the documents of one shard", .start = start, .stop = stop};
+  struct daemon d = {.program = "shardd",
+                     .summary = "keeps the documents of one shard",
+                     .start = start,
+                     .stop = stop,
+                     .quiesce = quiesce};
   return daemon_main(&d, argc, argv);
 }

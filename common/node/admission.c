@@ -22,6 +22,7 @@
 #include "common/node/transactions/transaction.h"
 #include "common/service/faults/fail_command.h"
 #include "common/service/logical_sessions.h"
+#include "common/service/quiesce_mode.h"
 #include "common/service/requests/rejection.h"
 #include "common/service/requests/system_variables.h"
 #include "common/service/requests/transaction_protocol.h"
@@ -138,7 +139,7 @@ static bool is_from_daemon(const struct request *r) {
 // during a real shutdown, so an injected one makes the driver clear its pool.
 static bool needs_topology_version(const struct node *n, const struct request *r, const bson_t *reply,
                                    const struct error *err) {
-  if (!r->conn) return false;
+  if (!r->conn || (err && err->extra && doc_has(err->extra, "topologyVersion") && quiesce_mode_is_on())) return false;
   if (err) return error_is_not_primary(err->code) || (err->code == ERR_ShutdownInProgress && n->own->stopping);
   return r->command->flags & CMD_WRITE && error_is_not_primary(code_of_reply(reply, NULL)) && !is_from_daemon(r);
 }
@@ -154,7 +155,8 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   if (err && err->code == ERR_StaleConfig && n->hooks.stale_config_seen) n->hooks.stale_config_seen(n->hooks.ctx);
   transaction_leave(r, reply, err);
   overlay_conclude(n->repl, r, reply, err);
-  bool gone = err ? test_commands_enabled() && err->code == ERR_ClientDisconnect : !fail_command_after(r, reply);
+  bool may_close = test_commands_enabled() || n->own->stopping; // failCommand or the command shutdown
+  bool gone = err ? may_close && err->code == ERR_ClientDisconnect : !fail_command_after(r, reply);
   if (!gone) concern_limit_finish(r, reply, err);
   if (n->own->testing && !member_testing_finish(r, reply, &err)) gone = true;
   if (gone) {

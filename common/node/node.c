@@ -23,6 +23,7 @@
 #include "common/node/catalog/feature_version.h"
 #include "common/node/concern_limit.h"
 #include "common/node/tools/between_tests.h"
+#include "common/node/replication/member_quiesce.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/script_data.h"
 #include "common/repl/members/standalone.h"
@@ -333,6 +334,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   n->own->ttl = ttl_monitor_new(n);
   table_scans_add_parameter(&n->parameters);
   periodic_noop_add_parameters(&n->parameters);
+  member_quiesce_init(n);
   n->auth = node_auth_new(n);
   n->store_cache_kb = STORE_CACHE_KB_DEFAULT;
   n->log_kb = LOG_KB_DEFAULT;

@@ -416,6 +416,7 @@ void drive_durable(void *ctx, size_t votes, size_t appends, bool installed) {
 void drive_receive(struct repl *r, const struct consensus_message *m) {
   if (!r->consensus || r->shutdown.stopping || full_disk_refuses(r, m)) return;
   if (loop_now_ms(r->loop) < r->forced.suspended_until) return;
+  if (m->kind == RAFT_MSG_VOTE && r->shutdown.withholds_vote) return;
   notice_gap(r);
   if (m->kind == RAFT_MSG_TIMEOUT_NOW) r->election.metrics.asked_for = m->term + 1;
   consensus_receive(r->consensus, drive_now(), m);

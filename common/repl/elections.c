@@ -48,7 +48,7 @@ static bool frozen(const struct repl *r) {
 const char *standing_obstacle(const struct repl *r) {
   if (frozen(r)) return "it is frozen by replSetFreeze or replSetStepDown";
   if (r->election.maintenance) return "it is in maintenance mode";
-  if (r->role.leading) return NULL;
+  if (r->role.leading && !r->shutdown.rejects_writes) return NULL;
   if (r->shutdown.retiring) return "it is shutting down";
   if (r->pause.requested) return "it is locked by fsync";
   return r->pause.disk_full ? INELIGIBLE_DISK_FULL : NULL;
@@ -362,17 +362,59 @@ static bool has_other_leader(const struct repl *r) {
   return leader && leader != r->id;
 }
 
-void repl_retire(struct operation *op, struct repl *r) {
+static bool leads(const struct repl *r) {
+  return r->consensus && consensus_role(r->consensus) == CONSENSUS_LEADER;
+}
+
+static void begin_retirement(struct repl *r) {
+  if (r->shutdown.retiring) return;
   r->shutdown.retiring = true;
   if (r->consensus) repl_history_add(r, &(struct consensus_note){"stopping"});
   standing_update(r);
-  if (!r->consensus || consensus_role(r->consensus) != CONSENSUS_LEADER) return;
+}
+
+static bool leads_others(const struct repl *r) {
+  return leads(r) && consensus_members(r->consensus)->n > 1;
+}
+
+static bool await_progress(struct operation *op, struct repl *r, struct error *err) {
+  bool timed_out = false;
+  return event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) || timed_out;
+}
+
+bool repl_await_successor(struct operation *op, struct repl *r, int64_t ms, struct error *err) {
+  int64_t end = loop_now_ms(op->loop) + ms;
+  while (repl_in_office(r) && leads_others(r) && !best_successor(r, 0, 0, ELECTABLE)) {
+    if (loop_now_ms(op->loop) >= end)
+      return error_set(err, ERR_ExceededTimeLimit,
+                       "No electable secondaries caught up. Use {force: true} to shut down without a successor.");
+    if (!await_progress(op, r, err)) return false;
+  }
+  return true;
+}
+
+bool repl_withdraw(struct operation *op, struct repl *r, int64_t end_ms, bool votes) {
+  begin_retirement(r);
+  r->shutdown.withholds_vote = !votes;
+  while (leads_others(r) && loop_now_ms(op->loop) < end_ms) {
+    r->shutdown.rejects_writes |= !best_successor(r, 0, 0, ELECTABLE);
+    standing_update(r);
+    standing_hand_over(r);
+    drive_settle(r);
+    if (!await_progress(op, r, NULL)) break;
+  }
+  standing_update(r);
+  return !leads(r);
+}
+
+void repl_retire(struct operation *op, struct repl *r) {
+  begin_retirement(r);
+  if (!leads(r)) return;
   int64_t end = loop_now_ms(op->loop) + BSON_MIN(RETIRE_MS + (int64_t)r->election.timeout_ms / 2, RETIRE_LIMIT_MS);
   // The election can need this member's vote, so the end of its leadership is not enough.
   while (!has_other_leader(r) && best_successor(r, 0, 0, ELECTABLE) && loop_now_ms(op->loop) < end) {
     if (consensus_role(r->consensus) == CONSENSUS_LEADER) standing_hand_over(r);
-    bool timed_out = false;
-    if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, NULL) && !timed_out) return;
+    if (!await_progress(op, r, NULL)) return;
     standing_update(r);
   }
   // A write that is still on its way must get a reply. The Node.js driver does not retry it after a closed connection if

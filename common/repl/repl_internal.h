@@ -182,7 +182,8 @@ struct repl_jobs {
 
 // The progress of repl_stop().
 struct repl_shutdown {
-  bool retiring; // since repl_retire()
+  bool retiring;                       // since repl_retire() or repl_withdraw()
+  bool rejects_writes, withholds_vote; // see repl_withdraw()
   bool stopping, timer_closed;
   struct fiber *closer; // waits for the jobs and the timer to finish
 };

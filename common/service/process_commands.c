@@ -15,9 +15,11 @@
 #include "common/base/log_recent.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/realistic.h"
 #include "common/net/server/connection.h"
 #include "common/service/daemon.h"
 #include "common/net/security/security.h"
+#include "common/service/quiesce_mode.h"
 
 // --- the log ---
 
@@ -198,6 +200,7 @@ void command_line_append(const struct options *o, const char *role, bson_t *repl
 }
 
 static bool shutdown_run(struct request *r, bson_t *reply, struct error *err) {
+  if (realistic_failures) return quiesce_mode_shutdown_command(r, err);
   daemon_shutdown(r->op->loop);
   return true;
 }

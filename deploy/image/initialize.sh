@@ -135,7 +135,7 @@ start_temporary() {
 }
 
 stop_temporary() {
-  kill -TERM "$server"
+  kill -INT "$server" # SIGTERM could begin a period of quiescence.
   wait "$server"
 }
 

@@ -122,6 +122,8 @@ export interface Member {
   stalled?: boolean;
   /** True if `fsyncLock` blocks its writes. */
   fsyncLocked?: boolean;
+  /** True if it is shutting down with `realistic`, and serves only open connections. */
+  quiescing?: boolean;
   /** The commands and the main options of an active `failCommand`. */
   failCommand?: { commands?: string[]; all?: boolean; [option: string]: unknown };
   /** The faults that will end by themselves. `endsAtMs` is in milliseconds since 1970. */
@@ -143,7 +145,7 @@ export interface FaultOptions {
 }
 
 export interface KillOptions extends FaultOptions {
-  /** Stops the daemon cleanly with SIGTERM instead. Its state becomes "ended". */
+  /** Stops the daemon cleanly with SIGTERM instead. Its state becomes "ended". With `realistic`, this takes 15 seconds. */
   clean?: boolean;
 }
 

@@ -8,6 +8,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/server/advertised.h"
+#include "common/service/quiesce_mode.h"
 #include "mongos/load_balancer.h"
 #include "mongos/quiesce.h"
 #include "mongos/router_hooks.h"
@@ -40,7 +41,7 @@ static void agree_on_compression(struct request *r, bson_t *reply) {
 
 static bool answer(struct request *r, const char *primary_field, bson_t *reply, struct error *err) {
   struct topology *topology = &router_of(r)->topology;
-  if (!quiesce_check(err) || !topology_await(r, topology, err) || !quiesce_check(err)) return false;
+  if (!quiesce_check(err) || !quiesce_mode_await_topology(r, topology, err) || !quiesce_check(err)) return false;
   if (!load_balancer_hello(r, reply, err)) return false;
   bson_t *as_member = arena_bson(r->op->arena);
   if (hooks_of(r)->describe_role(router_of(r), primary_field, as_member)) {

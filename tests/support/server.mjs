@@ -9,6 +9,12 @@ import { isListening, reservePorts } from './ports.mjs';
 
 const STOP_LIMIT_MS = 10000, NEVER_SIGNALLED = new Int32Array(new SharedArrayBuffer(4));
 
+/** Returns the option that lets a daemon with realisticFailures exit at once after SIGTERM. A test's own value takes precedence. */
+function withoutQuiesce({ kind, argv }) {
+  const text = argv.join(' '), name = `${kind === 'mongos' ? 'mongosShutdown' : 'shutdown'}TimeoutMillisForSignaledShutdown`;
+  return /(realisticFailures|rollbacks)=(1|true)/.test(text) && !text.includes(name) ? [`--setParameter=${name}=0`] : [];
+}
+
 export class Server {
   /**
    * `kind` is the program. A test may change `argv` and `port` between starts, and the port 0 selects a new one. `wrapper` is a command
@@ -34,7 +40,7 @@ export class Server {
     const argv = ['--port', this.port, '--bind_ip', '127.0.0.1', '--logpath', this.log, ...stores ? ['--dbpath', this.data] : []];
     if (this.mongodb && stores) argv.push('--wiredTigerCacheSizeGB', '0.5');
     const program = this.mongodb ? mongodbProgram(stores ? 'mongod' : 'mongos') : this.kind;
-    this.daemon = startDaemon(program, [...argv, ...this.argv], { wrapper: this.wrapper });
+    this.daemon = startDaemon(program, [...argv, ...withoutQuiesce(this), ...this.argv], { wrapper: this.wrapper });
     await this.daemon.ready(ready);
     return this;
   }

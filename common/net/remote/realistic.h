@@ -22,7 +22,15 @@
 //   It does not if a DDL operation on the collection is in progress.
 // - A router creates the database of an update or a delete that matches nothing.
 // - An ordered write visits one shard at a time, unless orderedWritesTogether is set.
-// - The drop of an unsharded collection waits until all shards answer.
+// - A DDL command starts only after a majority of each other participant has applied a no-op. All shards participate in a
+//   drop, even of an unsharded collection.
+// - The coordinator of a two-phase commit first confirms its own majority. It repeats an unanswered prepare until the
+//   transaction expires, and its client waits until all participants have the decision.
+// - A donor looks for the recipient's primary before it starts. If that member dies during the copy, the donor returns a
+//   network error, so a client's migration is repeated.
+// - A step-down fails a client's running write with InterruptedDueToReplStateChange, also through a router.
+// - SIGTERM and the command shutdown begin quiesce mode (common/service/quiesce_mode.h). A member that has received SIGTERM
+//   casts no vote.
 // - A change stream that loses a member returns a resumable error, instead of reopening its cursor.
 //
 // - A client's majority write waits until a majority has applied it. This includes the implicit default write concern,

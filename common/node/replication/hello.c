@@ -11,6 +11,7 @@
 #include "common/net/remote/cluster_id.h"
 #include "common/net/server/advertised.h"
 #include "common/node/internal.h"
+#include "common/service/quiesce_mode.h"
 
 enum { MAX_WIRE_VERSION = 25, SESSION_TIMEOUT_MINUTES = 30, CONFIG_SERVER_MODE = 2 };
 
@@ -67,7 +68,7 @@ static void append_set(struct request *r, bson_t *reply) {
 bool hello_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   node_topology_check(n);
-  if (!topology_await(r, &n->own->topology, err)) return false;
+  if (!quiesce_mode_await_topology(r, &n->own->topology, err)) return false;
   node_topology_check(n);
   if (n->own->standalone)
     BSON_APPEND_BOOL(reply, "isWritablePrimary", true);

@@ -86,7 +86,7 @@ static const char names[] =
     "rollbackRemoteOplogQueryBatchSize rollbackTimeLimitSecs routingTableCacheChunkBucketSize saslauthdPath "
     "saslHostName saslServiceName scramIterationCount scramSHA256IterationCount scriptingEngineInterruptIntervalMS "
     "searchIndexManagementHostAndPort searchTLSMode sessionMaxBatchSize sessionWriteConcernTimeoutSystemMillis "
-    "shardedIndexConsistencyCheckIntervalMS shutdownTimeoutMillisForSignaledShutdown "
+    "shardedIndexConsistencyCheckIntervalMS "
     "signalHandlerUsesDiagnosticLogging skipApplyingDbCheckBatchOnSecondary skipAuthenticationToMongot "
     "skipAuthenticationToSearchIndexManagementServer skipCorruptDocumentsWhenCloning skipDroppingHashedShardKeyIndex "
     "skipOplogSampling skipShellCursorFinalize slowConnectionThresholdMillis spTestNeedsFeatureFlagBlender "
@@ -172,6 +172,7 @@ bool parameter_belongs_to_one_role(const char *name) {
                                          "ttlMonitorSleepSecs",
                                          "loadBalancerPort",
                                          "mongosShutdownTimeoutMillisForSignaledShutdown",
+                                         "shutdownTimeoutMillisForSignaledShutdown",
                                          "skipShardingConfigurationChecks",
                                          NULL};
   return matches(patterns, name);

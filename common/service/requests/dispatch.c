@@ -8,6 +8,7 @@
 #include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/steps.h"
+#include "common/service/quiesce_mode.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/requests/missing_commands.h"
 #include "common/net/loop/operation_internal.h"
@@ -241,6 +242,7 @@ static void stream(struct dispatcher *d, struct operation *op, struct connection
     serve(d, &r, &again, NULL, reply, &err);
     ok = !err.code;
     if (ok) last = connection_send(conn, last, MSG_MORE_TO_COME, reply);
+    if (!ok && quiesce_mode_is_on()) (void)connection_send(conn, last, 0, reply); // The monitor must get that error.
     bson_destroy(&body);
     arena_reset(round);
   }

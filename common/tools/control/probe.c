@@ -96,6 +96,6 @@ struct probe_result probe_daemon(struct operation *op, const struct probe_target
   r.responds = true;
   r.replies.faults = faults;
   r.isolated = doc_bool(faults, "isolated", false);
-  r.state = r.isolated ? "cut off" : facts.role;
+  r.state = r.isolated ? "cut off" : doc_bool(faults, "quiescing", false) ? "stopping" : facts.role;
   return r;
 }

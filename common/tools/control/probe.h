@@ -21,7 +21,8 @@ struct probe_target {
 };
 
 struct probe_result {
-  const char *state; // a static string: a member's role, "router", "cut off", "unreachable" or "unresponsive"
+  const char
+      *state; // a static string: a member's role, "router", "stopping", "cut off", "unreachable" or "unresponsive"
   bool responds, isolated;
   // All are NULL unless the daemon responds, and a router has only `faults`. `own` can be an error, and `status` is the
   // same reply if it is not. `config` is NULL if the member has none, or if the caller already has its version.

@@ -23,8 +23,8 @@ static void copy_if_set(const bson_t *faults, const char *field, bson_t *to) {
 
 void faults_copy_own(const bson_t *faults, bson_t *to) {
   static const char *const fields[] = {
-      "delayMs",     "jitterMs",      "lagMs",     "clientCuts",   "stalled",           "fsyncLocked",
-      "failCommand", "pendingWrites", "rollbacks", "lowDiskSpace", "secondaryDelaySecs"};
+      "delayMs",       "jitterMs",  "lagMs",        "clientCuts",         "stalled",  "fsyncLocked", "failCommand",
+      "pendingWrites", "rollbacks", "lowDiskSpace", "secondaryDelaySecs", "quiescing"};
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) copy_if_set(faults, fields[i], to);
 }
 

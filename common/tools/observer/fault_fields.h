@@ -7,7 +7,7 @@
 // Updates *kept, which the caller owns, with a daemon's reply to _shardletFaults. If `reply` is NULL, *kept retains only
 // the faults that outlast the `failure` of the probe.
 void faults_keep(bson_t **kept, const bson_t *reply, const char *failure);
-// Copies delayMs, jitterMs, lagMs, clientCuts, stalled, fsyncLocked and failCommand, if these faults are set. A
+// Copies delayMs, jitterMs, lagMs, clientCuts, stalled, fsyncLocked, quiescing and failCommand, if they are set. A
 // launcher stores none of them. Also copies pendingWrites, rollbacks, lowDiskSpace and secondaryDelaySecs (see probe.h)
 // if they are set.
 void faults_copy_own(const bson_t *faults, bson_t *to);

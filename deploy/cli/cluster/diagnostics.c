@@ -37,7 +37,7 @@ void diagnostics_before_kill(const struct fleet *f, const struct member *m) {
 
 static bool exit_was_requested(const struct member *m) {
   if (WIFEXITED(m->how)) return (m->stop_signal == SIGTERM || m->stop_signal == SIGINT) && WEXITSTATUS(m->how) == 0;
-  // SIGTERM terminates a daemon that has not installed its handler yet.
+  // These signals terminate a daemon that has not installed its handler yet.
   return WTERMSIG(m->how) == m->stop_signal || (m->kill_requested && WTERMSIG(m->how) == SIGKILL);
 }
 

@@ -102,8 +102,8 @@ bool member_start(struct fleet *f, struct member *m, struct error *err);
 // Collects the children that have exited, and calls on_end() for each.
 void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *m));
 enum { MEMBER_STOP_MS = 30000 };
-// Stops a daemon with SIGTERM and waits for its exit. Kills it after MEMBER_STOP_MS.
-void member_stop(struct operation *op, struct fleet *f, struct member *m);
+// Stops a daemon with SIGTERM, or with SIGINT to skip its quiesce mode. Waits for its exit, and kills it after MEMBER_STOP_MS.
+void member_stop(struct operation *op, struct fleet *f, struct member *m, int signal);
 // Stops the routers first, and then all other daemons at once. Kills a daemon that has not exited after 30 seconds.
 void fleet_end(struct operation *op, struct fleet *f);
 

@@ -111,7 +111,9 @@ static void end_members(struct operation *op, struct fleet *f, struct member *fr
   struct error ignored;
   bool timed_out;
   for (struct member *m = from; m < to; m++) {
-    if (m->stop_signal == signal) continue; // a second signal would abort its shutdown
+    // A second signal would abort the shutdown, unless the daemon is still waiting for its clients.
+    bool ends_wait = signal == SIGINT && m->stop_signal == SIGTERM && (is_router(m) || f->settings.realistic);
+    if (m->stop_signal && signal != SIGKILL && !ends_wait) continue;
     if (m->pid && signal == SIGKILL) diagnostics_before_kill(f, m);
     if (m->pid && process_state(m->pid) != 'Z') m->stop_signal = signal;
     ask_to_end(m, signal);
@@ -123,8 +125,8 @@ static void end_members(struct operation *op, struct fleet *f, struct member *fr
   while (any_runs(from, to)) (void)event_wait_for(op, &f->ended, POLL_MS, &timed_out, &ignored);
 }
 
-void member_stop(struct operation *op, struct fleet *f, struct member *m) {
-  end_members(op, f, m, m + 1, SIGTERM);
+void member_stop(struct operation *op, struct fleet *f, struct member *m, int signal) {
+  end_members(op, f, m, m + 1, signal);
 }
 
 void fleet_end(struct operation *op, struct fleet *f) {
@@ -132,5 +134,6 @@ void fleet_end(struct operation *op, struct fleet *f) {
   for (size_t i = 0; i < f->n; i++) ask_to_end(&f->members[i], SIGCONT); // a router may wait for a paused daemon
   // After SIGINT, a router does not wait for its clients. Temporary data needs no clean shutdown.
   if (router && !f->settings.temporary) end_members(op, f, router, router + f->settings.routers, SIGINT);
-  end_members(op, f, f->members, f->members + f->n, f->settings.temporary ? SIGKILL : SIGTERM);
+  // SIGINT also skips or ends the quiesce mode of a member with realisticFailures.
+  end_members(op, f, f->members, f->members + f->n, f->settings.temporary ? SIGKILL : SIGINT);
 }

@@ -183,7 +183,7 @@ int daemons_end(struct arena *a, const char *folder) {
   int n = find_daemons(a, folder, found), left = n;
   for (int i = 0; i < n; i++) {
     (void)kill(found[i], SIGCONT);
-    (void)kill(found[i], SIGTERM);
+    (void)kill(found[i], SIGINT); // skips the quiesce mode
   }
   for (int waited = 0; left && waited < END_MS; waited += POLL_MS) {
     (void)usleep(POLL_MS * 1000);

@@ -1,5 +1,6 @@
 #include "deploy/cli/cluster/maintenance.h"
 
+#include <signal.h>
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -67,7 +68,7 @@ static bool restart_member(struct operation *op, struct fleet *f, struct member 
   if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
   int64_t begun_us = clock_mono_us();
   event_say(f, "stopping", m, "%s is stopping for a restart", m->name);
-  member_stop(op, f, m);
+  member_stop(op, f, m, SIGTERM);
   return member_revive(op, f, m, err) && await_ready(op, f, m, begun_us, err);
 }
 

@@ -1,5 +1,6 @@
 #include "deploy/cli/cluster/port_change.h"
 
+#include <signal.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -168,7 +169,7 @@ static void end_isolation(struct operation *op, struct set *set) {
   set->isolated = false;
   for (struct member *m = NULL; (m = fleet_next(f, m, set));) {
     if (!m->pid || f->stopping) continue;
-    member_stop(op, f, m);
+    member_stop(op, f, m, SIGINT);
     if (!m->pid) (void)member_revive(op, f, m, &ignored);
   }
 }

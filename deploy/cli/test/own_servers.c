@@ -163,7 +163,7 @@ static int64_t election_ms(const struct options *o, int64_t failover_ms) {
 
 // Replaces this process with one mongod, which the suite initiates itself. Returns false after an error.
 static bool become_mongod(const struct test_cluster *c, int argc, char **argv, struct error *err) {
-  enum { OWN_WORDS = 9 };
+  enum { OWN_WORDS = 10 };
   struct arena *a = c->arena;
   const struct options *o = c->options;
   size_t n;
@@ -178,6 +178,8 @@ static bool become_mongod(const struct test_cluster *c, int argc, char **argv, s
   *end++ = arena_printf(a, "--setParameter=failoverTimeMillis=%lld", (long long)failover_ms);
   if (options_has(o, "realistic")) *end++ = "--setParameter=realisticFailures=true";
   if (options_has(o, "rollbacks")) *end++ = "--setParameter=rollbacks=true";
+  // A suite stops its servers at its end, so a period of quiescence would only delay the run.
+  *end++ = "--setParameter=shutdownTimeoutMillisForSignaledShutdown=0";
   if (options_has(o, "strict")) *end++ = "--setParameter=strictMode=true";
   for (size_t i = 0; i < n; i++) *end++ = arena_printf(a, "--setParameter=%s", parameters[i]);
   // A suite for an older version of MongoDB selects an engine that version 8.0 lacks.

@@ -84,6 +84,7 @@ void fault_remarks_add(struct arena *a, const bson_t *row, const char *separator
   if (doc_has(row, "pendingWrites"))
     buf_printf(to, "%s%s", separator, text_count(a, doc_i64(row, "pendingWrites", 0), "pending write"));
   if (doc_has(row, "lowDiskSpace")) buf_printf(to, "%stoo little disk space", separator);
+  if (doc_has(row, "quiescing")) buf_printf(to, "%sin quiesce mode, serves only open connections", separator);
   if (doc_has(row, "stalled")) buf_printf(to, "%sstalled", separator);
   if (doc_has(row, "fsyncLocked")) buf_printf(to, "%slocked by fsyncLock", separator);
   if (doc_doc(row, "failCommand", &one)) buf_printf(to, "%sfailCommand for %s", separator, fail_command_text(a, &one));

@@ -56,6 +56,15 @@ static void report_flag(const struct fault_report *x, const char *event, const c
   output_event(x->out, event, fields, "%s %s", x->daemon->name, is_set ? begin : end);
 }
 
+// Quiesce mode ends only with the process, which has a line of its own.
+static void report_quiesce_mode(const struct fault_report *x) {
+  if (!doc_has(x->daemon->faults, "quiescing") || doc_has(x->before, "quiescing")) return;
+  output_event(x->out, "quiesce", daemon_fields(x->arena, x->daemon),
+               "%s is in quiesce mode. Drivers and routers no longer select it, but it serves their open connections "
+               "until it exits.",
+               x->daemon->name);
+}
+
 static void report_fail_command(const struct fault_report *x) {
   bson_t now, before, *fields = daemon_fields(x->arena, x->daemon);
   bool is_set = doc_doc(x->daemon->faults, "failCommand", &now), was_set = doc_doc(x->before, "failCommand", &before);
@@ -78,6 +87,7 @@ void own_faults_report(struct arena *a, const struct output *out, const struct d
   report_flag(&x, "lock", "fsyncLocked", "is locked by fsyncLock.", "is no longer locked.");
   report_flag(&x, "disk", "lowDiskSpace", "has too little disk space to accept writes as a primary.",
               "has enough disk space again.");
+  report_quiesce_mode(&x);
   report_fail_command(&x);
   bson_reinit(reported);
   (void)bson_concat(reported, d->faults);

@@ -102,7 +102,8 @@ void watch_own_rejections(struct operation *op, struct view *v) {
 // --- the probes ---
 
 static const char *role_of(const bson_t *faults) {
-  return doc_bool(faults, "isolated", false) ? "cut off" : "router";
+  if (doc_bool(faults, "isolated", false)) return "cut off";
+  return doc_bool(faults, "quiescing", false) ? "stopping" : "router";
 }
 
 static void probe_peer(struct operation *op, size_t i, void *ctx) {

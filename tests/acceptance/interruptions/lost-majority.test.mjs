@@ -1,6 +1,8 @@
 // With realisticFailures, drops, two-phase commits and running writes end as on MongoDB if a shard loses its majority or its primary.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { failPoint } from '../../support/fail-points.mjs';
+import { whilePaused } from '../../support/replica-set.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { Deployment } from './deployment.mjs';
 
@@ -30,7 +32,7 @@ test('a drop waits for the majority of a shard that stores nothing of the collec
   const c = d.client.db('other').collection('c');
   await c.insertOne({});
   let drop;
-  await d.whilePaused(d.secondaries, async () => {
+  await whilePaused(d.secondaries, async () => {
     drop = c.drop();
     await primaryRuns('appendOplogNote');
     assert.equal(await c.countDocuments(), 1);
@@ -42,7 +44,7 @@ test('a drop waits for the majority of a shard that stores nothing of the collec
 test('a coordinator repeats a prepare that has got no conclusive reply', async () => {
   const c = await d.newCollection({ sharded: true }), session = await begin(c, 1, 101);
   const data = { failCommands: ['prepareTransaction'], errorCode: 91, failInternalCommands: true };
-  await d.send({ configureFailPoint: 'failCommand', mode: { times: 7 }, data, $db: 'admin' }, d.otherShard);
+  await failPoint(d.otherShard, 'failCommand', data, { times: 7 });
   await session.commitTransaction();
   assert.deepEqual(await counters(c), [1, 1]);
 });
@@ -50,7 +52,7 @@ test('a coordinator repeats a prepare that has got no conclusive reply', async (
 test('the step-down of a coordinator without a majority aborts the transaction', async () => {
   const c = await d.newCollection({ sharded: true }), session = await begin(c, 1, 101);
   let commit;
-  await d.whilePaused(d.secondaries, async () => {
+  await whilePaused(d.secondaries, async () => {
     commit = session.commitTransaction().catch(error => error);
     await primaryRuns('coordinateCommitTransaction');
     await stepDown();

@@ -6,7 +6,7 @@ import { Deployment } from './deployment.mjs';
 
 const STOPS = {
   SIGTERM: (d, daemon) => daemon.stop(),
-  shutdown: (d, daemon) => Promise.all([daemon.daemon.expectShutdown(), d.send({ shutdown: 1, force: true, $db: 'admin' }, daemon).catch(() => {})]),
+  shutdown: (d, daemon) => Promise.all([daemon.daemon.expectShutdown(), d.send({ shutdown: 1, force: true, timeoutSecs: 0, $db: 'admin' }, daemon).catch(() => {})]),
 };
 
 /** Restarts a daemon in each way, while one stream of `reader` waits and another is idle. */

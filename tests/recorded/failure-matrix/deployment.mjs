@@ -15,6 +15,7 @@ const TOPOLOGIES = {
   psa: { sh1: 3 }, // The third member is an arbiter.
 };
 const ELECTION_MS = 7000;
+const QUIESCE_MS = 15000; // This is the default of both systems, which the harness would otherwise replace.
 const POOL_SIZE = 80; // This exceeds the number of requests that one router has to send at once.
 
 /** Routers and drivers get this time to discover a change of the topology. */
@@ -48,6 +49,7 @@ export class Deployment {
     const pace = this.cluster.mongodb ? [] : ['--setParameter', `failoverTimeMillis=${ELECTION_MS}`];
     // A change stream on MongoDB advances only when idle sets write a no-op, by default every ten seconds.
     const argv = ['--setParameter', 'periodicNoopIntervalSecs=2', '--setParameter', 'diagnosticDataCollectionEnabled=false', ...pace];
+    argv.push('--setParameter', `shutdownTimeoutMillisForSignaledShutdown=${QUIESCE_MS}`);
     const members = Array.from({ length: TOPOLOGIES[this.topology][name] }, (_, i) => ({ arbiterOnly: this.topology === 'psa' && i === 2 }));
     const settings = { electionTimeoutMillis: ELECTION_MS, heartbeatIntervalMillis: ELECTION_MS / 5 };
     return this.cluster.replicaSet(!this.sharded ? 'mongod' : name === 'cfg' ? 'configsvr' : 'shardd', name, members, { argv, settings });
@@ -71,7 +73,8 @@ export class Deployment {
   dataMembers(name) { return this.topology === 'psa' ? 2 : TOPOLOGIES[this.topology][name]; }
 
   addRouter() {
-    return this.cluster.daemon('mongos', `mongos-${this.cluster.daemons.length}`, ['--configdb', this.cluster.sets.cfg.hosts]);
+    const argv = ['--configdb', this.cluster.sets.cfg.hosts, '--setParameter', `mongosShutdownTimeoutMillisForSignaledShutdown=${QUIESCE_MS}`];
+    return this.cluster.daemon('mongos', `mongos-${this.cluster.daemons.length}`, argv);
   }
 
   connect(settings, routers = [this.router], Client = MongoClient) {
@@ -122,7 +125,7 @@ export class Deployment {
 
   kill(...daemons) { return Promise.all(daemons.map(daemon => daemon.stop('SIGKILL'))); }
 
-  /** Sends SIGTERM. Does not wait for the exit, because MongoDB keeps running for 15 seconds. */
+  /** Sends SIGTERM. Does not wait for the exit, because the daemon keeps running for 15 seconds. */
   terminate(daemon) { this.exiting = daemon.stop('SIGTERM'); }
 
   stepDown(daemon) { return run(daemon, { replSetStepDown: 8, secondaryCatchUpPeriodSecs: 5 }); }

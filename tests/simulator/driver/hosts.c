@@ -37,8 +37,15 @@ int free_port(void) {
   return FIRST_PORT + ++count;
 }
 
+// A short period of quiescence still overlaps other faults, and it does not lengthen the runs much.
+static const char *quiesce_option(const struct process *p) {
+  if (!scenario.realistic) return "";
+  return strcmp(p->program, "mongos") != 0 ? "--setParameter shutdownTimeoutMillisForSignaledShutdown=3000"
+                                           : "--setParameter mongosShutdownTimeoutMillisForSignaledShutdown=3000";
+}
+
 void process_launch(struct process *p) {
-  char of_member[160] = "", line[sizeof p->arguments + sizeof of_member + 200], *argv[MAX_ARGUMENTS + 1] = {0}, *rest;
+  char of_member[160] = "", line[sizeof p->arguments + sizeof of_member + 300], *argv[MAX_ARGUMENTS + 1] = {0}, *rest;
   if (strcmp(p->program, "mongos") != 0)
     (void)snprintf(of_member, sizeof of_member,
                    "--dbpath " DISK_PATH
@@ -46,9 +53,9 @@ void process_launch(struct process *p) {
                    scenario.background_period_ms);
   (void)snprintf(line, sizeof line,
                  "%s --port %d --noscripting --setParameter failoverTimeMillis=%d "
-                 "--setParameter realisticFailures=%d --setParameter rollbacks=%d %s %s",
-                 p->program, p->port, scenario.failover_ms, scenario.realistic, scenario.rollbacks, of_member,
-                 p->arguments);
+                 "--setParameter realisticFailures=%d --setParameter rollbacks=%d %s %s %s",
+                 p->program, p->port, scenario.failover_ms, scenario.realistic, scenario.rollbacks, quiesce_option(p),
+                 of_member, p->arguments);
   int n = 0;
   for (char *word = strtok_r(line, " ", &rest); word; word = strtok_r(NULL, " ", &rest)) {
     if (n == MAX_ARGUMENTS) run_fail("%s has too many arguments", p->name);

@@ -86,7 +86,8 @@ test('without the switch, no wait is reported', async t => {
 });
 
 test("the launcher's commands wait for MongoDB's failover time", async t => {
-  const { cluster, primary, c } = await start(t, { waitsForElections: true });
+  const setParameter = { shutdownTimeoutMillisForSignaledShutdown: 500, mongosShutdownTimeoutMillisForSignaledShutdown: 500 };
+  const { cluster, primary, c } = await start(t, { waitsForElections: true, setParameter });
   await c.insertOne({});
   const { leads, afterMs } = await cluster.kill(primary);
   assert.ok(leads && leads !== primary && afterMs >= 8000, `${leads} after ${afterMs} ms`);

@@ -137,6 +137,10 @@ function slowdownSentences(moment) {
   return all;
 }
 
+/** @param {Moment} moment @returns {Sentence[]} */
+const quiesceSentences = moment => daemonsOf(moment).filter(d => d.quiescing && !isAway(d.role)).map(d => [`${d.name} is shutting down`,
+  'It is in quiesce mode. Drivers and routers no longer select it, but it serves their open connections until it exits.']);
+
 /** Explains why a set works without a failed member. @param {Moment} moment @param {Member} m */
 function survivalText(moment, m) {
   const verdict = moment.health[m.set], name = verdict?.primary;
@@ -190,7 +194,7 @@ export function faultSentences(moment) {
     all.push([`${name} is cut from ${peers}`, `The messages between these daemons are lost. ${toRun(moment, 'repair the links', 'join')}`]);
   for (const m of Object.values(moment.members).filter(isHiddenFromRouter))
     all.push([`This router cannot reach ${m.name}`, `The other members report it as ${m.role}.`]);
-  all.push(...injectedSentences(moment), ...slowdownSentences(moment));
+  all.push(...quiesceSentences(moment), ...injectedSentences(moment), ...slowdownSentences(moment));
   for (const d of daemonsOf(moment))
     if (!isAway(d.role) && !steadyRoles.includes(d.role))
       all.push([`${d.name} is ${d.role === 'other' ? 'neither primary nor secondary' : d.role}`, 'It serves no reads or writes in this state.']);

@@ -21,7 +21,7 @@
  *   lostLinks?: {name: string, peers: string[], oneWay?: boolean}[]}} Verdict common/tools/control/health.h defines the fields.
  * @typedef {{name: string, host: string, role: string, found: string, set?: string, router?: string, own?: boolean, local?: boolean,
  *   cutFrom?: string[], delayMs?: number, jitterMs?: number, lagMs?: number, stalled?: boolean, fsyncLocked?: boolean, secondaryDelaySecs?: number,
- *   failCommand?: FailCommand, clientCuts?: ClientCut[], timers?: Timer[],
+ *   quiescing?: boolean, failCommand?: FailCommand, clientCuts?: ClientCut[], timers?: Timer[],
  *   frozenWaits?: {operation: string, ns?: string, host: string}[]}} Daemon `found` is the role that the router's own probe found.
  * @typedef {Daemon & {router: string}} Router `router` is its name in config.mongos.
  * @typedef {{shard: string, min: Key, max: Key, documents: number, until: number}} OldCopy
