@@ -166,3 +166,7 @@ test('the page reports the pending writes of an isolated primary, and later thei
 test('containers need no commands for the restart of a secondary', () => {
   assert.equal(demoAdvice(pageAfter().moment, 'secondary'), null);
 });
+
+test('the page explains quiesce mode', () => {
+  assert.match(pageAfter(probe('sh1', 'b', 'stopping', { quiescing: true })).text, /shardlet-sh1b is shutting down.*quiesce mode/);
+});

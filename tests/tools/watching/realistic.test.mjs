@@ -1,5 +1,6 @@
 // With --realistic, `watch` and `status` name the members that clients wait for, and the launcher's commands still work.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { test } from 'node:test';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 import { status, watch } from '../../support/watching.mjs';
@@ -96,4 +97,20 @@ test("the launcher's commands wait for MongoDB's failover time", async t => {
   await cluster.revive();
   await cluster.restart();
   assert.equal((await status(t, ['--data', cluster.data])).code, 0);
+});
+
+test('watch and status show quiesce mode, which the end of the cluster skips', async t => {
+  const { cluster, primary, secondaries: [name] } = await start(t, { setParameter: { shutdownTimeoutMillisForSignaledShutdown: 3600000 } });
+  const log = daemon => fs.readFileSync(`${cluster.data}/${daemon}.log`, 'utf8');
+  const w = await watch(t, '--data', cluster.data);
+  const killed = cluster.kill(name, { clean: true }).catch(() => {});
+  await w.event('quiesce', { name });
+  for (const where of [['--data', cluster.data], ['--uri', cluster.uri]]) {
+    const { state, quiescing } = (await status(t, where)).byName[name];
+    assert.deepEqual([state, quiescing], ['stopping', true]);
+  }
+  await w.stop();
+  await Promise.all([cluster.stop(), killed]);
+  assert.match(log(name), /Exiting quiesce mode/);
+  for (const daemon of [primary, 'mongos']) assert.doesNotMatch(log(daemon), /Entering quiesce mode/);
 });
