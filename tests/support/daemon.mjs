@@ -64,7 +64,7 @@ class Daemon {
   stop(signal = 'SIGTERM') {
     const timer = setTimeout(() => this.child.kill('SIGKILL'), PATIENCE_MS);
     if (isRunning(this.child.pid)) this.#requestedSignals.add(signal);
-    this.child.kill('SIGCONT');
+    if (signal !== 'SIGKILL') this.child.kill('SIGCONT'); // A paused program could otherwise serve a request before it dies.
     this.child.kill(signal);
     return this.exited.finally(() => clearTimeout(timer));
   }
