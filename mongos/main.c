@@ -19,6 +19,7 @@
 #include "common/service/aggregation/spill_files.h"
 #include "common/service/faults/fail_command.h"
 #include "common/service/faults/faults.h"
+#include "common/service/faults/write_stall.h"
 #include "common/service/parameters/cluster_parameters.h"
 #include "common/service/process_commands.h"
 #include "common/service/profiling/client.h"
@@ -31,6 +32,7 @@
 #include "common/service/start_note.h"
 #include "mongos/analysis/analyze.h"
 #include "mongos/analysis/sampler.h"
+#include "mongos/routing/shard_list.h"
 #include "mongos/tools/chaos/chaos.h"
 #include "mongos/tools/chaos/fault_commands.h"
 #include "mongos/tools/chunks/command.h"
@@ -257,6 +259,7 @@ static void tear_down(struct operation *op, struct router *rt) {
   }
   end_operations(op, rt);
   if (rt->remotes != NULL) remotes_close(rt->remotes);
+  write_blocks_watch_shard_list(NULL, NULL);
   shard_registry_free(rt->shards);
   if (rt->config != NULL) replica_set_unwatch(rt->config);
   end_operations(op, rt); // the monitors' fibers
@@ -342,6 +345,8 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   routing_cache_follow(rt->cache, rt->shards);
   if (!wait_for_config_servers(op, rt, err)) return false;
   if (!add_shards(op, rt, shards, err)) return false;
+  if (realistic_failures) routing_cache_preload(op, rt->cache);
+  write_blocks_watch_shard_list(shard_list_is_missing, rt);
   rt->sampler = sampler_new(rt);
   if (!load_testing_settings(op, rt, err)) return false;
   rt->cursors = router_cursors_new(rt);

@@ -31,12 +31,22 @@ enum { TARGETED_FAMILIES = 5, TARGETED_WIDTHS = 4 };
 enum opcounter { OPS_INSERT, OPS_QUERY, OPS_UPDATE, OPS_DELETE, OPS_GETMORE, OPS_COMMAND };
 enum { OPCOUNTERS = 6 };
 
+// An attempt to reload the list of shards (routing/shard_list.h).
+struct list_reload {
+  int64_t began_ms; // loop time; 0 = none has begun since the list was last current
+  bool is_first;    // no attempt has failed since then
+};
+
 struct router {
   const struct router_hooks *hooks; // router_hooks.h
   struct loop *loop;
   struct remotes *remotes;
   struct replica_set *config; // the config servers
   struct shard_registry *shards;
+  struct {
+    int64_t outdated_ms; // loop time
+    struct list_reload reload;
+  } shard_list; // routing/shard_list.c
   struct routing_cache *cache;
   struct stale_log *stale_log; // routing/stale_log.h
   struct spill_files *spill_files;

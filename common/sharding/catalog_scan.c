@@ -6,6 +6,8 @@
 
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/realistic.h"
+#include "common/net/remote/replica_set_status.h"
 
 struct scan {
   struct replica_set *config;
@@ -15,6 +17,7 @@ struct scan {
   int64_t cursor_id;     // 0 = not begun, or over
   const char *secondary; // the member to read from, or NULL for the primary
   bool found;            // a document was passed to fn
+  bool is_unconfirmed;   // the primary has not confirmed its majority, so it may be as stale as a secondary
 };
 
 // Calls fn for each document of a reply's batch.
@@ -43,7 +46,7 @@ static bool each_of_batch(struct operation *op, struct scan *s, const bson_t *re
   return true;
 }
 
-static void build_find(bson_t *find, const struct catalog_query *q) {
+static void build_find(bson_t *find, const struct catalog_query *q, const char *level) {
   bson_t concern;
   bson_append_utf8(find, "find", -1, q->collection, -1);
   bson_append_document(find, "filter", -1, q->filter);
@@ -51,7 +54,7 @@ static void build_find(bson_t *find, const struct catalog_query *q) {
   if (q->limit > 0) bson_append_int64(find, "limit", -1, q->limit);
   bson_append_int32(find, "batchSize", -1, (int32_t)tunables.catalog_batch_documents);
   bson_append_document_begin(find, "readConcern", -1, &concern);
-  bson_append_utf8(&concern, "level", -1, "majority", -1);
+  bson_append_utf8(&concern, "level", -1, level, -1);
   bson_append_document_end(find, &concern);
 }
 
@@ -69,7 +72,8 @@ static bool scan_batch(struct operation *op, void *ctx, bool *more, struct error
   bson_t *body = arena_bson(op->arena);
   bool first = s->cursor_id == 0;
   if (first) {
-    build_find(body, s->q);
+    // A daemon's local read sees only committed data too, but the primary serves it without a confirmation.
+    build_find(body, s->q, s->is_unconfirmed ? "local" : "majority");
   } else {
     bson_append_int64(body, "getMore", -1, s->cursor_id);
     bson_append_utf8(body, "collection", -1, s->q->collection, -1);
@@ -82,13 +86,31 @@ static bool scan_batch(struct operation *op, void *ctx, bool *more, struct error
   return true;
 }
 
+bool catalog_confirm_briefly(struct operation *op, struct replica_set *config, bool *confirmed, struct error *err) {
+  enum { CONFIRMATION_MS = 500 };
+  bson_t *find = arena_bson(op->arena);
+  build_find(find, &(struct catalog_query){.collection = "version", .filter = arena_bson(op->arena), .limit = 1},
+             "majority");
+  BSON_APPEND_INT32(find, "maxTimeMS", CONFIRMATION_MS);
+  struct error failure = {0};
+  *confirmed = replica_set_call_primary(op, config, "config", find, 0, true, NULL, &failure);
+  if (*confirmed || (failure.code == ERR_MaxTimeMSExpired && op_check(op, NULL))) return true;
+  *err = failure;
+  return false;
+}
+
 bool catalog_scan(struct operation *op, struct replica_set *config, const struct catalog_query *q,
                   bool (*fn)(void *ctx, const bson_t *doc, struct error *err), void *ctx, struct error *err) {
   struct scan s = {.config = config, .q = q, .fn = fn, .ctx = ctx};
   if (!replica_set_select_fallback(op, config, &s.secondary, err)) return false;
+  bool confirmed = !s.secondary;
+  if (confirmed && realistic_failures && replica_set_allows_fallback(config) &&
+      !catalog_confirm_briefly(op, config, &confirmed, err))
+    return false;
+  s.is_unconfirmed = !confirmed && !s.secondary;
   bool ok = op_in_batches(op, scan_batch, &s, err); // a whole table of a million chunks passes here
-  if (!s.secondary || s.found || (ok && !q->confirm_empty)) return ok;
-  // The secondary failed before it returned a document, or its empty result is not sufficient.
+  if (confirmed || s.found || (ok && !q->confirm_empty)) return ok;
+  // The member failed before it returned a document, or its empty result is not sufficient.
   s = (struct scan){.config = config, .q = q, .fn = fn, .ctx = ctx};
   return op_in_batches(op, scan_batch, &s, err);
 }

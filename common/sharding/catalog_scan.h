@@ -14,8 +14,12 @@ struct catalog_query {
 
 // Calls fn for each matching document, read with read concern majority from the primary. If `config` allows fallback
 // (replica_set_allow_fallback()) and has no primary, reads from a secondary, whose data is committed but may be stale.
+// With realisticFailures, a primary that cannot confirm its majority counts as such a secondary.
 // A document is valid only during its batch. fn returns false to stop with its error.
 bool catalog_scan(struct operation *op, struct replica_set *config, const struct catalog_query *q,
                   bool (*fn)(void *ctx, const bson_t *doc, struct error *err), void *ctx, struct error *err);
+// Sets *confirmed if the primary confirms its majority within half a second. Fails if the call to the primary fails for
+// another reason. May yield.
+bool catalog_confirm_briefly(struct operation *op, struct replica_set *config, bool *confirmed, struct error *err);
 
 #endif

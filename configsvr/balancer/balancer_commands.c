@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/remote/realistic.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/catalog_read.h"
 #include "configsvr/catalog/chunk_commands.h"
@@ -52,7 +53,8 @@ bool config_balancer_stop(struct request *r, bson_t *reply, struct error *err) {
 bool config_balancer_status(struct request *r, bson_t *reply, struct error *err) {
   struct config_server *cs = config_of(r);
   struct balancer_settings s;
-  if (!repl_barrier(r->op, cs->node.repl, err)) return false;
+  // MongoDB's primary reports its own state, even if it has lost its majority.
+  if (!realistic_failures && !repl_barrier(r->op, cs->node.repl, err)) return false;
   struct error unusable; // then the balancer does not work
   bool full = catalog_read_settings(cs, r->op->arena, &s, &unusable) && s.enabled;
   struct balancer_state state = balancer_state(cs->balancer);

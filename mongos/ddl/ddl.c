@@ -14,6 +14,7 @@
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
+#include "mongos/routing/shard_list.h"
 #include "mongos/rw_defaults.h"
 #include "proto/reply.h"
 
@@ -338,6 +339,8 @@ static bool broadcast_attempt(struct operation *op, struct router *rt, const str
   size_t n = call_shards(op, j, p, &calls, err);
   if (n == 0) return false;
   struct error first;
+  // MongoDB's router looks up each shard again for the field `raw`, so it waits for a second reload.
+  if (has_given_up(op, &calls[0])) (void)shard_list_await(op, rt, &first);
   bool ok = shard_calls_ok(rt, p, calls, n, &first);
   bool single = !placement_sharded(p) && b->flat_if_single;
   if (!ok && (stale_is(&first) || (single && (!b->raw_failure || p->kind == PLACE_CONFIG)) ||

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/remote/realistic.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/routing/forward.h"
 
@@ -15,7 +16,12 @@ struct distribution_job {
 // Every shard is asked: one without chunks may still have orphans.
 static struct target *all_targets(struct arena *a, const struct placement *p, const struct distribution_job *j) {
   struct target *targets = arena_alloc(a, (j->n_shards + 1) * sizeof *targets);
-  for (size_t i = 0; i < j->n_shards; i++) targets[i] = target_shard(p, j->shards[i].name);
+  for (size_t i = 0; i < j->n_shards; i++) {
+    const char *shard = j->shards[i].name;
+    // A version would make a shard without chunks load the table, which needs a config majority here but not on MongoDB.
+    bool needs_version = !realistic_failures || chunk_map_shard_count(p->routing->chunks, shard) > 0;
+    targets[i] = needs_version ? target_shard(p, shard) : target_unversioned(shard);
+  }
   return targets;
 }
 
@@ -59,6 +65,9 @@ static bool distribution_attempt(struct operation *op, struct router *rt, const 
                                              aggregate_for_shards(op->arena, body, &plan));
   for (size_t i = 0; i < j->n_shards; i++) calls[i].db = p->db;
   shard_calls_run(j->r, op, calls, j->n_shards, CALL_READ);
+  // A shard without chunks need not have the collection.
+  for (size_t i = 0; i < j->n_shards; i++)
+    calls[i].ok |= !calls[i].target.versioned && calls[i].reply != NULL && calls[i].err.code == ERR_NamespaceNotFound;
   if (!shard_calls_ok(rt, p, calls, j->n_shards, err)) return false;
   bson_t array;
   bson_append_utf8(j->row, "ns", -1, p->ns, -1);
@@ -92,6 +101,8 @@ bool data_distribution(struct request *r, const bson_t ***rows, size_t *n, struc
   size_t n_collections;
   struct distribution_job j = {.r = r};
   struct shard_type *shards;
+  const char *primary; // MongoDB reads these collections from the config primary.
+  if (realistic_failures && !replica_set_select(r->op, rt->config, READ_PRIMARY, NULL, &primary, err)) return false;
   if (!catalog_find(r->op, rt->config, "collections", filter, sort, 0, &collections, &n_collections, err) ||
       !shard_registry_all(r->op, rt->shards, false, &shards, &j.n_shards, err)) {
     return false;

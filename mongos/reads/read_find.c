@@ -19,6 +19,7 @@
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
+#include "mongos/routing/shard_list.h"
 #include "mongos/routing/snapshot.h"
 
 static bool not_negative(const bson_value_t *v, const char *field, int64_t *out, struct error *err) {
@@ -109,21 +110,25 @@ static bool allows_partial(const struct find_job *j) {
   return doc_bool(j->r->body, "allowPartialResults", false);
 }
 
-static void call_shards(const struct find_job *j, struct operation *op, struct shard_call *calls, size_t n) {
+// Fails only without the list of shards, because a partial result can omit a shard but not the config servers.
+static bool call_shards(const struct find_job *j, struct operation *op, struct shard_call *calls, size_t n,
+                        struct error *err) {
   if (!allows_partial(j)) {
     shard_calls_run(j->r, op, calls, n, CALL_READ);
-    return;
+    return true;
   }
+  if (!shard_list_await(op, router_of(j->r), err)) return false;
   int64_t deadline = partial_reserve_time(op);
   shard_calls_run(j->r, op, calls, n, CALL_PARTIAL_READ);
   op->deadline_ms = deadline;
+  return true;
 }
 
 static bool find_one(struct find_job *j, struct operation *op, struct router *rt, const struct placement *p,
                      const struct target *target, struct error *err) {
   bool partial = allows_partial(j);
   struct shard_call call = {.target = *target, .body = forward_body(j->r, partial_field)};
-  call_shards(j, op, &call, 1);
+  if (!call_shards(j, op, &call, 1, err)) return false;
   if (!call.ok && partial && partial_skips(&call.err)) {
     reply_empty_cursor(j->reply, p->ns, true);
     return true;
@@ -166,7 +171,10 @@ static bool find_many(struct find_job *j, struct operation *op, struct router *r
     return false;
   }
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, find_for_shards(op->arena, r->body, &j->window));
-  call_shards(j, op, calls, n);
+  if (!call_shards(j, op, calls, n, err)) {
+    cursor_discard(c);
+    return false;
+  }
   if (allows_partial(j)) {
     size_t present = leave_out_absent(calls, n);
     cursor_set_partial(c, present < n);

@@ -15,6 +15,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/net/remote/realistic.h"
+#include "common/service/requests/command.h"
 #include "mongos/routing/shard_call.h"
 
 // Limits the entries of each kind, because a client may name any number of namespaces that do not exist.
@@ -408,6 +409,23 @@ void routing_cache_invalidate_database(struct routing_cache *c, const char *db, 
   if (e == NULL || (seen != NULL && e->known && !database_version_equal(seen, &e->version))) return;
   e->invalidated = true;
   e->invalidations++;
+}
+
+void routing_cache_preload(struct operation *op, struct routing_cache *c) {
+  const bson_t **rows;
+  size_t n;
+  struct error ignored = {0};
+  if (!catalog_find(op, c->config, "collections", arena_bson(op->arena), NULL, 0, &rows, &n, &ignored)) return;
+  for (size_t i = 0; i < n; i++) {
+    const char *ns = doc_str(rows[i], "_id", ""), *name = namespace_database(op->arena, ns);
+    struct database_type db;
+    struct routing *table;
+    bool exists;
+    if (!routing_cache_database(op, c, name, &db, &exists, &ignored)) return;
+    if (!exists) continue;
+    if (!routing_cache_get(op, c, ns, &table, &ignored)) return;
+    routing_unref(table);
+  }
 }
 
 // --- forgetting ---

@@ -18,6 +18,9 @@ void routing_cache_free(struct routing_cache *c);
 // This is necessary because another replica set can take the name of a removed shard.
 void routing_cache_follow(struct routing_cache *c, struct shard_registry *shards);
 
+// Loads the tables of all tracked collections and their databases, as MongoDB's router does at its start. Stops at the
+// first failure, because the missing entries are loaded at their first use.
+void routing_cache_preload(struct operation *op, struct routing_cache *c);
 // Gets the collection's routing table, and refreshes a missing or invalidated entry first. The caller owns a reference.
 bool routing_cache_get(struct operation *op, struct routing_cache *c, const char *ns, struct routing **out,
                        struct error *err);

@@ -14,6 +14,7 @@
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_errors.h"
+#include "mongos/routing/shard_list.h"
 #include "mongos/routing/snapshot.h"
 #include "mongos/routing/stale_log.h"
 #include "mongos/rw_defaults.h"
@@ -60,9 +61,12 @@ bool upsert_elsewhere(const struct error *err) {
   return err->code == ERR_WouldChangeOwningShard && err->extra != NULL && doc_bool(err->extra, "shouldUpsert", false);
 }
 
-static struct replica_set *set_of(struct operation *op, struct router *rt, const char *shard, struct error *err) {
+static struct replica_set *set_of(struct operation *op, struct router *rt, const char *shard, enum call_kind kind,
+                                  struct error *err) {
   if (shard == NULL) return rt->config;
-  struct replica_set *set = shard_registry_get(op, rt->shards, shard, err);
+  // A partial read has awaited the list already. A failure here would count as the absence of the shard.
+  struct replica_set *set = kind == CALL_PARTIAL_READ ? shard_registry_get(op, rt->shards, shard, err)
+                                                      : shard_list_look_up(op, rt, shard, err);
   // The routing table names a shard that was removed: older than that, hence to be read again.
   if (set == NULL && err->code == ERR_ShardNotFound) {
     error_set(err, ERR_StaleEpoch, "shard %s is not part of the cluster any more", shard);
@@ -139,7 +143,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   if (r->transaction != NULL && !transaction_allows(r, call)) return;
   if (kind == CALL_WRITE && !operation_may_write(op, &call->err)) return;
   bool allowed = r->transaction == NULL || snapshot_may_write(r, op, &call->target, &err);
-  struct replica_set *set = allowed ? set_of(op, rt, call->target.shard, &err) : NULL;
+  struct replica_set *set = allowed ? set_of(op, rt, call->target.shard, kind, &err) : NULL;
   if (set == NULL) {
     error_copy(&call->err, &err, keep);
     return;

@@ -9,9 +9,11 @@
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
 #include "common/service/streams/output.h"
+#include "common/sharding/catalog_scan.h"
 #include "mongos/cursors/router_cursor_internal.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/placement.h"
+#include "mongos/routing/shard_list.h"
 #include "mongos/streams/start_time.h"
 #include "mongos/streams/removed_shards.h"
 #include "mongos/streams/stream_request.h"
@@ -47,6 +49,7 @@ struct change_stream {
   const char *db;
   int64_t until_ms;
   enum read_mode mode;
+  bool is_postponed; // the feeds are not open yet; see open_or_postpone()
   struct feed **feeds;
   size_t n, cap;
   size_t places_read;       // bytes since `places` was renewed
@@ -392,9 +395,15 @@ static void follow_shards(struct change_stream *s, const struct feed *config) {
   }
 }
 
+static bool open_or_postpone(struct operation *op, struct change_stream *s, struct error *err);
+
 static bool next_event(struct operation *op, void *ctx, const bson_t **event, struct error *err) {
   struct change_stream *s = ctx;
   *event = NULL;
+  while (s->is_postponed) {
+    if (loop_now_ms(op->loop) >= s->until_ms) return true;
+    if (!op_sleep(op, PAUSE_MS, err) || !open_or_postpone(op, s, err)) return false;
+  }
   if (!use_up(s, err)) return false;
   for (;;) {
     struct feed *first = first_of(s);
@@ -457,7 +466,8 @@ static bool add_feeds(struct operation *op, struct change_stream *s, struct erro
   struct removed_shard *removed;
   size_t n, n_removed = 0;
   if (!shard_registry_all(op, s->cursor->rt->shards, true, &shards, &n, err)) return false;
-  if (s->spec.starts && !removed_shards_since(op, s->cursor->rt, start->ts, &removed, &n_removed, err)) return false;
+  bool starts_in_past = s->spec.starts || s->is_postponed;
+  if (starts_in_past && !removed_shards_since(op, s->cursor->rt, start->ts, &removed, &n_removed, err)) return false;
   (void)add_feed(s, config_source, start);
   for (size_t i = 0; i < n_removed; i++)
     if (feed_named(s, removed[i].name) == s->n) (void)read_removed(add_feed(s, removed[i].name, start), &removed[i]);
@@ -480,14 +490,31 @@ static bool open_all(struct operation *op, struct change_stream *s, struct error
   return true;
 }
 
+// MongoDB opens a stream on any config server, but it returns no events while the config servers have no majority. With
+// realisticFailures, such a stream therefore starts without feeds. It later opens them at its original start, because only
+// a confirmed list of shards is known to be complete.
+static bool open_or_postpone(struct operation *op, struct change_stream *s, struct error *err) {
+  struct router *rt = s->cursor->rt;
+  struct error ignored; // the next getMore tries again
+  bool confirmed = !call_is_for_client(op);
+  if (!shard_list_await(op, rt, err)) return false;
+  if (!confirmed && replica_set_primary(rt->config))
+    (void)catalog_confirm_briefly(op, rt->config, &confirmed, &ignored);
+  if (confirmed && !open_all(op, s, err)) return false;
+  s->is_postponed = !confirmed;
+  return op_check(op, err);
+}
+
 static bool set_up(struct change_stream *s, struct request *r, const bson_t *stages, struct error *err) {
   struct router *rt = router_of(r);
   const struct event_source source = {.next = next_event, .reached = reached, .ctx = s};
   if (!stream_request_parse(r, s->arena, stages, &s->spec, err)) return false;
+  if (call_is_for_client(r->op)) shard_list_outdate(rt);
+  if (!shard_list_await(r->op, rt, err)) return false;
   if (!s->spec.starts) s->spec.start = place_before(present_time(r) + 1);
   s->last = s->spec.start;
   s->output = stream_output_new(r, s->arena, rt->dispatcher, &s->spec, stages, &source, err);
-  return s->output != NULL && open_all(r->op, s, err);
+  return s->output != NULL && open_or_postpone(r->op, s, err);
 }
 
 static void free_places(void *stream) {

@@ -9,6 +9,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
 #include "mongos/routing/placement.h"
+#include "mongos/routing/shard_list.h"
 
 enum { COMMIT_ATTEMPTS = 4 };
 
@@ -114,11 +115,13 @@ enum own_outcome own_transaction_commit(struct own_transaction *o, bson_t *conce
 void own_transaction_abort(struct own_transaction *o, const struct error *cause) {
   // The router does not wait for the abort if a shard is unreachable or if the operation was interrupted.
   bool may_be_running = o->r->op->killed != 0 || error_is_network(cause->code) || error_is_interruption(cause->code);
-  if (may_be_running)
+  // The abort must not wait for the list of shards either, because no client could repeat it.
+  bool aborts_later = may_be_running || shard_list_is_outdated(router_of(o->r));
+  if (aborts_later)
     transaction_abort_later(router_of(o->r), &o->t);
   else
     transaction_abort_now(o->r->op, router_of(o->r), &o->t);
-  release(o, !may_be_running);
+  release(o, !aborts_later);
 }
 
 bool own_transaction_may_repeat(const struct error *err) {

@@ -5,12 +5,13 @@
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/routing/shard_errors.h"
+#include "mongos/routing/shard_list.h"
 #include "mongos/transactions/transactions.h"
 
 enum { ABORT_TIMEOUT_MS = 5000 };
 
 static struct replica_set *set_of(struct operation *op, struct router *rt, const char *shard, struct error *err) {
-  return !strcmp(shard, CONFIG_PARTICIPANT) ? rt->config : shard_registry_get(op, rt->shards, shard, err);
+  return !strcmp(shard, CONFIG_PARTICIPANT) ? rt->config : shard_list_look_up(op, rt, shard, err);
 }
 
 bool transaction_call_shard(struct operation *op, struct router *rt, const char *shard, const bson_t *body,
@@ -91,5 +92,9 @@ static void await_primary(struct operation *op, size_t i, void *ctx) {
 }
 
 void transaction_await_primaries(struct operation *op, struct router *rt, const struct transaction *t) {
-  if (t->n > 0) op_parallel(op, t->n, await_primary, &(struct primary_search){rt, t});
+  struct error ignored; // the command has already failed
+  if (t->n > 0)
+    op_parallel(op, t->n, await_primary, &(struct primary_search){rt, t});
+  else
+    (void)shard_list_await(op, rt, &ignored); // MongoDB's router enlists a participant before it looks up the shard.
 }

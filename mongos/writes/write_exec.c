@@ -9,6 +9,7 @@
 #include "common/service/requests/collection_uuid.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
+#include "mongos/routing/shard_list.h"
 #include "mongos/transactions/transaction.h"
 #include "mongos/writes/missing_database.h"
 #include "mongos/writes/moved_document.h"
@@ -34,8 +35,16 @@ static void settle_moves(struct execution *x, struct shard_call *calls, size_t n
     if (!moved_settle(x->r, &calls[i], x->w->ns, x->w->statements[0].stmt_id)) report_in_reply(x, &calls[i]);
 }
 
+// MongoDB's router needs the list of shards to route a statement to several shards, and it repeats a failed routing once.
+static void await_list_for_broadcast(struct execution *x, const struct batch_round *round) {
+  struct error ignored; // the calls to the shards wait again, and they report their own failure
+  if (round->n > 1 && round->children[0].ops[0] == round->children[1].ops[0] && x->r->transaction == NULL)
+    (void)shard_list_await(x->r->op, router_of(x->r), &ignored);
+}
+
 static bool run_children(struct execution *x, const struct batch_round *round, struct error *err) {
   struct arena *a = x->r->op->arena;
+  await_list_for_broadcast(x, round);
   struct shard_call *calls = arena_zalloc(a, round->n * sizeof *calls);
   struct sequence *sequences = arena_zalloc(a, round->n * sizeof *sequences);
   for (size_t i = 0; i < round->n; i++) {

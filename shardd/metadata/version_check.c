@@ -11,6 +11,7 @@
 #include "shardd/metadata/long_writes.h"
 #include "shardd/metadata/metadata_secondary.h"
 #include "common/service/faults/fail_points.h"
+#include "shardd/metadata/new_collection.h"
 #include "shardd/ranges/range_deleter.h"
 
 // Each attempt follows a critical section or a refresh. After this many, the router must retry the request.
@@ -156,6 +157,7 @@ static bool wait_for_section(struct operation *op, const struct check *c, struct
 
 static bool refresh_metadata(struct operation *op, struct check *c, struct error *err) {
   if (!c->metadata->routing) c->sh->counters.stale_config_errors++; // MongoDB counts unknown metadata as stale
+  if (chunk_version_is_unsharded(&c->received) && new_collection_admit(op, c->sh, c->request, c->metadata)) return true;
   c->refreshed = true;
   return metadata_refresh(op, c->sh->metadata, c->metadata->ns, err);
 }

@@ -31,6 +31,11 @@
 // - A step-down fails a client's running write with InterruptedDueToReplStateChange, also through a router.
 // - SIGTERM and the command shutdown begin quiesce mode (common/service/quiesce_mode.h). A member that has received SIGTERM
 //   casts no vote.
+// - A client's requests to the shards wait and fail while no config server can renew the router's list of shards
+//   (mongos/routing/shard_list.h). A router loads all routing tables at its start.
+// - A config primary without a majority answers a router's reads of the catalog, balancerStatus and
+//   $shardedDataDistribution. A change stream opens without a config majority, and then waits for it. A shard creates an
+//   unsharded collection without it (shardd/metadata/new_collection.h).
 // - A change stream that loses a member returns a resumable error, instead of reopening its cursor.
 //
 // - A client's majority write waits until a majority has applied it. This includes the implicit default write concern,

@@ -88,6 +88,7 @@ static void change_kind(struct member *m, enum member_kind kind, const char *rea
     m->set->primary_lost_ms = loop_now_ms(m->set->loop);
     set_history_primary_lost(m, reason);
   }
+  if (m->kind != kind) m->set->changed_ms = loop_now_ms(m->set->loop);
   m->kind = kind;
 }
 
@@ -284,6 +285,7 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
   bson_destroy(m->tags);
   m->tags = doc_doc(hello, "tags", &tags) ? bson_copy(&tags) : NULL;
   if (doc_has(hello, DELAYED_VOTER_FIELD)) delayed_voter_seen = true;
+  m->timed_out = false;
   enum member_kind before = m->kind;
   member_check_cluster(m, hello);
   if (!set_name || strcmp(set_name, s->name) != 0 || m->match == CLUSTER_FOREIGN) {
@@ -349,6 +351,7 @@ static void ask(struct operation *op, struct member *m) {
     member_take_hello(m, reply, clock_mono_us() - start);
     return;
   }
+  m->timed_out = err.code == ERR_NetworkTimeout;
   if (op->killed) return;
   if (!m->down_since_ms) m->down_since_ms = loop_now_ms(op->loop);
   if (keeps_role(m, &err)) {

@@ -30,6 +30,8 @@ struct member {
   struct replica_set *set;
   struct member *next;
 
+  bool timed_out; // its last hello has timed out
+
   // These fields describe its last hello, and they belong to replica_set_cluster.c.
   enum cluster_match match;
   bool claims_primary, configured;
@@ -51,6 +53,7 @@ struct replica_set {
   int64_t primary_lost_ms; // loop time at which a primary was last lost, or at which monitoring started
   uint8_t election[12];    // the greatest electionId of a primary that was seen
   struct set_history history;
+  int64_t changed_ms; // loop time at which the kind of a member has last changed
 
   // These fields belong to replica_set_cluster.c.
   struct cluster_id cluster; // as its accepted members report it

@@ -25,3 +25,43 @@ void replica_set_append_status(const struct replica_set *s, bson_t *out) {
 bool replica_set_has_arbiter(const struct replica_set *s) {
   return s->has_arbiter;
 }
+
+bool replica_set_allows_fallback(const struct replica_set *s) {
+  return s->falls_back;
+}
+
+int64_t replica_set_changed_ms(const struct replica_set *s) {
+  return s->changed_ms;
+}
+
+bool replica_set_has_frozen_member(const struct replica_set *s) {
+  for (const struct member *m = s->members; m; m = m->next)
+    if (!m->gone && m->timed_out) return true;
+  return false;
+}
+
+bool replica_set_has_recovering_member(const struct replica_set *s) {
+  for (const struct member *m = s->members; m; m = m->next)
+    if (!m->gone && m->kind == KIND_OTHER && m->match == CLUSTER_ACCEPTED) return true;
+  return false;
+}
+
+bool replica_set_serves_since(const struct replica_set *s, int64_t since_ms) {
+  for (const struct member *m = s->members; m; m = m->next) {
+    bool serves = m->kind == KIND_PRIMARY || m->kind == KIND_SECONDARY;
+    if (!m->gone && serves && m->replied_ms >= since_ms) return true;
+  }
+  return false;
+}
+
+bool replica_set_await_serving(struct operation *op, struct replica_set *s, int64_t since_ms, int64_t limit_ms,
+                               struct error *err) {
+  int64_t until_ms = loop_now_ms(op->loop) + limit_ms;
+  bool ok = true, timed_out = false;
+  s->waiting++;
+  for (struct member *m = s->members; m; m = m->next) member_look(m);
+  while (ok && !replica_set_serves_since(s, since_ms) && loop_now_ms(op->loop) < until_ms)
+    ok = event_wait_for(op, &s->changed, until_ms - loop_now_ms(op->loop), &timed_out, err) || timed_out;
+  s->waiting--;
+  return ok;
+}

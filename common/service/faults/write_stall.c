@@ -7,6 +7,11 @@ static const char *ineligible;
 static int waiting_index_builds;
 static struct event changed;
 
+static struct {
+  bool (*is_missing)(const void *router);
+  const void *router;
+} shard_list;
+
 void write_stall_set(bool on) {
   stalled = on;
   event_signal(&changed);
@@ -32,10 +37,17 @@ void write_blocks_count_index_wait(int change) {
   waiting_index_builds += change;
 }
 
+void write_blocks_watch_shard_list(bool (*is_missing)(const void *router), const void *router) {
+  shard_list.is_missing = is_missing;
+  shard_list.router = router;
+}
+
 void write_blocks_append_state(bson_t *reply) {
   if (stalled) BSON_APPEND_BOOL(reply, "stalled", true);
   if (fsync_locked) BSON_APPEND_BOOL(reply, "fsyncLocked", true);
   if (ineligible) BSON_APPEND_UTF8(reply, "ineligible", ineligible);
   if (waiting_index_builds) BSON_APPEND_BOOL(reply, "indexBuildWaits", true);
+  if (shard_list.is_missing && shard_list.is_missing(shard_list.router))
+    BSON_APPEND_BOOL(reply, "lacksShardList", true);
   fail_command_append_state(reply);
 }

@@ -21,9 +21,11 @@ void write_blocks_note_fsync_lock(bool locked);
 void write_blocks_note_ineligible(const char *reason);
 // Records that an index build begins (1) or ends (-1) its wait for all voting members.
 void write_blocks_count_index_wait(int change);
+// Registers a router's test for whether its clients wait for the list of shards. The test must not yield. NULL removes it.
+void write_blocks_watch_shard_list(bool (*is_missing)(const void *router), const void *router);
 // Appends the conditions that can keep a responsive daemon from writing, and omits those that are not set:
-// `stalled: true`, `fsyncLocked: true`, `ineligible: REASON`, `indexBuildWaits: true` and `failCommand`
-// (see fail_command_append_state()).
+// `stalled: true`, `fsyncLocked: true`, `ineligible: REASON`, `indexBuildWaits: true`, `lacksShardList: true`
+// and `failCommand` (see fail_command_append_state()).
 void write_blocks_append_state(bson_t *reply);
 
 #endif

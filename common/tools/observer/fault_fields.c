@@ -34,6 +34,7 @@ void faults_copy_all(const bson_t *faults, bson_t *to) {
   copy_if_set(faults, "timers", to);
   copy_if_set(faults, "ineligible", to);
   copy_if_set(faults, "indexBuildWaits", to);
+  copy_if_set(faults, "lacksShardList", to);
   copy_if_set(faults, "majorityPoint", to);
   copy_if_set(faults, "unreached", to);
   copy_if_set(faults, "frozenWaits", to);

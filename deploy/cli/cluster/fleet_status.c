@@ -65,6 +65,16 @@ static const char *verdict_text(struct arena *a, const struct set *set, const st
   return join_sentences(a, outage, client_wait_text(a, set->name, CLIENT_WAIT_MAJORITY, names.bson));
 }
 
+// Returns NULL unless a router lacks the list of shards.
+static const char *shard_list_text(const struct roster *r) {
+  struct bson_array names = {.bson = arena_bson(r->arena)};
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct roster_daemon *d = r->all.items[i];
+    if (d->responds && doc_has(d->faults, "lacksShardList")) bson_array_add_str(&names, d->name);
+  }
+  return names.n ? client_wait_text(r->arena, CONFIG_SET, CLIENT_WAIT_SHARD_LIST, names.bson) : NULL;
+}
+
 static void append_verdicts(const struct roster *r, struct fleet *f, bson_t *reply) {
   struct arena *a = r->arena;
   struct bson_array rows = {.bson = arena_bson(a)};
@@ -75,7 +85,8 @@ static void append_verdicts(const struct roster *r, struct fleet *f, bson_t *rep
     for (size_t i = 0; has_mismatch && i < members.n; i++)
       members.items[i]->mismatch = member_mismatch_text(a, members.items[i]->source);
     struct set_verdict v = health_judge(r, set->name);
-    bson_array_add(&rows, set_verdict_row(a, &v, set->name, verdict_text(a, set, &v)));
+    const char *text = join_sentences(a, verdict_text(a, set, &v), set == f->config ? shard_list_text(r) : NULL);
+    bson_array_add(&rows, set_verdict_row(a, &v, set->name, text));
   }
   BSON_APPEND_ARRAY(reply, "sets", rows.bson);
 }

@@ -8,7 +8,7 @@
 #include "deploy/cli/watch/output.h"
 
 const char *client_wait_name(enum client_wait kind) {
-  static const char *const names[CLIENT_WAITS] = {"frozen", "majority", "index"};
+  static const char *const names[CLIENT_WAITS] = {"frozen", "majority", "index", "shard list"};
   return names[kind];
 }
 
@@ -27,11 +27,18 @@ static bool waits_for_frozen(const struct picture *p) {
   return p->realistic || !p->observer;
 }
 
+static bool lacks_shard_list(const struct daemon_state *d) {
+  return !d->removed && !failure_text(d->state) && doc_has(d->faults, "lacksShardList");
+}
+
 const bson_t *client_wait_members(struct arena *a, const struct picture *p, const char *set, enum client_wait kind) {
   struct bson_array names = {.bson = arena_bson(a)};
   if (kind == CLIENT_WAIT_FROZEN) {
     for (size_t i = 0; waits_for_frozen(p) && i < p->n; i++)
       if (stores_data(p->daemons[i], set) && is_frozen(p->daemons[i])) bson_array_add_str(&names, p->daemons[i]->name);
+  } else if (kind == CLIENT_WAIT_SHARD_LIST) {
+    for (size_t i = 0; !strcmp(set, CONFIG_SET) && i < p->n; i++)
+      if (lacks_shard_list(p->daemons[i])) bson_array_add_str(&names, p->daemons[i]->name);
   } else if (strcmp(set, CONFIG_SET) != 0) {
     struct set_verdict v = set_judge(a, p, set);
     if (!p->realistic && !v.point.is_on) return names.bson;
@@ -56,6 +63,12 @@ const char *client_wait_text(struct arena *a, const char *set, enum client_wait 
                        "A request that has reached %s waits until that member responds, the connection breaks or "
                        "the request's time limit ends, even if another member is the primary.",
                        names);
+  if (kind == CLIENT_WAIT_SHARD_LIST)
+    return ended ? "Requests no longer wait for the list of shards."
+                 : arena_printf(a,
+                                "%s cannot reload the list of shards from the config servers. New reads and writes "
+                                "wait, and fail if this lasts, even on healthy shards.",
+                                names);
   if (kind == CLIENT_WAIT_MAJORITY)
     return ended ? arena_printf(a, "Majority writes to %s no longer wait for lagging members.", name)
                  : arena_printf(a, "Majority writes to %s wait, because %s.", name, lag_clause(a, members));

@@ -6,12 +6,13 @@
 
 #include "common/tools/observer/picture.h"
 
-enum client_wait { CLIENT_WAIT_FROZEN, CLIENT_WAIT_MAJORITY, CLIENT_WAIT_INDEX, CLIENT_WAITS };
+enum client_wait { CLIENT_WAIT_FROZEN, CLIENT_WAIT_MAJORITY, CLIENT_WAIT_INDEX, CLIENT_WAIT_SHARD_LIST, CLIENT_WAITS };
 
 // Returns the wait's name in JSON.
 const char *client_wait_name(enum client_wait kind);
 // Returns the array of the names of the members that clients wait for. Without realisticFailures, frozen
-// members count only in a plain set. If the set has no write majority, only frozen members count.
+// members count only in a plain set. If the set has no write majority, only frozen members count. For
+// CLIENT_WAIT_SHARD_LIST and the config servers, it returns the routers that report the wait instead.
 const bson_t *client_wait_members(struct arena *a, const struct picture *p, const char *set, enum client_wait kind);
 // Returns a sentence about the wait for these members, or about its end if there are none.
 const char *client_wait_text(struct arena *a, const char *set, enum client_wait kind, const bson_t *members);

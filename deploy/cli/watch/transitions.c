@@ -202,7 +202,7 @@ static void report_wait(struct transitions *t, struct arena *a, const char *set,
   const bson_t *members = client_wait_members(a, t->picture, set, kind);
   if (*reported ? bson_equal(*reported, members) : bson_empty(members)) return;
   // An outage replaces a wait, but does not end it.
-  if (kind != CLIENT_WAIT_FROZEN && !set_is_writable(t->picture, set)) return;
+  if ((kind == CLIENT_WAIT_MAJORITY || kind == CLIENT_WAIT_INDEX) && !set_is_writable(t->picture, set)) return;
   if (!*reported) *reported = arena_bson(t->picture->arena);
   const char *text = kind == CLIENT_WAIT_FROZEN && bson_empty(members) ? vanished_text(a, t->picture, *reported) : NULL;
   bson_reinit(*reported);

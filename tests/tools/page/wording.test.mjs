@@ -32,6 +32,13 @@ test('the verdict alone decides what the page says about an election', () => {
   ]) assert.match(pageAfter(probe('sh1', 'a', 'unreachable'), leaderless('sh1', condition, { missing: ['shardlet-sh1a'], ...more })).text, expected);
 });
 
+test('a router that lacks the list of shards is named, and no shard is called usable', () => {
+  const states = { type: 'router_states', routers: [routers[0], { ...routers[1], lacksShardList: true }] };
+  assert.match(pageAfter(states).text, /shardlet-mongos2 cannot reload the list of shards.*even on healthy shards/);
+  assert.doesNotMatch(pageAfter(states, probe('sh1', 'a', 'unreachable'), leaderless('sh1', 'electing')).text, /need only sh2/);
+  assert.doesNotMatch(pageAfter(...configLost).text, /list of shards/);
+});
+
 test('lost links and full disks are named with their effect', () => {
   const lostLinks = [{ name: 'a', peers: ['b'] }, { name: 'c', peers: ['a', 'b'], oneWay: true }];
   for (const [event, expected] of [

@@ -50,6 +50,19 @@ test('a drop that waits for a frozen member is named, and it does not hold up a 
   await w.event('blocked', { ...fields, blocked: false });
 });
 
+test('a router without config servers is named until it serves again', async t => {
+  const { cluster, shardlet, c } = await start(t, { members: 1 }), text = includes('cannot reload the list of shards');
+  await c.insertOne({});
+  const w = await watch(t, '--data', cluster.data);
+  await shardlet('kill', 'cfg');
+  await w.event('waiting', { set: 'config', kind: 'shard list', names: names => names.length === 1, text });
+  for (const route of [['--data', cluster.data], ['--uri', cluster.uri]]) assert.ok(text(JSON.stringify(await status(t, route))), route[0]);
+  await shardlet('revive', 'cfg');
+  await w.event('waiting', { kind: 'shard list', names: [] });
+  await cluster.reset();
+  assert.equal(await c.countDocuments(), 0);
+});
+
 test('majority writes and index builds wait for lagging and missing members', async t => {
   const { cluster, shardlet, secondaries, c } = await start(t), [first, second] = secondaries;
   await c.insertOne({ a: 1 });

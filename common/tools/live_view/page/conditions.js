@@ -52,7 +52,7 @@ function keepsWaiting(moment, set) {
 function unaffectedText(moment) {
   if (!moment.config || outageOf(moment, 'config') || moment.hold?.state === 'held'
     || moment.migrations.some(m => m.slow) || moment.cluster?.resharding) return '';
-  if (moment.routers.some(r => injectedFaults(moment, r).length)) return '';
+  if (moment.routers.some(r => r.lacksShardList || injectedFaults(moment, r).length)) return '';
   const usable = shardsOf(moment).filter(set => primaryOf(moment, set) && !outageOf(moment, set) && !keepsWaiting(moment, set)
     && !cutFrom(moment, primaryOf(moment, set)).length && !moment.health[set]?.unreachedPrimaries
     && !primaryOf(moment, set).failCommand);
@@ -86,6 +86,14 @@ function repairText(moment, set, kind) {
   return blockingFault(moment, set)?.repair ?? '';
 }
 
+/** @param {Moment} moment @returns {Sentence[]} */
+function shardListSentences(moment) {
+  const routers = moment.routers.filter(r => r.lacksShardList && !isAway(r.role));
+  return routers.length ? [[`${namesOf(routers)} cannot reload the list of shards`,
+    'As on MongoDB, a router needs one config server for this, even if it has cached the routing tables. '
+    + 'New reads and writes wait, and fail if this lasts, even on healthy shards.']] : [];
+}
+
 /** Returns the faults that stop requests, starting with the gravest. @param {Moment} moment @returns {Sentence[]} */
 export function outageSentences(moment) {
   if (daemonsOf(moment).some(d => d.role === 'unknown'))
@@ -103,6 +111,7 @@ export function outageSentences(moment) {
     const links = lostLinkTexts(moment.health[set]).map(text => `${text}. `).join('');
     all.push([outage.headline, `${links}${outage.cause} ${effect}${hangs} ${repairText(moment, set, outage.kind)}`.trim()]);
   }
+  all.push(...shardListSentences(moment));
   if (!moment.config && !outageOf(moment, 'config'))
     all.push(['This router is waiting for the config servers',
       'Its last request to them failed or took more than two seconds, so the map may be out of date.']);

@@ -23,7 +23,7 @@
  *   cutFrom?: string[], delayMs?: number, jitterMs?: number, lagMs?: number, stalled?: boolean, fsyncLocked?: boolean, secondaryDelaySecs?: number,
  *   quiescing?: boolean, failCommand?: FailCommand, clientCuts?: ClientCut[], timers?: Timer[],
  *   frozenWaits?: {operation: string, ns?: string, host: string}[]}} Daemon `found` is the role that the router's own probe found.
- * @typedef {Daemon & {router: string}} Router `router` is its name in config.mongos.
+ * @typedef {Daemon & {router: string, lacksShardList?: boolean}} Router `router` is its name in config.mongos.
  * @typedef {{shard: string, min: Key, max: Key, documents: number, until: number}} OldCopy
  * @typedef {{ns: string, key: Record<string, unknown>, chunkSize: number, chunks: number, sampled: boolean, version: [number, number],
  *   ranges: Range[], router: RouterMap | null, others: Record<string, RouterMap>, sizes: Record<string, Size>, totals: Record<string, number>, orphans: OldCopy[],
