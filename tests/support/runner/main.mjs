@@ -46,7 +46,7 @@ function buildFor(jobs, cores) {
 /** Returns the jobs' environment. @param {boolean} long @param {number} seed */
 function environment(long, seed) {
   // The settings of a user's own cluster, and those of make, must not reach a test.
-  const inherited = Object.entries(process.env).filter(([name]) => !/^(QUICK|PORT|DATA|SHARDS|MEMBERS|BIND|FORCE_COLOR|MAKEFLAGS|MAKELEVEL)$/.test(name));
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(QUICK|EXCEPT|PORT|DATA|SHARDS|MEMBERS|BIND|FORCE_COLOR|MAKEFLAGS|MAKELEVEL)$/.test(name));
   return {
     ...Object.fromEntries(inherited),
     PATH: `${path.dirname(process.execPath)}:${process.env.PATH}`,
@@ -66,7 +66,9 @@ async function runTier(name, names) {
   const cores = setting('JOBS', os.availableParallelism(), 1), seed = setting('SEED', soaks ? randomInt(1e6, 1e9) : 1, 0);
   const minutes = soaks ? setting('MINUTES', 30, 0) : 0, all = allJobs(['quick', 'slow'].includes(name) ? builds.ordinary : builds.sanitized);
   const sections = parseTiers(fs.readFileSync('tests/tiers.txt', 'utf8'), all);
-  const jobs = soaks ? soakRound(seed) : selectJobs(all, sections, name, names, !names.length || process.env.QUICK === '1');
+  const omitted = process.env.EXCEPT ? selectJobs(all, sections, process.env.EXCEPT, []).map(job => job.file) : [];
+  const jobs = soaks ? soakRound(seed)
+    : selectJobs(all, sections, name, names, !names.length || process.env.QUICK === '1').filter(job => !omitted.includes(job.file));
   buildFor(jobs.filter(job => !job.absent), cores);
 
   /** @type {import('./execute.mjs').Result[]} */
