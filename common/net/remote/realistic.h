@@ -28,7 +28,7 @@
 //   transaction expires, and its client waits until all participants have the decision.
 // - A donor looks for the recipient's primary before it starts. If that member dies during the copy, the donor returns a
 //   network error, so a client's migration is repeated.
-// - A step-down fails a client's running write with InterruptedDueToReplStateChange, also through a router.
+// - A step-down fails a client's running write, even if a router has forwarded it. The router reports HostUnreachable.
 // - SIGTERM and the command shutdown begin quiesce mode (common/service/quiesce_mode.h). A member that has received SIGTERM
 //   casts no vote.
 // - A client's requests to the shards wait and fail while no config server can renew the router's list of shards
