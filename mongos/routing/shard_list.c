@@ -9,7 +9,6 @@
 
 enum {
   CONFIG_COMMAND_TIMEOUT_MS = 30000, // MongoDB's limit for a request that has reached a config server
-  CODE_REQUEST_TIMED_OUT = 202,      // MongoDB's NetworkInterfaceExceededTimeLimit
   NOTABLE_WAIT_MS = 1000,
 };
 
@@ -56,7 +55,7 @@ static struct list_reload join_reload(struct router *rt) {
 static bool fail_reload(struct arena *a, const struct router *rt, const struct list_reload *reload, struct error *err) {
   const char *set = replica_set_name(rt->config);
   if (hangs_on_member(rt, reload))
-    (void)error_set(err, CODE_REQUEST_TIMED_OUT, "The request to a member of set %s timed out", set);
+    (void)error_set(err, ERR_NetworkInterfaceExceededTimeLimit, "The request to a member of set %s timed out", set);
   else
     (void)error_set(err, ERR_FailedToSatisfyReadPreference,
                     "Could not find host matching read preference { mode: \"nearest\" } for set %s%s", set,
