@@ -8,7 +8,6 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/coordinated_work.h"
-#include "common/net/remote/realistic.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
 #include "shardd/ddl/ddl_run.h"
@@ -349,7 +348,8 @@ struct calls {
   struct shard *sh;
   const struct shard_list *shards;
   const bson_t *cmd;
-  struct error error; // the first one
+  bool needs_majorities; // see ddl_needs_majorities()
+  struct error error;    // the first one
 };
 
 static const char *first_name(const bson_t *cmd) {
@@ -410,7 +410,7 @@ static void answer_branch(struct operation *op, size_t i, void *ctx) {
   const char *name = c->shards->names[i];
   bool answered = await_any_member(op, c->sh, name, &err) &&
                   peer_call(op, c->sh, name, "admin", c->cmd, ANSWER_MS, true, NULL, &err);
-  if (answered && realistic_failures && strcmp(name, c->sh->name) != 0)
+  if (answered && c->needs_majorities && strcmp(name, c->sh->name) != 0)
     answered = await_majority(op, c->sh, name, &err);
   if (answered || err.code == ERR_ShardNotFound) return;
   error_prefix(&err, "Shard %s", name);
@@ -420,7 +420,7 @@ static void answer_branch(struct operation *op, size_t i, void *ctx) {
 bool ddl_check_answers(struct operation *op, struct shard *sh, const struct shard_list *shards, struct error *err) {
   bson_t *ping = arena_bson(op->arena);
   BSON_APPEND_INT32(ping, "ping", 1);
-  struct calls c = {.sh = sh, .shards = shards, .cmd = ping};
+  struct calls c = {.sh = sh, .shards = shards, .cmd = ping, .needs_majorities = ddl_needs_majorities(op, sh)};
   if (shards->n) op_parallel(op, shards->n, answer_branch, &c);
   if (!c.error.code) return true;
   return op_check(op, err) && error_set(err, ERR_FailedToSatisfyReadPreference,

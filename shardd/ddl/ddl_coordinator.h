@@ -62,8 +62,8 @@ bool ddl_tell(struct operation *op, struct shard *sh, const bson_t *doc, const s
 // Appends the request's clientOperationKey. `r` is NULL if no client will retry.
 void ddl_append_key(bson_t *doc, const struct request *r);
 // Checks that the shards are reachable. Call it before an operation is recorded, because a recorded operation waits for
-// them indefinitely. Fails with FailedToSatisfyReadPreference. With realisticFailures, it also waits for a majority of
-// each other shard.
+// them indefinitely. Fails with FailedToSatisfyReadPreference. If ddl_needs_majorities() holds, it also waits for a
+// majority of each other shard.
 bool ddl_check_answers(struct operation *op, struct shard *sh, const struct shard_list *shards, struct error *err);
 
 // Continues one kind of operation from its document, by idempotent steps. Returns true if the operation has ended, and

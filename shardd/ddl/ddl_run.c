@@ -11,6 +11,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/net/remote/frozen.h"
+#include "common/net/remote/provenance.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/internal.h"
 #include "common/repl/writes/majority_point.h"
@@ -35,6 +36,7 @@ struct job {
   bool needs_waiter; // it is abandoned when the last of them leaves
   bool is_protected; // see ddl_protect()
   bool closed;       // an equal command of another client is another one
+  bool is_internal;  // a daemon has chosen its write concern, for example for a shard key rule
   bool done;
   bson_t *reply;
   uint64_t event_time;
@@ -117,11 +119,21 @@ static bool creates_sharded(const bson_t *body) {
   return doc_has(body, "shardKey") && !doc_bool(body, "unsplittable", false);
 }
 
-// Returns the name of a coordinator's work for users, or NULL for a participant's step.
+static bool changes_definition(const struct job *j) {
+  return !strcmp(j->command->name, "_shardsvrChangeDefinition");
+}
+
+bool ddl_needs_majorities(const struct operation *op, const struct shard *sh) {
+  const struct job *j = job_of(sh, op);
+  return realistic_failures && j && !j->is_internal && !changes_definition(j);
+}
+
+// Returns the name of a coordinator's work for users. Returns NULL if the job must not wait for a frozen member. An internal
+// job must not, because the router can make unrelated requests wait for it.
 static const char *noun_of(const struct job *j) {
   static const char *const nouns[][2] = {{"Drop", "drop"},          {"Rename", "renaming"},    {"Move", "move"},
                                          {"Reshard", "resharding"}, {"Unshard", "unsharding"}, {"Create", "creation"}};
-  if (!j->scope.ns) return NULL;
+  if (!j->scope.ns || j->is_internal) return NULL;
   if (creates_sharded(j->body)) return "sharding";
   for (size_t i = 0; i < sizeof nouns / sizeof *nouns; i++)
     if (strstr(j->command->name, nouns[i][0])) return nouns[i][1];
@@ -130,8 +142,8 @@ static const char *noun_of(const struct job *j) {
 
 // On MongoDB, a change of indexes or options and the creation of an unsharded collection need no config primary.
 static bool await_config_primary(struct operation *op, const struct job *j, struct error *err) {
-  bool is_exempt = !strcmp(j->command->name, "_shardsvrChangeDefinition") ||
-                   (!strcmp(j->command->name, "_shardsvrCreateCollection") && !creates_sharded(j->body));
+  bool is_exempt =
+      changes_definition(j) || (!strcmp(j->command->name, "_shardsvrCreateCollection") && !creates_sharded(j->body));
   return is_exempt || !j->sh->config || frozen_await(op, j->sh->node.remotes, replica_set_primary(j->sh->config), err);
 }
 
@@ -194,6 +206,10 @@ bool ddl_is_running(const struct shard *sh, struct ddl_scope scope) {
   return j != NULL;
 }
 
+static bool has_internal_concern(const struct request *r) {
+  return r->has_write_concern && !strcmp(doc_str(&r->write_concern, "provenance", ""), INTERNAL_PROVENANCE);
+}
+
 static struct job *start(struct request *r, struct ddl_scope scope, ddl_job_fn fn) {
   struct shard *sh = shard_of(r);
   struct arena *a = arena_new();
@@ -209,6 +225,7 @@ static struct job *start(struct request *r, struct ddl_scope scope, ddl_job_fn f
                     .scope = ddl_scope_copy(a, scope),
                     .fn = fn,
                     .needs_waiter = scope.ns != NULL,
+                    .is_internal = has_internal_concern(r),
                     .reply = arena_bson(a),
                     .refs = 1,
                     .next = sh->ddl_jobs->first};

@@ -36,6 +36,10 @@ bool ddl_run(struct request *r, ddl_job_fn fn, bson_t *reply, struct error *err)
 bool ddl_would_join(struct request *r);
 // Returns true if a coordinator's job with an overlapping scope is running.
 bool ddl_is_running(const struct shard *sh, struct ddl_scope scope);
+// Returns true if the operation's job must wait for a majority of each other participant, which only realisticFailures
+// requires. A job with an internal write concern never waits (common/net/remote/provenance.h). Neither does a change of
+// indexes or options, because its router awaits the client's write concern on each shard afterwards.
+bool ddl_needs_majorities(const struct operation *op, const struct shard *sh);
 
 // Keeps the operation from being killed if its job is abandoned. Call it before work that needs a cleanup. Fails if the
 // operation has already been killed. The operation need not belong to a job.

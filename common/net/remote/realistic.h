@@ -23,7 +23,8 @@
 // - A router creates the database of an update or a delete that matches nothing.
 // - An ordered write visits one shard at a time, unless orderedWritesTogether is set.
 // - A DDL command starts only after a majority of each other participant has applied a no-op. All shards participate in a
-//   drop, even of an unsharded collection.
+//   drop, even of an unsharded collection. Index commands and collMod are exempt. A DDL command that a daemon starts, for
+//   example for a shard key rule, waits neither for these majorities nor for a frozen member.
 // - The coordinator of a two-phase commit first confirms its own majority. It repeats an unanswered prepare until the
 //   transaction expires, and its client waits until all participants have the decision.
 // - A donor looks for the recipient's primary before it starts. If that member dies during the copy, the donor returns a

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { failPoint } from '../../support/fail-points.mjs';
 import { whilePaused } from '../../support/replica-set.mjs';
-import { until, untilNoError } from '../../support/wait.mjs';
+import { PATIENCE_MS, until, untilNoError } from '../../support/wait.mjs';
 import { Deployment } from './deployment.mjs';
 
 const d = await Deployment.start('router', { realistic: true, members: 3 });
@@ -72,4 +72,22 @@ test('a router does not repeat a running write that is not retryable', async () 
   const reply = await update;
   assert.equal((reply.writeErrors?.[0] ?? reply).code, 6);
   assert.deepEqual(await untilNoError(() => counters(c)), [0, 0]);
+});
+
+test("index commands and shard key rules do not wait for another shard's lag", async t => {
+  const W1 = { writeConcern: { w: 1 } }, maxTimeMS = PATIENCE_MS / 8, db = d.client.db('lagging'), c = db.collection('c');
+  await d.admin({ enableSharding: 'lagging', primaryShard: 'sh2' });
+  await d.admin({ shardCollection: c.namespace, key: { _id: 'hashed' } });
+  await d.admin({ shardletConfigure: 1, shardKeys: [{ pattern: 'lagging.ruled', key: { _id: 'hashed' } }] });
+  t.after(() => d.admin({ shardletConfigure: 1, shardKeys: [] }));
+  const lags = await Promise.all(d.secondaries.map(member => failPoint(member, 'stopReplProducer')));
+  t.after(() => Promise.all(lags.map(lag => lag.off())));
+  const outcomes = await Promise.allSettled([
+    db.command({ createIndexes: 'c', indexes: [{ key: { a: 1 }, name: 'a' }], commitQuorum: 1, maxTimeMS, ...W1 }),
+    db.collection('ruled').insertOne({}, { maxTimeMS, ...W1 }),
+  ]);
+  assert.deepEqual(outcomes.map(({ reason }) => reason?.message), [undefined, undefined]);
+  assert.equal(await d.client.db('config').collection('collections').countDocuments({ _id: 'lagging.ruled' }), 1);
+  // An application's drop waits with any write concern.
+  await assert.rejects(db.command({ drop: 'c', maxTimeMS: 300, ...W1 }), { code: 50 });
 });
