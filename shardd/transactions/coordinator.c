@@ -35,8 +35,9 @@ struct participant {
   const char *shard;
   int64_t statements; // the number that the router has counted; -1 = not specified
   uint16_t written_mb;
-  bool ok;           // the last request to this shard has succeeded
-  bool unavailable;  // that request has failed without a conclusive reply
+  bool ok;          // the last request to this shard has succeeded
+  bool unavailable; // that request has failed without a conclusive reply
+  bool has_missed_decision;
   char message[256]; // of the error, if the shard has failed to prepare
   int32_t code;      // of the same error
 };
@@ -96,8 +97,10 @@ static void send_decision(struct operation *op, size_t i, void *ctx) {
   const struct coordination *c = ctx;
   struct participant *p = &c->others[i];
   struct error err = {0};
-  p->ok =
-      peer_call(op, c->sh, p->shard, "admin", decision_command(op->arena, c), DECISION_TIMEOUT_MS, true, NULL, &err);
+  // A repetition has no timeout, because it would never succeed with a participant that is merely slow.
+  int64_t timeout_ms = p->has_missed_decision ? 0 : DECISION_TIMEOUT_MS;
+  p->ok = peer_call(op, c->sh, p->shard, "admin", decision_command(op->arena, c), timeout_ms, true, NULL, &err);
+  p->has_missed_decision = !p->ok;
   p->unavailable = !p->ok && peer_is_unavailable(&err);
 }
 

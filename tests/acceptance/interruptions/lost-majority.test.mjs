@@ -1,6 +1,7 @@
 // With realisticFailures, drops, two-phase commits and running writes end as on MongoDB if a shard loses its majority or its primary.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { slowOnly } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
 import { whilePaused } from '../../support/replica-set.mjs';
 import { PATIENCE_MS, until, untilNoError } from '../../support/wait.mjs';
@@ -90,4 +91,16 @@ test("index commands and shard key rules do not wait for another shard's lag", a
   assert.equal(await d.client.db('config').collection('collections').countDocuments({ _id: 'lagging.ruled' }), 1);
   // An application's drop waits with any write concern.
   await assert.rejects(db.command({ drop: 'c', maxTimeMS: 300, ...W1 }), { code: 50 });
+});
+
+test('a commit ends if the transaction expires while a participant replies slowly', slowOnly(), async t => {
+  const lifetime = seconds => onPrimary({ setParameter: 1, transactionLifetimeLimitSeconds: seconds });
+  const delay = ms => d.send({ _shardletDelay: ms, $db: 'admin' }, d.otherShard);
+  t.after(() => Promise.all([delay(0), lifetime(60)]));
+  const c = await d.newCollection({ sharded: true }), session = await begin(c, 1, 101);
+  await delay(4000); // This exceeds the timeout of the first request that delivers the decision.
+  await lifetime(6);
+  let hasEnded = false;
+  session.commitTransaction().catch(error => assert.equal(error.code, 251)).finally(() => { hasEnded = true; });
+  await until(() => hasEnded, 'the end of the commit');
 });
