@@ -63,11 +63,11 @@ static bool distribution_attempt(struct operation *op, struct router *rt, const 
   bson_destroy(stages);
   struct shard_call *calls = shard_calls_new(op->arena, all_targets(op->arena, p, j), j->n_shards,
                                              aggregate_for_shards(op->arena, body, &plan));
-  for (size_t i = 0; i < j->n_shards; i++) calls[i].db = p->db;
+  for (size_t i = 0; i < j->n_shards; i++) {
+    calls[i].db = p->db;
+    calls[i].may_lack_collection = !calls[i].target.versioned; // the shard has no chunks
+  }
   shard_calls_run(j->r, op, calls, j->n_shards, CALL_READ);
-  // A shard without chunks need not have the collection.
-  for (size_t i = 0; i < j->n_shards; i++)
-    calls[i].ok |= !calls[i].target.versioned && calls[i].reply != NULL && calls[i].err.code == ERR_NamespaceNotFound;
   if (!shard_calls_ok(rt, p, calls, j->n_shards, err)) return false;
   bson_t array;
   bson_append_utf8(j->row, "ns", -1, p->ns, -1);

@@ -172,6 +172,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   call->ok = kind == CALL_PARTIAL_READ
                  ? call_if_answers(r, op, set, call, &cmd, &err)
                  : call_set(r, op, set, call, kind, may_repeat(r, kind, cmd.for_client), &cmd, &err);
+  call->ok |= call->may_lack_collection && call->reply != NULL && err.code == ERR_NamespaceNotFound;
   if (r->transaction != NULL && call->ok) {
     transaction_answered(r->transaction, call->target.shard, call->reply);
     call->ok = transaction_can_commit(r->transaction, &err);

@@ -18,7 +18,8 @@ struct shard_call {
   bson_t *body; // without versions; they are added to it. One body for several calls must be copied for each.
   const struct sequence *sequences;
   size_t n_sequences;
-  const char *db; // NULL = the request's
+  const char *db;           // NULL = the request's
+  bool may_lack_collection; // the shard's reply NamespaceNotFound counts as a success
   // out, in the memory of the request's operation
   bool ok;
   const bson_t *reply; // whole, also of a reply with ok: 0; NULL when there was none
