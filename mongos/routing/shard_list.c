@@ -3,14 +3,12 @@
 
 #include "common/net/loop/wait_reason.h"
 #include "common/net/remote/failover_time.h"
+#include "common/net/remote/frozen.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_status.h"
 #include "mongos/routing/client_call.h"
 
-enum {
-  CONFIG_COMMAND_TIMEOUT_MS = 30000, // MongoDB's limit for a request that has reached a config server
-  NOTABLE_WAIT_MS = 1000,
-};
+enum { NOTABLE_WAIT_MS = 1000 };
 
 void shard_list_outdate(struct router *rt) {
   rt->shard_list.outdated_ms = loop_now_ms(rt->loop);

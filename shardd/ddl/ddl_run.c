@@ -141,10 +141,12 @@ static const char *noun_of(const struct job *j) {
 }
 
 // On MongoDB, a change of indexes or options and the creation of an unsharded collection need no config primary.
-static bool await_config_primary(struct operation *op, const struct job *j, struct error *err) {
+static bool await_config_servers(struct operation *op, const struct job *j, struct error *err) {
   bool is_exempt =
       changes_definition(j) || (!strcmp(j->command->name, "_shardsvrCreateCollection") && !creates_sharded(j->body));
-  return is_exempt || !j->sh->config || frozen_await(op, j->sh->node.remotes, replica_set_primary(j->sh->config), err);
+  if (is_exempt || !j->sh->config) return true;
+  return frozen_await(op, j->sh->node.remotes, replica_set_primary(j->sh->config), err) &&
+         frozen_await_config_secondaries(op, j->sh->node.remotes, j->sh->config, err);
 }
 
 static void run(struct operation *op, void *arg) {
@@ -156,7 +158,7 @@ static void run(struct operation *op, void *arg) {
   request_detached(&r, op, &j->sh->node, j->command, j->db, j->body);
   bool ok = check_not_abandoned(j, &err) && shard_wait_recovered(op, j->sh, &err) &&
             (done_before(&j->sh->node, op->arena, j->body, j->reply) ||
-             (await_config_primary(op, j, &err) && j->fn(&r, j->reply, &err))) &&
+             (await_config_servers(op, j, &err) && j->fn(&r, j->reply, &err))) &&
             ddl_protect(op, j->sh, &err) && note_done(op, j->sh, j->body, j->reply, &err);
   INVARIANT(!ddl_holds_lock(j->sh->ddl_locks, op));
   // Each queued command would otherwise search for the config servers after the previous one.

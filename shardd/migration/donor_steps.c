@@ -13,7 +13,6 @@
 // If a step before the last one fails, the donor aborts, and the recipient discards its copy. If the commit in step 6
 // fails, its outcome is unknown, and the collection stays blocked until decision_find() has determined it. If the donor
 // loses its primary, the next primary continues from the coordinator document (migration_recovery.h).
-#include "common/net/loop/coordinated_work.h"
 #include "shardd/migration/donor.h"
 
 #include <stdlib.h>
@@ -24,6 +23,8 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/net/loop/coordinated_work.h"
+#include "common/net/remote/frozen.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/catalog/ddl.h"
 #include "common/service/faults/fail_points.h"
@@ -148,6 +149,7 @@ static bool find_recipient(struct operation *op, struct migration_donor *d, stru
 
 static bool prepare(struct operation *op, struct migration_donor *d, struct error *err) {
   if (!migration_finish_earlier(op, d->sh, d->request.ns, err)) return false;
+  if (!frozen_await_config_secondaries(op, d->sh->node.remotes, d->sh->config, err)) return false;
   // The recipient's name may have been another replica set's when it was last looked up.
   if (!shard_registry_follow(op, d->sh->shards, err) || !find_recipient(op, d, err)) return false;
   struct routing *r;

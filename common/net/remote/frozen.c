@@ -2,12 +2,14 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/remote/replica_set_status.h"
 #include "common/net/remote/unreached.h"
 
 enum { MAX_REPORTED = 16 };
 
-bool frozen_await(struct operation *op, struct remotes *r, const char *host, struct error *err) {
-  struct remote_command cmd = {.db = "admin"};
+static bool await_ping(struct operation *op, struct remotes *r, const char *host, int64_t timeout_ms,
+                       struct error *err) {
+  struct remote_command cmd = {.db = "admin", .timeout_ms = timeout_ms};
   if (!host || !frozen_call_waits(op, &cmd)) return true;
   bson_t *ping = arena_bson(op->arena);
   const bson_t *reply;
@@ -15,6 +17,23 @@ bool frozen_await(struct operation *op, struct remotes *r, const char *host, str
   BSON_APPEND_INT32(ping, "ping", 1);
   cmd.body = ping;
   return remote_call(op, r, arena_strdup(op->arena, host), &cmd, &reply, &ignored) || op_check(op, err);
+}
+
+bool frozen_await(struct operation *op, struct remotes *r, const char *host, struct error *err) {
+  return await_ping(op, r, host, 0, err);
+}
+
+bool frozen_await_config_secondaries(struct operation *op, struct remotes *r, const struct replica_set *config,
+                                     struct error *err) {
+  const struct coordinated_work *work = operation_work(op);
+  if (!realistic_failures || !work) return true;
+  int64_t until_ms = loop_now_ms(op->loop) + CONFIG_COMMAND_TIMEOUT_MS;
+  COORDINATED_WORK(op, work->noun, work->ns, until_ms);
+  for (const char **host = replica_set_secondaries(config, op->arena); *host; host++) {
+    int64_t left_ms = until_ms - loop_now_ms(op->loop);
+    if (left_ms > 0 && !await_ping(op, r, *host, left_ms, err)) return false;
+  }
+  return true;
 }
 
 struct report {

@@ -15,6 +15,10 @@
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/remote.h"
 
+struct replica_set;
+
+enum { CONFIG_COMMAND_TIMEOUT_MS = 30000 }; // MongoDB's limit for a read that has reached a config server
+
 // Returns true if the call belongs to coordinated work and must wait for a frozen member. Does not yield.
 // Requests for the config database are exempt, because other operations share the refreshes of the catalog.
 static inline bool frozen_call_waits(struct operation *op, const struct remote_command *cmd) {
@@ -28,6 +32,14 @@ static inline bool frozen_call_waits(struct operation *op, const struct remote_c
 // any member, so its change reaches the frozen primary. Here the read would wait for the election, and the change would
 // then reach the successor.
 bool frozen_await(struct operation *op, struct remotes *r, const char *host, struct error *err);
+
+// Waits for at most CONFIG_COMMAND_TIMEOUT_MS while a config secondary is frozen and the monitor still trusts it. The other
+// conditions are those of frozen_await().
+//
+// Call it before a DDL command or a migration. On MongoDB, these read the catalog many times, each time from a random member,
+// so they almost always meet the frozen one.
+bool frozen_await_config_secondaries(struct operation *op, struct remotes *r, const struct replica_set *config,
+                                     struct error *err);
 
 // Appends the array `frozenWaits` with {operation, ns, host} for each coordinated work that waits for a host whose probes
 // are failing. `ns` can be missing. Appends nothing if there is no such wait. Does not yield.

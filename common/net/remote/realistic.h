@@ -7,7 +7,8 @@
 // - A frozen member receives requests for 20 s after its last reply, but a primary only until it is replaced. A client's
 //   request that has reached a frozen member waits until that member resumes or exits, or until the request's limit ends.
 // - DDL commands, migrations, two-phase commits and other changes of the catalog wait for a frozen member in the same
-//   way (frozen.h). A two-phase commit waits only until the end of the transaction's lifetime.
+//   way (frozen.h). A two-phase commit waits only until the end of the transaction's lifetime. A frozen config secondary
+//   delays DDL commands and migrations for at most 30 s.
 // - The commit of an aborted transaction with several shards fails only after they have confirmed the abort.
 // - An application's write continues after a disconnect (common/net/server/disconnects.h).
 // - A search for a member lasts 15 s, or failoverTimeMillis plus 5 s if that is longer. Requests that wait for the same

@@ -26,6 +26,15 @@ bool replica_set_has_arbiter(const struct replica_set *s) {
   return s->has_arbiter;
 }
 
+const char **replica_set_secondaries(const struct replica_set *s, struct arena *a) {
+  size_t n = 0;
+  for (const struct member *m = s->members; m; m = m->next) n++;
+  const char **hosts = arena_zalloc(a, (n + 1) * sizeof *hosts), **next = hosts;
+  for (const struct member *m = s->members; m; m = m->next)
+    if (!m->gone && m->kind == KIND_SECONDARY) *next++ = arena_strdup(a, m->host);
+  return hosts;
+}
+
 bool replica_set_allows_fallback(const struct replica_set *s) {
   return s->falls_back;
 }

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ReadPreference } from 'mongodb';
+import { slowOnly } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { hello, primaryOf, run } from '../../support/replica-set.mjs';
 import { until, within } from '../../support/wait.mjs';
@@ -121,6 +123,25 @@ describe('with realisticFailures', { concurrency: true }, () => {
     primary.signal('SIGCONT');
     assert.deepEqual(await outcomes(pending), { drop: 'ok', moveChunk: 'ok', split: 'ok', enableSharding: 'ok', listDatabases: 'ok', newDatabase: 'ok' });
     await stream.close();
+  });
+
+  test('DDL commands and migrations wait for a frozen config secondary', slowOnly(), async t => {
+    const { app, c, admin, sh2, others: [frozen] } = await start(t, 'cfg');
+    frozen.signal('SIGSTOP');
+    const pending = outcomesOf({ drop: app.dropCollection('dropped'), moveChunk: admin({ moveChunk: 'app.moved', find: { _id: 1 }, to: 'sh1' }) });
+    await c.insertOne({ _id: 2 });
+    await c.createIndex({ a: 1 });
+    assert.equal(await within(1000, Promise.race(Object.values(pending)), 'waits'), 'waits');
+    await until(async () => (await run(sh2, { _shardletFaults: 1 })).frozenWaits?.filter(({ host }) => host === frozen.hostPort).length === 2);
+    frozen.signal('SIGCONT');
+    assert.deepEqual(await outcomes(pending), { drop: 'ok', moveChunk: 'ok' });
+  });
+
+  test('$shardedDataDistribution waits for a slow shard, although another shard lacks the collection', async t => {
+    const { client, sh2 } = await start(t, 'sh1');
+    await failPoint(sh2, 'failCommand', { failCommands: ['aggregate'], failInternalCommands: true, blockConnection: true, blockTimeMS: 100 });
+    const rows = await client.db('admin').aggregate([{ $shardedDataDistribution: {} }, { $match: { ns: 'app.kept' } }]).toArray();
+    assert.deepEqual(rows[0].shards.map(shard => [shard.shardName, shard.numOwnedDocuments]), [['sh2', 1]]);
   });
 
   test('a router chooses a frozen secondary although its probes fail', async t => {

@@ -8,6 +8,7 @@ import { timeouts } from './timeouts.mjs';
 // This pause outlasts the clients' short limits, and it ends well before an election.
 const BRIEF_PAUSE_MS = 4100;
 const DRIVER_HEARTBEAT_MS = 10000;
+const MONITOR_TIMEOUT_MS = 20000;
 const COMMITS = 40; // This exceeds the number of commits and DDL commands in a wave.
 
 // A shard takes part in one migration at a time, so only one wave of a failure has one.
@@ -183,6 +184,29 @@ const routerKilled = {
   },
 };
 
+const primariesKilled = {
+  topology: 'config',
+  async run(trial, deployment) {
+    const start = await trial.wave('at once');
+    const roles = await Promise.all(['cfg', 'sh1'].map(set => deployment.roles(set)));
+    await deployment.kill(...roles.map(({ primary }) => primary));
+    await start();
+  },
+};
+
+/** Kills the primary of a shard after one secondary has been paused for so long that the routers avoid it. No majority remains. */
+const secondaryPausedPrimaryKilled = {
+  topology: 'sharded',
+  async run(trial, deployment) {
+    const start = await trial.wave('at once');
+    const { primary, secondaries } = await deployment.roles('sh1');
+    deployment.pause(secondaries[0]);
+    await sleep(MONITOR_TIMEOUT_MS + SETTLE_MS);
+    await deployment.kill(primary);
+    await start();
+  },
+};
+
 export const failures = {
   'nothing': singleFault('sharded', 'sh1', 'kill', 'none'),
   'primary-steps-down': singleFault('sharded', 'sh1', 'stepDown', 'primary'),
@@ -197,8 +221,11 @@ export const failures = {
   'shard-killed': singleFault('sharded', 'sh1', 'kill', 'all'),
   'router-killed': routerKilled,
   'config-primary-killed': singleFault('config', 'cfg', 'kill', 'primary'),
+  'config-secondary-paused': singleFault('config', 'cfg', 'pause', 'secondary'),
   'config-secondaries-killed': majorityLost('config', 'cfg', 'kill'),
   'config-killed': configKilled,
+  'primaries-killed': primariesKilled,
+  'secondary-paused-primary-killed': secondaryPausedPrimaryKilled,
   'set-primary-steps-down': singleFault('set', 'sh1', 'stepDown', 'primary'),
   'set-primary-killed': singleFault('set', 'sh1', 'kill', 'primary', noReadAfterWrite),
   'set-primary-paused': primaryPaused('set', noNearest),
