@@ -8,7 +8,7 @@ import { Cluster } from '../../support/manual-cluster.mjs';
 import { hello, primaryOf, run } from '../../support/replica-set.mjs';
 import { until, within } from '../../support/wait.mjs';
 
-const argv = ['--setParameter', 'realisticFailures=true', '--setParameter', 'failoverTimeMillis=1000'];
+const argv = ['--setParameter', 'realisticFailures=true', '--setParameter', 'failoverTimeMillis=1000', '--setParameter', 'enableTestCommands=1'];
 const LIMIT_MS = 8000; // This outlasts the timeout of a drop's first request to a shard.
 const tagged = [0, 1, 2].map(i => ({ tags: { n: String(i) } }));
 const outcome = promise => promise.then(() => 'ok', error => [error.code, ...error.errorLabels].join(' '));
