@@ -10,7 +10,10 @@
 #include <unistd.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/tools/control/roster.h"
 #include "common/workload/test_run.h"
+#include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/cluster/launcher.h"
 #include "deploy/cli/cluster/topology.h"
 #include "deploy/cli/test/child.h"
@@ -76,6 +79,66 @@ int test_cluster_start(struct test_cluster *c) {
   if (c->description && !signal) return 0;
   int code = stop_launcher(c, !signal);
   return signal ? EXIT_SIGNAL_BASE + signal : code ? code : 1;
+}
+
+const bson_t *test_cluster_status(const struct test_cluster *c) {
+  struct error ignored;
+  const bson_t *status;
+  bson_t *request = arena_bson(c->arena);
+  BSON_APPEND_UTF8(request, "do", "status");
+  return launcher_request(c->arena, c->data, request, &status, &ignored) ? status : arena_bson(c->arena);
+}
+
+static bool has_state(const bson_t *member, const char *state) {
+  return !strcmp(doc_str(member, "state", ""), state);
+}
+
+// After `kill --clean`, the state is "stopping" and then "ended".
+static bool is_down(const bson_t *member) {
+  return has_state(member, "killed") || has_state(member, "stopping") || has_state(member, "ended");
+}
+
+static bool has_fault(const bson_t *member) {
+  static const char *const fields[] = {"cutFrom", "clientCuts", "stalled", "delayMs", "lagMs"};
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+    if (doc_has(member, fields[i])) return true;
+  return is_down(member) || has_state(member, "paused") || has_state(member, "cut off");
+}
+
+// If `target` is NULL, the repair applies to all daemons. The other commands accept and ignore a duration of 0.
+static void send_repair(const struct test_cluster *c, const char *command, const char *target) {
+  struct error ignored;
+  const bson_t *reply;
+  bson_t *request = arena_bson(c->arena);
+  BCON_APPEND(request, "do", BCON_UTF8(command), "duration", BCON_INT64(0), "wait", BCON_BOOL(false));
+  if (target) BSON_APPEND_UTF8(request, "what", target);
+  (void)launcher_request(c->arena, c->data, request, &reply, &ignored);
+}
+
+// Routers and the members of a plain set keep the records in memory. If one was killed, it must stay down, so that the
+// report mentions the loss.
+static bool keeps_records(const struct test_cluster *c, const bson_t *member) {
+  return topology_is_plain(c->options) || !strcmp(doc_str(member, "set", ""), ROUTER_SET);
+}
+
+void test_cluster_repair(const struct test_cluster *c, const bson_t *status) {
+  const bson_t **members = array_docs(c->arena, status, "members", NULL);
+  bool needs_repair = doc_has(status, "hold");
+  for (const bson_t **m = members; *m; m++) needs_repair |= has_fault(*m);
+  if (!needs_repair) return;
+  // A daemon that does not respond cannot show its other faults, so all repairs are sent.
+  send_repair(c, "continue", NULL);
+  send_repair(c, "join", NULL);
+  for (const bson_t **m = members; *m; m++) {
+    const char *name = doc_str(*m, "name", "");
+    if (is_down(*m)) {
+      if (!keeps_records(c, *m)) send_repair(c, "revive", name);
+      continue;
+    }
+    send_repair(c, "delay", name);
+    send_repair(c, "lag", name);
+  }
+  send_repair(c, "release", NULL);
 }
 
 const bson_t *test_cluster_report(const struct test_cluster *c, struct error *err) {

@@ -111,30 +111,22 @@ static void warn_of_rollbacks(const struct test_run *t, const bson_t *member) {
 }
 
 // A rollback, or a daemon that exits by itself, can make tests fail without any error that names the reason.
-static void warn_of_incidents(const struct test_run *t) {
-  struct error ignored; // the request for the report prints the error
-  const bson_t *status;
-  bson_t *request = arena_bson(t->arena), members, member;
-  bson_iter_t it;
-  BSON_APPEND_UTF8(request, "do", "status");
-  if (!launcher_request(t->arena, t->cluster.data, request, &status, &ignored) ||
-      !doc_doc(status, "members", &members) || !bson_iter_init(&it, &members))
-    return;
-  while (bson_iter_next(&it)) {
-    iter_doc(&member, &it);
-    warn_of_rollbacks(t, &member);
-    if (!strcmp(doc_str(&member, "state", ""), "ended"))
+static void warn_of_incidents(const struct test_run *t, const bson_t *status) {
+  for (const bson_t **member = array_docs(t->arena, status, "members", NULL); *member; member++) {
+    warn_of_rollbacks(t, *member);
+    if (!strcmp(doc_str(*member, "state", ""), "ended"))
       (void)fprintf(stderr, "Warning: %s exited while the command ran. Use --data DIR to keep its log.\n",
-                    doc_str(&member, "name", ""));
+                    doc_str(*member, "name", ""));
   }
 }
 
 // Returns NULL after it has printed an error. A run that only explains failures has a report only after a failure, and
 // it ignores errors, because the command may have stopped the members.
-static const bson_t *fetch_report(const struct test_run *t) {
+static const bson_t *fetch_report(const struct test_run *t, const bson_t *status) {
   struct error err = {0};
-  if (t->only_explains)
-    return t->report.exit_code && !child_caught_signal() ? test_cluster_report(&t->cluster, &err) : NULL;
+  if (t->only_explains && (!t->report.exit_code || child_caught_signal())) return NULL;
+  test_cluster_repair(&t->cluster, status);
+  if (t->only_explains) return test_cluster_report(&t->cluster, &err);
   size_t lost = own_servers_unreported(t->run);
   if (lost)
     (void)fprintf(stderr, "Warning: the report lacks the operations of %s that the command started and killed.\n",
@@ -197,8 +189,9 @@ static const bson_t *run_once(struct test_run *t) {
   announce(t);
   t->report.exit_code =
       t->errors ? error_search_run(t->errors, t->line->words, &t->cluster, t->run) : child_run(t->line->words);
-  warn_of_incidents(t);
-  const bson_t *report = t->cluster.configure ? fetch_report(t) : NULL;
+  const bson_t *status = test_cluster_status(&t->cluster);
+  warn_of_incidents(t, status);
+  const bson_t *report = t->cluster.configure ? fetch_report(t, status) : NULL;
   test_cluster_stop(&t->cluster);
   if (t->loader) (void)unlink(t->loader);
   environment_restore(original);
@@ -255,7 +248,7 @@ static int repeat_with_errors(struct test_run *t) {
     int code = begin_run(t);
     if (code) return code;
     (void)error_search_run(t->errors, t->line->words, &t->cluster, t->run); // tests are expected to fail
-    warn_of_incidents(t);
+    warn_of_incidents(t, test_cluster_status(&t->cluster));
     test_cluster_stop(&t->cluster);
     environment_restore(original);
   }
@@ -298,7 +291,7 @@ static int run_with_outages(struct test_run *t) {
     if (code) return code;
     announce(t);
     code = outage_run(&test, t->line, &t->cluster, t->run);
-    warn_of_incidents(t);
+    warn_of_incidents(t, test_cluster_status(&t->cluster));
     test_cluster_stop(&t->cluster);
     environment_restore(original);
   } while (test.needs_control);

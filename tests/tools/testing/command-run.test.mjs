@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { launchCluster } from '../../support/cluster.mjs';
-import { longOnly, root } from '../../support/environment.mjs';
+import { longOnly, root, slowOnly } from '../../support/environment.mjs';
 import { allowExit } from '../../support/outcome.mjs';
-import { expectExit, shardlet, write } from '../../support/program.mjs';
+import { expectExit, program, shardlet, start, write } from '../../support/program.mjs';
 
 const small = ['test', '--shards', '1'];
 
@@ -26,6 +26,24 @@ test('a daemon that exited causes a warning', async () => {
   allowExit(new RegExp(`pid ${parseInt(stdout)}\\) exited with code 0$`));
   assert.match(stderr, /sh1 exited while the command ran/);
 });
+
+for (const [options, faults] of [
+  [[], ['delay sh1 10m', 'pause sh1']],
+  [[], ['cut mongos --from sh1', 'pause mongos']],
+  [['--realistic', '--members', '1'], ['kill cfg']],
+]) {
+  test(`a suite that ends after ${faults.join(' and ')} gets its report`, slowOnly(), async () => {
+    write('leave-faults.mjs', `import { execSync } from 'node:child_process';
+      import { MongoClient } from 'mongodb';
+      await new MongoClient(process.env.MONGODB_URI).db('shop').collection('items').insertOne({ _id: 1 });
+      for (const fault of process.argv.slice(2)) execSync('"$SHARDLET" ' + fault);
+      process.exit(0);`);
+    const words = [...small, ...options, '--json', '--', process.execPath, 'leave-faults.mjs', ...faults];
+    const { code, stdout, stderr } = await start(program, words, { timeout: 60000, killSignal: 'SIGKILL' }).done;
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(JSON.parse(stdout).collections.map(({ ns, key }) => [ns, key]), [['shop.items', { _id: 'hashed' }]]);
+  });
+}
 
 test('the idle members of a chaos run wake up rarely, and still fail over', longOnly('it depends on time'), async () => {
   write('idle.mjs', `import fs from 'node:fs';
