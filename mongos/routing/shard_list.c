@@ -26,7 +26,10 @@ bool shard_list_is_missing(const void *router) {
   const struct router *rt = router;
   if (!shard_list_is_outdated(rt)) return false;
   // An idle router keeps an outdated list until its next periodic hello, although the config servers would reply.
-  bool has_waited = rt->shard_list.reload.began_ms && loop_now_ms(rt->loop) - outdated_since_ms(rt) >= NOTABLE_WAIT_MS;
+  // The wait is measured from the reload, because the monitor outdates the list again whenever it gives up on a member.
+  const struct list_reload *reload = &rt->shard_list.reload;
+  bool has_waited =
+      reload->began_ms && (!reload->is_first || loop_now_ms(rt->loop) - reload->began_ms >= NOTABLE_WAIT_MS);
   return !replica_set_serves_since(rt->config, 0) || (has_waited && replica_set_has_frozen_member(rt->config));
 }
 
