@@ -260,6 +260,21 @@ static bool run_continue(struct operation *op, struct action *x, struct error *e
          finish(op, x, text ? text : "There was nothing to do.");
 }
 
+// Returns a sentence about the targets that are in quiesce mode, or NULL if there is none. The launcher does not know of
+// a SIGTERM that another process has sent, so it asks the daemons.
+static const char *quiescing_text(struct operation *op, const struct action *x) {
+  if (!x->fleet->settings.realistic) return NULL;
+  const struct roster *r = fleet_look(op, x->fleet, NULL);
+  struct daemon_list found = {0};
+  for (size_t i = 0; i < r->all.n; i++)
+    if (daemon_is(r->all.items[i], "stopping") && contains(&x->asked, r->all.items[i]->source))
+      daemon_list_add(op->arena, &found, r->all.items[i]);
+  if (!found.n) return NULL;
+  return arena_printf(op->arena, "%s %s shutting down. Repeat this command after %s exited.",
+                      daemon_list_text(op->arena, &found), found.n > 1 ? "are" : "is",
+                      found.n > 1 ? "they have" : "it has");
+}
+
 static bool run_revive(struct operation *op, struct action *x, struct error *err) {
   const char *text = "";
   for (size_t i = 0; i < x->asked.n; i++) {
@@ -272,6 +287,8 @@ static bool run_revive(struct operation *op, struct action *x, struct error *err
     text = arena_printf(op->arena, "%s%s%s runs again (pid %ld)", text, *text ? "\n" : "", m->name, (long)m->pid);
     x->done.members[x->done.n++] = m;
   }
+  const char *quiescing = x->done.n ? NULL : quiescing_text(op, x);
+  if (quiescing) return x->what ? error_set(err, ERR_BadValue, "%s", quiescing) : finish(op, x, quiescing);
   return check_any_done(op->arena, x, "is already running", err) &&
          finish(op, x, *text ? text : "All daemons are running.");
 }

@@ -62,7 +62,7 @@ const char *client_wait_text(struct arena *a, const char *set, enum client_wait 
                        a,
                        "A request that has reached %s waits until that member responds, the connection breaks or "
                        "the request's time limit ends, even if another member is the primary.",
-                       names);
+                       alternatives_text(a, members));
   if (kind == CLIENT_WAIT_SHARD_LIST)
     return ended ? "Requests no longer wait for the list of shards."
                  : arena_printf(a,

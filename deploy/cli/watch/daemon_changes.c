@@ -167,6 +167,9 @@ static const char *state_text(struct arena *a, const struct picture *p, const st
 static void report_state(struct daemon_changes *c, struct arena *a, const struct daemon_state *d) {
   struct reported_daemon *r = reported_daemon(c, d);
   if (is_outdated(d, r)) return;
+  // Until the next process answers, the last probe still shows the quiesce mode of the process that has exited.
+  if (!d->removed && !strcmp(d->state, "stopping") && (!strcmp(r->state, "ended") || !strcmp(r->state, "killed")))
+    return;
   const char *state = d->removed ? "removed" : d->state, *text = state_text(a, c->picture, d, r, state);
   struct change_date date = c->has_reported ? date_of_change(c->picture, d, r, state) : (struct change_date){0};
   if (!text && r->is_silent && d == c->picture->observer && !is_down(state)) text = "responds to this command again.";

@@ -99,14 +99,22 @@ const char *duration_text(struct arena *a, int64_t ms) {
   return ms < 1000 ? arena_printf(a, "%lld ms", (long long)ms) : arena_printf(a, "%.1f s", (double)ms / 1000);
 }
 
-const char *list_text(struct arena *a, const bson_t *strings) {
+static const char *join_list(struct arena *a, const bson_t *strings, const char *last_separator) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   uint32_t n = bson_count_keys(strings);
   bson_iter_t it;
   if (!bson_iter_init(&it, strings)) return "";
   for (uint32_t i = 0; bson_iter_next(&it) && BSON_ITER_HOLDS_UTF8(&it); i++) {
-    if (i) buf_printf(&text, i + 1 == n ? " and " : ", ");
+    if (i) buf_printf(&text, "%s", i + 1 == n ? last_separator : ", ");
     buf_printf(&text, "%s", bson_iter_utf8(&it, NULL));
   }
   return arena_strdup(a, buf_str(&text));
+}
+
+const char *list_text(struct arena *a, const bson_t *strings) {
+  return join_list(a, strings, " and ");
+}
+
+const char *alternatives_text(struct arena *a, const bson_t *strings) {
+  return join_list(a, strings, " or ");
 }

@@ -27,7 +27,8 @@ void output_json(const bson_t *doc);
 // Returns true if nobody reads the output any more.
 bool output_is_closed(void);
 
-const char *duration_text(struct arena *a, int64_t ms);        // "12 ms" or "2.1 s"
-const char *list_text(struct arena *a, const bson_t *strings); // "a, b and c"
+const char *duration_text(struct arena *a, int64_t ms);                // "12 ms" or "2.1 s"
+const char *list_text(struct arena *a, const bson_t *strings);         // "a, b and c"
+const char *alternatives_text(struct arena *a, const bson_t *strings); // "a, b or c"
 
 #endif
