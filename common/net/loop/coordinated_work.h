@@ -14,6 +14,7 @@ struct coordinated_work {
 struct coordination_state {
   const struct coordinated_work *work; // NULL if the operation has no mark of its own
   const char *awaited;                 // the host of the marked call that this fiber is making, or NULL
+  const char *awaited_shard;           // the shard whose primary this fiber needs for a DDL command, or NULL
 };
 
 // Returns the operation's own state, and not that of its parent.

@@ -42,13 +42,11 @@ struct report {
   size_t n;
 };
 
-static bool report_wait(void *ctx, struct operation *op) {
-  struct report *x = ctx;
-  const char *host = operation_coordination(op)->awaited;
-  if (!host || !host_is_unreached(op->loop, host)) return true;
-  const struct coordinated_work *work = operation_work(op);
+// Returns false if the report is full.
+static bool add_row(struct report *x, const struct coordinated_work *work, const char *field, const char *awaited) {
   bson_t *row = arena_bson(x->arena);
-  BCON_APPEND(row, "operation", BCON_UTF8(work->noun), "host", BCON_UTF8(host));
+  BSON_APPEND_UTF8(row, "operation", work->noun);
+  BSON_APPEND_UTF8(row, field, awaited);
   if (work->ns) BSON_APPEND_UTF8(row, "ns", work->ns);
   for (size_t i = 0; i < x->n; i++)
     if (bson_equal(x->rows[i], row)) return true;
@@ -56,12 +54,28 @@ static bool report_wait(void *ctx, struct operation *op) {
   return x->n < MAX_REPORTED;
 }
 
-void frozen_waits_append(struct loop *l, bson_t *reply) {
-  if (!realistic_failures) return;
+static bool report_frozen_wait(void *ctx, struct operation *op) {
+  const char *host = operation_coordination(op)->awaited;
+  return !host || !host_is_unreached(op->loop, host) || add_row(ctx, operation_work(op), "host", host);
+}
+
+static bool report_shard_wait(void *ctx, struct operation *op) {
+  const char *shard = operation_coordination(op)->awaited_shard;
+  return !shard || !operation_work(op) || add_row(ctx, operation_work(op), "shard", shard);
+}
+
+static void append_rows(struct loop *l, bool (*report)(void *ctx, struct operation *op), const char *field,
+                        bson_t *reply) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct report x = {.arena = a};
   struct bson_array rows = {.bson = arena_bson(a)};
-  operations_each(l, report_wait, &x);
+  operations_each(l, report, &x);
   for (size_t i = 0; i < x.n; i++) bson_array_add(&rows, x.rows[i]);
-  if (rows.n) BSON_APPEND_ARRAY(reply, "frozenWaits", rows.bson);
+  if (rows.n) BSON_APPEND_ARRAY(reply, field, rows.bson);
+}
+
+void frozen_waits_append(struct loop *l, bson_t *reply) {
+  if (!realistic_failures) return;
+  append_rows(l, report_frozen_wait, "frozenWaits", reply);
+  append_rows(l, report_shard_wait, "shardWaits", reply);
 }

@@ -42,7 +42,8 @@ bool frozen_await_config_secondaries(struct operation *op, struct remotes *r, co
                                      struct error *err);
 
 // Appends the array `frozenWaits` with {operation, ns, host} for each coordinated work that waits for a host whose probes
-// are failing. `ns` can be missing. Appends nothing if there is no such wait. Does not yield.
+// are failing. Also appends `shardWaits` with {operation, ns, shard} for each DDL command that is calling a shard, even a
+// healthy one. `ns` can be missing. Omits an empty array. Does not yield.
 void frozen_waits_append(struct loop *l, bson_t *reply);
 
 #endif

@@ -38,6 +38,7 @@ void faults_copy_all(const bson_t *faults, bson_t *to) {
   copy_if_set(faults, "majorityPoint", to);
   copy_if_set(faults, "unreached", to);
   copy_if_set(faults, "frozenWaits", to);
+  copy_if_set(faults, "shardWaits", to);
 }
 
 static const bson_t *launcher_row(struct arena *a, const bson_t *member) {

@@ -11,8 +11,8 @@ void faults_keep(bson_t **kept, const bson_t *reply, const char *failure);
 // launcher stores none of them. Also copies pendingWrites, rollbacks, lowDiskSpace and secondaryDelaySecs (see probe.h)
 // if they are set.
 void faults_copy_own(const bson_t *faults, bson_t *to);
-// Copies the same fields, and also cutFrom, timers, ineligible, indexBuildWaits, majorityPoint, unreached and
-// frozenWaits.
+// Copies the same fields, and also cutFrom, timers, ineligible, indexBuildWaits, majorityPoint, unreached,
+// frozenWaits and shardWaits.
 void faults_copy_all(const bson_t *faults, bson_t *to);
 // Appends the array `daemons` of the event `launcher`, with [host, name, state, cutFrom, pid, timers] for each member of
 // the launcher's status. The array is empty if `status` is NULL.

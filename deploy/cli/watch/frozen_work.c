@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "deploy/cli/watch/health.h"
+
 static struct array_reader array_of(const bson_t *array) {
   struct array_reader r;
   r.valid = bson_iter_init(&r.it, array);
@@ -23,21 +25,41 @@ static const struct roster_daemon *find_frozen(const struct roster *r, const cha
   return NULL;
 }
 
+// Completes a wait with the operation of a daemon's row, and adds it unless it is a duplicate.
+static void add_wait(struct bson_array *waits, bson_t *wait, const bson_t *row) {
+  BSON_APPEND_UTF8(wait, "operation", doc_str(row, "operation", ""));
+  if (doc_has(row, "ns")) BSON_APPEND_UTF8(wait, "ns", doc_str(row, "ns", ""));
+  if (!contains(waits->bson, wait)) bson_array_add(waits, wait);
+}
+
+static bool lacks_majority(const struct roster *r, const struct picture *p, const char *set) {
+  if (!roster_set(r, set).n) return false;
+  struct set_verdict v = p ? set_judge(r->arena, p, set) : health_judge(r, set);
+  return !v.primary || !v.has_write_majority;
+}
+
 // Returns the array of the distinct waits, each with the fields of its event. A wait for a member that answers
-// the observer is omitted, because a cut between two daemons has its own explanation.
-static const bson_t *current_waits(const struct roster *r) {
+// the observer is omitted, because a cut between two daemons has its own explanation. `p` is the picture from which
+// the roster was made, or NULL.
+static const bson_t *current_waits(const struct roster *r, const struct picture *p) {
   bson_t row;
   struct bson_array waits = {.bson = arena_bson(r->arena)};
   for (size_t i = 0; i < r->all.n; i++) {
-    if (failure_text(r->all.items[i]->state)) continue; // Its last report may be out of date.
-    for (struct array_reader rows = array_at(r->all.items[i]->faults, "frozenWaits"); array_next_doc(&rows, &row);) {
+    const struct roster_daemon *d = r->all.items[i];
+    if (failure_text(d->state)) continue; // Its last report may be out of date.
+    for (struct array_reader rows = array_at(d->faults, "frozenWaits"); array_next_doc(&rows, &row);) {
       const struct roster_daemon *member = find_frozen(r, doc_str(&row, "host", ""));
       if (!member) continue;
       bson_t *wait = arena_bson(r->arena);
-      BCON_APPEND(wait, "name", BCON_UTF8(member->name), "set", BCON_UTF8(member->set), "operation",
-                  BCON_UTF8(doc_str(&row, "operation", "")));
-      if (doc_has(&row, "ns")) BSON_APPEND_UTF8(wait, "ns", doc_str(&row, "ns", ""));
-      if (!contains(waits.bson, wait)) bson_array_add(&waits, wait);
+      BCON_APPEND(wait, "name", BCON_UTF8(member->name), "set", BCON_UTF8(member->set));
+      add_wait(&waits, wait, &row);
+    }
+    for (struct array_reader rows = array_at(d->faults, "shardWaits"); array_next_doc(&rows, &row);) {
+      const char *set = doc_str(&row, "shard", "");
+      if (!lacks_majority(r, p, set)) continue;
+      bson_t *wait = arena_bson(r->arena);
+      BSON_APPEND_UTF8(wait, "set", set);
+      add_wait(&waits, wait, &row);
     }
   }
   return waits.bson;
@@ -60,18 +82,24 @@ static const struct roster *roster_of(struct arena *a, const struct picture *p) 
 static const char *wait_text(struct arena *a, const bson_t *wait, bool lasts) {
   const char *ns = doc_str(wait, "ns", NULL), *operation = doc_str(wait, "operation", "");
   const char *subject = ns ? arena_printf(a, "The %s of %s", operation, ns) : arena_printf(a, "A %s", operation);
-  return arena_printf(a, "%s %s %s.", subject, lasts ? "waits for the frozen member" : "no longer waits for",
-                      doc_str(wait, "name", ""));
+  const char *member = doc_str(wait, "name", NULL), *set = doc_str(wait, "set", "");
+  if (!lasts) return arena_printf(a, "%s no longer waits for %s.", subject, member ? member : set);
+  return member ? arena_printf(a, "%s waits for the frozen member %s.", subject, member)
+                : arena_printf(a, "%s waits until %s has a primary with a majority.", subject, set);
 }
 
-void frozen_work_add_notes(const struct roster *r, struct bson_array *notes) {
+static void add_notes(const struct roster *r, const struct picture *p, struct bson_array *notes) {
   bson_t wait;
-  for (struct array_reader waits = array_of(current_waits(r)); array_next_doc(&waits, &wait);)
+  for (struct array_reader waits = array_of(current_waits(r, p)); array_next_doc(&waits, &wait);)
     bson_array_add_str(notes, wait_text(r->arena, &wait, true));
 }
 
+void frozen_work_add_notes(const struct roster *r, struct bson_array *notes) {
+  add_notes(r, NULL, notes);
+}
+
 void frozen_work_add_observed_notes(struct arena *a, const struct picture *p, struct bson_array *notes) {
-  frozen_work_add_notes(roster_of(a, p), notes);
+  add_notes(roster_of(a, p), p, notes);
 }
 
 static void report_missing(struct arena *a, const struct output *out, const bson_t *waits, const bson_t *from,
@@ -87,7 +115,7 @@ static void report_missing(struct arena *a, const struct output *out, const bson
 }
 
 void frozen_work_report(struct arena *a, const struct picture *p, const struct output *out, bson_t *reported) {
-  const bson_t *waits = current_waits(roster_of(a, p));
+  const bson_t *waits = current_waits(roster_of(a, p), p);
   report_missing(a, out, reported, waits, false);
   report_missing(a, out, waits, reported, true);
   bson_reinit(reported);

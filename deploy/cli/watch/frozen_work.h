@@ -1,5 +1,6 @@
-// Explains the DDL commands, migrations and commits that wait for a frozen member (common/net/remote/frozen.h). Unlike
-// the waits of client_waits.h, they are reported only while a daemon confirms them. No function here yields.
+// Explains the DDL commands, migrations and commits that wait for a frozen member (common/net/remote/frozen.h), and
+// the DDL commands that wait for a shard without a majority. Unlike the waits of client_waits.h, they are reported only
+// while a daemon confirms them. No function here yields.
 #ifndef SHARDLET_CLI_WATCH_FROZEN_WORK_H
 #define SHARDLET_CLI_WATCH_FROZEN_WORK_H
 

@@ -25,7 +25,8 @@ test('the verdict alone decides what the page says about an election', () => {
     ['no candidate', {}, /sh1 cannot elect.*priority 0/],
     ['no candidate', { ineligible: ['sh1-2'] }, /sh1 cannot elect.*keeps sh1-2 from being elected/],
     ['partitioned', {}, /sh1 cannot elect.*no electable member can reach/],
-    ['no majority', { voters: 2 }, /shardlet-sh1a is unreachable.*only 1 of 2 members/],
+    ['no majority', { voters: 2 }, /shardlet-sh1a is unreachable.*only 1 of the 2 members/],
+    ['no majority', { missing: [...'abc'].map(letter => `shardlet-sh1${letter}`) }, /none of the 3 members/],
     ['no majority', { minorityPrimary: 'shardlet-sh1b' }, /lost its majority.*shardlet-sh1b will step down/],
     ['mismatched', { mismatch: 'It is empty' }, /cannot use sh1.*It is empty/],
     ['no write majority', { primary: 'shardlet-sh1b' }, /arbiter does not count for a write concern/],
@@ -37,6 +38,22 @@ test('a router that lacks the list of shards is named, and no shard is called us
   assert.match(pageAfter(states).text, /shardlet-mongos2 cannot reload the list of shards.*even on healthy shards/);
   assert.doesNotMatch(pageAfter(states, probe('sh1', 'a', 'unreachable'), leaderless('sh1', 'electing')).text, /need only sh2/);
   assert.doesNotMatch(pageAfter(...configLost).text, /list of shards/);
+});
+
+test('the explanation of lost config servers depends on the mode', () => {
+  const realistic = { type: 'observer', reachesNobody: false, realistic: true };
+  assert.match(pageAfter(...configLost).text, /continues only if/);
+  const { text } = pageAfter(realistic, ...configLost);
+  assert.match(text, /new reads and writes wait, and fail if this lasts/);
+  assert.doesNotMatch(text, /continues only if/);
+  assert.match(pageAfter(realistic, ...configLost, probe('config', 'c', 'secondary')).text, /Reads and writes can continue/);
+  assert.match(pageAfter(realistic, ...configLost, ...[...'ab'].map(letter => probe('config', letter, 'unresponsive'))).text, /has reached \S+ or \S+ waits/);
+});
+
+test('a drop that waits for a shard is named only if that shard lacks a majority', () => {
+  const shardWaits = [{ operation: 'drop', ns: 'shop.orders', shard: 'sh1' }], coordinator = probe('sh2', 'a', 'primary', { shardWaits });
+  assert.match(pageAfter(coordinator, leaderless('sh1', 'no majority')).text, /The drop of shop.orders waits until sh1 has a primary with a majority/);
+  assert.doesNotMatch(pageAfter(coordinator, verdict('sh1', { condition: 'stalled' })).text, /The drop/);
 });
 
 test('lost links and full disks are named with their effect', () => {

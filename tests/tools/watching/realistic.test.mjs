@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { startForFaults } from '../../support/suite-cluster.mjs';
+import { until } from '../../support/wait.mjs';
 import { status, watch } from '../../support/watching.mjs';
 
 const includes = part => text => text.includes(part);
@@ -50,6 +51,30 @@ test('a drop that waits for a frozen member is named, and it does not hold up a 
   await w.event('blocked', { ...fields, blocked: false });
 });
 
+test('a drop that waits for the majority of another shard is named', async t => {
+  const { cluster, connect, secondaries } = await start(t, { shards: 2 }), client = connect(cluster.uri);
+  const sentence = 'The drop of shop.orders waits until sh1 has a primary with a majority.';
+  await client.db('admin').command({ enableSharding: 'shop', primaryShard: 'sh2' });
+  await client.db('shop').collection('orders').insertOne({});
+  const w = await watch(t, '--data', cluster.data), fields = { name: undefined, set: 'sh1', operation: 'drop', ns: 'shop.orders' };
+  for (const name of secondaries) await cluster.kill(name);
+  const drop = client.db('shop').dropCollection('orders');
+  await w.event('blocked', { ...fields, blocked: true, text: sentence });
+  for (const route of [['--data', cluster.data], ['--uri', cluster.uri]]) assert.ok((await status(t, route)).notes.includes(sentence), route[0]);
+  await cluster.revive();
+  await drop;
+  await w.event('blocked', { ...fields, blocked: false });
+});
+
+test('revive names a member that another process has told to shut down', async t => {
+  const { cluster, shardlet, secondaries: [name] } = await start(t, { setParameter: { shutdownTimeoutMillisForSignaledShutdown: 3600000 } });
+  const w = await watch(t, '--data', cluster.data);
+  process.kill((await cluster.status()).find(m => m.name === name).pid, 'SIGTERM');
+  await w.event('quiesce', { name });
+  assert.match(JSON.stringify(await shardlet('revive')), new RegExp(`${name} is shutting down`));
+  await assert.rejects(cluster.revive(name), /is shutting down/);
+});
+
 test('a router without config servers is named until it serves again', async t => {
   const { cluster, shardlet, c } = await start(t, { members: 1 }), text = includes('cannot reload the list of shards');
   await c.insertOne({});
@@ -61,6 +86,17 @@ test('a router without config servers is named until it serves again', async t =
   await w.event('waiting', { kind: 'shard list', names: [] });
   await cluster.reset();
   assert.equal(await c.countDocuments(), 0);
+});
+
+test('the wait for the list of shards continues when the router gives up on frozen config servers', async t => {
+  const { cluster, shardlet, c } = await start(t);
+  await c.insertOne({});
+  const w = await watch(t, '--data', cluster.data);
+  await shardlet('pause', 'cfg');
+  await until(() => c.findOne({}, { maxTimeMS: 15000 }).then(() => false, () => true));
+  await w.event('waiting', { kind: 'shard list' });
+  assert.deepEqual(w.events('waiting').filter(e => e.kind === 'shard list' && !e.names.length), []);
+  await shardlet('continue');
 });
 
 test('majority writes and index builds wait for lagging and missing members', async t => {

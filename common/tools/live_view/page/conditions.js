@@ -3,14 +3,12 @@ import { shardletCommand, shellWord } from './advice.js';
 import { cutFrom, cutsOf } from './cuts.js';
 import { delayText, injectedFaults, lagText } from './injected.js';
 import { awaitedMembers, isHiddenFromRouter, lostLinkTexts, mayHaveHiddenPrimary, notableLagSeconds, oldReadSentences, outageOf, setCutSentences } from './outages.js';
-import { daemonsOf, faultText, isAway, listText, outageText, ownRouter, primaryOf, shardsOf } from './words.js';
+import { alternativesText, daemonsOf, faultText, isAway, listText, membersOf, outageText, ownRouter, primaryOf, shardsOf } from './words.js';
 /** @import { Outage } from './outages.js' */
 /** @import { Daemon, Member, Moment } from './state.js' */
 /** @typedef {[headline: string, explanation: string]} Sentence */
 
 const steadyRoles = ['primary', 'secondary', 'arbiter', 'router', 'unknown'];
-const withoutConfig = 'A migration or a split needs their primary. A read or write continues only if the router and the shard’s primary '
-  + 'have cached its routing table, and an election empties a shard’s cache.';
 
 /** @param {Moment} moment @param {string} purpose @param {string} words */
 const toRun = (moment, purpose, words) => `To ${purpose}, run \`${shardletCommand(moment, words)}\``;
@@ -18,16 +16,26 @@ const toRun = (moment, purpose, words) => `To ${purpose}, run \`${shardletComman
 /** @param {Daemon[]} daemons */
 const namesOf = daemons => listText(daemons.map(d => d.name));
 
+/** @param {{operation: string, ns?: string}[]} waits */
+const subjectsOf = waits => [...new Set(waits.map(({ operation, ns }) => (ns ? `The ${operation} of ${ns}` : `A ${operation}`)))];
+
+/** Names the DDL commands that wait for a shard without a majority. @param {Moment} moment @param {string} set */
+function shardWaitText(moment, set) {
+  const verdict = moment.health[set];
+  if (!verdict || (verdict.primary && verdict.condition !== 'no write majority')) return '';
+  const waits = daemonsOf(moment).filter(d => !isAway(d.role)).flatMap(d => d.shardWaits ?? []).filter(w => w.shard === set);
+  return subjectsOf(waits).map(subject => ` ${subject} waits until ${set} has a primary with a majority.`).join('');
+}
+
 /** Names the DDL commands, migrations and commits that wait for a frozen member. @param {Moment} moment @param {Daemon} member */
 function blockedWorkText(moment, member) {
   const waits = daemonsOf(moment).filter(d => !isAway(d.role)).flatMap(d => d.frozenWaits ?? []).filter(w => w.host === member.host);
-  const subjects = new Set(waits.map(({ operation, ns }) => (ns ? `The ${operation} of ${ns}` : `A ${operation}`)));
-  return [...subjects].map(subject => ` ${subject} waits for the frozen member ${member.name}.`).join('');
+  return subjectsOf(waits).map(subject => ` ${subject} waits for the frozen member ${member.name}.`).join('');
 }
 
 /** @param {Moment} moment @param {Daemon[]} frozen */
-const hangText = (moment, frozen) => ` A request that has reached ${namesOf(frozen)} waits until that member responds, the connection breaks or the request’s time limit ends.`
-  + frozen.map(member => blockedWorkText(moment, member)).join('');
+const hangText = (moment, frozen) => ` A request that has reached ${alternativesText(frozen.map(m => m.name))} waits until that member responds, `
+  + 'the connection breaks or the request’s time limit ends.' + frozen.map(member => blockedWorkText(moment, member)).join('');
 
 /** Says which requests wait for these daemons of one replica set. Returns '' if none do. @param {Moment} moment @param {Daemon[]} daemons */
 function waitText(moment, daemons) {
@@ -59,10 +67,20 @@ function unaffectedText(moment) {
   return usable.length ? ` Requests that need only ${usable.length > 3 ? `the ${usable.length} available shards` : usable.join(' or ')} continue.` : '';
 }
 
-/** Says which requests an outage affects. @param {string} set @param {Outage['kind']} kind */
-function effectText(set, kind) {
+/** Says which requests continue while the config servers have no primary. @param {Moment} moment */
+function withoutConfigText(moment) {
+  const changes = 'A migration or a split needs their primary.';
+  if (!moment.realistic)
+    return `${changes} A read or write continues only if the router and the shard’s primary have cached its routing table, and an election empties a shard’s cache.`;
+  return membersOf(moment, 'config').some(m => m.role === 'primary' || m.role === 'secondary')
+    ? `${changes} Reads and writes can continue as long as the router reaches a config server that serves reads.`
+    : `${changes} Without any config server, new reads and writes wait, and fail if this lasts, even on healthy shards.`;
+}
+
+/** Says which requests an outage affects. @param {Moment} moment @param {string} set @param {Outage['kind']} kind */
+function effectText(moment, set, kind) {
   const hasPrimary = ['stalled', 'locked', 'disk full', 'no write majority'].includes(kind);
-  if (set === 'config') return hasPrimary ? 'Changes of metadata, such as a migration or a split, need their writes.' : withoutConfig;
+  if (set === 'config') return hasPrimary ? 'Changes of metadata, such as a migration or a split, need their writes.' : withoutConfigText(moment);
   if (kind === 'no write majority') return 'Writes with w: 1 do not need the missing member.';
   if (kind === 'disk full') return 'Local reads continue.';
   if (kind === 'no metadata') return 'Until then, the affected reads and writes wait, and fail with FailedToSatisfyReadPreference (133).';
@@ -106,10 +124,10 @@ export function outageSentences(moment) {
   for (const set of [...shardsOf(moment), 'config']) {
     const outage = outageOf(moment, set);
     if (!outage || (isolated && outage.kind === 'no route')) continue;
-    const effect = effectText(set, mayHaveHiddenPrimary(moment, set) ? 'no route' : outage.kind) + unaffectedText(moment);
+    const effect = effectText(moment, set, mayHaveHiddenPrimary(moment, set) ? 'no route' : outage.kind) + unaffectedText(moment);
     const { frozen } = awaitedMembers(moment, set), hangs = frozen.length ? hangText(moment, frozen) : '';
     const links = lostLinkTexts(moment.health[set]).map(text => `${text}. `).join('');
-    all.push([outage.headline, `${links}${outage.cause} ${effect}${hangs} ${repairText(moment, set, outage.kind)}`.trim()]);
+    all.push([outage.headline, `${links}${outage.cause} ${effect}${hangs}${shardWaitText(moment, set)} ${repairText(moment, set, outage.kind)}`.trim()]);
   }
   all.push(...shardListSentences(moment));
   if (!moment.config && !outageOf(moment, 'config'))

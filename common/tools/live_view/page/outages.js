@@ -66,7 +66,7 @@ function electionText({ condition, members, voters, missing, ineligible }) {
   if (condition === 'no candidate') return 'No remaining member can become primary, because each has priority 0 or is an arbiter.';
   if (condition === 'partitioned') return 'An election needs a majority, but no electable member can reach one that would elect it.';
   if (members === 1) return 'No other member can replace it.';
-  return `An election needs a majority, but ${voters > missing.length ? `only ${voters - missing.length}` : 'none'} of ${voters} members can vote.`;
+  return `An election needs a majority, but ${voters > missing.length ? `only ${voters - missing.length}` : 'none'} of the ${voters} members can vote.`;
 }
 
 /** Returns true if the unresponsive members could have elected a primary among themselves. @param {Moment} moment @param {string} set */

@@ -22,6 +22,7 @@
  * @typedef {{name: string, host: string, role: string, found: string, set?: string, router?: string, own?: boolean, local?: boolean,
  *   cutFrom?: string[], delayMs?: number, jitterMs?: number, lagMs?: number, stalled?: boolean, fsyncLocked?: boolean, secondaryDelaySecs?: number,
  *   quiescing?: boolean, failCommand?: FailCommand, clientCuts?: ClientCut[], timers?: Timer[],
+ *   shardWaits?: {operation: string, ns?: string, shard: string}[],
  *   frozenWaits?: {operation: string, ns?: string, host: string}[]}} Daemon `found` is the role that the router's own probe found.
  * @typedef {Daemon & {router: string, lacksShardList?: boolean}} Router `router` is its name in config.mongos.
  * @typedef {{shard: string, min: Key, max: Key, documents: number, until: number}} OldCopy

@@ -4,6 +4,8 @@
 const list = new Intl.ListFormat('en-GB'), { compare } = new Intl.Collator('en', { numeric: true });
 /** @param {string[]} items */
 export const listText = items => list.format(items);
+/** Joins the items with "or". @param {string[]} items */
+export const alternativesText = items => new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(items);
 /** @param {number} ms */
 export const duration = ms => (ms < 1000 ? `${Math.round(ms)} ms` : ms < 10000 ? `${(ms / 1000).toFixed(1)} s` : `${Math.round(ms / 1000)} s`);
 /** Uses binary units, as the setting for the chunk size does. @param {number} bytes */

@@ -109,7 +109,7 @@ static const struct step stories[][9] = {
      {0, HEALTHY, "index build on rs no longer waits"},
      {2, HEALTHY, "m2"}},
     {{1, SILENT, "m1\nreached m1 waits"},
-     {2, SILENT, "m2\nreached m1 and m2 waits", "too few members|regains a majority|primary of their own"},
+     {2, SILENT, "m2\nreached m1 or m2 waits", "too few members|regains a majority|primary of their own"},
      {1, HEALTHY, "m1\nreached m2 waits"},
      {2, HEALTHY, "m2\nno longer wait"}},
     // Disks
@@ -200,10 +200,38 @@ static void status_names_a_primary_that_only_its_peers_reach(void **state) {
   }
 }
 
+static void send_launcher_row(const char *state, int pid) {
+  picture_apply(picture, "launcher", JSON("{'daemons':[['m1','m1','%s',[],%d,[]]]}", state, pid));
+}
+
+static void an_old_probe_does_not_repeat_a_shutdown(void **state) {
+  begin_watch(true);
+  send_member(&(struct step){1, "'role':'stopping'"});
+  assert_parts(PRINTED(poll_twice(0)), "m1 is shutting down");
+  send_launcher_row("ended", 0);
+  assert_parts(PRINTED(poll_twice(0)), "m1 has exited");
+  send_launcher_row("starting", 2);
+  assert_parts(PRINTED(poll_twice(0)), "!shutting down");
+  send_member(&(struct step){1, HEALTHY});
+  assert_parts(PRINTED(poll_twice(0)), "m1 is back");
+}
+
+static void a_drop_that_waits_for_a_majority_is_named(void **state) {
+  begin_watch(true);
+  send_member(&(struct step){0, "'shardWaits':[{'operation':'drop','ns':'a.b','shard':'rs'}]"});
+  assert_parts(PRINTED(poll_twice(0)), "!drop");
+  for (int i = 1; i <= 2; i++) send_member(&(struct step){i, DOWN});
+  assert_parts(PRINTED(poll_twice(0)), "The drop of a.b waits until rs has a primary");
+  for (int i = 1; i <= 2; i++) send_member(&(struct step){i, HEALTHY});
+  assert_parts(PRINTED(poll_twice(0)), "The drop of a.b no longer waits for rs.");
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(a_story_has_the_same_sentences_after_itself_and_any_others),
       cmocka_unit_test(status_names_a_primary_that_only_its_peers_reach),
+      cmocka_unit_test(an_old_probe_does_not_repeat_a_shutdown),
+      cmocka_unit_test(a_drop_that_waits_for_a_majority_is_named),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
 }
