@@ -28,6 +28,7 @@ WRAPPED(repl_wait_write_concern);
 WRAPPED(majority_point_note_entry);
 WRAPPED(majority_point_advance);
 WRAPPED(majority_point_tick);
+WRAPPED(pacing_note_position);
 
 // Each simulated process has its own copy of these variables.
 static struct repl *member;      // NULL before the first entry
@@ -108,6 +109,13 @@ void probe_lag_entry(uint64_t index, const bson_t *entry) {
   last_wall_offset = machine_current()->wall_offset;
   lag_note_applied(machine_current()->index, own_set(), index, entry_ts(entry));
   changes_each(entry, note_adoption, (void *)entry);
+}
+
+// An initial sync gives the member the data of entries that it never applies.
+void __wrap_pacing_note_position(struct repl *r, const struct log_position *p) {
+  if (initial_sync_under_way(r))
+    lag_note_applied(machine_current()->index, own_set(), p->optime.index, p->optime.ts);
+  __real_pacing_note_position(r, p);
 }
 
 // --- requests ---
