@@ -360,8 +360,7 @@ int main(void) {
       cmocka_unit_test(added_before_it_is_there),
       LONG_ONLY(cmocka_unit_test(one_goes_on)),     // needs short elections
       LONG_ONLY(cmocka_unit_test(one_was_emptied)), // needs short elections
-      LONG_ONLY(cmocka_unit_test(broken_connections)),
-      cmocka_unit_test(other_commands),
+      LONG_ONLY(cmocka_unit_test(broken_connections)), cmocka_unit_test(other_commands),
       cmocka_unit_test(config_servers_replaced),
   };
   int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -113,8 +113,7 @@ void probe_lag_entry(uint64_t index, const bson_t *entry) {
 
 // An initial sync gives the member the data of entries that it never applies.
 void __wrap_pacing_note_position(struct repl *r, const struct log_position *p) {
-  if (initial_sync_under_way(r))
-    lag_note_applied(machine_current()->index, own_set(), p->optime.index, p->optime.ts);
+  if (initial_sync_under_way(r)) lag_note_applied(machine_current()->index, own_set(), p->optime.index, p->optime.ts);
   __real_pacing_note_position(r, p);
 }
 
