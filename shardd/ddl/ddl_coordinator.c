@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/coordinated_work.h"
+#include "common/net/remote/frozen.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
 #include "shardd/ddl/ddl_run.h"
@@ -360,9 +361,9 @@ static const char *first_name(const bson_t *cmd) {
 static void call_branch(struct operation *op, size_t i, void *ctx) {
   struct calls *c = ctx;
   struct error err = {0};
-  operation_coordination(op)->awaited_shard = c->shards->names[i];
+  shard_wait_begin(op, c->shards->names[i]);
   bool ok = ddl_send_to_shard(op, c->sh, c->shards->names[i], "admin", c->cmd, NULL, &err);
-  operation_coordination(op)->awaited_shard = NULL;
+  shard_wait_end(op, !ok);
   if (ok) return;
   if (err.code == ERR_ShardNotFound) return; // removed from the cluster: it has nothing to say in this any more
   // invariant: who asked this member takes no other one's absence for its own, and does not ask again
@@ -411,12 +412,12 @@ static void answer_branch(struct operation *op, size_t i, void *ctx) {
   struct calls *c = ctx;
   struct error err = {0};
   const char *name = c->shards->names[i];
-  operation_coordination(op)->awaited_shard = name;
+  shard_wait_begin(op, name);
   bool answered = await_any_member(op, c->sh, name, &err) &&
                   peer_call(op, c->sh, name, "admin", c->cmd, ANSWER_MS, true, NULL, &err);
   if (answered && c->needs_majorities && strcmp(name, c->sh->name) != 0)
     answered = await_majority(op, c->sh, name, &err);
-  operation_coordination(op)->awaited_shard = NULL;
+  shard_wait_end(op, !answered);
   if (answered || err.code == ERR_ShardNotFound) return;
   error_prefix(&err, "Shard %s", name);
   if (!c->error.code) c->error = err;

@@ -1,11 +1,23 @@
 #include "common/net/remote/frozen.h"
 
+#include <stdio.h>
+
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/remote/replica_set_status.h"
 #include "common/net/remote/unreached.h"
 
-enum { MAX_REPORTED = 16 };
+enum {
+  MAX_REPORTED = 16,
+  RETRY_GAP_MS = 2000, // exceeds the pause before a router or a coordinator repeats a failed attempt
+};
+
+// The latest waits for a shard that have failed.
+static struct failed_wait {
+  char noun[32], ns[256], shard[128]; // `ns` can be empty
+  int64_t until_ms;                   // the loop time at which it is no longer reported
+} failed_waits[MAX_REPORTED];
+static size_t next_failed_wait;
 
 static bool await_ping(struct operation *op, struct remotes *r, const char *host, int64_t timeout_ms,
                        struct error *err) {
@@ -36,6 +48,23 @@ bool frozen_await_config_secondaries(struct operation *op, struct remotes *r, co
   return true;
 }
 
+void shard_wait_begin(struct operation *op, const char *shard) {
+  operation_coordination(op)->awaited_shard = shard;
+}
+
+void shard_wait_end(struct operation *op, bool has_failed) {
+  const char *shard = operation_coordination(op)->awaited_shard;
+  const struct coordinated_work *work = operation_work(op);
+  operation_coordination(op)->awaited_shard = NULL;
+  if (!has_failed || !work || !realistic_failures) return;
+  struct failed_wait w = {.until_ms = loop_now_ms(op->loop) + RETRY_GAP_MS};
+  // A truncated name could be invalid UTF-8.
+  if (snprintf(w.noun, sizeof w.noun, "%s", work->noun) < (int)sizeof w.noun &&
+      snprintf(w.ns, sizeof w.ns, "%s", work->ns ? work->ns : "") < (int)sizeof w.ns &&
+      snprintf(w.shard, sizeof w.shard, "%s", shard) < (int)sizeof w.shard)
+    failed_waits[next_failed_wait++ % MAX_REPORTED] = w;
+}
+
 struct report {
   struct arena *arena;
   const bson_t *rows[MAX_REPORTED];
@@ -64,18 +93,23 @@ static bool report_shard_wait(void *ctx, struct operation *op) {
   return !shard || !operation_work(op) || add_row(ctx, operation_work(op), "shard", shard);
 }
 
-static void append_rows(struct loop *l, bool (*report)(void *ctx, struct operation *op), const char *field,
-                        bson_t *reply) {
-  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  struct report x = {.arena = a};
-  struct bson_array rows = {.bson = arena_bson(a)};
-  operations_each(l, report, &x);
-  for (size_t i = 0; i < x.n; i++) bson_array_add(&rows, x.rows[i]);
+static void append_rows(const struct report *x, const char *field, bson_t *reply) {
+  struct bson_array rows = {.bson = arena_bson(x->arena)};
+  for (size_t i = 0; i < x->n; i++) bson_array_add(&rows, x->rows[i]);
   if (rows.n) BSON_APPEND_ARRAY(reply, field, rows.bson);
 }
 
 void frozen_waits_append(struct loop *l, bson_t *reply) {
   if (!realistic_failures) return;
-  append_rows(l, report_frozen_wait, "frozenWaits", reply);
-  append_rows(l, report_shard_wait, "shardWaits", reply);
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  struct report members = {.arena = a}, shards = {.arena = a};
+  operations_each(l, report_frozen_wait, &members);
+  operations_each(l, report_shard_wait, &shards);
+  for (size_t i = 0; i < MAX_REPORTED && shards.n < MAX_REPORTED; i++) {
+    const struct failed_wait *w = &failed_waits[i];
+    if (w->until_ms > loop_now_ms(l))
+      (void)add_row(&shards, &(struct coordinated_work){w->noun, *w->ns ? w->ns : NULL}, "shard", w->shard);
+  }
+  append_rows(&members, "frozenWaits", reply);
+  append_rows(&shards, "shardWaits", reply);
 }

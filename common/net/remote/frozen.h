@@ -41,6 +41,12 @@ bool frozen_await(struct operation *op, struct remotes *r, const char *host, str
 bool frozen_await_config_secondaries(struct operation *op, struct remotes *r, const struct replica_set *config,
                                      struct error *err);
 
+// Mark the time in which a DDL command needs a shard's primary. `shard` must stay valid until the end. A failed wait is
+// reported for two more seconds, so that the pause before the next attempt does not look like its end. Only the main
+// thread may call these functions, and they do not yield.
+void shard_wait_begin(struct operation *op, const char *shard);
+void shard_wait_end(struct operation *op, bool has_failed);
+
 // Appends the array `frozenWaits` with {operation, ns, host} for each coordinated work that waits for a host whose probes
 // are failing. Also appends `shardWaits` with {operation, ns, shard} for each DDL command that is calling a shard, even a
 // healthy one. `ns` can be missing. Omits an empty array. Does not yield.

@@ -52,7 +52,7 @@ test('a drop that waits for a frozen member is named, and it does not hold up a 
 });
 
 test('a drop that waits for the majority of another shard is named', async t => {
-  const { cluster, connect, secondaries } = await start(t, { shards: 2 }), client = connect(cluster.uri);
+  const { cluster, connect, primary, secondaries } = await start(t, { shards: 2 }), client = connect(cluster.uri);
   const sentence = 'The drop of shop.orders waits until sh1 has a primary with a majority.';
   await client.db('admin').command({ enableSharding: 'shop', primaryShard: 'sh2' });
   await client.db('shop').collection('orders').insertOne({});
@@ -61,6 +61,10 @@ test('a drop that waits for the majority of another shard is named', async t => 
   const drop = client.db('shop').dropCollection('orders');
   await w.event('blocked', { ...fields, blocked: true, text: sentence });
   for (const route of [['--data', cluster.data], ['--uri', cluster.uri]]) assert.ok((await status(t, route)).notes.includes(sentence), route[0]);
+  // Without any member, each attempt fails after three seconds and is repeated.
+  await cluster.kill(primary);
+  await assert.rejects(client.db('shop').command({ drop: 'other', maxTimeMS: 8000 }), { code: 50 });
+  assert.equal(w.events('blocked').filter(e => e.ns === 'shop.other' && e.blocked).length, 1);
   await cluster.revive();
   await drop;
   await w.event('blocked', { ...fields, blocked: false });
