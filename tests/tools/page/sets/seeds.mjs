@@ -32,9 +32,10 @@ const countElections = events => {
 async function photograph(examples) {
   const { browser, page, snap, wrong } = await import('../browser.mjs'), { checkPicture, openRecorded } = await import('./browsing.mjs');
   await page.setViewportSize({ width: 1366, height: 768 });
-  for (const [i, { file, set, id }] of examples.entries()) {
+  for (const [i, { file, set, id, age }] of examples.entries()) {
     await openRecorded(readHistory(file), set);
-    await page.selectOption('#story', id);
+    // An id can contain a time that is relative to the page's start. The list begins with the live logs and the newest story.
+    await page.selectOption('#story', { index: 1 + age });
     await checkPicture();
     await snap(`seed-${i + 1}`);
     console.log(`${bin}/pictures/seed-${i + 1}.png: ${file}, ${id}`);
@@ -52,7 +53,8 @@ for (const file of files.map(name => path.join(folder, name))) {
     if (stories.filter(story => story.steps.length === 6).length < countElections(events)) problems.push(`${file}: an election has no story`);
     for (const story of stories) {
       const kind = [story.lanes.length, story.mark, ...story.steps.slice(1, 3).flatMap(step => step.says)].join().replace(/\S*\d\S*/g, '');
-      if (!story.minor || story.steps.length === 1) kinds.set(kind, { file, set: story.set, id: story.id });
+      const age = stories.filter(other => other.set === story.set).reverse().indexOf(story);
+      if (!story.minor || story.steps.length === 1) kinds.set(kind, { file, set: story.set, id: story.id, age });
       problems.push(...storyProblems(story).map(text => `${file}: ${text}`));
       drawn++;
     }
