@@ -4,9 +4,12 @@ import { Long, UUID } from 'mongodb';
 import { Connection, encode } from '../../support/wire.mjs';
 import { show } from './rounds.mjs';
 
-/** Returns a function that runs a command and throws its error or write error. `decoding` has the options of BSON.deserialize(). */
+/**
+ * Returns a function that runs a command and throws its error or write error. `host` may be the connection string of a set
+ * with one member. `decoding` has the options of BSON.deserialize().
+ */
 export function connect(host, decoding = { useBigInt64: true }) {
-  const connection = new Connection(host, decoding);
+  const connection = new Connection(host.split('/').at(-1), decoding);
   after(() => connection.close());
   return async ($db, command) => {
     const reply = await connection.exchange(encode({ ...command, $db })).catch(error => ({ ok: 0, errmsg: error.message }));
