@@ -40,6 +40,9 @@ export function statusAt(e, host, t) {
     return { kind: 'primary', labels: ['cut off, but still primary', 'cut off'], word: 'cut off', symbol: 'primary', bad: true };
   if (role === 'primary') return { kind: 'primary', labels: [`primary, term ${term}`, 'primary'], word: 'primary', symbol: 'primary' };
   if (role === 'candidate' && wasPremature(e, host, t)) return { kind: 'secondary', labels: ['waits again', 'waits'], word: 'secondary', symbol: 'member' };
+  // The records have the role "elected" for any leader that accepts no writes, which includes a primary that is giving up its role.
+  if (role === 'elected' && life?.facts.some(f => f.t < t && f.term === term && f.role === 'primary'))
+    return { kind: 'candidate', labels: ['steps down', 'ends'], word: 'steps down', symbol: 'member' };
   if (role === 'elected') return { kind: 'candidate', labels: [role, 'won'], word: role, symbol: 'member' };
   const word = isArbiter(e, host) ? 'arbiter' : role === 'follower' ? 'secondary' : role;
   return { kind: word === 'candidate' ? 'candidate' : 'secondary', labels: [word], word, symbol: 'member' };

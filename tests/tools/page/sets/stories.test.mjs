@@ -178,3 +178,8 @@ test('a client’s wait fits into the bar, or names its earlier part', () => {
 test('a phone has room for the label of the winner’s band', () => {
   assert.ok(layOut(storyAfter(three, 2), 2, FRAMES[1], measure).labels.some(label => ['elected', 'won'].includes(label.lines[0]) && label.kind === 'on candidate'));
 });
+
+test('a primary that gives up its role is not drawn as a winner', () => {
+  const { marks, lanes } = storyAfter(eventsOf('lost-majority'), 2), { id } = lanes.find(lane => lane.name === 'cfg-0');
+  assert.deepEqual(marks.filter(m => m.type === 'band' && m.lane === id).map(m => m.labels[0]), ['primary, term 2', 'steps down', 'secondary']);
+});
