@@ -29,10 +29,12 @@ describe('the real stop of --outage', { concurrency: 5 }, () => {
 
   test('a job that also ends in the control run passes', async () => {
     // The job ends at the stop, and at the same age in the control run, however slow the machine is.
+    // A find that meets the stop must fail, because it would otherwise return after the stop.
     const job = `
+      const jobs = new MongoClient(process.env.MONGODB_URI, { serverSelectionTimeoutMS: 2000 }).db('shop').collection('jobs');
       const start = Date.now(), limit = fs.existsSync('age') ? Number(fs.readFileSync('age')) : Infinity;
       while (Date.now() - start < limit && !fs.existsSync(process.env.SHARDLET_CLUSTER + '/shardlet-test-run/outage.stop'))
-        await db.collection('jobs').findOne().catch(log).then(() => sleep(50));
+        await jobs.findOne().catch(log).then(() => sleep(50));
       fs.writeFileSync('age', String(Date.now() - start));`;
     const { output } = await begin([heartbeat, job], ['--recoveryTime=10s'], { stops }).expect(0);
     assert.match(output, /The find on shop\.jobs .*also ended in the control run/);
