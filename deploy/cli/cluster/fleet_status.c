@@ -55,6 +55,28 @@ static bool note_mismatches(struct operation *op, struct fleet *f, struct bson_a
   return notes->n == before;
 }
 
+static void note_wait(struct arena *a, const char *set, enum client_wait kind, const struct daemon_list *members,
+                      struct bson_array *notes) {
+  struct bson_array names = {.bson = arena_bson(a)};
+  for (size_t i = 0; i < members->n; i++) bson_array_add_str(&names, members->items[i]->name);
+  if (names.n) bson_array_add_str(notes, client_wait_text(a, set, kind, names.bson));
+}
+
+// Adds the notes about a set's frozen members, and about the members that an index build waits for.
+static void note_client_waits(const struct roster *r, const struct set *set, struct bson_array *notes) {
+  struct daemon_list members = roster_set(r, set->name), frozen = {0};
+  if (set == set->fleet->routers || set->removed || !members.n) return;
+  for (size_t i = 0; i < members.n; i++) {
+    struct roster_daemon *d = members.items[i];
+    if (!d->retired && !d->member.arbiter && (daemon_is(d, "paused") || daemon_is(d, "unresponsive")))
+      daemon_list_add(r->arena, &frozen, d);
+  }
+  if (set->fleet->settings.realistic) note_wait(r->arena, set->name, CLIENT_WAIT_FROZEN, &frozen, notes);
+  struct set_verdict v = health_judge(r, set->name);
+  if (v.primary && doc_has(v.primary->faults, "indexBuildWaits"))
+    note_wait(r->arena, set->name, CLIENT_WAIT_INDEX, &v.index_awaits, notes);
+}
+
 // Returns NULL if the set has no problem.
 static const char *verdict_text(struct arena *a, const struct set *set, const struct set_verdict *v) {
   const char *outage = set_verdict_text(a, v, set->name);
@@ -113,6 +135,7 @@ void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
   if (set_page_port(f)) BSON_APPEND_INT32(reply, "liveViewPort", set_page_port(f));
   append_hold(r, reply);
   struct bson_array notes = {.bson = arena_bson(op->arena)};
+  for (const struct set *set = f->sets; set < f->sets + f->n_sets; set++) note_client_waits(r, set, &notes);
   frozen_work_add_notes(r, &notes);
   healthy &= note_mismatches(op, f, &notes);
   if (notes.n) BSON_APPEND_ARRAY(reply, "notes", notes.bson);

@@ -31,6 +31,18 @@ test('a write hangs on a frozen primary after the election', async t => {
   assert.equal((await writer.stop()).code, 0);
 });
 
+test('status names a paused secondary that reads can wait for', async t => {
+  const { cluster, secondaries: [name] } = await start(t);
+  const notes = async route => (await status(t, route)).notes ?? [];
+  await cluster.pause(name);
+  await until(async () => (await notes(['--uri', cluster.uri])).length);
+  const observed = await notes(['--uri', cluster.uri]);
+  assert.match(observed.join(), new RegExp(`^A request that has reached ${name} waits`));
+  assert.deepEqual(await notes(['--data', cluster.data]), observed);
+  await cluster.continue();
+  assert.deepEqual(await notes(['--data', cluster.data]), []);
+});
+
 test('a drop that waits for a frozen member is named, and it does not hold up a reset', async t => {
   const { cluster, connect, primary, c } = await start(t, { shards: 2, waitsForElections: true, failoverTime: '5s' });
   const client = connect(cluster.uri), sentence = `The drop of shop.orders waits for the frozen member ${primary}.`;
@@ -121,6 +133,7 @@ test('majority writes and index builds wait for lagging and missing members', as
   assert.ok(w.events('waiting').every(e => e.kind === 'majority'), 'no index build exists yet');
   const build = c.createIndex({ a: 1 });
   await w.event('waiting', { kind: 'index', names: [second] });
+  assert.deepEqual((await status(t, ['--data', cluster.data])).notes, [`An index build on sh1 waits for ${second}.`]);
   const since = Date.now();
   await cluster.revive();
   await w.event('waiting', { at: at => at >= since, kind: 'index', names: [] });
@@ -134,6 +147,7 @@ test('without the switch, no wait is reported', async t => {
   await shardlet('lag', 'sh1', '4s');
   await cluster.pause(secondaries[0]);
   await w.event('member', { state: 'paused' });
+  assert.equal((await status(t, ['--data', cluster.data])).notes, undefined);
   await cluster.continue();
   await w.event('member', { state: 'secondary' });
   assert.deepEqual(w.events('waiting'), []);
