@@ -41,7 +41,7 @@ export async function status(t, args, env, wrapper) {
 function sharedParts({ members, sets = [] }) {
   const without = (doc, fields) => Object.fromEntries(Object.entries(doc).filter(([name]) => !fields.includes(name)));
   const row = m => ({
-    ...without(m, ['set', 'pid', 'failed', 'configuredHost', 'term', 'lagSeconds']),
+    ...without(m, ['set', 'pid', 'failed', 'shutDown', 'configuredHost', 'term', 'lagSeconds']),
     host: m.configuredHost ?? m.host,
     timers: m.timers?.map(timer => without(timer, ['remainingMs'])),
   });

@@ -1,6 +1,7 @@
 #include "deploy/cli/cluster/fleet_status.h"
 
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/base/clock.h"
@@ -27,6 +28,8 @@ static const bson_t *member_row(const struct roster *r, const struct roster_daem
   if (!m->removed && m->configured_as && strcmp(m->configured_as, m->host) != 0)
     BSON_APPEND_UTF8(row, "configuredHost", m->configured_as);
   if (m->failed) BSON_APPEND_BOOL(row, "failed", true);
+  if (!m->pid && m->kill_requested && WIFEXITED(m->how) && WEXITSTATUS(m->how) == 0)
+    BSON_APPEND_BOOL(row, "shutDown", true);
   if (peers.n) daemon_list_append(r->arena, &peers, "cutFrom", row);
   faults_copy_own(d->faults, row);
   bson_t *timed = arena_bson(r->arena), timers;

@@ -114,7 +114,7 @@ static void warn_of_rollbacks(const struct test_run *t, const bson_t *member) {
 static void warn_of_incidents(const struct test_run *t, const bson_t *status) {
   for (const bson_t **member = array_docs(t->arena, status, "members", NULL); *member; member++) {
     warn_of_rollbacks(t, *member);
-    if (!strcmp(doc_str(*member, "state", ""), "ended"))
+    if (!strcmp(doc_str(*member, "state", ""), "ended") && !doc_has(*member, "shutDown"))
       (void)fprintf(stderr, "Warning: %s exited while the command ran. Use --data DIR to keep its log.\n",
                     doc_str(*member, "name", ""));
   }

@@ -27,6 +27,12 @@ test('a daemon that exited causes a warning', async () => {
   assert.match(stderr, /sh1 exited while the command ran/);
 });
 
+test('a daemon that kill --clean has shut down causes no warning', async () => {
+  const { stdout, stderr } = await shardlet([...small, '--', 'sh', '-c', '"$SHARDLET" kill sh1 --clean']);
+  assert.match(stdout, /sh1 was shut down/);
+  assert.doesNotMatch(stderr, /exited while the command ran/);
+});
+
 for (const [options, faults] of [
   [[], ['delay sh1 10m', 'pause sh1']],
   [[], ['cut mongos --from sh1', 'pause mongos']],
