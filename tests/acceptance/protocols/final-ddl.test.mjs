@@ -145,8 +145,9 @@ const otherFaults = {
   'the config servers are dead': kill('cfg', 'secondary', 'primary'),
 };
 
-// If the second request fails because a daemon is dead, the client repeats it, as a user would.
-const UNAVAILABLE = [6, 133, 189, 10107, 11602], DUPLICATE_KEY = 11000;
+// If the second request fails because a daemon is dead, the client repeats it, as a user would. With realisticFailures,
+// a router returns error 202 if the revived config servers need long to elect a primary (mongos/routing/shard_list.h).
+const UNAVAILABLE = [6, 133, 189, 202, 10107, 11602], DUPLICATE_KEY = 11000;
 const repeating = row => ({
   ...row,
   async second(x) {
