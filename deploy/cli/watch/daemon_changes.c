@@ -18,6 +18,7 @@ enum {
 struct reported_daemon {
   const char *state;
   int64_t pid;
+  int64_t elected_ms;                    // the wall time of its election at its last report as the primary, or 0
   int64_t changed_ms;                    // the wall time of the last line about its state
   int64_t failed_ms;                     // that of the last line that began a failure, or 0
   const struct daemon_state *failed_for; // the observer that has reported its failure
@@ -167,9 +168,11 @@ static const char *state_text(struct arena *a, const struct picture *p, const st
 static void report_state(struct daemon_changes *c, struct arena *a, const struct daemon_state *d) {
   struct reported_daemon *r = reported_daemon(c, d);
   if (is_outdated(d, r)) return;
-  // Until the next process answers, the last probe still shows the quiesce mode of the process that has exited.
-  if (!d->removed && !strcmp(d->state, "stopping") && (!strcmp(r->state, "ended") || !strcmp(r->state, "killed")))
-    return;
+  // Until the next process answers, the last probe still shows the quiesce mode or the election of the exited process.
+  bool is_primary = !strcmp(d->state, "primary");
+  bool is_old_probe = !strcmp(d->state, "stopping") || (is_primary && d->elected_ms && d->elected_ms == r->elected_ms);
+  if (!d->removed && is_old_probe && (!strcmp(r->state, "ended") || !strcmp(r->state, "killed"))) return;
+  if (is_primary) r->elected_ms = d->elected_ms;
   const char *state = d->removed ? "removed" : d->state, *text = state_text(a, c->picture, d, r, state);
   struct change_date date = c->has_reported ? date_of_change(c->picture, d, r, state) : (struct change_date){0};
   if (!text && r->is_silent && d == c->picture->observer && !is_down(state)) text = "responds to this command again.";

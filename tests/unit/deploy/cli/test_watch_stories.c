@@ -216,6 +216,19 @@ static void an_old_probe_does_not_repeat_a_shutdown(void **state) {
   assert_parts(PRINTED(poll_twice(0)), "m1 is back");
 }
 
+static void an_old_probe_does_not_return_a_member_as_the_primary(void **state) {
+  begin_watch(true);
+  send_member(&(struct step){0, "'role':'secondary'"});
+  send_member(&(struct step){1, "'role':'primary','term':2,'elected':1000"});
+  assert_parts(PRINTED(poll_twice(9000)), "m1 is the primary");
+  send_launcher_row("ended", 0);
+  assert_parts(PRINTED(poll_twice(0)), "m1 has exited");
+  send_launcher_row("starting", 2);
+  assert_parts(PRINTED(poll_twice(0)), "!is back");
+  send_member(&(struct step){1, "'role':'primary','term':3,'elected':2000"});
+  assert_parts(PRINTED(poll_twice(0)), "m1 is back as the primary");
+}
+
 static void a_drop_that_waits_for_a_majority_is_named(void **state) {
   begin_watch(true);
   send_member(&(struct step){0, "'shardWaits':[{'operation':'drop','ns':'a.b','shard':'rs'}]"});
@@ -231,6 +244,7 @@ int main(void) {
       cmocka_unit_test(a_story_has_the_same_sentences_after_itself_and_any_others),
       cmocka_unit_test(status_names_a_primary_that_only_its_peers_reach),
       cmocka_unit_test(an_old_probe_does_not_repeat_a_shutdown),
+      cmocka_unit_test(an_old_probe_does_not_return_a_member_as_the_primary),
       cmocka_unit_test(a_drop_that_waits_for_a_majority_is_named),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
