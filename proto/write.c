@@ -1,10 +1,12 @@
 // Writing messages.
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "proto/bytes.h"
 #include "proto/compress.h"
 #include "proto/message.h"
+#include "proto/message_parts.h"
 
 // Starts a message; end_message() fills its length in.
 static size_t begin_message(struct buf *to, int32_t request_id, int32_t response_to, int32_t opcode) {
@@ -55,6 +57,19 @@ void message_write_joined(struct buf *to, int32_t request_id, int32_t response_t
 void message_write(struct buf *to, int32_t request_id, int32_t response_to, uint32_t flags, const bson_t *body,
                    const struct sequence *sequences, size_t n_sequences) {
   message_write_joined(to, request_id, response_to, flags, body, NULL, sequences, n_sequences);
+}
+
+struct message_parts message_write_parts(int32_t request_id, int32_t response_to, bson_t *body) {
+  struct message_parts m = {.body = {.len = body->len, .cap = body->len}};
+  (void)begin_message(&m.head, request_id, response_to, OP_MSG);
+  buf_add_u32le(&m.head, 0); // the flags
+  buf_add_byte(&m.head, 0);  // the kind of the body's section
+  put_u32(m.head.data, (uint32_t)(m.head.len + body->len));
+  // libbson and struct buf use the same allocator (memory.h).
+  m.body.data = bson_destroy_with_steal(body, true, NULL);
+  INVARIANT(m.body.data);
+  bson_init(body);
+  return m;
 }
 
 void message_write_op_reply(struct buf *to, int32_t request_id, int32_t response_to, const bson_t *body) {

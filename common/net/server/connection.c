@@ -32,6 +32,7 @@
 #include "common/net/server/http_notice.h"
 #include "common/net/server/last_reply.h"
 #include "proto/reply.h"
+#include "proto/message_parts.h"
 
 enum {
   EARLY_BYTES = 256 * 1024,   // so much is read ahead of the request that runs
@@ -367,11 +368,15 @@ static void send_bytes(struct connection *c, struct buf *bytes) {
   buf_free(&wire);
 }
 
+static void note_reply(struct connection *c, const bson_t *body) {
+  memory_expect_copies(c->request.len + body->len);
+  buffers_note_reply(&c->server->buffers, body->len);
+}
+
 static void send_message(struct connection *c, int32_t response_to, int32_t opcode, uint32_t flags, bool compress,
                          const bson_t *body) {
   struct buf *out = &c->server->out;
-  memory_expect_copies(c->request.len + body->len);
-  buffers_note_reply(&c->server->buffers, body->len);
+  note_reply(c, body);
   buf_clear(out);
   if (opcode == OP_QUERY)
     message_write_op_reply(out, ++c->last_id, response_to, body);
@@ -380,6 +385,21 @@ static void send_message(struct connection *c, int32_t response_to, int32_t opco
   if (compress) (void)message_compress(out, 0, c->compressor);
   send_bytes(c, out);
   if (out->cap > OUTPUT_BYTES) buf_free(out);
+}
+
+// Sends the reply to a request. A large reply is not copied, and *reply is empty afterwards.
+static void send_reply(struct connection *c, const struct message *request, bson_t *reply) {
+  bool compress = request->compressor != COMPRESSOR_NONE;
+  if (reply->len <= OUTPUT_BYTES || compress || request->opcode != OP_MSG) {
+    send_message(c, request->request_id, request->opcode, 0, compress, reply);
+    return;
+  }
+  note_reply(c, reply);
+  struct message_parts m = message_write_parts(++c->last_id, request->request_id, reply);
+  send_bytes(c, &m.head);
+  send_bytes(c, &m.body);
+  buf_free(&m.head);
+  buf_free(&m.body);
 }
 
 int32_t connection_send(struct connection *c, int32_t response_to, uint32_t flags, const bson_t *body) {
@@ -461,7 +481,7 @@ static void answer(struct connection *c, struct operation *op) {
   s->handler(s->ctx, op, c, &m, &reply);
   if (c->expects_reply && !bson_empty(&reply) && outlasts_silence(c)) {
     fiber_join_writers(s->loop);
-    send_message(c, m.request_id, m.opcode, 0, m.compressor != COMPRESSOR_NONE, &reply);
+    send_reply(c, &m, &reply);
   }
   bson_destroy(&reply);
 }
