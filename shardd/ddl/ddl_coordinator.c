@@ -413,10 +413,10 @@ static void answer_branch(struct operation *op, size_t i, void *ctx) {
   struct error err = {0};
   const char *name = c->shards->names[i];
   shard_wait_begin(op, name);
+  bool needs_majority = c->needs_majorities && strcmp(name, c->sh->name) != 0;
   bool answered = await_any_member(op, c->sh, name, &err) &&
-                  peer_call(op, c->sh, name, "admin", c->cmd, ANSWER_MS, true, NULL, &err);
-  if (answered && c->needs_majorities && strcmp(name, c->sh->name) != 0)
-    answered = await_majority(op, c->sh, name, &err);
+                  (needs_majority ? await_majority(op, c->sh, name, &err)
+                                  : peer_call(op, c->sh, name, "admin", c->cmd, ANSWER_MS, true, NULL, &err));
   shard_wait_end(op, !answered);
   if (answered || err.code == ERR_ShardNotFound) return;
   error_prefix(&err, "Shard %s", name);

@@ -144,9 +144,7 @@ static const char *noun_of(const struct job *j) {
 static bool await_config_servers(struct operation *op, const struct job *j, struct error *err) {
   bool is_exempt =
       changes_definition(j) || (!strcmp(j->command->name, "_shardsvrCreateCollection") && !creates_sharded(j->body));
-  if (is_exempt || !j->sh->config) return true;
-  return frozen_await(op, j->sh->node.remotes, replica_set_primary(j->sh->config), err) &&
-         frozen_await_config_secondaries(op, j->sh->node.remotes, j->sh->config, err);
+  return is_exempt || !j->sh->config || frozen_await_config(op, j->sh->node.remotes, j->sh->config, true, err);
 }
 
 static void run(struct operation *op, void *arg) {

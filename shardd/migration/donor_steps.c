@@ -149,7 +149,7 @@ static bool find_recipient(struct operation *op, struct migration_donor *d, stru
 
 static bool prepare(struct operation *op, struct migration_donor *d, struct error *err) {
   if (!migration_finish_earlier(op, d->sh, d->request.ns, err)) return false;
-  if (!frozen_await_config_secondaries(op, d->sh->node.remotes, d->sh->config, err)) return false;
+  if (!frozen_await_config(op, d->sh->node.remotes, d->sh->config, false, err)) return false;
   // The recipient's name may have been another replica set's when it was last looked up.
   if (!shard_registry_follow(op, d->sh->shards, err) || !find_recipient(op, d, err)) return false;
   struct routing *r;

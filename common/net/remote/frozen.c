@@ -35,17 +35,35 @@ bool frozen_await(struct operation *op, struct remotes *r, const char *host, str
   return await_ping(op, r, host, 0, err);
 }
 
-bool frozen_await_config_secondaries(struct operation *op, struct remotes *r, const struct replica_set *config,
-                                     struct error *err) {
-  const struct coordinated_work *work = operation_work(op);
-  if (!realistic_failures || !work) return true;
-  int64_t until_ms = loop_now_ms(op->loop) + CONFIG_COMMAND_TIMEOUT_MS;
-  COORDINATED_WORK(op, work->noun, work->ns, until_ms);
-  for (const char **host = replica_set_secondaries(config, op->arena); *host; host++) {
-    int64_t left_ms = until_ms - loop_now_ms(op->loop);
-    if (left_ms > 0 && !await_ping(op, r, *host, left_ms, err)) return false;
+struct config_wait {
+  struct remotes *remotes;
+  const char *primary, **secondaries;
+  size_t n_secondaries;
+};
+
+// A branch fails only if its operation ends, which the parent checks itself.
+static void await_config_member(struct operation *op, size_t i, void *ctx) {
+  const struct config_wait *w = ctx;
+  struct error ignored;
+  if (i == w->n_secondaries) {
+    (void)frozen_await(op, w->remotes, w->primary, &ignored);
+    return;
   }
-  return true;
+  const struct coordinated_work *work = operation_work(op);
+  COORDINATED_WORK(op, work->noun, work->ns, loop_now_ms(op->loop) + CONFIG_COMMAND_TIMEOUT_MS);
+  (void)await_ping(op, w->remotes, w->secondaries[i], CONFIG_COMMAND_TIMEOUT_MS, &ignored);
+}
+
+bool frozen_await_config(struct operation *op, struct remotes *r, const struct replica_set *config, bool with_primary,
+                         struct error *err) {
+  if (!realistic_failures || !operation_work(op)) return true;
+  struct config_wait w = {
+      .remotes = r, .primary = replica_set_primary(config), .secondaries = replica_set_secondaries(config, op->arena)};
+  if (w.primary) w.primary = arena_strdup(op->arena, w.primary);
+  while (w.secondaries[w.n_secondaries]) w.n_secondaries++;
+  size_t n = w.n_secondaries + with_primary;
+  if (n) op_parallel(op, n, await_config_member, &w);
+  return op_check(op, err);
 }
 
 void shard_wait_begin(struct operation *op, const char *shard) {
