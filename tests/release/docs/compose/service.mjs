@@ -171,6 +171,30 @@ const cases = {
     await mongosh("sh.moveRange('test.c', 'sh1', {_id: 0})");
   },
 
+  async 'with REALISTIC=1, a stopped member is quiescent, and the routers need a config server'() {
+    writeSettings({ REALISTIC: 1 });
+    await run('docker compose up -d --wait');
+    await untilHealthy();
+    const primary = await primaryOf('sh1'), stop = run(`docker stop --time 30 ${primary}`);
+    await untilDaemon(primary, d => d.state === 'stopping');
+    await mongosh("db.quiescent.insertOne({_id: 'stored'})");
+    await stop;
+    assert.equal((await inspect(primary))[0].State.ExitCode, 0);
+    await run(`docker start ${primary}`);
+    await untilHealthy();
+
+    const configServers = [1, 2, 3].map(n => `${cluster}-cfg${n}`).join(' ');
+    const read = () => mongosh('try { db.quiescent.find().maxTimeMS(2000).next()._id } catch (error) { error.codeName }');
+    await run(`docker kill ${configServers}`);
+    await until(async () => /MaxTimeMSExpired|FailedToSatisfyReadPreference/.test(await read()));
+    await run(`docker start ${configServers}`);
+    await until(async () => /stored/.test(await read()));
+
+    await run('docker compose down --timeout 0');
+    writeSettings();
+    await run('docker compose up -d --wait');
+  },
+
   async 'FAULTS=0 turns the faults off, and the new containers keep the data'() {
     await mongosh("db.kept.insertOne({_id: 'stored'})");
     writeSettings({ FAULTS: 0 });
