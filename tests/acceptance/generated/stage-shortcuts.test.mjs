@@ -212,6 +212,34 @@ generatedTest('the cache of a $graphLookup keeps its results', { seed: seed(), r
   await compare(r, 'c', search, singly.flat(), { options });
 });
 
+test('a $graphLookup reads a common ancestor only for its first inputs, and a full cache loses no document', async () => {
+  const cacheBytes = 200000, limited = connect((await newMember('--setParameter', `internalJoinCacheBytes=${cacheBytes}`)).host, {});
+  // The leaves have the parents 1 to 3, whose parent is 0. Two documents have each name.
+  const tree = bytes => times(8, _id => ({ _id, name: _id % 4, parent: _id % 4 ? 0 : 'none', text: 'x'.repeat(bytes) })), leaves = 18;
+  const search = [{ $graphLookup: { from: 'tree', startWith: '$parent', connectFromField: 'parent', connectToField: 'name', as: 'found', depthField: 'depth' } },
+    { $unwind: '$found' }, { $project: { id: '$found._id', depth: '$found.depth' } }];
+  const expected = texts(times(leaves, _id => [_id % 3 + 1, _id % 3 + 5, 0, 4].map(id => ({ _id, id, depth: id % 4 ? 0 : 1 }))).flat());
+  await fill('leaves', times(leaves, _id => ({ _id, parent: _id % 3 + 1 })), [member, limited]);
+  await fill('tree', tree(1), [member]);
+  const before = await examined();
+  assert.deepEqual(texts(await aggregate(member, 'leaves', search)), expected);
+  assert(await examined() - before <= leaves + 8 * 8, 'The first input needs three scans of the tree, and each of the five names needs one more.');
+  // With these sizes, the cache becomes full before, between and after the documents of a name.
+  for (const fitting of times(8, i => i + 0.5)) {
+    await fill('tree', tree(cacheBytes / fitting), [limited]);
+    assert.deepEqual(texts(await aggregate(limited, 'leaves', search)), expected, `${fitting} documents fit`);
+  }
+});
+
+test('a $lookup with a constant result returns it whole for each document, also if it is too large to keep', async () => {
+  await fill('few', times(3, _id => ({ _id })), [member]);
+  for (const bytes of [10, 1 << 19, 6 << 20]) {
+    const pipeline = [{ $set: { text: { $reduce: { input: { $range: [0, Math.floor(Math.log2(bytes / 3))] }, initialValue: 'xxx', in: { $concat: ['$$value', '$$value'] } } } } }];
+    const results = await aggregate(member, 'few', [...join('few', {}, pipeline), { $project: { id: '$found._id' } }]);
+    assert.deepEqual(results, times(9, i => ({ _id: Math.floor(i / 3), id: i % 3 })));
+  }
+});
+
 test('the caches of joins do not count as memory of idle cursors', async () => {
   await fill('wide', times(30, _id => ({ _id, n: _id, text: 'x'.repeat(200000) })));
   await fill('few', times(30, _id => ({ _id })));
@@ -289,6 +317,21 @@ test('sums and products of two numbers equal those of three', async () => {
   assert.deepEqual(await results([], []), await results(['$zero'], ['$one']));
 });
 
+test('$min, $max and $sum of a long group keep the rules for NaN, null, strings and large integers', async () => {
+  const large = Long.fromString('9007199254740993'), x = i => [0.5, NaN, -1.5, null, 2.5][i % 5];
+  await fill('extremes', times(100, _id => ({ _id, x: x(_id), y: _id % 7 + 0.5, text: `${_id * 37 % 100}`, n: _id === 70 ? large : Long.fromNumber(_id) })), [member]);
+  const [result] = await aggregate(member, 'extremes', [{ $group: { _id: null, minX: { $min: '$x' }, maxX: { $max: '$x' }, minY: { $min: '$y' },
+    maxY: { $max: '$y' }, minText: { $min: '$text' }, maxText: { $max: '$text' }, sum: { $sum: '$n' } } }, { $set: { sum: { $toString: '$sum' } } }]);
+  assert.deepEqual(result, { _id: null, minX: NaN, maxX: 2.5, minY: 0.5, maxY: 6.5, minText: '0', maxText: '99', sum: `${large.toBigInt() + 4950n - 70n}` });
+});
+
+test('an expression converts each double to its own decimal', async () => {
+  const values = [0.5, 0.5, 0, 0.5, 0.25, -0.25, 0.25];
+  await fill('doubles', values.map((x, _id) => ({ _id, x: new Double(x) })), [member]);
+  const results = await aggregate(member, 'doubles', [{ $project: { x: { $toDouble: { $add: ['$x', { $toDecimal: 1 }] } } } }]);
+  assert.deepEqual(results.map(doc => doc.x - 1), values);
+});
+
 function drawEnds(r) {
   const sign = r.pick([1, -1]), order = r.pick([{ at: sign }, { at: sign }, { 'm.id': r.pick([1, -1]), at: sign }, { n: sign }, { at: sign, 'm.id': 1 }]);
   const _id = r.pick(['$m.id', '$m.id', { id: '$m.id' }, '$m', { id: '$m.id', zone: '$m.zone' }]), ranked = name => ({ [name]: { sortBy: order, output: ['$n', '$at'] } });
@@ -318,6 +361,70 @@ generatedTest('an index finds the ends of groups', { seed: seed(), rounds: 4, qu
   for (const run of runs) await run('db', { dropIndexes: name, index: keys.map((_, i) => `ends${i}`) });
 });
 
+// The field `b` is unique, and its order differs from that of `a`. Each group has documents on both shards.
+const RANKED = times(120, i => ({ _id: i % 7 < 3 ? i : 500 + i, g: i % 3, h: i % 2, a: i % 5, b: i * 37 % 120 }));
+const byOrder = order => (x, y) => Object.entries(order).map(([field, sign]) => sign * (x[field] - y[field])).find(Boolean) ?? 0;
+
+async function withIndex(index, check, runs = [member, router]) {
+  for (const run of runs) await run('db', { createIndexes: 'c', indexes: [{ name: 'ends', ...index }] });
+  try {
+    await check();
+  } finally {
+    for (const run of runs) await run('db', { dropIndexes: 'c', index: 'ends' });
+  }
+}
+
+/** Returns rows of a pipeline, a function that selects its result from the sorted values of a group, and whether one document suffices. */
+function endForms(_id, sortBy) {
+  const group = f => ({ $group: { _id, f } }), sorted = f => [{ $sort: sortBy }, group(f)], output = '$b', input = '$b';
+  return [[[group({ $top: { sortBy, output } })], all => all[0], true], [[group({ $bottom: { sortBy, output } })], all => all.at(-1), true],
+    [sorted({ $first: input }), all => all[0], true], [sorted({ $last: input }), all => all.at(-1), true],
+    ...[1, 2].flatMap(n => [[[group({ $topN: { sortBy, output, n } })], all => all.slice(0, n), n === 1],
+      [[group({ $bottomN: { sortBy, output, n } })], all => all.slice(-n), n === 1],
+      [sorted({ $firstN: { input, n } }), all => all.slice(0, n), n === 1], [sorted({ $lastN: { input, n } }), all => all.slice(-n), n === 1]])];
+}
+
+test('an index finds the ends of groups only if all fields of the order have its direction or the reverse', async () => {
+  await fill('c', RANKED);
+  for (const key of [{ g: 1, a: 1, b: 1 }, { g: 1, a: -1, b: 1 }]) await withIndex({ key }, async () => {
+    for (const order of [{ a: 1, b: 1 }, { a: 1, b: -1 }, { a: -1, b: 1 }, { a: -1, b: -1 }, { b: 1, a: 1 }, { g: -1, a: -1, b: -1 }]) {
+      const sorted = [...RANKED].sort(byOrder(order)), fits = Object.keys(order)[0] !== 'b' && order.a * key.a === order.b * key.b;
+      for (const [pipeline, select, needsOne] of endForms('$g', order)) {
+        const expected = texts(times(3, _id => ({ _id, f: select(sorted.filter(doc => doc.g === _id).map(doc => doc.b)) })));
+        const before = await examined(), what = JSON.stringify({ key, pipeline });
+        for (const run of [member, router]) assert.deepEqual(texts(await aggregate(run, 'c', pipeline)), expected, what);
+        if (fits && needsOne) assert(await examined() - before <= 3, `The scan must skip documents: ${what}`);
+      }
+    }
+  });
+});
+
+test('the ends of groups are the same with every kind of index, and if other stages or accumulators need more documents', async () => {
+  const output = '$b', sortBy = { b: 1 }, $sort = sortBy, top = { $top: { sortBy, output } }, bottom = { $bottom: { sortBy, output } };
+  const group = (_id, f, second) => ({ $group: { _id, f, ...second && { second } } }), first = { $first: output }, last = { $last: output };
+  const pipelines = [...['$g', { g: '$g' }, { g: '$g', h: '$h' }, { h: '$h', g: '$g' }, { g: '$g', n: { $mod: ['$h', 2] } }, ['$g', '$h'], '$h', null]
+    .flatMap(_id => [[group(_id, top)], [{ $sort }, group(_id, last)], [{ $sort: { g: 1, b: 1 } }, group(_id, first)]]),
+  ...[{ $limit: 50 }, { $skip: 50 }, { $match: { a: 2 } }, { $match: { h: 1 } }, { $match: { h: { $gte: 0 } } }, { $set: { g: '$h' } }]
+    .flatMap(stage => [[{ $sort }, stage, group('$g', last)], [{ $sort }, stage, group('$g', first)]]),
+  ...[bottom, { $top: { sortBy: { a: 1, b: 1 }, output } }, { $sum: 1 }, { $max: output }].map(second => [group('$g', top, second)]),
+  ...[first, { $min: output }, top].map(second => [{ $sort }, group('$g', last, second)]),
+  [{ $sort: { b: -1 } }, group('$g', { $top: { sortBy: { h: 1 }, output: '$h' } })], [group('$g', { $min: output })], [group('$g', { $max: output })]];
+  const check = async (indexes, runs) => {
+    const expected = await Promise.all(pipelines.map(pipeline => aggregate(member, 'c', plain(pipeline))));
+    for (const index of indexes) await withIndex(index, () => Promise.all(runs.flatMap(run => pipelines.map(async (pipeline, i) =>
+      assert.deepEqual(texts(await aggregate(run, 'c', pipeline)), texts(expected[i]), JSON.stringify({ index, pipeline }))))), runs);
+  };
+  // A key does not distinguish null from a missing field. $min ignores the null value of `b`, which a sort puts first.
+  const documents = [...RANKED, { _id: 200, g: null, h: 0, b: 300 }, { _id: 201, g: null, h: 0, b: 301 }, { _id: 202, h: 0, b: 302 },
+    { _id: 203, g: 0, h: 0, b: null }], key = { g: 1, b: 1 };
+  await fill('c', documents);
+  await check([{ key }, { key: { g: 1, h: 1, b: 1 } }], [member, router]);
+  await check([{ key: { h: 1, g: 1, b: -1 } }, { key: { g: 'hashed', b: 1 } }, { key, sparse: true }, { key, hidden: true },
+    { key, partialFilterExpression: { a: 2 } }, { key, collation: ANY_CASE }], [member]);
+  await fill('c', [...documents, { _id: 204, g: [0, 1], h: 0, b: -1 }, { _id: 205, g: [0, 1], h: 1, b: -2 }], [member]);
+  await check([{ key }], [member]);
+});
+
 test('the ends of groups are complete if another index has the leading fields in another order', async () => {
   await fill('swapped', times(30, _id => ({ _id, zone: _id % 3, id: _id % 2, at: _id * 7 % 30 })), [member]);
   await member('db', { createIndexes: 'swapped', indexes: [{ key: { zone: 1, id: 1, at: 1 }, name: 'byZone' }, { key: { id: 1, zone: 1, at: 1 }, name: 'byId' }] });
@@ -343,6 +450,16 @@ generatedTest('skipping series keeps the results', { seed: seed(), rounds: 2, qu
     await compare(r, name, pipeline, expected, { ordered: true, options, runs: [member] });
     r.reach(await examined() - before < total / 2 ? 'skipped' : 'scanned');
   }
+});
+
+test('the parts of a pipeline of 1,000 stages may be longer after the router has rewritten them', async () => {
+  await fill('c', [{ _id: 1, n: 0 }, { _id: 100, n: 0 }], [router]);
+  const increments = n => times(n, () => ({ $set: { n: { $add: ['$n', 1] } } }));
+  const $fill = { partitionBy: { $add: ['$_id', 1] }, sortBy: { n: 1 }, output: { n: { method: 'locf' }, other: { value: 1 } } };
+  const counts = async pipeline => (await aggregate(router, 'c', pipeline)).map(doc => doc.n);
+  assert.deepEqual(await counts([{ $fill }, ...increments(999)]), [999, 999]);
+  assert.deepEqual(await counts([...increments(999), { $sort: { n: 1 } }]), [999, 999]);
+  await assert.rejects(counts(increments(1001)), { code: 7749501 });
 });
 
 test('a router returns nothing for a missing database, except that $collStats fails', async () => {

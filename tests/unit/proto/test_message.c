@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "proto/bytes.h"
 #include "proto/message.h"
+#include "proto/message_parts.h"
 #include "proto/reply.h"
 
 struct test {
@@ -87,6 +88,26 @@ static void test_round_trip(void **state) {
   size_t total;
   assert_true(message_length(t->bytes.data, &total, &t->err));
   assert_int_equal(total, t->bytes.len);
+}
+
+// libbson stores a small document inside its bson_t, and a large one on the heap.
+static void test_parts(void **state) {
+  struct test *t = *state;
+  static const int fields[] = {0, 1, 1000};
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+    bson_t body = BSON_INITIALIZER;
+    for (int n = 0; n < fields[i]; n++) BSON_APPEND_INT32(&body, "n", n);
+    buf_clear(&t->bytes);
+    message_write(&t->bytes, 5, 6, 0, &body, NULL, 0);
+    struct message_parts m = message_write_parts(5, 6, &body);
+    assert_int_equal(m.head.len + m.body.len, t->bytes.len);
+    assert_memory_equal(m.head.data, t->bytes.data, m.head.len);
+    assert_memory_equal(m.body.data, t->bytes.data + m.head.len, m.body.len);
+    assert_true(bson_empty(&body));
+    bson_destroy(&body);
+    buf_free(&m.head);
+    buf_free(&m.body);
+  }
 }
 
 static void test_joined(void **state) {
@@ -446,19 +467,11 @@ static void test_replies(void **state) {
 int main(void) {
 #define WITH_MESSAGE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
   const struct CMUnitTest tests[] = {
-      WITH_MESSAGE(test_round_trip),
-      WITH_MESSAGE(test_joined),
-      WITH_MESSAGE(test_op_reply),
-      WITH_MESSAGE(test_op_query),
-      WITH_MESSAGE(test_truncated_everywhere),
-      WITH_MESSAGE(test_bad_headers),
-      WITH_MESSAGE(test_bad_sections),
-      WITH_MESSAGE(test_bad_documents),
-      WITH_MESSAGE(test_checksum),
-      WITH_MESSAGE(test_compression),
-      WITH_MESSAGE(test_not_compressed),
-      WITH_MESSAGE(test_bad_compression),
-      WITH_MESSAGE(test_replies),
+      WITH_MESSAGE(test_round_trip),      WITH_MESSAGE(test_parts),        WITH_MESSAGE(test_joined),
+      WITH_MESSAGE(test_op_reply),        WITH_MESSAGE(test_op_query),     WITH_MESSAGE(test_truncated_everywhere),
+      WITH_MESSAGE(test_bad_headers),     WITH_MESSAGE(test_bad_sections), WITH_MESSAGE(test_bad_documents),
+      WITH_MESSAGE(test_checksum),        WITH_MESSAGE(test_compression),  WITH_MESSAGE(test_not_compressed),
+      WITH_MESSAGE(test_bad_compression), WITH_MESSAGE(test_replies),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

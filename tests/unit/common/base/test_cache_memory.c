@@ -38,10 +38,25 @@ static void caches_share_a_budget(void **state) {
   arena_free(first_owner);
 }
 
+static void a_growing_cache_ends_at_the_budget(void **state) {
+  enum { STEP = 100 << 10 };
+  size_t budget = memory_for_buffer(SIZE_MAX), free_bytes = 8 << 20, steps = 0;
+  struct arena *owner = arena_new();
+  assert_true(cache_memory_admits(cache_memory_new(owner), budget - free_bytes));
+  struct cache_memory *c = cache_memory_new(owner);
+  for (; steps < 2 * free_bytes / STEP && cache_memory_admits(c, STEP); steps++) (void)arena_alloc(c->arena, STEP);
+  assert_in_range(steps * STEP, free_bytes / 4, free_bytes);
+  cache_memory_clear(c);
+  assert_true(arena_bytes(c->arena) < free_bytes / 4);
+  assert_true(cache_memory_admits(c, free_bytes / 2));
+  arena_free(owner);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(a_cache_is_not_charged_to_its_owner),
       cmocka_unit_test(caches_share_a_budget),
+      cmocka_unit_test(a_growing_cache_ends_at_the_budget),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -130,6 +130,42 @@ static void the_cache_grows_for_repeated_scans_until_it_is_idle(void **state) {
   assert_true(page_cache_stats().bytes <= 2 * (size_t)MIB);
 }
 
+static void read_scattered_rows(sqlite3 *sql) {
+  for (int i = 0; i < ROWS; i++) run(sql, "SELECT v FROM t WHERE rowid = %d", 1 + i * 617 % ROWS);
+}
+
+static void the_cache_grows_for_single_reads_up_to_its_total_limit(void **state) {
+  struct fixture *f = *state;
+  page_cache_set_limits(MIB, 4 * (size_t)MIB);
+  read_scattered_rows(f->ours);
+  assert_in_range(page_cache_stats().clean_limit, 3 * MIB, 4 * MIB);
+  assert_in_range(page_cache_stats().bytes, 3 * MIB, 6 * MIB);
+  page_cache_begin_period(false);
+  assert_true(page_cache_stats().clean_limit >= 3 * (size_t)MIB);
+  page_cache_begin_period(true);
+  assert_true(page_cache_stats().clean_limit <= MIB);
+}
+
+static void scans_replace_a_part_of_a_full_cache_in_each_period(void **state) {
+  struct fixture *f = *state, other = {.path = "/tmp/shardlet-XXXXXX"};
+  page_cache_set_limits(10 * (size_t)MIB, 10 * (size_t)MIB); // holds one of the two files
+  (void)close(mkstemp(other.path));
+  open_both(&other, 1);
+  run(f->theirs, "PRAGMA wal_checkpoint(TRUNCATE)");
+  read_scattered_rows(other.ours);
+  page_cache_begin_period(false);
+  for (int i = 0; i < 10; i++) run(f->ours, "%s", SUM);
+  size_t in_one_period = reads_of(f->ours, SUM, ROWS);
+  for (int i = 0; i < 10; i++) {
+    page_cache_begin_period(false);
+    run(f->ours, "%s", SUM);
+  }
+  size_t in_the_end = reads_of(f->ours, SUM, ROWS);
+  remove_file(&other);
+  assert_true(in_one_period > ROWS / 100);
+  assert_in_range(in_the_end, 0, ROWS / 200);
+}
+
 static void a_file_with_the_name_of_a_removed_one_has_its_own_pages(void **state) {
   struct fixture *f = *state;
   static const char part[] = "SELECT sum(v) FROM t WHERE rowid <= 50";
@@ -182,6 +218,8 @@ int main(void) {
       cmocka_unit_test_setup_teardown(a_scan_reads_blocks_of_the_wal_and_of_the_file, setup, teardown),
       cmocka_unit_test_setup_teardown(a_scan_keeps_the_pages_of_other_requests, setup, teardown),
       cmocka_unit_test_setup_teardown(the_cache_grows_for_repeated_scans_until_it_is_idle, setup, teardown),
+      cmocka_unit_test_setup_teardown(the_cache_grows_for_single_reads_up_to_its_total_limit, setup, teardown),
+      cmocka_unit_test_setup_teardown(scans_replace_a_part_of_a_full_cache_in_each_period, setup, teardown),
       cmocka_unit_test_setup_teardown(a_file_with_the_name_of_a_removed_one_has_its_own_pages, setup, teardown),
       cmocka_unit_test_setup_teardown(reads_equal_a_model_beside_writes_and_checkpoints, setup, teardown),
   };
