@@ -1,6 +1,7 @@
 // The balancer passes zones, sizes and settings to its policy. tests/unit/configsvr checks the policy itself.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { range, start } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -34,7 +35,7 @@ async function balance() {
   await admin.command({ balancerStop: 1 });
 }
 
-test('chunks are split at all zone bounds of their own collection, and migrate to their zones', async t => {
+test('chunks are split at all zone bounds of their own collection, and migrate to their zones', quickToo(), async t => {
   const zoned = await create(t, 'app.zoned', { k: 1, j: 1 }), other = await create(t, 'app.other');
   // The ranges have more bounds than one split takes. The first two are adjacent, and they are created last.
   const ranges = [[-30, -20, 'zone3'], [-20, -10, 'zone2'], ...range(33).map(i => [10 * i, 10 * i + 5, 'zone1'])];
@@ -52,7 +53,7 @@ test('chunks are split at all zone bounds of their own collection, and migrate t
   assert.equal(await violation('app.zoned'), undefined);
 });
 
-test('a collection is balanced by its own size and chunk size, unless its balancing is disabled', async t => {
+test('a collection is balanced by its own size and chunk size, unless its balancing is disabled', quickToo(), async t => {
   const ns = 'app.large';
   for (const name of [ns, 'app.empty']) await create(t, name);
   await insertMegabytes('large', 3);
@@ -80,7 +81,7 @@ test('the balancer reads the sizes of more collections than one query takes', as
   assert.equal(await config('chunks').countDocuments({ uuid: { $in: uuids } }), 3 * namespaces.length);
 });
 
-test('the settings for chunk counts and jumbo chunks reach the policy', async t => {
+test('the settings for chunk counts and jumbo chunks reach the policy', quickToo(), async t => {
   const ns = 'app.jumbo', chunks = await create(t, ns), configServer = (await member('cfg')).db('admin');
   for (const k of [0, 10]) await admin.command({ split: ns, middle: { k } });
   await config('chunks').updateOne({ ...chunks, min: { k: 0 } }, { $set: { jumbo: true } });
@@ -93,7 +94,7 @@ test('the settings for chunk counts and jumbo chunks reach the policy', async t 
   assert.equal(await violation(ns), 'zoneViolation');
 });
 
-test('a drain moves a chunk within its zone, although a shard outside the zone has less data', async t => {
+test('a drain moves a chunk within its zone, although a shard outside the zone has less data', quickToo(), async t => {
   const ns = 'app.drained';
   await create(t, ns);
   await insertMegabytes('drained', 1);
