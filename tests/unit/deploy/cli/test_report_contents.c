@@ -89,6 +89,7 @@ static void causes_have_the_same_rank_in_any_combination(void **state) {
 #define CHAOS(counts, fields) "'chaos':{'counts':{" counts "}," fields "}"
 #define EVENTS(list) "'events':[" list "]"
 #define ABORTED(fields) "{'action':'retry','outcome':'retried'," fields "}"
+#define STREAM(detail, line) "{'action':'stream','outcome':'retried','detail':'" detail "'," AT("a.js", line) "}"
 #define PROBED(fields) "'collections':[{'ns':'a.b','keySource':'probe'," fields "}]," ONE("broadcast-read", "'count':1")
 #define COUNTED "'suspects':[{'cause':'count','ns':'a.b'}]"
 #define ONE(kind, fields) "'findings':[{'kind':'" kind "','ns':'a.b'," fields "}]"
@@ -160,6 +161,10 @@ static const struct {
      "own code|!aborted"},
     {1, ONE("not-retried", "'count':1") "," CHAOS("", EVENTS("{'action':'retry','outcome':'unfinished'}")),
      "--saveBaseline|!failed a request"},
+    {1,
+     CHAOS("", EVENTS(STREAM("before its first event", 1) "," STREAM("before its first event",
+                                                                     2) "," STREAM("after an event", 1))),
+     "waits for: a.js:2|!a.js:1"},
     {1, "'topology':'replicaSet','staleReadsOnSecondaries':true," ONE("stale-read", "'count':1"), "--members 1"},
     {1, "'staleReadsOnSecondaries':true," ONE("stale-read", "'count':1"), "!--members"},
     {1, KEY_UPDATE("'ns':'a.b','method':'m'"), "!Other findings"},
