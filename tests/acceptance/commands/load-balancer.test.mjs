@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { Proxy } from '../../support/proxy.mjs';
 import { until } from '../../support/wait.mjs';
@@ -31,7 +32,7 @@ async function throughProxy(t, header) {
   return { client, cut: () => proxy.disconnect() };
 }
 
-test('a driver works with and without a PROXY header', async t => {
+test('a driver works with and without a PROXY header', quickToo(), async t => {
   for (const header of [Buffer.alloc(0), Buffer.from('PROXY TCP4 127.0.0.1 127.0.0.1 1 2\r\n'), binaryHeader]) {
     const { client } = await throughProxy(t, header), c = client.db('d').collection('c');
     assert.equal((await c.find({}, { batchSize: 7 }).toArray()).length, 200);
@@ -40,7 +41,7 @@ test('a driver works with and without a PROXY header', async t => {
   assert.equal(await router.db('d').collection('c').countDocuments({ n: 3 }), 200);
 });
 
-test('each port is for one kind of driver', async () => {
+test('each port is for one kind of driver', quickToo(), async () => {
   assert.equal((await admin.command({ hello: 1, loadBalanced: true })).serviceId, undefined);
   const ordinary = new MongoClient(`mongodb://127.0.0.1:${loadBalancerPort}/`);
   const rejected = once(ordinary, 'serverHeartbeatFailed'), connected = assert.rejects(ordinary.connect());
@@ -49,7 +50,7 @@ test('each port is for one kind of driver', async () => {
   assert.match(failure.message, /loadBalanced=true/);
 });
 
-test('a closed connection ends its cursors and its transaction, and no others', async t => {
+test('a closed connection ends its cursors and its transaction, and no others', quickToo(), async t => {
   const open = async () => {
     const { metrics, transactions } = await admin.command({ serverStatus: 1 });
     return `${metrics.cursor.open.total} cursors, ${transactions.currentOpen} transactions`;

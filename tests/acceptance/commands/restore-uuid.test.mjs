@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UUID } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { newMember } from '../../support/member.mjs';
 import { fails, range, start } from '../../support/suite-cluster.mjs';
 
@@ -11,7 +12,7 @@ const create = (db, name, ui, options, client) => apply({ op: 'c', ns: `${db}.$c
 const uuids = async db => Object.fromEntries((await member.client.db(db).listCollections().toArray())
   .map(({ name, info }) => [name.replace(/^tmp\w{5}\./, 'tmp.'), String(info.uuid)]));
 
-test('a collection gets the UUID, and existing collections are renamed to make way', async () => {
+test('a collection gets the UUID, and existing collections are renamed to make way', quickToo(), async () => {
   const [first, second] = [new UUID(), new UUID()];
   await create('shop', 'a', first, { idIndex: { v: 2, key: { _id: 1 }, name: '_id_' } });
   await apply({ op: 'i', ns: 'shop.a', ui: first, o: { _id: 1 } });
@@ -58,7 +59,7 @@ test('the members of a sharded cluster reject a given UUID', async () => {
   for (const set of ['sh1', 'cfg']) await fails(create('config', 'restored', new UUID(), {}, await cluster.member(set)), 115);
 });
 
-test("the rejections of MongoDB's buckets and of its internal requests name the cause", async () => {
+test("the rejections of MongoDB's buckets and of its internal requests name the cause", quickToo(), async () => {
   for (const op of ['i', 'u', 'd'])
     await assert.rejects(apply({ op, ns: 'plant.system.buckets.readings', o: { _id: 1 }, o2: { _id: 1 } }), /buckets of the time series plant\.readings/);
   await assert.rejects(create('plant', 'system.buckets.readings', new UUID(), { timeseries: { timeField: 'at' } }), /stores no buckets/);

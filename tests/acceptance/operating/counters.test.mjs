@@ -34,11 +34,16 @@ test('scans, multi-document writes and stages are counted', quickToo(), async ()
     [() => c.updateMany({}, { $inc: { b: 1 } }), { ...scan, updateManyCount: 1 }],
     [() => c.deleteMany({ a: 9 }), { ...scan, deleteManyCount: 1 }],
     [() => c.deleteOne({ a: 9 }), scan],
+    [() => c.updateOne({ a: 9 }, { $inc: { b: 1 } }), scan],
+    [() => db.command({ count: 'c', query: { a: 1 } }), scan],
+    [() => c.find().explain('executionStats'), scan],
+    [() => db.collection('absent').aggregate([{ $lookup: { from: 'absent', as: 'x', pipeline: [{ $skip: 1 }] } },
+      { $unionWith: { coll: 'absent', pipeline: [{ $limit: 1 }] } }]).toArray(), { $lookup: 1, $skip: 1, $unionWith: 1, $limit: 1 }],
     [() => c.aggregate([{ $set: { b: 1 } }, { $facet: { all: [{ $set: { b: 2 } }] } }]).toArray(), { ...scan, $set: 2, $facet: 1 }],
   ]) assert.deepEqual(await changesOf(work), expected, String(work));
 });
 
-test('write conflicts and expired time limits are counted', () => client.withSession(holder => client.withSession(async session => {
+test('write conflicts and expired time limits are counted', quickToo(), () => client.withSession(holder => client.withSession(async session => {
   const update = options => c.updateOne({ _id: 1 }, { $inc: { b: 1 } }, options);
   holder.startTransaction();
   await update({ session: holder });
@@ -51,7 +56,7 @@ test('write conflicts and expired time limits are counted', () => client.withSes
   });
 })));
 
-test('the sample rate of $queryStats replaces the rate limit', async () => {
+test('the sample rate of $queryStats replaces the rate limit', quickToo(), async () => {
   const recorded = async name => {
     await db.collection(name).findOne();
     return (await admin.aggregate([{ $queryStats: {} }, { $match: { 'key.queryShape.cmdNs.coll': name } }]).toArray()).length;

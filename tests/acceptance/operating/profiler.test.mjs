@@ -3,12 +3,13 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { test } from 'node:test';
 import { Binary } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { fails, has, logged, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member, sharded } = await start();
 const sh2 = await member('sh2'), documents = range(300).map(i => ({ _id: i, k: i }));
 
-test('level 2 keeps every command, with what it examined and who sent it', async () => {
+test('level 2 keeps every command, with what it examined and who sent it', quickToo(), async () => {
   const c = await sharded('all', documents), db = sh2.db('all'), profile = db.collection('system.profile');
   has(await db.command({ profile: 2 }), { was: 0 });
   await c.find({ k: { $gte: 150 } }).sort({ k: 1 }).toArray();
@@ -34,7 +35,7 @@ test('level 2 keeps every command, with what it examined and who sent it', async
   assert.equal(await profile.estimatedDocumentCount(), 0);
 });
 
-test('system.profile keeps its size, and can be followed', async () => {
+test('system.profile keeps its size, and can be followed', quickToo(), async () => {
   const db = sh2.db('small'), profile = await db.createCollection('system.profile', { capped: true, size: 4096 });
   await db.command({ profile: 2 });
   for (const i of range(50)) await db.command({ ping: i });
@@ -51,7 +52,7 @@ test('system.profile keeps its size, and can be followed', async () => {
   await fails(db.createCollection('system.profile'), 72);
 });
 
-test("through a router, system.profile is the primary shard's", async () => {
+test("through a router, system.profile is the primary shard's", quickToo(), async () => {
   await admin.command({ enableSharding: 'routed', primaryShard: 'sh2' });
   for (const command of [{ profile: 2 }, { ping: 1 }, { profile: 0 }]) await sh2.db('routed').command(command);
   const profile = router.db('routed').collection('system.profile');
@@ -60,7 +61,7 @@ test("through a router, system.profile is the primary shard's", async () => {
   assert.equal(await profile.countDocuments(), 0);
 });
 
-test('level 1 goes by slowms, or by a filter, which may fail', async () => {
+test('level 1 goes by slowms, or by a filter, which may fail', quickToo(), async () => {
   const db = sh2.db('some'), pings = () => db.collection('system.profile').distinct('command.ping');
   await db.command({ profile: 1, slowms: 1e6 });
   await db.command({ ping: 1 });
@@ -83,7 +84,7 @@ test('every command is logged from level 1 of its component on', async () => {
   assert((await logged(router, 'Slow query')).some(line => line.command.ping === 'loud'));
 });
 
-test('$queryStats counts by shape, without values, and without names if asked', async () => {
+test('$queryStats counts by shape, without values, and without names if asked', quickToo(), async () => {
   const c = await sharded('shapes', documents);
   const stats = (options = {}) => admin.aggregate([{ $queryStats: options }, { $sort: { 'metrics.execCount': -1 } }]).toArray();
   await c.findOne();

@@ -1,7 +1,7 @@
 // A stalled primary serves reads and completes no write. The tables in ../../acceptance/protocols test the rules F1 and F2 under a stall.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { longOnly } from '../../support/environment.mjs';
+import { longOnly, quickToo } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
 import { fails, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until, untilNoError, within } from '../../support/wait.mjs';
@@ -25,7 +25,7 @@ async function start(t, options) {
   return { ...stage, client, db, c };
 }
 
-test('a stalled primary completes no write, and a step-down repairs the set', async t => {
+test('a stalled primary completes no write, and a step-down repairs the set', quickToo(), async t => {
   const { client, db, c, member } = await start(t, { shards: 0 }), primary = await member('rs0', 'primary');
   const session = client.startSession();
   session.startTransaction();

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
+import { quickToo } from '../../support/environment.mjs';
 import { expectExit, program, shardlet, start } from '../../support/program.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { certificate, endAll, file } from '../../acceptance/auth/fixtures.mjs';
@@ -41,7 +42,7 @@ test('each client gets an address that it can reach', async t => {
   });
 });
 
-test('--advertise applies to all drivers, but not to the launcher', async t => {
+test('--advertise applies to all drivers, but not to the launcher', quickToo(), async t => {
   const { port } = await up(t, ['--shards', 0], { SHARDLET_ADVERTISE: 'Mongo.invalid' });
   for (const host of ['127.0.0.1', '127.0.0.2']) assert.deepEqual(await reported(`${host}:${port}`), ['mongo.invalid']);
   for (const words of [['step-down', 'rs0'], ['reset'], ['status'], ['delay', `mongo.invalid:${port + 1}`, 0]]) await expectExit(0, [...words, '--port', port]);

@@ -54,11 +54,12 @@ test('the settings of a YAML file take effect, and the command line takes preced
 net: {bindIp: 'localhost, 127.0.0.1', ipv6: false, compression: {compressors: zlib}}
 storage: {wiredTiger: {engineConfig: {cacheSizeGB: 0.25, journalCompressor: none}}}
 systemLog: {verbosity: 1, component: {replication: {election: {verbosity: 3}}}}
-operationProfiling: {mode: all, slowOpSampleRate: 0.5}
-setParameter: {ttlMonitorSleepSecs: 9}
+operationProfiling: {mode: all, slowOpSampleRate: {value: 0.5}}
+setParameter: {ttlMonitorSleepSecs: 9, cursorTimeoutMillis: 0x10000, internalQueryStatsSampleRate: 0.25}
 `)], async ({ admin, client }) => {
   const parameters = await admin({ getParameter: '*' });
   assert.deepEqual([parameters.storeCacheSizeKB, parameters.logLevel, parameters.ttlMonitorSleepSecs], [262144, 2, 7]);
+  assert.deepEqual([parameters.cursorTimeoutMillis, parameters.internalQueryStatsSampleRate], [65536, 0.25]);
   assert.equal(parameters.logComponentVerbosity.replication.election.verbosity, 3);
   assert.deepEqual((await admin({ hello: 1, compression: ['snappy', 'zlib'] })).compression, ['zlib']);
   await client.db('shop').collection('orders').insertOne({});
@@ -199,6 +200,7 @@ test('options that would change results or security are rejected by name', () =>
     ['mongod', ['--dbpath', folder, '--setParameter', 'authenticationMechanisms=PLAIN'], /PLAIN is not supported/],
     ['mongod', ['--dbpath', folder, '--setParameter', 'multitenancySupport=true'], /multitenancySupport is not supported/],
     ['mongod', ['--dbpath', folder, '--setParameter', 'ttlMonitorEnabeld=true'], /no such parameter/],
+    ...['1.5', '-0.1', '0.5x', ''].map(rate => ['mongod', ['--dbpath', folder, `--setParameter=internalQueryStatsSampleRate=${rate}`], /from 0 to 1/]),
     ['mongod', ['-f', file('systemLog: {logAppend: Yes}')], /must be true or false/],
     ['mongos', ['--dbpath', folder], /unknown option '--dbpath'/],
   ]) {

@@ -6,12 +6,14 @@ import http from 'node:http';
 import net from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { startDaemon } from '../../support/daemon.mjs';
 import { quickToo } from '../../support/environment.mjs';
 import { openPage } from '../../support/live-view.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { isListening, reservePorts } from '../../support/ports.mjs';
+import { has } from '../../support/suite-cluster.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { shardlet, startWatch, status } from '../../support/watching.mjs';
 
@@ -46,6 +48,20 @@ test('the launcher and watch --page serve the view with its access rules', quick
     assert.equal(foreign.resume().statusCode, 403);
   }
   assert.equal((await w.stop()).code, 0);
+});
+
+test("the page's writer counts a deleted insert as lost", quickToo(), async t => {
+  const cluster = await launch(t), page = await openPage(t, cluster.port + 1), client = new MongoClient(cluster.uri);
+  t.after(() => client.close());
+  const inserts = client.db('live_view').collection('inserts');
+  for (const action of [{ do: 'unknown' }, { do: 'demo', name: 'unknown' }]) assert.ok(!(await page.act(action)).ok);
+  await page.act({ do: 'writer', on: true });
+  await page.event('writer', e => e.acknowledged > 2);
+  await inserts.deleteOne(await inserts.findOne({}, { sort: { _id: 1 }, skip: 1 }));
+  has(await page.event('writer', e => e.lost), { lost: 1, failed: 0, restarts: 0 });
+  const from = page.events.length;
+  await page.act({ do: 'writer', on: false });
+  await page.event('writer', e => !e.on, from);
 });
 
 test('the journal outlasts a slow change of pages', t => Promise.all([0, 1].map(async shards => {

@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import zlib from 'node:zlib';
+import { quickToo } from '../../support/environment.mjs';
 import { program, work, write } from '../../support/program.mjs';
 import { findLine, generate, writeCollection } from '../../support/datasets.mjs';
 import { candidate, collection, expectFailure, fixture, plan } from './plan.mjs';
@@ -73,7 +74,7 @@ test('a cut or damaged archive is an error', async () => {
   await expectFailure(1, ['--queries', write('changed.zip', zip.fill('x', at + 1, at + 2))], /changed.zip.*CRC/);
 });
 
-test('an unsupported file gets the name of its format and advice', async () => {
+test('an unsupported file gets the name of its format and advice', quickToo(), async () => {
   const cases = [
     ['--dump', 'orders.txt', 'a;b\n1;2\n', /is a CSV file.*mongodump/],
     ['--dump', 'orders.json', "[\n  { _id: ObjectId('650000b40000000000000003') }\n]", /syntax of the MongoDB shell.*mongoexport/],

@@ -1,7 +1,7 @@
 // Under chaos, an accepted transaction may create collections, and only its own faults are blamed for an abort.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { longOnly } from '../../support/environment.mjs';
+import { longOnly, quickToo } from '../../support/environment.mjs';
 import { read, shardlet, write } from '../../support/program.mjs';
 
 write('app.cjs', `const comment = process.env.COMMENT;
@@ -60,7 +60,7 @@ test('a transaction with the comment creates collections and a database on two r
   await run(`await migrate(); ${implicitCreations}`, ['--chaos=retries,migrations', '--routers', '2', '--failOn', 'not-retried'], allowed);
 });
 
-test('an explicit creation may involve several shards only after a migration, also that of another router', async () => {
+test('an explicit creation may involve several shards only after a migration, also that of another router', quickToo(), async () => {
   await run(`const create = options => db.createCollection('orders', options);
     await assert.rejects(transact(create), { code: 263 });
     await migrate(routers[1]);

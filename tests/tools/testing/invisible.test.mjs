@@ -1,6 +1,7 @@
 // Rules, strict mode, reset and chaos must not cause errors or wrong results in a correct application.
 import assert from 'node:assert/strict';
 import { after, beforeEach, test } from 'node:test';
+import { quickToo } from '../../support/environment.mjs';
 import { fails, range, startForFaults } from '../../support/suite-cluster.mjs';
 
 const { cluster, connect, stop } = await startForFaults({ routers: 2 });
@@ -65,6 +66,15 @@ test('an index is not built over the orphans of deleted documents', async () => 
   await fails(c.createIndex({ place: '2dsphere' }), 16755);
 });
 
+test('collMod does not take the orphans of deleted documents for duplicates', quickToo(), async () => {
+  const c = await filled('ranged.unique', range(4).map(_id => ({ _id, k: _id % 2, n: 1 })));
+  await c.createIndex({ k: 1, n: 1 }, { name: 'pair' });
+  await admin.command({ moveRange: c.namespace, min: { k: 1 }, toShard: await otherShard(c) });
+  await c.deleteMany({ _id: { $gte: 2 } });
+  for (const option of ['prepareUnique', 'unique']) await c.db.command({ collMod: 'unique', index: { name: 'pair', [option]: true } });
+  await fails(c.insertOne({ k: 1, n: 1 }), 11000);
+});
+
 test('readers do not notice that a unique index takes the default key away', async () => {
   const c = await filled('readers.c', range(200).map(_id => ({ _id, email: _id }))), { uuid } = await rowOf(c);
   const far = other.db('readers').collection('c'), session = other.startSession({ snapshot: true });
@@ -120,7 +130,7 @@ test('a cursor continues after a resharding in strict mode', async () => {
   assert.equal((await cursor.toArray()).length, 199);
 });
 
-test('collMod can make an index unique by its name', async () => {
+test('collMod can make an index unique by its name', quickToo(), async () => {
   const c = await filled('named.c', range(5).map(email => ({ email })));
   await c.createIndex({ email: 1 }, { name: 'mail' });
   for (const option of ['prepareUnique', 'unique']) await c.db.command({ collMod: 'c', index: { name: 'mail', [option]: true } });
@@ -154,7 +164,7 @@ test('a name that keeps getting a unique index is sharded only if a write comes 
   assert.deepEqual([(await rowOf(c)).key, (await created(5))[1]], [{ _id: 'hashed' }, true]);
 });
 
-test('a repeated createIndexes needs no coordinator, unless a shard lacks the index', async () => {
+test('a repeated createIndexes needs no coordinator, unless a shard lacks the index', quickToo(), async () => {
   await filled('repeated.c', range(20).map(_id => ({ _id, a: _id })));
   const shards = (await cluster.status()).filter(m => m.set.startsWith('sh')).map(m => connect(`mongodb://${m.host}/?directConnection=true`));
   const coordinated = async () => (await Promise.all(shards.map(shard => shard.db('admin').command({ serverStatus: 1 }))))

@@ -7,6 +7,7 @@ import { startRouter } from '../../support/daemon.mjs';
 import { slowOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, has, range, start } from '../../support/suite-cluster.mjs';
+import { ROWS, prepare } from './strict-requests.mjs';
 
 const cluster = await start();
 const { router, admin } = cluster;
@@ -462,6 +463,23 @@ test('strict mode rejects a commitQuorum that is invalid or that the set cannot 
   }
   await configure({ strict: false });
   for (const [quorum] of rejected) await create('plain', quorum);
+});
+
+test('strict mode rejects the writes to a sharded time series that MongoDB rejects', async () => {
+  await configure({ strict: true, shardAll: false });
+  const examples = ROWS['On a time series'], shardedExamples = examples.slice(examples.length / 2);
+  for (const [code, , run] of shardedExamples) {
+    const outcome = run(await prepare(router, true));
+    await (code ? fails(outcome, code) : outcome);
+  }
+});
+
+test('a router finds stored settings by itself, and passes strict mode on to the members', async () => {
+  const members = await cluster.everyMember();
+  const modes = () => Promise.all(members.map(async m => (await m.db('admin').command({ getParameter: 1, strictMode: 1 })).strictMode));
+  assert.deepEqual(await modes(), [false, false, false]);
+  await router.db('config').collection('shardletTesting').updateOne({ _id: 'settings' }, { $set: { strict: true }, $inc: { version: 1 } });
+  await until(async () => (await modes()).every(Boolean));
 });
 
 test('notablescan rejects a filter without an index', async () => {

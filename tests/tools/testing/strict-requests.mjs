@@ -129,6 +129,7 @@ export const ROWS = {
     [7308305, 7308305, withSeries(sharded, series => series.findOneAndDelete({ m: 1 }))],
     [7308305, 7308305, withSeries(sharded, series => series.findOneAndDelete({ absent: 1 }))],
     [72, 72, withSeries(sharded, (series, x) => x.db.command({ findAndModify: 'series', remove: true, sort: { t: 1 } }))],
+    [72, 72, withSeries(sharded, (series, x) => x.db.command({ findAndModify: 'series', query: { absent: 1 }, remove: true, sort: { t: 1 } }))],
     [2, 2, withSeries(sharded, series => series.deleteMany({ $where: 'true' }))],
     [2, 2, withSeries(sharded, series => series.deleteOne({ $where: 'true' }))],
     [0, 0, withSeries(sharded, (series, x) => x.db.command({ findAndModify: 'series', remove: true }))],

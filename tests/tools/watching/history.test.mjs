@@ -91,7 +91,7 @@ test('a paused primary is noticed by its silence, and reports its own gap', asyn
   has(await record({ kind: 'settled', router, n: later => later > n }), { retried: 1, failed: 0 });
 });
 
-test('a step-down of the config servers is recorded as a transfer', async () => {
+test('a step-down of the config servers is recorded as a transfer', quickToo(), async () => {
   const old = await memberIn('cfg', 'primary');
   await suite.connect(`mongodb://${old.host}/`, { directConnection: true }).db('admin').command({ replSetStepDown: 10, secondaryCatchUpPeriodSecs: 9 });
   const won = await checkElection('config');

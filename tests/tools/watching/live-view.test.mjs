@@ -64,7 +64,7 @@ test('a migration is reported while it is held, and then changes the map', quick
   await awaitEvent('map_change', event => event.ns === 'shop.orders' && JSON.stringify(event).includes('"sh2"'));
 });
 
-test('the rate of a collection counts all its completed writes, and no others', async () => {
+test('the rate of a collection counts all its completed writes, and no others', quickToo(), async () => {
   const shop = cluster.client.db('shop'), alternating = Array.from({ length: 60 }, (_, i) => ({ _id: i + (i % 2) * 100 }));
   const total = countOf => events.filter(event => event.type === 'rate').flatMap(event => event.shards).reduce((sum, row) => sum + countOf(row), 0);
   await admin.command({ setParameter: 1, orderedWritesTogether: false });
@@ -74,6 +74,13 @@ test('the rate of a collection counts all its completed writes, and no others', 
   const now = Date.now();
   await awaitEvent('rate', event => event.at > now);
   assert.equal(total(row => row[5]['shop.orders'] ?? 0), 60);
+});
+
+test("a client's request is drawn with its calls", quickToo(), async () => {
+  await until(async () => {
+    await cluster.client.db('shop').collection('orders').distinct('n');
+    return events.some(event => event.type === 'request' && /"distinct".*"sh2"/.test(JSON.stringify(event)));
+  });
 });
 
 test('the page learns the sizes of the chunks, and the settings that affect the threshold', async () => {

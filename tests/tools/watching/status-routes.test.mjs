@@ -1,7 +1,7 @@
 // Compares the launcher's `status` with `status --uri` under each fault.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { longOnly } from '../../support/environment.mjs';
+import { longOnly, quickToo } from '../../support/environment.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { agreeingStatus, status } from '../../support/watching.mjs';
@@ -81,6 +81,19 @@ test('both routes agree on a plain set', async t => {
 test('both routes agree under the other faults of a plain set', longOnly(), async t => checkRows(t, await launch(t, { shards: 0 }), 'rs0', SLOW));
 
 test('both routes agree on a sharded cluster', longOnly(), async t => checkRows(t, await launch(t, { shards: 1 }), 'sh1', { ...QUICK, ...SLOW }));
+
+test("the launcher's status explains the waits of --realistic", quickToo(), async t => {
+  const { cluster } = await launch(t, { shards: 0, realistic: true, waitsForElections: false }), [, a, b] = await servingMembers(cluster, 'rs0');
+  const now = () => status(t, ['--data', cluster.data]);
+  await cluster.lag(a.name, '10m');
+  assert.doesNotMatch((await now()).sets[0].text ?? '', /Majority writes/);
+  await cluster.pause(b.name);
+  const { sets, notes } = await now();
+  assert.match(sets[0].text, new RegExp(`Majority writes to rs0 wait, because ${a.name} lags`));
+  assert.match(notes.join(), new RegExp(`^A request that has reached ${b.name} waits`));
+  await cluster.continue();
+  await cluster.lag(a.name, 0);
+});
 
 test('the summary names every cut router', async t => {
   const { cluster } = await launch(t, { shards: 1, members: 1, routers: 2 });
