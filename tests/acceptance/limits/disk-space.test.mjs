@@ -6,7 +6,7 @@ import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ELECTION_TIMEOUT_MS } from '../../support/cluster.mjs';
 import { configFor, initiateFirst } from '../../support/manual-cluster.mjs';
-import { newStableCluster } from '../../support/replica-set.mjs';
+import { newStableCluster, reconfigure } from '../../support/replica-set.mjs';
 import { clientOf, errorOf, newSession } from '../../support/requests.mjs';
 import { Server } from '../../support/server.mjs';
 import { asOptions } from '../../support/tunables.mjs';
@@ -145,4 +145,14 @@ test('the role passes only to an electable member that has space and reaches a m
 
   await preferred.setSpace(80);
   await awaitPrimary(preferred);
+});
+
+test('the space of a member without a vote does not matter', async () => {
+  await reconfigure(preferred.server, list => list.map(member => member.host === passive.host ? { ...member, votes: 0 } : member));
+  for (const member of [passive, isolated, successor]) await member.setSpace(40);
+  await awaitLimit(preferred, 40);
+  const { errmsg } = errorOf(await preferred.send({ insert: 'c', documents: [{}], $db: 'app' }));
+  assert.deepEqual(members.map(member => errmsg.includes(member.host)), [false, true, true, false], errmsg);
+  await successor.setSpace(MARGINAL);
+  await awaitLimit(preferred, MARGINAL);
 });
