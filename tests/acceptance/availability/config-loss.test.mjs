@@ -53,7 +53,7 @@ test('without config servers, only open cursors continue, and the waiting reques
   assert.deepEqual(await c.distinct('_id'), [-10, -2, -1, 1, 2, 4, 10]);
 });
 
-test('frozen config servers stop a router when a change stream opens', async t => {
+test('frozen config servers stop a router when a change stream opens', quickToo(), async t => {
   const { c, config: [config] } = await start(t, realistic);
   await c.findOne({ _id: -1 });
   await c.findOne({ _id: 1 });
@@ -73,7 +73,7 @@ test('a router loads the routing tables at its start', async t => {
   assert.ok(shardingStatistics.catalogCache.numCollectionEntries > 0);
 });
 
-test('one config server keeps a router working, unless it has crashed', async t => {
+test('one config server keeps a router working, unless it has crashed', quickToo(), async t => {
   const { cluster, client, admin, c, config } = await start(t, realistic, 3), db = client.db('app');
   await admin({ shardCollection: 'app.onlyOnSh2', key: { _id: 1 } });
   await db.collection('onlyOnSh2').findOne();
@@ -100,7 +100,7 @@ test('one config server keeps a router working, unless it has crashed', async t 
   for (const name of ['new', 'newer']) assert.equal(await db.collection(name).countDocuments(), 1);
 });
 
-test('without a config majority, a shard does not mistake a sharded collection for a new one', async t => {
+test('without a config majority, a shard does not mistake a sharded collection for a new one', quickToo(), async t => {
   const { cluster, client, admin, config } = await start(t, realistic, 3), name = 'late';
   // This member misses the sharding of the collection, and it is later the only one that replies.
   const primary = await cluster.primary('cfg'), behind = config.find(member => member !== primary);

@@ -37,6 +37,8 @@ test('a drop waits for the majority of a shard that stores nothing of the collec
     drop = c.drop();
     await primaryRuns('appendOplogNote');
     assert.equal(await c.countDocuments(), 1);
+    const { shardWaits } = await d.send({ _shardletFaults: 1, $db: 'admin' }, d.otherShard);
+    assert.deepEqual(shardWaits, [{ operation: 'drop', shard: 'sh1', ns: 'other.c' }]);
   });
   await drop;
   assert.equal(await c.countDocuments(), 0);

@@ -2,7 +2,6 @@
 // MongoDB 8.0.23 and 7.0.34, except that a second signal ends the period here.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { slowOnly } from '../../support/environment.mjs';
 import { newStableCluster, primaryOf, run, startSet } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
 import { status } from '../../support/watching.mjs';
@@ -45,7 +44,7 @@ test('a terminated primary hands over, rejects hello, and keeps replicating and 
   assert.equal((await primary.stop()).code, 0);
 });
 
-test('a terminated member does not vote', slowOnly(), async t => {
+test('a terminated member does not vote', async t => {
   const [primary, secondary, lost] = await start(t, [{}, {}, {}]);
   await lost.stop('SIGKILL');
   terminate(primary);
@@ -54,7 +53,7 @@ test('a terminated member does not vote', slowOnly(), async t => {
   assert.equal((await admin(secondary, { hello: 1 })).isWritablePrimary, false);
 });
 
-test('the command shutdown needs a successor, votes for it, and closes its connection after timeoutSecs', slowOnly(), async t => {
+test('the command shutdown needs a successor, votes for it, and closes its connection after timeoutSecs', async t => {
   const [primary, secondary] = await start(t, [{}, {}]);
   await run(secondary, { replSetFreeze: 3600 });
   await run(primary, { insert: 'c', documents: [{}], writeConcern: { w: 2 } }, 'app'); // The report of the freeze precedes this acknowledgement.
@@ -67,7 +66,7 @@ test('the command shutdown needs a successor, votes for it, and closes its conne
   assert.equal((await admin(secondary, { replSetGetStatus: 1 })).electionCandidateMetrics.lastElectionReason, 'stepUpRequestSkipDryRun');
 });
 
-test('a terminated primary without a successor rejects writes, but an arbiter and SIGINT do not wait', slowOnly(), async t => {
+test('a terminated primary without a successor rejects writes, but an arbiter and SIGINT do not wait', async t => {
   const [primary, passive, arbiter] = await start(t, [{}, { priority: 0 }, { arbiterOnly: true }]);
   assert.equal((await arbiter.stop()).code, 0);
   terminate(primary);
@@ -77,10 +76,11 @@ test('a terminated primary without a successor rejects writes, but an arbiter an
   assert.equal((await passive.stop('SIGINT')).code, 0);
 });
 
-test('a terminated router rejects only hello, and the only member of a set exits at once', slowOnly(), async t => {
+test('a terminated router rejects only hello, and the only member of a set exits at once', async t => {
   const d = await Deployment.start('router', { realistic: true }), router = d.entry;
   t.after(() => d.cluster.stop());
   await d.admin({ setParameter: 1, mongosShutdownTimeoutMillisForSignaledShutdown: HOUR_MS });
+  await d.client.close(); // The driver would otherwise search for the stopped router to end its sessions.
   const { topologyVersion } = await admin(router, { hello: 1 });
   const awaited = admin(router, { hello: 1, topologyVersion, maxAwaitTimeMS: HOUR_MS });
   terminate(router);

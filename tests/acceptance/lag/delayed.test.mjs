@@ -57,7 +57,7 @@ test('a delayed member passes its log to the next primary without applying it', 
   assert.deepEqual(await ids(next, MAJORITY), [1, 2, 3, 4, 5]);
 });
 
-test('a new member copies the current data, and its delay begins afterwards', async t => {
+test('a new member copies the current data, and its delay begins afterwards', quickToo(), async t => {
   const cluster = newStableCluster(t), [primary] = await start(cluster, [{}]), c = await collectionOn(primary);
   const member = await cluster.daemon('mongod', 'new', primary.argv);
   await c.insertOne({ _id: 1 });
@@ -115,7 +115,7 @@ test('a change stream passes the point before the log is cut', quickToo(), async
   await stream.close();
 });
 
-test('$out with w: 1 and shardletReset do not wait for a delayed majority', async t => {
+test('$out with w: 1 and shardletReset do not wait for a delayed majority', quickToo(), async t => {
   const { primary, c } = await startDelayed(newStableCluster(t), [{}, PASSIVE], [1]);
   await c.aggregate([{ $out: 'copy' }], W1).toArray();
   await run(primary, { shardletReset: 1 });
@@ -135,12 +135,12 @@ test('a snapshot read joins collections at one time, with and without the point'
   assert.deepEqual(await cursor.toArray(), [{ _id: 2 }, { _id: 1 }, { _id: 2 }]);
 });
 
-test('config servers reject a delay', async t => {
+test('config servers reject a delay', quickToo(), async t => {
   const cluster = newStableCluster(t), { members: [primary], conf } = await cluster.members('configsvr', 'cfg', [{}, DELAYED]);
   await assert.rejects(run(primary, { replSetInitiate: conf }), { code: 93, message: /config servers/ });
 });
 
-test('only a delay raises the format, and it needs the support of all members', async t => {
+test('only a delay raises the format, and it needs the support of all members', quickToo(), async t => {
   // A member of release 0.9.0 gives this reply to _isSelf.
   const older = await startMock(() => ({ ok: 1, instance: 1, set: 'set', role: 'shardd', logFormat: 2, maxWireVersion: 25 }));
   const [primary, other] = await start(newStableCluster(t), [{}, PASSIVE]);

@@ -107,6 +107,7 @@ test('delayed secondaries teach the concerns without an option', quickToo(), asy
   const members = await start(t), [primary, ...others] = members;
   await lesson(members, 'delayed', (member, on) => setDelay(primary, [member], on ? HOUR : 0), [
     ['hello of a delayed member', `true,true,${HOUR}`, () => hello(others[0]).then(reply => [reply.secondary, reply.passive, reply.secondaryDelaySecs])],
+    ['a majority create that changes nothing', 'error 64', l => l.primary.client.db('app').createCollection(l.primary.collectionName, concern('majority'))],
     ['the hosts and passives in hello', primary.hostPort, () => hello(primary).then(reply => [...reply.hosts, ...reply.passives ?? []])],
     ['the configured delays', `0,${HOUR},${HOUR}`, () => configOf(primary).then(config => config.members.map(m => m.secondaryDelaySecs))],
     ['a read with the read preference "secondary"', 'error MongoServerSelectionError', () => {
@@ -138,7 +139,7 @@ test('a delay is validated, and it ends by itself', async t => {
   assert.equal(await read(notes, 'majority'), 'new');
 });
 
-test('a linearizable read waits for a delayed voter although the set is idle', async t => {
+test('a linearizable read waits for a delayed voter although the set is idle', quickToo(), async t => {
   const [primary, ...others] = await start(t, { writePeriodicNoops: false }), notes = await collectionOn(primary);
   await setDelay(primary, [others[0]], HOUR);
   await notes.insertOne({ _id: 1, text: 'new' });

@@ -69,7 +69,7 @@ for (const [key, direction] of [[-1, 'enters'], [1, 'leaves']]) {
   });
 }
 
-scenario('the default write concern waits on a new router', { splits: true, delayed: ['sh2'] }, async ({ db, c }) => {
+scenario('the default write concern waits on a new router', { splits: true, delayed: ['sh2'], tier: quickToo() }, async ({ db, c }) => {
   const router = clientOf({ host: (await cluster.router()).hostPort }), $db = db.databaseName;
   const commands = [{ insert: 'c', documents: [-3, 3, -4].map(_id => ({ _id, key: _id })) }, { insert: 'c', documents: [{ _id: 4, key: 4 }] },
     { aggregate: 'c', pipeline: [{ $match: { _id: 1 } }, { $set: { _id: 5, key: 5 } }, { $merge: 'c' }], cursor: {} }];
@@ -90,7 +90,7 @@ scenario('a write without the shard key waits after it is applied, and also if i
   assert.deepEqual(await c.distinct('_id', { n: 2 }), [-1, 1]);
 });
 
-scenario('a commit that another router repeats waits for all shards', { splits: true, delayed: ['sh2'] }, async ({ db, c }) => {
+scenario('a commit that another router repeats waits for all shards', { splits: true, delayed: ['sh2'], tier: quickToo() }, async ({ db, c }) => {
   const [first, second] = [cluster.routers[0], await cluster.router()].map(router => clientOf({ host: router.hostPort }));
   const session = { ...newSession(), autocommit: false }, insert = _id => ({ insert: 'c', documents: [{ _id, key: _id }], ...session, $db: db.databaseName });
   await first.run({ ...insert(-3), startTransaction: true });
@@ -102,7 +102,7 @@ scenario('a commit that another router repeats waits for all shards', { splits: 
   assert.deepEqual(await ids(c, MAJORITY), [-3, ...ALL, 3]);
 });
 
-scenario('a change stream waits for the lagging shard', { splits: true, delayed: ['sh2'] }, async ({ c }) => {
+scenario('a change stream waits for the lagging shard', { splits: true, delayed: ['sh2'], tier: quickToo() }, async ({ c }) => {
   const stream = c.watch([], { maxAwaitTimeMS: LIMIT_MS, fullDocument: 'updateLookup' });
   await stream.tryNext();
   for (const key of [1, -1]) await c.updateOne({ key }, { $set: { n: 1 } }, W1);

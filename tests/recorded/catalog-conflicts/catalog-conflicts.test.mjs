@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { after, before, test } from 'node:test';
+import { quickOr, quickToo } from '../../support/environment.mjs';
 import { fails, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { PATIENCE_MS, until } from '../../support/wait.mjs';
 import { FIRST_USES, RECORD, TOPOLOGIES, changesOf, createAnchor, runAfterChange, runAfterUse } from './cells.mjs';
@@ -31,8 +32,9 @@ async function connect(options) {
   return client;
 }
 
+// The quick cases need no router.
 let set, router;
-before(async () => { [set, router] = await Promise.all([connect({ shards: 0 }), connect({ shards: 2 })]); });
+before(async () => { [set, router] = await Promise.all([connect({ shards: 0 }), quickOr(false, true) && connect({ shards: 2 })]); });
 after(() => Promise.all(clusters.map(cluster => cluster.stop())));
 
 async function beginWithRead(client, collection) {
@@ -56,7 +58,7 @@ for (const topology of TOPOLOGIES) {
     return { client, c };
   }
 
-  test(`${topology}: the recorded table`, async () => {
+  test(`${topology}: the recorded table`, quickToo(topology === 'set'), async () => {
     const client = topology === 'set' ? set : router, differences = [];
     for (const name of changesOf(topology).filter(change => process.env.LONG || QUICK_CHANGES.includes(change))) {
       const wanted = part => recorded[`${topology}/${name}/${part}`], row = await runAfterChange(client, topology, name);
@@ -72,7 +74,7 @@ for (const topology of TOPOLOGIES) {
     assert.equal(differences.length, 0, differences.join('\n'));
   });
 
-  test(`${topology}: a waiting drop rejects new transactions and precedes later writes`, async () => {
+  test(`${topology}: a waiting drop rejects new transactions and precedes later writes`, quickToo(topology === 'set'), async () => {
     const { client, c } = await prepare('queue'), reader = await beginWithRead(client, c), dropped = c.drop();
     const error = await untilChangeWaits(client, c);
     assert.deepEqual([error.code, error.errorLabels], [24, ['TransientTransactionError']]);
