@@ -32,7 +32,7 @@ async function throughProxy(t, header) {
   return { client, cut: () => proxy.disconnect() };
 }
 
-test('a driver works with and without a PROXY header', quickToo(), async t => {
+test('a driver works with and without a PROXY header', async t => {
   for (const header of [Buffer.alloc(0), Buffer.from('PROXY TCP4 127.0.0.1 127.0.0.1 1 2\r\n'), binaryHeader]) {
     const { client } = await throughProxy(t, header), c = client.db('d').collection('c');
     assert.equal((await c.find({}, { batchSize: 7 }).toArray()).length, 200);

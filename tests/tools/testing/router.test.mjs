@@ -7,7 +7,6 @@ import { startRouter } from '../../support/daemon.mjs';
 import { slowOnly } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { fails, has, range, start } from '../../support/suite-cluster.mjs';
-import { ROWS, prepare } from './strict-requests.mjs';
 
 const cluster = await start();
 const { router, admin } = cluster;
@@ -467,11 +466,13 @@ test('strict mode rejects a commitQuorum that is invalid or that the set cannot 
 
 test('strict mode rejects the writes to a sharded time series that MongoDB rejects', async () => {
   await configure({ strict: true, shardAll: false });
-  const examples = ROWS['On a time series'], shardedExamples = examples.slice(examples.length / 2);
-  for (const [code, , run] of shardedExamples) {
-    const outcome = run(await prepare(router, true));
-    await (code ? fails(outcome, code) : outcome);
-  }
+  await admin.command({ shardCollection: 'plant.series', key: { m: 'hashed' }, timeseries: { timeField: 't', metaField: 'm' } });
+  const db = router.db('plant'), series = db.collection('series'), remove = { findAndModify: 'series', query: { absent: 1 }, remove: true };
+  await series.insertOne({ t: new Date(), m: 1 });
+  await fails(series.findOneAndDelete({ absent: 1 }), 7308305);
+  await fails(db.command({ ...remove, sort: { t: 1 } }), 72);
+  await db.command(remove);
+  await transaction(options => series.findOneAndDelete({}, options));
 });
 
 test('a router finds stored settings by itself, and passes strict mode on to the members', async () => {
