@@ -1,7 +1,7 @@
 // Compares the launcher's `status` with `status --uri` under each fault.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { longOnly, quickToo } from '../../support/environment.mjs';
+import { longOnly } from '../../support/environment.mjs';
 import { has, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { agreeingStatus, status } from '../../support/watching.mjs';
@@ -82,7 +82,7 @@ test('both routes agree under the other faults of a plain set', longOnly(), asyn
 
 test('both routes agree on a sharded cluster', longOnly(), async t => checkRows(t, await launch(t, { shards: 1 }), 'sh1', { ...QUICK, ...SLOW }));
 
-test("the launcher's status explains the waits of --realistic", quickToo(), async t => {
+test("the launcher's status explains the waits of --realistic", async t => {
   const { cluster } = await launch(t, { shards: 0, realistic: true, waitsForElections: false }), [, a, b] = await servingMembers(cluster, 'rs0');
   const now = () => status(t, ['--data', cluster.data]);
   await cluster.lag(a.name, '10m');
