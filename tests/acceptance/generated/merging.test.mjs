@@ -346,6 +346,30 @@ test('the balancer merges chunks unless its settings or those of the collection 
   await run('admin', { balancerStop: 1 });
 });
 
+test('the event of a rename names the replaced collection, whether or not it was sharded', async () => {
+  await run('db', { create: 'plainTarget' });
+  await run('admin', { shardCollection: 'db.shardedTarget', key: { k: 1 } });
+  for (const target of ['plainTarget', 'shardedTarget']) {
+    const [{ info }] = (await run('db', { listCollections: 1, filter: { name: target } })).cursor.firstBatch;
+    await run('db', { create: 'renamed' });
+    const { cursor } = await cursors('db', { aggregate: 'renamed', pipeline: [{ $changeStream: { showExpandedEvents: true } }, { $match: { operationType: 'rename' } }], cursor: {} });
+    await run('admin', { renameCollection: 'db.renamed', to: `db.${target}`, dropTarget: true });
+    let event;
+    await until(async () => ([event] = (await cursors('db', { getMore: cursor.id, collection: 'renamed' })).cursor.nextBatch).length);
+    assert.deepEqual(event.operationDescription.dropTarget, info.uuid, target);
+    await run('db', { drop: target });
+  }
+});
+
+test('$out keeps an index with the simple collation in a collection with another default', async () => {
+  await run('db', { create: 'replaced', collation: ANY_CASE });
+  await run('db', { createIndexes: 'replaced', indexes: [{ key: { word: 1 }, name: 'exact', unique: true, collation: { locale: 'simple' } }, { key: { n: 1 }, name: 'default' }] });
+  const indexes = async () => (await run('db', { listIndexes: 'replaced' })).cursor.firstBatch, before = await indexes();
+  await run('db', { aggregate: 1, pipeline: [{ $documents: [{ word: 'a' }, { word: 'A' }] }, { $out: 'replaced' }], cursor: {} });
+  assert.deepEqual(await indexes(), before);
+  await run('db', { drop: 'replaced' });
+});
+
 test('removeShard reports what remains, and a draining shard receives nothing', async () => {
   await markJumbo('c', 25);
   await run('db', { create: 'moved' });
