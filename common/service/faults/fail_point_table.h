@@ -92,7 +92,8 @@
   X(hangBeforeChangeOfDefinition, NULL, ON_SHARD, "DDL", \
     "Pauses `createIndexes`, `dropIndexes` and `collMod` before this shard applies them.") \
   X(stopReplProducer, "rsSyncApplyStop", ON_SHARD | ON_CONFIG, "Replication", \
-    "Stops a secondary from applying its log. It still stores new entries and counts towards the majority.")
+    "Stops a secondary from applying its log. It still stores new entries. " \
+    "It counts towards a majority unless the primary has a majority commit point.")
 // clang-format on
 
 #endif
