@@ -22,9 +22,13 @@ async function press(action) {
 async function demonstrate(name) {
   const events = await fetch(`${origin}/events?token=${await readToken()}`, { signal: AbortSignal.timeout(PATIENCE_MS) });
   await press({ do: 'demo', name });
-  const input = Readable.fromWeb(events.body), end = new RegExp(`"name":"${name}","state":"(ended|failed)".*`);
+  const input = Readable.fromWeb(events.body);
   try {
-    for await (const line of createInterface({ input })) if (end.test(line)) return end.exec(line)[0];
+    for await (const line of createInterface({ input })) {
+      if (!line.startsWith('data:')) continue;
+      const event = JSON.parse(line.slice('data:'.length));
+      if (event.type === 'demo' && event.name === name && event.state !== 'begins') return event;
+    }
   } finally {
     input.destroy();
   }
@@ -66,7 +70,8 @@ export const restartCases = {
   async '"Restart a secondary" works after SIGSTOP and SIGCONT'() {
     for (const member of ['sh1a', 'sh1b', 'sh1c', 'sh2a', 'sh2b', 'sh2c']) await stopAndContinue(`${cluster}-${member}`);
     await untilHealthy();
-    assert.match(await demonstrate('secondary'), /"state":"ended"/);
+    const { state, error } = await demonstrate('secondary');
+    assert.equal(state, 'ended', error);
   },
 };
 
