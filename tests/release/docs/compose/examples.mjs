@@ -1,6 +1,9 @@
 // Kills the primary under the application of deploy/examples/replica-set, with both compose files.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import http from 'node:http';
+import { text as readText } from 'node:stream/consumers';
 import { certificate, file } from '../../../acceptance/auth/fixtures.mjs';
 import { root } from '../../../support/environment.mjs';
 import { start } from '../../../support/program.mjs';
@@ -20,7 +23,11 @@ const nextPrimary = (readLog, former) => until(async () => {
 }, 'a write on a new primary');
 
 /** Waits until the address that Compose has printed serves the replica set view. @param {string} address */
-const checkPage = address => untilNoError(async () => (await (await fetch(`http://${address.trim()}/`)).text()).includes('set_app.js'));
+const checkPage = address => untilNoError(async () => {
+  // Docker closes each connection until the page listens. The first `fetch` of Node.js 20 would then never settle.
+  const [reply] = await once(http.get(`http://${address.trim()}/`), 'response');
+  return (await readText(reply)).includes('set_app.js');
+});
 
 async function checkOneContainer() {
   const compose = composeWith('compose.yaml');
