@@ -1,8 +1,7 @@
 // Checks which daemons of the compose cluster restart, and which stay down. service.mjs runs these cases.
 import assert from 'node:assert/strict';
-import { createInterface } from 'node:readline';
-import { Readable } from 'node:stream';
-import { PATIENCE_MS, until } from '../../../support/wait.mjs';
+import { openPage } from '../../../support/live-view.mjs';
+import { until } from '../../../support/wait.mjs';
 import { cluster, port, primaryOf, resources, run, untilDaemon, untilHealthy } from './project.mjs';
 
 const origin = `http://127.0.0.1:${port}`;
@@ -20,17 +19,12 @@ async function press(action) {
 
 /** Runs a demonstration of the live view, and returns the event that reports its end. */
 async function demonstrate(name) {
-  const events = await fetch(`${origin}/events?token=${await readToken()}`, { signal: AbortSignal.timeout(PATIENCE_MS) });
-  await press({ do: 'demo', name });
-  const input = Readable.fromWeb(events.body);
+  let close;
   try {
-    for await (const line of createInterface({ input })) {
-      if (!line.startsWith('data:')) continue;
-      const event = JSON.parse(line.slice('data:'.length));
-      if (event.type === 'demo' && event.name === name && event.state !== 'begins') return event;
-    }
+    const page = await openPage({ after: action => { close = action; } }, port);
+    return await page.demo(name);
   } finally {
-    input.destroy();
+    close?.();
   }
 }
 
