@@ -119,6 +119,7 @@ static void retryable_writes(void **state) {
   move_retried("sh1");
   send_all("after a move back", true);
   check_effects("after a move back");
+  for (int i = 0; i < SET_SHARDS; i++) set_await_all(&cluster.shards[i]);
   mongoc_client_destroy(c);
 }
 
