@@ -78,7 +78,13 @@ export async function onlyMembersJoinASet() {
   assert.equal((await send('admin', { replSetInitiate: { _id: 'rs', members: [{ _id: 0, host: `127.0.0.1:${first.port}` }] } })).ok, 1);
   await until(async () => (await send('admin', root)).ok, 'the first user');
   await logIn(send, 'root', 'p');
+  const { operationTime } = await send('admin', { ping: 1 });
   for (let i = 0; i < 8; i++) await send('a', { insert: 'c', documents: [{ text: 'x'.repeat(1 << 19) }] });
+  // A periodic job trims the log. Until then, a new member would replay the log instead of copying the files.
+  await until(async () => {
+    const { cursor } = await send('local', { find: 'oplog.rs', limit: 1, projection: { ts: 1 } });
+    return cursor?.firstBatch[0].ts.greaterThan(operationTime);
+  }, 'the log is trimmed');
   const add = async ({ port }) => until(async () => {
     const { config } = await send('admin', { replSetGetConfig: 1 });
     if (config.members.some(m => m.host.endsWith(`:${port}`))) return true;
@@ -89,7 +95,7 @@ export async function onlyMembersJoinASet() {
   const second = await join('second', 'new\nkey\n');
   await add(second);
   await until(async () => (await (await wire(second.port))('admin', { hello: 1 })).secondary, 'it has copied the data');
-  assert.ok(second.lines.some(line => /initial sync/i.test(line)));
+  await until(() => second.lines.some(line => /initial sync/i.test(line)), 'its log reports the initial sync');
   assert.equal(await client(second.port, { auth }).db('a').collection('c').countDocuments(), 8);
   for (const [why, ...how] of [['key file', 'wrong', 'otherkey'], ['key file', 'keyless'], ['mismatch', 'misnamed', 'newkey', '--tlsCertificateKeyFile', 'elsewhere.pem']]) {
     const other = await join(...how);
