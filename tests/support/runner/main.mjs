@@ -10,7 +10,7 @@ import path from 'node:path';
 import { execute } from './execute.mjs';
 import { prepareMemory } from './folders.mjs';
 import { allJobs, builds } from './jobs.mjs';
-import { HEADING, leftOutLines, resultLine, summary } from './report.mjs';
+import { HEADING, resultLine, summary } from './report.mjs';
 import { soakJobs, soakRound } from './soak.mjs';
 import { parseTiers, selectJobs } from './tiers.mjs';
 
@@ -61,7 +61,7 @@ function environment(long, seed) {
 
 /** Returns whether the tier has passed. @param {string} name @param {string[]} names */
 async function runTier(name, names) {
-  const tier = TIERS[name], soaks = name === 'soak';
+  const tier = TIERS[name], soaks = name === 'soak', verbose = process.env.V === '1';
   if (!tier) throw new Error('Usage: main.mjs quick|slow|sanitized|long|soak [NAME...]');
   const cores = setting('JOBS', os.availableParallelism(), 1), seed = setting('SEED', soaks ? randomInt(1e6, 1e9) : 1, 0);
   const minutes = soaks ? setting('MINUTES', 30, 0) : 0, all = allJobs(['quick', 'slow'].includes(name) ? builds.ordinary : builds.sanitized);
@@ -80,7 +80,7 @@ async function runTier(name, names) {
   const work = async queue => {
     for (const job of queue) {
       const result = await execute(job, env, tier.limit, memory);
-      if (process.env.V === '1') process.stdout.write(result.output);
+      if (verbose) process.stdout.write(result.output);
       console.log(resultLine(result));
       results.push(result);
     }
@@ -92,8 +92,8 @@ async function runTier(name, names) {
   await work(jobs.filter(job => job.alone));
   const command = tier.command + (seed === 1 ? '' : ` SEED=${seed}`) + (process.env.CASE ? ` CASE='${process.env.CASE.replaceAll("'", "'\\''")}'` : '');
   const slow = selectJobs(all, sections, 'slow', []);
-  const leftOut = name === 'quick' && !names.length ? leftOutLines(slow, all.length - new Set([...jobs, ...slow].map(job => job.file)).size) : [];
-  console.log(summary(results, command, (performance.now() - begun) / 1000, leftOut));
+  const leftOut = name === 'quick' && !names.length ? { slow, longFiles: all.length - new Set([...jobs, ...slow].map(job => job.file)).size } : {};
+  console.log(summary(results, command, (performance.now() - begun) / 1000, { ...leftOut, verbose }));
   return results.some(result => result.status === 'ok') && results.every(result => result.status !== 'FAILED');
 }
 

@@ -1,7 +1,13 @@
 // Formats the results of the jobs.
 import path from 'node:path';
 
-/** @typedef {import('./execute.mjs').Result} Result */
+/**
+ * @typedef {import('./execute.mjs').Result} Result
+ * @typedef {object} LeftOut
+ * @property {import('./jobs.mjs').Job[]} [slow] the files whose slow cases have not run
+ * @property {number} [longFiles] the number of long files that have not run
+ * @property {boolean} [verbose]
+ */
 
 const EXCERPT_LINES = 30, LINE_CHARACTERS = 300;
 const FAILURE = /^(NOT OK|not ok|ERROR: |VIOLATION|FAILED|\[ {2}(ERROR|FAILED) +\]|✖ failing tests|\w*Error\b|==\d+==ERROR)/;
@@ -20,30 +26,35 @@ function excerpt(output) {
   return lines.slice(first < 0 ? -EXCERPT_LINES : Math.max(0, first - 3)).slice(0, EXCERPT_LINES).map(line => line.slice(0, LINE_CHARACTERS));
 }
 
-/**
- * Returns the lines that say which files `make test` has not run.
- * @param {import('./jobs.mjs').Job[]} slow the jobs of the slow tier @param {number} longFiles
- */
-export function leftOutLines(slow, longFiles) {
-  const folders = slow.map(job => path.basename(path.dirname(job.file))).sort();
-  const counted = [...new Set(folders)].map(folder => `${folder} (${folders.filter(other => other === folder).length})`);
-  return [
-    `Left out: slower cases in ${slow.length} files, which \`make test-slow\` and .ci/run run. They are in ${counted.join(', ')}.`,
-    `Left out: ${longFiles} long files, which \`make test-long\` runs. tests/tiers.txt lists both groups.`,
-  ];
+/** Returns a list such as "a (2), b (1)". @param {[string, number][]} counts */
+function listOf(counts) {
+  /** @type {Map<string, number>} */
+  const sums = new Map();
+  for (const [name, count] of counts) sums.set(name, (sums.get(name) ?? 0) + count);
+  return [...sums].map(([name, sum]) => `${name} (${sum})`).sort().join(', ');
 }
 
-/** Returns the line that counts the long cases of the files that have run, if there are any. @param {Result[]} results */
-function longCasesLine(results) {
-  const counted = results.filter(result => result.longCases).map(({ job, longCases }) => `${path.basename(job.file).replace(/\..*/, '')} (${longCases})`);
-  return counted.length ? [`Left out: long cases, which \`make test-long\` runs. They are in ${counted.sort().join(', ')}.`] : [];
+/**
+ * Returns the lines that count the tests which the run has left to other tiers. With `verbose`, they also say where those tests are.
+ * @param {Result[]} results @param {LeftOut} leftOut
+ */
+function leftOutLines(results, { slow = [], longFiles = 0, verbose = false }) {
+  const withLong = results.filter(result => result.longCases), longCases = withLong.reduce((sum, result) => sum + result.longCases, 0);
+  const long = [...longFiles ? [`${longFiles} files`] : [], ...longCases ? [`${longCases} case${longCases === 1 ? '' : 's'}`] : []];
+  const lines = [];
+  if (slow.length) lines.push(`Left to \`make test-slow\`: cases in ${slow.length} files.`);
+  if (slow.length && verbose) lines.push(`  The files are in ${listOf(slow.map(job => [path.basename(path.dirname(job.file)), 1]))}.`);
+  if (long.length) lines.push(`Left to \`make test-long\`: ${long.join(' and ')}.${verbose ? '' : ' V=1 lists what was left out.'}`);
+  if (longFiles && verbose) lines.push('  tests/tiers.txt lists the files.');
+  if (longCases && verbose) lines.push(`  The cases are in ${listOf(withLong.map(({ job, longCases: n }) => [path.basename(job.file).replace(/\..*/, ''), n]))}.`);
+  return lines;
 }
 
 /**
  * Returns the failures, everything that was skipped, and the totals.
- * @param {Result[]} results @param {string} command runs the tier @param {number} seconds @param {string[]} leftOut
+ * @param {Result[]} results @param {string} command runs the tier @param {number} seconds @param {LeftOut} leftOut
  */
-export function summary(results, command, seconds, leftOut = []) {
+export function summary(results, command, seconds, leftOut = {}) {
   /** @param {Result['status']} status */
   const having = status => results.filter(result => result.status === status);
   return [
@@ -53,8 +64,7 @@ export function summary(results, command, seconds, leftOut = []) {
     ]),
     '',
     ...results.flatMap(({ job, skipped }) => skipped.map(name => `Skipped in ${job.file}: ${name}`)),
-    ...leftOut,
-    ...longCasesLine(results),
+    ...leftOutLines(results, leftOut),
     `The tests took ${seconds.toFixed(0)} s, and ${results.reduce((sum, result) => sum + result.processor, 0).toFixed(0)} processor seconds.`,
     `files: ${having('ok').length} passed, ${having('FAILED').length} failed, ${having('skipped').length} skipped`,
   ].join('\n');

@@ -8,7 +8,7 @@ import { PATIENCE_MS, patienceMs } from '../wait.mjs';
 import { execute } from './execute.mjs';
 import { makeFolder, prepareMemory } from './folders.mjs';
 import { builds, scriptJob } from './jobs.mjs';
-import { leftOutLines, summary } from './report.mjs';
+import { summary } from './report.mjs';
 import { parseTiers, selectJobs } from './tiers.mjs';
 
 const work = process.env.TMPDIR = fs.mkdtempSync(path.join(os.tmpdir(), 'runner.')), env = { PATH: process.env.PATH };
@@ -61,7 +61,9 @@ test('a job fails if it hangs, is killed or runs no case', async () => {
 
 test('a long case is counted, and a skipped case is listed', async () => {
   const job = nodeJob("test('a', LONG(false), () => {}); test('b', LONG(), () => { throw 1; }); test('c', { skip: 'no root' }, () => {});");
-  assert.match(summary([await execute(job, env, 600)], 'make test', 1), /: c .*no root\nLeft out: long cases.* a \(1\)\.\n.*\nfiles: 1 passed/);
+  const results = [await execute(job, env, 600)];
+  assert.match(summary(results, 'make test', 1), /: c .*no root\nLeft to `make test-long`: 1 case\. V=1 .*\nThe tests took.*\nfiles: 1 passed/);
+  assert.match(summary(results, 'make test', 1, { verbose: true }), /1 case\.\n {2}The cases are in a \(1\)\.\nThe tests took/);
   for (const [setting, status] of [[{ LONG: '1' }, 'FAILED'], [{ CASE: 'b' }, 'FAILED'], [{ CASE: 'none' }, 'skipped']])
     assert.equal((await execute(job, { ...env, ...setting }, 600)).status, status);
 });
@@ -78,7 +80,10 @@ test('the tiers select and order the files', () => {
   const select = (tier, ...names) => selectJobs(jobs, sections, tier, names).map(job => job.file);
   assert.deepEqual(['quick', 'slow', 'sanitized', 'long'].map(tier => select(tier)), [[a, e], [c, b], [b], [c, a, b, d, e]]);
   assert.deepEqual([select('quick', 'b'), select('long', 'x', 'd')], [[b], [a, d]]);
-  assert.match(summary([], 'make test', 1, leftOutLines(selectJobs(jobs, sections, 'slow', []), 1)), /slower cases in 2 files.* y \(2\)\.\n.* 1 long files/);
+  const leftOut = { slow: selectJobs(jobs, sections, 'slow', []), longFiles: 3 };
+  assert.match(summary([], 'make test', 1, leftOut), /test-slow`: cases in 2 files\.\nLeft to `make test-long`: 3 files\./);
+  assert.match(summary([], 'make test', 1, { ...leftOut, verbose: true }), /cases in 2 files\.\n {2}The files are in y \(2\)\.\n/);
+  assert.throws(() => selectJobs(jobs, sections, 'quick', ['a', 'b'], true), /'b' has no quick cases/);
   assert.throws(() => select('quick', 'd'), /make test-long T=d/);
   assert.throws(() => select('quick', 'f'), /No test file/);
   assert.throws(() => parseTiers(`[long]\n${a}: a case`, jobs), /not a test/);

@@ -61,6 +61,10 @@ export function selectJobs(jobs, sections, tier, names, quickOnly = !names.lengt
       : `No test file or directory is named '${name}'. See tests/README.md.`);
   }
   if (tier === 'quick' && quickOnly) selected = selected.flatMap(quickPart);
+  for (const name of names.filter(n => !selected.some(job => hasName(job, n)))) {
+    throw new Error(`'${name}' has no quick cases, because tests/tiers.txt lists it under [slow]. Run it without QUICK=1.\n`
+      + 'To add a case to `make test`, give it the option quickToo(), or list its file under [quick].');
+  }
   /** @param {Job} job */
   const rank = job => position('first', job) < 0 ? sections.first.length : position('first', job);
   return selected.filter(job => !names.length || names.some(name => hasName(job, name))).sort((a, b) => rank(a) - rank(b));
