@@ -18,22 +18,15 @@ enum { STEP_DOWN_S = 5 };
 
 // --- who is primary ---
 
-static bool says_primary(const struct process *p) {
-  mongoc_client_t *c = client_of(p);
-  bson_t reply;
-  bson_iter_t it;
-  bool yes = command(c, "admin", &reply, "{'hello':1}") && bson_iter_init_find(&it, &reply, "isWritablePrimary") &&
-             bson_iter_as_bool(&it);
-  bson_destroy(&reply);
-  mongoc_client_destroy(c);
-  return yes;
+static bool is_up(struct set *s, struct process *p) {
+  return !s->stopped[p - s->members] && process_runs(p);
 }
 
 struct process *set_other_primary(struct set *s, const struct process *earlier) {
   WAIT_WHILE(true, "%s has no primary.", s->name) {
     for (int i = 0; i < s->n; i++) {
       struct process *p = &s->members[i];
-      if (p != earlier && !s->stopped[i] && process_runs(p) && says_primary(p)) return p;
+      if (p != earlier && is_up(s, p) && process_role(p) == PROCESS_WRITABLE) return p;
     }
   }
 }
@@ -42,12 +35,24 @@ struct process *set_primary(struct set *s) {
   return set_other_primary(s, NULL);
 }
 
-struct process *set_secondary(struct set *s, int nth) {
+static struct process *nth_follower(struct set *s, int nth) {
   const struct process *primary = set_primary(s);
-  for (int i = 0; i < s->n; i++) {
-    if (&s->members[i] != primary && nth-- == 0) return &s->members[i];
-  }
+  for (struct process *p = s->members; p < s->members + s->n; p++)
+    if (p != primary && is_up(s, p) && nth-- == 0) return p;
+  fail_msg("Too few members of %s are running.", s->name);
   return NULL;
+}
+
+struct process *set_secondary(struct set *s, int nth) {
+  WAIT_WHILE(true, "A member of %s does not become a secondary.", s->name) {
+    struct process *p = nth_follower(s, nth);
+    if (process_role(p) == PROCESS_SECONDARY) return p;
+  }
+}
+
+static void await_service(struct set *s) {
+  for (struct process *p = s->members; p < s->members + s->n; p++)
+    if (is_up(s, p)) process_await_service(p);
 }
 
 static bool is_no_primary(const bson_t *reply) {
@@ -105,6 +110,7 @@ void set_restart_all(struct set *s) {
   for (int i = 0; i < s->n; i++) {
     if (!process_runs(&s->members[i])) process_launch(&s->members[i]);
   }
+  await_service(s);
 }
 
 mongoc_client_t *set_client(struct set *s) {
@@ -166,6 +172,7 @@ void set_start(struct set *s) {
   folder_make(folder);
   set_launch(s, folder, "shardd", "rs", SET_MAX_MEMBERS, "");
   set_initiate(s, SHORT_ELECTION_MS);
+  await_service(s);
 }
 
 static void start_router(struct set_cluster *c, int i, const char *configdb, const char *shards) {
@@ -191,8 +198,8 @@ void set_cluster_start(struct set_cluster *c, int members, const char *shard_arg
     hosts_of(&c->shards[i], hosts, sizeof hosts);
     n += (size_t)snprintf(shards + n, sizeof shards - n, "%s%s/%s", i ? ";" : "", c->shards[i].name, hosts);
   }
-  (void)set_primary(&c->config);
-  for (int i = 0; i < SET_SHARDS; i++) (void)set_primary(&c->shards[i]);
+  await_service(&c->config);
+  for (int i = 0; i < SET_SHARDS; i++) await_service(&c->shards[i]);
   hosts_of(&c->config, hosts, sizeof hosts);
   for (int i = 0; i < SET_ROUTERS; i++) start_router(c, i, hosts, shards);
 }

@@ -24,7 +24,7 @@ struct set_cluster {
 struct process *set_primary(struct set *s);
 // The same, but another one than `earlier`.
 struct process *set_other_primary(struct set *s, const struct process *earlier);
-// Of another member of the set than this one; for reading what secondaries have.
+// Returns the nth member, counted from 0, that is not the primary, killed or paused. Waits until it is a secondary.
 struct process *set_secondary(struct set *s, int nth);
 // Asks the primary, and its successor when it gives up its role meanwhile; fails with any other error. The reply must
 // be destroyed.
@@ -37,12 +37,14 @@ struct process *set_kill_primary(struct set *s);
 struct process *set_step_down_primary(struct set *s);
 void set_pause(struct set *s, struct process *member, bool pause); // SIGSTOP, SIGCONT
 void set_kill_all(struct set *const *sets, int n);                 // every member of each, at one instant
-void set_restart_all(struct set *s);                               // those that do not run, without waiting for them
+// Restarts the members that do not run, and waits until all members that are not paused serve.
+void set_restart_all(struct set *s);
 
-void set_start(struct set *s); // "rs", three shardd without a cluster, with SHORT_ELECTION_MS
+// Starts the plain set "rs" of three members with SHORT_ELECTION_MS, and waits until they serve.
+void set_start(struct set *s);
 void set_stop(struct set *s);
 
-// cfg, sh1, sh2 of n members each, two routers. The arguments are for every shardd.
+// Starts the sets cfg, sh1 and sh2 and two routers, and waits until all of them serve. Every shardd gets the arguments.
 void set_cluster_start(struct set_cluster *c, int members, const char *shard_arguments);
 void set_cluster_stop(struct set_cluster *c);
 void set_cluster_wait_settled(struct set_cluster *c, mongoc_client_t *router); // see moves_settled()

@@ -41,7 +41,7 @@ static void is_away(bool paused) {
   if (paused)
     set_pause(s, away, false);
   else
-    process_launch(away);
+    process_start(away);
   set_await_all(s);
   int64_t got = figure_of(away, "serverStatus", "network.bytesIn") - before;
   int64_t leaders = figure_of(away, "replSetGetStatus", "term") - term + 1; // none knows what another one has sent

@@ -186,6 +186,32 @@ static void only_a_paused_child_is_resumed_at_its_end(void **state) {
   }
 }
 
+static void expect_roles(struct set *s) {
+  int n[PROCESS_WRITABLE + 1] = {0};
+  for (int i = 0; i < s->n; i++) n[process_role(&s->members[i])]++;
+  assert_int_equal(n[PROCESS_WRITABLE], 1);
+  assert_int_equal(n[PROCESS_SECONDARY], s->n - 1);
+}
+
+static void started_members_serve(void **state) {
+  static struct set_cluster c;
+  set_cluster_start(&c, SET_MAX_MEMBERS, "");
+  struct set *s = &c.shards[0];
+  expect_roles(s);
+  struct process *killed = set_secondary(s, 0), *other = set_secondary(s, 1);
+  (void)process_end(killed, SIGKILL);
+  assert_ptr_equal(set_secondary(s, 0), other);
+  process_start(killed);
+  expect_roles(s);
+  (void)process_end(killed, SIGKILL);
+  set_restart_all(s);
+  expect_roles(s);
+  (void)process_end(killed, SIGKILL);
+  process_launch(killed);
+  assert_int_equal(process_role(set_secondary(s, 0)), PROCESS_SECONDARY);
+  set_cluster_stop(&c);
+}
+
 int main(int argc, char **argv) {
   const struct CMUnitTest subject[] = {
       cmocka_unit_test(passes),
@@ -205,6 +231,7 @@ int main(int argc, char **argv) {
       cmocka_unit_test_setup_teardown(a_declared_kill_passes_and_leaves_nothing, make_folder, remove_folder),
       cmocka_unit_test(the_launcher_respects_a_reserved_port),
       cmocka_unit_test(only_a_paused_child_is_resumed_at_its_end),
+      cmocka_unit_test(started_members_serve),
   };
   program = argv[0];
   mongoc_init();

@@ -108,18 +108,17 @@ static void retryable_writes(void **state) {
   struct process *was = set_kill_primary(&cluster.shards[0]);
   send_all("after a failover", true);
   check_effects("after a failover");
-  process_launch(was);
+  process_start(was);
   move_retried("sh2");
   send_all("after a move", true);
   check_effects("after a move");
   was = set_kill_primary(&cluster.shards[1]);
   send_all("after a move and a failover there", true);
   check_effects("after a move and a failover there");
-  process_launch(was);
+  process_start(was);
   move_retried("sh1");
   send_all("after a move back", true);
   check_effects("after a move back");
-  for (int i = 0; i < SET_SHARDS; i++) set_await_all(&cluster.shards[i]);
   mongoc_client_destroy(c);
 }
 
@@ -478,7 +477,6 @@ static void partial_results(void **state) {
   assert_int_equal(raw_code(&r, "retry", "{'find':'halves','maxTimeMS':500}"), 50);
   raw_close(&r);
   set_restart_all(&cluster.shards[1]);
-  (void)set_primary(&cluster.shards[1]);
   mongoc_client_destroy(c);
 }
 

@@ -128,7 +128,7 @@ static void kill_coordinator_at(const char *point, bool decided) {
   assert_int_equal(outcome(), decided ? 0 : NO_SUCH);
   committed += decided;
   expect(committed);
-  process_launch(was);
+  process_start(was);
 }
 
 static void coordinator_killed_before_its_decision(void **state) {
@@ -151,7 +151,6 @@ static void participant_replaced(void **state) {
       raw_code(&other, "t", "{'update':'c','updates':[{'q':{'_id':1},'u':{'$inc':{'n':5}}}],'maxTimeMS':500}"), 0);
   set_kill_all(&shard, 1);
   set_restart_all(shard);
-  (void)set_primary(shard);
   (void)set_point(coordinator, "hangBeforeWritingDecision", "off");
   assert_int_equal(outcome(), 0);
   expect(++committed);

@@ -34,7 +34,7 @@ export class Daemon extends Server {
 
   /** Starts the daemon, initiates `newSet` if it is given, and waits until the daemon accepts writes. */
   async serve(newSet) {
-    await this.start(async () => (await send(this.port, { ping: 1 })).ok);
+    await this.launch(async () => (await send(this.port, { ping: 1 })).ok);
     if (newSet) await initiate([this]);
     await until(async () => (await send(this.port, { hello: 1 })).isWritablePrimary);
   }

@@ -5,7 +5,7 @@ import { Cluster } from '../../deploy/npm/index.mjs';
 import { startRouter } from './daemon.mjs';
 import { bin } from './environment.mjs';
 import { reservePorts } from './ports.mjs';
-import { untilNoError } from './wait.mjs';
+import { until, untilNoError } from './wait.mjs';
 
 /** A busy machine causes no election with this timeout. A killed primary is replaced without waiting for it. */
 export const ELECTION_TIMEOUT_MS = 20000;
@@ -31,15 +31,26 @@ export async function setElectionTimeout(cluster, millis = PRODUCT_ELECTION_TIME
   }));
 }
 
+/** Waits until the running members serve, which the launcher does not promise. A set without a primary cannot recover, so it is skipped. */
+export function awaitMembers(cluster) {
+  return until(async () => {
+    const members = await cluster.status(), hasPrimary = set => members.some(member => member.set === set && member.state === 'primary');
+    return !members.some(({ set, state }) => ['starting', 'recovering'].includes(state) && hasPrimary(set));
+  }, 'the members have recovered');
+}
+
 /**
- * Starts a cluster on reserved ports, with the programs in BIN. It takes the options of the npm package. Set `waitsForElections` to keep
- * the product's short election timeout, if the test pauses a primary, restarts a whole replica set, or checks that no election occurs.
+ * Starts a cluster on reserved ports, with the programs in BIN, and waits until its members serve. Its revive() waits for them too.
+ * It takes the options of the npm package. Set `waitsForElections` to keep the product's short election timeout, if the test pauses
+ * a primary, restarts a whole replica set, or checks that no election occurs.
  */
 export async function launchCluster({ waitsForElections = false, ...options } = {}) {
   const { shards = 2, members = options.chaos || shards === 0 ? 3 : 1, routers = 1 } = options;
   const port = options.port ?? await reservePorts(shards ? routers + (1 + shards + SPARE_SHARDS) * members : members) + routers - 1;
   process.env.SHARDLET = path.join(bin, 'shardlet');
-  const cluster = await Cluster.start({ ...options, port });
+  const cluster = await Cluster.start({ ...options, port }), revive = cluster.revive.bind(cluster);
+  cluster.revive = target => revive(target).then(outcome => awaitMembers(cluster).then(() => outcome));
+  if (members > 1) await awaitMembers(cluster);
   if (members > 1 && !waitsForElections) await setElectionTimeout(cluster, ELECTION_TIMEOUT_MS);
   return cluster;
 }

@@ -69,17 +69,23 @@ static bool port_open(int port) {
   return ok;
 }
 
-// Usable: a router has its port open, a member says that it is primary.
-static bool usable(struct process *p) {
-  if (!port_open(p->port)) return false;
+static bool is_true(const bson_t *reply, const char *field) {
+  bson_iter_t it;
+  return bson_iter_init_find(&it, reply, field) && bson_iter_as_bool(&it);
+}
+
+enum process_role process_role(const struct process *p) {
+  if (!port_open(p->port)) return PROCESS_UNREADY;
   mongoc_client_t *c = client_of(p);
   bson_t reply;
-  bool ok = command(c, "admin", &reply, "{'hello':1}");
-  bson_iter_t it;
-  ok = ok && bson_iter_init_find(&it, &reply, "isWritablePrimary") && bson_iter_as_bool(&it);
+  (void)command(c, "admin", &reply, "{'hello':1}");
+  bool follows = is_true(&reply, "secondary") && bson_has_field(&reply, "primary");
+  enum process_role role = is_true(&reply, "isWritablePrimary") ? PROCESS_WRITABLE
+                           : follows                            ? PROCESS_SECONDARY
+                                                                : PROCESS_UNREADY;
   bson_destroy(&reply);
   mongoc_client_destroy(c);
-  return ok;
+  return role;
 }
 
 void process_launch(struct process *p) {
@@ -98,9 +104,13 @@ void process_await_reply(const struct process *p) {
   mongoc_client_destroy(c);
 }
 
+void process_await_service(const struct process *p) {
+  WAIT_UNTIL(process_role(p) != PROCESS_UNREADY, "%s does not serve.", p->name);
+}
+
 void process_start(struct process *p) {
   process_launch(p);
-  WAIT_UNTIL(usable(p), "%s did not become usable.", p->name);
+  process_await_service(p);
 }
 
 static bool has_handler(pid_t pid, int signal) {

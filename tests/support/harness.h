@@ -30,6 +30,12 @@ struct process {
   pid_t pid; // 0 = not running
 };
 
+enum process_role {
+  PROCESS_UNREADY,   // The daemon is starting or recovering, or it knows no primary.
+  PROCESS_SECONDARY, // The member is a secondary, and it knows its primary.
+  PROCESS_WRITABLE,  // The daemon is a primary, a standalone server or a router.
+};
+
 struct cluster {
   char folder[256];
   struct process config, shards[CLUSTER_MAX_SHARDS], routers[CLUSTER_MAX_ROUTERS];
@@ -38,9 +44,12 @@ struct cluster {
 
 // A member of a set of one, initiated, primary. `more`: further arguments, may be "".
 void member_start(struct process *p, const char *folder, const char *program, const char *set, const char *more);
-void process_start(struct process *p);             // starts (again) what was set up; waits until it answers as usable
-void process_launch(struct process *p);            // the same without waiting
-void process_await_reply(const struct process *p); // Waits until the daemon replies to a ping.
+void process_start(struct process *p); // Starts or restarts the daemon, and waits until it serves.
+// Starts the daemon without waiting. Use it for a member whose set cannot have a primary yet.
+void process_launch(struct process *p);
+void process_await_reply(const struct process *p);       // Waits until the daemon replies to a ping.
+void process_await_service(const struct process *p);     // Waits until the daemon is writable or a secondary.
+enum process_role process_role(const struct process *p); // Asks the daemon, which must not be paused.
 void process_signal(struct process *p, int signal);
 // Sends SIGKILL, SIGTERM or SIGINT, and returns the status of waitpid(). After the last two, the exit code must be 0.
 // Pass the signal 0 if process_signal() has already sent one of them.

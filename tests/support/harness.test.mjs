@@ -1,13 +1,16 @@
-// The harness fails a test whose daemon dies, however the daemon was started. Each case runs a small test in another process.
+// The harness waits until a member serves. It fails a test whose daemon dies, however the daemon was started, so those cases run a
+// small test in another process.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { launchCluster } from './cluster.mjs';
 import { root } from './environment.mjs';
 import { newFolder } from './outcome.mjs';
 import { reservePorts } from './ports.mjs';
-import { PATIENCE_MS } from './wait.mjs';
+import { hello, newCluster, startSet } from './replica-set.mjs';
+import { PATIENCE_MS, within } from './wait.mjs';
 
 const PROLOGUE = `
   import { test } from 'node:test';
@@ -89,4 +92,26 @@ test('requested kills pass, and leave no files', () => {
 test('another process cannot reserve a reserved port', async () => {
   const { output } = runTest(`console.log('reserved:', await (await import('./support/ports.mjs')).tryToReserve(${await reservePorts(2) + 1}, 1))`);
   assert.match(output, /reserved: false/);
+});
+
+test('start() waits until the member has a primary, and launch() does not', async t => {
+  const members = await startSet(newCluster(t), [{}, { priority: 0 }, { priority: 0 }]), [primary, second, third] = members;
+  assert.deepEqual((await Promise.all(members.map(hello))).map(reply => [reply.secondary, reply.primary]), members.map(m => [m !== primary, primary.hostPort]));
+  await Promise.all(members.map(member => member.stop('SIGKILL')));
+  await third.launch();
+  const started = second.start();
+  assert.equal(await within(300, started, 'waits'), 'waits');
+  await Promise.all([primary.launch(), started]);
+  const reply = await hello(second);
+  assert.deepEqual([reply.secondary, reply.primary], [true, primary.hostPort]);
+});
+
+test('the members of a launcher serve after the start and after revive()', async t => {
+  const cluster = await launchCluster({ shards: 1, members: 3 });
+  t.after(() => cluster.stop());
+  const states = async () => (await cluster.status()).filter(member => member.set === 'sh1').map(member => member.state).sort();
+  assert.deepEqual(await states(), ['primary', 'secondary', 'secondary']);
+  await cluster.kill('sh1-secondary');
+  await cluster.revive();
+  assert.deepEqual(await states(), ['primary', 'secondary', 'secondary']);
 });

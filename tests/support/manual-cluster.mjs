@@ -2,7 +2,7 @@
 import { MongoClient } from 'mongodb';
 import { ELECTION_TIMEOUT_MS } from './cluster.mjs';
 import { newFolder } from './outcome.mjs';
-import { Server } from './server.mjs';
+import { followsPrimary, Server } from './server.mjs';
 import { until, untilNoError, within } from './wait.mjs';
 import { administer } from './wire.mjs';
 
@@ -16,16 +16,20 @@ export function configFor(members, fields = [], settings) {
   return { _id: argv[argv.indexOf('--replSet') + 1], version: 1, members: listed, ...kind === 'configsvr' && { configsvr: true }, ...settings && { settings } };
 }
 
-/** Initiates a replica set through its first member, and returns its primary. */
+/** Initiates a replica set through its first member, and waits until all members serve. Returns the primary. */
 export async function initiate(members, conf = configFor(members)) {
   const [first] = members;
   await administer(first.port, { replSetInitiate: conf });
-  return until(async () => {
+  const primary = await until(async () => {
     for (const member of members) if ((await administer(member.port, { hello: 1 })).isWritablePrimary) return member;
     // MongoDB would wait for the election timeout. It rejects this command until the other members have joined.
     if (first.mongodb && members.length > 1) await administer(first.port, { replSetStepUp: 1 }).catch(() => {});
     return null;
   }, `${conf._id} has a primary`);
+  for (const { port, name } of members) {
+    await until(() => administer(port, { hello: 1 }).then(hello => hello.isWritablePrimary || followsPrimary(hello)), `${name} has joined ${conf._id}`);
+  }
+  return primary;
 }
 
 /** Works like initiate(), but the other members get their priority later, so that the first member wins the first election under any load. */
@@ -45,11 +49,13 @@ export class Cluster {
     Object.assign(this, { waitsForElections, argv, mongodb, dir: newFolder('cluster'), daemons: [], clients: [], sets: {}, routers: [] });
     clusters.add(this);
   }
-  async daemon(kind, name, argv) {
+  /** Adds a daemon without starting it. */
+  server(kind, name, argv) {
     const d = new Server(kind, { folder: this.dir, name, argv: [...argv, ...this.argv], clients: this.clients, mongodb: this.mongodb });
     this.daemons.push(d);
-    return d.start();
+    return d;
   }
+  daemon(kind, name, argv) { return this.server(kind, name, argv).start(); }
   /**
    * Starts the members of a replica set, and returns {name, members, conf, hosts}. `which` is their number, or has an object
    * for each member with its fields in the configuration, such as its priority. `settings` are those of the configuration.
@@ -60,7 +66,7 @@ export class Cluster {
     const conf = configFor(members, fields, settings), visible = conf.members.filter(m => !m.hidden); // addShard rejects the others
     return this.sets[name] = { name, members, conf, hosts: `${name}/${visible.map(m => m.host).join(',')}` };
   }
-  /** The same, initiated, with a primary. */
+  /** Does the same, and initiates the set. */
   async replicaSet(kind, name, which, options) {
     const set = await this.members(kind, name, which, options);
     await initiate(set.members, set.conf);

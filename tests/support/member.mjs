@@ -26,7 +26,7 @@ export async function newMemberUnder(wrapper, ...options) {
     async start(isNew = false, state = 'isWritablePrimary') {
       fs.writeFileSync(m.log, '');
       try {
-        await server.start(() => fs.readFileSync(m.log, 'utf8').includes('Waiting for connections'));
+        await server.launch(() => fs.readFileSync(m.log, 'utf8').includes('Waiting for connections'));
       } catch (error) {
         return error.stderr ?? assert.fail(error);
       }

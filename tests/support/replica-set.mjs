@@ -28,10 +28,16 @@ export async function primaryOf(members) {
   return primary;
 }
 
-/** Restarts a member with other properties. The port 0 selects a new one. */
+/** Restarts a member with other properties, and waits until it serves. The port 0 selects a new one. */
 export async function restart(member, changes = {}, signal = 'SIGTERM') {
   await member.stop(signal);
   await Object.assign(member, changes).start();
+}
+
+/** Works like restart(), but waits only until the member listens. */
+export async function relaunch(member, changes = {}, signal = 'SIGTERM') {
+  await member.stop(signal);
+  await Object.assign(member, changes).launch();
 }
 
 /** Runs `action` while the members are paused. */

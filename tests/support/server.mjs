@@ -6,6 +6,7 @@ import { startDaemon } from './daemon.mjs';
 import { mongodbProgram } from './environment.mjs';
 import { newFolder } from './outcome.mjs';
 import { isListening, reservePorts } from './ports.mjs';
+import { administer } from './wire.mjs';
 
 const STOP_LIMIT_MS = 10000, NEVER_SIGNALLED = new Int32Array(new SharedArrayBuffer(4));
 
@@ -14,6 +15,9 @@ function withoutQuiesce({ kind, argv }) {
   const text = argv.join(' '), name = `${kind === 'mongos' ? 'mongosShutdown' : 'shutdown'}TimeoutMillisForSignaledShutdown`;
   return /(realisticFailures|rollbacks)=(1|true)/.test(text) && !text.includes(name) ? [`--setParameter=${name}=0`] : [];
 }
+
+/** Returns whether a reply to `hello` comes from a secondary or an arbiter that knows its primary. MongoDB's new primary names itself before it is writable. */
+export const followsPrimary = hello => Boolean((hello.secondary || hello.arbiterOnly) && hello.primary && hello.primary !== hello.me);
 
 export class Server {
   /**
@@ -32,8 +36,19 @@ export class Server {
   /** Is {code, signal} if the daemon has exited. */
   get exit() { return this.daemon?.exit; }
 
-  /** Starts the daemon, and waits until `ready` returns true. If the daemon exits first, the error's `stderr` has its message. */
-  async start(ready = () => isListening(this.port)) {
+  /**
+   * Starts the daemon, and waits until it serves. A member of a replica set serves when it is the primary, or when it is a secondary
+   * or an arbiter that knows its primary. Use launch() for a member whose set cannot have a primary yet.
+   */
+  start() { return this.launch(this.kind === 'mongos' ? undefined : () => this.#serves()); }
+
+  async #serves() {
+    const hello = await administer(this.port, { hello: 1 }).catch(() => null);
+    return hello && (!hello.setName || hello.isWritablePrimary || followsPrimary(hello));
+  }
+
+  /** Starts the daemon, and waits only until `ready` returns true. If the daemon exits first, the error's `stderr` has its message. */
+  async launch(ready = () => isListening(this.port)) {
     this.port ||= await reservePorts();
     const stores = this.kind !== 'mongos';
     if (stores) fs.mkdirSync(this.data, { recursive: true });

@@ -62,9 +62,9 @@ export async function startForFaults(options) {
   const connect = (uri, settings) => clients[clients.push(new MongoClient(uri, settings)) - 1];
   return {
     cluster, connect,
-    /** Connects directly to a member of a set that is in this state. */
+    /** Waits until a member of the set is in this state, and connects directly to it. */
     async member(set, state) {
-      const { host } = (await cluster.status()).find(m => m.set === set && m.state === state);
+      const { host } = await until(async () => (await cluster.status()).find(m => m.set === set && m.state === state), `${set} has a ${state}`);
       return connect(`mongodb://${host}/`, { directConnection: true });
     },
     /** Runs the command line on this cluster. */

@@ -7,12 +7,12 @@ import { test } from 'node:test';
 import { failPoint } from '../../support/fail-points.mjs';
 import { Cluster, configFor, initiate } from '../../support/manual-cluster.mjs';
 import { until } from '../../support/wait.mjs';
-import { configOf, count, force, hello, insert, newCluster, primaryOf, restart, run } from '../../support/replica-set.mjs';
+import { configOf, count, force, hello, insert, newCluster, primaryOf, relaunch, restart, run } from '../../support/replica-set.mjs';
 
 test('the only member gets a new name and port', async t => {
   const [member] = (await newCluster(t).replicaSet('configsvr', 'set', 1)).members, old = member.hostPort;
   await insert(member);
-  await restart(member, { port: 0 }, 'SIGKILL');
+  await relaunch(member, { port: 0 }, 'SIGKILL');
   await until(() => /cannot be reached at its configured address.*force: true/.test(fs.readFileSync(member.log, 'utf8')));
   await assert.rejects(force(member, [old.replace('127.0.0.1', 'localhost')]), { code: 74 });
   const host = `localhost:${member.port}`, fields = Object.keys(await configOf(member));
@@ -26,7 +26,7 @@ test('members move, and a minority never becomes primary', async t => {
   const { members } = await newCluster(t).replicaSet('shardd', 'set', 3), hosts = () => members.map(m => m.hostPort);
   let primary = await primaryOf(members);
   const [stale, other] = members.filter(m => m !== primary);
-  await restart(stale, { port: 0 });
+  await relaunch(stale, { port: 0 });
   await force(primary, hosts());
   await insert(primary, 3);
 
@@ -35,7 +35,7 @@ test('members move, and a minority never becomes primary', async t => {
   await insert(primary);
   await Promise.all([primary.stop('SIGKILL'), other.stop('SIGKILL')]);
   [stale.port, other.port, primary.port] = [other.port, primary.port, stale.port];
-  await stale.start();
+  await stale.launch();
   await force(stale, hosts());
   await force(stale, hosts()); // a repetition is not a recovery from the loss of the others
   assert.equal((await hello(stale)).isWritablePrimary, false);
@@ -49,7 +49,7 @@ test('members move, and a minority never becomes primary', async t => {
   await assert.rejects(insert(stale), /read-only/);
   assert.equal((await run(stale, { find: 'c', $readPreference: { mode: 'primary' } }, 'app')).cursor.firstBatch.length, 3);
   await Promise.all(members.map(m => m.stop()));
-  await restart(stale, { port: members.find(m => m !== stale).port, argv: ['--replSet', 'set'] });
+  await relaunch(stale, { port: members.find(m => m !== stale).port, argv: ['--replSet', 'set'] });
   await force(stale, [stale.hostPort]);
   await insert(await primaryOf([stale]));
   assert.equal(await count(stale), 4);
@@ -60,7 +60,7 @@ test('a copy of a running member cannot take its place', async t => {
   await insert(await primaryOf(members), 2);
   await members[1].stop();
   fs.cpSync(path.join(cluster.dir, members[1].name), path.join(cluster.dir, 'copy'), { recursive: true });
-  const [copy] = await Promise.all([cluster.daemon('shardd', 'copy', ['--replSet', 'set']), members[1].start()]);
+  const [copy] = await Promise.all([cluster.server('shardd', 'copy', ['--replSet', 'set']).launch(), members[1].start()]);
   await assert.rejects(force(members[0], [members[0].hostPort, copy.hostPort]), /still running/);
 });
 
@@ -70,7 +70,7 @@ async function startCopy(cluster, member) {
   await run(member, { fsync: 1, lock: true });
   fs.cpSync(path.join(cluster.dir, member.name), path.join(cluster.dir, name), { recursive: true });
   await run(member, { fsyncUnlock: 1 });
-  return cluster.daemon(member.kind, name, member.argv);
+  return cluster.server(member.kind, name, member.argv).launch();
 }
 
 test('a copy becomes a separate set without disturbing the original set', async t => {
@@ -110,10 +110,10 @@ test('a backup from before a move does not take the place of its original', asyn
   const cluster = newCluster(t), { voter, hidden } = await voterWithHiddenMember(cluster);
   const copy = await startCopy(cluster, voter);
   await copy.stop();
-  await restart(voter, { port: 0 });
+  await relaunch(voter, { port: 0 });
   await force(voter, [voter.hostPort, hidden.hostPort]);
   await insert(await primaryOf([voter]), 2);
-  await copy.start();
+  await copy.launch();
   await primaryOf([copy]);
   await assert.rejects(run(copy, { insert: 'c', documents: [{}, {}, {}], writeConcern: { w: 2, wtimeout: 1000 } }, 'app'), { code: 64 });
   await force(copy, [copy.hostPort]);
@@ -189,7 +189,7 @@ test('the cluster follows a shard that returns to an earlier address', async t =
   await insert(router);
 
   await shard.stop();
-  await restart(second, { port: first });
+  await relaunch(second, { port: first });
   await force(second, [second.hostPort]);
   await until(async () => await registered() === hosts);
   await until(() => run(router, { count: 'c', maxTimeMS: 1000 }, 'app').then(reply => reply.n === 2, () => false));
@@ -200,7 +200,7 @@ test('the cluster follows a shard that returns to an earlier address', async t =
 test('the cluster does not follow another set that used the address of a shard in its absence', async t => {
   const { cluster, router, shard, hosts, registered } = await startWithShard(t), first = shard.port;
   const moveTo = async port => {
-    await restart(shard, { port });
+    await relaunch(shard, { port });
     await force(shard, [shard.hostPort]);
     await until(async () => await registered() === `sh1/${shard.hostPort}`);
   };
@@ -235,7 +235,7 @@ test('the cluster follows a shard that has moved, but not a copy of a running sh
   await force(copy, [copy.hostPort]);
   await until(async () => /copy of a running shard/.test(fs.readFileSync(copy.log, 'utf8')) || await registered() !== hosts);
   assert.equal(await registered(), hosts);
-  await restart(shard, { port: 0 });
+  await relaunch(shard, { port: 0 });
   await force(shard, [shard.hostPort]);
   await until(async () => await registered() === `sh1/${shard.hostPort}`);
 });
@@ -285,9 +285,9 @@ test('a lost member is replaced by an empty one that starts after the forced con
   const replacement = await cluster.daemon('shardd', 'replacement', ['--replSet', 'set']);
   await insert(await primaryOf(members), 2);
   await Promise.all([replacement.stop(), lost.stop('SIGKILL')]);
-  await restart(survivor, {}, 'SIGKILL');
+  await relaunch(survivor, {}, 'SIGKILL');
   await force(survivor, [survivor.hostPort, replacement.hostPort]);
-  await replacement.start();
+  await replacement.launch();
   await insert(await primaryOf([survivor]), 2);
   await until(async () => (await hello(replacement)).secondary);
   assert.equal(await count(replacement), 2);
@@ -297,7 +297,7 @@ test('only the member that forced the current configuration replaces lost member
   const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 4), [first, second, ...lost] = members;
   await insert(await primaryOf(members), 4);
   await Promise.all(members.map(member => member.stop('SIGKILL')));
-  await Promise.all([first.start(), restart(second, { port: 0, argv: [...second.argv, '--setParameter', 'enableTestCommands=true'] })]);
+  await Promise.all([first.launch(), relaunch(second, { port: 0, argv: [...second.argv, '--setParameter', 'enableTestCommands=true'] })]);
   // The second command is adopted by the first member while the first command still waits for the second member.
   const data = { failCommands: ['_raftBootstrap'], failInternalCommands: true, blockConnection: true, blockTimeMS: 1500 };
   await failPoint(second, 'failCommand', data, { times: 1 });

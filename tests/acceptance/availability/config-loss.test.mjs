@@ -92,7 +92,7 @@ test('one config server keeps a router working, unless it has crashed', quickToo
 
   await kill([primary]);
   await blocks(c);
-  await primary.start();
+  await primary.launch();
   assert.equal(await outcome(c.findOne({ _id: 1 }, { maxTimeMS: 1000 })), 50);
   await Promise.all(secondaries.map(member => member.start()));
   await untilNoError(() => c.findOne({ _id: 1 }));
@@ -114,7 +114,7 @@ test('without a config majority, a shard does not mistake a sharded collection f
   await untilNoError(() => client.db('app').collection('other').insertOne({})); // The shard loads the database's version.
   const { version: databaseVersion } = await client.db('config').collection('databases').findOne({ _id: 'app' });
   await kill(config.filter(member => member !== behind));
-  await behind.start();
+  await behind.launch();
   const unsharded = { e: new ObjectId('0'.repeat(24)), t: new Timestamp({ t: 0, i: 0 }), v: new Timestamp({ t: 0, i: 0 }) };
   const direct = (await shard.client()).db('app');
   const insert = into => outcome(direct.command({ insert: into, documents: [{ _id: 2 }], shardVersion: unsharded, databaseVersion, maxTimeMS: 1500 })

@@ -17,7 +17,7 @@ test('a start, a step-down, a shutdown and a step-up do not wait for the failove
   await restart(await settledPrimary());
   await settledPrimary();
   await Promise.all(members.map(m => m.stop('SIGKILL')));
-  await Promise.all(members.map(m => m.start()));
+  await Promise.all(members.map(m => m.launch()));
   const killed = await settledPrimary(), others = members.filter(m => m !== killed);
   await killed.stop('SIGKILL');
   await until(() => Promise.any(others.map(m => run(m, { replSetStepUp: 1 }))).catch(() => false));
@@ -28,7 +28,7 @@ for (const [fault, millis, inject] of [
   ['is killed and restarts at once', 4000, async (primary, others) => {
     await primary.stop('SIGKILL');
     for (const member of others) await until(async () => !(await hello(member)).primary);
-    await primary.start();
+    await primary.launch();
   }],
   ['is paused for longer than a router usually waits', 22000, primary => primary.signal('SIGSTOP')],
 ]) test(`a write waits for the failover time if the primary ${fault}`, async t => {

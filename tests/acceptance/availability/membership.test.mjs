@@ -30,7 +30,7 @@ test('a member keeps an acknowledged configuration in a crash, although its set 
   await remove(primary, third);
   const acknowledged = await configOf(primary);
   await Promise.all([primary, second, third].map(m => m.stop('SIGKILL')));
-  await primary.start();
+  await primary.launch();
   assert.deepEqual(await configOf(primary), acknowledged);
 });
 
@@ -115,7 +115,7 @@ async function replaceInAbsence(cluster, options, signal = 'SIGTERM') {
   await replaced.stop();
   await insert(primary, 2);
   await primary.stop('SIGKILL');
-  await outdated.start();
+  await outdated.launch();
   return { outdated, fresh };
 }
 
@@ -134,7 +134,7 @@ test('a forced configuration keeps the writes of a survivor that is unknown and 
   await add(primary, 3, fresh, { votes: 0, priority: 0 });
   await insert(primary, 3);
   await Promise.all([primary.stop('SIGKILL'), other.stop('SIGKILL')]);
-  await outdated.start();
+  await outdated.launch();
   const config = await configOf(fresh), force = member => run(member, { replSetReconfig: config, force: true });
   config.members = config.members.filter(m => [outdated.hostPort, fresh.hostPort].includes(m.host));
   config.members.push({ _id: 4, host: `localhost:${fresh.port}`, votes: 0, priority: 0 });
@@ -157,7 +157,7 @@ test('a forced configuration keeps the writes of a survivor that was repaired at
   await until(async () => (await hello(repaired)).secondary);
   await insert(primary, 4);
   await Promise.all(members.filter(m => !survivors.includes(m)).map(m => m.stop('SIGKILL')));
-  await outdated.start();
+  await outdated.launch();
   const config = await configOf(outdated);
   config.members = config.members.filter(m => survivors.some(s => s.hostPort === m.host));
   await run(outdated, { replSetReconfig: config, force: true });

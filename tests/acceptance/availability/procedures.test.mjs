@@ -10,7 +10,7 @@ import { newFolder } from '../../support/outcome.mjs';
 import { isListening, reservePorts } from '../../support/ports.mjs';
 import { Proxy } from '../../support/proxy.mjs';
 import { until } from '../../support/wait.mjs';
-import { add, count, hello, insert, newStableCluster, primaryOf, reconfigure, remove, restart, run, startSet } from '../../support/replica-set.mjs';
+import { add, count, hello, insert, newStableCluster, primaryOf, reconfigure, relaunch, remove, restart, run, startSet } from '../../support/replica-set.mjs';
 
 const PASSIVE = { priority: 0 }, IN_SET = ['--replSet', 'set'];
 const status = member => run(member, { replSetGetStatus: 1 });
@@ -67,7 +67,7 @@ test('a removed member starts without --replSet, and returns at another address'
   await restart(member, { argv: [] });
   assert.equal(await count(member), 1);
   await assert.rejects(insert(member), { code: 115, message: /read-only/ });
-  await restart(member, { argv: IN_SET, port: 0 });
+  await relaunch(member, { argv: IN_SET, port: 0 });
   await add(primary, 5, member, PASSIVE);
   await insert(primary, 2);
   await until(async () => (await status(primary)).votingMembersCount === 2);
@@ -82,10 +82,10 @@ test('running members change their hosts without force, but a copy cannot replac
   await moved.stop();
   fs.cpSync(path.join(cluster.dir, moved.name), path.join(cluster.dir, 'copy'), { recursive: true });
   await assert.rejects(changeHost(primary, 1, `localhost:${moved.port}`), { code: 103, message: /force/ });
-  await Object.assign(moved, { port: 0 }).start();
+  await Object.assign(moved, { port: 0 }).launch();
   await changeHost(primary, 1, moved.hostPort);
   await insert(primary, 3);
-  await assert.rejects(changeHost(primary, 1, (await cluster.daemon('shardd', 'copy', IN_SET)).hostPort), { code: 93 });
+  await assert.rejects(changeHost(primary, 1, (await cluster.server('shardd', 'copy', IN_SET).launch()).hostPort), { code: 93 });
   await replaced.stop();
   await changeHost(primary, 2, (await cluster.daemon('shardd', 'empty', IN_SET)).hostPort);
   await insert(primary, 3);

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { initiate } from '../../support/manual-cluster.mjs';
 import { Proxy } from '../../support/proxy.mjs';
 import { until } from '../../support/wait.mjs';
-import { add, configOf, count, hello, insert, newCluster, primaryOf, restart, run } from '../../support/replica-set.mjs';
+import { add, configOf, count, hello, insert, newCluster, primaryOf, relaunch, run } from '../../support/replica-set.mjs';
 
 const PASSIVE = { priority: 0 }, NON_VOTER = { priority: 0, votes: 0 }, electable = () => ({ priority: 1, votes: 1 });
 
@@ -36,7 +36,7 @@ test('a member that has missed a recovery cannot discard the writes that followe
   await until(async () => (await hello(survivor)).secondary);
   await insert(primary, 2);
   await kill([primary]);
-  await absent.start();
+  await absent.launch();
   await assert.rejects(keep(absent, [survivor, absent]), new RegExp(`Run the command on ${survivor.hostPort}`));
   await assert.rejects(keep(survivor, [survivor, absent]), /omit the other member/);
   await keep(survivor, [survivor]);
@@ -64,7 +64,7 @@ test('a recovery does not take a paused survivor for lost', async t => {
   await behind.stop();
   await insert(primary, 4);
   await kill([primary, ...lost]);
-  await behind.start();
+  await behind.launch();
   const { settings } = await configOf(behind);
   await sleep(3 * settings.electionTimeoutMillis);
   ahead.signal('SIGSTOP');
@@ -83,7 +83,7 @@ test('a recovery does not take a survivor at its connection limit for lost', asy
   await behind.stop();
   await insert(primary, 4);
   await kill([primary, ...lost]);
-  await restart(ahead, { argv: [...ahead.argv, '--maxConns', '20'] });
+  await relaunch(ahead, { argv: [...ahead.argv, '--maxConns', '20'] });
   const sockets = [];
   try {
     // The start's own probe can still hold a slot, so the test connects until all twenty slots are its own.
@@ -92,7 +92,7 @@ test('a recovery does not take a survivor at its connection limit for lost', asy
       sockets.push(...Array.from({ length: 10 }, () => net.connect(ahead.port, '127.0.0.1').on('error', () => {}).resume()));
       return false;
     });
-    await behind.start();
+    await behind.launch();
     await assert.rejects(keep(behind, [ahead, behind]), /does not reply/);
   } finally {
     sockets.forEach(socket => socket.destroy());
@@ -113,7 +113,7 @@ test('a recovery is rejected while the newest survivor is in maintenance mode or
   await insert(primary, 4);
   await run(ahead, { replSetMaintenance: true });
   await kill([primary, ...lost]);
-  await behind.start();
+  await behind.launch();
   await assert.rejects(keep(behind, [ahead, behind]), /maintenance mode/);
   await run(ahead, { replSetMaintenance: false });
   await run(ahead, { replSetFreeze: 3600 });
@@ -180,7 +180,7 @@ test('an excluded member that was the only voter cannot rejoin, but it can becom
   const [a, b] = await setWithOneVoter(t);
   await kill([a]);
   await keep(b, [b], () => ({ priority: 1, votes: 1 }));
-  await a.start();
+  await a.launch();
   await untilRemoved(a);
   await assert.rejects(add(b, 0, a), /Empty its data directory/);
   await keep(a, [a]);
@@ -209,8 +209,8 @@ test('a recovery does not ignore a survivor that replies late from a new address
   await behind.stop();
   await insert(primary, 4);
   await kill([primary, ...lost]);
-  await restart(ahead, { port: 0 });
-  await behind.start();
+  await relaunch(ahead, { port: 0 });
+  await behind.launch();
   config.members = [config.members.find(m => m.host === behind.hostPort), { _id: 9, host: ahead.hostPort }];
   ahead.signal('SIGSTOP');
   const forced = run(behind, { replSetReconfig: config, force: true }).then(() => true, () => false);
@@ -264,7 +264,7 @@ test('a second recovery does not reuse the term of an interrupted one', async t 
   await forced;
   await second.stop();
   Object.assign(proxy, { stalled: false, stallsAfter: () => false });
-  await second.start();
+  await second.launch();
   await keep(second, [proxy]);
   assert.ok((await run(second, { _isSelf: 1 })).term > term);
 });
@@ -305,7 +305,7 @@ test('a member that joins during the loss of the majority becomes a secondary wi
   await until(async () => proxy.stalled);
   await kill([primary, other]);
   await added;
-  await survivor.start();
+  await survivor.launch();
   Object.assign(proxy, { stalled: false, stallsAfter: () => false });
   const config = await configOf(survivor);
   config.members = [config.members.find(m => m.host === survivor.hostPort), { _id: 9, host: proxy.hostPort }];
@@ -353,7 +353,7 @@ test('a recovery takes a host for lost only if all its addresses refuse connecti
   await kill([voter]);
   execFileSync('cc', ['-shared', '-fPIC', '-x', 'c', '-o', `${cluster.dir}/resolver.so`, '-'], { input: TWO_ADDRESSES });
   Object.assign(process.env, { LD_PRELOAD: `${cluster.dir}/resolver.so`, ASAN_OPTIONS: `${ASAN_OPTIONS}:verify_asan_link_order=0` });
-  await restart(survivor).finally(() => Object.assign(process.env, { LD_PRELOAD: '', ASAN_OPTIONS }));
+  await relaunch(survivor).finally(() => Object.assign(process.env, { LD_PRELOAD: '', ASAN_OPTIONS }));
   config.members = [config.members[1], { _id: 9, host: `localhost:${paused.port}` }];
   paused.signal('SIGSTOP');
   try {

@@ -119,7 +119,7 @@ describe('a router', { concurrency: true }, () => {
     const requests = [1, 2, 3].flatMap(() => [cold.db('app').collection('c').findOne(), cold.db('admin').command({ listDatabases: 1 })]).map(outcome);
     await Promise.race(requests);
     await sleep(2000);
-    await config.start(); // A second search would find it.
+    await config.launch(); // A second search would find it.
     assert.deepEqual(await Promise.all(requests), Array(6).fill('133'));
   });
 

@@ -73,11 +73,11 @@ async function forceOneSurvivor(c, set) {
   await c.find('app', 'whole');
   const electionId = async () => `${await until(async () => (await set.run({ hello: 1 })).electionId)}`, lostId = await electionId();
   await kill(lost);
-  await set.force([await survivor.start()]);
+  await set.force([await survivor.launch()]);
   assert.ok(await electionId() > lostId, 'Drivers would take the new primary for a stale one.');
   await c.change();
   for (const member of lost) {
-    await member.start();
+    await member.launch();
     await until(() => run(member, { replSetGetStatus: 1 }).then(status => status.myState === REMOVED, error => error.code === INVALID_CONFIGURATION));
   }
   await kill(lost);
@@ -95,7 +95,7 @@ async function forceOnStaleSurvivor(c, set) {
   await set.replicate();
   await kill(set.running.filter(member => member !== current));
   await until(async () => !await set.isPrimary(current));
-  await set.force([await stale.start(), current]);
+  await set.force([await stale.launch(), current]);
   await set.add(set.newMember());
   await set.elect(stale);
 }
@@ -105,7 +105,7 @@ async function forceOnStaleSurvivor(c, set) {
 async function changeAddresses(c, set) {
   const members = c.r.shuffle(set.members), formerHosts = members.map(member => member.hostPort);
   await kill(members);
-  await start(members.map(member => Object.assign(member, { port: 0 })));
+  await each(members, member => Object.assign(member, { port: 0 }).launch());
   await set.force(members, formerHosts);
   if (set.name === 'cfg') {
     const updates = [{ q: { _id: 'shardIdentity' }, u: { $set: { configsvrConnectionString: set.address } } }];
@@ -124,7 +124,7 @@ async function separateCopy(c, set) {
   await age(set);
   await c.change();
   if (c.sets.cfg) copy.argv.push(...parameters('skipShardingConfigurationChecks=true'));
-  await separate.force([await copy.start()], [original.hostPort]);
+  await separate.force([await copy.launch()], [original.hostPort]);
   assert.deepEqual(await separate.hashes(copy), hashes);
   await c.checkData();
   await kill([copy]);

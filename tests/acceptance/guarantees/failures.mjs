@@ -55,7 +55,7 @@ async function kill(t) {
 
 /** Makes the majority forget its primary, which would otherwise take the long election timeout. */
 async function restartMajority(t) {
-  await each(t.majority, ({ server }) => server.stop('SIGTERM').then(() => server.start()));
+  await each(t.majority, ({ server }) => server.stop('SIGTERM').then(() => server.launch()));
   await each(t.majority, member => awaitContact(member, t.majority));
   await setLinks(t.minority, t.majority, true);
 }

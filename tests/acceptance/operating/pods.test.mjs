@@ -10,7 +10,7 @@ import { copyImageScripts } from '../../support/image.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { expectExit, shardlet, work } from '../../support/program.mjs';
-import { add, hello, newStableCluster, primaryOf, restart, run, startSet } from '../../support/replica-set.mjs';
+import { add, hello, newStableCluster, primaryOf, relaunch, run, startSet } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
 import { startMock } from '../../support/wire.mjs';
 import { certificate, file } from '../auth/fixtures.mjs';
@@ -31,7 +31,7 @@ test('a member is ready if it has its data and its vote, and knows its primary',
   await isNotReady(member, /maintenance mode/);
   await primary.stop('SIGKILL');
   await isNotReady(primary, /refused/);
-  await restart(member);
+  await relaunch(member);
   await until(async () => (await hello(member)).secondary);
   await isNotReady(member, /knows no primary/);
 });

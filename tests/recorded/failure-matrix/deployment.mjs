@@ -141,7 +141,7 @@ export class Deployment {
   revive(...daemons) {
     return Promise.all(daemons.map(daemon => {
       daemon.stopped = false;
-      return daemon.exit ? daemon.start() : daemon.signal('SIGCONT');
+      return daemon.exit ? daemon.launch() : daemon.signal('SIGCONT');
     }));
   }
 
@@ -149,7 +149,7 @@ export class Deployment {
   async restartInTurn(daemons, set) {
     for (const daemon of daemons) {
       await daemon.stop('SIGTERM');
-      await daemon.start();
+      await daemon.launch();
       if (set) await this.#healthy([set]);
       await sleep(SETTLE_MS);
     }

@@ -34,7 +34,7 @@ class MongoSet {
 
   stepDown(host) { return run(this.members[host], { replSetStepDown: 10, secondaryCatchUpPeriodSecs: 5 }); }
   kill(host) { return this.members[host].stop('SIGKILL'); }
-  revive(host) { return this.members[host].start(); }
+  revive(host) { return this.members[host].launch(); }
   pause(host) { this.members[host].signal('SIGSTOP'); }
   resume(host) { this.members[host].signal('SIGCONT'); }
 

@@ -53,7 +53,7 @@ test('a hand-started set is followed through changes of its members', longOnly()
   await w.event('outage', { condition: 'no candidate', text: includes('no available member is electable') });
   for (const member of members) await member.stop('SIGKILL');
   await w.event('outage', { condition: 'no majority' });
-  for (const member of members) await member.start();
+  for (const member of members) await member.launch();
   await w.event('election', { name: 'set-1' });
 });
 

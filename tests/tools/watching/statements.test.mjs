@@ -154,7 +154,7 @@ test('status says what a starting router waits for', async t => {
   const compose = { ...noLauncher, SHARDLET_COMPOSE_ROUTERS: router.hostPort, SHARDLET_COMPOSE_CONFIG_SERVERS: config.hostPort };
   for (const daemon of [router, config]) await daemon.stop('SIGKILL');
   router.wrapper = ['env', `SHARDLET_RUN_PREFIX=${container.SHARDLET_RUN_PREFIX}`];
-  await router.start(() => fs.readdirSync(folder).length);
+  await router.launch(() => fs.readdirSync(folder).length);
   for (const env of [container, { ...container, ...compose }]) assert.match((await status(t, [], env)).errors[0], /waiting for the config servers cfg\//);
   assert.match((await status(t, [], compose)).errors[0], /0 of 1 config servers can be reached/);
   assert.deepEqual(fs.readdirSync(folder).filter(file => file.startsWith('daemon-')), [], 'The health check must find no ready daemon.');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { collectionOn, ids } from '../../../acceptance/lag/set.mjs';
-import { configOf, primaryOf, restart, run } from '../../../support/replica-set.mjs';
+import { configOf, primaryOf, relaunch, run } from '../../../support/replica-set.mjs';
 import { Server } from '../../../support/server.mjs';
 import { unpack } from '../stored-cluster.mjs';
 
@@ -10,7 +10,7 @@ test('a directory of format 4 has its old data, and a forced configuration recov
   const member = await new Server('mongod', { folder: unpack(`${import.meta.dirname}/data.tar.xz`), name: 'set-1' }).start();
   t.after(() => Promise.all(member.clients.map(client => client.close())).then(() => member.stop()));
   assert.deepEqual(await ids(await collectionOn(member)), [1]);
-  await restart(member, { argv: ['--replSet', 'set'] });
+  await relaunch(member, { argv: ['--replSet', 'set'] });
   const config = await configOf(member);
   assert.equal(config.members[1].secondaryDelaySecs, 366 * 86400);
   // The first configuration gives the member its new address.

@@ -103,7 +103,7 @@ for (const archive of fs.readdirSync(import.meta.dirname).filter(name => name.en
 
   test(`a replica set of version ${version} expires its documents, trims its log and grows`, async t => {
     const argv = ['--replSet', 'set', '--oplogSize', 1, '--setParameter', 'ttlMonitorSleepSecs=1', '--setParameter', 'logSizeKB=1024'];
-    const member = await new Server('shardd', { folder, name: 'set', argv }).start(), run = connect(member.hostPort, {});
+    const member = await new Server('shardd', { folder, name: 'set', argv }).launch(), run = connect(member.hostPort, {});
     t.after(() => member.stop());
     await run('admin', { replSetReconfig: { _id: 'set', version: 2, members: [{ _id: 0, host: member.hostPort }] }, force: true });
     await until(async () => (await run('admin', { hello: 1 })).isWritablePrimary);
