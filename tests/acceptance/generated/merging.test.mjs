@@ -2,11 +2,12 @@
 // options. The last cases check the commands that change the catalog, on the same cluster.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { Long, MaxKey, MinKey } from 'mongodb';
+import { BSONRegExp, Long, MaxKey, MinKey } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
+import { newSession } from '../../support/requests.mjs';
 import { until } from '../../support/wait.mjs';
 import { Connection, encode } from '../../support/wire.mjs';
-import { connect } from './connection.mjs';
+import { connect, inTransaction } from './connection.mjs';
 import { show, times } from './rounds.mjs';
 
 const SHARDS = ['sh1', 'sh2', 'sh3'], ANY_CASE = { locale: 'en', strength: 2 };
@@ -126,9 +127,9 @@ test('distinct returns each value of the shards once', async () => {
 
 // --- writes ---
 
-async function reset() {
+async function reset(documents = DOCUMENTS) {
   await run('db', { delete: 'w', deletes: [{ q: {}, limit: 0 }] });
-  await run('db', { insert: 'w', documents: DOCUMENTS });
+  await run('db', { insert: 'w', documents });
 }
 
 // Each row has a statement and its outcome. The shards of the upserts and of the errors do not follow the order of the rows.
@@ -212,6 +213,55 @@ test('findAndModify without the shard key takes the first document of all shards
   for (const [options, lastErrorObject, value] of [[{ remove: true }, { n: 0 }, null], [{ update, arrayFilters }, { n: 0, updatedExisting: false }, null],
     [{ update, arrayFilters, upsert: true, new: true }, { n: 1, updatedExisting: false, upserted: 90 }, { _id: 90, list: [1, 0], k: 90 }]])
     assert.deepEqual(pick(await run('db', { ...absent, ...options }), 'lastErrorObject', 'value'), { lastErrorObject, value });
+});
+
+// A router may send a write of one document to all shards only if its filter names a single _id. Each row has a filter, the
+// _ids that it matches on the three shards, and further fields of the statement. The last rows are equalities.
+const NAMES = ['ab', 'ac', 'ad'], NUMBERS = [1, 2, 3], SPELLINGS = ['ab', 'aB', 'AB'];
+const ID_FILTERS = [
+  [{ _id: new BSONRegExp('^a') }, NAMES],
+  [{ _id: { $regex: '^a' } }, NAMES],
+  [{ _id: { $in: NUMBERS } }, NUMBERS],
+  [{ _id: { $in: [new BSONRegExp('^a')] } }, NAMES],
+  [{ _id: { $gte: 1, $lte: 3 } }, NUMBERS],
+  [{ _id: { $ne: 0 } }, NUMBERS],
+  [{ _id: { $not: { $eq: 0 } } }, NUMBERS],
+  [{ _id: { $exists: true } }, NUMBERS],
+  [{ _id: { $gte: 1 }, k: { $gte: 5 } }, [undefined, 2, 3]],
+  [{ $or: NUMBERS.map(_id => ({ _id })) }, NUMBERS],
+  [{ '_id.a': 1 }, NUMBERS.map(b => ({ a: 1, b }))],
+  [{ _id: 'ab' }, SPELLINGS, { collation: ANY_CASE }],
+  [{ _id: { $eq: 'ab' } }, SPELLINGS, { collation: ANY_CASE }],
+  [{ _id: { a: 'ab' } }, SPELLINGS.map(a => ({ a })), { collation: ANY_CASE }],
+  [{ _id: { $eq: 2 } }, [undefined, 2]],
+  [{ _id: { a: 1 } }, [undefined, undefined, { a: 1 }]],
+];
+// Each function returns the database and the command of a write. After the write, its document no longer matches { z: null }.
+const WRITES_OF_ONE = [
+  (q, more) => ['db', { update: 'w', updates: [{ q, u: set, ...more }] }],
+  (q, more) => ['db', { delete: 'w', deletes: [{ q, limit: 1, ...more }] }],
+  (query, more) => ['db', { findAndModify: 'w', query, update: set, ...more }],
+  (filter, more) => ['admin', { bulkWrite: 1, ops: [{ update: 0, filter, updateMods: set, ...more }], nsInfo: [{ ns: 'db.w' }] }],
+  (filter, more) => ['admin', { bulkWrite: 1, ops: [{ delete: 0, filter, ...more }], nsInfo: [{ ns: 'db.w' }] }],
+];
+const ENVELOPES = {
+  plain: run,
+  retryable: (db, command) => run(db, { ...command, ...newSession() }),
+  async transaction(db, command) {
+    const inside = inTransaction(run), reply = await inside(db, command);
+    await inside('admin', { commitTransaction: 1 });
+    return reply;
+  },
+};
+
+test('a write of one document changes only one, although its condition on _id matches on several shards', async () => {
+  for (const [filter, ids, more] of ID_FILTERS) for (const write of WRITES_OF_ONE) for (const [envelope, sendIn] of Object.entries(ENVELOPES)) {
+    const documents = [0, 5, 25].map((k, i) => ({ _id: ids[i], k })).filter(doc => doc._id !== undefined), [db, command] = write(filter, more);
+    await reset(documents);
+    const reply = await sendIn(db, command), reported = reply.n ?? reply.lastErrorObject?.n ?? reply.nModified + reply.nDeleted;
+    const changed = documents.length - (await find('db', 'w', { filter: { z: null } })).length;
+    assert.deepEqual({ reported, changed }, { reported: 1, changed: 1 }, show({ envelope, command, reported, changed }));
+  }
 });
 
 // --- statistics ---
