@@ -41,8 +41,8 @@ static void give_modes(void) {
   size_t n = 0;
   for (int i = 0; i < MEMBERS; i++)
     n += (size_t)snprintf(members + n, sizeof members - n,
-                          "%s{'_id':%d,'host':'127.0.0.1:%d','tags':{'node':'m%d','dc':'%s'}}", i ? "," : "", i,
-                          cluster.shards[0].members[i].port, i, i < 2 ? "east" : "west");
+                          "%s{'_id':%d,'host':'127.0.0.1:%d','tags':{'node':'m%d','dc':'%s','rack':'r%d'}}",
+                          i ? "," : "", i, cluster.shards[0].members[i].port, i, i < 2 ? "east" : "west", i % 2);
   assert_int_equal(raw_code(&r, "admin",
                             "{'replSetReconfig':{'_id':'sh1','version':%d,'members':[%s],'settings':{"
                             "'electionTimeoutMillis':%d,'getLastErrorModes':{'both':{'dc':2},'all':{'node':3},"
@@ -64,6 +64,12 @@ static const struct concern_case concerns[] = {{"{'w':1}", 0},
                                                {"{'w':'both'}", 0},
                                                {"{'w':'all','wtimeout':10000}", 0},
                                                {"{'w':{'dc':2}}", 0},
+                                               {"{'w':{'rack':2}}", 0},
+                                               {"{'w':{'dc':2,'node':3}}", 0},
+                                               {"{'w':{'dc':3}}", UNSATISFIABLE},
+                                               {"{'w':{'rack':3}}", UNSATISFIABLE}, // The racks are r0, r1 and r0.
+                                               {"{'w':{'dc':2,'rack':3}}", UNSATISFIABLE},
+                                               {"{'w':{'rack':3,'dc':2}}", UNSATISFIABLE},
                                                {"{'w':'never'}", UNSATISFIABLE},
                                                {"{'w':4}", UNSATISFIABLE},
                                                {"{'w':'nobody'}", UNKNOWN_MODE},

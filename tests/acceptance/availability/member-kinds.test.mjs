@@ -12,15 +12,16 @@ const OK = 0, MAX_TIME_EXPIRED = 50, WRITE_CONCERN_FAILED = 64;
 /** A command with this limit waits for an event that cannot happen, so no test depends on the limit's length. */
 const LIMIT_MS = 30;
 
+// The members of a rack are not adjacent in the list, and the name of one rack begins with the name of another.
 const MEMBERS = {
-  primary: { tags: { zone: 'x' } },
-  a: { priority: 0, tags: { zone: 'x', disk: 'ssd' } },
-  b: { priority: 0, tags: { zone: 'y' } },
-  c: { priority: 0, hidden: true, tags: { zone: 'z' } },
-  nonVoter: { priority: 0, votes: 0, tags: { zone: 'y', disk: 'ssd' } },
+  primary: { tags: { zone: 'x', rack: 'r1' } },
+  a: { priority: 0, tags: { zone: 'x', rack: 'r2', disk: 'ssd' } },
+  b: { priority: 0, tags: { zone: 'y', rack: 'r1' } },
+  c: { priority: 0, hidden: true, tags: { zone: 'z', rack: 'r2' } },
+  nonVoter: { priority: 0, votes: 0, tags: { zone: 'y', rack: 'r10', disk: 'ssd' } },
   arbiter: { arbiterOnly: true },
 };
-const MODES = { threeZones: { zone: 3 }, twoZonesAndSsd: { zone: 2, disk: 1 } };
+const MODES = { threeZones: { zone: 3 }, twoZonesAndSsd: { zone: 2, disk: 1 }, twoRacks: { rack: 2 }, threeRacks: { rack: 3 } };
 const VOTERS = ['a', 'b', 'c'], SECONDARIES = [...VOTERS, 'nonVoter'];
 
 const { members: servers } = await newStableCluster({ after }).replicaSet('mongod', 'set', Object.values(MEMBERS), {
@@ -77,7 +78,7 @@ test('the commit quorum of an index build counts the right members', async () =>
   let indexes = 0;
   for (const current of [['c', 'nonVoter'], ['a', 'b', 'nonVoter'], VOTERS]) {
     await applyOnlyOn(current);
-    for (const commitQuorum of [undefined, 'votingMembers', 'majority', 'threeZones', 4]) {
+    for (const commitQuorum of [undefined, 'votingMembers', 'majority', 'threeZones', 'threeRacks', 4]) {
       const name = `field${++indexes}`, succeeds = satisfies(current, commitQuorum ?? 'votingMembers');
       const reply = await primary.send({ createIndexes: 'c', indexes: [{ key: { [name]: 1 }, name }], ...commitQuorum && { commitQuorum },
         writeConcern: { w: 1 }, maxTimeMS: succeeds ? 60000 : LIMIT_MS, $db: 'app' });
@@ -140,7 +141,10 @@ test('a delayed member applies a write when its delay has passed', async () => {
 test('a primary steps down in favour of the highest priority, and its own priority brings the role back', async () => {
   async function election(member) {
     await until(async () => (await member.run({ hello: 1 })).isWritablePrimary, `${member.host} is primary`);
-    const { lastElectionReason, priorPrimaryMemberId } = (await statusOf(member)).electionCandidateMetrics;
+    const { lastElectionReason, priorPrimaryMemberId, numVotesNeeded } = (await statusOf(member)).electionCandidateMetrics;
+    // Five of the six members vote, including the arbiter.
+    const { votes, voters } = (await member.run({ _shardletHistory: 1 })).records.findLast(record => record.kind === 'won');
+    assert.deepEqual({ numVotesNeeded, votes: Number(votes), voters: Number(voters) }, { numVotesNeeded: 3, votes: 3, voters: 5 });
     return [lastElectionReason, Object.keys(MEMBERS)[priorPrimaryMemberId]];
   }
   assert.equal(await reconfigure({ primary: { priority: 4 }, a: { priority: 1 }, b: { priority: 3 }, c: { priority: 2, hidden: false } }), OK);

@@ -1,12 +1,12 @@
-// The notes of three members in virtual time. common/tools/observer/README.md defines their fields. The simulator checks
-// the notes about votes under random faults.
+// The notes of a set's members in virtual time. common/tools/observer/README.md defines their fields. The simulator
+// checks the notes about votes under random faults.
 #include "common/repl/consensus/consensus_internal.h"
 #include "tests/unit/common/repl/simulation.h"
 #include "tests/unit/tables.h"
 
 static struct simulation *s;
 static struct node *leader, *first, *second; // The names describe the roles at the start of a case.
-static const char *notes[4];                 // by id
+static const char *notes[MAX_NODES + 1];     // by id
 
 // Adds a line such as "transfer node:2 priority {}".
 static void take_note(void *ctx, const struct consensus_note *note) {
@@ -21,20 +21,37 @@ static void run_for(uint64_t election_timeouts) {
   sim_run(s, s->now + election_timeouts * ELECTION_MS);
 }
 
-static int set_up(void **state) {
-  s = sim_new(&(struct plan){.nodes = 3, .voters = 3, .net_ms = 2, .disk_ms = 2, .fifo = true}, 1);
+static void add_member(int id, enum member_role role) {
+  const struct members *now = consensus_members(leader->c);
+  struct members next = {0};
+  for (size_t i = 0; i < now->n; i++) members_add(&next, now->list[i].id, now->list[i].address, now->list[i].role);
+  members_add(&next, (uint64_t)id, TEXT("node:%d", id), role);
+  assert_true(consensus_change(leader->c, s->now, &next, NULL));
+  members_free(&next);
+  node_settle(s, leader);
+  run_for(5);
+}
+
+// Starts a set whose first members vote. The remaining members have the role `others`.
+static void start_set(int voters, int nodes, enum member_role others) {
+  s = sim_new(&(struct plan){.nodes = nodes, .voters = voters, .net_ms = 2, .disk_ms = 2, .fifo = true}, 1);
   s->quiet = true;
-  for (int id = 1; id <= 3; id++) node_start(s, &s->nodes[id]);
+  for (int id = 1; id <= nodes; id++) node_start(s, &s->nodes[id]);
   run_for(10);
   leader = sim_leader(s);
-  first = &s->nodes[leader->id % 3 + 1];
-  second = &s->nodes[first->id % 3 + 1];
+  first = &s->nodes[leader->id % voters + 1];
+  second = &s->nodes[first->id % voters + 1];
   sim_propose(s, leader, 1);
   run_for(1);
-  for (int id = 1; id <= 3; id++) {
+  for (int id = voters + 1; id <= nodes; id++) add_member(id, others);
+  for (int id = 1; id <= nodes; id++) {
     s->nodes[id].c->out.note = take_note;
     notes[id] = "";
   }
+}
+
+static int set_up(void **state) {
+  start_set(3, 3, ROLE_VOTER);
   return 0;
 }
 
@@ -44,7 +61,7 @@ static int tear_down(void **state) {
 }
 
 static void isolate(const struct node *n, bool isolated) {
-  for (int id = 1; id <= 3; id++) s->cut[n->id][id] = s->cut[id][n->id] = isolated;
+  for (int id = 1; id <= s->plan.nodes; id++) s->cut[n->id][id] = s->cut[id][n->id] = isolated;
 }
 
 #define assert_notes(node, ...) assert_parts(notes[(node)->id], TEXT(__VA_ARGS__))
@@ -85,6 +102,35 @@ static void a_deposed_leader_discards_its_entries(void **state) {
   for (size_t i = 0; i < ROWS(once); i++) assert_int_equal(occurrences(notes[second->id], once[i]), 1);
   assert_int_equal(occurrences(notes[first->id], "\nappend_acknowledged"), 2);
   assert_int_equal(occurrences(notes[first->id], "\ncommitted"), 1);
+}
+
+static void an_election_counts_only_the_voters(void **state) {
+  static const struct {
+    int voters, nodes;
+    enum member_role others;
+    int votes;
+  } sets[] = {
+      {3, 4, ROLE_STANDBY, 2}, {3, 7, ROLE_STANDBY, 2}, {3, 5, ROLE_SPARE, 2},
+      {4, 5, ROLE_STANDBY, 3}, {5, 7, ROLE_STANDBY, 3}, {7, 7, ROLE_VOTER, 4},
+  };
+  for (size_t i = 0; i < ROWS(sets); i++) {
+    int voters = sets[i].voters;
+    start_set(voters, sets[i].nodes, sets[i].others);
+    for (int id = 1; id <= voters; id++)
+      if (id != leader->id) consensus_set_eligible(s->nodes[id].c, id == first->id);
+    isolate(leader, true);
+    run_for(10);
+    assert_ptr_equal(sim_leader(s), first);
+    sim_propose(s, first, 1);
+    run_for(1);
+    assert_notes(first, "won - - {votes:%d,voters:%d}", sets[i].votes, voters);
+    for (int id = voters + 1; id <= sets[i].nodes; id++) {
+      assert_notes(first, "!vote_requested node:%d|!vote_received node:%d", id, id);
+      assert_notes(&s->nodes[id], "!timeout|!postponed|!vote_|!won");
+      if (sets[i].others == ROLE_STANDBY) assert_notes(&s->nodes[id], "following node:%d|caught_up", first->id);
+    }
+    sim_free(s);
+  }
 }
 
 static void a_transfer_is_noted_on_both_sides(void **state) {
@@ -139,6 +185,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(writes_cause_no_notes, set_up, tear_down),
       cmocka_unit_test_setup_teardown(a_deposed_leader_discards_its_entries, set_up, tear_down),
+      cmocka_unit_test(an_election_counts_only_the_voters),
       cmocka_unit_test_setup_teardown(a_transfer_is_noted_on_both_sides, set_up, tear_down),
       cmocka_unit_test_setup_teardown(a_member_notes_why_it_does_not_stand, set_up, tear_down),
       cmocka_unit_test_setup_teardown(a_member_that_stood_still_postpones_its_election, set_up, tear_down),
