@@ -153,7 +153,11 @@ test('every writing command has a case', quickToo(), async () => {
   const writing = table.split(/^COMMAND\("/m).slice(1).map(text => [text.split('"')[0], text])
     .filter(([name, text]) => commands[name] && (!commands[name].secondaryOk || /TRAIT_MAY_WRITE|TRAIT_WRITES_DOCUMENTS/.test(text))).map(([name]) => name);
   assert.ok(writing.includes('insert') && writing.includes('aggregate'));
-  assert.deepEqual(writing.filter(name => !onCollections[name] && !onUsers[name] && ![...withoutEffect, ...deleting].includes(name)), []);
+  const missing = writing.filter(name => !onCollections[name] && !onUsers[name] && ![...withoutEffect, ...deleting].includes(name));
+  assert.ok(!missing.length, `These commands count as writes, but have no case: ${missing.join(', ')}.
+If a command only reads, give its handler the flag CMD_READ, and give it no writing trait in commands.def.
+If it changes documents, indexes, options or users, add a case to onCollections or onUsers in this file.
+Otherwise, add its name to withoutEffect. See "A command" in common/README.md.`);
 });
 
 for (const [cases, options] of [[onCollections, Object.values(kinds)], [onUsers, [{}]]]) {
