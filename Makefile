@@ -51,7 +51,7 @@ PACKAGES = icu-i18n icu-uc $(BSON_PACKAGE) libuv sqlite3 libpcre2-8 libpcre2-32 
 include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 
 # Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is
-# discarded with (void); the builds without them still check the project's own warn_unused_result functions.
+# discarded with (void), so that warning is turned off.
 HARDENING := -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wno-unused-result -Wformat-security -fstack-protector-strong -fstack-clash-protection
 # -g1 gives backtraces their lines, and compiles much faster than -g, which also describes the variables.
 DEBUG_INFO ?= -g1
