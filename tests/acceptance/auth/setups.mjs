@@ -81,10 +81,8 @@ export async function onlyMembersJoinASet() {
   const { operationTime } = await send('admin', { ping: 1 });
   for (let i = 0; i < 8; i++) await send('a', { insert: 'c', documents: [{ text: 'x'.repeat(1 << 19) }] });
   // A periodic job trims the log. Until then, a new member would replay the log instead of copying the files.
-  await until(async () => {
-    const { cursor } = await send('local', { find: 'oplog.rs', limit: 1, projection: { ts: 1 } });
-    return cursor?.firstBatch[0].ts.greaterThan(operationTime);
-  }, 'the log is trimmed');
+  const earlierEntry = { find: 'oplog.rs', filter: { ts: { $lte: operationTime } }, limit: 1 };
+  await until(async () => (await send('local', earlierEntry)).cursor?.firstBatch.length === 0, 'the log is trimmed');
   const add = async ({ port }) => until(async () => {
     const { config } = await send('admin', { replSetGetConfig: 1 });
     if (config.members.some(m => m.host.endsWith(`:${port}`))) return true;
