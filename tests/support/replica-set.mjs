@@ -28,6 +28,16 @@ export async function primaryOf(members) {
   return primary;
 }
 
+/** Waits until each member knows that all members serve. A secondary receives the others' states only four times a second. */
+export async function awaitReports(members) {
+  for (const member of members) {
+    await until(async () => {
+      const states = (await run(member, { replSetGetStatus: 1 })).members.map(m => m.stateStr);
+      return states.includes('PRIMARY') && states.filter(state => state === 'SECONDARY').length === members.length - 1;
+    }, `${member.name} knows that all members serve`);
+  }
+}
+
 /** Restarts a member with other properties, and waits until it serves. The port 0 selects a new one. */
 export async function restart(member, changes = {}, signal = 'SIGTERM') {
   await member.stop(signal);

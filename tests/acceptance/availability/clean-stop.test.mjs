@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MongoClient, MongoNetworkError, ObjectId } from 'mongodb';
-import { newStableCluster, primaryOf, run, startSet } from '../../support/replica-set.mjs';
+import { awaitReports, newStableCluster, primaryOf, run, startSet } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
 
 const status = member => run(member, { replSetGetStatus: 1 });
@@ -47,7 +47,7 @@ for (const kind of ['shardd', 'configsvr']) {
     for (const [name, stop] of Object.entries(stops)) {
       t.diagnostic(name);
       const primary = await primaryOf(members);
-      await until(async () => (await status(primary)).members.every(m => m.state === 1 || m.state === 2), 'all members serve');
+      await awaitReports(members);
       await underWrites(members, () => stop(primary));
       assert.equal(primary.exit.code, 0);
       await assertTransferred(members.filter(m => m !== primary));
@@ -58,7 +58,8 @@ for (const kind of ['shardd', 'configsvr']) {
 
 test('a stopping primary does not choose a member that has just been killed', async t => {
   const members = await startSet(newStableCluster(t), [{ priority: 3 }, { priority: 2 }, {}, {}, {}]);
-  await until(async () => (await status(members[0])).members.map(m => m.state).join() === '1,2,2,2,2', 'all members serve');
+  await primaryOf([members[0]]);
+  await awaitReports(members);
   await members[1].stop('SIGKILL');
   await members[0].stop('SIGTERM');
   await assertTransferred(members.slice(2));

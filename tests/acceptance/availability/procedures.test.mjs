@@ -10,7 +10,7 @@ import { newFolder } from '../../support/outcome.mjs';
 import { isListening, reservePorts } from '../../support/ports.mjs';
 import { Proxy } from '../../support/proxy.mjs';
 import { until } from '../../support/wait.mjs';
-import { add, count, hello, insert, newStableCluster, primaryOf, reconfigure, relaunch, remove, restart, run, startSet } from '../../support/replica-set.mjs';
+import { add, awaitReports, count, hello, insert, newStableCluster, primaryOf, reconfigure, relaunch, remove, restart, run, startSet } from '../../support/replica-set.mjs';
 
 const PASSIVE = { priority: 0 }, IN_SET = ['--replSet', 'set'];
 const status = member => run(member, { replSetGetStatus: 1 });
@@ -115,6 +115,7 @@ test('rs.status() explains the last election', async t => {
   const members = await startSet(newStableCluster(t), [{}, {}]), first = await primaryOf(members), second = members.find(m => m !== first);
   async function election(member) {
     await insert(await primaryOf([member]), 2);
+    await awaitReports(members); // The next winner must know that it succeeds a primary.
     const { electionCandidateMetrics: metrics, term } = await status(member);
     assert.equal(metrics.electionTerm, term);
     return [metrics.lastElectionReason, members[metrics.priorPrimaryMemberId]?.name];
