@@ -9,9 +9,9 @@ const STOPS = {
   shutdown: (d, daemon) => Promise.all([daemon.daemon.expectShutdown(), d.send({ shutdown: 1, force: true, timeoutSecs: 0, $db: 'admin' }, daemon).catch(() => {})]),
 };
 
-/** Restarts a daemon in each way, while one stream of `reader` waits and another is idle. */
-async function restartUnderStreams(d, daemon, reader = d.entry) {
-  const c = await d.newCollection({ sharded: true }), client = await reader.client({ heartbeatFrequencyMS: 500 });
+/** Restarts a daemon in each way, while one stream of `reader` waits and another is idle. `options` are those of its client. */
+async function restartUnderStreams(d, daemon, reader = d.entry, options = {}) {
+  const c = await d.newCollection({ sharded: true }), client = await reader.client({ heartbeatFrequencyMS: 500, ...options });
   for (const [_id, stop] of Object.entries(STOPS)) {
     const watch = maxAwaitTimeMS => client.db('app').collection(c.collectionName).watch([{ $match: { 'documentKey._id': _id } }], { maxAwaitTimeMS });
     const waiting = watch(200000), idle = watch(10);
@@ -35,7 +35,8 @@ async function start(t, topology, options) {
 
 test('the primary of a plain set', async t => {
   const d = await start(t, 'set');
-  await restartUnderStreams(d, d.primary);
+  // The member listens a moment before it is the primary. A direct connection could spend its only attempt to resume in that moment.
+  await restartUnderStreams(d, d.primary, d.primary, { directConnection: false });
 });
 
 test('a secondary of a plain set', async t => {
