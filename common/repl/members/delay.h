@@ -3,6 +3,8 @@
 // A delayed member stores and acknowledges entries at once, so Raft does not notice the delay. The member applies an entry
 // when the entry's wall time is as old as the delay. It takes over newer configurations from its unapplied entries, so
 // that a reconfiguration takes effect at once. Only the functions that take an operation may yield.
+//
+// The delay survives restarts and elections. An initial sync copies the current data, so the delay begins afterwards.
 #ifndef SHARDLET_REPL_DELAY_H
 #define SHARDLET_REPL_DELAY_H
 

@@ -1,5 +1,8 @@
 // The members of a set of several: telling those that do not know yet that they are in it, and bringing raft's list of
 // members to what the configuration document says, one change at a time (the rules are consensus_members.c's).
+//
+// A new voter gets its vote only when it has caught up. The reconfiguration waits up to five seconds for that, unless the
+// member is down or needs more than LONG_SYNC_BYTES of data.
 #include <string.h>
 
 #include "common/base/log.h"
