@@ -2,6 +2,10 @@
 // the log:
 //
 //   {id, open: true while a process uses the directory, history: [{id, time, entries, writes, documents, files, error?}]}
+//
+// A record names at most 100 files, although all are written, and it has `error` if one could not be written. The
+// `rollbacks` section of replSetGetStatus adds `count`, the number of rollbacks since the process started, and the pending
+// writes: their number, the number and size of their entries, and the time since which any have been pending.
 #include <stdlib.h>
 #include <string.h>
 
