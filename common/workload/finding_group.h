@@ -1,4 +1,9 @@
 // The identity of a finding, by which a baseline recognizes it and chaos spares its operation.
+//
+// Most findings are identified by their kind, collection, method, and the fields that the filter compares for equality.
+// A transaction that is not retried is identified by its first statement and by the function that starts it. Without
+// withTransaction, the nearest callers of both count too. Parallel operations are accepted for their whole transaction.
+// An unhandled error is identified by its file, its function and the text of its line.
 #ifndef SHARDLET_WORKLOAD_FINDING_GROUP_H
 #define SHARDLET_WORKLOAD_FINDING_GROUP_H
 

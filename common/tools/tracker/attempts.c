@@ -132,6 +132,7 @@ void attempts_arrive(const struct request *r) {
   x->last_used_ms = clock_mono_ms();
   if (is_command(r, "commitTransaction")) note_commit(r, x); // other clients may see the writes before it returns
   if (!command_is(r->command, TRAIT_QUERIES) && !command_is(r->command, TRAIT_WRITES_DOCUMENTS)) return;
+  // Statements also overlap if the Node.js hook saw this one called before the previous one was sent.
   if (x->running != NULL || origin_of(r).concurrent) {
     note_mistake(r, FINDING_PARALLEL_IN_TRANSACTION,
                  "The operation started while another operation of the same transaction was running. Drivers do not "

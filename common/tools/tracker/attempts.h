@@ -1,5 +1,9 @@
 // The attempts of transactions, as attempts.c compares them and as attempts_peers.c exchanges them with other routers.
 // Times are microseconds of the wall clock, so that the routers can compare them.
+//
+// The finding `retry-differs` compares the namespaces, methods and shapes of two attempts. It ignores the writes after
+// a statement that may have seen another client's change. Routers do not see the deletions of a TTL index unless
+// shardletExpire causes them, so such a deletion can cause a false finding.
 #ifndef SHARDLET_WORKLOAD_TESTING_ATTEMPTS_H
 #define SHARDLET_WORKLOAD_TESTING_ATTEMPTS_H
 

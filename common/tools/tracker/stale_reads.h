@@ -1,5 +1,28 @@
 // The finding `stale-read`. A write and the read that follows it may reach different daemons, so each daemon only logs
-// them, and the report compares the logs. common/node/tools/README.md states the rules. No function here yields.
+// them, and the report compares the logs. No function here yields.
+//
+// The report compares only the client (clients.h), the collection and the order by the wall clock. It does not matter
+// which document was read, how much later, or whether the result was old.
+//
+// A read counts if a secondary has served it, or if its preference is secondary, secondaryPreferred or nearest. On a
+// router, only the preference decides. Change streams, tailable cursors, reads in transactions, and reads with
+// atClusterTime or the comment "shardlet:allow" do not count. Neither do reads on a direct connection to a primary. A
+// connection is taken for direct if no other member has had a handshake from the same program.
+//
+// A set of one member gets the finding too, because the same read would reach a secondary in production. Such a set
+// cannot recognize direct connections, and the report does not list the finding as a cause of a failed suite.
+//
+// The client's last write that changed a document in the collection decides. A transaction's writes count at its
+// commit. $out and $merge do not count, and a member does not resolve views.
+//
+//   The last write                                          Result
+//   came from the application                               a finding, or a suspect if a test file sent the read
+//   came from a test file                                   a suspect, because production may have no such write
+//   had a numeric w above 1 that all members satisfied      nothing
+//   dropped the collection or its database                  nothing
+//   is covered by the read's afterClusterTime               nothing
+//   came from another session, while the read's causal      nothing, because the sessions may serve different users
+//     session has also written
 #ifndef SHARDLET_WORKLOAD_TESTING_STALE_READS_H
 #define SHARDLET_WORKLOAD_TESTING_STALE_READS_H
 

@@ -1,4 +1,13 @@
 // Selects the possible causes of a failed command, and orders them by their likelihood.
+//
+// A cause is listed only if it can have changed what the application ran or saw. The strongest evidence comes first:
+// 1. Errors that certainly reached the application: rejections, a crash, faults that were not retried, and lost or
+//    duplicated writes.
+// 2. Mistakes that often fail a test: a stale read, a write outside its transaction, and parallel statements.
+// 3. Rejections and stale reads that the baseline accepts, and a varied order of results.
+// 4. Aborted transactions that no finding explains, and faults whose outcome is unknown.
+// 5. Counts after a migration, and listings of indexes.
+// A retried write, a resumed stream, a migration and a failover are not causes by themselves.
 #include <string.h>
 
 #include "common/bson/doc.h"

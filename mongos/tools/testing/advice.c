@@ -170,6 +170,8 @@ static const char *decide(const struct advisor *x, const struct family *f, const
                                              pattern_text(a, c->unique[0]));
     return "leave-unsharded";
   }
+  // The default key is kept if it targets enough operations, and over twice as many as it broadcasts. The .files
+  // collection of GridFS always keeps it, because drivers address files by _id.
   bool id_serves = current->operations[REACH_ONE_KEY] >= ENOUGH_OPERATIONS &&
                    2 * current->operations[REACH_NO_KEY] < current->operations[REACH_ONE_KEY];
   if (!c->sharded || !(id_serves || is_gridfs(f->first, ".files"))) return "no-clear-key";

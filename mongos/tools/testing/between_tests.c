@@ -1,4 +1,6 @@
 // shardletReset and shardletExpire.
+//
+// A reset spares admin, config, system.* and the databases of `shardlet watch --write`.
 #include <string.h>
 
 #include "common/bson/doc.h"

@@ -3,6 +3,15 @@
 // The router shuffles the first batch of an unsorted result, and the documents with equal sort keys in it. A shuffle
 // cannot change which documents a page contains. For that purpose the router adds _id to the sort, in a direction that
 // depends on the page.
+//
+// If one shard would also answer the query in production, only the ties of a sorted query with skip vary. That is the
+// case if the query names one key value, or if a rule had to leave the collection unsharded.
+//
+// These results keep their order:
+// - pipelines with several $sort stages, or with a stage that read_pipeline() does not list
+// - queries with hint, min, max, tailable, returnKey, allowDiskUse: false, $natural, a sortKey or a search by distance
+// - unsorted reads of views and capped collections
+// - the pages of a sorted find on a view or a time series collection
 #include <string.h>
 
 #include "common/base/fast_hash.h"

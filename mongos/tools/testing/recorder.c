@@ -1,6 +1,19 @@
 // Recording the statements of a finished command, and rejecting the statements of a command before it runs.
 //
 // shardletReport may replace the records during any yield, so no pointer into them is kept across a yield.
+//
+// Each statement of a write, each query, and each $lookup, $graphLookup and $unionWith stage counts as one operation. A
+// read of a view counts for the view's collection. A retryable write counts once if its attempts use the same router,
+// but a retried transaction counts each time. A pipeline is classified by its first filter after the rewrites.
+//
+// These requests are not recorded:
+// - commands on admin, config, local and system.*, except for bulkWrite and the end of a transaction
+// - commands from clients with the appName "shardlet", and from `shardlet watch`
+// - commands that fail as a whole for a reason other than sharding
+// - explain, getMore, change streams, and the query with which a driver prepares a GridFS bucket
+//
+// The records are in memory, so they survive drops and failovers. They outlive the router only if it shuts down cleanly
+// under `shardlet test`, which makes it save them.
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -23,6 +36,8 @@ static bool is_fixed_or_sorted(const struct statement *s, const char *path) {
   return (s->sort != NULL && doc_has(s->sort, path)) || filter_equality(s->filter, path, &ignored);
 }
 
+// Returns whether a query skips documents although its sort and its equality conditions cover neither _id nor a unique
+// index. A sparse or partial index counts only if the filter excludes the documents that the index omits.
 // May yield, because an index may be older than the records or may have been created through another router.
 static bool pages_unstably(struct request *r, const struct statement *s) {
   struct testing *t = testing_of(r);
@@ -148,6 +163,8 @@ static const bson_t *count_shape(const struct observation *o, const struct state
   return shown;
 }
 
+// Records `shard-key-update` after a shard has reported a changed key or has rejected the change. An update that writes
+// the same value causes no finding.
 static void note_key_update(const struct observation *o, const struct statement *s, const struct shard_key *key,
                             const bson_t *shape) {
   const char *path = changed_key_field(s, key, false);
@@ -320,6 +337,8 @@ bool recorder_enforce(struct request *r, struct error *err) {
 }
 
 // --- collections that are about to be emptied ---
+// Each report searches for duplicate _id values. A drop, a reset or deleteMany({}) would destroy the evidence, so the
+// search also runs before these commands.
 
 struct emptying {
   struct arena *arena;

@@ -2,6 +2,17 @@
 //
 // An implicit creation is handled where the router looks up the placement for a write. That place also sees a
 // collection that another router has dropped, because the write is routed again after the stale version error.
+//
+// A rule shards a collection when create, createIndexes, an insert, an upsert or $merge creates it, and it shards the
+// target of renameCollection. An older collection stays unsharded until it is dropped, renamed or named in create. A
+// write in a transaction creates its collection outside the transaction, whereas a collection from create or
+// createIndexes is sharded after the commit.
+//
+// If createIndexes or collMod fails while the collection has orphans, the router deletes them and repeats the command.
+// Orphans that an open cursor may return are kept, so they can still make an index fail, as on MongoDB.
+//
+// convertToCapped takes the default key away first. A sharded collection has no insertion order, so the command can
+// then neither keep the order nor tell which documents are the newest.
 #include <stdlib.h>
 #include <string.h>
 

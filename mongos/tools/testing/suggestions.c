@@ -1,5 +1,23 @@
 // Finds candidate shard keys, ranks them, and decides whether the recorded operations support the best one. The
 // candidates are the fields of equality conditions and the prefixes of unique indexes.
+//
+// Candidates are ranked by the shares of the operations and of the source lines that they would target. Test data can
+// mislead, so the best candidate is advised only if it meets all of these conditions. An operation fixes a key if it
+// would reach one key value, and it restricts the key unless it would be a broadcast. A key is corroborated if it looks
+// like an id or an owner, has a unique index, or is used by three collections.
+//
+// Evidence  It targets ten operations, or six if it names an owner that three collections share. They come from two
+//           shapes or source lines, unless the field looks like an id, is unique, or is shared with another collection.
+// Meaning   By its English name and its sampled values, it is not a status, a type, free text, a counter or a time. A
+//           unique index overrides this, and so does hashing distinct times or numbers. Half of the documents have the
+//           field. A collection with a name such as `settings` gets only an owner, and GridFS's .files gets only _id.
+// Reach     Half of the operations restrict it, and a quarter fix it. Half must fix it unless it is corroborated. Two
+//           thirds must restrict it if the collection is unsharded, and all must if no rule matches the collection.
+// Rivals    No candidate that fails only in its meaning targets 20 percentage points more. If the key is not
+//           corroborated, any lead of a name or a field with few values counts. A status, a type or a time is a rival
+//           only to a key that is not corroborated. Counters and flags are never rivals.
+// Gain      It avoids the broadcast of 20% of the operations, unless the current key is monotonic or has few values.
+// No harm   It does not raise the number of broadcast shapes, where a write counts twice, and no updateMany would fail.
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>

@@ -167,6 +167,7 @@ bool transaction_creates(const struct request *r, const char *ns) {
   return x != NULL && contains(&x->created, ns);
 }
 
+// Records `cross-shard-transaction` if a committed transaction wrote different key values, wherever their chunks are.
 // If a write did not name its key value, the shards that wrote tell whether the values differed.
 static void note_crossing(const struct request *r, const struct observed_transaction *x) {
   struct testing *t = testing_of(r);

@@ -22,7 +22,7 @@ test('the tables of the manual agree with the program', async () => {
   const named = rows.flatMap(([subject]) => subject.split(', '));
   const groups = {
     'A rejected request': requests,
-    'A conditional finding in a lenient run': conditional,
+    'A finding that needs a baseline': conditional,
     'Any other finding': kinds.filter(kind => !named.includes(kind)).map(kind => finding(kind)),
   };
   assert.deepEqual(named.filter(name => !kinds.includes(name)), Object.keys(groups));

@@ -201,7 +201,8 @@ static int follow(struct error_search *s, struct child child, struct error_journ
 }
 
 // The command may have ended its process or closed its client before the error had outlasted the retry. The operation
-// then fails again in the next run. If only the retry was missing, it then gets an error that needs no retry.
+// then fails again in the next run. If only the retry was missing, for example because the test closed its client, it
+// then gets MaxTimeMSExpired, which drivers pass to the application without a retry.
 static bool settle_failure(void *unused, const void *key, size_t len, void *value) {
   const struct failure *f = value;
   f->operation->is_tried |=
