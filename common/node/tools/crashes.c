@@ -1,4 +1,7 @@
 // The fault kind `crashes`. The primary kills itself once in a run, and the launcher revives it.
+//
+// The distinct operations outside the test files are numbered in the order of their arrival, and the seed selects one.
+// A transaction without a retry causes no finding after a crash, because the crash may have ended the program.
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>

@@ -2,6 +2,9 @@
 //
 // `retries` aborts it at its commit. The retry then starts from the state that a complete attempt has left in the
 // application's memory. `conflicts` aborts it at its first write, so the error passes through the application's code.
+//
+// For `retries`, the shape consists of the namespaces, methods, filter shapes and source lines of the writes. For
+// `conflicts`, it consists of the transaction's start and its first write, with their source lines.
 #ifndef SHARDLET_WORKLOAD_TESTING_FORCED_RETRIES_H
 #define SHARDLET_WORKLOAD_TESTING_FORCED_RETRIES_H
 

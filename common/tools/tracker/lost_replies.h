@@ -1,4 +1,9 @@
 // The fault kind `lost-replies`, which fails a write after it was applied. Only three functions here yield.
+//
+// An aimed loss hits the first retryable write and the first successful commit of each shape. The shape consists of the
+// collection, the method, the filter's fields and the source line. A commit has the shape of its transaction's start.
+// A driver retries only once, so a retry keeps its reply. After an election, so does the first write of each session.
+// Writes with w: 0 have no reply to lose, and a standalone server has no retryable writes.
 #ifndef SHARDLET_WORKLOAD_TESTING_LOST_REPLIES_H
 #define SHARDLET_WORKLOAD_TESTING_LOST_REPLIES_H
 

@@ -3,6 +3,9 @@
 //
 // The kinds take turns in rounds, in an order that the seed shuffles. The first round is complete after at most 75
 // operations. Later gaps grow with the number of operations, so that a long suite spends little time on faults.
+//
+// Each router counts its own operations. `lost-replies` follows the schedule too, unless the enabled kinds are exactly
+// the group `aimed`.
 #ifndef SHARDLET_MONGOS_CHAOS_SCHEDULE_H
 #define SHARDLET_MONGOS_CHAOS_SCHEDULE_H
 

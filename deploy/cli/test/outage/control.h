@@ -1,5 +1,18 @@
 // Compares a run with its control run, in which the service meets no outage. The requests of a single run cannot show
 // whether an outage has ended some work, or whether that work has reached its own limit. These functions are pure.
+//
+// If the service has exited with 0, the test fails if the control run lasts longer. If the control run ends too, the
+// test passes if the service had recovered from the real stop, and otherwise proves nothing. Without a usable control
+// run, the test fails if the service exited during an outage or before the interrupted work had succeeded again.
+//
+// A correct job may sleep after an error and then find that its time is up, so it looks like a dead job. The result
+// depends on how long after the outage the job would have finished:
+//
+//   within its longest earlier pause, plus 6 seconds   the job is untested, and the exit code is 0
+//   within --recoveryTime, plus 6 seconds              the run proves nothing
+//   later or never                                     the outage has broken the job
+//
+// If the control run does not repeat the work, that work fails the test unless it kept its usual pace after the stop.
 #ifndef SHARDLET_CLI_TEST_OUTAGE_CONTROL_H
 #define SHARDLET_CLI_TEST_OUTAGE_CONTROL_H
 

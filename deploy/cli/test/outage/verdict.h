@@ -1,4 +1,19 @@
 // Decides the next step of `shardlet test --outage`, and its verdict. The decision is a pure function of the history.
+//
+// A run has these phases. read_times() in run.c sets their durations.
+// 1. The run learns until no new kind of work has appeared for 18 seconds, but for at most a minute. A kind is regular
+//    if it has succeeded in each third of the last 18 seconds. A duplicate key counts as a success.
+// 2. For each of the first six regular kinds, an outage begins with its next request. The outage is skipped if that
+//    request does not arrive within 20 seconds.
+// 3. Every regular kind must then succeed twice, a second apart, within --recoveryTime. A missing kind gets only a note
+//    if its last request succeeded, or if new regular work uses its collection.
+// 4. After the real stop, each kind that had returned must return again. It must still run 14 seconds after the
+//    restart, because dying work can send its waiting requests and a last write. A missing kind gets only a note if it
+//    was 6 seconds overdue before the stop, or if it was replaced.
+// 5. If any other kind has ended, or if the service has exited with 0, a control run decides (control.h).
+//
+// If a kind of work ends, the remaining outages still test the other kinds. They are omitted if the service exits, or
+// if its requests or the check keep failing.
 #ifndef SHARDLET_CLI_TEST_OUTAGE_VERDICT_H
 #define SHARDLET_CLI_TEST_OUTAGE_VERDICT_H
 
