@@ -1,5 +1,10 @@
 // Proposes the candidate keys of a collection. They must be known before its documents are read, because the sample
 // keeps only their fields.
+//
+// The candidates are _id, the fields that the queries most often compare for equality, and the first field of each
+// index, each ranged and hashed. Fields of range conditions, the first two fields of each index, and every prefix of a
+// unique index are added. Without queries, the fields of the first documents are tried. A time series collection gets
+// keys from its meta and time fields, and each bucket counts as a document.
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,4 +1,7 @@
 // Finds the documents, indexes and operations that MongoDB does not allow together with a key.
+//
+// A logged updateMany is rejected if it writes the key or upserts without it, and a single write if it has $where but
+// no key. $out into the collection and distinct in a transaction fail under every key.
 #ifndef SHARDLET_CLI_PLAN_OBSTACLES_H
 #define SHARDLET_CLI_PLAN_OBSTACLES_H
 

@@ -1,4 +1,8 @@
 // Orders the candidates and the collections, and gives the advice.
+//
+// Among keys of similar cost, the order prefers fewer problems, better targeting, an indexed field, a field that other
+// collections share, and fewer fields. A hashed key wins a tie if only it has an index, or if only the file gives the
+// order of insertion.
 #ifndef SHARDLET_LAUNCHER_PLAN_RANKING_H
 #define SHARDLET_LAUNCHER_PLAN_RANKING_H
 

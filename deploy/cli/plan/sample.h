@@ -3,6 +3,9 @@
 // The sample keeps a row for every document until it is full, so the figures for a small collection are exact. It then
 // keeps each document with a probability that grows with the document's size. From that point on, it also feeds the
 // sketches and keeps the newest documents separately.
+//
+// The newest documents stand for future inserts. Their order comes from the ObjectIds in _id, or else from a date field
+// with a name such as createdAt or ts, or else from the file.
 #ifndef SHARDLET_LAUNCHER_PLAN_SAMPLE_H
 #define SHARDLET_LAUNCHER_PLAN_SAMPLE_H
 

@@ -1,4 +1,9 @@
 // Builds the commands that give a collection its shard key. The script prints them, and the rehearsal runs them.
+//
+// An index with exactly the key is used, and unhidden if necessary. If that index is descending, partial, sparse or
+// collated, another one is built under a free name. If a longer index starts with the key, or the indexes are unknown,
+// an index is built only if shardCollection asks for one. Under a default collation, the index and the key get the
+// simple collation. If the dump's config.collections has another key, the collection is resharded.
 #ifndef SHARDLET_CLI_PLAN_SHARDING_COMMANDS_H
 #define SHARDLET_CLI_PLAN_SHARDING_COMMANDS_H
 

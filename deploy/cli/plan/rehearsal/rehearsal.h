@@ -1,4 +1,9 @@
 // The rehearsal of `shardlet plan --try` applies the keys on a temporary cluster and measures the predicted figures.
+//
+// It loads the dump with its indexes, but holds back the newest 5% of each collection, up to 1,000 documents. It
+// balances one collection at a time, inserts the newest documents, and counts them on each shard. It then asks the
+// router to explain about 2,000 logged filters per collection. For a sample or for --growth, it scales the chunk size
+// so that the number of chunks matches the plan, up to about 1,200 in total.
 #ifndef SHARDLET_CLI_PLAN_REHEARSAL_H
 #define SHARDLET_CLI_PLAN_REHEARSAL_H
 
