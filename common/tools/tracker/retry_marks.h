@@ -3,6 +3,11 @@
 // A driver may retry on another router, and it must retry on the new primary after an election. A daemon therefore keeps
 // a mark for each retry that it expects, and one for each request that may be a retry. The report pairs the marks of all
 // daemons. No function here yields.
+//
+//   Fault                 Its retry on another daemon
+//   lost reply            a request with the same session and transaction number
+//   aborted transaction   the session's first transaction on the new primary, if the same function starts it
+//   interrupted stream    a later aggregate that resumes a stream with the same namespace and pipeline shape
 #ifndef SHARDLET_WORKLOAD_TESTING_RETRY_MARKS_H
 #define SHARDLET_WORKLOAD_TESTING_RETRY_MARKS_H
 

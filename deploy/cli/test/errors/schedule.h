@@ -1,4 +1,13 @@
-// Decides which operations the next run of --errors fails. ../README.md explains the rules.
+// Decides which operations the next run of --errors fails.
+//
+// A failed step of a set-up hides all later operations, so each step costs a run. These rules keep a long set-up from
+// using up the search:
+// 1. The first ten runs fail every untried operation, which needs the fewest runs if the search can be completed.
+// 2. Afterwards, the search looks for a failure that has hidden more consecutive operations than there are runs left.
+//    It postpones the operations that share its line in a test file, or else its outermost file, or else its command.
+// 3. If they share nothing, it postpones ten operations, but at most half of the hidden ones. That number doubles with
+//    each postponement.
+// 4. If nothing else remains, the postponed operations return, beginning with the last ones.
 #ifndef SHARDLET_LAUNCHER_ERRORS_SCHEDULE_H
 #define SHARDLET_LAUNCHER_ERRORS_SCHEDULE_H
 

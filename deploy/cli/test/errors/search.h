@@ -1,5 +1,8 @@
-// Repeats the command of `shardlet test --errors` until each of its operations has failed once. ../README.md describes the
-// runs.
+// Repeats the command of `shardlet test --errors` until each of its operations has failed once.
+//
+// The daemons select the operations (common/tools/tracker/failed_operations.h), and the hooks see their errors escape.
+// Both append to the journal that this search follows. An operation counts as tried only once its error has reached the
+// application. The search ends after 20 runs with errors, or after a run that has failed no operation.
 #ifndef SHARDLET_LAUNCHER_ERRORS_SEARCH_H
 #define SHARDLET_LAUNCHER_ERRORS_SEARCH_H
 
