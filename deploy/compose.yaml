@@ -1,5 +1,5 @@
 # A cluster with one container for each daemon: 3 config servers, 2 shards of 3 members, and 2 routers.
-# Run these commands in this folder. docs/containers.md describes them, and the variables that a file .env can set.
+# Run these commands in this folder. docs/compose.md describes them, and the variables that a file .env can set.
 #
 #   docker compose up -d --build --wait
 #   docker compose run --rm shardlet status     also watch and the fault commands
