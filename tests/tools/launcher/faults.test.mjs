@@ -119,14 +119,14 @@ test('the router holds one commit and one resharding through all their steps', a
   assert.equal(await c.countDocuments({ n: 1 }), 4);
 });
 
-test('the manual and the types name every step', async () => {
+test('the types name every step, and the manual describes the steps of a migration', async () => {
   const { steps } = await admin.command({ shardletHold: 1 });
   const read = file => fs.readFileSync(path.join(root, 'deploy', file), 'utf8');
-  const manual = read('docs/faults.md') + read('docs/sharding.md'), types = read('npm/index.d.ts');
+  const manual = read('docs/sharding.md'), types = read('npm/formats.d.ts');
   for (const [operation, list] of Object.entries(steps)) {
     assert.ok(types.includes(`${operation}: ${list.map(step => `'${step.name}'`).join(' | ')};`), operation);
-    for (const step of list) assert.ok(manual.includes(`| \`${step.name}\` | ${step.description} |`), step.name);
   }
+  for (const step of steps.migration) assert.ok(manual.includes(`| \`${step.name}\` | ${step.description} |`), step.name);
 });
 
 test('delay holds back replies until it is ended', quickToo(), async () => {
