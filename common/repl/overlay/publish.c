@@ -14,7 +14,8 @@ enum {
   CHECKS_PER_STALL = 4,
   QUIET_MS = 10000,
   // A published write counts this much more toward tunables.in_flight_bytes. Its locks and its version would otherwise
-  // need many times the limit if the documents are small.
+  // need many times the limit if the documents are small. With documents of up to 1 KB, a member at the limit of
+  // 32 MiB has 70 to 110 MB of resident memory.
   WRITE_OVERHEAD_BYTES = 256,
 };
 
