@@ -1,6 +1,6 @@
 // Each unsupported feature of deploy/docs/reference/differences.md fails with its code, and the error names it.
 //
-// Each row of its table "Unsupported features" has at least one case here.
+// The cases follow its section "Unsupported features".
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
