@@ -4,6 +4,9 @@
 // - An overlay, which adds the published entries under the parameter rollbacks (common/repl/overlay/overlay.h).
 // - An own view, which adds the changes of the batch's earlier statements (common/repl/writes/own_view.h).
 //
+// An own view lets statements that repeat a key share a commit. Capped, time series and system collections have none,
+// and neither has a collection with a regular expression in a partial index, so such statements wait for a commit each.
+//
 // A transaction always reads its own snapshot. No function here yields, except batch_view_await().
 #ifndef SHARDLET_NODE_BATCH_VIEW_H
 #define SHARDLET_NODE_BATCH_VIEW_H

@@ -3,6 +3,10 @@
 // The leading fields of the index must determine the group, and the following fields must have the group's order. The
 // query then reads one document for each value of the leading fields. A group can have several such values, so the
 // pipeline keeps all its stages.
+//
+// The index can also begin with a document that contains the grouped fields, such as the meta field of a time series.
+// An _id with several fields needs such an index. There is no such scan if the index bounds do not answer the whole
+// filter, if the index is multikey, or if the index or the command has a collation.
 #ifndef SHARDLET_NODE_GROUP_SCAN_H
 #define SHARDLET_NODE_GROUP_SCAN_H
 

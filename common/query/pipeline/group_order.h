@@ -1,5 +1,8 @@
 // Recognizes a $group that uses only the first document of each group in some order, such as the last sample of each
 // series. An index with that order can then skip the other documents. No function here yields.
+//
+// The accumulators can be $first or $last after a $sort, $top or $bottom, their variants with n: 1, or $min or $max of
+// a time series' time field. They must all need the same document.
 #ifndef SHARDLET_QUERY_GROUP_ORDER_H
 #define SHARDLET_QUERY_GROUP_ORDER_H
 
