@@ -7,6 +7,8 @@
 // An allocation that exceeds the limit still succeeds, because its caller cannot handle a failure. It marks the
 // account, and the command fails at its next memory_check(). Yields and work budgets perform that check. A loop that
 // can allocate much more than the size of its input must spend from a budget or call memory_check() itself.
+//
+// An account does not cover the request itself, SQLite's caches, or memory inside ICU and S2. Each getMore has its own.
 #ifndef SHARDLET_BASE_MEMORY_H
 #define SHARDLET_BASE_MEMORY_H
 

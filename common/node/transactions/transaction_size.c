@@ -1,4 +1,8 @@
 // The limits on the size of transactions. See transaction_has_room().
+//
+// The memory limit counts each document twice, its pre-image, and 700 to 800 bytes of overhead. It does not count the
+// commit of a cross-shard transaction. On a shard of one member, that commit raised the peak resident memory by 45% for
+// 200 MB of 100 KB documents, and by 77% for 100 MB of 1 KB documents. A secondary holds one copy during the commit.
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/node/internal.h"

@@ -1,5 +1,8 @@
 // A bound on the time that S2 needs for a GeoJSON geometry. S2 cannot be interrupted, so the event loop passes it only
 // geometries within this bound.
+//
+// The sizes in deploy/docs/reference/limits.md are the largest polygons that $geoWithin accepted in a bisection: a
+// circle, a polygon with small holes, and one with long adjacent edges. A combination allows fewer of each.
 #ifndef SHARDLET_QUERY_GEO_COMPLEXITY_H
 #define SHARDLET_QUERY_GEO_COMPLEXITY_H
 

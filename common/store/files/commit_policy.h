@@ -13,6 +13,9 @@
 //   second. Such writes wait for a commit, so it should be short or fall into a pause.
 // - It is 30 seconds old. A pause in a bulk load is no reason, because the load would dirty the same pages again.
 //
+// The cache first grows to 64 MiB. If reads need more pages, or if writes are scattered over large indexes, it grows to
+// a sixteenth of the memory, up to 1 GiB. Pending index rows can take another five eighths of that limit.
+//
 // A deferred transaction is written to the WAL in slices of a millisecond. Reads and Raft messages are served between
 // the slices, but no entry is applied.
 //

@@ -1,5 +1,9 @@
 // Keeps the rows of a sliding window in sorted order, and selects the few that determine an accumulator's result. The
 // accumulator then need not read the whole window for each document.
+//
+// This serves $median, $percentile, $top, $bottom, their N variants, $minN, $maxN and $addToSet. Each row of the window
+// costs 32 bytes and its sort key, however small `n` is. Beyond tunables.sorted_window_bytes, the accumulator reads the
+// whole window again.
 #ifndef SHARDLET_QUERY_SORTED_WINDOW_H
 #define SHARDLET_QUERY_SORTED_WINDOW_H
 
