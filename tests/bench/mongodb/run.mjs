@@ -1,5 +1,5 @@
 // `make bench-mongodb`: runs the same workloads on shardlet and on MongoDB in turn, through the official Node.js driver.
-// deploy/docs/reference/benchmarks.md describes the method and the variables.
+// deploy/docs/reference/benchmarks.md describes the method, and tests/bench/README.md lists the variables.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
