@@ -16,7 +16,7 @@
 #   make fuzz          SECONDS=10: run each parser of external input under libFuzzer
 #   make chaos         SECONDS=60 SEED=1: check a cluster while its daemons are killed, paused and disconnected
 #   make record        MONGODB=DIR: record the behaviour of the MongoDB in DIR again;  T=NAME: with one recorder
-#   make references    regenerate the manual's tables of commands, features, options and parameters
+#   make references    regenerate the manual's tables of commands, features, options, parameters and fail points
 #   make differential  SEED=1 SECONDS=60: compare random statements on shardlet and on a real MongoDB
 #   make administrator SECONDS=60 SEED=1: move, drop and rename collections at random, and check that nothing is lost
 #   make combinations  SECONDS=60 SEED=1: run all operations on collections with random properties, under faults

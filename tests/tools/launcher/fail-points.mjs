@@ -1,5 +1,5 @@
 // Generates the tables in deploy/docs/reference/fail-points.md from the daemons' listFailPoints.
-// Run `node tests/tools/launcher/fail-points.mjs` after a change to common/service/faults/fail_point_table.h.
+// Run `make references` after a change to common/service/faults/fail_point_table.h.
 import fs from 'node:fs';
 import { startForFaults } from '../../support/suite-cluster.mjs';
 
