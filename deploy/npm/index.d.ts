@@ -1,20 +1,12 @@
 import { EventEmitter } from 'node:events';
+import {
+  ClusterEvent, FaultKind, FindingKind, Hold, HoldSteps, Member, Outcome, RejectableKind, Report, ShardKey, ShardOutcome,
+} from './formats.js';
 
-/** A shard key pattern, such as `{ customerId: 1 }` or `{ _id: 'hashed' }`. */
-export type ShardKey = Record<string, 1 | 'hashed'>;
-
-export type FaultKind = 'migrations' | 'failovers' | 'lost-replies' | 'stale-routers' | 'pauses' | 'retries' | 'conflicts' | 'streams'
-  | 'crashes';
+export * from './formats.js';
 
 /** "aimed" means retries, conflicts, streams and lost-replies. "all" means the first six kinds, or "aimed" on a plain replica set. */
 export type FaultGroup = 'all' | 'aimed';
-
-/** The kinds of findings for which the router can fail an operation. */
-export type RejectableKind = 'broadcast-read' | 'broadcast-write' | 'cross-shard-transaction' | 'shard-key-update' | 'unstable-paging'
-  | 'unique-index-conflict' | 'not-shardable';
-
-export type FindingKind = RejectableKind | 'rejected' | 'duplicate-id' | 'monotonic-key' | 'low-cardinality-key' | 'not-retried'
-  | 'retry-differs' | 'outside-transaction' | 'parallel-in-transaction' | 'duplicated-insert' | 'stale-read';
 
 /** A name in `failOn`. 'all' omits 'duplicated-insert', 'stale-read' and 'rejected-request'. */
 export type Check = FindingKind | 'rejected-request' | 'all';
@@ -97,45 +89,6 @@ export interface Options extends ReportFileOptions {
   record?: boolean;
 }
 
-export interface Member {
-  /** For example "sh1-1", "sh1" in a replica set of one member, "mongos", or "mongos-1" if there are several routers. */
-  name: string;
-  /** The name of the replica set, or "mongos" for a router. */
-  set: string;
-  /** The address, as "host:port". */
-  host: string;
-  /** The address in the configuration of its replica set. It may be missing. */
-  configuredHost?: string;
-  /** The process id, or 0 if the daemon is not running. */
-  pid: number;
-  state: 'primary' | 'secondary' | 'arbiter' | 'router' | 'starting' | 'paused' | 'cut off' | 'killed' | 'ended' | 'not started' | 'stopping' | 'removed'
-    | 'recovering' | 'unresponsive' | 'unreachable';
-  /** The daemons to which its links are cut. It is missing if there are none. */
-  cutFrom?: string[];
-  /** The injected delay of its replies. It is missing if there is none. */
-  delayMs?: number;
-  /** The largest deviation from `delayMs`. It is missing if there is none. */
-  jitterMs?: number;
-  /** The applications that are cut off. An entry without `app` applies to all clients. */
-  clientCuts?: { app?: string; close: boolean }[];
-  /** True if `stall()` blocks its writes. */
-  stalled?: boolean;
-  /** True if `fsyncLock` blocks its writes. */
-  fsyncLocked?: boolean;
-  /** True if it is shutting down with `realistic`, and serves only open connections. */
-  quiescing?: boolean;
-  /** The commands and the main options of an active `failCommand`. */
-  failCommand?: { commands?: string[]; all?: boolean; [option: string]: unknown };
-  /** The faults that will end by themselves. `endsAtMs` is in milliseconds since 1970. */
-  timers?: { fault: 'kill' | 'pause' | 'cut' | 'delay' | 'lag' | 'stall'; from?: string; endsAtMs: number; remainingMs: number }[];
-  /** The injected replication lag. It is missing if there is none. */
-  lagMs?: number;
-  /** The delay in the configuration of its replica set. It is missing if there is none, or if the member does not respond. */
-  secondaryDelaySecs?: number;
-  /** True if the daemon has died without being told to, and has not been revived. */
-  failed?: boolean;
-}
-
 /** Limits `cut()` or `join()` to the links between its target and a second target, which can also be "clients" or "app:NAME". */
 export type LinkOptions = { from?: string | string[] } | string;
 
@@ -155,185 +108,6 @@ export type CutOptions = (FaultOptions & { from?: string | string[]; close?: boo
 export interface DelayOptions extends FaultOptions {
   /** Varies the delay of each reply at random, by up to this time in either direction. */
   jitter?: number | string;
-}
-
-export interface Outcome {
-  /** A description for people. Its wording may change. */
-  text: string;
-  /** The daemons that were affected. */
-  names: string[];
-  /** The primary of the replica set afterwards. It is missing if there is none, or if a timed fault ends before the election. */
-  leads?: string;
-  /** The time until that result was known, in milliseconds. */
-  afterMs?: number;
-  /** Set by `restart()` if a replica set had no primary during the restart. */
-  warnings?: string[];
-}
-
-/** The steps at which each kind of operation can be held, in the order in which they occur. */
-export interface HoldSteps {
-  migration: 'requested' | 'checked' | 'cloning' | 'caught-up' | 'critical-section' | 'committed' | 'unblocked';
-  commit: 'before-prepare' | 'prepared' | 'decided' | 'delivered';
-  resharding: 'before-cloning' | 'caught-up' | 'critical-section' | 'decided' | 'committed' | 'switched';
-}
-
-export interface Hold {
-  /** "waiting" means that no operation has reached the step yet. "finished" means that the operation has ended or has no more steps. */
-  state: 'none' | 'waiting' | 'held' | 'advancing' | 'finished';
-  operation?: keyof HoldSteps;
-  step?: HoldSteps[keyof HoldSteps];
-  /** The shard that runs the operation, and the address of its member. */
-  shard?: string;
-  host?: string;
-  /** The collection, if it is known. */
-  ns?: string;
-  /** A description for people. Its wording may change. */
-  text: string;
-}
-
-export interface ShardOutcome {
-  /** The name of the shard, such as "sh3". */
-  shard: string;
-  /** A description for people. Its wording may change. */
-  text: string;
-}
-
-export interface ChaosEvent {
-  /** An ISO 8601 time. */
-  at: string;
-  action: 'migration' | 'failover' | 'lost-reply' | 'stale-router' | 'pause' | 'retry' | 'conflict' | 'stream' | 'crash';
-  /** A replica set, a member or a namespace. */
-  target: string;
-  /** The donor and recipient of a migration, or the command that lost its reply. */
-  detail?: string;
-  moment: 'before-operation' | 'between-batches' | 'in-transaction' | 'before-reply';
-  /** The number of the operation that triggered the fault, counted by its router or member. */
-  operation: number;
-  /** These describe that operation, or the first statement of its transaction. */
-  ns?: string;
-  method?: string;
-  shape?: Record<string, unknown>;
-  sites?: Finding['sites'];
-  /** Whether the operation was retried or resumed. It is missing if that is unknown. 'unfinished' means that a transaction
-   * sent no further attempt, although its callback may have run again. */
-  outcome?: 'retried' | 'not-retried' | 'unfinished';
-}
-
-export interface ClusterEvent {
-  /** The time, in milliseconds since 1970. */
-  at: number;
-  /** "ended" means that a daemon exited, and "leads" means that a member became primary. */
-  event: 'killed' | 'ended' | 'paused' | 'continued' | 'cut' | 'joined' | 'revived' | 'leads' | 'no primary'
-    | 'delay' | 'lag' | 'held' | 'released' | 'adding' | 'added' | 'draining' | 'removed'
-    | 'partitioned' | 'reconnected' | 'stepped down' | 'stopping' | 'stopped' | 'stalled' | 'restart failed';
-  /** The name of the daemon. */
-  name: string;
-  set: string;
-  /** A description for people. Its wording may change. */
-  text: string;
-}
-
-/** A line of `shardlet watch --json` about an election. The optional fields appear if the members' records show them. */
-export interface ElectionEvent {
-  /** The time of the election, in milliseconds since 1970. */
-  at: number;
-  /** The time at which the line was printed. */
-  reportedAt?: number;
-  event: 'election';
-  /** The name of the new primary. */
-  name: string;
-  set: string;
-  term?: number;
-  /** An upper bound of the time without a primary. */
-  afterMs?: number;
-  cause?: 'closed connection' | 'silence' | 'handover' | 'no primary';
-  /** The name of the former primary. */
-  former?: string;
-  /** The member with the earliest record of the failure. */
-  noticedBy?: string;
-  /** The time from the former primary's last message to that member until that record. */
-  noticedAfterMs?: number;
-  /** The time from the former primary's last message to the winner until the winner's last round of pre-votes. */
-  stoodAfterMs?: number;
-  handoverReason?: 'step_down' | 'step_up' | 'priority' | 'disk_space' | 'shutdown' | 'removed' | 'ineligible';
-  /** The number of votes that the winner had when it won. */
-  votes?: number;
-  voters?: number;
-  /** The members that gave those votes, including the winner. */
-  votedBy?: string[];
-  refusals?: { name: string; candidate: string; preVote: boolean;
-    reason: 'has_primary' | 'older_log' | 'already_voted' | 'lower_term' | 'installing' | 'not_voter' }[];
-  /** Descriptions for people. Their wording may change. */
-  text: string;
-  explanation?: string;
-}
-
-export interface CollectionReport {
-  ns: string;
-  /** The shard key, or null if the collection is not sharded. */
-  key: ShardKey | null;
-  /** The reason why a rule left the collection unsharded. */
-  reason?: string;
-  /** The numbers of operations whose filter has one value of the key, several values or a range, or no condition on the key. */
-  operations: { oneKey: number; severalKeys: number; noKey: number };
-  /** The reads, updates and deletes that ran while the collection was not sharded. */
-  unshardedOperations: number;
-  inserts: number;
-  /** Possible shard keys, the best first. `targetedShare` is the share of operations that would target one shard, from 0 to 1. */
-  suggestions: { key: ShardKey; targetedShare: number; severalKeysShare: number; warnings: string[]; supported: boolean; doubt?: string }[];
-  advice: 'shard' | 'shard-after-change' | 'keep' | 'leave-unsharded' | 'no-clear-key' | 'too-few-operations';
-}
-
-export interface Finding {
-  /** Identifies the finding across runs. */
-  id: string;
-  kind: FindingKind;
-  ns: string;
-  /** The name of the command, such as "update". */
-  command: string;
-  /** The name of the driver's method, such as "updateOne". */
-  method: string;
-  /** The filter, with placeholders instead of values. */
-  shape: Record<string, unknown>;
-  /** The sort order of an `unstable-paging` finding. */
-  sort?: Record<string, number>;
-  /** Names the restriction behind a `rejected` or `not-shardable` finding. */
-  cause?: string;
-  /** The name that `failOn` needs for this finding, if that is not its kind. */
-  check?: 'rejected-request';
-  count: number;
-  /** The source lines that sent the operations, the most frequent first. */
-  sites: { file: string; line: number; count: number }[];
-  /** The identity by which a baseline recognizes the finding and the variants of its query. */
-  group: string;
-  explanation: string;
-  remedy: string;
-  appNames: string[];
-  /** The labels and command comments that were set when the finding occurred. */
-  labels: string[];
-  /** Whether the baseline contains this finding. */
-  inBaseline: boolean;
-  /** Whether `failOn` names its kind and the baseline does not contain it. */
-  fails: boolean;
-}
-
-export interface Report {
-  /** Set for a plain replica set, whose `collections` have only `ns` and `inserts`. */
-  topology?: 'replicaSet';
-  /** The number of recorded operations. */
-  operations: number;
-  /** The number of operations that were not counted, because they belong to the tests. */
-  testOperations: number;
-  collections: CollectionReport[];
-  findings: Finding[];
-  /** Whether the cluster records operations. */
-  recording: boolean;
-  /** The number of operations whose shape was not kept, because a limit was reached. */
-  overflow: number;
-  /** Remarks, for example that there is too little data to judge a key. */
-  notes: string[];
-  /** The injected faults, if chaos was on. `errors` counts the errors that reached the application, and the `unfinished` transactions. */
-  chaos?: { seed: number; errors: number; unfinished?: number; counts: Record<string, number>; notes: string[]; events: ChaosEvent[] };
 }
 
 /**
