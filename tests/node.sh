@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the npm packages of tests/, and prints the path of a Node.js that the driver supports (20.19 or newer).
-# With --dev, it also installs mongosh and the packages that check scripts and pages. A later call without --dev keeps them.
+# With --dev, it also installs mongosh and the packages that check scripts, pages and JSON formats. A later call without --dev keeps them.
 # If the system's Node.js is older, as in Debian 12, a newer one is installed from npm.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -20,7 +20,8 @@ npm_install() {
 
 # npm writes .package-lock.json last, so an installation without that file was interrupted.
 if [[ ${1:-} == --dev ]]; then
-  [[ -e node_modules/.package-lock.json && -e node_modules/@types/node && -e node_modules/eslint ]] || npm_install ci --include=dev
+  [[ -e node_modules/.package-lock.json && -e node_modules/@types/node && -e node_modules/eslint && -e node_modules/ts-json-schema-generator ]] ||
+    npm_install ci --include=dev
 else
   [[ -e node_modules/.package-lock.json ]] || npm_install ci --omit=dev
 fi

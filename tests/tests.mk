@@ -7,8 +7,10 @@ run_tier = $(Q)node=$$(tests/node.sh $(if $(CASE),--dev,$(2))) && BUILD=$(BUILD)
 .PHONY: test tests check test-slow test-sanitized test-long soak unit integration
 test tests check: test-deps
 	$(call run_tier,quick)
-test-slow test-sanitized: test-%: test-deps
-	$(call run_tier,$*)
+test-slow: test-deps
+	$(call run_tier,slow,--dev)
+test-sanitized: test-deps
+	$(call run_tier,sanitized)
 test-long: long-deps
 	$(call run_tier,long,--dev)
 soak: test-deps fuzz-deps
@@ -186,3 +188,4 @@ $(BUILD)/bench/bench $(BUILD)/bench/versus: $(BUILD)/bench/%: $(BUILD)/obj/tests
 .PHONY: references
 references: features
 	@BIN=$(BUILD) "$$(tests/node.sh)" tests/release/docs/references.mjs write
+	@BIN=$(BUILD) "$$(tests/node.sh)" tests/tools/launcher/fail-points.mjs
