@@ -4,7 +4,7 @@
 
 #include "deploy/cli/cluster/fleet.h"
 
-// `what` is one of the events in the section "Events of up" of deploy/docs/reference/json.md.
+// `what` is one of the events of ClusterEvent in deploy/npm/formats.d.ts.
 void event_say(struct fleet *f, const char *what, const struct member *about, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 

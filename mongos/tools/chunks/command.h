@@ -2,7 +2,7 @@
 //
 // {_shardletChunks: NAMESPACE} describes one collection, and {_shardletChunks: 1} describes all sharded ones. With a
 // namespace, the document `find` selects the chunk of its shard key. The reply's `collections` have the format of
-// deploy/docs/reference/json.md. If the reply has `next`, the caller repeats the command with that field to get the
+// deploy/npm/formats.d.ts. If the reply has `next`, the caller repeats the command with that field to get the
 // remaining chunks. A collection that continues in this way has its orphans and incoming ranges only in its first part.
 #ifndef SHARDLET_MONGOS_CHUNKS_COMMAND_H
 #define SHARDLET_MONGOS_CHUNKS_COMMAND_H

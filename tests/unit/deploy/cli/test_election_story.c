@@ -1,4 +1,4 @@
-// The explanation of an election, from the members' records. deploy/docs/reference/json.md defines its fields.
+// The explanation of an election, from the members' records. deploy/npm/formats.d.ts defines its fields.
 #include <ctype.h>
 
 #include "deploy/cli/watch/election_story.h"
