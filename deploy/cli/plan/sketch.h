@@ -1,6 +1,4 @@
 // Estimates the number of distinct values and the sizes of the largest values of a stream, in 88 KB.
-//
-// The number of distinct values has a standard error of 0.8%.
 #ifndef SHARDLET_LAUNCHER_PLAN_SKETCH_H
 #define SHARDLET_LAUNCHER_PLAN_SKETCH_H
 

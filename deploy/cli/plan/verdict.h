@@ -1,8 +1,8 @@
 // Decides on the verdict of a collection. The cost orders the keys, but fixed rules decide whether one is good enough.
 //
-// A key that sends all inserts to one shard is never recommended, but it can be one side of a choice. It must then not
-// have the problem `broadcasts`, and its share of broadcasts must be 25 percentage points below the best other key's.
-// Its busiest shard may have at most 5 points more of the work.
+// A key that concentrates the inserts on one shard is never recommended, but it can be one side of a choice. It must
+// then not have the problem `broadcasts`, and its share of broadcasts must be 25 percentage points below the best other
+// key's. Its busiest shard may have at most 5 points more of the work.
 //
 // Two keys that spread the inserts are a choice if they serve different queries about equally well:
 // - Their shares of broadcasts differ by at most 15 points, and one key avoids the broadcast of 40% of the queries.

@@ -1,8 +1,8 @@
 // Writes the findings for code hosts, which show them next to their lines: SARIF 2.1.0 and GitHub's annotations.
 //
-// An annotation is an error if its finding fails the run, a notice for deleteMany({}), and otherwise a warning. In
-// SARIF, a finding without a line has the location ".". As in the other formats, control characters in names and labels
-// are written as \uXXXX.
+// A finding is an error if it fails the run. Otherwise it is a notice if it is in the baseline or is a deleteMany({}),
+// and a warning if it is neither. In SARIF, a finding without a line has the location ".". As in the other formats,
+// control characters in names and labels are written as \uXXXX.
 #include <ctype.h>
 #include <limits.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 // as its mongod. Each start of the link runs a separate sharded cluster with the settings of the run. Under
 // --shards 0, it runs one mongod instead.
 //
-// A member skips quiesce mode at SIGTERM unless the run sets its parameter, because the wait would delay the suite.
+// That mongod skips quiesce mode at SIGTERM unless the run sets its parameter, because the wait would delay the suite.
 #ifndef SHARDLET_LAUNCHER_OWN_SERVERS_H
 #define SHARDLET_LAUNCHER_OWN_SERVERS_H
 

@@ -5,7 +5,7 @@
 //    duplicated writes.
 // 2. Mistakes that often fail a test: a stale read, a write outside its transaction, and parallel statements.
 // 3. Rejections and stale reads that the baseline accepts, and a varied order of results.
-// 4. Aborted transactions that no finding explains, and faults whose outcome is unknown.
+// 4. Aborted transactions that no finding explains, faults whose outcome is unknown, and streams that got no event.
 // 5. Counts after a migration, and listings of indexes.
 // A retried write, a resumed stream, a migration and a failover are not causes by themselves.
 #include <string.h>
