@@ -1,6 +1,7 @@
 // Checks that every relative link in the Markdown files leads to a file, and to a heading if it names one.
 // Checks the same for the pages that messages, help texts and comments name.
 // Also checks that the architecture guide lists every safety rule, and that its functions and paths exist.
+// Finally, checks that no page of the manual exceeds its word budget.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -81,6 +82,25 @@ const defined = new Set(gitLines('grep', '-hoP', '^\\S[^(]*?\\b\\K\\w+(?=\\()', 
 for (const [, name] of guide.matchAll(/`(\w+)\(\)`/g)) check(defined.has(name), `${GUIDE}: no file defines ${name}()`);
 for (const [, file] of guide.matchAll(/`((?:common|configsvr|deploy|mongos|proto|shardd|tests)\/[\w./-]+)`/g))
   check(resolves(path.join(root, file)), `${GUIDE}: ${file} does not exist`);
+
+// The words are counted as by `wc -w`. If a needed fact does not fit, raise the page's budget and say why in the commit.
+const BUDGETS = {
+  changelog: 2600, cluster: 900, compatibility: 450, compose: 800, consistency: 2050, containers: 1400, experiments: 2700,
+  'failover-bugs': 950, failures: 2100, faults: 1400, glossary: 800, install: 1100, kubernetes: 950, modes: 400, operations: 1050,
+  performance: 1050, planning: 1100, README: 300, 'replica-sets': 1200, security: 750, 'set-view': 1050, sharding: 1800,
+  'testing-applications': 1600, troubleshooting: 1200, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
+  watching: 1600,
+  'reference/benchmarks': 3750, 'reference/chaos': 1600, 'reference/cli': 3750, 'reference/differences': 4500,
+  'reference/fail-points': 1700, 'reference/failure-cases': 2300, 'reference/features': 1000, 'reference/json': 900,
+  'reference/limits': 2350, 'reference/options': 1100, 'reference/parameters': 1300, 'reference/plan': 675, 'reference/README': 175,
+  'reference/report': 2800, 'reference/watching': 2100,
+};
+const pages = gitLines('ls-files', 'deploy/docs/*.md').map(name => name.slice('deploy/docs/'.length, -'.md'.length));
+for (const page of Object.keys(BUDGETS)) check(pages.includes(page), `${page} has a word budget, but is not a page of the manual`);
+for (const page of pages) {
+  const words = fs.readFileSync(`${root}/deploy/docs/${page}.md`, 'utf8').match(/\S+/g).length;
+  check(words <= BUDGETS[page], `the page ${page} has ${words} words, but its budget in tests/release/docs/links.mjs is ${BUDGETS[page] ?? 'missing'}`);
+}
 
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed || !passed ? 1 : 0;
