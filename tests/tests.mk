@@ -74,6 +74,7 @@ REPLACED_test_outage_run := child_start child_poll child_kill child_stop child_c
 REPLACED_test_watch_stories := clock_mono_ms feed_run feed_open feed_find_primaries plain_set_hosts plain_set_name
 REPLACED_test_watch_timelines := clock_wall_ms clock_mono_ms op_sleep feed_run feed_open feed_poll feed_find_primaries
 REPLACED_test_router_records := clock_mono_us operation_serves_client
+REPLACED_test_retries := session_answer
 REPLACED_test_client_call := operation_serves_client operation_request
 REPLACED_test_watch_writer := clock_mono_ms op_sleep op_parallel op_in_batches writer_call connections_call ranges_owner ranges_check_drop
 REPLACED_test_watch_routers := loop_now_ms op_sleep control_remotes remotes_forget uri_check_set remote_call call_with_login

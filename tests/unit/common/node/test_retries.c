@@ -5,13 +5,14 @@
 #include <stddef.h>
 #include <cmocka.h>
 
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/node/crud/crud.h"
 #include "common/repl/repl_internal.h"
 #include "tests/unit/common/node/lone_node.h"
 
 enum {
-  DOCUMENTS = 15000, // to search them takes several milliseconds, and a pause comes after one
+  DOCUMENTS = 15000, // enough for the search to check its time slice
   HELD_BYTES = 64 << 20,
 };
 
@@ -115,6 +116,19 @@ static void fill(struct operation *op, struct write *w) {
   assert_true(write_commit(op, w, NULL));
 }
 
+static bool yields_after_lookup;
+
+const bson_t *real_session_answer(const struct request *r, struct arena *a,
+                                  int32_t id) __asm__("__real_session_answer");
+const bson_t *look_up_answer(const struct request *r, struct arena *a, int32_t id) __asm__("__wrap_session_answer");
+
+// Ends the time slice after the second attempt has looked for an earlier answer, so that it yields during its search
+// however fast the machine is.
+const bson_t *look_up_answer(const struct request *r, struct arena *a, int32_t id) {
+  if (yields_after_lookup) tunables.slice_us = 0;
+  return real_session_answer(r, a, id);
+}
+
 // The second one pauses now. It goes on when this is applied: who writes waits while too much is on its way.
 static void update_last(struct operation *op, struct attempts *x) {
   struct proposals *ps = &x->node->repl->proposals;
@@ -134,7 +148,12 @@ static void updated(struct operation *op, struct node *n) {
   x.body = json(op->arena,
                 "{\"update\": \"c\", \"updates\": [{\"q\": {\"new\": true}, \"u\": {\"$set\": {\"new\": false}}}]}");
   fill(op, x.first);
+  int64_t slice_us = tunables.slice_us;
+  tunables.slice_us = INT64_MAX;
+  yields_after_lookup = true;
   op_parallel(op, 2, attempt, &x);
+  yields_after_lookup = false;
+  tunables.slice_us = slice_us;
   check_answer(&x, "nModified");
 }
 
