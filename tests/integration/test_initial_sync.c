@@ -220,11 +220,14 @@ static void compare(struct fixture *f) {
   }
 }
 
-static bool has_synced(const struct fixture *f, int i) {
+static bool has_logged(const struct fixture *f, int i, const char *text) {
   char command[500];
-  (void)snprintf(command, sizeof command, "grep -q 'Initial sync: the copy is complete' '%s/%s.log'", f->folder,
-                 f->members[i].name);
+  (void)snprintf(command, sizeof command, "grep -q '%s' '%s/%s.log'", text, f->folder, f->members[i].name);
   return system(command) == 0;
+}
+
+static bool has_synced(const struct fixture *f, int i) {
+  return has_logged(f, i, "Initial sync: the copy is complete");
 }
 
 // --- setting up ---
@@ -253,6 +256,15 @@ static void hosts_refused(const struct fixture *f) {
   raw_close(&r);
 }
 
+static bool answers(const struct process *p, const char *command_text) {
+  mongoc_client_t *c = client_of(p);
+  bson_t reply;
+  bool ok = command(c, "admin", &reply, "%s", command_text);
+  bson_destroy(&reply);
+  mongoc_client_destroy(c);
+  return ok;
+}
+
 static int set_up(void **state) {
   struct fixture *f = calloc(1, sizeof *f);
   char config[800];
@@ -275,7 +287,11 @@ static int set_up(void **state) {
   must(c, "test", "{'insert':'late','documents':[{'_id':1}]}");
   must(c, "test", "{'drop':'gone'}");
   mongoc_client_destroy(c);
+  for (int i = 0; i < FOUNDERS; i++)
+    assert_true(answers(&f->members[i], "{'setParameter':1,'logComponentVerbosity':{'replication':1}}"));
   fill_log(f, LOG_KEEPS);
+  // A periodic job trims the log after a snapshot. Until then, an empty member would replay the log instead of copying.
+  WAIT_UNTIL(has_logged(f, primary_of(f), "\"msg\":\"Snapshot\""));
   return 0;
 }
 
@@ -310,15 +326,6 @@ static void retry_statement(const struct fixture *f) {
   mongoc_client_t *c = client_of(&f->members[primary_of(f)]);
   assert_int_equal(count_documents(c, "test", "late", "{\"_id\":1,\"n\":1}"), 1);
   mongoc_client_destroy(c);
-}
-
-static bool answers(const struct process *p, const char *command_text) {
-  mongoc_client_t *c = client_of(p);
-  bson_t reply;
-  bool ok = command(c, "admin", &reply, "%s", command_text);
-  bson_destroy(&reply);
-  mongoc_client_destroy(c);
-  return ok;
 }
 
 // Primaries step down until it leads. Whoever has stepped down does not stand for 5 s: the second hand-over can only

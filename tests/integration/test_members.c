@@ -268,6 +268,7 @@ static void broken_connections(void **state) {
   begin(&g, SHORT_ELECTION_MS);
   struct process *source = &g.members[0], *copies = &g.members[1];
   int own_port = source->port;
+  (void)snprintf(source->arguments, sizeof source->arguments, "--replSet s --oplogSize 1");
   for (int i = 0; i < 2; i++) {
     process_launch(&g.members[i]);
     proxies_pid(proxies, i, g.members[i].pid);
@@ -286,6 +287,8 @@ static void broken_connections(void **state) {
     bson_destroy(insert);
   }
   free(text);
+  // A periodic job trims the log. Until then, a new member would replay the log instead of copying the files.
+  WAIT_UNTIL(count_documents(c, "local", "oplog.rs", "{\"o.create\": \"large\"}") == 0);
   mongoc_client_destroy(c);
   run_until_ok(&g, 0, configuration(&g, "replSetReconfig", 3, ""));
   int breaks = 0;
