@@ -50,7 +50,7 @@ struct process *set_secondary(struct set *s, int nth) {
   }
 }
 
-static void await_service(struct set *s) {
+void set_await_service(struct set *s) {
   for (struct process *p = s->members; p < s->members + s->n; p++)
     if (is_up(s, p)) process_await_service(p);
 }
@@ -110,7 +110,7 @@ void set_restart_all(struct set *s) {
   for (int i = 0; i < s->n; i++) {
     if (!process_runs(&s->members[i])) process_launch(&s->members[i]);
   }
-  await_service(s);
+  set_await_service(s);
 }
 
 mongoc_client_t *set_client(struct set *s) {
@@ -172,7 +172,7 @@ void set_start(struct set *s) {
   folder_make(folder);
   set_launch(s, folder, "shardd", "rs", SET_MAX_MEMBERS, "");
   set_initiate(s, SHORT_ELECTION_MS);
-  await_service(s);
+  set_await_service(s);
 }
 
 static void start_router(struct set_cluster *c, int i, const char *configdb, const char *shards) {
@@ -198,8 +198,8 @@ void set_cluster_start(struct set_cluster *c, int members, const char *shard_arg
     hosts_of(&c->shards[i], hosts, sizeof hosts);
     n += (size_t)snprintf(shards + n, sizeof shards - n, "%s%s/%s", i ? ";" : "", c->shards[i].name, hosts);
   }
-  await_service(&c->config);
-  for (int i = 0; i < SET_SHARDS; i++) await_service(&c->shards[i]);
+  set_await_service(&c->config);
+  for (int i = 0; i < SET_SHARDS; i++) set_await_service(&c->shards[i]);
   hosts_of(&c->config, hosts, sizeof hosts);
   for (int i = 0; i < SET_ROUTERS; i++) start_router(c, i, hosts, shards);
 }

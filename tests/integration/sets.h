@@ -32,6 +32,9 @@ void set_must_answer(struct set *s, const char *db, bson_t *reply, const char *j
 mongoc_client_t *set_client(struct set *s); // follows its primary
 void set_await_all(struct set *s);          // until all three members have what was written
 
+// Waits until all members that are not killed or paused serve.
+void set_await_service(struct set *s);
+
 // The primary goes: killed, or asked to step down. Returns the member that it was. Waits for its successor.
 struct process *set_kill_primary(struct set *s);
 struct process *set_step_down_primary(struct set *s);

@@ -67,13 +67,10 @@ static void interrupt(int line, struct set *victim, bool kill) {
   struct mover m;
   mover_start_until(&m, &cluster.routers[1], 1 - owner, at, lines[line].point);
   wait_ms(50); // some writes more
-  if (kill)
-    (void)set_kill_primary(victim);
-  else
-    (void)set_step_down_primary(victim);
+  struct process *former = (kill ? set_kill_primary : set_step_down_primary)(victim);
   if (process_runs(at)) (void)point_set(at, lines[line].point, "off");
   mover_join(&m);
-  set_restart_all(victim);
+  if (kill) process_launch(former); // The next migration runs while this member recovers.
 }
 
 static void each_line(void **state) {
@@ -90,6 +87,7 @@ static void each_line(void **state) {
     struct writers *w = writers_start(routers, WRITERS);
     interrupt(line, victims[who], kill);
     moves_until_on(router, 1 - moves_owner(router));
+    set_await_service(victims[who]);
     writers_stop(w);
     wait_until_settled();
     writers_verify(w, router);
