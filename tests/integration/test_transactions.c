@@ -234,7 +234,7 @@ static void test_limits(void **state) {
   free(pad);
 }
 
-// Its age also ends one that is at work.
+// The lifetime limit also ends a transaction whose statement is running. That statement would need two billion steps.
 static void test_long_statement(void **state) {
   enum { DOCUMENTS = 4000 };
   int s = ++sessions;
@@ -254,7 +254,7 @@ static void test_long_statement(void **state) {
   bson_destroy(&insert);
   assert_int_equal(raw_code(&r, "admin", "{'setParameter':1,'transactionLifetimeLimitSeconds':1}"), 0);
   assert_int_equal(raw_code(&r, "db",
-                            "{'find':'many','filter':{'$expr':{'$lt':[{'$reduce':{'input':{'$range':[0,20000]},"
+                            "{'find':'many','filter':{'$expr':{'$lt':[{'$reduce':{'input':{'$range':[0,500000]},"
                             "'initialValue':0,'in':{'$add':['$$value','$$this']}}},0]}},%s}",
                             of(s, 1, 1)),
                    EXCEEDED_LIFETIME);

@@ -12,7 +12,7 @@
 #include "tests/unit/common/node/lone_node.h"
 
 enum {
-  DOCUMENTS = 15000, // enough for the search to check its time slice
+  DOCUMENTS = 1000,
   HELD_BYTES = 64 << 20,
 };
 

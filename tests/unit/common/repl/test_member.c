@@ -14,6 +14,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write.h"
@@ -702,7 +703,10 @@ static void deposed(struct operation *op) {
 }
 
 static void test_deposed_during_a_long_entry(void **state) {
+  int64_t pause_us = tunables.apply_pause_us;
+  tunables.apply_pause_us = 0; // The entry must have pauses, however fast the machine is.
   in_fiber(deposed);
+  tunables.apply_pause_us = pause_us;
 }
 
 int main(void) {
