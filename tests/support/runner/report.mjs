@@ -44,7 +44,7 @@ function leftOutLines(results, { slow = [], longFiles = 0, verbose = false }) {
   const lines = [];
   if (slow.length) lines.push(`Left to \`make test-slow\`: cases in ${slow.length} files.`);
   if (slow.length && verbose) lines.push(`  The files are in ${listOf(slow.map(job => [path.basename(path.dirname(job.file)), 1]))}.`);
-  if (long.length) lines.push(`Left to \`make test-long\`: ${long.join(' and ')}.${verbose ? '' : ' V=1 lists what was left out.'}`);
+  if (long.length) lines.push(`Left to \`make test-long\`: ${long.join(' and ')}.${verbose ? '' : ' V=1 says where they are.'}`);
   if (longFiles && verbose) lines.push('  tests/tiers.txt lists the files.');
   if (longCases && verbose) lines.push(`  The cases are in ${listOf(withLong.map(({ job, longCases: n }) => [path.basename(job.file).replace(/\..*/, ''), n]))}.`);
   return lines;

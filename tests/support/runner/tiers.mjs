@@ -62,7 +62,7 @@ export function selectJobs(jobs, sections, tier, names, quickOnly = !names.lengt
   }
   if (tier === 'quick' && quickOnly) selected = selected.flatMap(quickPart);
   for (const name of names.filter(n => !selected.some(job => hasName(job, n)))) {
-    throw new Error(`'${name}' has no quick cases, because tests/tiers.txt lists it under [slow]. Run it without QUICK=1.\n`
+    throw new Error(`'${name}' has no quick cases, because tests/tiers.txt lists it or its directory under [slow]. Run it without QUICK=1.\n`
       + 'To add a case to `make test`, give it the option quickToo(), or list its file under [quick].');
   }
   /** @param {Job} job */
