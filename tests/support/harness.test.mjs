@@ -10,7 +10,8 @@ import { root } from './environment.mjs';
 import { newFolder } from './outcome.mjs';
 import { reservePorts } from './ports.mjs';
 import { hello, newCluster, startSet } from './replica-set.mjs';
-import { PATIENCE_MS, within } from './wait.mjs';
+import { PATIENCE_MS, until, within } from './wait.mjs';
+import { administer } from './wire.mjs';
 
 const PROLOGUE = `
   import { test } from 'node:test';
@@ -111,7 +112,15 @@ test('the members of a launcher serve after the start and after revive()', async
   t.after(() => cluster.stop());
   const states = async () => (await cluster.status()).filter(member => member.set === 'sh1').map(member => member.state).sort();
   assert.deepEqual(await states(), ['primary', 'secondary', 'secondary']);
-  await cluster.kill('sh1-secondary');
-  await cluster.revive();
+  // A killed member whose files contain entries cannot recover until it reaches its primary.
+  const { name, host } = (await cluster.status()).find(member => member.set === 'sh1' && member.state === 'secondary');
+  await administer(host, { fsync: 1 });
+  await cluster.cut(name, { from: 'sh1' });
+  await cluster.kill(name);
+  const revived = cluster.revive();
+  await until(async () => (await states()).includes('recovering'));
+  assert.equal(await within(300, revived, 'waits'), 'waits');
+  await cluster.join();
+  await revived;
   assert.deepEqual(await states(), ['primary', 'secondary', 'secondary']);
 });
