@@ -258,9 +258,7 @@ static void hosts_refused(const struct fixture *f) {
 
 static bool answers(const struct process *p, const char *command_text) {
   mongoc_client_t *c = client_of(p);
-  bson_t reply;
-  bool ok = command(c, "admin", &reply, "%s", command_text);
-  bson_destroy(&reply);
+  bool ok = command(c, "admin", NULL, "%s", command_text);
   mongoc_client_destroy(c);
   return ok;
 }

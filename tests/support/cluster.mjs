@@ -32,7 +32,7 @@ export async function setElectionTimeout(cluster, millis = PRODUCT_ELECTION_TIME
 }
 
 /** Waits until the running members serve, which the launcher does not promise. A set without a primary cannot recover, so it is skipped. */
-export function awaitMembers(cluster) {
+function awaitMembers(cluster) {
   return until(async () => {
     const members = await cluster.status(), hasPrimary = set => members.some(member => member.set === set && member.state === 'primary');
     return !members.some(({ set, state }) => ['starting', 'recovering'].includes(state) && hasPrimary(set));

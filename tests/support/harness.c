@@ -20,6 +20,7 @@
 #include <cmocka.h>
 
 #include "common/base/fast_hash.h"
+#include "common/bson/doc.h"
 #include "tests/support/children.h"
 #include "tests/support/evidence.h"
 
@@ -69,20 +70,15 @@ static bool port_open(int port) {
   return ok;
 }
 
-static bool is_true(const bson_t *reply, const char *field) {
-  bson_iter_t it;
-  return bson_iter_init_find(&it, reply, field) && bson_iter_as_bool(&it);
-}
-
 enum process_role process_role(const struct process *p) {
   if (!port_open(p->port)) return PROCESS_UNREADY;
   mongoc_client_t *c = client_of(p);
   bson_t reply;
   (void)command(c, "admin", &reply, "{'hello':1}");
-  bool follows = is_true(&reply, "secondary") && bson_has_field(&reply, "primary");
-  enum process_role role = is_true(&reply, "isWritablePrimary") ? PROCESS_WRITABLE
-                           : follows                            ? PROCESS_SECONDARY
-                                                                : PROCESS_UNREADY;
+  bool follows = doc_bool(&reply, "secondary", false) && doc_has(&reply, "primary");
+  enum process_role role = doc_bool(&reply, "isWritablePrimary", false) ? PROCESS_WRITABLE
+                           : follows                                    ? PROCESS_SECONDARY
+                                                                        : PROCESS_UNREADY;
   bson_destroy(&reply);
   mongoc_client_destroy(c);
   return role;

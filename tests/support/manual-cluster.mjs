@@ -2,7 +2,7 @@
 import { MongoClient } from 'mongodb';
 import { ELECTION_TIMEOUT_MS } from './cluster.mjs';
 import { newFolder } from './outcome.mjs';
-import { followsPrimary, Server } from './server.mjs';
+import { memberServes, Server } from './server.mjs';
 import { until, untilNoError, within } from './wait.mjs';
 import { administer } from './wire.mjs';
 
@@ -27,7 +27,7 @@ export async function initiate(members, conf = configFor(members)) {
     return null;
   }, `${conf._id} has a primary`);
   for (const { port, name } of members) {
-    await until(() => administer(port, { hello: 1 }).then(hello => hello.isWritablePrimary || followsPrimary(hello)), `${name} has joined ${conf._id}`);
+    await until(() => administer(port, { hello: 1 }).then(memberServes), `${name} has joined ${conf._id}`);
   }
   return primary;
 }

@@ -16,8 +16,12 @@ function withoutQuiesce({ kind, argv }) {
   return /(realisticFailures|rollbacks)=(1|true)/.test(text) && !text.includes(name) ? [`--setParameter=${name}=0`] : [];
 }
 
-/** Returns whether a reply to `hello` comes from a secondary or an arbiter that knows its primary. MongoDB's new primary names itself before it is writable. */
-export const followsPrimary = hello => Boolean((hello.secondary || hello.arbiterOnly) && hello.primary && hello.primary !== hello.me);
+/**
+ * Returns whether a reply to `hello` comes from a primary, or from a secondary or an arbiter that knows its primary.
+ * MongoDB's new primary names itself before it is writable, so that name does not count.
+ */
+export const memberServes = ({ isWritablePrimary, secondary, arbiterOnly, primary, me }) =>
+  isWritablePrimary || Boolean((secondary || arbiterOnly) && primary && primary !== me);
 
 export class Server {
   /**
@@ -44,7 +48,7 @@ export class Server {
 
   async #serves() {
     const hello = await administer(this.port, { hello: 1 }).catch(() => null);
-    return hello && (!hello.setName || hello.isWritablePrimary || followsPrimary(hello));
+    return hello && (!hello.setName || memberServes(hello));
   }
 
   /** Starts the daemon, and waits only until `ready` returns true. If the daemon exits first, the error's `stderr` has its message. */

@@ -10,6 +10,7 @@
 #include "common/node/crud/crud.h"
 #include "common/repl/repl_internal.h"
 #include "tests/unit/common/node/lone_node.h"
+#include "tests/unit/tables.h"
 
 enum {
   DOCUMENTS = 1000,
@@ -120,11 +121,10 @@ static bool yields_after_lookup;
 
 const bson_t *real_session_answer(const struct request *r, struct arena *a,
                                   int32_t id) __asm__("__real_session_answer");
-const bson_t *look_up_answer(const struct request *r, struct arena *a, int32_t id) __asm__("__wrap_session_answer");
 
 // Ends the time slice after the second attempt has looked for an earlier answer, so that it yields during its search
 // however fast the machine is.
-const bson_t *look_up_answer(const struct request *r, struct arena *a, int32_t id) {
+REPLACE(session_answer, const bson_t *, const struct request *r, struct arena *a, int32_t id) {
   if (yields_after_lookup) tunables.slice_us = 0;
   return real_session_answer(r, a, id);
 }
