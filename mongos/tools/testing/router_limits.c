@@ -1,8 +1,8 @@
 // Recognizes the requests that a router rejects although a replica set accepts them, and that recorder.c does not
 // record. Their findings are optional (records.h), and they change no counter of the report.
 //
-// A command that members lack too is no finding, because mongosh and drivers send such commands to detect features. If
-// the router stands in for a suite's server, a failed replSet* command is no finding until the suite initiates the set.
+// A command that members do not support either is not reported, because mongosh and drivers send such commands to
+// detect features.
 #include <stdlib.h>
 #include <string.h>
 
