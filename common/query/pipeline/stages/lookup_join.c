@@ -11,6 +11,7 @@
 #include "common/bson/elements.h"
 #include "common/bson/key.h"
 #include "common/bson/path.h"
+#include "common/query/match/match_path.h"
 #include "common/query/pipeline/stages/foreign.h"
 
 enum {
@@ -125,6 +126,7 @@ struct local_doc {
 struct join {
   struct stage *stage;
   const char *collection, *local, *foreign;
+  struct match_path *foreign_path;
   const bson_t *restriction; // may be NULL
   struct arena *arena;       // of the batch
   struct map *probes;        // by their values' keys
@@ -162,6 +164,7 @@ struct join *join_new(struct stage *s, const char *collection, const char *local
   struct join *j = arena_zalloc(a, sizeof *j);
   *j = (struct join){.stage = s, .collection = collection, .local = local, .foreign = foreign, .want = FIRST_BATCH};
   j->arena = arena_new();
+  j->foreign_path = match_path_new(a, foreign, pipeline_budget(s->pipeline));
   arena_on_free(a, free_join, j);
   return j;
 }
@@ -273,17 +276,9 @@ static void offer_to(struct offer *o, const struct asking *x) {
   }
 }
 
-static bool offer_value(void *ctx, const bson_value_t *v) {
+static void offer_value(void *ctx, const bson_value_t *v) {
   struct offer *o = ctx;
-  if (!continues(o->j, NULL)) return false;
-  if (!v) return true;
   offer_to(o, asking_for(o->j, v, &o->j->key));
-  bson_iter_t it;
-  if (!value_is_array(v)) return true;
-  for (value_iter(v, &it); bson_iter_next(&it) && continues(o->j, NULL);) {
-    offer_to(o, asking_for(o->j, bson_iter_value(&it), &o->j->key));
-  }
-  return true;
 }
 
 // If the budget ends it, the caller's next spending fails.
@@ -292,7 +287,7 @@ static void add_partner(struct join *j, const bson_t *doc) {
   j->partner_bytes += doc->len;
   struct offer o = {.j = j, .doc = doc, .place = j->n_partners};
   offer_to(&o, &j->nulls);
-  (void)path_each(doc, j->foreign, offer_value, &o);
+  match_path_each(j->foreign_path, doc, offer_value, &o);
   if (!o.taken) return; // changed since it was found
   j->partners = arena_grow(j->arena, j->partners, j->n_partners, &j->cap_partners, sizeof *j->partners);
   j->partners[j->n_partners++] = doc;

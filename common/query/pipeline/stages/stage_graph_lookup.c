@@ -4,7 +4,7 @@
 #include "common/bson/doc_array.h"
 #include "common/bson/edit.h"
 #include "common/bson/key_table.h"
-#include "common/bson/path.h"
+#include "common/query/match/match_path.h"
 #include "common/query/pipeline/stages/foreign.h"
 #include "common/query/pipeline/stages/lookup_join.h"
 #include "common/query/type_names.h"
@@ -28,9 +28,8 @@ struct wanted {
   struct wanted *next;        // in its frontier
   const struct edges *cached; // NULL if the value needs a query; only then are the following fields used
   bson_value_t value;
-  bool is_queried;           // the running query includes it
-  const struct match *match; // selects its documents; NULL until it is needed
-  struct edges *collected;   // for the cache
+  bool is_queried;         // the running query includes it
+  struct edges *collected; // for the cache
 };
 
 struct graph_lookup {
@@ -40,6 +39,7 @@ struct graph_lookup {
   int64_t max_depth;         // < 0 = none
   // The searches for different input documents often reach the same values, such as that of a common ancestor.
   struct cache_memory *memory; // NULL for the first input document, or if the restriction is random
+  struct match_path *to_path;  // connect_to; it is set together with `memory`
   struct key_table cache;      // of struct edges
   bool cache_is_closed;        // it takes no further values
   size_t inputs;
@@ -218,47 +218,20 @@ static bool begin_edges(struct graph_lookup *g, struct wanted *w) {
   return true;
 }
 
-// A key proves the equality, unless the value is null or the path can lead through arrays.
-static bool has_value(struct search *x, struct wanted *w, const bson_t *doc) {
-  bool is_null = value_is_nullish(&w->value);
-  if (!is_null && !strchr(x->g->connect_to, '.')) return true;
-  if (!w->match) {
-    const struct pipeline *p = x->stage->pipeline;
-    struct match_options o = {.collation = pipeline_collation(p), .budget = pipeline_budget(p)};
-    struct bson_array values = {.bson = arena_bson(x->arena)};
-    struct error ignored = {0};
-    if (!is_null) bson_array_add_value(&values, w->value);
-    const bson_t *filter = filter_for(x, &values, is_null, &ignored);
-    w->match = filter ? match_parse(x->arena, filter, &o, &ignored) : NULL;
-    x->g->cache_is_closed |= !w->match;
-  }
-  return w->match && match_doc(w->match, doc);
-}
-
 struct offer { // of a query's result to the values of that query
   struct search *search;
-  const bson_t *doc;
   const struct vertex *vertex;
 };
 
-static bool offer_to(const struct offer *o, const bson_value_t *v) {
+static void offer_value(void *offer, const bson_value_t *v) {
+  const struct offer *o = offer;
   struct search *x = o->search;
+  if (v->value_type == BSON_TYPE_UNDEFINED) return; // it has the key of null, but filter_for() does not select it
   struct wanted *w = key_table_get(&x->wanted, key_of(x, v));
-  if (w && w->is_queried && has_value(x, w, o->doc) && begin_edges(x->g, w)) {
-    struct edges *e = w->collected;
-    e->targets = arena_grow(x->g->memory->arena, e->targets, e->n, &e->capacity, sizeof(struct vertex *));
-    e->targets[e->n++] = o->vertex;
-  }
-  return budget_spend(pipeline_budget(x->stage->pipeline), 1, NULL);
-}
-
-static bool offer_value(void *offer, const bson_value_t *v) {
-  bson_iter_t it;
-  if (!v) return true;
-  bool ok = offer_to(offer, v);
-  if (!value_is_array(v)) return ok;
-  for (value_iter(v, &it); ok && bson_iter_next(&it);) ok = offer_to(offer, bson_iter_value(&it));
-  return ok;
+  if (!w || !w->is_queried || !begin_edges(x->g, w)) return;
+  struct edges *e = w->collected;
+  e->targets = arena_grow(x->g->memory->arena, e->targets, e->n, &e->capacity, sizeof(struct vertex *));
+  e->targets[e->n++] = o->vertex;
 }
 
 // Records a result of the running query under each of its values. If the budget ends, the next spending fails.
@@ -268,13 +241,8 @@ static void collect_result(struct search *x, const bson_t *doc) {
   (void)id_of(x, doc);
   *vertex = (struct vertex){key_copy(a, &x->key), {arena_memdup(a, bson_get_data(doc), doc->len), doc->len}};
   bson_t copy;
-  bson_value_t v;
   doc_view(&copy, vertex->doc.data, vertex->doc.len);
-  struct offer o = {x, &copy, vertex};
-  if (strchr(x->g->connect_to, '.'))
-    (void)path_each(&copy, x->g->connect_to, offer_value, &o);
-  else if (doc_value(&copy, x->g->connect_to, &v))
-    (void)offer_value(&o, &v);
+  match_path_each(x->g->to_path, &copy, offer_value, &(struct offer){x, vertex});
 }
 
 // --- one depth ---
@@ -350,8 +318,10 @@ static bool next_graph_lookup(struct stage *s, const bson_t **doc, struct error 
   struct graph_lookup *g = s->state;
   if (!stage_pull(s, doc, err)) return false;
   if (!*doc) return true;
-  if (++g->inputs == 2 && (!g->restriction || stages_are_repeatable(g->restriction)))
+  if (++g->inputs == 2 && (!g->restriction || stages_are_repeatable(g->restriction))) {
     g->memory = cache_memory_new(s->pipeline->arena);
+    g->to_path = match_path_new(s->pipeline->arena, g->connect_to, pipeline_budget(s->pipeline));
+  }
   const bson_t *from = arena_bson_copy(s->scratch, bson_get_data(*doc), (*doc)->len);
   struct search x = {.stage = s, .g = g, .arena = arena_new()};
   x.results.bson = arena_bson(s->scratch);
