@@ -85,8 +85,12 @@ static const struct launcher_command commands[] = {
          "routing table. A shard that is down is marked, and the exit code stays 0."},
     {"ready", "", "Exit with 0 if a daemon can serve, and otherwise print the reason.", ready_groups, 0, command_ready,
      .example = "--port 27018", .page = "reference/cli.md#readiness"},
-    {"watch", "", "Print failures, elections, migrations and stale routers as they occur.", watch_groups, 0,
-     command_watch, .example = "--write", .page = "watching.md"},
+    {"watch", "", "Print failures, elections, migrations, stale routers and troubled requests as they occur.",
+     watch_groups, 0, command_watch, .example = "--write", .page = "watching.md"},
+    {"requests", "", "Explain why your requests waited or failed, and whether their writes were applied.",
+     router_groups, 0, command_requests, .example = "--json", .page = "watching.md#your-requests",
+     .details = "The command lists the requests that are waiting now, and then recent ones that failed, took 100 ms or "
+                "were retried. To see the path of a fast request, give it the comment \"shardlet\"."},
     {"logs", "[TARGET]", "Print the daemons' logs in time order. Use -f to follow them.", logs_groups, 1, ask_logs,
      .example = "sh1-primary -f", .page = "troubleshooting.md",
      .details =

@@ -3,6 +3,7 @@
 //   status --json                       Status, or ObservedStatus without a launcher or with --uri
 //   up --json                           LauncherStatus on the first line, and then a ClusterEvent on each line
 //   watch --json                        A WatchEvent on each line
+//   requests --json                     Requests
 //   chunks --json                       Chunks
 //   kill, cut and the other faults      FaultResult, also for the repairs, step-down and restart
 //   hold, release                       HoldResult
@@ -382,7 +383,7 @@ export type WatchEvent =
   | OverviewEvent | DaemonEvent | ElectionEvent | OutageEvent | NetworkEvent | RouteEvent | ObserverEvent
   | DelayEvent | LagEvent | DelayedEvent | StallEvent | LockEvent | DiskEvent | FailPointEvent | QuiesceEvent | TimerEvent | HoldEvent
   | ReadsEvent | WaitingEvent | BlockedEvent | PendingEvent | RollbackEvent | MigrationEvent | StaleEvent
-  | WritesEvent | SummaryEvent | PageEvent | NoticeEvent;
+  | RequestsEvent | WritesEvent | SummaryEvent | PageEvent | NoticeEvent;
 
 export interface EventBase {
   /** The time at which the event happened, in milliseconds since 1970. A line that is printed late can have an earlier time than the preceding one. */
@@ -628,6 +629,15 @@ export interface StaleEvent extends EventBase {
   omitted?: number;
 }
 
+/** Requests of your application have hung for a second, or have ended after a failure or a long wait. */
+export interface RequestsEvent extends EventBase {
+  event: 'requests';
+  /** The number of requests that this event stands for. */
+  count: number;
+  /** One of these requests. It is missing in the event that counts the requests without an event of their own. */
+  request?: TroubledRequest;
+}
+
 /** The progress of `watch --write`. */
 export interface WritesEvent extends EventBase {
   event: 'writes';
@@ -676,6 +686,120 @@ export interface NoticeEvent extends EventBase {
   code?: number;
   /** In "watch", the router on which the command continues. */
   router?: string;
+}
+
+// --- Requests ---
+
+/** The output of `requests --json`. Times are in milliseconds, and points in time count from 1970. */
+export interface Requests {
+  now: number;
+  /** The routers, or the members of a plain replica set. */
+  sources: RequestSource[];
+  /** The running and the recent requests, in the order of their start. */
+  requests: TroubledRequest[];
+}
+
+export interface RequestSource {
+  name: string;
+  /** If this is false, the requests that were sent to this daemon are not listed. */
+  reached: boolean;
+  /** The start of the daemon's process. It has no earlier records. */
+  since?: number;
+  /** The number of records that it has dropped to make room. */
+  evicted?: number;
+  /** Why it was not reached: it did not answer, its release is older than 0.11.0, or it refused the command. */
+  reason?: 'silent' | 'old' | 'refused';
+  text?: string;
+}
+
+/** One command that failed, was slow, was retried, is still waiting, or has a comment that starts with "shardlet". */
+export interface TroubledRequest {
+  id: string;
+  /** The daemon to which the client sent the request. */
+  server: string;
+  /** It is equal for requests with the same application, command, cause, first failed call, code and verdict. */
+  story: string;
+  app?: string;
+  command: string;
+  ns?: string;
+  comment?: string;
+  /** The first filter without its values, such as "{status: ?}". */
+  shape?: string;
+  /** A driver's retries share these two fields, and so do the statements of a transaction and its commit. */
+  lsid?: string;
+  txnNumber?: number;
+  transaction?: boolean;
+  retryable?: boolean;
+  /** True for an update or a delete of many documents. */
+  multi?: boolean;
+  /** The number of statements of a write that has several. */
+  documents?: number;
+  /** True for a getMore of a change stream or another awaiting cursor. */
+  awaits?: boolean;
+  start: number;
+  ms: number;
+  /** The code of the reply, of its first write error or of its write concern error, or 0. `running` or `clientLeft` replaces it. */
+  code?: number;
+  /** The name of the code. */
+  error?: string;
+  running?: boolean;
+  clientLeft?: boolean;
+  /** The verdict on a write or a commit. It describes only this command, and not an earlier attempt. */
+  applied?:
+    | 'yes'
+    | 'no'
+    | 'unknown'
+    | 'partly' // It failed after it had written some documents.
+    | 'acknowledged' // It succeeded with a write concern below a majority, so `--rollbacks` can undo it.
+    | 'ifCommitted'; // It is a statement of a transaction.
+  /** True for a retry that a member had already applied. */
+  repeated?: boolean;
+  /** The number of calls to other daemons. */
+  calls: number;
+  /** Why the router did not retry a failed call. */
+  gaveUp?: 'unsafe' | 'cursor' | 'attempts' | 'time';
+  /** The innermost wait that took at least half of a slow request's time. */
+  cause?: RequestWait;
+  steps: RequestStep[];
+  omittedSteps?: number;
+  /** The number of further requests of this story that have no record, and the duration of the longest. */
+  omitted?: number;
+  longestMs?: number;
+  /** A later record of the same daemon with this number replaces this record, and includes it in `omitted`. */
+  burst?: number;
+  text: string;
+}
+
+export interface RequestWait {
+  /** The kind of wait, such as "reply", "silence", "primary", "criticalSection", "replication" or "lock". Later versions may add kinds. */
+  for: string;
+  /** The daemon that waited. */
+  by: string;
+  /** The member, replica set or namespace that it waited for. */
+  on?: string;
+  /** The shard or replica set of `on`, or else of `by`. */
+  set?: string;
+}
+
+export interface RequestStep extends RequestWait {
+  /** The time since the start of the request. */
+  start: number;
+  ms: number;
+  /** 0 for an outermost step. A member's steps lie within the "reply" step of their call. */
+  depth: number;
+  /** The number of similar steps that this one stands for. */
+  count?: number;
+  running?: boolean;
+  error?: number;
+  errorName?: string;
+  /** True if a failed call got no reply. */
+  lost?: boolean;
+  /** True if a failed call surely wrote nothing. */
+  harmless?: boolean;
+  /** For example, the holder of a lock. */
+  detail?: string;
+  /** The version that the router sent to a shard, and the shard's own version. */
+  stale?: { ns: string; shard: string; sent?: string; wanted?: string };
 }
 
 // --- Chunks ---

@@ -15,3 +15,7 @@ bool duration_parse(const char *text, int64_t *ms, struct error *err) {
   *ms = (int64_t)(number * scale + 0.5);
   return true;
 }
+
+const char *duration_text(struct arena *a, int64_t ms) {
+  return ms < 1000 ? arena_printf(a, "%lld ms", (long long)ms) : arena_printf(a, "%.1f s", (double)ms / 1000);
+}

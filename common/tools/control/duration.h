@@ -1,4 +1,4 @@
-// Parses the times of the command line.
+// Parses and prints durations.
 #ifndef SHARDLET_CONTROL_DURATION_H
 #define SHARDLET_CONTROL_DURATION_H
 
@@ -6,5 +6,7 @@
 
 // Parses "0", "200ms", "1.5s" or "2m" into milliseconds. Fails with BadValue.
 bool duration_parse(const char *text, int64_t *ms, struct error *err);
+// Returns a text such as "12 ms" or "2.1 s".
+const char *duration_text(struct arena *a, int64_t ms);
 
 #endif

@@ -42,7 +42,7 @@ void stage_tell_order(const struct stage *s, const char *action, const char *mem
 
 // --- the members ---
 
-// A router's own picture has no routers, so it is never complete.
+// The demonstrations need not wait for the probes of other routers.
 bool stage_knows_members(const struct stage *s) {
   return !s->observer->picture->lacks_members && !s->observer->picture->lacks_launcher;
 }

@@ -4,7 +4,7 @@
 // - The owner reports no closure, as it does if the cluster requires a password or TLS.
 // - Both ends of the connection are loopback addresses, unless the port is forwarded.
 // - Host names this machine, so another site's name that resolves to 127.0.0.1 is rejected.
-// - Origin, if present, is this server. The events and the actions also require the token, which only the page has.
+// - Origin, if present, is this server. The events, the requests and the actions also require the token, which only the page has.
 #include "common/tools/live_view/web.h"
 
 #include <microhttpd.h>
@@ -20,6 +20,7 @@
 #include "common/service/faults/daemon_names.h"
 #include "common/tools/live_view/files.h"
 #include "common/tools/live_view/json.h"
+#include "common/tools/observer/request_list.h"
 
 enum { IDLE_SECONDS = 60, MOST_SOCKETS = 100, BODY_BYTES = 4096, STREAM_BLOCK = 32 * 1024 };
 // Events go out together: a write to the socket costs more than making one, and the picture is 300 ms behind anyway.
@@ -33,6 +34,7 @@ struct web {
   int handles; // that are not closed yet
   bool closing;
   struct page *pages;
+  struct body *waiting; // the suspended GET /requests
   char token[33];
 };
 
@@ -51,6 +53,9 @@ struct body { // a request's, as it comes
   char data[BODY_BYTES];
   size_t len;
   bool too_long;
+  struct MHD_Connection *connection; // set when a GET /requests begins to wait
+  char *list;                        // its answer, or NULL if the daemons are unknown
+  struct body *next;
 };
 
 // --- turns ---
@@ -136,7 +141,8 @@ static bool find_file(const struct web *w, const char *url, struct page_file *fi
 // Returns true if a rejected GET has the status 200, for which start scripts wait. Its body is only the reason.
 static bool is_readiness_check(const struct web *w, struct MHD_Connection *c, const char *url) {
   if (MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Origin")) return false;
-  bool of_view = !strcmp(url, "/events") || !strcmp(url, "/act") || find_file(w, url, &(struct page_file){0});
+  bool of_view = !strcmp(url, "/events") || !strcmp(url, "/act") || !strcmp(url, "/requests") ||
+                 find_file(w, url, &(struct page_file){0});
   return !strcmp(url, "/") || (closure(w) && !of_view);
 }
 
@@ -282,6 +288,33 @@ static enum MHD_Result answer_stream(struct web *w, struct MHD_Connection *c) {
                 MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK, read_events, p, forget_page));
 }
 
+// --- the application's requests ---
+
+static enum MHD_Result answer_list(struct web *w, struct MHD_Connection *c, struct body *b) {
+  if (b->list) return answer_text(c, MHD_HTTP_OK, "application/json", b->list);
+  if (b->connection)
+    return answer_text(c, MHD_HTTP_SERVICE_UNAVAILABLE, "text/plain", "No daemon has responded yet.\n");
+  b->connection = c;
+  b->next = w->waiting;
+  w->waiting = b;
+  MHD_suspend_connection(c);
+  w->owner.wants_requests(w->owner.ctx);
+  return MHD_YES;
+}
+
+static void resume_waiting(struct web *w, const bson_t *list) {
+  for (; w->waiting; w->waiting = w->waiting->next) {
+    w->waiting->list = list ? bson_as_relaxed_extended_json(list, NULL) : NULL;
+    MHD_resume_connection(w->waiting->connection);
+  }
+}
+
+void web_serve_requests(struct operation *op, struct web *w, const struct observer *o) {
+  if (!w->waiting || (o && !picture_is_complete(o->picture))) return;
+  resume_waiting(w, o ? request_list_fetch(op, &(struct request_reader){o->picture, o->call, o->ctx}) : NULL);
+  run(w);
+}
+
 // --- requests ---
 
 static enum MHD_Result answer_order(struct web *w, struct MHD_Connection *c, const struct body *b) {
@@ -318,10 +351,12 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *c, const cha
   const char *no = objection(w, c);
   bool reads = !strcmp(method, "GET") || !strcmp(method, "HEAD"), stream = !strcmp(url, "/events");
   if (no) return answer_text(c, reads && is_readiness_check(w, c, url) ? MHD_HTTP_OK : MHD_HTTP_FORBIDDEN, plain, no);
-  if (!strcmp(url, "/act") || stream) {
+  bool act = !strcmp(url, "/act"), list = !strcmp(url, "/requests");
+  if (act || stream || list) {
     if (!has_token(w, c)) return answer_text(c, MHD_HTTP_FORBIDDEN, plain, "The token is invalid. Reload the page.\n");
     if (stream && !strcmp(method, "GET")) return answer_stream(w, c);
-    if (!stream && !strcmp(method, "POST")) return answer_order(w, c, b);
+    if (list && !strcmp(method, "GET")) return answer_list(w, c, b);
+    if (act && !strcmp(method, "POST")) return answer_order(w, c, b);
   }
   struct page_file file;
   if (reads && find_file(w, url, &file)) {
@@ -332,7 +367,9 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *c, const cha
 }
 
 static void on_completed(void *cls, struct MHD_Connection *c, void **state, enum MHD_RequestTerminationCode how) {
-  free(*state);
+  struct body *b = *state;
+  if (b) bson_free(b->list);
+  free(b);
   *state = NULL;
 }
 
@@ -392,6 +429,7 @@ void web_free(struct web *w) {
   }
   for (struct page *p = w->pages; p; p = p->after)
     if (p->suspended) MHD_resume_connection(p->connection);
+  resume_waiting(w, NULL);
   (void)uv_poll_stop(&w->poll);
   MHD_stop_daemon(w->daemon);
   uv_close((uv_handle_t *)&w->poll, on_closed);

@@ -7,6 +7,7 @@
 extern const struct option_group watch_group;
 
 int command_watch(const char *name, struct command_line *line);
+int command_requests(const char *name, struct command_line *line);
 int command_status(const char *name, struct command_line *line);
 
 #endif

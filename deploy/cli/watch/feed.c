@@ -151,7 +151,7 @@ static bool try_router(struct operation *op, struct feed *f, const char *host, c
 }
 
 // The cluster knows a router of the observer's machine by a loopback address, which is valid only on that machine.
-static const char *address_of(const struct feed *f, const struct daemon_state *router) {
+const char *feed_address(const struct feed *f, const struct daemon_state *router) {
   return is_loopback_host(f->host) ? router->host : router->id;
 }
 
@@ -164,7 +164,7 @@ bool feed_connect(struct operation *op, struct feed *f, struct error *err) {
   if (!f->host) return false;
   for (size_t i = 0; i < f->picture->n; i++) {
     const struct daemon_state *d = f->picture->daemons[i];
-    if (d->is_router && strcmp(d->id, f->router) != 0 && try_router(op, f, address_of(f, d), d->id, err)) return true;
+    if (d->is_router && strcmp(d->id, f->router) != 0 && try_router(op, f, feed_address(f, d), d->id, err)) return true;
   }
   return try_router(op, f, f->host, NULL, err);
 }
@@ -244,8 +244,8 @@ static bool search(struct operation *op, struct feed *f) {
     if (change_if_better(op, f, f->uri.hosts[i], NULL, has_lower_handicap)) return true;
   for (size_t i = 0; i < f->picture->n; i++) {
     const struct daemon_state *d = f->picture->daemons[i];
-    if (!d->is_router || !may_be_better(f->picture, d) || is_in_uri(f, address_of(f, d))) continue;
-    if (change_if_better(op, f, address_of(f, d), d->id, has_lower_handicap)) return true;
+    if (!d->is_router || !may_be_better(f->picture, d) || is_in_uri(f, feed_address(f, d))) continue;
+    if (change_if_better(op, f, feed_address(f, d), d->id, has_lower_handicap)) return true;
   }
   return false;
 }

@@ -41,6 +41,8 @@ void feed_run(struct feed *f, void (*body)(struct operation *op, void *ctx));
 // Connects to a router, and prefers another one than the last. Tries the hosts of the URI and the routers of the
 // picture. The error is a sentence for the user.
 bool feed_connect(struct operation *op, struct feed *f, struct error *err);
+// Returns the address at which this process may reach another router. Does not yield.
+const char *feed_address(const struct feed *f, const struct daemon_state *router);
 // Fetches the new events. A failure clears `connected`.
 bool feed_poll(struct operation *op, struct feed *f, struct error *err);
 // Polls until the picture is complete.

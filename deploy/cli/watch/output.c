@@ -48,12 +48,21 @@ struct output output_dated(const struct output *out, int64_t at_ms) {
   return dated;
 }
 
-static void print_line(struct arena *a, const struct output *out, const char *label, const char *text) {
+const char *clock_text(struct arena *a, int64_t wall_ms) {
   char clock[16];
-  time_t seconds = (out->at_ms ? out->at_ms : clock_wall_ms()) / 1000;
+  time_t seconds = wall_ms / 1000;
   struct tm parts;
   (void)strftime(clock, sizeof clock, "%H:%M:%S", localtime_r(&seconds, &parts));
-  print_text(a, arena_printf(a, "%s  %-9s  ", clock, label), text);
+  return arena_strdup(a, clock);
+}
+
+static void print_line(struct arena *a, const struct output *out, const char *label, const char *text) {
+  print_text(a, arena_printf(a, "%s  %-9s  ", clock_text(a, out->at_ms ? out->at_ms : clock_wall_ms()), label), text);
+}
+
+void output_paragraph(const char *clock, const char *text) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  print_text(a, arena_printf(a, "%-10s", clock), text);
 }
 
 static void print_json(struct arena *a, const struct output *out, const char *event, const bson_t *fields,
@@ -93,10 +102,6 @@ void output_summary(const struct output *out, const bson_t *fields, const char *
 
 bool output_is_closed(void) {
   return ferror(stdout) || poll(&(struct pollfd){.fd = STDOUT_FILENO}, 1, 0) > 0;
-}
-
-const char *duration_text(struct arena *a, int64_t ms) {
-  return ms < 1000 ? arena_printf(a, "%lld ms", (long long)ms) : arena_printf(a, "%.1f s", (double)ms / 1000);
 }
 
 static const char *join_list(struct arena *a, const bson_t *strings, const char *last_separator) {

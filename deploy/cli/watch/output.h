@@ -3,6 +3,7 @@
 #define SHARDLET_CLI_WATCH_OUTPUT_H
 
 #include "common/base/arena.h"
+#include "common/tools/control/duration.h"
 
 struct output {
   bool json;
@@ -20,6 +21,8 @@ void output_event(const struct output *out, const char *event, const bson_t *fie
 void output_detail(const struct output *out, const char *text);
 // Prints the last line, which has no time and no label unless it is JSON.
 void output_summary(const struct output *out, const bson_t *fields, const char *text);
+// Prints a text beside a time of clock_text(), which may be empty.
+void output_paragraph(const char *clock, const char *text);
 // Prints a row of a table. If the remarks do not fit into the terminal's line, they follow on indented lines.
 void output_row(const char *columns, const char *remarks);
 // Prints a document as one line of JSON.
@@ -27,7 +30,7 @@ void output_json(const bson_t *doc);
 // Returns true if nobody reads the output any more.
 bool output_is_closed(void);
 
-const char *duration_text(struct arena *a, int64_t ms);                // "12 ms" or "2.1 s"
+const char *clock_text(struct arena *a, int64_t wall_ms);              // "12:00:05", in local time
 const char *list_text(struct arena *a, const bson_t *strings);         // "a, b and c"
 const char *alternatives_text(struct arena *a, const bson_t *strings); // "a, b or c"
 

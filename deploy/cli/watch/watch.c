@@ -13,6 +13,7 @@
 #include "deploy/cli/watch/launcher_events.h"
 #include "deploy/cli/watch/no_router.h"
 #include "deploy/cli/watch/page/watch_page.h"
+#include "deploy/cli/watch/requests.h"
 #include "deploy/cli/watch/transitions.h"
 #include "deploy/cli/watch/writer/writer.h"
 
@@ -46,6 +47,7 @@ struct watch {
   struct launcher_events launcher;
   uv_timer_t launcher_timer; // reads its events while the feed waits for a router
   struct operation *op;
+  struct operation *requests;  // reports the application's requests; NULL while it does not run
   struct watch_writer *writer; // NULL until it starts
   uv_signal_t signals[STOP_SIGNALS];
   int64_t stopped_ms; // the time of the first signal, or 0
@@ -57,6 +59,7 @@ struct watch {
 // The feed keeps running while the writer verifies, because the writer may need another router.
 static void stop(struct watch *w) {
   if (!w->stopped_ms) w->stopped_ms = clock_mono_ms();
+  if (w->requests) operation_kill(w->requests, ERR_Interrupted);
   if (w->writer)
     watch_writer_stop(w->writer);
   else
@@ -172,10 +175,18 @@ static bool has_ended(struct watch *w) {
   return result != NULL;
 }
 
+// It has its own fiber, because a daemon that does not answer must not delay the other events.
+static void follow_requests(struct operation *op, void *ctx) {
+  struct watch *w = ctx;
+  requests_follow(op, &w->feed, &w->out);
+  w->requests = NULL;
+}
+
 static void follow(struct operation *op, struct watch *w) {
   struct error err;
   leave_minority(op, w);
   (void)report(op, w);
+  if (!w->stopped_ms) w->requests = operation_start(op->loop, "watchRequests", follow_requests, w);
   improve_router(op, w);
   if (w->writes && !w->stopped_ms) w->writer = watch_writer_start(op->loop, &w->feed, &w->out, NULL, w->concern);
   while (op_sleep(op, FEED_POLL_MS, &err) && !has_ended(w)) {
@@ -188,6 +199,8 @@ static void follow(struct operation *op, struct watch *w) {
     if (w->writer) watch_writer_report(w->writer, op->arena);
     if (output_is_closed()) stop(w);
   }
+  if (w->requests) operation_kill(w->requests, ERR_Interrupted);
+  for (op->killed = 0; w->requests; op->killed = 0) (void)op_sleep(op, PROBE_POLL_MS, NULL);
 }
 
 static void run(struct operation *op, void *ctx) {

@@ -6,6 +6,7 @@
 #include "common/net/remote/replica_set_history.h"
 #include "common/net/security/security.h"
 #include "common/service/faults/daemon_names.h"
+#include "common/tools/observer/request_list.h"
 #include "mongos/tools/live_view/daemons.h"
 #include "mongos/tools/live_view/internal.h"
 #include "mongos/routing/routing_cache.h"
@@ -88,15 +89,34 @@ static bool run_router_state(struct request *r, bson_t *reply, struct error *err
   return BSON_APPEND_ARRAY(reply, "rejections", rejections);
 }
 
+static bool observes(const struct view *v, const char *id, bool is_router, struct error *err) {
+  const struct daemon_state *d = v->survey ? map_gets(v->survey->observer.picture->by_id, id) : NULL;
+  return (d && d->is_router == is_router && !d->removed) ||
+         error_set(err, ERR_HostNotFound, "The router does not observe such a %s", is_router ? "router" : "member");
+}
+
+// {_shardletRequestsOf: ID, request: {run, after}} returns another router's reply to shardletRequests.
+static bool run_requests_of(struct request *r, bson_t *reply, struct error *err) {
+  struct view *v = router_of(r)->view;
+  const char *id = doc_str(r->body, "_shardletRequestsOf", "");
+  if (!check_access(v, r, err) || !observes(v, id, true, err)) return false;
+  bson_t *body = arena_bson(r->op->arena), cursor;
+  BSON_APPEND_INT32(body, "shardletRequests", 1);
+  if (doc_doc(r->body, "request", &cursor))
+    BCON_APPEND(body, "run", BCON_UTF8(doc_str(&cursor, "run", "")), "after", BCON_INT64(doc_i64(&cursor, "after", 0)));
+  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REQUEST_LIST_REPLY_MS};
+  const bson_t *answer;
+  if (!control_call(r->op, id, true, &command, &answer, err)) return false;
+  bson_copy_to_excluding_noinit(answer, reply, "ok", "$clusterTime", "operationTime", NULL);
+  return true;
+}
+
 // Passes the command on to `member`, which `watch` may be unable to reach. See rolled_back_ids.h in common/node.
 static bool run_rolled_back(struct request *r, bson_t *reply, struct error *err) {
   enum { REPLY_MS = 5000 };
   struct view *v = router_of(r)->view;
   const char *id = doc_str(r->body, "member", "");
-  if (!check_access(v, r, err)) return false;
-  const struct daemon_state *member = v->survey ? map_gets(v->survey->observer.picture->by_id, id) : NULL;
-  if (!member || member->is_router || member->removed)
-    return error_set(err, ERR_HostNotFound, "The router does not observe such a member");
+  if (!check_access(v, r, err) || !observes(v, id, false, err)) return false;
   bson_t *body = arena_bson(r->op->arena), ids;
   BSON_APPEND_UTF8(body, "_shardletRolledBack", doc_str(r->body, "_shardletRolledBack", ""));
   if (doc_doc(r->body, "ids", &ids)) BSON_APPEND_ARRAY(body, "ids", &ids);
@@ -111,6 +131,8 @@ const struct command router_view_commands[] = {
     {"shardletWatch", NULL, CMD_READ | CMD_ADMIN_ONLY, run_watch, "Returns the events of the live view."},
     {"_shardletRouterState", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_INTERNAL, run_router_state,
      "Describes this router to the live view of another router."},
+    {"_shardletRequestsOf", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_INTERNAL, run_requests_of,
+     "Fetches another router's records of requests for shardlet requests."},
     {"_shardletRolledBack", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_INTERNAL, run_rolled_back,
      "Searches a member's rollback files for the writes of shardlet watch."},
     {NULL, NULL, 0, NULL, NULL},

@@ -47,6 +47,10 @@ void view_keep_watching(struct view *v) {
   start_watching(v);
 }
 
+static void wants_requests(void *view) {
+  view_keep_watching(view);
+}
+
 struct view *view_new(struct router *rt, bool forwarded) {
   struct view *v = object_new(sizeof *v);
   v->rt = rt;
@@ -67,6 +71,7 @@ struct view *view_new(struct router *rt, bool forwarded) {
       .page_opens = page_opens,
       .page_closes = page_closes,
       .page_loads = page_loads,
+      .wants_requests = wants_requests,
       .act = act});
   v->stage = router_stage(v);
   server_on_http(rt->server, web_accept, v->web);
@@ -100,13 +105,19 @@ void view_chaos_injected(struct router *rt, const char *action, const char *targ
 
 // --- watchers ---
 
+static void serve_requests(struct operation *op, struct view *v) {
+  while (view_pause(op, v, WEB_REQUESTS_POLL_MS)) web_serve_requests(op, v->web, &v->survey->observer);
+  web_serve_requests(op, v->web, NULL);
+}
+
 static const struct {
   const char *what;
   void (*fn)(struct operation *op, struct view *v);
 } kinds[VIEW_WATCHERS] = {
     {"viewRequests", samples_tick},   {"viewMap", watch_map},         {"viewMembers", watch_members},
     {"viewRouters", watch_routers},   {"viewSizes", watch_sizes},     {"viewTotals", watch_totals},
-    {"viewLauncher", watch_launcher}, {"viewCluster", watch_cluster}, {"viewRejections", watch_own_rejections}};
+    {"viewLauncher", watch_launcher}, {"viewCluster", watch_cluster}, {"viewRejections", watch_own_rejections},
+    {"viewRecords", serve_requests}};
 
 struct watcher {
   struct view *view;

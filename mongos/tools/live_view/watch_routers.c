@@ -239,6 +239,9 @@ static void tell_states(struct operation *op, const struct peers *peers, struct 
   }
   buf_printf(&text, "]");
   view_tell_state(peers->view, "router_states", &text, last);
+  bson_t *event = bson_new_from_json((const uint8_t *)arena_printf(op->arena, "{%s}", buf_str(&text) + 1), -1, NULL);
+  if (event) picture_apply(peers->view->survey->observer.picture, "router_states", event);
+  bson_destroy(event);
 }
 
 // Reports [name, major, minor, invalidated] for each router. The version is 0|0 if it has no table of this collection.

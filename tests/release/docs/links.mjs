@@ -89,7 +89,7 @@ const BUDGETS = {
   'failover-bugs': 950, failures: 2100, faults: 1400, glossary: 800, install: 1100, kubernetes: 950, modes: 400, operations: 1050,
   performance: 1050, planning: 1100, README: 300, 'replica-sets': 1200, security: 750, 'set-view': 1050, sharding: 1800,
   'testing-applications': 1600, troubleshooting: 1200, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
-  watching: 1600,
+  watching: 1850,
   'reference/benchmarks': 3750, 'reference/chaos': 1600, 'reference/cli': 3750, 'reference/differences': 4500,
   'reference/fail-points': 1700, 'reference/failure-cases': 2300, 'reference/features': 1000, 'reference/json': 900,
   'reference/limits': 2350, 'reference/options': 1100, 'reference/parameters': 1300, 'reference/plan': 675, 'reference/README': 175,

@@ -24,6 +24,7 @@ struct page_server {
   bool closing;
   struct operation *observing, *beating; // NULL while they do not run
   struct page_actions *actions;          // NULL while no member has been found
+  const struct observer *observer;       // valid while `actions` is set
 };
 
 static bool has_page(const struct page_server *p) {
@@ -47,13 +48,33 @@ static bool is_always_live(void *ctx, const char *set) {
   return true;
 }
 
+static bool tick_round(struct operation *op, void *server, bool *more, struct error *err) {
+  struct page_server *p = server;
+  page_actions_tick(p->actions);
+  return op_sleep(op, TICK_MS, err) && has_page(p);
+}
+
+static bool requests_round(struct operation *op, void *server, bool *more, struct error *err) {
+  struct page_server *p = server;
+  web_serve_requests(op, p->web, p->observer);
+  return op_sleep(op, WEB_REQUESTS_POLL_MS, err);
+}
+
+// A member that does not answer can hold up the second branch.
+static void serve_page(struct operation *op, size_t branch, void *server) {
+  struct error ignored;
+  (void)op_in_batches(op, branch ? requests_round : tick_round, server, &ignored);
+  op_end_siblings(op);
+}
+
 static void follow_set(struct operation *op, struct page_server *p, struct plain_set *set) {
   struct page_actions *actions = page_actions_new(set, p->settings.uri, p->web);
   plain_set_forward_events(set, publish, p);
   plain_set_observer(set)->keyframe = &p->keyframe;
   plain_set_observer(set)->is_live = is_always_live;
   p->actions = actions;
-  while (op_sleep(op, TICK_MS, NULL) && has_page(p)) page_actions_tick(actions);
+  p->observer = plain_set_observer(set);
+  op_parallel(op, 2, serve_page, p);
   p->actions = NULL;
   page_actions_close(op, actions);
   plain_set_close(op, set);
@@ -76,9 +97,11 @@ static void observe(struct operation *op, void *server) {
                 BCON_UTF8(searched ? "No member of a plain replica set responds." : err.message));
     if (!reported) web_publish(p->web, "acted", fields);
     reported = true;
+    web_serve_requests(op, p->web, NULL);
     (void)op_sleep(op, REOPEN_MS, NULL);
   }
   p->observing = NULL;
+  web_serve_requests(op, p->web, NULL);
 }
 
 static void beat(struct operation *op, void *server) {
@@ -110,6 +133,12 @@ static void page_closes(void *server) {
 static void page_loads(void *server) {
   struct page_server *p = server;
   if (has_page(p)) p->left_ms = loop_now_ms(p->settings.loop);
+}
+
+static void wants_requests(void *server) {
+  struct page_server *p = server;
+  p->left_ms = loop_now_ms(p->settings.loop);
+  if (!p->observing) p->observing = operation_start(p->settings.loop, "pageObserver", observe, p);
 }
 
 const char *page_server_closure(const struct page_server *p) {
@@ -145,6 +174,7 @@ struct page_server *page_server_new(const struct page_settings *settings) {
                                        .page_opens = page_opens,
                                        .page_closes = page_closes,
                                        .page_loads = page_loads,
+                                       .wants_requests = wants_requests,
                                        .act = act});
   return p;
 }

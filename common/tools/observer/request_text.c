@@ -1,0 +1,391 @@
+// Each sentence states only what the record proves. For example, a router cannot tell a pause from a cut, so a member
+// "sent nothing", and a router that is cut off "found no primary" in a set that may well have one.
+#include "common/tools/observer/request_text.h"
+
+#include <string.h>
+
+#include "common/bson/doc_array.h"
+#include "common/tools/control/duration.h"
+
+enum { LONG_WAIT_MS = 100, MAX_NAMED_MEMBERS = 4 };
+
+// In these sentences, $b is the daemon that waited, $o what it waited for, $t the time and $d the step's detail. $h is
+// "has " while the wait lasts. A part in brackets is left out if one of its values is missing.
+static const struct wording {
+  const char *kind, *text;
+} waits[] = {
+    {"silence", "$o $hsent nothing for $t."},
+    {"stoodStill", "$b itself stood still for $t, like a paused or overloaded process."},
+    {"primary", "$b $hfound no primary[ in $o] for $t."},
+    {"member", "$b $hfound no suitable member[ in $o] for $t."},
+    {"criticalSection",
+     "$b $hheld the request for $t in the critical section[ of $o], during a migration or a DDL command."},
+    {"prepared", "$b $hwaited $t for the outcome of a prepared transaction[ that $d coordinates]."},
+    {"hold", "$b $hwaited $t for 'shardlet release'[ at the step $d]."},
+    {"stall", "$b $hheld the request for $t because of 'shardlet stall'."},
+    {"delay", "$b $hheld the request for $t because of an injected delay."},
+    {"ddl", "$b $hwaited $t for a DDL command[ on $o]."},
+    {"diskSpace", "$b $hwaited $t for free disk space."},
+    {"fsyncLock", "$b $hwaited $t for fsyncUnlock."},
+    {"idleShard", "$b $hheld a change event for $t, because no later time had been reported[ by $o]."},
+    {"replication", "$b $hwaited $t for replication[ ($d)]."},
+    {"catchUp", "$b $hwaited $t for its data to become as recent as the read requires."},
+    {"lock", "$b $hwaited $t for a lock[ that $d holds]."},
+    {"session", "$b $hwaited $t for another command of the same session."},
+    {"backpressure", "$b $hwaited $t for earlier writes to complete."},
+    {"refresh", "$b $hwaited $t for the routing table[ of $o]."},
+    {"connection", "$b $hwaited $t for a connection[ to $o]."},
+    {NULL, "$b $hwaited $t for a reason that the record does not name."},
+};
+
+struct step {
+  const bson_t *doc;
+  const char *kind, *on, *by, *set; // "" if they are missing
+  int64_t start, ms, depth;
+  int32_t error;
+  bool told;
+};
+
+struct story {
+  struct arena *arena;
+  const bson_t *request;
+  struct step *steps, *end;
+  struct buf text;
+  const char *server, *command;
+  bool on_router, running;
+  bool explained;   // a sentence accounts for the request's time
+  int32_t answered; // the last error that a sentence has named as a member's answer, or 0
+};
+
+bool error_is_of_cluster(int32_t code) {
+  return error_is_retriable(code) || error_is_stale(code) || error_is_interruption(code) ||
+         code == ERR_FailedToSatisfyReadPreference || code == ERR_NoSuchTransaction || code == ERR_OutOfDiskSpace;
+}
+
+static bool is(const char *text, const char *wanted) {
+  return !strcmp(text, wanted);
+}
+
+static bool flag(const struct story *x, const char *field) {
+  return doc_bool(x->request, field, false);
+}
+
+#define SAY(x, ...) (buf_printf(&(x)->text, "%s", (x)->text.len ? " " : ""), buf_printf(&(x)->text, __VA_ARGS__))
+
+// --- waits ---
+
+static const char *fill(struct arena *a, const char *form, const char *keys, const char *const *values) {
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  size_t optional = 0;
+  bool is_missing = false;
+  for (const char *c = form; *c; c++) {
+    if (*c == '[') {
+      optional = text.len;
+      is_missing = false;
+    } else if (*c == ']') {
+      if (is_missing) text.len = optional;
+    } else if (*c == '$') {
+      const char *value = values[strchr(keys, *++c) - keys];
+      is_missing |= !*value;
+      buf_printf(&text, "%s", value);
+    } else {
+      buf_add_byte(&text, (uint8_t)*c);
+    }
+  }
+  return arena_strdup(a, buf_str(&text));
+}
+
+static bool is_own(const struct story *x, const struct step *s) {
+  return is(s->by, x->server);
+}
+
+static bool is_like(const bson_t *wait, const struct step *s) {
+  return is(doc_str(wait, "for", ""), s->kind) && is(doc_str(wait, "on", ""), s->on) &&
+         is(doc_str(wait, "by", ""), s->by);
+}
+
+static bool is_cause(const struct story *x, const struct step *s) {
+  bson_t cause;
+  return doc_doc(x->request, "cause", &cause) && is_like(&cause, s);
+}
+
+static bool is_running(const struct story *x, const struct step *s) {
+  return x->running && doc_bool(s->doc, "running", false);
+}
+
+// Describes all steps like `s` in one sentence, if they have caused a noticeable part of the request's time.
+static void tell_wait(struct story *x, struct step *s) {
+  int64_t ms = 0;
+  bool running = false, failed = false;
+  if (s->told || is(s->kind, "reply") || is(s->kind, "newData")) return;
+  for (const struct step *t = s; t < x->end; t++) {
+    if (t->told || !is_like(s->doc, t)) continue;
+    ms += t->ms;
+    running |= is_running(x, t);
+    failed |= t->error && !is(t->kind, "connection") && !is(t->kind, "refresh");
+  }
+  bool is_long = ms >= LONG_WAIT_MS && ms >= doc_i64(x->request, "ms", 0) / 10;
+  bool is_fault = strstr("silence stoodStill primary member criticalSection prepared hold stall delay", s->kind);
+  if (!is_long && !failed && !is_cause(x, s) && !(is_fault && (running || !x->text.len))) return;
+  for (struct step *t = s; t < x->end; t++) t->told |= is_like(s->doc, t);
+  const struct wording *w = waits;
+  while (w->kind && !is(w->kind, s->kind)) w++;
+  const char *by = x->on_router && is_own(x, s) && !is(s->kind, "stoodStill") ? "The router" : s->by;
+  const char *values[] = {by, s->on, duration_text(x->arena, ms), doc_str(s->doc, "detail", ""), running ? "has " : ""};
+  SAY(x, "%s", fill(x->arena, w->text, "botdh", values));
+  x->explained |= ms >= doc_i64(x->request, "ms", 0) / 3;
+}
+
+// --- calls ---
+
+// The calls of a refresh are part of that step.
+static bool is_call(const struct story *x, const struct step *s) {
+  if (!is_own(x, s) || !(is(s->kind, "reply") || (is(s->kind, "connection") && s->error))) return false;
+  for (const struct step *t = x->steps; t < x->end; t++)
+    if (is_own(x, t) && t->depth < s->depth && t->start <= s->start && s->start <= t->start + t->ms &&
+        (is(t->kind, "refresh") || (is(t->kind, "reply") && is(t->on, s->on))))
+      return false;
+  return true;
+}
+
+// Returns the call that repeated a failed one, or NULL. After a failure, a router also continues an unordered bulk on
+// other shards, and aborts a transaction. These calls are no retries.
+static struct step *retry_of(const struct story *x, struct step *failed) {
+  bool stale = error_is_stale(failed->error),
+       is_statement = flag(x, "transaction") && !strstr(x->command, "Transaction");
+  bool is_unsafe = is(doc_str(x->request, "gaveUp", ""), "unsafe") && !doc_bool(failed->doc, "harmless", false);
+  if (stale ? is_statement && error_is_stale((int32_t)doc_i64(x->request, "code", 0))
+            : !error_is_retriable(failed->error) || is_statement || is_unsafe)
+    return NULL;
+  struct step *retry = NULL;
+  for (struct step *s = failed + 1; s < x->end; s++) {
+    if (s->start + 1 < failed->start + failed->ms) continue;
+    if (stale && is_own(x, s) && is(s->kind, "refresh")) retry = NULL;
+    if (!is_call(x, s) || (!stale && !is(s->set, failed->set))) continue;
+    if (!retry || (stale && !retry->error && is(retry->set, failed->set))) retry = s;
+    if (!stale || s->error) break;
+  }
+  return retry;
+}
+
+static void tell_failure(struct story *x, const struct step *call, int64_t times, bool was_silent) {
+  const char *name = doc_str(call->doc, "errorName", ""), *sent = NULL;
+  const char *repeated = times > 1 ? arena_printf(x->arena, " %lld times", (long long)times) : "";
+  bool lost = doc_bool(call->doc, "lost", false) || is(call->kind, "connection");
+  bson_t stale;
+  if (doc_doc(call->doc, "stale", &stale)) sent = doc_str(&stale, "sent", NULL);
+  x->answered = lost ? 0 : call->error;
+  if (lost && was_silent) return;
+  if (lost && error_is_network(call->error) && (doc_bool(call->doc, "harmless", false) || is(call->kind, "connection")))
+    SAY(x, "%s could not reach %s.", x->on_router ? "The router" : x->server, call->on);
+  else if (lost && call->error == ERR_HostUnreachable && call->ms < LONG_WAIT_MS)
+    SAY(x, "The connection to %s closed%s.", call->on, repeated);
+  else if (lost && !x->explained)
+    SAY(x, "%s had not replied after %s.", call->on, duration_text(x->arena, call->ms));
+  else if (lost && error_is_network(call->error))
+    SAY(x, "The connection to %s closed.", call->on);
+  else if (sent && strchr(sent, '|'))
+    SAY(x, "%s refused version %s with %s%s.", call->on, sent, name, repeated);
+  else if (error_is_stale(call->error))
+    SAY(x, "%s refused the router's version with %s%s.", call->on, name, repeated);
+  else if (!lost)
+    SAY(x, "%s answered%s with %s%s.", call->on, is(x->command, "commitTransaction") ? " the commit" : "", name,
+        repeated);
+  x->explained |= lost && call->ms >= doc_i64(x->request, "ms", 0) / 3;
+}
+
+// Adds up the router's own steps of one kind between two calls. Returns -1 if there is none.
+static int64_t take_between(struct story *x, struct step *failed, const struct step *retry, const char *kind) {
+  int64_t ms = -1;
+  for (struct step *s = failed; s < retry; s++) {
+    if (s->told || !is_own(x, s) || !is(s->kind, kind) || s->error) continue;
+    ms = BSON_MAX(ms, 0) + s->ms;
+    s->told = true;
+  }
+  x->explained |= ms >= doc_i64(x->request, "ms", 0) / 3;
+  return ms;
+}
+
+static void tell_failed_call(struct story *x, struct step *call) {
+  struct step *retry = retry_of(x, call);
+  int64_t times = doc_i64(call->doc, "count", 1);
+  for (; retry && retry->error == call->error && is(retry->on, call->on); retry = retry_of(x, retry)) {
+    times += doc_i64(retry->doc, "count", 1);
+    retry->told = true;
+  }
+  bool was_silent = false;
+  for (struct step *s = x->steps; s < x->end && s->start <= call->start + call->ms; s++) {
+    bool is_silence = is(s->kind, "silence") && is(s->on, call->on);
+    if (is_silence || is(s->by, call->on) || is(s->kind, "stoodStill")) tell_wait(x, s);
+    was_silent |= is_silence && s->told && s->start >= call->start;
+  }
+  tell_failure(x, call, times, was_silent);
+  if (!retry) return;
+  int64_t primary_ms = take_between(x, call, retry, "primary"), refresh_ms = take_between(x, call, retry, "refresh");
+  SAY(x, "%s ", x->on_router ? "The router" : x->server);
+  if (refresh_ms >= 0)
+    buf_printf(&x->text, "refreshed its routing table in %s%s", duration_text(x->arena, refresh_ms),
+               primary_ms >= 0 ? ", " : " and ");
+  if (primary_ms >= 0) buf_printf(&x->text, "waited %s for a primary and ", duration_text(x->arena, primary_ms));
+  buf_printf(&x->text, "retried on %s.", retry->on);
+  x->answered = 0;
+}
+
+// Lists the round trips to each member. It explains a request that has no failed call and no long wait.
+static void tell_path(struct story *x) {
+  size_t members = 0;
+  for (struct step *s = x->steps; s < x->end; s++) {
+    int64_t calls = 0, ms = 0;
+    bool running = false;
+    if (s->told || !is_call(x, s) || s->error) continue;
+    for (struct step *t = s; t < x->end; t++) {
+      if (!is_like(s->doc, t) || t->error || !is_call(x, t)) continue;
+      calls += doc_i64(t->doc, "count", 1);
+      ms += t->ms;
+      running |= is_running(x, t);
+      t->told = true;
+    }
+    if (++members > MAX_NAMED_MEMBERS) continue;
+    if (calls > 1)
+      SAY(x, "%lld round trips to %s took %s.", (long long)calls, s->on, duration_text(x->arena, ms));
+    else
+      SAY(x, running ? "%s has not replied for %s." : "%s replied after %s.", s->on, duration_text(x->arena, ms));
+  }
+  if (members > MAX_NAMED_MEMBERS)
+    SAY(x, "In all, the request made %lld calls.", (long long)doc_i64(x->request, "calls", 0));
+  if (!x->text.len && doc_i64(x->request, "ms", 0) >= LONG_WAIT_MS && !flag(x, "awaits"))
+    SAY(x, "%s recorded no long wait.", x->server);
+}
+
+// --- the end ---
+
+static void tell_surrender(struct story *x) {
+  const char *reason = doc_str(x->request, "gaveUp", "");
+  if (is(reason, "cursor")) SAY(x, "A cursor cannot move to another member.");
+  if (is(reason, "attempts")) SAY(x, "The router had used up its attempts.");
+  if (is(reason, "time")) SAY(x, "The router had no time left for another attempt.");
+  if (!is(reason, "unsafe")) return;
+  SAY(x, "The router did not retry, because %s.",
+      flag(x, "transaction")           ? "the request is part of a transaction"
+      : flag(x, "multi")               ? "a write to many documents is not retryable"
+      : doc_has(x->request, "applied") ? "the write is not retryable"
+                                       : "the command is not safe to repeat");
+}
+
+static const char *meaning_of(int32_t code) {
+  switch (code) {
+  case ERR_MaxTimeMSExpired: return ", which means that its time limit ran out";
+  case ERR_WriteConcernFailed: return ", which means that too few members had confirmed the write";
+  case ERR_NoSuchTransaction: return ", which means that the transaction was aborted or lost";
+  case ERR_WriteConflict: return ", which means that it conflicted with another operation";
+  case ERR_InterruptedDueToReplStateChange: return ", which means that the member's role changed";
+  case ERR_NotWritablePrimary:
+  case ERR_NotPrimaryNoSecondaryOk: return ", which means that the member was not the primary";
+  default: return "";
+  }
+}
+
+static void tell_result(struct story *x, int32_t code) {
+  const char *time = duration_text(x->arena, doc_i64(x->request, "ms", 0));
+  if (flag(x, "clientLeft"))
+    SAY(x, "The client's connection closed after %s, without a reply.", time);
+  else if (code)
+    SAY(x, "The client got %s%s.", code == x->answered ? "that error" : doc_str(x->request, "error", ""),
+        meaning_of(code));
+  else if (!x->running)
+    SAY(x, "The request succeeded after %s.", time);
+}
+
+// `advises` is false if the user need not decide whether to repeat the request.
+static const char *verdict_text(const struct story *x, const char *applied, bool advises) {
+  bool retryable = flag(x, "retryable");
+  if (is(x->command, "commitTransaction") && *applied) {
+    if (is(applied, "yes")) return "The transaction was committed.";
+    if (is(applied, "acknowledged"))
+      return "The transaction was committed, but its write concern required no majority.";
+    if (is(applied, "no")) return "The transaction was not applied, so it is safe to run it again.";
+    return advises ? "The transaction may have been committed, so repeat only the commit and not the whole transaction."
+                   : "The transaction may have been committed.";
+  }
+  if (is(applied, "yes"))
+    return flag(x, "repeated") ? "The write was applied once, because the member recognized it as a retry."
+                               : "The write was applied.";
+  if (is(applied, "acknowledged")) return "The write was acknowledged, but its write concern required no majority.";
+  if (is(applied, "partly")) return "Some documents were written, so check the data before you repeat the write.";
+  if (is(applied, "no") && retryable)
+    return advises ? "This attempt wrote nothing, so it is safe to repeat unless an earlier attempt was applied."
+                   : "This attempt wrote nothing.";
+  if (is(applied, "no"))
+    return advises ? "Nothing was written, so it is safe to repeat the write." : "Nothing was written.";
+  if (is(applied, "unknown") && (x->running || !advises)) return "The write may have been applied.";
+  if (is(applied, "unknown"))
+    return retryable ? "The write may have been applied. The driver's own retry is safe, but check the data before you "
+                       "repeat the write yourself."
+                     : "The write may have been applied, so check the data before you repeat it.";
+  if (advises && flag(x, "transaction"))
+    return "A transaction changes nothing until it commits, so it is safe to abort it and run it again.";
+  if (*applied) return "The write takes effect only if its transaction commits.";
+  if (!advises) return NULL;
+  if (is(x->command, "getMore"))
+    return flag(x, "awaits") ? "It is safe to resume the cursor." : "It is safe to run the query again.";
+  if (is(x->command, "find") || is(x->command, "aggregate") || is(x->command, "count") || is(x->command, "distinct"))
+    return "A read changes nothing, so it is safe to repeat.";
+  return "The record does not show whether the command took effect.";
+}
+
+static void tell_later(struct story *x, const bson_t *later) {
+  const char *command = doc_str(later, "command", ""), *error = doc_str(later, "error", NULL);
+  const char *result = error ? arena_printf(x->arena, "failed with %s", error) : "succeeded";
+  if (!doc_has(later, "code")) result = doc_has(later, "running") ? "is still waiting" : "lost its connection";
+  if (is(command, x->command))
+    SAY(x, "The driver retried on %s, and that attempt %s.", doc_str(later, "server", ""), result);
+  else
+    SAY(x, "The commit %s.", result);
+}
+
+const char *request_sentences(struct arena *a, const bson_t *request, const bson_t *later, bool on_router) {
+  size_t n;
+  const bson_t **docs = array_docs(a, request, "steps", &n);
+  struct story x = {a,
+                    request,
+                    .server = doc_str(request, "server", ""),
+                    .command = doc_str(request, "command", ""),
+                    .on_router = on_router,
+                    .running = doc_bool(request, "running", false)};
+  x.end = x.steps = arena_alloc(a, n * sizeof *x.steps);
+  for (const bson_t *d; (d = *docs++);)
+    *x.end++ = (struct step){d,
+                             doc_str(d, "for", ""),
+                             doc_str(d, "on", ""),
+                             doc_str(d, "by", ""),
+                             doc_str(d, "set", ""),
+                             doc_i64(d, "start", 0),
+                             doc_i64(d, "ms", 0),
+                             doc_i64(d, "depth", 0),
+                             (int32_t)doc_i64(d, "error", 0)};
+  for (struct step *s = x.steps; s < x.end; s++) {
+    if (s->error && !s->told && is_call(&x, s))
+      tell_failed_call(&x, s);
+    else
+      tell_wait(&x, s);
+  }
+  bool is_marked = !strncmp(doc_str(request, "comment", ""), "shardlet", strlen("shardlet"));
+  bool is_slow = doc_i64(request, "ms", 0) >= LONG_WAIT_MS && !flag(&x, "awaits");
+  if (is_marked || (is_slow && !x.explained)) tell_path(&x);
+  if (doc_has(request, "omittedSteps")) SAY(&x, "Further steps were not recorded.");
+  int32_t code = (int32_t)doc_i64(request, "code", 0);
+  const char *applied = doc_str(request, "applied", "");
+  bool is_open = error_is_of_cluster(code) || code == ERR_WriteConflict || flag(&x, "clientLeft") ||
+                 (code && is(applied, "unknown"));
+  if (code) tell_surrender(&x);
+  tell_result(&x, code);
+  const char *verdict = verdict_text(&x, applied, is_open && (!later || doc_i64(later, "code", 0)));
+  if (verdict) SAY(&x, "%s", verdict);
+  if (later) tell_later(&x, later);
+  const char *opening = !x.running   ? ""
+                        : x.text.len ? "The request is still waiting. "
+                                     : "The request is still running.";
+  const char *text = arena_printf(a, "%s%s", opening, buf_str(&x.text));
+  buf_free(&x.text);
+  return text;
+}
