@@ -21,7 +21,8 @@ export const page = await browser.newPage({ viewport: { width: 1440, height: 900
 export const wrong = [], unanswered = [];
 page.on('requestfailed', r => unanswered.push(`${r.url()}: ${r.failure().errorText}`));
 page.on('pageerror', e => wrong.push(e.stack));
-page.on('console', m => { if (m.type() === 'error' && !m.text().includes('net::ERR_')) wrong.push(m.text()); });
+// The server answers GET /requests with 503 until it knows the daemons.
+page.on('console', m => { if (m.type() === 'error' && !/net::ERR_|status of 503/.test(m.text())) wrong.push(m.text()); });
 
 /** Presses a button. If it belongs to a list of demonstrations, opens that list first. */
 export async function press(name) {

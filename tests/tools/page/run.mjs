@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { browser, page, snap, unanswered, wrong } from './browser.mjs';
 
-const suites = process.argv.length > 2 ? process.argv.slice(2) : ['overview', 'demonstrations', 'endings', 'balancer', 'faults', 'sets/failovers', 'buttons', 'chunk-files', 'holds', 'without-launcher', 'scripted'];
+const suites = process.argv.length > 2 ? process.argv.slice(2) : ['overview', 'demonstrations', 'endings', 'balancer', 'faults', 'sets/failovers', 'requests/layouts', 'requests/histories', 'buttons', 'chunk-files', 'holds', 'without-launcher', 'scripted'];
 
 /** Stops at the first failed step, and returns false then. */
 async function runSteps(steps) {

@@ -5,7 +5,7 @@ import { drawChart } from './chart.js';
 import { conclusionOf } from './conclusions.js';
 import { targetOf } from './daemons.js';
 import { DemoProgress, closeDemoLists, demoButtons, isSetDemo, takePostponedDemo } from './demos.js';
-import { $, button, element, renew, say, withCommands } from './dom.js';
+import { $, button, element, renew, say, showProblems, themeSwitch, withCommands } from './dom.js';
 import { headline, lostSentence } from './headline.js';
 import { timerTexts } from './injected.js';
 import { lessonOf } from './lessons.js';
@@ -35,7 +35,7 @@ import { count, daemonsOf, duration, many, membersOf, primaryOf, rangeText, setV
 const behindMs = 300;
 
 const history = new History(), space = new Space($('space')), line = new TimeLine($('line'));
-const still = matchMedia('(prefers-reduced-motion: reduce)'), dark = matchMedia('(prefers-color-scheme: dark)');
+const still = matchMedia('(prefers-reduced-motion: reduce)');
 const time = { at: 0, speed: 1, live: true, offset: 0, lastFrame: 0, rests: 0 };
 let ns = '', chosen = false;
 
@@ -111,6 +111,7 @@ function onEvent(e) {
     leadsToSet = false;
     location.assign(setViewUrl(e.set));
   }
+  if (e.type === 'problems') showProblems(e);
   if (e.type === 'lookup') lookups[e.what] = e;
   if (e.type === 'change' && !chosen && time.live) choose(migratingElsewhere(history.moment(Infinity), ns, Date.now() + time.offset) ?? ns);
   if (e.type === 'collections') {
@@ -429,20 +430,7 @@ for (const type of ['pointerover', 'focusin']) document.addEventListener(type, s
 document.addEventListener('click', e => { if (!$('menu').contains(/** @type {Node} */ (e.target))) closeMenu(); });
 document.addEventListener('click', e => closeDemoLists(e.target), { capture: true });
 
-/** @param {string | null} to */
-function setTheme(to) {
-  const now = to ?? (dark.matches ? 'dark' : 'light');
-  document.documentElement.dataset.theme = now;
-  say($('theme'), now === 'dark' ? 'Light' : 'Dark');
-  space.readColours();
-}
-const turnTheme = () => {
-  const to = document.documentElement.dataset.theme === 'dark' ? 'light' : 'dark';
-  localStorage.setItem('theme', to);
-  setTheme(to);
-};
-dark.onchange = () => setTheme(localStorage.getItem('theme'));
-
+const turnTheme = themeSwitch(() => space.readColours());
 const pause = () => (time.live || time.speed ? leaveLive(0) : leaveLive(1)), slow = () => (time.speed === 0.1 && !time.live ? leaveLive(1) : leaveLive(0.1));
 /** Shows or hides the overview. If a lesson has replaced the map, the first use returns to the map. */
 function turnOverview() {
@@ -453,7 +441,6 @@ function turnOverview() {
 $('pause').onclick = pause;
 $('slow').onclick = slow;
 $('live').onclick = goLive;
-$('theme').onclick = turnTheme;
 $('diagram').onclick = turnOverview;
 $('fold').onclick = () => unfold($('fold').ariaExpanded !== 'true');
 $('earlier').onclick = () => { newsSince = 0; };
@@ -510,6 +497,9 @@ document.addEventListener('keydown', e => {
   keys[e.key]();
 });
 
-setTheme(localStorage.getItem('theme'));
+// A story of "Your requests" links to its collection and its time. The journal has that moment only if a page showed the collection then.
+const address = new URLSearchParams(location.hash.slice(1)), linkedAt = Number(address.get('at')) - 1000;
+if (address.has('ns')) choose(address.get('ns') ?? '', true);
+if (linkedAt > 0) setTimeout(() => { if (time.live && history.collection(linkedAt, ns)) leaveLive(1, linkedAt); }, mapLoadMs);
 listen(onEvent);
 requestAnimationFrame(frame);

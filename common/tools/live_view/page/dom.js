@@ -41,3 +41,26 @@ export function renew(e, key, make) {
   e.replaceChildren(...make());
   if (focus) /** @type {HTMLElement | null} */ (e.querySelector(`[data-focus="${CSS.escape(focus)}"]`))?.focus({ preventScroll: true });
 }
+
+/** Applies the stored theme or else the system's, and connects the button `theme`. Returns the function that changes the theme. @param {() => void} [onChange] */
+export function themeSwitch(onChange) {
+  const dark = matchMedia('(prefers-color-scheme: dark)'), { dataset } = document.documentElement;
+  function apply() {
+    dataset.theme = localStorage.getItem('theme') ?? (dark.matches ? 'dark' : 'light');
+    say($('theme'), dataset.theme === 'dark' ? 'Light' : 'Dark');
+    onChange?.();
+  }
+  function turn() {
+    localStorage.setItem('theme', dataset.theme === 'dark' ? 'light' : 'dark');
+    apply();
+  }
+  dark.onchange = apply;
+  $('theme').onclick = turn;
+  apply();
+  return turn;
+}
+
+/** Shows the warnings of an event `problems` with their commands. @param {Record<string, any>} e */
+export function showProblems({ problems }) {
+  renew($('problems'), problems, () => problems.flatMap((/** @type {{text: string, commands: string[]}} */ p) => [element('p', p.text), ...p.commands.map(line => element('code', line))]));
+}

@@ -1,18 +1,18 @@
 // The replica set view: it selects a set, a story and a step, and draws them whenever they change.
 import { setViewButtons } from './buttons.js';
-import { $, button, element, renew, say, withCommands } from './dom.js';
+import { $, button, element, renew, say, showProblems, themeSwitch, withCommands } from './dom.js';
 import { drawLogs, drawPicture, measure, passageOf, prose } from './set_draw.js';
 import { layOut } from './set_layout.js';
 import { presentOf } from './set_present.js';
 import { Archive } from './set_records.js';
 import { span } from './set_scene.js';
 import { storiesOf } from './set_story.js';
-import { connection, listen, order } from './stream.js';
+import { connection, listen, order, pollRequests } from './stream.js';
 /** @import { PageEvent, Recording } from './set_records.js' */
 /** @import { Story } from './set_scene.js' */
 
 const replayStepMs = 3500, redrawMs = 150, timelineMs = 10 * 60 * 1000, freshMs = 5000;
-const archive = new Archive(), narrow = matchMedia('(max-width: 760px)'), dark = matchMedia('(prefers-color-scheme: dark)');
+const archive = new Archive(), narrow = matchMedia('(max-width: 760px)');
 /**
  * `choice` is the id of a story, `live`, or `newest` while the view follows the newest story. `near` is a time from the address,
  * which selects a story until one happens after `selectedAt`.
@@ -212,24 +212,16 @@ function selectSet(set, near = 0) {
 function readAddress() {
   const parameters = new URLSearchParams(location.hash.slice(1)), set = parameters.get('set');
   if (set) selectSet(set, Number(parameters.get('at')) || 0);
+  if (parameters.has('live')) view.choice = 'live';
   draw();
 }
 
-/** @param {string | null} to */
-function setTheme(to) {
-  document.documentElement.dataset.theme = to ?? (dark.matches ? 'dark' : 'light');
-  say($('theme'), document.documentElement.dataset.theme === 'dark' ? 'Light' : 'Dark');
-}
-function turnTheme() {
-  localStorage.setItem('theme', document.documentElement.dataset.theme === 'dark' ? 'light' : 'dark');
-  setTheme(localStorage.getItem('theme'));
-}
-
-const feedButtons = setViewButtons(() => view.set, notice);
+const turnTheme = themeSwitch(), feedButtons = setViewButtons(() => view.set, notice);
 
 /** @param {PageEvent} e */
 function onEvent(e) {
   feedButtons(e);
+  if (e.type === 'problems') showProblems(e);
   if (e.type === 'hello') {
     Object.assign(view, { offset: e.at - Date.now(), hasMap: !!e.router });
     if (e.set || view.set) selectSet(e.set ?? view.set, view.near);
@@ -259,17 +251,15 @@ $('previous').onclick = () => move(-1);
 $('next').onclick = () => move(1);
 $('replay').onclick = replay;
 $('live').onclick = () => choose('live');
-$('theme').onclick = turnTheme;
 $('story').onchange = () => choose(/** @type {HTMLSelectElement} */ ($('story')).value);
 $('set').onchange = () => {
   selectSet(/** @type {HTMLSelectElement} */ ($('set')).value);
   draw();
 };
-dark.onchange = () => setTheme(localStorage.getItem('theme'));
 addEventListener('hashchange', readAddress);
 addEventListener('resize', draw);
 setInterval(drawSoon, 1000);
 
-setTheme(localStorage.getItem('theme'));
 readAddress();
 listen(onEvent);
+void pollRequests(list => { if (list) onEvent({ type: 'requests', at: now(), list }); });

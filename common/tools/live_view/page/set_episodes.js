@@ -1,6 +1,7 @@
 // Divides the records of a set into episodes, and finds the facts of each. Nothing here depends on the fault that a user has requested.
 import { refusalsOf, repliesOf, roundsOf } from './set_ballots.js';
 import { isSuspicion, Life, reignsOf } from './set_lives.js';
+/** @import { RequestRecord, RequestStep } from './request_stories.js' */
 /** @import { Round } from './set_ballots.js' */
 /** @import { Absence, Reign } from './set_lives.js' */
 /** @import { ClientRequest, Fact, Recording } from './set_records.js' */
@@ -9,7 +10,7 @@ import { isSuspicion, Life, reignsOf } from './set_lives.js';
  * @typedef {'exit' | 'silence' | 'handover' | 'step down' | 'restart' | 'start' | 'unknown'} Cause How the members learned that they needed a primary.
  * @typedef {{t: number, index: number, term: number, noop: boolean, holders: Fact[], acknowledged?: Record<string, any>}} LastWrite The last entry that a majority stored before the fault.
  *   `holders` are the secondaries' records of it, and `acknowledged` names its `command` if the router or the writer has received its reply.
- * @typedef {{host: string, lastWrite?: Fact, lost?: Fact, interrupted?: Fact, waiting?: Fact, found?: Fact, resumed?: Fact, settled?: Fact}} Routing
+ * @typedef {{host: string, lastWrite?: Fact, lost?: Fact, found?: Fact}} Routing
  * @typedef {{t: number, facts: Fact[], restarted: boolean, discarded: Fact[], refused?: Fact, rollback?: Record<string, any>}} Comeback
  *   The old primary's records from the end of its absence until it has caught up. `refused` is another member's record of its stale message.
  *
@@ -35,9 +36,13 @@ import { isSuspicion, Life, reignsOf } from './set_lives.js';
  * @property {boolean} [isolated] true if the old primary kept running while the others could not hear it
  * @property {LastWrite} [write]
  * @property {Routing} [routing]
+ * @property {RequestRecord[]} met the recorded requests that the outage has held or failed, with the running and the longest first
+ * @property {RequestRecord & {t: number}} [example] the first of them that began in the picture's router before the outage ended
  * @property {ClientRequest} [insert] the writer's insert that waited for this failover
  * @property {Comeback} [comeback]
  */
+
+const failoverErrors = /HostUnreachable|Network|Socket|NotWritable|NotPrimary|ReplStateChange|SteppedDown|Shutdown/;
 
 /** Returns when the members last heard a primary. The winner's record counts, because a minority may have heard it for longer. @param {Fact[]} facts @param {Reign} old @param {string} [winner] */
 function lastHeard(facts, old, winner) {
@@ -69,19 +74,39 @@ function onsetOf(facts, old, next, life) {
 }
 
 /** @param {Episode} e @returns {Routing | undefined} */
-function routingOf({ recording, heard, until, next }) {
+function routingOf({ recording, heard, until, next, met }) {
   const facts = recording.routerFacts.filter(f => f.t >= heard && f.t < until);
   const routings = [...new Set(facts.map(f => f.host))].map(host => {
     const own = facts.filter(f => f.host === host), found = next && own.find(f => f.kind === 'primary_found' && f.term === next.term);
     const before = (/** @type {string} */ kind) => own.find(f => f.kind === kind && f.t <= (found?.t ?? Infinity) + 1000);
-    const lost = own.find(f => f.kind === 'primary_lost' && f.t > (found?.t ?? Infinity))?.t ?? Infinity, after = own.filter(f => found && f.t >= found.t && f.t < lost);
-    return {
-      host, found, lastWrite: before('last_write'), lost: before('primary_lost'), interrupted: before('interrupted'), waiting: before('waiting'),
-      resumed: after.find(f => f.kind === 'resumed'), settled: after.findLast(f => f.kind === 'settled'),
-    };
+    return { host, found, lastWrite: before('last_write'), lost: before('primary_lost') };
   });
-  const weight = (/** @type {Routing} */ r) => Object.values(r).filter(Boolean).length;
+  const weight = (/** @type {Routing} */ r) => Object.values(r).filter(Boolean).length + (recording.nameOf(r.host) === met[0]?.server ? 10 : 0);
   return routings.sort((a, b) => weight(b) - weight(a))[0];
+}
+
+/** Returns the recorded requests that waited for the set during the outage, or that got one of the errors of a failover. @param {Episode} e */
+function requestsMeeting({ recording, heard, until, old, next, comeback }) {
+  const { list, origin, isPlain } = recording.archive, over = next ? (next.writable ?? next).t : until, back = comeback?.facts.at(-1)?.t ?? until;
+  /** @param {RequestRecord} r @param {RequestStep} s */
+  function meets(r, s) {
+    const from = r.start - origin + s.start, isOld = !!old && (s.on ?? s.by) === recording.nameOf(old.host);
+    if ((!isPlain && s.set !== recording.set) || from + s.ms < heard - 2 || from > until) return false;
+    // A client learns that it has lost its transaction only when it continues, and a transaction lives for a minute.
+    if (s.errorName === 'NoSuchTransaction') return from < over + 60000;
+    if (failoverErrors.test(s.errorName)) return from < (isOld ? Math.max(over, back) : over) + 1000;
+    return s.for === 'primary' ? from < over + 1000 : s.for !== 'newData' && !(r.awaits && s.for === 'reply') && s.ms >= 100 && from < over && from + s.ms > heard + 100;
+  }
+  // A member's own reply is no step of its record.
+  const stepsOf = (/** @type {RequestRecord} */ r) => (isPlain ? [...r.steps, { for: 'reply', on: r.server, start: r.ms, ms: 0, errorName: r.error }] : r.steps);
+  return (list?.requests ?? []).filter(r => stepsOf(r).some(s => meets(r, s))).sort((a, b) => Number(!!b.running) - Number(!!a.running) || b.ms - a.ms);
+}
+
+/** @param {Episode} e */
+function exampleOf({ recording, routing, met }) {
+  const { origin, list } = recording.archive, isDrawn = (/** @type {RequestRecord} */ r) => list?.sources.length === 1 || r.server === recording.nameOf(routing?.host ?? '');
+  const example = routing && met.find(r => isDrawn(r) && r.start - origin < (routing.found?.t ?? Infinity) + 200);
+  return example && { ...example, t: example.start - origin };
 }
 
 /** Returns the only entry that arrived during an insert. The writer does not know its entries' timestamps. @param {Fact[]} copies @param {ClientRequest} insert */
@@ -150,7 +175,7 @@ function episodeOf({ recording, lives, rounds: all }, outline, until) {
   const involved = [...facts.filter(f => f.t <= end).map(f => f.host), ...rounds.flatMap(r => [r.host, ...repliesOf(r).map(x => x.peer)]), old?.host ?? [], next?.host ?? []];
   /** @type {Episode} */
   const e = {
-    ...outline, recording, lives, config, until, facts, rounds, asked: fault, hosts: recording.byName([...config.map(m => m.host), ...involved.flat()]),
+    ...outline, recording, lives, config, until, facts, rounds, met: [], asked: fault, hosts: recording.byName([...config.map(m => m.host), ...involved.flat()]),
     voters: next?.won?.voters ?? config.filter(m => m.votes).length,
     final: rounds.findLast(r => r.host === next?.host && r.ballots.some(b => !b.preVote && b.term === next.term)),
   };
@@ -159,8 +184,10 @@ function episodeOf({ recording, lives, rounds: all }, outline, until) {
   e.absence = e.cause === 'handover' ? undefined : absences?.find(a => (a.kind === 'exited') === (e.cause === 'exit')) ?? absences?.[0];
   if (e.kind === 'doubt') return e;
   e.isolated = e.cause === 'silence' && !e.absence && !!old && lives.get(old.host)?.isRecorded(Math.min(e.asked, facts.at(-1)?.t ?? e.asked));
-  e.routing = routingOf(e);
   e.comeback = comebackOf(e);
+  if (old) e.met = requestsMeeting(e);
+  e.routing = routingOf(e);
+  e.example = exampleOf(e);
   e.insert = next && recording.inserts.filter(i => i.t < (next.writable ?? next).t && i.t + i.ms > next.t).sort((a, b) => b.ms - a.ms)[0];
   e.write = lastWriteOf(e);
   return e;

@@ -1,6 +1,7 @@
 // Collects the events that describe replica sets. common/tools/observer/README.md lists the kinds of records.
 //
 // Every `t` is in milliseconds since `Archive.origin`. Times since 1970 would be too coarse to separate two records.
+/** @import { RequestList } from './request_stories.js' */
 
 /**
  * @typedef {Record<string, any> & {type: string, at: number}} PageEvent
@@ -52,10 +53,10 @@ function alignClocks(facts) {
 
 /** Everything that the page knows about one replica set. */
 export class Recording {
-  /** @param {string} set @param {(id: string) => string | undefined} lookUp returns the name of a router or of a launcher's daemon */
-  constructor(set, lookUp) {
+  /** @param {string} set @param {Archive} archive */
+  constructor(set, archive) {
     this.set = set;
-    this.lookUp = lookUp;
+    this.archive = archive;
     /** @type {Map<string, Run>} */ this.runs = new Map();
     /** @type {Map<string, string>} */ this.names = new Map();
     /** @type {Map<string, PageEvent>} The latest probe of each member. */ this.probes = new Map();
@@ -72,7 +73,7 @@ export class Recording {
   }
 
   /** @param {string} host */
-  nameOf(host) { return this.probes.get(host)?.name ?? this.lookUp(host) ?? this.names.get(host) ?? host; }
+  nameOf(host) { return this.probes.get(host)?.name ?? this.archive.nameOf(host) ?? this.names.get(host) ?? host; }
 
   /** Returns the members' settings at a time, or the nearest known ones. @param {number} t @returns {Record<string, any>[]} */
   configAt(t) {
@@ -131,14 +132,19 @@ export class Archive {
     /** @type {Map<string, string>} The launcher's last state of each host. */ this.launched = new Map();
     /** @type {Map<string, string>} The launcher's name of each host. */ this.names = new Map();
     /** @type {Record<string, string>[]} */ this.routers = [];
+    /** @type {RequestList | null} The daemons' latest records of troubled requests. */ this.list = null;
+    this.isPlain = false;
+  }
+
+  /** Returns the name of a router or of a launcher's daemon. @param {string} id */
+  nameOf(id) {
+    const router = this.routers.find(r => r.router === id);
+    return this.names.get(router?.host ?? id) ?? router?.name;
   }
 
   /** @param {string} set */
   of(set) {
-    const recording = this.sets.get(set) ?? new Recording(set, id => {
-      const router = this.routers.find(r => r.router === id);
-      return this.names.get(router?.host ?? id) ?? router?.name;
-    });
+    const recording = this.sets.get(set) ?? new Recording(set, this);
     this.sets.set(set, recording);
     return recording;
   }
@@ -178,6 +184,8 @@ export class Archive {
         for (const set of new Set(e.records.map((/** @type {Fact} */ r) => r.set)))
           this.of(set).addRecords(e, e.records.filter((/** @type {Fact} */ r) => r.set === set), origin);
         break;
+      case 'hello': this.isPlain = !e.router; break;
+      case 'requests': this.list = e.list; break;
       case 'member': this.addProbe(e); break;
       case 'launcher': this.addLauncher(e); break;
       case 'router_states': this.routers = e.routers; break;

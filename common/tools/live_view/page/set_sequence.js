@@ -1,6 +1,7 @@
 // Turns an episode into the bands and arrows of its picture.
 import { refusalsOf, wasCounted } from './set_ballots.js';
 import { entriesText, span } from './set_scene.js';
+/** @import { RequestRecord } from './request_stories.js' */
 /** @import { Ballot, Reply, Round } from './set_ballots.js' */
 /** @import { Episode } from './set_episodes.js' */
 /** @import { Fact } from './set_records.js' */
@@ -162,54 +163,46 @@ export function addCommit(marks, { facts, next }) {
   if (acknowledged.length) marks.arrow(acknowledged[0].t, acknowledged.map(f => ({ from: f.peer, to: next.host })), ['stored'], { answers: request });
 }
 
-/** Returns the request that waited in the router, or that directly followed the outage. @param {Episode} e */
-export function resumedRequest({ routing }) {
-  const { resumed, found } = routing ?? {};
-  return resumed && found && resumed.t - resumed.waitedMs < found.t + 200 ? resumed : undefined;
-}
-
-/** Returns the writer's insert if it ended with the outage. @param {Episode} e */
-export function resumedInsert(e) {
-  const { insert } = e, resumed = resumedRequest(e);
-  return insert && (!e.routing || (resumed && Math.abs(insert.t + insert.ms - resumed.t) < 250)) ? insert : undefined;
-}
-
 /** Describes a request's wait. The bar above the steps starts at the fault, so an earlier part is named. @param {Episode} e @param {string} command @param {number} sentAt @param {number} ms */
 function waitLabels({ fault }, command, sentAt, ms) {
-  const text = `The next ${command} waits ${span(ms)}`;
+  const text = `The ${command} waits ${span(ms)}`;
   return [...fault - sentAt >= 1 ? [`${text}, including ${span(fault - sentAt)} before the bar starts`] : [], text, `waits ${span(ms)}`];
+}
+
+/** Draws a recorded request with its first and last call to the set. @param {Marks} marks @param {Episode} e @param {RequestRecord & {t: number}} r */
+function addRequest(marks, e, r) {
+  const { recording, routing } = e, calls = r.steps.filter(s => s.for === 'reply' && s.set === recording.set);
+  let t = Math.max(e.heard + 2 * tick, r.t), previous = marks.arrow(t, [{ from: 'client', to: 'router' }]);
+  marks.band(t - tick, 'client', 'wait', r.running ? [`The ${r.command} is still waiting after ${span(r.ms)}`, 'still waits'] : waitLabels(e, r.command, r.t, r.ms));
+  // The record's times are rounded, so each mark is kept after the previous one.
+  const at = (/** @type {number} */ ms, earliest = -Infinity) => (t = Math.max(t + tick, r.t + ms, earliest + 2 * tick));
+  for (const call of calls.filter((_, i) => !i || i === calls.length - 1)) {
+    const host = e.hosts.find(h => recording.nameOf(h) === call.on) ?? '', lost = !!(call.running || call.lost);
+    const held = r.steps.findLast(s => s.for === 'primary' && s.set === recording.set && s.start <= call.start && r.t + s.start + s.ms > t);
+    if (held) marks.band(at(held.start), 'router', 'wait', [`knows no primary, and holds the ${r.command}`, `holds the ${r.command}`, 'no primary']);
+    const sent = marks.arrow(at(call.start, host === routing?.found?.peer && host !== e.old?.host ? routing.found.t : undefined), [{ from: 'router', to: host, lost }], lost ? ['no reply', ''] : call === calls[0] ? [] : ['retry']);
+    if (call.ms >= 100) marks.band(t, 'router', 'wait', [`waits for the reply of ${call.on}`, 'waits'], { labelled: true });
+    else marks.band(t, 'router', 'line');
+    if (call.running) return;
+    at(call.start + call.ms);
+    if (!lost) previous = marks.arrow(t, [{ from: host, to: 'router' }], call.error ? ['refused'] : [], { answers: sent, bad: !!call.error });
+    marks.band(t, 'router', 'line');
+  }
+  const last = r.steps.at(-1);
+  if (last?.for === 'primary') marks.band(at(last.start), 'router', 'wait', [`knows no primary, and holds the ${r.command}`, 'no primary']);
+  if (r.running) return;
+  if (r.clientLeft) at(r.ms);
+  else marks.arrow(at(r.ms), [{ from: 'router', to: 'client' }], r.code ? ['error'] : ['ok'], { answers: previous, bad: !!r.code });
+  for (const lane of ['router', 'client']) marks.band(t + tick / 2, lane, 'line');
 }
 
 /** @param {Marks} marks @param {Episode} e */
 export function addRouter(marks, e) {
-  const { lost, interrupted, waiting, found } = e.routing ?? {}, resumed = resumedRequest(e), late = (/** @type {number} */ t) => Math.max(t, e.heard + 3 * tick);
-  const command = (interrupted ?? waiting ?? resumed)?.command, began = interrupted ? late(interrupted.t - interrupted.sentAgo) : waiting && late(waiting.t);
-  const insert = resumedInsert(e);
-  // The first request that waits need not be the first that succeeds. Only the same request gets a name and a duration.
-  const waited = insert ? insert.ms : resumed && resumed.command === command && resumed.t - resumed.waitedMs < (began ?? 0) + 50 ? resumed.waitedMs : undefined;
-  const held = waited === undefined ? 'requests' : `the ${command}`, failed = e.routing?.settled?.failed;
-  if (began !== undefined) {
-    const several = [...failed ? [`Requests wait, and ${failed} ${failed > 1 ? 'fail' : 'fails'}`] : [], 'Requests wait'];
-    marks.band(began - 2 * tick, 'client', 'wait', waited === undefined ? several : waitLabels(e, command, insert?.t ?? (resumed?.t ?? 0) - waited, waited));
-    marks.arrow(began - tick, [{ from: 'client', to: 'router' }]);
-  }
-  if (interrupted && began !== undefined) {
-    const rejected = /NotWritable|NotPrimary|ReplStateChange|SteppedDown|Shutdown/.test(interrupted.error), peer = e.recording.nameOf(interrupted.peer);
-    marks.band(began, 'router', 'wait', [`waits for the reply of ${peer}`, 'waits'], { labelled: true });
-    const sent = marks.arrow(began + tick, [{ from: 'router', to: interrupted.peer, lost: !rejected }], rejected ? [] : ['no reply', '']);
-    if (rejected && marks.stepAt(interrupted.t) < 5) marks.arrow(interrupted.t, [{ from: interrupted.peer, to: 'router' }], ['not\nprimary'], { bad: true, answers: sent });
-  }
-  const without = [waiting, lost].filter(f => !!f).map(f => Math.max(f.t, interrupted?.t ?? -Infinity))[0];
-  if (without !== undefined && without < (found?.t ?? Infinity) - 0.5)
-    marks.band(late(without), 'router', 'wait', [...waiting ? [`knows no primary, and holds ${held}`, `holds ${held}`] : ['knows no primary'], 'no primary']);
-  if (!found) return;
-  const hello = marks.arrow(found.t, [{ from: found.peer, to: 'router' }], ['hello']);
-  marks.band(found.t + tick, 'router', 'line');
-  if (!resumed) return marks.band(found.t + tick, 'client', 'line');
-  if (began === undefined) marks.arrow(Math.max(resumed.t - resumed.waitedMs, found.t + tick), [{ from: 'client', to: 'router' }], [resumed.command]);
-  const sent = marks.arrow(Math.max(resumed.t - resumed.sentAgo, found.t + 2 * tick), [{ from: 'router', to: resumed.peer }], resumed.attempts > 1 ? ['retry'] : [], { answers: hello });
-  const reply = marks.arrow(resumed.t - 2 * tick, [{ from: resumed.peer, to: 'router' }], [], { answers: sent });
-  return marks.band(marks.arrow(resumed.t - tick, [{ from: 'router', to: 'client' }], ['ok'], { answers: reply }).t + tick / 2, 'client', 'line');
+  const { lost, found } = e.routing ?? {};
+  if (found) marks.arrow(found.t, [{ from: found.peer, to: 'router' }], ['hello']);
+  if (e.example) return addRequest(marks, e, e.example);
+  if (lost && lost.t < (found?.t ?? Infinity) - 0.5) marks.band(Math.max(lost.t, e.heard + tick), 'router', 'wait', ['knows no primary', 'no primary']);
+  return found && marks.band(found.t + tick, 'router', 'line');
 }
 
 /** Draws the insert of a writer that connects directly to the set. @param {Marks} marks @param {Episode} e */

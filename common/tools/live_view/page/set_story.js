@@ -3,7 +3,7 @@ import { episodesOf } from './set_episodes.js';
 import { lagStories } from './set_lag.js';
 import { logsAfterComeback, logsDuring } from './set_logs.js';
 import { Marks, roughSpan, span } from './set_scene.js';
-import { addComeback, addCommit, addDirectInsert, addLastWrite, addMember, addNotice, addRounds, addRouter, lastWriteTime, resumedInsert, resumedRequest, statusAt } from './set_sequence.js';
+import { addComeback, addCommit, addDirectInsert, addLastWrite, addMember, addNotice, addRounds, addRouter, lastWriteTime, statusAt } from './set_sequence.js';
 import { Wording } from './set_wording.js';
 /** @import { Episode } from './set_episodes.js' */
 /** @import { Logs } from './set_logs.js' */
@@ -23,11 +23,14 @@ function requestsOf({ recording, heard, until, next, old, asked }) {
 
 /** Returns the times at which the steps start, and the end of the last one. @param {Episode} e @param {ClientRequest[]} requests */
 function boundariesOf(e, requests) {
-  const { next, routing, comeback, facts } = e, insert = resumedInsert(e), ends = (/** @type {ClientRequest} */ r) => r.t + r.ms;
+  const { next, routing, comeback, facts } = e, ends = (/** @type {{t: number, ms: number}} */ r) => r.t + r.ms;
   if (!next) return [-Infinity, e.heard, Math.min(e.asked, Number.MAX_VALUE), Number.MAX_VALUE];
   const writable = next.writable?.t ?? facts.findLast(f => f.kind === 'first_append' && f.term === next.term && f.t < next.t + 100)?.t ?? next.t;
-  const resumed = requests.length ? requests.filter(r => r.step === 'successor').map(ends) : [routing?.found?.t, resumedRequest(e)?.t, insert && ends(insert)];
-  const returned = [comeback?.facts.at(-1)?.t, ...requests.filter(r => r.step === 'returned').map(ends)];
+  // A request that hangs in a paused primary ends only when that member returns. The reply comes after the router's `hello`, however its time was rounded.
+  const drawn = routing ? e.example : e.insert, replied = drawn && !e.example?.running ? Math.max(ends(drawn), routing?.found?.t ?? -Infinity) + 10 * margin : undefined;
+  const hung = !!replied && !!comeback && drawn && drawn.t < comeback.t && replied > comeback.t - 50 && comeback.t > writable + 250;
+  const resumed = requests.length ? requests.filter(r => r.step === 'successor').map(ends) : [routing?.found?.t, hung ? undefined : replied];
+  const returned = [comeback?.facts.at(-1)?.t, hung ? replied : undefined, ...requests.filter(r => r.step === 'returned').map(ends)];
   const latest = (/** @type {(number | undefined)[]} */ times) => Math.max(...times.map(t => t ?? -Infinity)) + margin;
   const boundaries = [-Infinity, e.heard, e.asked, next.t + margin, writable + margin, latest(resumed), latest(returned)];
   for (let i = 1; i < boundaries.length; i++) boundaries[i] = Math.max(boundaries[i], boundaries[i - 1]);
@@ -36,7 +39,7 @@ function boundariesOf(e, requests) {
 
 /** Draws the clients and the router, and returns their lanes. @param {Marks} marks @param {Episode} e @param {ClientRequest[]} requests @returns {Lane[]} */
 function addClients(marks, e, requests) {
-  const { routing, insert, write, recording } = e;
+  const { routing, write, recording } = e;
   if (requests.length) {
     addLastWrite(marks, e, []);
     for (const r of requests.filter(x => x.step !== 'setup')) marks.request({ ...r, t: Math.max(r.t, e.heard + margin) }, { bad: r.step === 'returned' || !!r.error });
@@ -50,7 +53,7 @@ function addClients(marks, e, requests) {
     addDirectInsert(marks, e);
   }
   const hasClient = marks.all.some(m => m.type === 'arrow' && m.legs.some(leg => leg.from === 'client'));
-  return [...hasClient ? [{ id: 'client', name: 'Client', note: insert ? 'the writer' : 'of the router' }] : [],
+  return [...hasClient ? [{ id: 'client', name: 'Client', note: routing ? 'of the router' : 'the writer' }] : [],
     ...routing ? [{ id: 'router', name: recording.nameOf(routing.host).replace(/.*:\d+$/, 'mongos'), note: 'router' }] : []];
 }
 

@@ -1,8 +1,9 @@
 // The sentences about an episode. Each states only what the records support.
+import { countOf, longestOf } from './request_stories.js';
 import { refusalsOf, repliesOf, wasCounted } from './set_ballots.js';
 import { entriesText, roughSpan, span } from './set_scene.js';
 import { timerOf } from './set_sequence.js';
-import { listText, many } from './words.js';
+import { alternativesText, listText, many } from './words.js';
 /** @import { Episode } from './set_episodes.js' */
 /** @import { Logs } from './set_logs.js' */
 /** @import { ClientRequest, Fact, PageEvent } from './set_records.js' */
@@ -103,7 +104,7 @@ export class Wording {
       const doubters = facts.filter(f => (f.kind === 'timeout' || f.kind === 'postponed') && f.t <= (this.e.end ?? Infinity)).map(f => f.host);
       return [`${this.names(doubters)} lost contact with the primary ${this.old}`, 'No other member was elected. The arrows show the recorded messages.'];
     }
-    if (!next) return [`${this.old} ${this.fault()[0]}, and no member has taken over`, join(`An election needs ${majorityOf(this.e.voters)} of ${this.e.voters} votes.`, verdictText(this.e.recording.health))];
+    if (!next) return [`${this.old} ${this.fault()[0]}, and no member has taken over`, join(`An election needs ${majorityOf(this.e.voters)} of ${this.e.voters} votes.`, verdictText(this.e.recording.health), this.clientText())];
     if (!old) return [`${this.next} became ${cause === 'start' ? 'the first primary' : `the primary in term ${next.term}`}`, cause === 'start' ? 'A new set starts with an election.' : 'No record shows what happened to the previous primary.'];
     const after = cause === 'unknown' || cause === 'restart' ? '' : ` after ${roughSpan((next.writable ?? next).t - fault, this.error)}`;
     const outcome = next.host === old.host ? 'was elected again' : `${this.next} ${next.writable || !next.won ? 'took over' : 'was elected'}`;
@@ -121,11 +122,14 @@ export class Wording {
     return [`${this.old} ${this.fault()[0]}, and ${outcome}${after}`, join(why, rolledBack || this.clientText())];
   }
 
+  /** Sums up the recorded requests. Without a record, only the page's writer knows what a client saw. */
   clientText() {
-    const { insert, routing } = this.e, settled = routing?.settled;
-    if (insert) return insert.errors ? `The client retried, and waited ${span(insert.ms)}.` : `The client saw no error and waited ${span(insert.ms)}.`;
-    if (settled?.failed) return `The router replied with an error to ${many(settled.failed, 'request')}.`;
-    return settled && (settled.held || settled.retried) ? `Requests waited up to ${span(settled.longestMs)} in the router.` : '';
+    const { insert, met } = this.e, running = met.filter(r => r.running), failed = met.filter(r => r.code), left = met.filter(r => r.clientLeft), errors = [...new Set(failed.map(r => r.error))];
+    const trouble = join(running.length && `${many(countOf(running), 'request is', 'requests are')} still waiting.`, left.length && `${many(countOf(left), 'request')} ended because the client left.`,
+      failed.length && `${many(countOf(failed), 'request')} failed with ${errors.length > 2 ? `${errors.length} different errors` : alternativesText(errors)}.`);
+    const writer = insert && `The page’s writer ${insert.errors ? 'saw an error' : 'saw no error'}`;
+    if (!met.length) return writer ? `${writer} and waited ${span(insert.ms)}.` : '';
+    return join(trouble || `${many(countOf(met), 'request')} waited ${countOf(met) > 1 ? 'up to ' : ''}${span(longestOf(met))}.`, writer && (!trouble || !this.e.routing) && `${writer}.`);
   }
 
   /** @returns {Passage} */
@@ -221,13 +225,11 @@ export class Wording {
 
   /** @returns {Passage} */
   resume() {
-    const { routing, insert } = this.e, { found, resumed, interrupted, waiting, settled } = routing ?? {};
-    if (settled?.failed) return [`The router finds ${this.next}`, `It had replied with an error to ${many(settled.failed, 'request')}. A driver may retry such a request.`];
-    if (found && resumed?.attempts > 1) return [`The router retries on ${this.next}`, 'The client only waits. A retryable write is applied only once.'];
-    if (found && resumed && resumed.t - resumed.waitedMs < found.t) return [`The router finds ${this.next}`, `It has held the ${resumed.command} and sends it now, so the client only waits.`];
-    if (found) return [`The router finds ${this.next}`, waiting || interrupted ? 'It can send requests again.' : 'No request was waiting for this set.'];
-    if (insert) return [`The client finds ${this.next}`, 'Like a driver, it waits for a primary and sends its insert there. A retryable write is applied only once.'];
-    return [`Clients can use ${this.next}`, 'No request was recorded. A driver waits for the new primary, and retries a retryable write once.'];
+    const { routing, insert, met, example, cause } = this.e, r = example ?? met[0];
+    const title = routing?.found ? `The router finds ${this.next}` : insert ? `The writer finds ${this.next}` : `${this.next} accepts requests`;
+    if (r) return [title, `${/^[aeiou]/.test(r.command) ? 'An' : 'A'} ${r.command} met this failover. ${r.text}`];
+    if (insert) return [title, 'Like a driver, it sends its insert to the primary, and waits for the reply or an error. A retryable write is applied only once.'];
+    return [title, join('No record shows what the clients saw.', cause === 'silence' && !routing && `A request that was sent to ${this.old} can hang until that member responds or the driver gives up.`)];
   }
 
   /** @returns {Passage} */
@@ -235,7 +237,8 @@ export class Wording {
     const { comeback, old, next, until } = this.e;
     if (!old || !next) return ['No member has to return', 'No earlier primary is known.'];
     if (old.host === next.host) return [`${this.old} is the primary again`, 'It had to win an election like any other member.'];
-    if (!comeback) return [`${this.old} ${until < Infinity ? `did not return in term ${next.term}` : 'has not returned yet'}`, 'When it hears of a higher term, it becomes a secondary and catches up.'];
+    const isAway = until === Infinity && (this.e.lives.get(old.host)?.absenceAt(Number.MAX_VALUE)?.kind ?? 'unknown') !== 'unknown';
+    if (!comeback) return [isAway ? `${this.old} has not returned yet` : `No record shows a return of ${this.old} in term ${next.term}`, 'When it hears of a higher term, it becomes a secondary and catches up.'];
     const discarded = comeback.discarded.reduce((sum, f) => sum + f.to - f.from + 1, 0), caughtUp = comeback.facts.some(f => f.kind === 'caught_up');
     const rest = [`learns of term ${next.term}`, ...discarded ? [`discards ${many(discarded, 'entry', 'entries')}`] : [], ...caughtUp ? ['catches up'] : []];
     if (comeback.restarted) return [`${this.old} returns as a secondary`, `It restarts, ${listText(rest)}.`.replace('restarts, learns', rest.length > 1 ? '$&' : 'restarts and learns')];
@@ -257,7 +260,7 @@ export class Wording {
     const { old, cause, fault, asked } = this.e, log = members.find(m => m.host === old?.host);
     const isUnrecorded = cause === 'exit' && this.e.lives.get(old?.host ?? '')?.absenceAt(fault - 1e-3)?.kind === 'unknown';
     if (log?.pending) return [`Only a minority has ${entriesText(log.pending[0], log.pending[1])}.`, `${this.old} has acknowledged such writes with w: 1, and local reads see them. Majority reads do not.`];
-    if (cause === 'handover') return ['A handover loses nothing.', 'The primary accepts no further entry until its successor has all of them.'];
+    if (cause === 'handover') return ['A handover loses no entry.', 'The primary accepts no further entry until its successor has all of them. Open transactions are aborted, as in any failover.'];
     if (cause === 'silence')
       return ['Silence proves nothing.', join('After a kill, a closed port usually shows the exit at once. A paused or cut-off member closes no port, so the others must wait.', this.refusals(fault, asked))];
     return log?.open ? [`The end of ${this.old}’s log is unknown.`, join('It may have stored entries that it never sent.',
@@ -282,11 +285,11 @@ export class Wording {
 
   /** @returns {Passage | undefined} */
   resumeNote() {
-    const { voters, old, next, routing, insert } = this.e;
+    const { voters, old, next, routing, insert, example } = this.e;
     if (voters === 1) return undefined;
     return [`${majorityOf(voters)} of ${voters} members are a majority.`, join(
       old && old.host !== next?.host && voters > 2 ? `The set can commit new writes without ${this.old}.` : 'They suffice to commit new writes.',
-      (insert || routing?.resumed) && 'This step omits the arrows of their replication.', routing?.found && `The router finds ${this.next} by its reply to the command hello.`)];
+      (insert || example?.code === 0) && 'This step omits the arrows of their replication.', routing?.found && `The router finds ${this.next} by its reply to the command hello.`)];
   }
 
   /** @returns {Passage | undefined} */

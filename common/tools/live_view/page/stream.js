@@ -1,4 +1,5 @@
-// The connection to the router: the stream of events, and the actions.
+// The connection to the router: the stream of events, the actions, and the list of requests.
+/** @import { RequestList } from './request_stories.js' */
 /** @import { Event } from './state.js' */
 
 const token = /** @type {HTMLMetaElement} */ (document.querySelector('meta[name=token]')).content;
@@ -54,4 +55,13 @@ export async function order(what) {
   if (!answer) return 'The router does not respond.';
   const { error } = await answer.json().catch(() => ({}));
   return answer.ok ? null : (error ?? 'The router rejected the request.');
+}
+
+/** Fetches the daemons' records of requests every second. @param {(list: RequestList | null) => void} onList receives null if a fetch fails */
+export async function pollRequests(onList) {
+  for (;;) {
+    const signal = AbortSignal.timeout(requestMs);
+    onList(await fetch(`/requests?token=${token}`, { signal }).then(reply => (reply.ok ? reply.json() : null)).catch(() => null));
+    await new Promise(resolve => { setTimeout(resolve, retryMs); });
+  }
 }

@@ -5,21 +5,29 @@ import { root } from '../../../support/environment.mjs';
 import { page, says, snap } from '../browser.mjs';
 
 const stream = `export const connection = {}, order = async () => null;
-  export async function listen(onEvent) { for (const e of await globalThis.recordedEvents()) onEvent(e); }`;
-let recorded;
+  export async function listen(onEvent) { for (const e of await globalThis.recordedEvents()) onEvent(e); }
+  export async function pollRequests(onList) { onList(await globalThis.recordedList()); }`;
+let recorded, recordedList;
 
-/** Opens the view with recorded events. The browser gets the files from the source tree, and makes no connection. */
-export async function openRecorded(events, set) {
+/** Returns the origin of pages that receive these events and requests. The browser gets the files from the source tree, and makes no connection. */
+export async function serveRecorded(events, list = null) {
   if (!recorded) {
     await page.exposeFunction('recordedEvents', () => recorded);
+    await page.exposeFunction('recordedList', () => recordedList);
     await page.route('http://127.0.0.1:1024/*', route => {
       const file = path.basename(new URL(route.request().url()).pathname);
       return route.fulfill(file === 'stream.js' ? { contentType: 'text/javascript', body: stream } : { path: `${root}/common/tools/live_view/page/${file}` });
     });
   }
-  recorded = [{ type: 'hello', actions: [], ...events.find(e => e.type === 'hello') ?? { set }, at: Math.max(...events.map(e => e.at)) }, ...events.filter(e => e.type !== 'hello')];
+  [recorded, recordedList] = [events, list];
   await page.goto('about:blank');
-  await page.goto(`http://127.0.0.1:1024/set.html#set=${set}`);
+  return 'http://127.0.0.1:1024';
+}
+
+/** Opens the view with recorded events. */
+export async function openRecorded(events, set) {
+  const hello = { type: 'hello', actions: [], ...events.find(e => e.type === 'hello') ?? { set }, at: Math.max(...events.map(e => e.at)) };
+  await page.goto(`${await serveRecorded([hello, ...events.filter(e => e.type !== 'hello')])}/set.html#set=${set}`);
   await says('#facts', 'majority');
 }
 

@@ -123,7 +123,7 @@ export const steps = {
       await demonstrate(button);
       await says('#what', `${old.name} was ${name === 'kill' ? 'killed' : 'paused'}`);
       await says('#lessons', `${old.name} ${text}`);
-      await says('#why', 'The client saw no error');
+      await says('#why', 'The page’s writer saw no error');
       await says('#results', 'No acknowledged write was lost.');
       await snapSteps(`set-${name}`);
     }

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import v8 from 'node:v8';
 import { layOut } from '../../../../common/tools/live_view/page/set_layout.js';
 import { tabulate } from '../../../../common/tools/live_view/page/set_logs.js';
+import { START, hanging, listOf, record, retried, step, unsafe } from '../requests/records.mjs';
 import { FRAMES, measure, pictureProblems, readHistory, storiesIn, storyProblems, textOf } from './checks.mjs';
 
 v8.setFlagsFromString('--no-opt'); // In such a short run, the optimizing compiler costs more than it saves.
@@ -54,7 +55,7 @@ test('only the launcher justifies "killed" and "paused", and only the writer "no
   assert.doesNotMatch(textOf(storyAfter(three, 2)), /no error|was lost/);
   const { at } = storyAfter(three, 2), written = lost => storyAfter([...three,
     { type: 'writer_set', at, set: 'sh1', longest: { sentAt: at + 1, ms: 45, attempts: 1, errors: 0 } }, { type: 'writer_checked', at, set: 'sh1', through: at + 2000, lost }], 2);
-  says(written(0), /The client saw no error and waited 45 ms/, /No acknowledged write was lost/);
+  says(written(0), /The page’s writer saw no error and waited 45 ms/, /No acknowledged write was lost/);
   says(written(2), /2 acknowledged writes are missing/);
 });
 
@@ -169,10 +170,35 @@ test('a member waits again after its refused pre-vote, and a refused message of 
   says(story, /refused its heartbeat, because term 8 was over/);
 });
 
+/** Returns a failover of `three` with these requests. Their times count from its fault, and the pause in term 3 hits sh1-3. */
+function withRequests(term, ...requests) {
+  const { at } = storyAfter(three, term), list = listOf(requests.map(r => ({ ...r, start: r.start - START + at })));
+  const story = storyAfter([...three, { type: 'requests', at, list }], term);
+  assert.deepEqual(storyProblems(story), []);
+  return story;
+}
+
 test('a client’s wait fits into the bar, or names its earlier part', () => {
-  const { at } = storyAfter(three, 2), story = storyAfter([...three, { type: 'writer_set', at, set: 'sh1', longest: { sentAt: at - 20, ms: 120, attempts: 1, errors: 0 } }], 2);
-  assert.equal(Math.round(story.steps.reduce((sum, step) => sum + (step.ms ?? 0), 0)), 100);
+  const story = withRequests(2, record('held', -0.02, [step('primary', 'sh1', 0, 116), step('reply', 'sh1-3', 116, 4)]));
+  assert.equal(Math.round(story.steps.reduce((sum, { ms = 0 }) => sum + ms, 0)), 100);
   assert.match(story.marks.find(m => m.lane === 'client' && m.kind === 'wait').labels[0], /waits 120 ms, including 20 ms before/);
+  assert.deepEqual(arrowsOf(story, 5).map(text => text.split(' ').at(-1)), ['sh1-3>mongos', 'mongos>sh1-3', 'sh1-3>mongos', 'mongos>Client']);
+});
+
+test('a failover reports the requests that hang, fail or wait, and no others', () => {
+  const hangs = withRequests(3, hanging(0.1, 'sh1-3'));
+  says(hangs, /1 request is still waiting/, /sh1-3 has sent nothing for 6.2 s/);
+  assert.doesNotMatch([2, 3, 4, 5, 6].flatMap(n => arrowsOf(hangs, n)).join(), />Client/);
+  says(withRequests(3, retried(0.1, { omitted: 9, longestMs: 1800 })), /10 requests waited up to 1,800 ms/);
+  says(withRequests(3, retried(0.1), unsafe(0.2)), /1 request failed with HostUnreachable/);
+  const refused = (set, seconds, errorName) => record(errorName, seconds, [step('reply', `${set}-3`, 0, 1, { error: 1, errorName })], { code: 1, error: errorName });
+  says(withRequests(2, refused('sh1', 1, 'NoSuchTransaction')), /1 request failed with NoSuchTransaction/);
+  says(withRequests(2, refused('sh2', 1, 'NoSuchTransaction'), refused('sh1', -1, 'NoSuchTransaction'), refused('sh1', 0.01, 'DuplicateKey'), hanging(0)), /No record shows what the clients saw/);
+});
+
+test('a return without a record is unknown', () => {
+  const { host } = three.find(e => e.name === 'sh1-1');
+  says(storyAfter(three.filter(e => e.host !== host || e.type !== 'history'), 2), /No record shows a return of sh1-1 in term 3/);
 });
 
 test('a phone has room for the label of the winner’s band', () => {

@@ -1,0 +1,176 @@
+// Turns the reply of GET /requests into the stories of the page "Your requests". deploy/npm/formats.d.ts declares its fields.
+import { count, duration, listText, many, setText, setViewUrl } from './words.js';
+
+/**
+ * @typedef {Record<string, any> & {for: string, start: number, ms: number}} RequestStep
+ * @typedef {Record<string, any> & {id: string, start: number, ms: number, steps: RequestStep[]}} RequestRecord
+ * @typedef {{sources: Record<string, any>[], requests: RequestRecord[]}} RequestList
+ * @typedef {{title: string, key?: string, link?: [text: string, url: string]}} Origin What has caused a request's trouble. Without a `key`, the title identifies it.
+ * @typedef {{origin: Origin, rows: RequestRecord[][], from: number, running: boolean}} Group A row has the records of one story, with the longest first.
+ * @typedef {[kind: string, label: string][]} Line
+ * @typedef {{weight: number, branches: {share: number, steps: Line[][]}[]}} Phase Calls that overlap in time, with a branch for each set. A step has one or two lines.
+ */
+
+/** After a pause of `pauseMs`, the same cause gets a new heading. */
+const pauseMs = 10000, mostBranches = 4, mostInnerWaits = 3;
+
+/** The label and the heading of each kind of wait. @type {Record<string, [string, string]>} */
+const waits = {
+  reply: ['reply of {on}', '{by} waited for {on}'], silence: ['{on} sent nothing', '{on} sent nothing'], stoodStill: ['{by} stood still', '{by} stood still'],
+  primary: ['no primary in {on}', '{by} found no primary in {on}'], member: ['no suitable member in {on}', '{by} found no suitable member in {on}'],
+  connection: ['connecting to {on}', '{by} waited for a connection to {on}'], refresh: ['refresh', '{by} waited for a routing table'],
+  replication: ['replication', '{by} waited for replication'], catchUp: ['catching up', '{by} waited to catch up'], lock: ['lock', '{by} waited for a lock'],
+  session: ['busy session', '{by} waited for another command of the session'], backpressure: ['backpressure', '{by} waited for earlier writes'],
+  criticalSection: ['critical section', '{on} was in a critical section'], prepared: ['prepared transaction', '{by} waited for a prepared transaction'],
+  hold: ['hold', '{by} waited at a hold'], stall: ['stall', '{by} was stalled'], delay: ['injected delay', '{by} waited for an injected delay'],
+  ddl: ['DDL operation', '{by} waited for a DDL operation'], diskSpace: ['disk space', '{by} waited for disk space'], fsyncLock: ['fsyncLock', '{by} waited for fsyncUnlock'],
+  idleShard: ['idle shard', '{by} waited for an idle shard'], newData: ['new data', '{by} waited for new data'], other: ['other wait', '{by} waited'],
+};
+/** @type {Record<string, string>} */
+const presentTense = { waited: 'waits', sent: 'sends', found: 'finds', was: 'is' };
+/** @type {Record<string, string>} */
+const retryRemarks = { unsafe: 'a retry is not safe', cursor: 'a cursor cannot move', attempts: 'too many attempts', time: 'no time for a retry' };
+/** @type {Record<string, string>} */
+const verdicts = { yes: 'applied', no: 'not applied', unknown: 'may have been applied', partly: 'partly applied', acknowledged: 'acknowledged, no majority', ifCommitted: 'in a transaction' };
+
+/** @param {number} ms */
+export const span = ms => (ms < 1 ? '<1 ms' : duration(ms));
+/** @param {string} template @param {Record<string, any>} wait */
+const fill = (template, wait) => template.replace(/\{(\w+)\}/g, (_, field) => setText(wait[field] ?? (field === 'on' ? 'a collection' : 'a member')));
+/** @param {{start: number, ms: number}} x */
+export const endOf = x => x.start + x.ms;
+/** Counts the requests that the records stand for. @param {RequestRecord[]} records */
+export const countOf = records => records.reduce((sum, r) => sum + 1 + (r.omitted ?? 0), 0);
+/** @param {RequestRecord[]} records */
+export const longestOf = records => Math.max(...records.map(r => Math.max(r.ms, r.longestMs ?? 0)));
+/** @param {number} at */
+export const clockText = at => new Date(at).toLocaleTimeString('en-GB');
+/** @param {RequestRecord} r */
+const isOnlyMarked = r => !!r.comment?.startsWith('shardlet') && !r.running && !r.code && !r.clientLeft && !r.cause && !r.steps.some(s => s.error);
+/** @param {RequestStep} step */
+const isStale = step => /^Stale/.test(step.errorName);
+
+/**
+ * Names the cause of a request's trouble, and links to its picture.
+ * @param {RequestRecord} r @param {{failover?: Origin, migrated?: boolean, set?: string}} known from the cluster's events. `set` is the name of a plain set. @returns {Origin}
+ */
+export function originOf(r, { failover, migrated, set: plainSet }) {
+  const { cause } = r, failed = r.steps.find(s => s.error), set = cause?.set ?? failed?.set ?? plainSet;
+  if (failover && !r.running) return failover;
+  const isAboutChunks = !plainSet && (['criticalSection', 'hold'].includes(cause?.for) || (!cause && failed && isStale(failed))), ns = r.ns?.includes('.') && r.ns;
+  /** @type {Origin['link']} */
+  const link = isAboutChunks && ns ? [migrated ? 'Show the migration' : 'Show the chunks', `/#${new URLSearchParams({ ns, ...!r.running && { at: `${Math.round(r.start)}` } })}`]
+    : failover?.link ?? (set && (cause || !r.code || !plainSet) && !isOnlyMarked(r) ? [`Show ${setText(set)}`, `${setViewUrl(set)}&live`] : undefined);
+  const heading = cause ? (waits[cause.for] ?? waits.other)[1] : '';
+  if (heading) return { link, title: fill(r.running ? heading.replace(/waited|sent|found|was/, verb => presentTense[verb]) : heading, cause) };
+  if (failed && isStale(failed)) return { link, title: `${r.server} had a stale routing table` };
+  if (failed && failed.errorName !== r.error) return { link, title: `A call to ${setText(failed.on)} failed` };
+  if (r.code) return { title: 'Failed without a long wait' };
+  if (r.repeated) return { title: 'A retry of a write that was already applied' };
+  if (isOnlyMarked(r)) return { title: 'Requested by a comment' };
+  const slowest = r.steps.find(s => s.for === 'reply' && !s.count && 2 * s.ms > r.ms);
+  return { title: slowest && !r.running && !r.awaits ? `${slowest.on} was slow to reply` : r.running ? 'Still running' : r.clientLeft ? 'The client left' : 'Slow, without one main wait' };
+}
+
+/** Returns the stories under their causes, with the present first. @param {RequestRecord[]} requests @param {(r: RequestRecord) => Origin} explain @returns {Group[]} */
+export function groupsOf(requests, explain) {
+  /** @type {(Group & {to: number})[]} */
+  const groups = [];
+  for (const r of requests.toSorted((a, b) => a.start - b.start)) {
+    const origin = explain(r), running = !!r.running, isSame = (/** @type {Origin} */ o) => (o.key ?? o.title) === (origin.key ?? origin.title);
+    let group = groups.findLast(g => g.running === running && isSame(g.origin) && (origin.key || r.start < g.to + pauseMs));
+    if (!group) groups.push(group = { origin, running, rows: [], from: r.start, to: 0 });
+    group.to = Math.max(group.to, endOf(r));
+    const row = group.rows.find(records => records[0].story === r.story);
+    if (row) row.push(r);
+    else group.rows.push([r]);
+  }
+  for (const row of groups.flatMap(g => g.rows)) row.sort((a, b) => b.ms - a.ms);
+  return groups.sort((a, b) => Number(b.running) - Number(a.running) || b.from - a.from);
+}
+
+/** @param {Group[]} groups @returns {[string, string]} */
+export function headlineOf(groups) {
+  const all = groups.flatMap(g => g.rows.flat()), present = groups.filter(g => g.running), running = all.filter(r => r.running), past = all.filter(r => !r.running && !isOnlyMarked(r));
+  const failed = countOf(past.filter(r => r.code)), left = countOf(past.filter(r => r.clientLeft)), doubtful = countOf(past.filter(r => r.applied === 'unknown'));
+  const parts = /** @type {[number, string, string][]} */ ([[countOf(past) - failed - left, 'waited or was retried', 'waited or were retried'], [failed, 'failed', 'failed'], [left, 'lost its client', 'lost their client']]);
+  const summary = parts.filter(([n]) => n).map(([n, one, several], i) => `${i ? count(n) : many(n, 'request')} ${n === 1 ? one : several}`).join(', ').replace(/(.*), /, '$1, and ');
+  const rest = `${doubtful ? `${many(doubtful, 'write')} may have been applied. ` : ''}A fast request that succeeds is not listed.`;
+  if (!running.length) return [summary || 'No slow or failed request is on record', summary || all.length ? rest : 'Connect your application and break something. Each request that waits, is retried or fails then appears here.'];
+  const because = present.length === 1 && running[0].cause ? `, because ${present[0].origin.title}` : '';
+  return [`${many(countOf(running), 'request is', 'requests are')} waiting now${because}`, `${summary && `Earlier, ${summary}. `}${rest}`];
+}
+
+/** Returns the warnings about daemons whose records are missing, and the other limits of the list. @param {RequestList['sources']} sources @param {boolean} isPlain */
+export function limitsOf(sources, isPlain) {
+  const full = sources.filter(s => s.evicted).map(s => s.name), daemon = isPlain ? 'member' : 'router';
+  return {
+    warnings: sources.filter(s => !s.reached).map(s => s.text),
+    limits: `It does not know how long a driver waited for ${isPlain ? 'a primary' : 'a server'} or a connection. A ${daemon} lists nothing while it is paused, and loses its records when it exits.${
+      full.length ? ` ${listText(full)} had to discard old records of frequent stories.` : ''}`,
+  };
+}
+
+/** Returns the texts of a row. @param {RequestRecord[]} row */
+export function summaryOf(row) {
+  const [r] = row, namespaces = new Set(row.map(x => x.ns)).size, time = `${countOf(row) > 1 ? 'up to ' : ''}${span(longestOf(row))}`;
+  const isMany = r.command === 'insert' ? row.every(x => x.documents > 1) : row.every(x => x.multi && !x.documents);
+  const notes = [namespaces > 1 && `${namespaces} collections`, r.documents && many(r.documents, r.command === 'insert' ? 'document' : 'statement'), r.shape,
+    r.applied && !r.transaction && (r.retryable ? 'retryable' : 'not retryable'), r.app];
+  const verdict = r.applied === 'no' && r.retryable ? 'this attempt wrote nothing' : verdicts[r.applied] ?? (r.transaction ? verdicts.ifCommitted : '');
+  const [result, remark] = r.running ? ['no reply yet', `for ${time}`] : r.clientLeft ? ['the client left', verdict || `after ${time}`]
+    : r.code ? [r.error ?? `error ${r.code}`, verdict || `after ${time}`] : [`ok ${countOf(row) > 1 ? 'within' : 'after'} ${span(longestOf(row))}`, verdict];
+  return {
+    collection: namespaces > 1 ? '' : r.ns?.replace(/^[^.]*\.?(\$cmd.*)?/, '') ?? '', command: r.command + (isMany && /^(insert|update|delete)$/.test(r.command) ? 'Many' : ''),
+    notes: notes.filter(Boolean).join(' · '), result, remark, bad: !!(r.running || r.clientLeft || r.code), doubtful: !r.running && ['unknown', 'partly'].includes(r.applied),
+  };
+}
+
+/** Returns the lines of an outermost step. @param {RequestRecord} r @param {RequestStep} step @param {RequestStep[]} inner the waits that it contains @returns {Line[]} */
+function linesOf(r, step, inner) {
+  const isCall = step.for === 'reply', silence = inner.find(s => s.for === 'silence' && s.on === step.on && s.ms > 0.8 * step.ms);
+  /** @param {RequestStep} s @param {string} name */
+  const label = (s, name = fill(waits[s.for]?.[0] ?? s.for, s)) => [name, s.count > 1 && many(s.count, s.for === 'reply' ? 'round trip' : 'time'), span(s.ms)].filter(Boolean).join(' · ');
+  const isSilent = (/** @type {RequestStep} */ s) => s.for === 'silence' || s.for === 'stoodStill', open = (/** @type {RequestStep} */ s) => (s.running ? ' open' : '');
+  const reported = inner.filter(s => s !== silence && s.ms >= Math.max(step.ms / 10, 1) && (s.for !== 'reply' || s.ms >= 100)).sort((a, b) => b.ms - a.ms).slice(0, mostInnerWaits).sort((a, b) => a.start - b.start);
+  const kind = silence || isSilent(step) ? 'silent' : step.error || step.running || step.for === 'primary' ? 'wait' : isCall ? 'ok' : 'own';
+  const isRetry = isCall && r.steps.some(s => s.for === 'reply' && s.error && !isStale(s) && s.set === step.set && s !== step && endOf(s) <= step.start + 1);
+  const text = silence ? `${step.on} ${silence.running ? 'has sent' : 'sent'} nothing for ${span(silence.ms)}` : isCall ? label(step, `${isRetry ? 'retry: ' : ''}${step.on}`) : label(step);
+  const versions = step.stale?.sent && step.stale.wanted ? ` · sent ${step.stale.sent}, has ${step.stale.wanted}` : '';
+  /** @type {Line} */
+  const first = [[kind + open(step), text]];
+  /** @type {Line} */
+  const second = reported.map(s => [(isSilent(s) ? 'silent' : 'own') + open(s), `${s.by === r.server || isSilent(s) ? '' : `in ${s.by}: `}${label(s)}`]);
+  if (step.error) first.push(['error', (step.errorName ?? `error ${step.error}`) + versions]);
+  return second.length ? [first, second] : [first];
+}
+
+/** Arranges a request's steps from left to right. If there are more than `most` phases, the middle ones are only counted. @param {RequestRecord} r @param {number} most @returns {Phase[]} */
+export function phasesOf(r, most) {
+  const outer = r.steps.filter(s => !s.depth), weightOf = (/** @type {number} */ ms) => 1 + Math.log10(1 + ms) ** 2;
+  /** @param {string} text @returns {Phase} */
+  const remark = (text, kind = 'remark') => ({ weight: Number(kind !== 'remark'), branches: [{ share: 1, steps: [[[[kind, text]]]] }] });
+  const parents = new Map(r.steps.filter(s => s.depth).map(s => {
+    const around = outer.filter(o => o.start <= s.start + 1);
+    return [s, around.findLast(o => o.on === s.by || o.on === s.on) ?? around.findLast(o => endOf(o) >= s.start) ?? around.at(-1)];
+  }));
+  /** @type {RequestStep[][]} */
+  const overlapping = [];
+  // Times are rounded, and merged round trips can alternate, so neither proves that two calls were parallel.
+  for (const s of outer) {
+    if (overlapping.at(-1)?.some(o => !o.count && !s.count && (endOf(o) > s.start + 1 || (o.start === s.start && o.for === s.for && o.set !== s.set)))) overlapping.at(-1)?.push(s);
+    else overlapping.push([s]);
+  }
+  const phases = overlapping.map(steps => {
+    const all = [...new Set(steps.map(s => s.set))].map(set => steps.filter(s => s.set === set)), msOf = (/** @type {RequestStep[]} */ branch) => branch.reduce((sum, s) => sum + s.ms, 0);
+    const rank = (/** @type {RequestStep[]} */ branch) => msOf(branch) + (branch.some(s => s.error || s.running) ? r.ms : 0);
+    const folded = all.length > mostBranches ? all.toSorted((a, b) => rank(b) - rank(a)).slice(mostBranches - 1) : [];
+    const weight = weightOf(Math.max(...all.map(msOf))), foldedMs = Math.max(0, ...folded.map(msOf));
+    const branches = all.filter(b => !folded.includes(b)).map(b => ({ share: weightOf(msOf(b)) / weight, steps: b.map(step => linesOf(r, step, r.steps.filter(s => parents.get(s) === step))) }));
+    if (folded.length) branches.push({ share: weightOf(foldedMs) / weight, steps: [[[['own', `${folded.length} more shards · up to ${span(foldedMs)}`]]]] });
+    return { weight, branches };
+  });
+  if (phases.length > most) phases.splice(most - 3, Infinity, remark(`${overlapping.slice(most - 3, -2).flat().length} more steps`), ...phases.slice(-2));
+  if (!phases.length) phases.push(remark(`in ${r.server} · ${span(r.ms)}`, 'own'));
+  return [...phases, ...r.omittedSteps ? [remark(`${many(r.omittedSteps, 'step')} not recorded`)] : [], ...retryRemarks[r.gaveUp] ? [remark(retryRemarks[r.gaveUp])] : []];
+}

@@ -1,0 +1,130 @@
+// The page "Your requests": it draws the stories, and the details of the selected request.
+import { $, button, element, renew, say, themeSwitch } from './dom.js';
+import { clockText, countOf, endOf, groupsOf, headlineOf, limitsOf, longestOf, originOf, phasesOf, span, summaryOf } from './request_stories.js';
+import { prose } from './set_draw.js';
+import { episodesOf } from './set_episodes.js';
+import { Archive } from './set_records.js';
+import { Wording } from './set_wording.js';
+import { connection, listen, pollRequests } from './stream.js';
+import { explained, showTipOfTarget } from './terms.js';
+import { many, setViewUrl } from './words.js';
+/** @import { Line, Origin, RequestList, RequestRecord } from './request_stories.js' */
+/** @import { PageEvent } from './set_records.js' */
+
+const rowsAtOnce = 50, foldedPhases = 7, archive = new Archive(), narrow = matchMedia('(max-width: 1000px)'), details = $('details'), side = details.parentElement;
+/** `selected` is the id of a request. `set` is the name of a plain set. The page is not redrawn during a click, which would get lost. */
+const view = { application: '', selected: '', rows: rowsAtOnce, set: '', pressed: false, receivedAt: 0 };
+/** @type {PageEvent[]} */
+const migrations = [];
+
+/** Returns the function that finds the cause of a request. */
+function explainer() {
+  /** @type {Map<string, Origin>} */
+  const failovers = new Map();
+  for (const e of [...archive.sets.values()].flatMap(episodesOf).filter(x => x.met.length)) {
+    const url = setViewUrl(e.recording.set, archive.origin + e.fault);
+    for (const r of e.met) failovers.set(r.id, { key: url, title: new Wording(e).headline()[0], link: [e.next ? 'Replay the failover' : 'Show the outage', url] });
+  }
+  const migrated = (/** @type {RequestRecord} */ r) => migrations.some(m => m.ns === r.ns && Math.abs(m.time - endOf(r)) < r.ms + 2000);
+  return (/** @type {RequestRecord} */ r) => originOf(r, { failover: failovers.get(r.id), migrated: migrated(r), set: view.set });
+}
+
+/** @param {string} name @param {string} kind @param {(Node | string)[]} children @param {Record<string, string>} [style] */
+function parent(name, kind, children, style) {
+  const e = element(name, '', kind);
+  e.append(...children);
+  Object.assign(e.style, style);
+  return e;
+}
+
+/** @param {string} id */
+function select(id) {
+  view.selected = id;
+  draw();
+}
+
+/** @param {RequestRecord[]} row @param {RequestRecord} [selected] one of its records */
+function drawRow(row, selected) {
+  const { collection, command, notes, result, remark, bad, doubtful } = summaryOf(row), n = countOf(row);
+  const drawStep = (/** @type {Line[]} */ lines) => parent('span', 'step', lines.map(line => parent('span', 'line', line.map(([kind, label]) => element('span', label, kind)))));
+  const path = phasesOf(selected ?? row[0], selected ? Infinity : foldedPhases).map(({ weight, branches }) =>
+    parent('span', 'phase', branches.map(({ share, steps }) => parent('span', 'branch', steps.map(drawStep), { minWidth: `${100 * share}%` })), { flexGrow: `${weight}` }));
+  const name = [element('span', collection, 'collection'), element('span', `${collection && '.'}${command}${n > 1 ? ` × ${n.toLocaleString('en')}` : ''}`)];
+  const story = button('', () => select(selected && narrow.matches ? '' : row[0].id), 'story');
+  story.append(parent('span', 'request', [parent('b', '', name), element('small', notes)]), parent('span', 'path', path),
+    parent('span', 'result', [parent('b', bad ? 'bad' : '', `${result}`.split(/(?<=[a-z])(?=[A-Z])/).flatMap(word => [word, element('wbr')])), element('small', remark, doubtful ? 'bad' : '')]));
+  story.ariaCurrent = String(!!selected);
+  story.dataset.focus = `${row[0].story} ${row[0].start}`;
+  return story;
+}
+
+/** @param {RequestRecord[]} row @param {RequestRecord} r */
+function drawDetails(row, r) {
+  const facts = [`${clockText(r.start)}.${`${Math.floor(r.start % 1000)}`.padStart(3, '0')}`, r.app && `application ${r.app}`, `${view.set ? 'on' : 'through'} ${r.server}`, r.comment && `comment “${r.comment}”`];
+  const sentences = r.text.split(/(?<=\.) /).map((/** @type {string} */ text) => parent('li', '', explained(text))), others = countOf(row) - 1;
+  const boxes = [parent('div', 'box', [element('b', [r.command, r.ns].filter(Boolean).join(' on ')), ' ', r.shape ?? '', element('small', facts.filter(Boolean).join(', ')), parent('ol', '', sentences)])];
+  const next = row.length > 1 ? [button('Show another example', () => select(row[(row.indexOf(r) + 1) % row.length].id), 'link')] : [];
+  if (others) boxes.push(parent('p', 'box', [element('b', `${many(others, 'more request')} had this story.`), ` The longest of all ${r.running ? 'has taken' : 'took'} ${span(longestOf(row))}. `, ...next]));
+  return boxes;
+}
+
+/** @param {RequestList} list */
+function drawFrame({ sources, requests }) {
+  const applications = [...new Set([view.application, ...requests.map(r => r.app)].filter(Boolean))].sort(), { warnings, limits } = limitsOf(sources, !!view.set);
+  renew($('application'), applications, () => [new Option('All applications', ''), ...applications.map(app => new Option(app, app, false, app === view.application))]);
+  say($('sources'), $('sources').title = sources.filter(s => s.since).map(s => `${s.name} since ${clockText(s.since)}`).join(' · '));
+  if (connection.lostSince) warnings.unshift(`This list is from ${clockText(view.receivedAt)}. The page reconnects by itself.`);
+  renew($('faults'), warnings, () => warnings.map(text => element('li', text)));
+  say($('limits'), limits);
+}
+
+function draw() {
+  const { list } = archive;
+  if (!list || view.pressed) return;
+  const groups = groupsOf(list.requests.filter(r => !view.application || r.app === view.application), explainer()), all = groups.flatMap(g => g.rows), shown = all.slice(0, view.rows);
+  const row = shown.find(records => records.some(r => r.id === view.selected)) ?? (narrow.matches ? undefined : shown[0]), selected = row?.find(r => r.id === view.selected) ?? row?.[0];
+  const [what, why] = headlineOf(groups);
+  renew($('what'), [what, !connection.lostSince], () => prose(connection.lostSince ? 'The page has lost its connection' : what));
+  say($('why'), why);
+  drawFrame(list);
+  renew($('stories'), [groups.map(g => g.origin), shown.map(records => [records[0].id, countOf(records), longestOf(records)]), selected?.id], () => groups.flatMap(({ origin, rows, from, running }) => {
+    const link = origin.link ? [Object.assign(element('a', origin.link[0], 'link'), { href: origin.link[1] })] : [];
+    const drawn = rows.filter(records => shown.includes(records)).map(records => drawRow(records, records === row ? selected : undefined));
+    for (const a of link) a.dataset.focus = a.href;
+    return drawn.length ? [parent('h2', '', [element('time', running ? 'now' : clockText(from)), element('span', origin.title), ...link]), ...drawn] : [];
+  }));
+  renew(details, [selected, row && countOf(row)], () => (row && selected ? drawDetails(row, selected) : []));
+  // A narrow window has no side panel, so the details follow their row.
+  if (narrow.matches) $('stories').querySelector('[aria-current=true]')?.after(details);
+  else if (details.parentElement !== side) side?.prepend(details);
+  $('legend').hidden = !all.length;
+  $('older').hidden = all.length === shown.length;
+  say($('older'), `Show more of the ${many(all.length - shown.length, 'earlier story', 'earlier stories')}`);
+}
+
+/** @param {PageEvent} e */
+function onEvent(e) {
+  archive.add(e);
+  if (e.type === 'change' && e.what.startsWith('moveChunk') && migrations.push(e) > 1000) migrations.shift();
+  if (e.type !== 'hello') return;
+  view.set = e.set ?? '';
+  Object.assign($('back'), { hidden: false, textContent: e.router ? '◂ Chunk map' : '◂ Replica set' });
+}
+
+$('application').onchange = () => {
+  Object.assign(view, { application: /** @type {HTMLSelectElement} */ ($('application')).value, pressed: false });
+  draw();
+};
+$('older').onclick = () => {
+  view.rows += rowsAtOnce;
+  draw();
+};
+for (const type of ['pointerdown', 'pointerup', 'pointercancel']) document.addEventListener(type, e => { view.pressed = type === 'pointerdown' && !!/** @type {Element} */ (e.target).closest('main'); });
+for (const type of ['pointerover', 'focusin']) document.addEventListener(type, showTipOfTarget);
+narrow.onchange = draw;
+themeSwitch();
+listen(onEvent);
+void pollRequests(list => {
+  if (list) archive.add({ type: 'requests', at: view.receivedAt = Date.now(), list });
+  draw();
+});

@@ -1,0 +1,218 @@
+// Causes failures under a client's requests, and compares the page "Your requests" with what the client has seen.
+// Each history has its own application, which the page's filter selects.
+import assert from 'node:assert/strict';
+import { MongoClient } from 'mongodb';
+import { launchCluster } from '../../../support/cluster.mjs';
+import { until } from '../../../support/wait.mjs';
+import { counts, demoHasEnded, page, patience, press, says, snap, textOf } from '../browser.mjs';
+import { checkPicture, showStep } from '../sets/browsing.mjs';
+import { snapWidths } from './browsing.mjs';
+
+let cluster, clients = [];
+const member = (set, state) => until(async () => (await cluster.status()).find(m => m.set === set && m.state === state));
+const untilHealthy = () => until(async () => (await cluster.status()).every(m => ['primary', 'secondary', 'router'].includes(m.state)));
+const outcomeOf = request => request.then(() => 'ok', error => error.codeName ?? error.errorResponse?.writeConcernError?.codeName ?? error.name);
+const admin = command => clients[0].db('admin').command(command);
+
+/** Returns a new client of the page's router, of another host or of a plain set, with its collection. */
+async function application(appName, { host = `127.0.0.1:${cluster.port}`, ...options } = {}) {
+  const client = await new MongoClient(`mongodb://${host}/`, { appName, ...options }).connect(), orders = client.db('shop').collection('orders');
+  clients.push(client);
+  await Promise.all([1, 2, 3].map(() => orders.findOne({}))); // opens several connections
+  return { client, orders };
+}
+
+/** Waits until the stories of an application, or of all if it is '', contain the texts. Then photographs them. */
+async function shows(app, texts, picture = app) {
+  await page.selectOption('#application', app, { timeout: patience });
+  for (const text of texts) await says('#stories', text);
+  await snapWidths(picture);
+}
+
+/** Follows a story's link to the replay, checks a sentence about the clients, and returns with the replay's link. */
+async function replaySays(text, picture) {
+  await page.locator('#stories a').first().click();
+  await says('#why', text);
+  await showStep(await page.locator('#lessons li').count() > 4 ? 5 : 3);
+  await checkPicture();
+  await snap(`replay-${picture}`);
+  await page.locator('#requests').click();
+}
+
+async function start(options) {
+  if (cluster) await stop();
+  cluster = await launchCluster({ members: 3, waitsForElections: true, ...options });
+  clients = [new MongoClient(cluster.uri)];
+  await clients[0].db('shop').command({ ping: 1 });
+}
+
+export async function stop() {
+  await page.goto('about:blank');
+  await Promise.all(clients.map(client => client.close()));
+  await cluster.stop();
+}
+
+export const steps = {
+  'the map leads to the page, and a marked bulk shows its round trips': async () => {
+    await start({ shards: 2, routers: 2 });
+    await admin({ enableSharding: 'shop', primaryShard: 'sh1' });
+    await admin({ shardCollection: 'shop.orders', key: { k: 1 } });
+    await admin({ moveRange: 'shop.orders', min: { k: 100 }, toShard: 'sh2' });
+    await page.goto(`http://127.0.0.1:${cluster.port}/`);
+    await page.locator('#requests').click();
+    const { orders } = await application('bulk');
+    await orders.insertMany(Array.from({ length: 200 }, (_, i) => ({ k: i % 2 ? i % 100 : 100 + i })), { comment: 'shardlet' });
+    await orders.find({ status: 'open' }, { comment: 'shardlet' }).toArray();
+    await shows('bulk', ['orders.insertMany', '200 documents', '{status: ?}']);
+  },
+  'a pause meets an insert, an updateMany and a transaction': async () => {
+    const { client, orders } = await application('pause'), session = client.startSession(), old = await member('sh1', 'primary');
+    session.startTransaction();
+    await orders.insertOne({ k: 1 }, { session });
+    await cluster.pause(old.name);
+    const outcomes = await Promise.all([orders.insertOne({ k: 2 }), orders.updateMany({ k: 3 }, { $inc: { n: 1 } }), orders.insertOne({ k: 4 }, { session })].map(outcomeOf));
+    await cluster.continue(old.name);
+    await shows('pause', [...outcomes, `${old.name} sent nothing for`, 'may have been applied', 'in a transaction', 'Replay the failover']);
+    await replaySays('failed with', 'pause');
+  },
+  'a kill aborts a transaction': async () => {
+    await untilHealthy();
+    const { client, orders } = await application('kill'), session = client.startSession();
+    session.startTransaction();
+    await orders.insertOne({ k: 101 }, { session });
+    await cluster.kill('sh2-primary');
+    await orders.insertOne({ k: 102 });
+    await shows('kill', [await outcomeOf(session.commitTransaction()), 'not applied', 'was killed']);
+    await replaySays('NoSuchTransaction', 'kill');
+    await cluster.revive();
+  },
+  'a step-down meets a stream of inserts': async () => {
+    await untilHealthy();
+    const { orders } = await application('step-down');
+    let inserts = true;
+    const loops = [1, 2, 3, 4].map(async k => { while (inserts) await orders.insertOne({ k }); });
+    await cluster.stepDown('sh1').finally(() => { inserts = false; });
+    await Promise.all(loops);
+    await shows('step-down', ['stepped down']);
+    await replaySays('waited', 'step-down');
+  },
+  'a held migration blocks an insert, and its story leads to the map': async () => {
+    const { orders } = await application('migration');
+    await cluster.hold('migration', 'critical-section');
+    const migration = admin({ moveRange: 'shop.orders', min: { k: 50 }, max: { k: 100 }, toShard: 'sh2' });
+    await cluster.held();
+    const inserts = [60, 61, 62].map(k => orders.insertOne({ k }));
+    await shows('migration', ['no reply yet', 'is in a critical section', '× 3'], 'held-migration');
+    await cluster.release();
+    await Promise.all([migration, ...inserts]);
+    await shows('migration', ['StaleConfig', 'Show the migration']);
+    await page.locator('#stories a').first().click();
+    await says('#facts', 'shard key {k: 1}');
+    await page.locator('#requests').click();
+  },
+  'the other router has a stale table': async () => {
+    const { host } = (await cluster.status()).find(m => m.set === 'mongos' && !m.host.endsWith(`:${cluster.port}`)), { orders } = await application('stale', { host });
+    await admin({ moveRange: 'shop.orders', min: { k: 50 }, max: { k: 100 }, toShard: 'sh1' });
+    await orders.findOne({ k: 60 });
+    await shows('stale', ['had a stale routing table', 'StaleConfig', 'refresh']);
+  },
+  'a held commit blocks a write': async () => {
+    const { client, orders } = await application('commit');
+    await cluster.hold('commit', 'prepared');
+    const transaction = client.withSession(s => s.withTransaction(async session => { for (const k of [2, 102]) await orders.updateOne({ k }, { $inc: { n: 1 } }, { session }); }));
+    await cluster.held();
+    const update = orders.updateOne({ k: 102 }, { $inc: { n: 1 } });
+    await shows('commit', ['commitTransaction', 'orders.update', 'prepared transaction'], 'held-commit');
+    await cluster.release();
+    await Promise.all([transaction, update]);
+  },
+  'a write times out behind a transaction, and another has a duplicate key': async () => {
+    const { client, orders } = await application('lock'), session = client.startSession(), { insertedId } = await orders.insertOne({ k: 7 });
+    await assert.rejects(orders.insertOne({ _id: insertedId, k: 7 }));
+    session.startTransaction();
+    await orders.updateOne({ _id: insertedId, k: 7 }, { $inc: { n: 1 } }, { session });
+    const outcome = await outcomeOf(orders.findOneAndUpdate({ _id: insertedId, k: 7 }, { $inc: { n: 1 } }, { maxTimeMS: 700 }));
+    await session.abortTransaction();
+    await shows('lock', [outcome, 'lock', 'DuplicateKey']);
+  },
+  'a delay, a stall and a lag each have their story': async () => {
+    const delayed = await application('delay'), stalled = await application('stall'), lagging = await application('lag');
+    await cluster.delay('sh2', 200);
+    await delayed.orders.countDocuments();
+    await cluster.delay('sh2', 0);
+    await shows('delay', ['injected delay']);
+    await cluster.stall('sh2-primary');
+    const insert = stalled.orders.insertOne({ k: 110 });
+    await shows('stall', ['is stalled']);
+    await cluster.continue();
+    await insert;
+    const { name } = await member('sh1', 'secondary');
+    await cluster.pause(name);
+    await assert.rejects(lagging.orders.insertOne({ k: 8 }, { writeConcern: { w: 3, wtimeoutMS: 700 } }));
+    await cluster.continue();
+    await shows('lag', ['waited for replication', 'may have been applied']);
+  },
+  'a paused router is named, and reports its own pause afterwards': async () => {
+    const router = (await cluster.status()).find(m => m.set === 'mongos' && !m.host.endsWith(`:${cluster.port}`)), { orders } = await application('router', { host: router.host });
+    await cluster.pause(router.name);
+    const insert = orders.insertOne({ k: 9 });
+    await says('#faults', `${router.name} does not answer`);
+    await shows('', [], 'paused-router');
+    await cluster.continue();
+    await insert;
+    await shows('router', [`${router.name} stood still`]);
+  },
+  'a lost majority holds a flood of requests': async () => {
+    await untilHealthy();
+    const { orders } = await application('flood', { maxPoolSize: 300 });
+    for (const target of ['sh2-secondary', 'sh2-primary']) await cluster.kill(target);
+    assert.equal(await outcomeOf(orders.findOne({ k: 120 }, { maxTimeMS: 500 })), 'MaxTimeMSExpired');
+    const inserts = Array.from({ length: 300 }, () => outcomeOf(orders.insertOne({ k: 120 })));
+    await shows('flood', ['finds no primary in sh2', '× 300', 'MaxTimeMSExpired'], 'lost-majority');
+    await replaySays('300 requests are still waiting', 'lost-majority');
+    await cluster.revive();
+    await Promise.all(inserts);
+    await shows('flood', ['took over', 'applied']);
+    await shows('', [], 'all');
+  },
+  'with --realistic, the writer of "Pause a primary" hangs until the member resumes': async () => {
+    await start({ shards: 1, realistic: true, failoverTime: '3s' });
+    await page.goto(`http://127.0.0.1:${cluster.port}/set.html#set=sh1`);
+    await press('Pause a primary');
+    await says('#what', 'took over');
+    await says('#why', 'still waiting');
+    await showStep(5);
+    await snap('replay-hanging');
+    await demoHasEnded();
+    await says('#why', 'waited');
+    await showStep(6);
+    await checkPicture();
+    await snap('replay-hung');
+    await page.locator('#requests').click();
+    await shows('', ['sent nothing for', 'Replay the failover'], 'realistic');
+  },
+  'a plain set lists a lock, and names its paused member': async () => {
+    await start({ shards: 0 });
+    await page.goto(`http://127.0.0.1:${cluster.port + 3}/`);
+    await page.locator('#requests').click();
+    const { host, name } = await member('rs0', 'primary'), { client, orders } = await application('plain', { host }), session = client.startSession();
+    await orders.insertOne({ _id: 1 });
+    session.startTransaction();
+    await orders.deleteOne({ _id: 1 }, { session });
+    const update = outcomeOf(orders.updateOne({ _id: 1 }, { $inc: { n: 1 } }));
+    await shows('plain', [`${name} waits for a lock`], 'plain-lock');
+    await session.abortTransaction();
+    await update;
+    await cluster.pause(name);
+    const insert = outcomeOf(orders.insertOne({}));
+    await says('#faults', `${name} does not answer`);
+    await shows('plain', [], 'plain-paused');
+    await until(async () => (await member('rs0', 'primary')).name !== name);
+    await cluster.continue();
+    await insert;
+    await shows('plain', [`${name} stood still`, 'Replay the failover'], 'plain-resumed');
+    await replaySays('request', 'plain');
+    assert.equal(await textOf('#back'), '◂ Replica set');
+    await counts('#faults li', 0);
+  },
+};
