@@ -299,11 +299,12 @@ static void tell_result(struct story *x, int32_t code) {
 // `advises` is false if the user need not decide whether to repeat the request.
 static const char *verdict_text(const struct story *x, const char *applied, bool advises) {
   bool retryable = flag(x, "retryable");
-  if (is(x->command, "commitTransaction") && *applied) {
+  if (is(x->command, "commitTransaction")) {
     if (is(applied, "yes")) return "The transaction was committed.";
     if (is(applied, "acknowledged"))
       return "The transaction was committed, but its write concern required no majority.";
     if (is(applied, "no")) return "The transaction was not applied, so it is safe to run it again.";
+    if (!is(applied, "unknown")) return NULL;
     return advises ? "The transaction may have been committed, so repeat only the commit and not the whole transaction."
                    : "The transaction may have been committed.";
   }

@@ -87,28 +87,28 @@ static const char *compact_text(struct arena *a, const bson_value_t *v) {
   return arena_strndup(a, text, strlen(text) - 2);
 }
 
-static void add_bound(const struct report *r, const bson_t *range, const char *field, struct buf *to) {
+static void add_bound(struct arena *a, const bson_t *range, const char *field, bool all, struct buf *to) {
   bson_t bound;
   bson_iter_t it;
   if (!doc_doc(range, field, &bound) || !bson_iter_init(&it, &bound)) return;
   bool is_compound = bson_count_keys(&bound) > 1;
   for (const char *before = is_compound ? "{" : ""; bson_iter_next(&it); before = ", ") {
-    const char *text = compact_text(r->arena, bson_iter_value(&it));
+    const char *text = compact_text(a, bson_iter_value(&it));
     size_t len = strlen(text);
-    if (!r->style.all && text_width(text) > MAX_VALUE_WIDTH)
+    if (!all && text_width(text) > MAX_VALUE_WIDTH)
       for (len = MAX_VALUE_WIDTH - strlen("..."); len && !starts_character(text[len]);) len--;
     buf_printf(to, "%s%.*s%s", before, (int)len, text, text[len] ? "..." : "");
   }
   if (is_compound) buf_add_byte(to, '}');
 }
 
-static const char *range_cell(const struct report *r, const bson_t *range) {
+const char *chunk_range_text(struct arena *a, const bson_t *range, bool all) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   buf_add_byte(&text, '[');
-  add_bound(r, range, "min", &text);
+  add_bound(a, range, "min", all, &text);
   buf_printf(&text, ", ");
-  add_bound(r, range, "max", &text);
-  return arena_printf(r->arena, "%s)", buf_str(&text));
+  add_bound(a, range, "max", all, &text);
+  return arena_printf(a, "%s)", buf_str(&text));
 }
 
 static const char *files_cell(const struct report *r, const bson_t *range) {
@@ -134,7 +134,8 @@ static void add_ranges(const struct report *r, struct table *t, const char *fiel
     bool known = doc_has(&range, "documents");
     const char *note = doc_bool(&range, "jumbo", false) ? "jumbo" : remark;
     table_add(r, t,
-              (struct line){{range_cell(r, &range), doc_str(&range, "version", "-"), doc_str(&range, "shard", ""),
+              (struct line){{chunk_range_text(r->arena, &range, r->style.all), doc_str(&range, "version", "-"),
+                             doc_str(&range, "shard", ""),
                              known ? text_count(r->arena, doc_i64(&range, "documents", 0), NULL) : "?",
                              known ? files_cell(r, &range) : "?", known ? note : "shard unavailable"}});
   }

@@ -4,6 +4,7 @@
 
 #include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
+#include "deploy/cli/chunks/report.h"
 #include "deploy/cli/text.h"
 
 // Another router repeats recent incidents. Those that precede the oldest remembered one count as repeated.
@@ -45,7 +46,27 @@ static const char *reply_text(struct arena *a, const bson_t *details) {
   return arena_printf(a, "has %s and replied %s", wanted, error);
 }
 
-static void report_stale(const struct incidents *x, struct arena *a, const bson_t *event, const bson_t *details) {
+void incidents_flush(struct incidents *x) {
+  for (struct held_line *l = x->held; l < x->held + x->n_held; l++) {
+    if (l->count > 1)
+      output_event(&l->dated, "stale", NULL, "%s This happened %lld times.", l->text, (long long)l->count);
+    else
+      output_event(&l->dated, "stale", NULL, "%s", l->text);
+    bson_free(l->text);
+  }
+  x->n_held = 0;
+}
+
+// Concurrent requests of a stale router are all rejected in the same way.
+static void hold_line(struct incidents *x, const char *text) {
+  if (x->n_held == HELD_LINES) incidents_flush(x);
+  struct held_line *l = x->held;
+  while (l < x->held + x->n_held && strcmp(l->text, text) != 0) l++;
+  if (l == x->held + x->n_held) x->held[x->n_held++] = (struct held_line){bson_strdup(text), x->dated};
+  l->count++;
+}
+
+static void report_stale(struct incidents *x, struct arena *a, const bson_t *event, const bson_t *details) {
   const char *router = picture_name(x->feed->picture, doc_str(event, "router", ""), doc_str(event, "name", ""));
   const char *command = doc_str(details, "command", "command"), *shard = doc_str(details, "shard", "");
   bson_t *fields = arena_bson(a);
@@ -63,10 +84,14 @@ static void report_stale(const struct incidents *x, struct arena *a, const bson_
                  text_count(a, doc_i64(details, "omitted", 0), "more request"), router);
     return;
   }
-  output_event(&x->dated, "stale", fields, "%s sent %s %s on %s to %s%s. %s %s.%s", router,
-               strchr("aeiou", command[0]) ? "an" : "a", command, doc_str(details, "ns", ""), shard,
-               version_text(a, doc_str(details, "error", ""), doc_str(details, "sent", NULL)), shard,
-               reply_text(a, details), outcome_text(a, details));
+  const char *text = arena_printf(a, "%s sent %s %s on %s to %s%s. %s %s.%s", router,
+                                  strchr("aeiou", command[0]) ? "an" : "a", command, doc_str(details, "ns", ""), shard,
+                                  version_text(a, doc_str(details, "error", ""), doc_str(details, "sent", NULL)), shard,
+                                  reply_text(a, details), outcome_text(a, details));
+  if (x->out->json) // Programs count these events.
+    output_event(&x->dated, "stale", fields, "%s", text);
+  else
+    hold_line(x, text);
 }
 
 // --- config.changelog ---
@@ -84,6 +109,8 @@ static void report_migration(const struct incidents *x, struct arena *a, const b
   bson_t *fields = arena_bson(a);
   BCON_APPEND(fields, "ns", BCON_UTF8(ns), "range", BCON_UTF8(range), "from", BCON_UTF8(from), "to", BCON_UTF8(to),
               "ok", BCON_BOOL(ok));
+  bson_t min;
+  if (doc_doc(details, "min", &min) && bson_count_keys(&min) > 1) range = chunk_range_text(a, details, false);
   if (doc_bool(details, "steppedDown", false)) {
     BSON_APPEND_BOOL(fields, "steppedDown", true);
     output_event(

@@ -5,7 +5,7 @@
 #include "deploy/cli/watch/feed.h"
 #include "deploy/cli/watch/output.h"
 
-enum { REMEMBERED_INCIDENTS = 4096 };
+enum { REMEMBERED_INCIDENTS = 4096, HELD_LINES = 8 };
 
 struct incidents {
   const struct feed *feed;
@@ -17,9 +17,17 @@ struct incidents {
     int64_t time_ms;
   } seen[REMEMBERED_INCIDENTS]; // a ring
   size_t n_seen;
+  struct held_line {
+    char *text;
+    struct output dated;
+    int64_t count;
+  } held[HELD_LINES]; // internal: the lines about stale versions that wait for incidents_flush()
+  size_t n_held;
 };
 
 // Prints an event, unless it is no incident, precedes the watch, or was printed before. Does not yield.
 void incidents_report(struct incidents *x, const bson_t *event);
+// Prints the lines about stale versions since the last call, and counts equal ones. Does not yield.
+void incidents_flush(struct incidents *x);
 
 #endif

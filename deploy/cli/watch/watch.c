@@ -192,6 +192,7 @@ static void follow(struct operation *op, struct watch *w) {
   while (op_sleep(op, FEED_POLL_MS, &err) && !has_ended(w)) {
     arena_reset(op->arena);
     if (!w->feed.connected || !poll_router(op, w)) change_router(op, w);
+    incidents_flush(&w->incidents);
     explain_slow_end(w);
     leave_minority(op, w);
     if (w->stopped_ms || (w->feed.connected && report(op, w))) improve_router(op, w);
@@ -199,6 +200,7 @@ static void follow(struct operation *op, struct watch *w) {
     if (w->writer) watch_writer_report(w->writer, op->arena);
     if (output_is_closed()) stop(w);
   }
+  incidents_flush(&w->incidents);
   if (w->requests) operation_kill(w->requests, ERR_Interrupted);
   for (op->killed = 0; w->requests; op->killed = 0) (void)op_sleep(op, PROBE_POLL_MS, NULL);
 }

@@ -230,7 +230,11 @@ static const struct step timelines[][12] = {
       "{at:13000,event:catalog"},
      {20500, "incident", "'type':'change','time':1014000,'id':'b','what':'moveChunk.from','details':{'note':'success'}",
       "{at:14000,event:migration"},
-     {20600, "incident", "'type':'chaos','at':1099000", "{at:20500,event:chaos"}},
+     {20600, "incident", "'type':'chaos','at':1099000", "{at:20500,event:chaos"},
+     {20700, "incident",
+      "'type':'change','time':1015000,'id':'c','what':'moveChunk.from','details':{'min':{'a':1,'b':2},'max':{'a':3,'b':"
+      "4}}",
+      "event:migration|[{1, 2}, {3, 4})"}},
 };
 
 static void send_member(const char *name, const char *fields) {
@@ -319,9 +323,20 @@ static void a_text_line_and_its_details_have_the_time_of_the_event(void **state)
                       "00:01:01  election   First.\n00:01:01             Second.\n");
 }
 
+static void equal_stale_lines_are_counted(void **state) {
+  begin_watch();
+  incidents.out = &(struct output){0};
+  for (int i = 0; i < 4; i++)
+    incidents_report(&incidents, JSON("{'type':'stale','time':1012000,'details':{'id':%d,'ns':'a.%c'}}", i, "bcbb"[i]));
+  const char *lines = PRINTED(incidents_flush(&incidents));
+  assert_int_equal(occurrences(lines, "\n"), 2);
+  assert_parts(lines, "a.b|This happened 3 times.\n|a.c|!1 times");
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(each_event_has_its_time_and_its_fields),
+      cmocka_unit_test(equal_stale_lines_are_counted),
       cmocka_unit_test(a_text_line_and_its_details_have_the_time_of_the_event),
   };
   return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);

@@ -1,0 +1,123 @@
+// The sentences about a request.
+#include "common/tools/observer/request_text.h"
+#include "tests/unit/tables.h"
+
+#define CALL(on, set, start, ms, more)                                                                                 \
+  "{" more "'for':'reply','by':'mongos','on':'" on "','set':'" set "','start':" #start ",'ms':" #ms "}"
+#define OWN(kind, on, start, ms, more)                                                                                 \
+  "{" more "'for':'" kind "','by':'mongos','on':'" on "','start':" #start ",'ms':" #ms "}"
+#define INNER(kind, ms, more) "{" more "'for':'" kind "','by':'sh1-1','start':0,'ms':" #ms ",'depth':1}"
+#define ERROR(code, name) "'error':" #code ",'errorName':'" name "',"
+#define LOST "'lost':true," ERROR(6, "HostUnreachable")
+#define STALE "'stale':{'sent':'2|1'}," ERROR(13388, "StaleConfig")
+#define FAILED(code, name) "'code':" #code ",'error':'" name "',"
+
+static const struct {
+  const char *fields, *steps, *text;
+} stories[] = {
+    {"'ms':45,'applied':'yes','retryable':true",
+     CALL("sh1-1", "sh1", 0, 2, LOST) "," OWN("primary", "sh1", 2, 40, "") "," CALL("sh1-2", "sh1", 42, 3, ""),
+     "The connection to sh1-1 closed. The router waited 40 ms for a primary and retried on sh1-2. The request "
+     "succeeded "
+     "after 45 ms. The write was applied."},
+    {FAILED(6, "HostUnreachable") "'ms':1700,'applied':'unknown','gaveUp':'unsafe'",
+     CALL("sh1-1", "sh1", 0, 1700, LOST) "," OWN("silence", "sh1-1", 0, 1700, "'depth':1,"),
+     "sh1-1 sent nothing for 1.7 s. The router did not retry, because the write is not retryable. The client got "
+     "HostUnreachable. The write may have been applied, so check the data before you repeat it."},
+    {"'running':true,'ms':14000,'command':'find'",
+     CALL("sh1-1", "sh1", 0, 14000, "'running':true,") "," OWN("silence", "sh1-1", 0, 14000,
+                                                               "'depth':1,'running':true,"),
+     "The request is still waiting. sh1-1 has sent nothing for 14.0 s."},
+    {FAILED(133, "FailedToSatisfyReadPreference") "'ms':15000,'applied':'no','retryable':true",
+     OWN("primary", "sh1", 0, 15000, ""),
+     "The router found no primary in sh1 for 15.0 s. The client got FailedToSatisfyReadPreference. This attempt wrote "
+     "nothing, so it is safe to repeat unless an earlier attempt was applied."},
+    // The refresh has a call of its own, which is no retry.
+    {"'ms':2310,'applied':'yes'",
+     CALL("sh1-1", "sh1", 0, 2300, STALE) "," INNER("criticalSection", 2300, "'on':'a.b',") "," OWN(
+         "refresh", "a.b", 2300, 2, "") "," CALL("cfg-1", "config", 2300, 2, "'depth':1,") "," CALL("sh2-1", "sh2",
+                                                                                                    2302, 8, ""),
+     "sh1-1 held the request for 2.3 s in the critical section of a.b, during a migration or a DDL command. sh1-1 "
+     "refused "
+     "version 2|1 with StaleConfig. The router refreshed its routing table in 2 ms and retried on sh2-1. The request "
+     "succeeded after 2.3 s. The write was applied."},
+    {FAILED(64, "WriteConcernFailed") "'ms':701,'applied':'unknown','retryable':true",
+     CALL("sh1-1", "sh1", 0, 701, "") "," INNER("replication", 700, "'detail':'w: 3',"),
+     "sh1-1 waited 700 ms for replication (w: 3). The client got WriteConcernFailed, which means that too few members "
+     "had "
+     "confirmed the write. The write may have been applied. The driver's own retry is safe, but check the data before "
+     "you "
+     "repeat the write yourself."},
+    {FAILED(251, "NoSuchTransaction") "'ms':3,'command':'commitTransaction','transaction':true,'applied':'no'",
+     CALL("sh1-2", "sh1", 0, 3, ERROR(251, "NoSuchTransaction")),
+     "sh1-2 answered the commit with NoSuchTransaction. The client got that error, which means that the transaction "
+     "was "
+     "aborted or lost. The transaction was not applied, so it is safe to run it again."},
+    {FAILED(6, "HostUnreachable") "'ms':1,'command':'getMore','gaveUp':'cursor'", CALL("sh1-1", "sh1", 0, 1, LOST),
+     "The connection to sh1-1 closed. A cursor cannot move to another member. The client got HostUnreachable. It is "
+     "safe "
+     "to run the query again."},
+    // The second call aborts the transaction.
+    {FAILED(6, "HostUnreachable") "'ms':9,'transaction':true,'applied':'ifCommitted'",
+     CALL("sh1-1", "sh1", 0, 2, LOST) "," CALL("sh1-2", "sh1", 2, 7, ""),
+     "The connection to sh1-1 closed. The client got HostUnreachable. A transaction changes nothing until it commits, "
+     "so it "
+     "is safe to abort it and run it again."},
+    // An unordered bulk continues after a failure.
+    {FAILED(6, "HostUnreachable") "'ms':9,'applied':'partly','gaveUp':'unsafe'",
+     CALL("sh1-1", "sh1", 0, 2, LOST) "," CALL("sh1-2", "sh1", 2, 7, ""),
+     "The connection to sh1-1 closed. The router did not retry, because the write is not retryable. The client got "
+     "HostUnreachable. Some documents were written, so check the data before you repeat the write."},
+    {"'ms':431,'comment':'shardlet','applied':'yes'",
+     CALL("sh1-2", "sh1", 0, 214, "'count':127,") "," CALL("sh2-1", "sh2", 2, 209, "'count':126,"),
+     "127 round trips to sh1-2 took 214 ms. 126 round trips to sh2-1 took 209 ms. The request succeeded after 431 ms. "
+     "The "
+     "write was applied."},
+    {"'clientLeft':true,'ms':3000,'applied':'no'",
+     CALL("sh1-1", "sh1", 0, 3000, "") "," INNER("lock", 3000, "'detail':'an open transaction',"),
+     "sh1-1 waited 3.0 s for a lock that an open transaction holds. The client's connection closed after 3.0 s, "
+     "without a "
+     "reply. Nothing was written, so it is safe to repeat the write."},
+    {FAILED(11000, "DuplicateKey") "'ms':1,'applied':'no'", CALL("sh1-1", "sh1", 0, 1, ""),
+     "The client got DuplicateKey. Nothing was written."},
+    {"'ms':900,'command':'drop'", CALL("sh1-1", "sh1", 0, 900, "") "," INNER("ofLaterRelease", 900, ""),
+     "sh1-1 waited 900 ms for a reason that the record does not name. The request succeeded after 900 ms."},
+};
+
+static const bson_t *request_of(size_t row) {
+  return JSON("{%s,'server':'mongos','command':'insert','steps':[%s]}", stories[row].fields, stories[row].steps);
+}
+
+static void test_stories(void **state) {
+  for (size_t i = 0; i < ROWS(stories); i++)
+    assert_string_equal(request_sentences(memory, request_of(i), NULL, true), stories[i].text);
+}
+
+static void test_only_an_unknown_result_may_have_been_applied(void **state) {
+  static const char *const verdicts[] = {"yes", "no", "partly", "acknowledged", "ifCommitted", "unknown"};
+  static const char *const kinds[] = {"'retryable':true", "'transaction':true", "'multi':true",
+                                      "'command':'commitTransaction'"};
+  static const char *const ends[] = {"'code':0", "'code':6", "'code':11000", "'running':true", "'clientLeft':true"};
+  for (size_t i = 0; i < ROWS(verdicts) * ROWS(kinds) * ROWS(ends); i++) {
+    const char *verdict = verdicts[i % ROWS(verdicts)];
+    const bson_t *request = JSON("{'applied':'%s',%s,%s}", verdict, kinds[i / ROWS(verdicts) % ROWS(kinds)],
+                                 ends[i / ROWS(verdicts) / ROWS(kinds)]);
+    assert_parts(request_sentences(memory, request, NULL, true),
+                 strcmp(verdict, "unknown") ? "!may have been" : "may have been|!safe to");
+  }
+}
+
+static void test_a_later_attempt_replaces_the_advice(void **state) {
+  const bson_t *later = JSON("{'command':'insert','server':'mongos-2','code':0}");
+  assert_parts(request_sentences(memory, request_of(5), later, true),
+               "may have been applied. The driver retried on mongos-2, and that attempt succeeded.|!check the data");
+}
+
+int main(void) {
+  const struct CMUnitTest tests[] = {
+      cmocka_unit_test(test_stories),
+      cmocka_unit_test(test_only_an_unknown_result_may_have_been_applied),
+      cmocka_unit_test(test_a_later_attempt_replaces_the_advice),
+  };
+  return cmocka_run_group_tests(tests, set_up_tables, tear_down_tables);
+}
