@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 void reply_ok(bson_t *reply) {
   BSON_APPEND_DOUBLE(reply, "ok", 1.0);
@@ -64,6 +65,35 @@ bool reply_check(const bson_t *reply, struct arena *a, struct error *err) {
                   doc_str(reply, "errmsg", "the reply has neither ok: 1 nor an errmsg"));
   if (err) err->extra = extra_fields(reply, a);
   return false;
+}
+
+static int32_t first_bulk_error(const bson_t *reply) {
+  bson_t cursor, result;
+  if (!doc_doc(reply, "cursor", &cursor)) return ERR_OperationFailed;
+  for (struct array_reader results = array_at(&cursor, "firstBatch"); array_next_doc(&results, &result);)
+    if (doc_has(&result, "code")) return (int32_t)doc_i64(&result, "code", 0);
+  return ERR_OperationFailed;
+}
+
+// Every request calls this, so it reads the reply only once.
+int32_t reply_write_error(const bson_t *reply) {
+  int32_t concern_code = 0;
+  bson_iter_t it, inner, code;
+  for (bool more = bson_iter_init(&it, reply); more && bson_iter_next(&it);) {
+    const char *name = bson_iter_key(&it);
+    if (*name == 'n' && !strcmp(name, "nErrors") && iter_i64(&it) > 0) return first_bulk_error(reply);
+    if (*name != 'w' || !bson_iter_recurse(&it, &inner)) continue;
+    if (!strcmp(name, "writeErrors") && bson_iter_find_descendant(&inner, "0.code", &code))
+      return (int32_t)iter_i64(&code);
+    if (!strcmp(name, "writeConcernError") && bson_iter_find(&inner, "code")) concern_code = (int32_t)iter_i64(&inner);
+  }
+  return concern_code;
+}
+
+int32_t reply_first_error(const bson_t *reply) {
+  if (doc_bool(reply, "ok", false)) return reply_write_error(reply);
+  int32_t code = (int32_t)doc_i64(reply, "code", 0);
+  return code ? code : ERR_UnknownError;
 }
 
 void reply_append_write_error(bson_t *array, uint32_t at, int32_t index, const struct error *err) {

@@ -14,6 +14,11 @@ bool reply_errmsg_only(bson_t *reply, const char *text);
 // Reads a reply: true when ok is 1; else fills err with code, message and extra (all fields but ok/errmsg/code/codeName
 // and gossip; allocated from a).
 bool reply_check(const bson_t *reply, struct arena *a, struct error *err);
+// Returns the code of a reply's first write error, or else of its write concern error, or else 0. The results of a bulkWrite
+// are in a cursor, and a failed statement beyond its first batch gives OperationFailed.
+int32_t reply_write_error(const bson_t *reply);
+// Returns the code of a reply with ok: 0, which is UnknownError if it has none. Works like reply_write_error() otherwise.
+int32_t reply_first_error(const bson_t *reply);
 // One element of writeErrors: {index, code, errmsg, ...extra}.
 void reply_append_write_error(bson_t *array, uint32_t at, int32_t index, const struct error *err);
 

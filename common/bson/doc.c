@@ -265,6 +265,17 @@ bson_value_t value_copy(struct arena *a, const bson_value_t *v) {
   return c;
 }
 
+size_t utf8_prefix_length(const char *text, size_t max_bytes) {
+  size_t len = strnlen(text, max_bytes);
+  while (len && !bson_utf8_validate(text, len, false)) len--;
+  return len;
+}
+
+void doc_append_text(bson_t *doc, const char *name, const char *text, size_t max_bytes) {
+  size_t len = utf8_prefix_length(text, max_bytes);
+  if (len) bson_append_utf8(doc, name, -1, text, (int)len);
+}
+
 void doc_append_num(bson_t *doc, const char *name, int64_t n) {
   if (n >= INT32_MIN && n <= INT32_MAX)
     BSON_APPEND_INT32(doc, name, (int32_t)n);

@@ -78,6 +78,10 @@ const bson_t *doc_copy(struct arena *a, const bson_t *doc) __attribute__((return
 // Copies what v points to into the arena.
 bson_value_t value_copy(struct arena *a, const bson_value_t *v);
 
+// Returns the length of the longest start of `text` that has at most `max_bytes` and is valid UTF-8.
+size_t utf8_prefix_length(const char *text, size_t max_bytes);
+// Appends that start of `text` as a string, unless it is empty.
+void doc_append_text(bson_t *doc, const char *name, const char *text, size_t max_bytes);
 // Writers: BSON has an int32 and an int64; MongoDB uses both: a shell shows the difference.
 void doc_append_num(bson_t *doc, const char *name, int64_t n); // int32 when it fits
 void doc_append_uuid(bson_t *doc, const char *name, const uint8_t uuid[16]);

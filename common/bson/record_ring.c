@@ -6,15 +6,26 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 
-enum { KEPT_REPETITIONS = 2 };
+static const struct ring_rules default_rules = {.records = RING_RECORDS, .kept = 2, .repeat_ms = RING_REPEAT_MS};
 
 struct ring_record {
   int64_t number, time_us, count;
+  int64_t first_number, first_us; // of its first occurrence
+  double longest_ms;
   uint64_t key;
   bson_t *fields;
 };
+
+static const struct ring_rules *rules_of(const struct record_ring *ring) {
+  return ring->rules ? ring->rules : &default_rules;
+}
+
+static int64_t omitted_by(const struct record_ring *ring, const struct ring_record *record) {
+  return BSON_MAX(record->count - rules_of(ring)->kept - 1, 0);
+}
 
 static void remove_record(struct record_ring *ring, struct ring_record *record) {
   bson_destroy(record->fields);
@@ -22,34 +33,61 @@ static void remove_record(struct record_ring *ring, struct ring_record *record) 
   memmove(record, record + 1, (size_t)(ring->records + ring->n - record) * sizeof *record);
 }
 
-// Returns the number of earlier occurrences, and removes the last one unless it is among the first.
-static int64_t fold(struct record_ring *ring, int64_t now_us, uint64_t key) {
-  for (size_t i = ring->n; i-- > 0 && now_us - ring->records[i].time_us < RING_REPEAT_MS * INT64_C(1000);) {
-    if (ring->records[i].key != key) continue;
-    int64_t count = ring->records[i].count;
-    if (count > KEPT_REPETITIONS) remove_record(ring, &ring->records[i]);
-    return count;
+// Makes `record` continue the last occurrence of its key, and removes that occurrence unless it is among the first.
+static void fold(struct record_ring *ring, struct ring_record *record) {
+  const struct ring_rules *rules = rules_of(ring);
+  int64_t since_us = record->time_us - rules->repeat_ms * 1000;
+  for (size_t i = ring->n; i-- > 0 && ring->records[i].time_us > since_us;) {
+    struct ring_record *last = &ring->records[i];
+    if (last->key != record->key) continue;
+    if (rules->has_bursts && last->first_us <= since_us) return;
+    record->count += last->count;
+    record->first_number = last->first_number;
+    record->first_us = last->first_us;
+    if (last->count <= rules->kept) return;
+    record->longest_ms = BSON_MAX(record->longest_ms, last->longest_ms);
+    remove_record(ring, last);
+    return;
   }
-  return 0;
+}
+
+// Keys that share a counter only make the choice less fair.
+static struct ring_record *oldest_of_most_frequent(struct record_ring *ring) {
+  enum { COUNTERS = 4093 };
+  uint16_t frequency[COUNTERS] = {0};
+  struct ring_record *chosen = ring->records, *end = ring->records + ring->n;
+  for (struct ring_record *r = ring->records; r < end; r++) frequency[r->key % COUNTERS]++;
+  for (struct ring_record *r = ring->records; r < end; r++)
+    if (frequency[r->key % COUNTERS] > frequency[chosen->key % COUNTERS]) chosen = r;
+  return chosen;
 }
 
 void record_ring_add(struct record_ring *ring, int64_t now_us, uint64_t key, const bson_t *fields) {
-  int64_t earlier = key ? fold(ring, now_us, key) : 0;
-  if (ring->n == RING_RECORDS) {
-    ring->last_overwritten = ring->records[0].number;
-    remove_record(ring, ring->records);
+  const struct ring_rules *rules = rules_of(ring);
+  int64_t number = ++ring->last_number;
+  struct ring_record record = {number, now_us, 1, number, now_us, doc_double(fields, "ms", 0), key, bson_copy(fields)};
+  if (key) fold(ring, &record);
+  if (ring->n == rules->records) {
+    struct ring_record *victim = rules->has_bursts ? oldest_of_most_frequent(ring) : ring->records;
+    ring->last_overwritten = BSON_MAX(ring->last_overwritten, victim->number);
+    ring->evicted += 1 + omitted_by(ring, victim);
+    remove_record(ring, victim);
   }
   ring->records = array_grow(ring->records, &ring->capacity, ring->n + 1, sizeof *ring->records);
-  ring->records[ring->n++] = (struct ring_record){++ring->last_number, now_us, earlier + 1, key, bson_copy(fields)};
+  ring->records[ring->n++] = record;
 }
 
-static void append_record(struct bson_array *list, const struct ring_record *record) {
+static void append_record(const struct record_ring *ring, struct bson_array *list, const struct ring_record *record) {
+  const struct ring_rules *rules = rules_of(ring);
   bson_t doc;
   bson_array_begin_doc(list, &doc);
   BSON_APPEND_INT64(&doc, "n", record->number);
   BSON_APPEND_DOUBLE(&doc, "mono", record_ms(record->time_us));
   (void)bson_concat(&doc, record->fields);
-  if (record->count > 1) BSON_APPEND_INT64(&doc, "count", record->count);
+  if (!rules->has_bursts && record->count > 1) BSON_APPEND_INT64(&doc, "count", record->count);
+  if (rules->has_bursts && record->count > rules->kept) BSON_APPEND_INT64(&doc, "burst", record->first_number);
+  if (rules->has_bursts && omitted_by(ring, record))
+    BCON_APPEND(&doc, "omitted", BCON_INT64(omitted_by(ring, record)), "longestMs", BCON_DOUBLE(record->longest_ms));
   bson_array_end_doc(list, &doc);
 }
 
@@ -61,14 +99,14 @@ void record_ring_reply(struct record_ring *ring, int64_t now_us, const bson_t *r
   if (after < ring->last_overwritten) BSON_APPEND_BOOL(reply, "gap", true);
   struct bson_array list = BSON_ARRAY_BEGIN(reply, "records");
   for (size_t i = 0; i < ring->n; i++)
-    if (ring->records[i].number > after) append_record(&list, &ring->records[i]);
+    if (ring->records[i].number > after) append_record(ring, &list, &ring->records[i]);
   bson_array_end(reply, &list);
 }
 
 void record_ring_free(struct record_ring *ring) {
   for (size_t i = 0; i < ring->n; i++) bson_destroy(ring->records[i].fields);
   free(ring->records);
-  *ring = (struct record_ring){0};
+  *ring = (struct record_ring){.rules = ring->rules};
 }
 
 void record_append_ts(bson_t *to, uint64_t ts) {

@@ -1,7 +1,7 @@
 // The most recent records of a process, which are kept only in memory for an observer to fetch. No function yields.
 //
 // Each record gets an ascending number `n`, and its monotonic time `mono` in milliseconds. A record never changes. If
-// records repeat, the ring keeps the first two and the newest, so that a long outage does not overwrite its own cause.
+// records repeat, the ring keeps the first few and the newest, so that a long outage does not overwrite its own cause.
 #ifndef SHARDLET_BSON_RECORD_RING_H
 #define SHARDLET_BSON_RECORD_RING_H
 
@@ -9,18 +9,30 @@
 
 enum {
   RING_RECORDS = 256,
-  RING_REPEAT_MS = 30000, // a record with the same key is a repetition if it follows within this time
+  RING_REPEAT_MS = 30000,
+};
+
+struct ring_rules {
+  size_t records;
+  int64_t kept;      // the number of first records that stay if a record repeats
+  int64_t repeat_ms; // a record with the same key is a repetition if it follows within this time
+  // Repetitions form bursts, and repeat_ms counts from a burst's first record instead of its last. The replaceable newest
+  // record of a burst gets the fields `burst`, which identifies it, `omitted`, and `longestMs`, the largest `ms` of the
+  // records that it stands for. A full ring loses the oldest record of its most frequent key instead of its oldest.
+  bool has_bursts;
 };
 
 // A ring starts as zero.
 struct record_ring {
-  struct ring_record *records; // oldest first
+  const struct ring_rules *rules; // NULL = RING_RECORDS and RING_REPEAT_MS, with two kept records and no bursts
+  struct ring_record *records;    // oldest first
   size_t n, capacity;
   int64_t last_number, last_overwritten;
-  char run[17]; // identifies the ring among those of all processes; empty until its first use
+  int64_t evicted; // the occurrences that the overwritten records stood for
+  char run[17];    // identifies the ring among those of all processes; empty until its first use
 };
 
-// Adds a copy of `fields`. Records with the same `key` count as repetitions, unless it is 0. A repetition gets the field
+// Adds a copy of `fields`. Records with the same `key` count as repetitions, unless it is 0. Without bursts, a repetition gets the field
 // `count`, which is the number of occurrences so far. `now_us` is the time of clock_mono_us().
 void record_ring_add(struct record_ring *ring, int64_t now_us, uint64_t key, const bson_t *fields);
 // Answers the request {run, after} by appending {run, mono, records, gap?}. `records` has those whose number is above

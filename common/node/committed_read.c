@@ -3,7 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/node/internal.h"
 #include "common/repl/writes/majority_point.h"
 #include "common/store/mvcc/floor.h"
@@ -25,12 +25,13 @@ bool committed_read_await(struct request *r, const char *ns, struct error *err) 
   struct node *n = request_node(r);
   bool linearizable = r->read_level == LEVEL_LINEARIZABLE;
   uint64_t ts = linearizable ? repl_last_applied(n->repl).ts : BSON_MAX(r->after_cluster_time, r->at_cluster_time);
+  if (readable_time(n, ns) >= ts) return true;
+  WAITING(r->op, catchUp, "a majority of the replica set to apply the writes up to {detail}",
+          .detail = arena_printf(r->op->arena, "Timestamp(%u, %u)", (unsigned)(ts >> 32), (unsigned)ts));
   while (readable_time(n, ns) < ts) {
     majority_point_announce(n->repl);
     int64_t until_ms = loop_now_ms(n->loop) + ROLE_CHECK_MS;
-    if (!repl_await_news(r->op, n->repl, repl_last_applied(n->repl).index, until_ms, err) && err->code)
-      return wait_failed(r->op, err, "a majority of the replica set to apply the writes up to Timestamp(%u, %u)",
-                         (unsigned)(ts >> 32), (unsigned)ts);
+    if (!repl_await_news(r->op, n->repl, repl_last_applied(n->repl).index, until_ms, err) && err->code) return false;
     if (linearizable && !repl_in_office(n->repl))
       return error_set(err, ERR_InterruptedDueToReplStateChange, "Primary stepped down during a linearizable read");
   }

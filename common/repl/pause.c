@@ -2,7 +2,7 @@
 #include "common/repl/pause.h"
 
 #include "common/base/clock.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/repl/overlay/hooks.h"
 #include "common/service/requests/command.h"
 #include "common/repl/repl_internal.h"
@@ -11,10 +11,9 @@
 
 static bool await_end_of_pause(struct operation *op, struct repl *r, struct error *err) {
   for (uint64_t term = r->role.leading; r->pause.requested || (r->pause.disk_full && term);) {
-    operation_waits_for_lock(op, true);
-    bool woken = event_wait(op, &r->pause.resumed, err);
-    operation_waits_for_lock(op, false);
-    if (!woken) return wait_failed(op, err, "%s", r->pause.requested ? "fsyncUnlock" : "free disk space");
+    WAITING(op, fsyncLock, r->pause.requested ? "fsyncUnlock" : "free disk space");
+    if (!r->pause.requested) waiting.kind = WAITS_diskSpace;
+    if (!event_wait(op, &r->pause.resumed, err)) return false;
     if (term && r->role.leading != term)
       return error_set(err, ERR_InterruptedDueToReplStateChange, "this member stepped down while its writes waited");
   }

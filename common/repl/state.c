@@ -1,6 +1,6 @@
 // Which role a member has now, for those who ask. roles.c changes it.
 #include "common/base/invariant.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/repl/repl_internal.h"
 
 const char *member_state_name(enum member_state s) {
@@ -72,9 +72,10 @@ int64_t repl_term(const struct repl *r) {
 }
 
 bool repl_wait_primary(struct operation *op, struct repl *r, struct error *err) {
+  WAITING(op, primary, "this member to become primary");
   while (!repl_is_primary(r)) {
     if (r->shutdown.stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
-    if (!event_wait(op, &r->progressed, err)) return wait_failed(op, err, "this member to become primary");
+    if (!event_wait(op, &r->progressed, err)) return false;
   }
   return true;
 }

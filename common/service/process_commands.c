@@ -19,6 +19,7 @@
 #include "common/net/server/connection.h"
 #include "common/service/daemon.h"
 #include "common/net/security/security.h"
+#include "common/service/profiling/request_log.h"
 #include "common/service/quiesce_mode.h"
 
 // --- the log ---
@@ -231,12 +232,19 @@ static bool rotate_certificates_run(struct request *r, bson_t *reply, struct err
   return x.ok || error_prefix(err, "The certificates stay as they were");
 }
 
+static bool requests_run(struct request *r, bson_t *reply, struct error *err) {
+  request_log_reply(r->op->loop, r->body, reply);
+  return true;
+}
+
 const struct command process_commands[] = {
     {"ping", NULL, CMD_ANY_STATE | CMD_READ, ping_run, "Tests whether the server responds."},
     {"buildInfo", "buildinfo", CMD_ANY_STATE | CMD_READ | CMD_OP_QUERY, build_info_run,
      "Returns the version and build information."},
     {"hostInfo", NULL, CMD_ANY_STATE | CMD_READ, host_info_run, "Returns information about the host."},
     {"getLog", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, get_log_run, "Returns recent lines of the server log."},
+    {"shardletRequests", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_READ, requests_run,
+     "Returns the records of the requests that have waited or failed."},
     {"logRotate", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, log_rotate_run, "Reopens the file of the server log."},
     {"rotateCertificates", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, rotate_certificates_run,
      "Reloads the TLS certificates."},

@@ -39,7 +39,7 @@ enum store_wait {
 // Returns why the work must wait, or WAIT_NONE. The caller should sleep a few milliseconds and call it again. For proposing,
 // `since_ms` is the clock_mono_ms() of the first call. Other work ignores it.
 enum store_wait store_why_wait(struct store *s, enum store_work work, int64_t since_ms);
-// Returns the awaited event as the end of a sentence "... waiting for", for wait_failed().
+// Returns the awaited event as the end of a sentence "... waiting for".
 const char *store_wait_text(enum store_wait why);
 
 #endif

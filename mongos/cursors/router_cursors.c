@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/trace.h"
 #include "common/net/server/delivery.h"
 #include "common/service/cursors/cursor_id.h"
 #include "common/service/logical_sessions.h"
@@ -114,6 +115,7 @@ static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *
   const bson_t *answer;
   *more = false;
   if (!remote_call(r->op, c->rt->remotes, s->host, &cmd, &answer, err)) {
+    if (error_is_retriable(err->code)) trace_give_up(r->op, "cursor");
     if (stale_is(err)) err->code = ERR_QueryPlanKilled;
     call_failure_for_client(err, s->shard, answer);
     if (!c->partial_allowed || !partial_skips(err)) return false;

@@ -7,6 +7,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/writer.h"
+#include "common/net/loop/trace.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/transaction.h"
@@ -80,6 +81,7 @@ bool stream_fetch(struct operation *op, struct router *rt, struct shard_stream *
   struct remote_command cmd = {.db = s->db, .body = body, .for_client = call_is_for_client(op)};
   const bson_t *reply;
   if (!remote_call(op, rt->remotes, s->host, &cmd, &reply, err)) {
+    if (error_is_retriable(err->code)) trace_give_up(op, "cursor");
     if (stale_is(err)) err->code = ERR_QueryPlanKilled; // a getMore cannot be routed anew
     call_failure_for_client(err, s->shard, reply);
     return false;

@@ -6,7 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/service/requests/collection_uuid.h"
 #include "common/service/requests/concern_error.h"
 #include "common/service/requests/rejection.h"
@@ -106,7 +106,9 @@ static bool primary_attempt(struct operation *op, struct router *rt, const struc
     shard_call_run(j->r, op, &call, CALL_DDL);
     departed_drops_note_call(op, NULL);
     if (call.ok || !j->waits || !awaits_other_set(op, rt, &call)) break;
-    if (!op_sleep(op, REPEAT_PAUSE_MS, err)) return wait_failed(op, err, "another replica set: %s", call.err.message);
+    // The error's text can quote a document, so only the timeout gets it, and the request's record does not.
+    WAITING(op, ddl, arena_printf(op->arena, "another replica set: %s", call.err.message));
+    if (!op_sleep(op, REPEAT_PAUSE_MS, err)) return false;
   }
   if (!call.ok) *err = call.err;
   j->reply = call.reply;

@@ -7,7 +7,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "mongos/transactions/transaction.h"
 
 enum { RECHECK_MS = 500 }; // an election can end the wait
@@ -102,9 +102,9 @@ bool departed_drops_admit(struct request *r, struct error *err) {
     return !find_blocker(r) || error_set(err, ERR_LockTimeout,
                                          "Unable to lock %s, because a drop or rename is waiting for it", scope_of(r));
   bool timed_out;
+  WAITING(r->op, ddl, "an earlier drop or rename");
   for (struct drop *d; (d = find_blocker(r));)
-    if (!event_wait_for(r->op, &d->ended, RECHECK_MS, &timed_out, err) && !timed_out)
-      return wait_failed(r->op, err, "an earlier drop or rename");
+    if (!event_wait_for(r->op, &d->ended, RECHECK_MS, &timed_out, err) && !timed_out) return false;
   return true;
 }
 

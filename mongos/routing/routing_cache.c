@@ -13,7 +13,7 @@
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/realistic.h"
 #include "common/service/requests/command.h"
 #include "mongos/routing/shard_call.h"
@@ -233,9 +233,8 @@ static bool refresh_once(struct operation *op, struct routing_cache *c, const ch
 }
 
 // Adds the awaited refresh to the message of a timeout. Returns false.
-static bool explain_timeout(struct operation *op, const char *name, struct error *err) {
+static bool explain_timeout(const char *name, struct error *err) {
   if (err->code != ERR_MaxTimeMSExpired) return false;
-  (void)wait_failed(op, err, "the config servers");
   return error_prefix(err, "Could not refresh the routing table of %s", name);
 }
 
@@ -245,18 +244,19 @@ static bool refresh(struct operation *op, struct routing_cache *c, const char *n
   int64_t started = clock_mono_us();
   uint64_t first_shared = first_shared_refresh(&e->refreshes);
   bool ok = true;
+  WAITING(op, refresh, "the config servers", .on = ns);
   for (int tries = 0; ok && (e->routing == NULL || e->invalidated); tries++) {
     if (tries == CACHE_REFRESH_TRIES) {
       return error_set(err, ERR_ConflictingOperationInProgress,
                        "the routing table of %s changed %d times while it was being read", ns, tries);
     }
-    if (!mutex_lock(op, &e->refreshes.mutex, err)) return explain_timeout(op, ns, err);
+    if (!mutex_lock(op, &e->refreshes.mutex, err)) return explain_timeout(ns, err);
     if (e->routing == NULL || e->invalidated)
       ok = begin_refresh(c, &e->refreshes, first_shared, err) && refresh_once(op, c, ns, e, err);
     mutex_unlock(&e->refreshes.mutex);
   }
   c->wait_us += clock_mono_us() - started;
-  return ok || explain_timeout(op, ns, err);
+  return ok || explain_timeout(ns, err);
 }
 
 bool routing_cache_get(struct operation *op, struct routing_cache *c, const char *ns, struct routing **out,
@@ -360,6 +360,7 @@ bool routing_cache_database(struct operation *op, struct routing_cache *c, const
   *exists = true;
   bool ok = true;
   e->users++;
+  WAITING(op, refresh, "the config servers", .on = db);
   for (int tries = 0; ok && *exists && (!e->known || e->invalidated) && tries < CACHE_REFRESH_TRIES; tries++) {
     ok = mutex_lock(op, &e->refreshes.mutex, err);
     if (!ok) break;
@@ -370,7 +371,7 @@ bool routing_cache_database(struct operation *op, struct routing_cache *c, const
     mutex_unlock(&e->refreshes.mutex);
   }
   e->users--;
-  if (!ok) return explain_timeout(op, db, err);
+  if (!ok) return explain_timeout(db, err);
   if (!*exists) return true;
   if (!e->known) {
     *exists = false; // dropped while this fiber waited
@@ -387,8 +388,8 @@ bool routing_cache_create_database(struct operation *op, struct routing_cache *c
   struct database_entry *e = entry_of(c->databases, false, db);
   bool timed_out = false;
   e->users++;
-  bool ok = !e->creators || event_wait_for(op, &e->created, CREATION_WAIT_MS, &timed_out, err) || timed_out ||
-            wait_failed(op, err, "the creation of database %s", db);
+  WAITING(op, refresh, "the creation of database {on}", .on = db);
+  bool ok = !e->creators || event_wait_for(op, &e->created, CREATION_WAIT_MS, &timed_out, err) || timed_out;
   bool creates = ok && (!e->known || e->invalidated);
   if (creates) {
     e->creators++;

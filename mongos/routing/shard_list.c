@@ -1,7 +1,7 @@
 // See shard_list.h.
 #include "mongos/routing/shard_list.h"
 
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/frozen.h"
 #include "common/net/remote/realistic.h"
@@ -70,11 +70,11 @@ bool shard_list_await(struct operation *op, struct router *rt, struct error *err
     struct list_reload reload = join_reload(rt);
     // A later change does not prolong the wait, because a member that keeps changing would otherwise starve it.
     int64_t since_ms = outdated_since_ms(rt);
+    WAITING(op, refresh, "the list of shards from the config servers", .detail = "the list of shards");
     while (!replica_set_serves_since(rt->config, since_ms)) {
       int64_t left_ms = remaining_ms(rt, &reload);
       if (left_ms <= 0) return fail_reload(op->arena, rt, &reload, err);
-      if (!replica_set_await_serving(op, rt->config, since_ms, left_ms, err))
-        return wait_failed(op, err, "the list of shards from the config servers");
+      if (!replica_set_await_serving(op, rt->config, since_ms, left_ms, err)) return false;
     }
   }
   rt->shard_list.reload.began_ms = 0;

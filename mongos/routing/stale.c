@@ -6,7 +6,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "mongos/routing/placement.h"
 #include "mongos/routing/routing_cache.h"
 
@@ -37,8 +37,8 @@ void stale_learn(struct router *rt, const struct placement *p, const struct erro
 bool stale_pause(struct operation *op, int n, struct error *err) {
   if (n < PAUSE_FROM_RETRY) return op_check(op, err);
   int64_t ms = (int64_t)PAUSE_BASE_MS << n;
-  return op_sleep(op, ms < PAUSE_MAX_MS ? ms : PAUSE_MAX_MS, err) ||
-         wait_failed(op, err, "a change of the routing table to complete");
+  WAITING(op, refresh, "a change of the routing table to complete");
+  return op_sleep(op, ms < PAUSE_MAX_MS ? ms : PAUSE_MAX_MS, err);
 }
 
 bool stale_give_up(struct error *err, const char *what, const char *ns) {

@@ -11,6 +11,7 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/realistic.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/requests/rejection.h"
@@ -252,6 +253,11 @@ static bool attach_request(struct request *r, struct transaction *t) {
   return true;
 }
 
+static bool await_session(struct operation *op, struct transaction *t, struct error *err) {
+  WAITING(op, session, "another command of the same session");
+  return mutex_lock(op, &t->mutex, err);
+}
+
 bool transactions_enter(struct request *r, struct error *err) {
   if (!r->autocommit_given) return true;
   if (!check_target(r, err)) return false;
@@ -259,7 +265,7 @@ bool transactions_enter(struct request *r, struct error *err) {
   // A nested command, such as a read of $lookup, belongs to the running statement, which already holds the mutex.
   if (r->conn == NULL) return check_continuation(r, t, err) && attach_request(r, t);
   t->n_commands++;
-  if (!mutex_lock(r->op, &t->mutex, err)) {
+  if (!await_session(r->op, t, err)) {
     t->n_commands--;
     if (!(r->command->flags & CMD_ENDS_TRANSACTION)) note_lost_statement(r);
     return false;

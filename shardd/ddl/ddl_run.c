@@ -9,7 +9,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/frozen.h"
 #include "common/net/remote/provenance.h"
 #include "common/net/remote/realistic.h"
@@ -236,10 +236,11 @@ static struct job *start(struct request *r, struct ddl_scope scope, ddl_job_fn f
 
 // Fails if the job is stuck, so that a client does not wait indefinitely for an unavailable shard.
 static bool wait_for(struct operation *op, struct job *j, struct error *err) {
+  WAITING(op, ddl, "a DDL operation on {on}", .on = arena_strdup(op->arena, j->scope.ns ? j->scope.ns : j->db));
   while (!j->done) {
     bool timed_out;
     if (event_wait_for(op, &j->ended, LOOK_AFTER_MS, &timed_out, err)) continue;
-    if (!timed_out) return wait_failed(op, err, "a DDL operation on %s", j->scope.ns ? j->scope.ns : j->db);
+    if (!timed_out) return false;
     if (ddl_is_stuck(j->sh->ddl_locks, j->op, err)) return false;
   }
   return true;

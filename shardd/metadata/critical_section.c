@@ -7,7 +7,7 @@
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/atomic.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 
 enum {
   SMALL_WRITE_BYTES = 4096,
@@ -57,17 +57,21 @@ static bool claim(struct critical_section *s, const char *owner, const char *rea
   return held;
 }
 
-static bool section_not_ended(struct operation *op, const struct ns_metadata *n, struct error *err) {
-  return wait_failed(op, err, "the end of the critical section of a migration or DDL operation on %s", n->ns);
+#define END_OF_SECTION "the end of the critical section of a migration or DDL operation on {on}"
+
+// The caller has pinned `n`.
+static bool await_other_owner(struct operation *op, struct ns_metadata *n, const char *owner, struct error *err) {
+  WAITING(op, criticalSection, END_OF_SECTION, .on = n->ns);
+  while (n->section.owner && !owned_by(&n->section, owner))
+    if (!event_wait(op, &n->section.changed, err)) return false;
+  return true;
 }
 
 bool section_enter(struct operation *op, struct shard *sh, const char *ns, const char *owner, const char *reason,
                    bool reads, struct error *err) {
   struct ns_metadata *n = metadata_ns(sh->metadata, ns);
   metadata_pin(n);
-  bool ok = true;
-  while (ok && n->section.owner && !owned_by(&n->section, owner))
-    ok = event_wait(op, &n->section.changed, err) || section_not_ended(op, n, err);
+  bool ok = await_other_owner(op, n, owner, err);
   if (ok) {
     bool held = claim(&n->section, owner, reason, reads); // invariant: the flag before the drain
     ok = drain(op, sh, ns, !reads, err);
@@ -115,13 +119,15 @@ static int64_t remaining(const struct critical_section *s, int64_t since, int64_
 
 static bool wait_for_end(struct operation *op, struct ns_metadata *n, bool write, struct error *err) {
   int64_t since = loop_now_ms(op->loop);
+  WAITING(op, criticalSection, END_OF_SECTION, .on = n->ns);
   while (section_blocks(n, write)) {
     int64_t ms = remaining(&n->section, since, loop_now_ms(op->loop));
     if (ms <= 0)
       return error_set(err, ERR_ExceededTimeLimit, "The critical section for %s is acquired with reason: %s, and %s",
                        n->ns, n->section.reason,
                        n->section.unknown_since_ms ? "the outcome of its commit is not known yet"
-                                                   : "the time limit has expired");
+                                                   : "the time limit has expired") ||
+             wait_name_timeout(op, err);
     bool timed_out = false;
     if (!event_wait_for(op, &n->section.changed, ms, &timed_out, err) && !timed_out) return false;
   }
@@ -130,7 +136,7 @@ static bool wait_for_end(struct operation *op, struct ns_metadata *n, bool write
 
 bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struct error *err) {
   metadata_pin(n);
-  bool ok = wait_for_end(op, n, write, err) || section_not_ended(op, n, err);
+  bool ok = wait_for_end(op, n, write, err);
   metadata_unpin(n);
   return ok;
 }
@@ -143,8 +149,8 @@ bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool writ
   while (ok && (section_blocks(n, write) || (many && n->section.near && !n->section.closed))) {
     int64_t left = end - loop_now_ms(op->loop);
     bool timed_out = false;
-    ok = left > 0 ? event_wait_for(op, &n->section.changed, left, &timed_out, err) || timed_out ||
-                        section_not_ended(op, n, err)
+    WAITING(op, criticalSection, END_OF_SECTION, .on = n->ns);
+    ok = left > 0 ? event_wait_for(op, &n->section.changed, left, &timed_out, err) || timed_out
                   : error_set(err, ERR_LockTimeout, "The placement of %s is being changed, for more than %d ms", n->ns,
                               BRIEF_MS);
   }
@@ -190,6 +196,7 @@ static bool await_brake(const struct request *r, struct operation *op, const str
 
 bool section_approach(const struct request *r, struct operation *op, struct ns_metadata *n, bool newcomer,
                       struct error *err) {
+  WAITING(op, backpressure, "{detail}", .detail = "a migration or resharding to catch up");
   bool waited = newcomer && n->section.closed ? op_sleep(op, NEWCOMER_MS, err) : await_brake(r, op, &n->section, err);
   if (!waited) return false;
   return !newcomer || !n->section.closed ||

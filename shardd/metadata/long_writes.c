@@ -1,7 +1,7 @@
 // Orders multi-document writes and migrations. See long_writes.h.
 #include "shardd/metadata/long_writes.h"
 
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "shardd/metadata/critical_section.h"
 
 // The longest time for which new multi-document writes are held back. It is shorter than a request's wait for a
@@ -67,8 +67,10 @@ static bool wait_until_allowed(struct operation *op, void *ctx, const struct acc
   if (a->kind == ACCESS_TRANSACTION) return a->inside || section_wait_briefly(op, n, true, !a->many_since_ms, err);
   bool ok = true;
   metadata_pin(n);
-  while (ok && !a->many_since_ms && n->section.near)
-    ok = event_wait(op, &n->section.changed, err) || wait_failed(op, err, "a migration of %s to commit", a->ns);
+  while (ok && !a->many_since_ms && n->section.near) {
+    WAITING(op, criticalSection, "a migration of {on} to commit", .on = a->ns);
+    ok = event_wait(op, &n->section.changed, err);
+  }
   if (ok && section_blocks(n, true)) ok = section_wait(op, n, true, err);
   metadata_unpin(n);
   return ok;

@@ -8,7 +8,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/failover_time.h"
 #include "shardd/background.h"
 #include "shardd/metadata/metadata_secondary.h"
@@ -530,9 +530,10 @@ bool metadata_wait_database(struct operation *op, struct metadata *m, const char
   if (!d || !d->blocked) return true;
   bool ok = true;
   d->pins++;
+  WAITING(op, criticalSection, "the end of the critical section of database {on}", .on = db);
   while (ok && d->blocked) ok = event_wait(op, &d->unblocked, err);
   d->pins--;
-  return ok || wait_failed(op, err, "the end of the critical section of database %s", db);
+  return ok;
 }
 
 // --- users ---

@@ -4,7 +4,7 @@
 // of waiters share the next load, and none is satisfied by a load that began before it asked.
 #include <utlist.h>
 
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "shardd/metadata/metadata.h"
 
 struct refresh_waiter {
@@ -23,10 +23,11 @@ void refresh_invalidate(struct refresh *f) {
 
 static bool await_end(struct operation *op, struct refresh *f, struct error *err) {
   struct refresh_waiter w = {.err = err};
+  WAITING(op, refresh, "a refresh of the routing metadata");
   DL_APPEND(f->waiters, &w);
   bool woken = event_wait(op, &f->ended, err);
   DL_DELETE(f->waiters, &w);
-  return woken ? !w.failed : wait_failed(op, err, "a refresh of the routing metadata");
+  return woken && !w.failed;
 }
 
 void refresh_share_failure(struct operation *op, struct refresh *f, const struct error *failure) {

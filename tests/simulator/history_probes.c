@@ -161,6 +161,7 @@ static void check_discarded(const bson_t *record) {
 void __wrap_record_ring_add(struct record_ring *ring, int64_t now_us, uint64_t key, const bson_t *fields) {
   const char *kind = doc_str(fields, "kind", ""), *set = doc_str(fields, "set", NULL);
   __real_record_ring_add(ring, now_us, key, fields);
+  if (ring->rules) return; // a request's record
   if (set) return fetch_from_router(set);
   probe.member = (const struct repl *)((char *)ring - offsetof(struct repl, history.ring));
   probe.has_news = true;

@@ -81,6 +81,13 @@ struct loop {
   struct workers *workers;      // of scripts: scripts/workers.c; NULL = it has none
   uint64_t last_operation_id;
 
+  struct {                // trace_notices.c
+    struct trace *first;  // the running requests, in the order in which their next notices are due
+    int64_t tick_us;      // when the ticker last ran; 0 if there is no ticker
+    int64_t ask_until_us; // a request that begins before this time may have lain in its socket
+    bool used;            // a request has begun since the last tick
+  } traces;
+
   struct task_list at_free;
 };
 

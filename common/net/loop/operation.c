@@ -11,6 +11,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/timers.h"
+#include "common/net/loop/trace.h"
 
 struct start {
   struct operation *op;
@@ -28,7 +29,9 @@ struct operation_block {
   struct coordination_state coordination;
   struct running_command command;
   bool has_connection, has_random_input;
-  char *wait_reason; // see wait_reason.h; NULL = none
+  struct trace *trace;
+  struct wait_scope *scope;
+  char *wait_reason; // see operation_keep_wait_reason(); NULL = none
   char what[];
 };
 
@@ -108,9 +111,17 @@ struct effort *operation_effort(const struct operation *op) {
   return op ? operation_command(op).effort : NULL;
 }
 
-void operation_waits_for_lock(const struct operation *op, bool waits) {
-  struct effort *effort = operation_effort(op);
-  if (effort) effort->waits_for_lock = waits;
+struct trace *operation_trace(const struct operation *op) {
+  while (op->parent && !((const struct operation_block *)op)->trace) op = op->parent;
+  return ((const struct operation_block *)op)->trace;
+}
+
+void operation_set_trace(struct operation *op, struct trace *t) {
+  ((struct operation_block *)op)->trace = t;
+}
+
+struct wait_scope **operation_scope(struct operation *op) {
+  return &((struct operation_block *)op)->scope;
 }
 
 void operation_note_event(struct operation *op, uint64_t ts) {

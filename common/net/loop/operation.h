@@ -42,13 +42,11 @@ struct effort {
   int64_t keys, docs; // the numbers examined
   int64_t returned;   // documents returned by a member's cursors
   int64_t yields;
-  bool sorted;         // it sorted in memory because no index provided the order
-  bool waits_for_lock; // it is waiting for a lock now
+  bool sorted; // it sorted in memory because no index provided the order
 };
 
 // Returns the metrics of the command that the operation or its parent runs, or NULL if there is none. Does not yield.
 struct effort *operation_effort(const struct operation *op);
-void operation_waits_for_lock(const struct operation *op, bool waits); // Sets waits_for_lock, for currentOp.
 
 // Starts a fiber with a new operation and arena, which are freed when fn returns. There is no deadline. `what` is
 // copied. A permanent job should call arena_reset(op->arena) between rounds, which is safe because the operation is not
@@ -68,7 +66,7 @@ void op_deadline_in(struct operation *op, int64_t ms, int32_t code);
 // Fails if the operation was killed or its deadline has passed. Does not yield.
 bool op_check(struct operation *op, struct error *err);
 
-// The following waits fail if the operation is killed or its deadline passes.
+// The following waits fail if the operation is killed or its deadline passes. trace.h says how to name a wait.
 bool op_sleep(struct operation *op, int64_t ms, struct error *err);
 // Lets the other fibers run once. Also fails if the command has exceeded its memory limit.
 bool op_yield(struct operation *op, struct error *err);

@@ -42,7 +42,10 @@ void op_apart(struct operation *op, size_t n, void (*fn)(struct operation *op, s
 // Returns the static message of an operation that ends with `code`. Any thread may call it.
 const char *op_kill_text(int32_t code);
 
-#define WAIT_REASON_PREFIX " while waiting for "
+struct trace;
+void operation_set_trace(struct operation *op, struct trace *t);
+// Returns the place of the operation's innermost scope (trace.h), which holds NULL if there is none.
+struct wait_scope **operation_scope(struct operation *op);
 // Copies the text that op_check() appends to the error of the passed deadline. The first text stays.
 void operation_keep_wait_reason(struct operation *op, const char *reason);
 

@@ -7,6 +7,7 @@
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/period.h"
 #include "common/net/loop/timers.h"
+#include "common/net/loop/trace_internal.h"
 
 static void event_add(struct event *e, struct wait *w) {
   struct wait *first = e->first;
@@ -23,7 +24,8 @@ static void event_add(struct event *e, struct wait *w) {
 
 // Parks until the event is signalled (NULL: none), at_ms is reached, or the operation ends. The operation has been
 // checked.
-static enum wait_outcome wait_for(struct operation *op, struct event *e, int64_t at_ms) {
+static enum wait_outcome park(struct operation *op, struct event *e, int64_t at_ms) {
+  wait_scope_begin(*operation_scope(op));
   struct wait w = {.op = op, .at_ms = at_ms < op->deadline_ms ? at_ms : op->deadline_ms, .outcome = WAIT_RUNS};
   if (e) event_add(e, &w);
   if (w.at_ms != INT64_MAX) timers_add(op->loop, &w);
@@ -33,12 +35,22 @@ static enum wait_outcome wait_for(struct operation *op, struct event *e, int64_t
   return w.outcome;
 }
 
+static enum wait_outcome wait_for(struct operation *op, struct event *e, int64_t at_ms) {
+  if (*operation_scope(op)) return park(op, e, at_ms);
+  WAITING(op, other, NULL);
+  return park(op, e, at_ms);
+}
+
+static bool may_wait(struct operation *op, struct error *err) {
+  return op_check(op, err) || wait_name_timeout(op, err);
+}
+
 bool op_sleep(struct operation *op, int64_t ms, struct error *err) {
-  if (!op_check(op, err)) return false;
+  if (!may_wait(op, err)) return false;
   uv_update_time(&op->loop->uv); // not from the beginning of this turn, which may be long ago
   int64_t now = loop_now_ms(op->loop);
   (void)wait_for(op, NULL, ms < INT64_MAX - now ? now + ms : INT64_MAX);
-  return op_check(op, err);
+  return may_wait(op, err);
 }
 
 int64_t min_period_ms;
@@ -77,17 +89,17 @@ bool op_yield_if_due(struct operation *op, struct error *err) {
 }
 
 bool event_wait(struct operation *op, struct event *e, struct error *err) {
-  if (!op_check(op, err)) return false;
-  return wait_for(op, e, INT64_MAX) == WAIT_SIGNALLED || op_check(op, err);
+  if (!may_wait(op, err)) return false;
+  return wait_for(op, e, INT64_MAX) == WAIT_SIGNALLED || may_wait(op, err);
 }
 
 bool event_wait_for(struct operation *op, struct event *e, int64_t ms, bool *timed_out, struct error *err) {
   *timed_out = false;
-  if (!op_check(op, err)) return false;
+  if (!may_wait(op, err)) return false;
   int64_t now = loop_now_ms(op->loop);
   enum wait_outcome outcome = wait_for(op, e, ms < INT64_MAX - now ? now + ms : INT64_MAX);
   if (outcome == WAIT_SIGNALLED) return true;
-  if (!op_check(op, err)) return false;
+  if (!may_wait(op, err)) return false;
   *timed_out = true;
   if (err) err->code = 0;
   return false;
@@ -202,6 +214,7 @@ static void start_branch(struct branches *all, struct branch *b, size_t i) {
   op->deadline_ms = parent->deadline_ms;
   op->deadline_code = parent->deadline_code;
   op->killed = parent->killed;
+  *operation_scope(op) = *operation_scope(parent);
   *b = (struct branch){.all = all, .op = op, .i = i};
   op->fiber = fiber_start(parent->loop, parent->fiber->name, run_branch, b);
   op->fiber->memory = parent->fiber->memory;

@@ -6,8 +6,10 @@
 #include <stdlib.h>
 
 #include "common/base/log.h"
+#include "common/bson/doc.h"
 #include "common/net/address.h"
 #include "common/net/loop/loop_internal.h"
+#include "common/net/loop/trace_notices.h"
 #include "common/net/remote/links.h"
 #include "common/net/security/security.h"
 #include "common/net/server/cut.h"
@@ -105,7 +107,8 @@ static bool wait_progress(struct operation *op, struct channel *c, int64_t until
   bool timed_out;
   int64_t left = until_ms == INT64_MAX ? INT64_MAX : until_ms - loop_now_ms(op->loop);
   if (event_wait_for(op, &c->progress, left, &timed_out, err)) return true;
-  return timed_out ? error_set(err, ERR_NetworkTimeout, "no answer in time") : false;
+  if (timed_out) (void)error_set(err, ERR_NetworkTimeout, "no answer in time");
+  return wait_name_timeout(op, err);
 }
 
 // --- input ---
@@ -113,8 +116,8 @@ static bool wait_progress(struct operation *op, struct channel *c, int64_t until
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *to) {
   struct channel *c = handle->data;
   size_t room = 0;
-  if (keeps_silent(c)) {
-    *to = uv_buf_init(NULL, 0); // on_read() gets UV_ENOBUFS, and the bytes stay in the socket
+  if (c->call ? c->silence != NULL : keeps_silent(c)) { // take_notices() explains the exception
+    *to = uv_buf_init(NULL, 0);                         // on_read() gets UV_ENOBUFS, and the bytes stay in the socket
     return;
   }
   uint8_t *place = c->tls || c->on_data || c->early.len ? NULL : frame_room(&c->frame, &room);
@@ -148,9 +151,32 @@ static void take_encrypted(struct channel *c, const uint8_t *data, size_t len) {
   if (shaking_hands) event_signal(&c->progress);
 }
 
+// Removes the notices that have arrived. A cut link drops them, and it begins its silence only with the reply. The notices
+// would otherwise make a long call time out during a cut that it survives without them.
+static void take_notices(struct channel *c) {
+  enum { FLAGS_AT = 16, BODY_AT = FLAGS_AT + 5 };
+  while (c->frame.bytes.len > FLAGS_AT) {
+    if (!(c->frame.bytes.data[FLAGS_AT] & MSG_MORE_TO_COME)) {
+      (void)keeps_silent(c);
+      return;
+    }
+    if (!frame_whole(&c->frame)) return;
+    struct buf message = frame_take(&c->frame), rest = c->early;
+    size_t len = message.len > BODY_AT ? message.len - BODY_AT : 0;
+    bson_t notice;
+    if ((c->control || !link_is_cut(c->host, c->port)) && len && doc_validate(message.data + BODY_AT, len, NULL) &&
+        bson_init_static(&notice, message.data + BODY_AT, len))
+      traced_call_hear(c->call, &notice);
+    c->early = (struct buf){0};
+    if (rest.len) take_bytes(c, rest.data, rest.len);
+    buf_free(&rest);
+    buf_free(&message);
+  }
+}
+
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
   struct channel *c = stream->data;
-  if (c->silence) {
+  if (c->silence || (n < 0 && keeps_silent(c))) {
     (void)uv_read_stop(stream);
     return;
   }
@@ -164,12 +190,13 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
     take_encrypted(c, (const uint8_t *)from->base, (size_t)n);
   else
     take_bytes(c, (const uint8_t *)from->base, (size_t)n);
+  if (c->call) take_notices(c);
   if (frame_whole(&c->frame)) event_signal(&c->progress);
 }
 
 bool channel_receive(struct operation *op, struct channel *c, int64_t until_ms, struct buf *message,
                      struct error *err) {
-  while (!frame_whole(&c->frame)) {
+  while (!frame_whole(&c->frame) || (c->call && c->silence)) {
     if (c->fail_code) return failure(c, err);
     if (!wait_progress(op, c, until_ms, err)) return false;
   }

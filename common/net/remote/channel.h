@@ -33,6 +33,8 @@ struct channel {
   int32_t fail_code; // 0 = usable
   const char *fail_text;
   struct cluster_id cluster; // of the other side
+  bool sends_notices;        // the other side's handshake has promised them (trace_notices.h)
+  struct traced_call *call;  // receives the notices of the running call; NULL if it has asked for none
 
   // Raw bytes once on_data is set. A channel without a reader that waits reports its failure here as well (NULL: to
   // nobody).
@@ -67,7 +69,7 @@ void channel_fail(struct channel *c, int32_t code, const char *text);
 // *sent says whether any byte was given to the socket.
 bool channel_send(struct channel *c, struct buf *bytes, bool *sent);
 size_t channel_backlog(const struct channel *c);
-// Waits for one whole message, the caller's from then on.
+// Waits for one whole message other than a notice. The message then belongs to the caller.
 bool channel_receive(struct operation *op, struct channel *c, int64_t until_ms, struct buf *message, struct error *err);
 
 // From now on what arrives goes to on_data, what has arrived already at once.

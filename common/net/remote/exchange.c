@@ -18,7 +18,8 @@ static bool send_command(struct remotes *r, struct channel *c, const struct remo
   if (user) user_pass_on(user, &more);
   if (r->outgoing) r->outgoing(r->gossip_ctx, &more);
   buf_clear(&r->out);
-  message_write_joined(&r->out, ++c->last_id, 0, 0, cmd->body, &more, cmd->sequences, cmd->n_sequences);
+  uint32_t flags = c->call ? MSG_EXHAUST_ALLOWED : 0;
+  message_write_joined(&r->out, ++c->last_id, 0, flags, cmd->body, &more, cmd->sequences, cmd->n_sequences);
   bson_destroy(&more);
   bool ok = channel_send(c, &r->out, sent);
   if (r->out.cap > KEEP_BUFFER_BYTES) buf_free(&r->out);

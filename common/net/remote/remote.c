@@ -10,7 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/loop_internal.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace_notices.h"
 #include "common/net/remote/application.h"
 #include "common/net/remote/control.h"
 #include "common/net/remote/cursor_owner.h"
@@ -136,6 +136,7 @@ static bool exchange_ids(struct operation *op, struct remotes *r, struct channel
   cluster_id_append(hello);
   if (!exchange(op, r, c, &cmd, until_ms, &sent, &reply, err) || !reply_check(reply, op->arena, err)) return false;
   c->cluster = cluster_id_read(reply);
+  c->sends_notices = doc_has(reply, NOTICES_FIELD);
   return true;
 }
 
@@ -228,25 +229,39 @@ static int64_t timeout_end_ms(struct operation *op, const struct remote_command 
   return cmd->timeout_ms ? loop_now_ms(op->loop) + cmd->timeout_ms : INT64_MAX;
 }
 
-static bool call_on_pool(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
-                         bool patient, const bson_t **reply, struct error *err) {
-  bool unused, *sent = cmd->may_have_run ? cmd->may_have_run : &unused;
-  *sent = false;
-  *reply = NULL;
+// Any release answers a handshake at once, but a command's silence means something only if notices were promised.
+static bool exchange_traced(struct operation *op, struct remotes *r, struct channel *c,
+                            const struct remote_command *cmd, struct traced_call *call, int64_t until_ms, bool *sent,
+                            const bson_t **reply, struct error *err) {
+  if (call) call->expects_messages = c->sends_notices;
+  c->call = c->sends_notices ? call : NULL;
+  bool ok = exchange(op, r, c, cmd, until_ms, sent, reply, err);
+  c->call = NULL;
+  return ok;
+}
+
+static bool call_on_pool(struct operation *op, struct remotes *r, struct wait_scope *scope,
+                         const struct remote_command *cmd, bool patient, bool *sent, const bson_t **reply,
+                         struct error *err) {
+  const char *host = scope->on;
   if (r->closed) return error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
   sweep_if_due(r);
   int64_t until_ms = timeout_end_ms(op, cmd);
   struct pool *p = pool_of(cmd->probe ? r->probes : r->pools, host);
   for (int attempt = 0;; attempt++) {
     bool fresh;
+    scope->condition = "a connection to {on}";
     struct channel *c = check_out(op, r, p, host, until_ms, patient, &fresh, err);
     if (!c) {
       report_unanswered(r, host, cmd);
-      return wait_failed(op, err, "a connection to %s", host);
+      return wait_name_timeout(op, err);
     }
+    scope->condition = "a reply from {on}";
+    if (fresh && scope->call) traced_call_hear(scope->call, NULL);
     c->patient = patient;
     if (patient) until_ms = timeout_end_ms(op, cmd); // The handshake may have waited for a frozen host.
-    bool ok = check_cluster(op, r, c, cmd, until_ms, err) && exchange(op, r, c, cmd, until_ms, sent, reply, err);
+    bool ok = check_cluster(op, r, c, cmd, until_ms, err) &&
+              exchange_traced(op, r, c, cmd, scope->call, until_ms, sent, reply, err);
     // The address must be resolved again if it may have led to the wrong process.
     pool_check_in(p, c, ok && cluster_id_match(cluster_id_own(), c->cluster) == CLUSTER_ACCEPTED);
     if (ok) break;
@@ -255,22 +270,35 @@ static bool call_on_pool(struct operation *op, struct remotes *r, const char *ho
       continue;
     }
     report_unanswered(r, host, cmd);
-    (void)wait_failed(op, err, "a reply from %s", host);
+    (void)wait_name_timeout(op, err);
     return error_prefix(err, "Error communicating with %s", host);
   }
   if (r->incoming) r->incoming(r->gossip_ctx, *reply);
   uint64_t event_time;
   if (doc_timestamp(*reply, EVENT_TIME_FIELD, &event_time)) operation_note_event(op, event_time);
-  return reply_check(*reply, op->arena, err) || wait_failed_elsewhere(op, err);
+  scope->condition = NULL; // A timeout in the reply names its own condition, or none.
+  return reply_check(*reply, op->arena, err) || wait_name_timeout(op, err);
+}
+
+// A member that sends notices sends one before each error, so its other replies need no search for a write error.
+static int32_t error_of_call(const struct traced_call *call, bool ok, const bson_t *reply, const struct error *err) {
+  if (ok) return call->notice || !call->expects_messages ? reply_first_error(reply) : 0;
+  return err->code == ERR_CallbackCanceled ? 0 : err->code; // The caller no longer needed a canceled call.
 }
 
 bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
                  const bson_t **reply, struct error *err) {
-  if (!frozen_call_waits(op, cmd))
-    return call_on_pool(op, r, host, cmd, cmd->for_client && !is_silent(r, host), reply, err);
-  operation_coordination(op)->awaited = host;
-  bool ok = call_on_pool(op, r, host, cmd, true, reply, err);
-  operation_coordination(op)->awaited = NULL;
+  bool unused, *sent = cmd->may_have_run ? cmd->may_have_run : &unused, outwaits_freeze = frozen_call_waits(op, cmd);
+  *sent = false;
+  *reply = NULL;
+  __attribute__((cleanup(traced_call_free))) struct traced_call call = {0};
+  WAITING(op, reply, NULL, .on = host);
+  bool is_traced = !cmd->probe && traced_call_begin(&call, &waiting);
+  if (outwaits_freeze) operation_coordination(op)->awaited = host;
+  bool patient = outwaits_freeze || (cmd->for_client && !is_silent(r, host));
+  bool ok = call_on_pool(op, r, &waiting, cmd, patient, sent, reply, err);
+  if (outwaits_freeze) operation_coordination(op)->awaited = NULL;
+  if (is_traced) traced_call_end(&call, error_of_call(&call, ok, *reply, err), *sent, *reply != NULL);
   return ok;
 }
 

@@ -5,7 +5,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/remote/replica_set_internal.h"
@@ -144,16 +144,26 @@ static bool fail_search(struct operation *op, const struct replica_set *s, enum 
                    s->name, replica_set_cause(op->arena, s));
 }
 
+#define AWAITS_PRIMARY "a primary of replica set {on}"
+
+// Adds to a timeout what is known about the set's members. Returns false.
+static bool add_cause(struct operation *op, const struct replica_set *s, struct error *err) {
+  if (op->killed) return false;
+  struct error plain = *err;
+  return error_set(err, plain.code, "%s%s", plain.message, replica_set_cause(op->arena, s));
+}
+
 static bool await_member(struct operation *op, struct replica_set *s, struct selection *x, struct error *err) {
   int64_t began_ms = loop_now_ms(op->loop);
+  WAITING(op, primary, x->mode == READ_PRIMARY ? AWAITS_PRIMARY : "a suitable member of replica set {on}",
+          .on = s->name);
+  if (x->mode != READ_PRIMARY) waiting.kind = WAITS_member;
   do {
     int64_t limit_ms = replica_set_match(s) == CLUSTER_ACCEPTED ? replica_set_search_ms() : MISMATCH_MS;
     int64_t left = began_ms + limit_ms - loop_now_ms(op->loop);
     if (left <= 0) return fail_search(op, s, x->mode, err);
     bool timed_out;
-    if (!event_wait_for(op, &s->changed, left, &timed_out, err) && !timed_out)
-      return wait_failed(op, err, "%s of replica set %s%s", x->mode == READ_PRIMARY ? "a primary" : "a suitable member",
-                         s->name, replica_set_cause(op->arena, s));
+    if (!event_wait_for(op, &s->changed, left, &timed_out, err) && !timed_out) return add_cause(op, s, err);
     if (s->closing) return error_set(err, ERR_ShutdownInProgress, "the replica set is no longer watched");
     if (x->optional && !replica_set_answers(op, s))
       return error_set(err, ERR_HostUnreachable, "no member of %s answers%s", s->name, replica_set_cause(op->arena, s));
@@ -262,6 +272,7 @@ static bool call_with_retries(struct operation *op, struct replica_set *s, enum 
     bool selected = select_member(op, s, &x, err);
     *host = x.host;
     if (!selected) {
+      if (attempt > 1 || pause > HANDOVER_PAUSE_MS) trace_give_up(op, "time");
       bool not_found = err->code == ERR_FailedToSatisfyReadPreference || err->code == ERR_ShardingStateNotInitialized;
       if (not_found && unknown.code) report_unknown_outcome(op->arena, s, cmd, &unknown, err);
       return false;
@@ -278,14 +289,19 @@ static bool call_with_retries(struct operation *op, struct replica_set *s, enum 
     bool injected = is_injected(cmd, err);
     // MongoDB's router never resends such a write, so an abandoned one must not appear on the next primary.
     bool abandoned = cmd->for_client && *reply && operation_concern(op)->client_has_left;
-    if (!idempotent && (!not_run || injected || abandoned)) return false;
+    if (!idempotent && (!not_run || injected || abandoned)) {
+      trace_give_up(op, "unsafe");
+      return false;
+    }
     if (!injected && awaits_successor(mode, err->code) && loop_now_ms(op->loop) + pause < patience_ends) {
-      if (!op_sleep(op, pause, err)) return wait_failed(op, err, "a primary of replica set %s", s->name);
+      WAITING(op, primary, AWAITS_PRIMARY, .on = s->name);
+      if (!op_sleep(op, pause, err)) return false;
       pause = pause * 2 < HANDOVER_MAX_PAUSE_MS ? pause * 2 : HANDOVER_MAX_PAUSE_MS;
       attempt--;
       // A new shard's secondary reports its state as usual, but it rejects reads until it has the shard's identity.
       if (mode == READ_SECONDARY_PREFERRED && pause == HANDOVER_MAX_PAUSE_MS) mode = READ_PRIMARY_PREFERRED;
     } else if (attempt == MAX_ATTEMPTS) {
+      trace_give_up(op, "attempts");
       return false;
     }
   }

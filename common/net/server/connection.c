@@ -7,6 +7,7 @@
 #include "common/net/server/connection.h"
 
 #include <fcntl.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,6 +77,19 @@ static bool is_from_daemon(const bson_t *first_request) {
 
 bool connection_is_daemon_stream(const struct connection *c) {
   return c && !c->from_application && !c->client;
+}
+
+bool connection_is_from_application(const struct connection *c) {
+  return c->from_application && !c->control;
+}
+
+int64_t connection_silent_ms(const struct connection *c) {
+  struct tcp_info info;
+  socklen_t size = sizeof info;
+  uv_os_fd_t fd;
+  bool known = !c->has_backlog && !uv_fileno((const uv_handle_t *)&c->tcp, &fd) &&
+               !getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size);
+  return known ? info.tcpi_last_data_recv : 0;
 }
 
 // Returns the appName of a handshake, or "" if there is none.
@@ -408,6 +422,13 @@ int32_t connection_send(struct connection *c, int32_t response_to, uint32_t flag
   else if (outlasts_silence(c))
     send_message(c, response_to, OP_MSG, flags, false, body);
   return c->last_id;
+}
+
+void connection_send_notice(struct connection *c, int32_t response_to, const bson_t *notice) {
+  if (c->gone || c->silenced || unsent(c)) return;
+  buf_clear(&c->server->out);
+  message_write(&c->server->out, ++c->last_id, response_to, MSG_MORE_TO_COME, notice, NULL, 0);
+  send_bytes(c, &c->server->out);
 }
 
 void connection_send_raw(struct connection *c, const void *data, size_t len) {

@@ -66,5 +66,11 @@ void connection_send_raw(struct connection *c, const void *data, size_t len);
 void connection_close(struct connection *c); // an ordinary one: behind the running request's reply
 // Sends a further message on an ordinary connection (exhaust replies), not compressed. Returns its requestID.
 int32_t connection_send(struct connection *c, int32_t response_to, uint32_t flags, const bson_t *body);
+// Sends a notice before the running request's reply (trace_notices.h). Drops it if it would have to wait. Does not yield.
+void connection_send_notice(struct connection *c, int32_t response_to, const bson_t *notice);
+// Returns how long ago the kernel received the connection's last bytes. Returns 0 if that is unknown, or if an injected
+// cut has held them back.
+int64_t connection_silent_ms(const struct connection *c);
+bool connection_is_from_application(const struct connection *c); // Returns false for a daemon and for most tools.
 
 #endif

@@ -10,6 +10,7 @@
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/loop/trace.h"
 #include "common/net/loop/work.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/update_step.h"
@@ -304,6 +305,8 @@ static bool run_all(struct request *r, struct documents *given, struct result *x
   *x = (struct result){.r = r, .documents = request_node(r)->own->documents, .arena = arena_child(r->op->arena)};
   x->errors = arena_bson(r->op->arena);
   x->upserted.bson = arena_bson(r->op->arena);
+  struct trace *trace = operation_trace(r->op);
+  if (trace) trace->may_have_written = true; // These writes bypass the log.
   for (uint32_t i = 0; documents_next(given, &one); i++) {
     bool ok = !r->has_txn_number ||
               error_set(&why, ERR_IllegalOperation, "retryable writes is not supported for unreplicated ns: %s", r->ns);

@@ -10,6 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/concern_state.h"
+#include "common/net/loop/trace.h"
 #include "common/net/loop/work.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/catalog/expected_uuid.h"
@@ -498,6 +499,8 @@ static const bson_t *find_answer(struct batch *b) {
   if (!answer) return NULL;
   if (session_moved_away(b->client, b->access, b->op->arena, id)) return nothing_done(b);
   if (has_changed_document(answer)) session_note_event(b->client, id);
+  struct trace *trace = operation_trace(b->op);
+  if (trace) trace->repeated = true;
   char text[16];
   const char *key;
   bson_uint32_to_string(b->n_retried++, &key, text, sizeof text);

@@ -2,6 +2,7 @@
 //
 // Its topologyVersion changes whenever what it says about the set does: role, primary, configuration. That is compared
 // every 100 ms, at every change of role and at every hello, so the version that is answered fits what is answered.
+#include "common/net/loop/trace_notices.h"
 #include "common/node/commands.h"
 
 #include <string.h>
@@ -77,7 +78,10 @@ bool hello_run(struct request *r, bson_t *reply, struct error *err) {
   topology_append(&n->own->topology, reply);
   struct cluster_id caller = cluster_id_read(r->body);
   cluster_id_note_caller(caller);
-  if (caller.state != CLUSTER_UNREPORTED) cluster_id_append(reply);
+  if (caller.state != CLUSTER_UNREPORTED) {
+    cluster_id_append(reply);
+    BSON_APPEND_BOOL(reply, NOTICES_FIELD, true);
+  }
   append_old_name(r, reply);
   if (!strcmp(n->program, "configsvr")) BSON_APPEND_INT32(reply, "configsvr", CONFIG_SERVER_MODE);
   if (doc_bool(r->body, "helloOk", false)) BSON_APPEND_BOOL(reply, "helloOk", true);

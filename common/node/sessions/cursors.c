@@ -12,6 +12,7 @@
 #include "common/bson/doc_array.h"
 #include "common/bson/writer.h"
 #include "common/net/loop/concern_state.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/cursor_owner.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/writes/majority_point.h"
@@ -328,6 +329,7 @@ static bool await_batch(struct request *r, struct cursor *c, int64_t batch_size,
     r->waited = true;
     // The majority commit point may have advanced while the batch was filled.
     if (majority_read_time(repl) > readable && loop_now_ms(r->op->loop) < until_ms) continue;
+    WAITING(r->op, newData, NULL);
     if (!repl_await_news(r->op, repl, seen, until_ms, err)) return !err->code;
   }
 }

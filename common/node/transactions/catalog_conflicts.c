@@ -6,10 +6,11 @@
 #include "common/base/invariant.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
+#include "common/repl/writes/locks.h"
 
 enum { CREATION_MS = 20 }; // MongoDB needs about 10 ms on one member, and about 30 ms through a router
 
@@ -56,12 +57,12 @@ static bool await_admission(struct operation *op, const struct transaction *t, c
   for (int64_t end = loop_now_ms(op->loop) + limit_ms; change_is_waiting(all, ns, t);) {
     int64_t left = end - loop_now_ms(op->loop);
     bool timed_out = false;
+    WAITING(op, ddl, "a DDL command on {on}, which waits for a transaction", .on = ns);
     if (left <= 0)
       return error_set(err, ERR_LockTimeout,
                        "Unable to acquire IX lock on '%s' within %dms, because a DDL command is waiting for it", ns,
                        (int)limit_ms);
-    if (!event_wait_for(op, &all->change_admitted, left, &timed_out, err) && !timed_out)
-      return wait_failed(op, err, "a DDL command on %s, which waits for a transaction", ns);
+    if (!event_wait_for(op, &all->change_admitted, left, &timed_out, err) && !timed_out) return false;
   }
   // The change now has the namespace lock. A first statement must take its snapshot after that change is applied.
   struct write *w = write_begin(op, t->node->repl);
@@ -86,9 +87,9 @@ bool catalog_await_changes(struct request *r, const char *ns, struct error *err)
   struct transactions *all = request_node(r)->own->transactions;
   if (!realistic_failures || client_transaction(r)) return true;
   if (r->transaction && transaction_has_namespace(r->transaction, ns)) return true;
+  WAITING(r->op, ddl, "a DDL command on {on}, which waits for a transaction", .on = ns);
   while (change_is_waiting(all, ns, NULL))
-    if (!event_wait(r->op, &all->change_admitted, err))
-      return wait_failed(r->op, err, "a DDL command on %s, which waits for a transaction", ns);
+    if (!event_wait(r->op, &all->change_admitted, err)) return false;
   return true;
 }
 
@@ -160,17 +161,18 @@ static bool is_in_use(const struct transactions *all, const char *scope) {
 bool catalog_await_transactions(struct operation *op, struct node *n, const char *scope, struct error *err) {
   struct transactions *all = n->own->transactions;
   if (!realistic_failures || !is_in_use(all, scope)) return true;
-  struct name_list waiting = {all->waiting_changes, scope}, **link = &all->waiting_changes;
-  all->waiting_changes = &waiting;
+  struct name_list entry = {all->waiting_changes, scope}, **link = &all->waiting_changes;
+  all->waiting_changes = &entry;
+  WAITING(op, lock, "the lock on {on}, which {detail} holds", .on = scope, .detail = LOCK_HOLDER_TRANSACTION);
   bool ok = true;
   while (ok && is_in_use(all, scope)) ok = event_wait(op, &all->names_released, err);
-  while (*link != &waiting) link = &(*link)->next;
-  *link = waiting.next;
+  while (*link != &entry) link = &(*link)->next;
+  *link = entry.next;
   event_signal(&all->change_admitted);
   if (ok && !repl_in_office(n->repl))
     return error_set(err, ERR_InterruptedDueToReplStateChange,
                      "this member stepped down while the command was waiting");
-  return ok || wait_failed(op, err, "the lock on %s, which an open or prepared transaction holds", scope);
+  return ok;
 }
 
 // All earlier entries have at most the clock's time, and the next entry has a later time.

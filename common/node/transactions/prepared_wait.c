@@ -5,7 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
@@ -169,11 +169,12 @@ bool prepared_await(struct operation *op, struct node *n, const char *ns, const 
   for (size_t i = 0; i < count; i++) {
     struct prepared *p = list[i];
     if (!conflicts(&s, p)) continue;
+    WAITING(op, prepared, "the decision on a prepared transaction that changes {on} (coordinator: shard {detail})",
+            .on = ns, .detail = p->coordinator);
     // A transaction that was prepared up to h.waits may commit before that time, so the wait has no limit (rule T7).
     if (p->time <= h.waits ? !prepared_set_await(op, prepared_set_of(n), p, -1, err)
                            : !await_if_committed(op, n, p, err))
-      return wait_failed(op, err, "the decision on a prepared transaction that changes %s (coordinator: shard %s)", ns,
-                         p->coordinator);
+      return false;
     share_unresponsiveness(p, list, count);
   }
   return op_check(op, err);

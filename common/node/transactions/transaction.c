@@ -7,7 +7,7 @@
 #include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/profiling/client.h"
 #include "common/node/internal.h"
@@ -171,9 +171,9 @@ static bool reject_as_not_open(const struct request *r, const struct transaction
 
 // Waits until no other command uses the session's transaction.
 static bool await_session(struct request *r, struct transaction **t, struct error *err) {
+  WAITING(r->op, session, "another command of the same session");
   while ((*t = transaction_find(request_node(r), r->lsid)) && (*t)->active_op)
-    if (!event_wait(r->op, &(*t)->checked_in, err))
-      return wait_failed(r->op, err, "another command of the same session");
+    if (!event_wait(r->op, &(*t)->checked_in, err)) return false;
   if (*t) end_if_term_changed(*t);
   return true;
 }
@@ -243,8 +243,8 @@ static bool await_decision(struct request *r, struct transaction **t, struct err
   for (;;) {
     if (!await_session(r, t, err)) return false;
     if (!*t || (*t)->state != TRANSACTION_PREPARED) return true;
-    if (!op_sleep(r->op, AWAIT_DECISION_MS, err))
-      return wait_failed(r->op, err, "the decision on the session's prepared transaction");
+    WAITING(r->op, session, "the decision on the session's prepared transaction");
+    if (!op_sleep(r->op, AWAIT_DECISION_MS, err)) return false;
   }
 }
 
@@ -367,7 +367,8 @@ static bool await_earlier_statements(struct request *r, struct error *err) {
     for (struct arrival *a = request_node(r)->own->transactions->arrivals; a && a->r != r; a = a->next)
       if (a->r->txn_number == r->txn_number && !memcmp(a->r->lsid, r->lsid, sizeof r->lsid)) last = a;
     if (!last) return true;
-    if (!event_wait(r->op, &last->ended, err)) return wait_failed(r->op, err, "another command of the same session");
+    WAITING(r->op, session, "another command of the same session");
+    if (!event_wait(r->op, &last->ended, err)) return false;
   }
 }
 

@@ -5,7 +5,7 @@
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/provenance.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/overlay/internal.h"
@@ -75,12 +75,12 @@ static bool await_published(struct operation *op, struct repl *r, uint64_t term,
   if (r->role.leading != term) return stepped_down(err);
   // This wait comes first, because it decides whether the arbiters receive the entries.
   if (concern && !repl_wait_write_concern(op, r, index, concern, err)) return false;
+  WAITING(op, replication, "a majority of the replica set to store the pending writes");
   for (;;) {
     if (r->role.leading != term || !repl_in_office(r)) return stepped_down(err);
     if (r->apply.index >= index) break;
     overlay_release(r);
-    if (!event_wait(op, &r->progressed, err))
-      return wait_failed(op, err, "a majority of the replica set to store the pending writes");
+    if (!event_wait(op, &r->progressed, err)) return false;
   }
   INVARIANT(!overlay_has_lost(r, term)); // rule U5
   return true;
@@ -101,6 +101,8 @@ void overlay_conclude(struct repl *r, struct request *request, bson_t *reply, co
   bool needs_barrier = state->needs_barrier;
   state->needs_barrier = false;
   if (needs_only_primary(r, request, concern)) {
+    struct trace *trace = operation_trace(op);
+    if (trace && state->pending_term) trace->uncommitted = true;
     if (last && last->index > raft_log_durable(r->log)) raft_log_sync(op, r->log);
     return;
   }

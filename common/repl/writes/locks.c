@@ -14,7 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc_array.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/service/requests/command.h"
 
 enum { FIRST_SLOTS = 64 };
@@ -300,14 +300,15 @@ bool lock_intended(const struct lock *l, uint64_t writer) {
   return l->intent == writer;
 }
 
-static bool not_granted(struct operation *op, const struct lock *l, struct error *err) {
-  const char *holder = lock_is_held(l) ? "an open or prepared transaction" : "another operation";
-  if (l->kind == LOCK_NAMESPACE || l->kind == LOCK_NAME)
-    return wait_failed(op, err, "the lock on %.*s, which %s holds", (int)l->key_len, (const char *)l->key, holder);
-  const char *what = l->kind == LOCK_DOCUMENT ? "a document"
-                     : l->kind == LOCK_UNIQUE ? "a unique index key"
-                                              : "the session";
-  return wait_failed(op, err, "the lock on %s, which %s holds", what, holder);
+// Names the lock without its key, which can contain a document's values.
+static void describe_wait(struct wait_scope *s, struct arena *a, const struct lock *l) {
+  s->detail = lock_is_held(l) ? LOCK_HOLDER_TRANSACTION : "another operation";
+  s->condition = l->kind == LOCK_DOCUMENT  ? "the lock on a document, which {detail} holds"
+                 : l->kind == LOCK_UNIQUE  ? "the lock on a unique index key, which {detail} holds"
+                 : l->kind == LOCK_SESSION ? "the lock on the session, which {detail} holds"
+                                           : "the lock on {on}, which {detail} holds";
+  bool has_name = l->kind == LOCK_NAMESPACE || l->kind == LOCK_NAME;
+  if (has_name) s->on = arena_strndup(a, (const char *)l->key, l->key_len);
 }
 
 bool lock_wait_as(struct operation *op, struct lock *l, const struct lock_owner *o, enum lock_mode mode, int64_t ms,
@@ -316,11 +317,11 @@ bool lock_wait_as(struct operation *op, struct lock *l, const struct lock_owner 
   int64_t until = loop_now_ms(op->loop) + ms;
   while (!grantable(l, o, mode, &own)) {
     int64_t left = until - loop_now_ms(op->loop);
-    operation_waits_for_lock(op, true);
+    WAITING(op, lock, NULL);
+    describe_wait(&waiting, op->arena, l);
     bool freed =
         ms < 0 ? event_wait(op, &l->freed, err) : event_wait_for(op, &l->freed, left > 0 ? left : 0, timed_out, err);
-    operation_waits_for_lock(op, false);
-    if (!freed) return timed_out && *timed_out ? false : not_granted(op, l, err);
+    if (!freed) return false;
   }
   return op_check(op, err);
 }

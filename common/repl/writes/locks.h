@@ -87,8 +87,9 @@ bool lock_held_by(struct lock_table *t, const struct lock_owner *o, enum lock_ki
 void lock_each(const struct lock_owner *o,
                void (*fn)(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len),
                void *ctx);
-bool lock_is_held(const struct lock *l); // a transaction has it
-void lock_unwanted(struct lock *l);      // those that have it are to end
+#define LOCK_HOLDER_TRANSACTION "an open or prepared transaction" // for the names of waits
+bool lock_is_held(const struct lock *l);                          // a transaction has it
+void lock_unwanted(struct lock *l);                               // those that have it are to end
 // Who keeps others out of a namespace lets them in for a while, and keeps them out again.
 void lock_step_back(struct lock *l, uint64_t writer);
 void lock_intend(struct lock *l, uint64_t writer);

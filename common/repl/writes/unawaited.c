@@ -2,7 +2,7 @@
 #include "common/repl/writes/unawaited.h"
 
 #include "common/base/invariant.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/repl/overlay/hooks.h"
 #include "common/repl/repl_internal.h"
 
@@ -26,9 +26,9 @@ static bool await_while(struct operation *op, struct repl *r, bool (*pending)(co
                         uint64_t ts, struct error *err) {
   struct proposals *ps = &r->proposals;
   uint64_t term = ps->term;
+  WAITING(op, replication, "a majority of the replica set to store an earlier write");
   while (pending(ps, ts))
-    if (!event_wait(op, &ps->room, err))
-      return wait_failed(op, err, "a majority of the replica set to store an earlier write");
+    if (!event_wait(op, &ps->room, err)) return false;
   return (term && ps->term == term) || error_set(err, ps->refusal, "not primary");
 }
 

@@ -3,7 +3,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/repl/consensus/transport.h"
 #include "common/repl/overlay/hooks.h"
 #include "common/repl/overlay/overlay.h"
@@ -76,6 +76,7 @@ static bool confirm(struct operation *op, struct repl *r, bool calls_roll, struc
   uint64_t term = r->role.leading, last = consensus_last(r->consensus);
   uint64_t barrier = r->barriers.begun + 1, round = r->roll_call.round + 1;
   int64_t barrier_at = loop_now_ms(r->loop) + (calls_roll ? ROLL_CALL_MS : 0);
+  WAITING(op, replication, "a majority of the replica set to confirm the primary");
   for (;;) {
     if (r->role.leading != term || !repl_in_office(r)) return not_primary(r, err);
     finish_barrier(r);
@@ -85,8 +86,7 @@ static bool confirm(struct operation *op, struct repl *r, bool calls_roll, struc
     int64_t left = barrier_at - loop_now_ms(r->loop);
     if (left <= 0 && !r->barriers.index && !begin_barrier(r) && !r->proposals.next_deferred) return not_primary(r, err);
     bool timed_out = false;
-    if (!event_wait_for(op, &r->progressed, left > 0 ? left : INT64_MAX, &timed_out, err) && !timed_out)
-      return wait_failed(op, err, "a majority of the replica set to confirm the primary");
+    if (!event_wait_for(op, &r->progressed, left > 0 ? left : INT64_MAX, &timed_out, err) && !timed_out) return false;
   }
 }
 
@@ -141,10 +141,6 @@ static void ask_for_time(struct operation *op, struct repl *r, uint64_t ts, int6
   bson_destroy(&body);
 }
 
-static bool time_not_reached(struct operation *op, uint64_t ts, struct error *err) {
-  return wait_failed(op, err, "this member to replicate up to Timestamp(%u, %u)", (unsigned)(ts >> 32), (unsigned)ts);
-}
-
 static bool can_catch_up(const struct repl *r) {
   int64_t since = r->role.led_ms > r->started_ms ? r->role.led_ms : r->started_ms;
   return !repl_in_office(r) && !r->delay.seconds &&
@@ -179,6 +175,9 @@ static bool wait_applied(struct operation *op, struct repl *r, uint64_t ts, bool
   if (!r->consensus) return not_primary(r, err);
   int64_t ask_at = loop_now_ms(op->loop) + REPLICATION_MS;
   bool proposed = false, asked = false;
+  WAITING(op, catchUp, "this member to replicate up to {detail}");
+  if (r->apply.last.ts < ts)
+    waiting.detail = arena_printf(op->arena, "Timestamp(%u, %u)", (unsigned)(ts >> 32), (unsigned)ts);
   while (r->apply.last.ts < ts && (required || (can_catch_up(r) && !lacks_only_noops(r, ts)))) {
     bool primary = repl_is_primary(r), timed_out = false;
     if (primary && !proposed && waits_last_time_after(r, r->apply.index) < ts) {
@@ -189,13 +188,13 @@ static bool wait_applied(struct operation *op, struct repl *r, uint64_t ts, bool
       asked = true;
       ask_for_time(op, r, ts, ASK_TIMEOUT_MS);
       ask_at = loop_now_ms(op->loop) + ASK_AGAIN_MS;
-      if (!op_check(op, err)) return time_not_reached(op, ts, err);
+      if (!op_check(op, err)) return wait_name_timeout(op, err);
       continue;
     }
     if (r->shutdown.stopping) return not_primary(r, err);
     if (primary) overlay_release(r);
     int64_t wait = primary ? ASK_AGAIN_MS : ask_at - loop_now_ms(op->loop);
-    if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return time_not_reached(op, ts, err);
+    if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return false;
   }
   return op_check(op, err);
 }

@@ -16,7 +16,7 @@
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/breathe.h"
 #include "common/repl/consensus/transport.h"
@@ -100,7 +100,9 @@ static struct write *new_write(struct arena *a, struct repl *r) {
 
 struct write *write_begin(struct operation *op, struct repl *r) {
   if (r->members.unused && operation_serves_client(op)) r->members.unused = false;
-  return new_write(op->arena, r);
+  struct write *w = new_write(op->arena, r);
+  w->trace = operation_trace(op);
+  return w;
 }
 
 static void open_proposal(struct write *w) {
@@ -287,6 +289,7 @@ static void send_open(struct write *w) {
     return;
   }
   if (w->open->owner.held) write_seal(w);
+  if (w->trace) w->trace->may_have_written = true; // A refused group may already have sent a part.
   uint64_t ts = 0;
   int32_t refusal = w->parts.n ? send_group(w, &ts) : send_entry(w, &ts);
   if (refusal) {
@@ -424,18 +427,16 @@ static bool await_proposal(struct operation *op, const struct write *w, struct p
                            struct error *err) {
   const struct repl *r = w->repl;
   struct commit_stall stall = {.index = limit_ms ? repl_first_uncommitted(r) : 0};
+  WAITING(op, replication, NULL);
   while (is_pending(p) && !(p->owner.published && w->sees_overlay)) {
+    waiting.condition = p->state == PROPOSAL_DEFERRED ? "the end of a step-down of the primary"
+                                                      : "a majority of the replica set to store the write";
     if (limit_ms && stall.ms >= limit_ms && stall.index <= p->index)
       return error_set(err, ERR_WriteConcernFailed, "waiting for replication timed out");
     bool timed_out;
     if (event_wait_for(op, &p->done, limit_ms ? STALL_PERIOD_MS : INT64_MAX, &timed_out, err)) continue;
-    if (timed_out) {
-      commit_stall_advance(&stall, r, STALL_PERIOD_MS);
-      continue;
-    }
-    return wait_failed(op, err, "%s",
-                       p->state == PROPOSAL_DEFERRED ? "the end of a step-down of the primary"
-                                                     : "a majority of the replica set to store the write");
+    if (!timed_out) return false;
+    commit_stall_advance(&stall, r, STALL_PERIOD_MS);
   }
   return true;
 }
@@ -520,8 +521,8 @@ static bool wait_alone(struct operation *op, struct write *w, struct error *err)
       continue;
     }
     lock_step_back(w->refused, w->writer);
-    if (!op_sleep(op, ALONE_MS, err))
-      return wait_failed(op, err, "the lock on a collection, which an open or prepared transaction holds");
+    WAITING(op, lock, "the lock on a collection, which {detail} holds", .detail = LOCK_HOLDER_TRANSACTION);
+    if (!op_sleep(op, ALONE_MS, err)) return false;
     lock_intend(w->refused, w->writer);
   }
 }
@@ -572,8 +573,9 @@ static bool admit(struct operation *op, struct repl *r, enum store_work work, en
     if (why != WAIT_WAL_RELEASE && !full_disk_admits(r, needed, err)) return false;
     if (why == WAIT_NONE && ps->bytes < (size_t)tunables.in_flight_bytes) break;
     if (why == WAIT_NONE) overlay_release(r);
-    if (why == WAIT_NONE ? !event_wait(op, &ps->room, err) : !op_sleep(op, BEHIND_MS, err))
-      return wait_failed(op, err, "%s", why == WAIT_NONE ? "earlier writes to be replicated" : store_wait_text(why));
+    WAITING(op, backpressure, "{detail}",
+            .detail = why == WAIT_NONE ? "earlier writes to be replicated" : store_wait_text(why));
+    if (why == WAIT_NONE ? !event_wait(op, &ps->room, err) : !op_sleep(op, BEHIND_MS, err)) return false;
   }
   return repl_await_resume(op, r, err) && op_check(op, err);
 }

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/provenance.h"
 #include "common/net/remote/realistic.h"
 #include "common/repl/members/arbiter.h"
@@ -136,6 +136,7 @@ static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const
                      struct error *err) {
   int64_t begun = loop_now_ms(op->loop), end = timeout_ms > 0 ? begun + timeout_ms : OPERATION_NO_DEADLINE;
   bool announced = false;
+  WAITING(op, replication, "the {detail} to be satisfied", .detail = w->name);
   while (!reached(r, w, index)) {
     if (index > r->apply.index) {
       // If the healthy members cannot satisfy the write concern, the entries stay at risk, as they do in MongoDB.
@@ -149,8 +150,7 @@ static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const
     if (end != OPERATION_NO_DEADLINE && now >= end)
       return error_set(err, ERR_WriteConcernFailed, "waiting for replication timed out");
     if (end != OPERATION_NO_DEADLINE && end - now < wait) wait = end - now;
-    if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out)
-      return wait_failed(op, err, "the %s to be satisfied", w->name);
+    if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return false;
     if (r->shutdown.stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
     if (!r->role.leading)
       return error_set(err, realistic_failures ? ERR_InterruptedDueToReplStateChange : ERR_PrimarySteppedDown,

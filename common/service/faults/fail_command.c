@@ -4,6 +4,7 @@
 
 #include "common/base/strict.h"
 #include "common/bson/doc_array.h"
+#include "common/net/loop/trace.h"
 #include "common/net/server/daemon_stream.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/transaction_protocol.h"
@@ -106,6 +107,7 @@ static bool apply_before(enum fail_point point, struct request *r, struct error 
   if (data == NULL || comes_after(point, data) || !strikes(point, data, r)) return true;
   bool write = point == FAIL_onPrimaryTransactionalWrite;
   data = doc_copy(r->op->arena, data); // the fail point may be reconfigured while the command is blocked
+  WAITING(r->op, hold, NULL, .detail = fail_point_name(point));
   if (doc_bool(data, "blockConnection", false) && !op_sleep(r->op, doc_i64(data, "blockTimeMS", 0), err)) return false;
   if (doc_bool(data, "closeConnection", write)) {
     connection_close(r->conn);

@@ -5,6 +5,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/loop/trace.h"
 #include "common/service/faults/holds.h"
 #include "common/service/requests/rejection.h"
 
@@ -72,9 +73,14 @@ bool fail_point_fires(enum fail_point point) {
   return true;
 }
 
+const char *fail_point_name(enum fail_point point) {
+  return definitions[point].name;
+}
+
 bool fail_point_pause(struct operation *op, enum fail_point point, struct error *err) {
   struct state *s = &states[point];
   if (!hold_pause(op, point, err)) return false;
+  WAITING(op, hold, NULL, .detail = fail_point_name(point));
   // An operation that used up {times: n} also waits until the fail point is turned off.
   for (bool on = fail_point_fires(point); on; on = s->mode.times != 0)
     if (!event_wait(op, &s->configured, err)) return false;

@@ -28,6 +28,7 @@ const bson_t *fail_point_data(enum fail_point point);
 double fail_point_probability(enum fail_point point);
 // Counts one pass against the fail point's mode, and returns whether the fail point takes effect this time.
 bool fail_point_fires(enum fail_point point);
+const char *fail_point_name(enum fail_point point);
 // Waits while the fail point is on, or while a hold (holds.h) stops the operation here. Does not yield otherwise.
 // Returns false if the operation is killed or reaches its deadline while it waits.
 bool fail_point_pause(struct operation *op, enum fail_point point, struct error *err);

@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/options.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/cluster_id.h"
 #include "common/net/remote/frozen.h"
 #include "common/net/remote/unreached.h"
@@ -94,6 +95,7 @@ void faults_delay_reply(const struct request *r) {
   bool timed_out = false;
   double deviation = jitter_ms ? (double)random_u64() / 0x1p63 - 1 : 0; // uniform from -1 to 1
   op->deadline_ms = OPERATION_NO_DEADLINE; // the command has finished, so its maxTimeMS no longer applies
+  WAITING(op, delay, "the end of an injected delay");
   while ((left = since + delay_ms + (int64_t)(deviation * (double)jitter_ms) - clock_mono_ms()) > 0)
     if (!event_wait_for(op, &delay_changed, left, &timed_out, NULL) && op->killed) break;
   op->deadline_ms = deadline;

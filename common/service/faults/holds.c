@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/loop/trace.h"
 
 const struct hold_step hold_steps[] = {
     {"migration", "requested", FAIL_moveChunkHangAtStep1, "The donor has accepted the request."},
@@ -77,6 +78,7 @@ bool hold_pause(struct operation *op, enum fail_point point, struct error *err) 
   hold.operation = root->id;
   hold.stopped = true;
   if (root->about) (void)snprintf(hold.ns, sizeof hold.ns, "%s", doc_str(root->about, "ns", ""));
+  WAITING(op, hold, "the release of the hold at the step {detail}", .detail = hold.step->name);
   for (uint64_t seen = hold.changes; seen == hold.changes;) {
     if (event_wait(op, &hold.changed, err)) continue;
     if (seen == hold.changes) hold.stopped = false;

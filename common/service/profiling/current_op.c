@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/loop/trace.h"
 #include "common/net/loop/work.h"
 #include "common/service/requests/known_fields.h"
 #include "common/net/loop/operation_internal.h"
@@ -51,6 +52,18 @@ static void append_request(const struct request *r, bson_t *doc) {
   bson_append_document_end(doc, &command);
 }
 
+// MongoDB's fsyncLock is a lock too. Parallel branches can have several waits, of which the newest is named.
+static void append_waits(struct operation *op, bson_t *doc) {
+  const struct trace *trace = operation_trace(op);
+  const struct wait_scope *newest = trace && trace->open ? trace->open : *operation_scope(op);
+  bool locked = false;
+  char text[256];
+  for (const struct wait_scope *s = newest; s; s = s->trace ? s->next : s->outer)
+    locked |= s->kind == WAITS_lock || s->kind == WAITS_fsyncLock || s->kind == WAITS_diskSpace;
+  BSON_APPEND_BOOL(doc, "waitingForLock", locked);
+  if (newest && newest->condition) BSON_APPEND_UTF8(doc, "waitingFor", wait_scope_text(newest, text, sizeof text));
+}
+
 static bool append_operation(void *ctx, struct operation *op) {
   struct listing *l = ctx;
   const struct request *r = operation_request(op);
@@ -84,7 +97,7 @@ static bool append_operation(void *ctx, struct operation *op) {
   } else {
     BSON_APPEND_UTF8(&doc, "op", "none");
   }
-  BSON_APPEND_BOOL(&doc, "waitingForLock", r && r->effort.waits_for_lock);
+  append_waits(op, &doc);
   if (op->killed) BSON_APPEND_BOOL(&doc, "killPending", true);
   bson_array_end_doc(&l->rows, &doc);
   return true;

@@ -9,6 +9,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/net/loop/operation_internal.h"
+#include "common/net/loop/trace.h"
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/secrets.h"
 #include "common/service/requests/guard.h"
@@ -39,9 +40,7 @@ void report_subject(const struct request *r, bson_t *out) {
   BSON_APPEND_UTF8(out, "op", kind_of(r));
   BSON_APPEND_UTF8(out, "ns", ns);
   if (application) BSON_APPEND_UTF8(out, "appName", application);
-  size_t len = strlen(r->plans);
-  while (len && !bson_utf8_validate(r->plans, len, false)) len--; // a long one may be cut within a character
-  if (len) bson_append_utf8(out, "planSummary", -1, r->plans, (int)len);
+  doc_append_text(out, "planSummary", r->plans, sizeof r->plans); // a long one may be cut within a character
 }
 
 static void append_sequence(const struct sequence *s, bool carried, bson_t *out) {
@@ -221,6 +220,23 @@ static const char *name_in_log(const char *field) {
   return field;
 }
 
+// A nested command shares the trace of its request, so only a command with a connection can report that trace.
+static void append_waits(const struct request *r, int64_t duration_ms, bson_t *attr) {
+  const struct trace *t = r->conn ? operation_trace(r->op) : NULL;
+  if (!t) return;
+  struct trace_steps steps;
+  bson_t name;
+  int64_t now_us = clock_mono_us();
+  trace_snapshot(t, now_us, &steps);
+  const struct trace_step *cause = trace_cause(&steps, now_us - t->start_us);
+  if (t->calls) doc_append_num(attr, "remoteOpWaitMillis", trace_clock_read(&t->remote, now_us) / 1000);
+  doc_append_num(attr, "workingMillis", BSON_MAX(duration_ms - trace_clock_read(&t->waited, now_us) / 1000, 0));
+  if (!cause) return;
+  BSON_APPEND_DOCUMENT_BEGIN(attr, "waited", &name);
+  trace_step_append_name(cause, &name);
+  bson_append_document_end(attr, &name);
+}
+
 void report_log(const struct request *r, const bson_t *report) {
   bson_t attr = BSON_INITIALIZER, command;
   bson_iter_t it;
@@ -230,6 +246,7 @@ void report_log(const struct request *r, const bson_t *report) {
     const char *name = name_in_log(bson_iter_key(&it));
     if (name) doc_append_iter(&attr, name, &it);
   }
+  append_waits(r, doc_i64(report, "millis", 0), &attr);
   if (r->conn) BSON_APPEND_UTF8(&attr, "remote", connection_remote(r->conn));
   log_document("COMMAND", "Slow query", &attr);
   bson_destroy(&attr);

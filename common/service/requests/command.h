@@ -79,6 +79,7 @@ struct request {
   const void *shards[REQUEST_SHARDS];
   size_t n_shards; // a value above REQUEST_SHARDS means that the number is unknown
   struct effort effort;
+  struct trace *trace;       // the dispatcher's storage for the request's trace, or NULL; others use operation_trace()
   const bson_t *originating; // for a getMore, the command that opened the cursor; NULL = unknown
 };
 

@@ -8,6 +8,7 @@
 #include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/steps.h"
+#include "common/service/profiling/request_log.h"
 #include "common/service/quiesce_mode.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/requests/missing_commands.h"
@@ -55,6 +56,7 @@ struct dispatcher *dispatcher_new(const struct command *const *tables, const str
   size_t cap = 0, n = 0;
   d->hooks = *hooks;
   profile_init(&d->profile, hooks->routes);
+  request_log_start();
   d->by_name = map_new();
   for (const struct command *const *t = tables; *t; t++) {
     for (const struct command *c = *t; c->name; c++) n++;
@@ -138,6 +140,7 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
   profile_begin(&d->profile, r->command);
   r->op->what = e->command.name;
   operation_runs(r->op, (struct running_command){r, &r->effort, &r->user});
+  if (r->trace) request_log_begin(r);
   if (r->guard && !r->guard->admit(r, err)) return false;
   bson_iter_t help;
   if (doc_get(r->body, "help", &help) && bson_iter_as_bool(&help)) return answer_help(r, &help, reply, err);
@@ -253,15 +256,18 @@ static void stream(struct dispatcher *d, struct operation *op, struct connection
 
 void dispatch(struct dispatcher *d, struct operation *op, struct connection *conn, const struct message *m,
               bson_t *reply) {
-  struct request r = {.op = op, .daemon = d->hooks.daemon, .conn = conn};
+  struct trace trace;
+  struct request r = {.op = op, .daemon = d->hooks.daemon, .conn = conn, .trace = conn ? &trace : NULL};
   struct error err;
+  bool replies = m->opcode != OP_MSG || !(m->flags & MSG_MORE_TO_COME);
   serve(d, &r, m, NULL, reply, &err);
-  if (m->opcode == OP_MSG && m->flags & MSG_MORE_TO_COME) {
+  if (replies) faults_delay_reply(&r);
+  request_log_end(&r, reply);
+  if (!replies) {
     bson_reinit(reply);
     return;
   }
   if (!err.code) unacknowledged_hide_results(&r, d->hooks.routes, reply);
-  faults_delay_reply(&r);
   if (!err.code && wants_stream(&r, m, conn)) stream(d, op, conn, m, reply);
 }
 
@@ -271,7 +277,11 @@ bool dispatch_local(struct dispatcher *d, struct operation *op, const char *db, 
   struct message m = {.opcode = OP_MSG};
   struct error own;
   (void)bson_init_static(&m.body, bson_get_data(body), body->len);
+  // A nested command belongs to the trace of its request. The others on a router come from its tools.
+  if (d->hooks.routes && !operation_trace(op) && !*operation_scope(op))
+    r.trace = arena_alloc(op->arena, sizeof *r.trace);
   serve(d, &r, &m, db, reply, &own);
+  request_log_end(&r, reply);
   if (!own.code) return reply_check(reply, op->arena, err);
   if (err) error_copy(err, &own, op->arena);
   return false;

@@ -118,23 +118,8 @@ bool spare_write(struct injector *in, const struct request *r, const bson_t *rep
   return victim.spared || process_tracker->settings.survey != SURVEY_OFF;
 }
 
-// The results of a bulkWrite are in a cursor, so the failed statement may be in a later batch.
-static int32_t first_bulk_error_code(const bson_t *reply) {
-  bson_t cursor, result;
-  if (!doc_doc(reply, "cursor", &cursor)) return ERR_OperationFailed;
-  for (struct array_reader results = array_at(&cursor, "firstBatch"); array_next_doc(&results, &result);)
-    if (doc_has(&result, "code")) return (int32_t)doc_i64(&result, "code", 0);
-  return ERR_OperationFailed;
-}
-
 int32_t first_error_code(const bson_t *reply, const struct error *err) {
-  bson_iter_t it, code;
-  if (err) return err->code;
-  if (bson_iter_init(&it, reply) && bson_iter_find_descendant(&it, "writeErrors.0.code", &code))
-    return (int32_t)iter_i64(&code);
-  if (bson_iter_init(&it, reply) && bson_iter_find_descendant(&it, "writeConcernError.code", &code))
-    return (int32_t)iter_i64(&code);
-  return doc_i64(reply, "nErrors", 0) > 0 ? first_bulk_error_code(reply) : 0;
+  return err ? err->code : reply_write_error(reply);
 }
 
 // --- aimed losses ---

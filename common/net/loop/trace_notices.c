@@ -1,0 +1,221 @@
+#include "common/net/loop/trace_notices.h"
+
+#include <string.h>
+#include <utlist.h>
+
+#include "common/base/clock.h"
+#include "common/base/invariant.h"
+#include "common/bson/doc.h"
+#include "common/net/loop/loop_internal.h"
+#include "common/net/loop/operation_internal.h"
+#include "common/net/loop/trace_internal.h"
+#include "common/net/server/server.h"
+
+enum {
+  TICK_MS = NOTICE_PERIOD_MS / 2,
+  // A shorter pause goes unnoticed, but it cannot make the gap between two notices look like a silence.
+  STANDSTILL_US = SILENCE_US - NOTICE_PERIOD_MS * 1000,
+  NOTICE_BYTES = 4096,
+};
+
+// --- a process that stood still ---
+
+static void add_standstill(struct trace *t, int64_t from_us, int64_t to_us) {
+  struct trace_step step = {
+      "", "", "", .start_us = from_us, .us = to_us - from_us, .count = 1, .kind = WAITS_stoodStill};
+  trace_steps_add(&t->done, &step, t);
+}
+
+static void end_gap(struct traced_call *call, int64_t end_us) {
+  if (!call->expects_messages || end_us - call->heard_us <= call->gap_us) return;
+  call->gap_start_us = call->heard_us;
+  call->gap_us = end_us - call->heard_us;
+}
+
+// Returns the time. After a pause, any function can run before the ticker does, so each one must get its time here.
+static int64_t check_ticker(struct loop *l) {
+  int64_t now_us = clock_mono_us(), due_us = l->traces.tick_us + (int64_t)TICK_MS * 1000;
+  if (!l->traces.tick_us || now_us - l->traces.tick_us <= STANDSTILL_US) return now_us;
+  for (struct trace *t = l->traces.first; t; t = t->notices.next) {
+    add_standstill(t, BSON_MAX(due_us, t->start_us), now_us);
+    for (struct wait_scope *s = t->open; s; s = s->next) {
+      if (!s->call) continue;
+      end_gap(s->call, l->traces.tick_us);
+      s->call->heard_us = now_us;
+    }
+  }
+  l->traces.tick_us = now_us;
+  l->traces.ask_until_us = now_us + TRACE_SLOW_US;
+  return now_us;
+}
+
+// --- the member's side ---
+
+void trace_send_notice(struct trace *t, int64_t now_us, bool harmless) {
+  if (!t->notices.connection) return;
+  struct trace_steps steps;
+  bson_t notice = BSON_INITIALIZER;
+  trace_snapshot(t, now_us, &steps);
+  BSON_APPEND_INT64(&notice, "us", now_us - t->start_us);
+  if (harmless) BSON_APPEND_BOOL(&notice, "harmless", true);
+  if (t->uncommitted) BSON_APPEND_BOOL(&notice, "uncommitted", true);
+  if (t->repeated) BSON_APPEND_BOOL(&notice, "repeated", true);
+  trace_steps_append(&steps, t->start_us, NOTICE_BYTES, &notice);
+  connection_send_notice(t->notices.connection, t->notices.request_id, &notice);
+  bson_destroy(&notice);
+}
+
+// All notices have the same period, so appending keeps the queue sorted.
+static void enqueue(struct loop *l, struct trace *t, int64_t now_us) {
+  t->notices.due_us = now_us + (int64_t)NOTICE_PERIOD_MS * 1000;
+  DL_APPEND2(l->traces.first, t, notices.prev, notices.next);
+}
+
+// Ends when no request has run since the last tick, so that an idle daemon sleeps.
+static void run_ticker(struct operation *op, void *arg) {
+  struct loop *l = op->loop;
+  for (bool goes_on = true; goes_on && (l->traces.first || l->traces.used);) {
+    int64_t now_us = l->traces.tick_us = check_ticker(l);
+    struct trace *t = l->traces.first;
+    l->traces.used = false;
+    if (t && t->notices.due_us <= now_us) {
+      DL_DELETE2(l->traces.first, t, notices.prev, notices.next);
+      enqueue(l, t, now_us);
+      trace_send_notice(t, now_us, false);
+      goes_on = op_yield_if_due(op, NULL);
+    } else {
+      goes_on = op_sleep(op, t ? BSON_MIN((t->notices.due_us - now_us) / 1000 + 1, TICK_MS) : TICK_MS, NULL);
+    }
+  }
+  l->traces.tick_us = 0;
+}
+
+void trace_begin(struct trace *t, struct operation *op, struct connection *conn, void *request) {
+  struct loop *l = op->loop;
+  int64_t now_us = check_ticker(l);
+  INVARIANT(!operation_trace(op) && !*operation_scope(op));
+  memset(t, 0, offsetof(struct trace, done.at));
+  t->op = op;
+  t->arena = op->arena;
+  t->request = request;
+  t->start_us = now_us;
+  enqueue(l, t, now_us);
+  operation_set_trace(op, t);
+  l->traces.used = true;
+  if (!l->traces.tick_us) {
+    l->traces.tick_us = now_us;
+    l->traces.ask_until_us = now_us + TRACE_SLOW_US; // Without the ticker, a pause has left no mark.
+    (void)operation_start(l, "requestTicker", run_ticker, NULL);
+  }
+  if (!conn || now_us >= l->traces.ask_until_us) return;
+  int64_t unread_us = connection_silent_ms(conn) * 1000 - (now_us - operation_started_us(op));
+  if (unread_us < TRACE_SLOW_US) return;
+  t->start_us -= unread_us;
+  add_standstill(t, t->start_us, now_us);
+}
+
+void trace_start_notices(struct trace *t, struct connection *conn, int32_t request_id) {
+  t->notices.connection = conn;
+  t->notices.request_id = request_id;
+}
+
+int64_t trace_end(struct trace *t) {
+  struct loop *l = t->op->loop;
+  int64_t now_us = check_ticker(l);
+  INVARIANT(!t->open);
+  DL_DELETE2(l->traces.first, t, notices.prev, notices.next);
+  operation_set_trace(t->op, NULL);
+  return now_us;
+}
+
+struct trace *traces_running(struct loop *l) {
+  (void)check_ticker(l);
+  return l->traces.first;
+}
+
+// --- the caller's side ---
+
+bool traced_call_begin(struct traced_call *call, struct wait_scope *scope) {
+  wait_scope_begin(scope);
+  if (!scope->trace) return false;
+  *call = (struct traced_call){.scope = scope, .expects_messages = true, .heard_us = scope->start_us};
+  scope->call = call;
+  scope->trace->calls++;
+  return true;
+}
+
+void traced_call_hear(struct traced_call *call, const bson_t *notice) {
+  int64_t now_us = check_ticker(call->scope->op->loop);
+  end_gap(call, now_us);
+  call->heard_us = now_us;
+  if (!notice) return;
+  bson_destroy(call->notice);
+  call->notice = bson_copy(notice);
+  call->notice_us = now_us;
+}
+
+// A refresh writes no documents, even if it creates a database.
+static bool is_part_of_refresh(const struct wait_scope *s) {
+  while (s && s->kind != WAITS_refresh) s = s->outer;
+  return s != NULL;
+}
+
+void traced_call_end(struct traced_call *call, int32_t code, bool sent, bool has_reply) {
+  struct trace *t = call->scope->trace;
+  const bson_t *last = has_reply ? call->notice : NULL;
+  (void)check_ticker(call->scope->op->loop);
+  call->error = code;
+  call->unsent = !sent;
+  call->lost = !has_reply;
+  call->harmless = !sent || (last && doc_has(last, "harmless"));
+  t->may_have_written |= !call->harmless && !is_part_of_refresh(call->scope);
+  t->uncommitted |= last && doc_has(last, "uncommitted");
+  t->repeated |= last && doc_has(last, "repeated");
+}
+
+void traced_call_free(struct traced_call *call) {
+  bson_destroy(call->notice);
+}
+
+static void add_reported_steps(const struct traced_call *call, const struct trace_step *step, bool is_current,
+                               struct trace_steps *all, struct trace *owner) {
+  bson_t list, doc;
+  bson_iter_t it;
+  if (!call->notice || !doc_doc(call->notice, "steps", &list) || !bson_iter_init(&it, &list)) return;
+  // The notice has spent some time on its way, so the member's times are a little late.
+  int64_t member_us = BSON_MAX(doc_i64(call->notice, "us", 0), 0);
+  int64_t zero_us = call->notice_us - BSON_MIN(member_us, call->notice_us - step->start_us);
+  while (bson_iter_next(&it)) {
+    iter_doc(&doc, &it);
+    struct trace_step reported = trace_step_parse(&doc, zero_us);
+    if (!*reported.by) reported.by = step->on;
+    reported.depth = (uint8_t)BSON_MIN(reported.depth + step->depth + 1, INT8_MAX);
+    reported.running &= is_current;
+    trace_steps_add(all, &reported, owner);
+  }
+}
+
+void traced_call_add_steps(const struct traced_call *call, struct trace_step *step, struct trace_steps *all,
+                           struct trace *owner) {
+  struct trace_step silence = *step;
+  int64_t quiet_us = call->expects_messages ? step->start_us + step->us - call->heard_us : 0;
+  step->error = call->error;
+  step->unsent = call->unsent;
+  step->lost = call->lost;
+  step->harmless = call->harmless;
+  trace_steps_add(all, step, owner);
+  silence.kind = WAITS_silence;
+  silence.depth++;
+  if (quiet_us >= SILENCE_US) {
+    silence.start_us = call->heard_us;
+    silence.us = quiet_us;
+    trace_steps_add(all, &silence, owner);
+  }
+  if (call->gap_us >= SILENCE_US) {
+    silence.start_us = call->gap_start_us;
+    silence.us = call->gap_us;
+    silence.running = false;
+    trace_steps_add(all, &silence, owner);
+  }
+  add_reported_steps(call, step, step->running && quiet_us < SILENCE_US, all, owner);
+}

@@ -1,0 +1,249 @@
+#include "common/service/profiling/request_log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/base/fast_hash.h"
+#include "common/base/map.h"
+#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/bson/record_ring.h"
+#include "common/net/loop/operation_internal.h"
+#include "common/net/loop/trace_notices.h"
+#include "common/service/profiling/client.h"
+#include "common/service/profiling/request_subject.h"
+#include "common/service/profiling/verdict.h"
+#include "proto/reply.h"
+
+enum { RECORD_BYTES = 4000, APPLICATION_BYTES = 128 };
+
+static const struct ring_rules rules = {.records = 1024, .kept = 20, .repeat_ms = 10000, .has_bursts = true};
+static struct record_ring ring = {.rules = &rules};
+static int64_t started_ms;
+
+void request_log_start(void) {
+  started_ms = clock_wall_ms();
+}
+
+// --- which requests count ---
+
+// The live view's writer has no connection, but it is marked as a client.
+static bool is_from_application(const struct request *r) {
+  if (!strncmp(r->command->name, "shardlet", strlen("shardlet")) || r->command->flags & CMD_INTERNAL) return false;
+  return r->conn ? connection_is_from_application(r->conn) : operation_serves_client(r->op);
+}
+
+static bool awaits_data(const struct request *r) {
+  return r->waited && command_counter(r->command) == COUNTER_GETMORE;
+}
+
+static bool asks_for_record(const struct request *r) {
+  const char *comment = r->comment ? doc_str(r->comment, "comment", "") : "";
+  return !strncmp(comment, REQUEST_LOG_COMMENT, strlen(REQUEST_LOG_COMMENT)) &&
+         strcmp(comment, CLIENT_MARK_COMMENT) != 0;
+}
+
+// What is known about a request at one moment.
+struct account {
+  const struct trace *trace;
+  const struct request *request;
+  const bson_t *reply; // NULL while the request is running
+  const char *application;
+  int64_t us;
+  int32_t code;
+  bool client_left;
+  enum verdict verdict;
+  const struct trace_step *cause;
+  struct trace_steps steps;
+};
+
+static void account_for(struct account *a, const struct trace *t, int64_t now_us, const bson_t *reply, int32_t code) {
+  const struct request *r = a->request = t->request;
+  a->trace = t;
+  a->reply = reply;
+  a->application = r->conn ? client_application(r) : "live view";
+  a->us = now_us - t->start_us;
+  a->code = code;
+  a->client_left = reply && r->conn && !connection_alive(r->conn) && !(r->message->flags & MSG_MORE_TO_COME);
+  a->verdict = verdict_of(t, r, reply, code);
+  trace_snapshot(t, now_us, &a->steps);
+  a->cause = trace_cause(&a->steps, a->us);
+  // The wait of an awaiting cursor consists of calls and of waits for data, even if nothing is wrong.
+  if (a->cause && awaits_data(r) && !a->cause->error && !wait_kind_is_remarkable(a->cause->kind)) a->cause = NULL;
+}
+
+static bool has_remarkable_wait(const struct trace_steps *steps) {
+  for (size_t i = 0; i < steps->n; i++)
+    if (wait_kind_is_remarkable(steps->at[i].kind)) return true;
+  return false;
+}
+
+static bool has_stale_call(const struct trace_steps *steps) {
+  for (size_t i = 0; i < steps->n; i++)
+    if (steps->at[i].stale) return true;
+  return false;
+}
+
+static const struct trace_step *first_failed_call(const struct trace_steps *steps) {
+  const struct trace_step *first = NULL;
+  for (const struct trace_step *s = steps->at; s < steps->at + steps->n; s++)
+    if (s->error && (!first || s->start_us < first->start_us)) first = s;
+  return first;
+}
+
+// --- a record ---
+
+static uint64_t mix(uint64_t hash, int64_t number, const char *text) {
+  return fnv1a_64(fnv1a_64(hash, &number, sizeof number), text, strlen(text) + 1);
+}
+
+static uint64_t story_of(const struct account *a) {
+  const struct trace_step *failed = first_failed_call(&a->steps);
+  uint64_t hash = mix(mix(FNV1A_64_BASIS, a->verdict, ""), a->client_left ? -1 : a->code, a->request->command->name);
+  hash = mix(hash, is_from_application(a->request), a->application ? a->application : "");
+  if (a->cause) hash = mix(mix(hash, a->cause->kind, a->cause->on), 0, a->cause->by);
+  return (failed ? mix(hash, failed->error, failed->on) : hash) | 1; // The ring treats the key 0 specially.
+}
+
+static void append_result(const struct account *a, bson_t *to) {
+  const char *gave_up = a->code == ERR_NoProgressMade ? "attempts" : a->trace->gave_up;
+  int64_t affected = a->reply && a->verdict != VERDICT_NONE ? reply_affected_documents(a->reply) : -1;
+  if (!a->reply || a->client_left)
+    BSON_APPEND_BOOL(to, a->reply ? "clientLeft" : "running", true);
+  else
+    BSON_APPEND_INT32(to, "code", a->code);
+  if (a->verdict != VERDICT_NONE) BSON_APPEND_UTF8(to, "applied", verdict_name(a->verdict));
+  if (affected >= 0) BSON_APPEND_INT64(to, "affected", affected);
+  if (a->trace->repeated) BSON_APPEND_BOOL(to, "repeated", true);
+  if (awaits_data(a->request)) BSON_APPEND_BOOL(to, "awaits", true);
+  if (a->code && gave_up) BSON_APPEND_UTF8(to, "gaveUp", gave_up);
+}
+
+// Sorts the account's steps, which invalidates its cause.
+static void append_record(struct account *a, uint64_t story, bson_t *to) {
+  char hex[17];
+  bson_t cause;
+  (void)snprintf(hex, sizeof hex, "%016" PRIx64, story);
+  BSON_APPEND_INT64(to, "opid", (int64_t)a->request->op->id);
+  BSON_APPEND_UTF8(to, "story", hex);
+  if (!is_from_application(a->request)) BSON_APPEND_BOOL(to, "tool", true);
+  if (a->application) doc_append_text(to, "app", a->application, APPLICATION_BYTES);
+  request_subject_append(a->request, to);
+  BSON_APPEND_INT64(to, "start", clock_wall_ms() - (clock_mono_us() - a->trace->start_us) / 1000);
+  BSON_APPEND_DOUBLE(to, "ms", record_ms(a->us));
+  append_result(a, to);
+  BSON_APPEND_INT64(to, "calls", a->trace->calls);
+  if (a->cause) {
+    BSON_APPEND_DOCUMENT_BEGIN(to, "cause", &cause);
+    trace_step_append_name(a->cause, &cause);
+    bson_append_document_end(to, &cause);
+  }
+  trace_steps_append(&a->steps, a->trace->start_us, RECORD_BYTES, to);
+}
+
+// --- the beginning and the end ---
+
+void request_log_begin(struct request *r) {
+  struct trace *t = r->trace;
+  if (r->command->flags & (CMD_OP_QUERY | CMD_SECRET)) return;
+  trace_begin(t, r->op, r->conn, r);
+  // A driver sets the same flag for an exhaust cursor.
+  if (r->conn && r->message->flags & MSG_EXHAUST_ALLOWED && !connection_is_from_application(r->conn))
+    trace_start_notices(t, r->conn, r->message->request_id);
+}
+
+static bool is_closing(const struct account *a) {
+  return a->client_left || a->code == ERR_CursorNotFound;
+}
+
+static void keep_record(const struct trace *t, int64_t now_us, const bson_t *reply, int32_t code) {
+  const struct request *r = t->request;
+  if (!is_from_application(r) && !has_stale_call(&t->done)) return;
+  struct account a;
+  account_for(&a, t, now_us, reply, code);
+  if (awaits_data(r) && is_closing(&a) && !has_remarkable_wait(&a.steps)) return;
+  uint64_t story = story_of(&a);
+  bson_t *record = bson_sized_new(RECORD_BYTES / 4);
+  append_record(&a, story, record);
+  record_ring_add(&ring, now_us, story, record);
+  bson_destroy(record);
+}
+
+void request_log_end(struct request *r, const bson_t *reply) {
+  struct trace *t = r->trace;
+  if (!t || operation_trace(r->op) != t) return;
+  int64_t now_us = trace_end(t);
+  int32_t code = reply_first_error(reply);
+  bool slow = now_us - t->start_us >= TRACE_SLOW_US && !awaits_data(r);
+  bool troubled = code || slow || t->remarkable || t->repeated || asks_for_record(r);
+  if (!t->notices.connection) {
+    if (troubled) keep_record(t, now_us, reply, code);
+  } else if (troubled || t->uncommitted) {
+    // A member of a shard cannot know the outcome of a commit as a whole, so only a write of documents is harmless.
+    bool harmless = code && !r->autocommit_given && verdict_of(t, r, reply, code) == VERDICT_NO;
+    trace_send_notice(t, now_us, harmless);
+  }
+}
+
+// --- the running requests ---
+
+struct running_story {
+  uint64_t story;
+  const struct trace *oldest_omitted;
+  int64_t count;
+};
+
+static bool account_for_running(struct account *a, const struct trace *t, int64_t now_us) {
+  if (now_us - t->start_us < TRACE_SLOW_US || !is_from_application(t->request)) return false;
+  account_for(a, t, now_us, NULL, 0);
+  return !awaits_data(a->request) || has_remarkable_wait(&a->steps);
+}
+
+static void add_running(struct bson_array *list, struct account *a, uint64_t story, int64_t omitted) {
+  bson_t record;
+  bson_array_begin_doc(list, &record);
+  if (omitted) BCON_APPEND(&record, "omitted", BCON_INT64(omitted), "longestMs", BCON_DOUBLE(record_ms(a->us)));
+  append_record(a, story, &record);
+  bson_array_end_doc(list, &record);
+}
+
+// Lists the running requests with the ring's limits. Beyond the limit of a story, its oldest request stands for the others.
+static void append_running(struct loop *l, bson_t *reply) {
+  struct running_story *stories = object_new(rules.records * sizeof *stories), *end = stories;
+  struct map *by_story = map_new();
+  struct bson_array list = BSON_ARRAY_BEGIN(reply, "running");
+  struct account a;
+  const struct trace *first = traces_running(l);
+  int64_t now_us = clock_mono_us();
+  for (const struct trace *t = first; t; t = t->notices.next) {
+    if (!account_for_running(&a, t, now_us)) continue;
+    uint64_t story = story_of(&a);
+    struct running_story *s = map_get(by_story, &story, sizeof story);
+    if (!s && end == stories + rules.records) continue;
+    if (!s) (void)map_put(by_story, &story, sizeof story, s = end++);
+    s->story = story;
+    if (!s->oldest_omitted && s->count < rules.kept && list.n < rules.records) {
+      s->count++;
+      add_running(&list, &a, story, 0);
+      continue;
+    }
+    s->count = s->oldest_omitted ? s->count + 1 : 0;
+    if (!s->oldest_omitted || t->start_us < s->oldest_omitted->start_us) s->oldest_omitted = t;
+  }
+  for (const struct running_story *s = stories; s < end; s++)
+    if (s->oldest_omitted && account_for_running(&a, s->oldest_omitted, now_us))
+      add_running(&list, &a, s->story, s->count);
+  bson_array_end(reply, &list);
+  map_free(by_story, NULL);
+  free(stories);
+}
+
+void request_log_reply(struct loop *l, const bson_t *request, bson_t *reply) {
+  record_ring_reply(&ring, clock_mono_us(), request, reply);
+  BCON_APPEND(reply, "since", BCON_INT64(started_ms), "now", BCON_INT64(clock_wall_ms()), "evicted",
+              BCON_INT64(ring.evicted));
+  append_running(l, reply);
+}

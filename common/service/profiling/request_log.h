@@ -1,0 +1,33 @@
+// The records of a daemon's troubled requests, which `shardlet requests` explains. No function here yields.
+//
+// An application's request gets a record if it failed, was slow, had a failed call or a remarkable wait (trace.h), or was
+// a retry that a member had already applied. A comment that starts with "shardlet" asks for a record. For an awaiting
+// cursor, neither the duration nor the closing counts. Records have shapes and codes, but no values and no error
+// messages, because a message can quote a key.
+//
+// Requests with the same application, command, cause, first failed call, code and verdict have the same story. The ring
+// limits each story by itself, so that a flood of one failure cannot evict a rare one.
+#ifndef SHARDLET_SERVICE_REQUEST_LOG_H
+#define SHARDLET_SERVICE_REQUEST_LOG_H
+
+#include "common/net/loop/trace.h"
+#include "common/service/requests/command.h"
+
+// The comment of a request that wants a record starts with this text.
+#define REQUEST_LOG_COMMENT "shardlet"
+
+// Notes the start of the process.
+void request_log_start(void);
+// Begins the trace of a request in r->trace, once its command is known. Does nothing for a handshake or a login,
+// because a monitor's hello never ends.
+void request_log_begin(struct request *r);
+// Ends that trace if it has begun. Sends the last notice to a daemon, or keeps the record of a troubled request.
+void request_log_end(struct request *r, const bson_t *reply);
+
+// Answers {run, after} as record_ring_reply() does, and appends {since, now, evicted, running}. `since` and `now` are wall
+// times in milliseconds, and `running` lists the requests that are troubled already. RequestRecord in
+// deploy/npm/formats.d.ts describes a record's fields, but these records have addresses instead of names. A record with
+// `tool` belongs to a tool's request that a shard has refused as stale.
+void request_log_reply(struct loop *l, const bson_t *request, bson_t *reply);
+
+#endif
