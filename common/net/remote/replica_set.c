@@ -260,11 +260,28 @@ static void interrupt_silent(struct replica_set *s) {
   }
 }
 
+// A hello that was sent before the member was replaced has the ordinary timeout, which would delay the waiting calls.
+static void shorten_hello(struct operation *op, void *arg) {
+  struct member *m = arg;
+  int64_t asked_ms = m->asked_ms;
+  if (op_sleep(op, asked_ms + REPLACED_TIMEOUT_MS - loop_now_ms(op->loop), NULL) && !m->set->closing && m->replaced &&
+      asked_ms && m->asked_ms == asked_ms) {
+    m->silent = true;
+    interrupt_silent(m->set);
+  }
+  replica_set_unref(m->set);
+}
+
 // Another member is primary: this one answers soon, or what runs there is given up.
 static void replace(struct member *m) {
   change_kind(m, KIND_UNKNOWN, "replaced");
   m->replaced = true;
-  if (m->asked_ms && loop_now_ms(m->set->loop) - m->asked_ms >= REPLACED_TIMEOUT_MS) m->silent = true;
+  if (m->asked_ms && loop_now_ms(m->set->loop) - m->asked_ms >= REPLACED_TIMEOUT_MS) {
+    m->silent = true;
+  } else if (m->asked_ms) {
+    m->set->refs++;
+    (void)operation_start(m->set->loop, "ReplicaSetMonitor", shorten_hello, m);
+  }
   member_look(m);
 }
 
