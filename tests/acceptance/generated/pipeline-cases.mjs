@@ -3,13 +3,15 @@ import { Double } from 'mongodb';
 import { times } from './rounds.mjs';
 
 const SCALARS = [0, 1, 1, new Double(1), 2, 2, 'a', 'A', 'b', true, null];
-const PATHS = ['k', 'k', 'a', 'a', 'b', 'o', 'o.a', 'o.a', 'o.b', 'o.0'];
+const PATHS = ['k', 'k', 'a', 'a', 'b', 'o', 'o.a', 'o.a', 'o.b'];
+const NUMERIC_PATHS = ['o.0', 'o.0', 'o.1', 'b.0', 'o.0.a', 'o.a.0'];
 const COMPARISONS = ['$eq', '$eq', '$eq', '$ne', '$lt', '$lte', '$gt', '$gte'];
 
 const oneOf = (r, ...makers) => r.pick(makers)();
 const scalar = r => r.chance(0.15) ? undefined : r.pick(SCALARS);
-const value = r => r.chance(0.25) ? times(r.below(3), () => r.pick(SCALARS)) : scalar(r);
-const embedded = r => r.chance(0.75) ? { a: value(r), b: value(r) } : value(r);
+const element = r => r.chance(0.1) ? [r.pick(SCALARS)] : r.pick(SCALARS);
+const value = r => r.chance(0.25) ? times(r.below(3), () => element(r)) : scalar(r);
+const embedded = r => r.chance(0.75) ? { a: value(r), b: value(r), ...r.chance(0.4) && { [r.below(2)]: r.chance(0.7) ? value(r) : { a: value(r) } } } : value(r);
 
 /** Returns documents with the shard key `k`. The field `u` is unique, and it decides the ties of sorts. */
 export const drawDocuments = (r, firstId, n) => times(n, i =>
@@ -26,10 +28,11 @@ class Generator {
 
   constructor(r, collated) { Object.assign(this, { r, collated }); }
 
-  path() { return this.r.pick(this.recent.length && this.r.chance(0.4) ? this.recent.slice(-2) : PATHS); }
+  anyPath() { return this.r.pick(this.r.chance(0.2) ? NUMERIC_PATHS : PATHS); }
+  path() { return this.recent.length && this.r.chance(0.4) ? this.r.pick(this.recent.slice(-2)) : this.anyPath(); }
   field() { return `$${this.path()}`; }
   written() {
-    this.recent.push(this.r.pick(PATHS.slice(0, -1)));
+    this.recent.push(this.anyPath());
     return this.recent.at(-1);
   }
 
@@ -76,8 +79,8 @@ class Generator {
   }
 
   join() {
-    const { r } = this, localField = this.path(), as = this.written();
-    const $lookup = { from: 'joined', localField, foreignField: '_id', as, pipeline: r.chance(0.1) ? [{ $set: { a: '$b' } }] : undefined };
+    const { r } = this, localField = this.path(), foreignField = r.chance(0.7) ? '_id' : this.anyPath(), as = this.written();
+    const $lookup = { from: 'joined', localField, foreignField, as, pipeline: r.chance(0.1) ? [{ $set: { a: '$b' } }] : undefined };
     this.recent.push(`${as}.a`);
     if (r.chance(0.1)) return { $graphLookup: { from: 'joined', startWith: 1, connectFromField: 'a', connectToField: '_id', maxDepth: 0, as } };
     return r.chance(0.5) ? [{ $lookup }, this.unwind(as)] : { $lookup };

@@ -79,7 +79,7 @@ const ACCUMULATORS = [{ $sum: '$k' }, { $push: '$o.a' }, { $last: { x: '$b', y: 
 generatedTest('a group that keeps whole documents finds the fields of its other expressions', { seed: seed(), rounds: 2 }, async r => {
   await fill('grouped', drawDocuments(r, 0, 16).map(doc => widen(r, doc)), [member]);
   await Promise.all(times(20, async () => {
-    const _id = r.pick([null, '$k', '$o.a', { $type: '$q' }]);
+    const _id = r.pick([null, '$k', '$o.a', '$o.0', { $type: '$q' }]);
     const fields = Object.fromEntries(r.shuffle([{ $last: '$$ROOT' }, ...times(3, () => r.pick(ACCUMULATORS))]).map((call, i) => [`f${i}`, call]));
     // An _id that reads the whole document prevents the shortcut.
     const expected = await aggregate(member, 'grouped', [{ $group: { _id: { $cond: [{ $bsonSize: '$$ROOT' }, _id, 0] }, ...fields } }]);
@@ -124,7 +124,7 @@ generatedTest('unwound documents equal those of a model', { seed: seed(), rounds
 // --- the constant stages of a $lookup ---
 
 function drawJoin(r) {
-  const field = () => r.pick(['$a', '$a', '$k', '$o.a', { $ifNull: ['$a', '$$one'] }]), variable = () => r.pick(['$$v', '$$v', '$$w.a', '$$one']);
+  const field = () => r.pick(['$a', '$a', '$k', '$o.a', '$o.0', { $ifNull: ['$a', '$$one'] }]), variable = () => r.pick(['$$v', '$$v', '$$w.a', '$$one']);
   const comparison = () => r.pick([{ $eq: r.shuffle([field(), variable()]) }, { $eq: [field(), variable()] }, { $gt: [field(), variable()] },
     { $in: [field(), [variable(), variable(), 'A']] }, { $eq: [field(), { $ifNull: [variable(), '$b'] }] }, { $ne: ['$b', 1] }]);
   const match = () => ({ $match: { ...r.chance(0.3) && { u: { $gt: 2 } },
@@ -291,7 +291,7 @@ generatedTest('long scans, groups and merged ranges equal a model', { seed: seed
   await member('db', { dropIndexes: 'c', index: '*' });
 });
 
-const PATHS = ['$a', '$k', '$b', '$o', '$o.a', '$o.b.c', '$a.a', '$$ROOT.o.a', '$absent', '$u'];
+const PATHS = ['$a', '$k', '$b', '$o', '$o.a', '$o.b.c', '$a.a', '$o.0', '$o.1.a', '$a.0', '$$ROOT.o.a', '$absent', '$u'];
 
 generatedTest('a group finds the fields of its expressions in one walk', { seed: seed(), rounds: 2 }, async r => {
   await fill('grouped', drawDocuments(r, 0, 150).map(doc => r.chance(0.3) ? widen(r, doc) : doc), [member]);
