@@ -149,10 +149,10 @@ static bool find_keys(struct request *r, struct conversation *c, enum scram_hash
   return c->n_keys || fail(r, "the user has no credentials for this mechanism", err);
 }
 
-static void append_step(bson_t *reply, bool done, const char *message) {
+static void append_step(struct arena *a, const bson_t *command, bson_t *reply, bool done, const char *message) {
   BSON_APPEND_INT32(reply, "conversationId", CONVERSATION_ID);
   BSON_APPEND_BOOL(reply, "done", done);
-  scram_append_payload(reply, message);
+  scram_append_answer(a, reply, command, message);
 }
 
 static bool start_scram(struct request *r, const bson_t *command, const char *db, bson_t *reply, struct error *err) {
@@ -165,7 +165,7 @@ static bool start_scram(struct request *r, const bson_t *command, const char *db
   c->user = c->scram.user;
   c->skips_empty_exchange = doc_doc(command, "options", &options) && doc_bool(&options, "skipEmptyExchange", false);
   if (!find_keys(r, c, hash, err)) return false;
-  append_step(reply, false, scram_server_challenge(&c->scram, c->keys));
+  append_step(r->op->arena, command, reply, false, scram_server_challenge(&c->scram, c->keys));
   return true;
 }
 
@@ -183,7 +183,7 @@ static bool sasl_continue_run(struct request *r, bson_t *reply, struct error *er
   if (!answer) return fail(r, c->member ? "wrong key file" : "wrong password", err);
   bool done = c->proved || c->skips_empty_exchange;
   c->proved = true;
-  append_step(reply, done, answer);
+  append_step(r->op->arena, r->sent, reply, done, answer);
   if (done) succeed(r);
   return true;
 }

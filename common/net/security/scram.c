@@ -251,3 +251,10 @@ const char *scram_payload(struct arena *a, const bson_t *doc) {
 void scram_append_payload(bson_t *doc, const char *message) {
   BSON_APPEND_BINARY(doc, "payload", BSON_SUBTYPE_BINARY, (const uint8_t *)message, (uint32_t)strlen(message));
 }
+
+void scram_append_answer(struct arena *a, bson_t *reply, const bson_t *command, const char *message) {
+  if (doc_str(command, "payload", NULL))
+    BSON_APPEND_UTF8(reply, "payload", encode(a, message, strlen(message)));
+  else
+    scram_append_payload(reply, message);
+}

@@ -51,5 +51,7 @@ bool scram_client_verify(const struct scram *s, const struct scram_keys *k, cons
 // A message as the field `payload` of a command or a reply. NULL: there is none, or it is no short text.
 const char *scram_payload(struct arena *a, const bson_t *doc);
 void scram_append_payload(bson_t *doc, const char *message);
+// Appends a server's message. It is base64 text if the payload of `command` is, and otherwise binary data.
+void scram_append_answer(struct arena *a, bson_t *reply, const bson_t *command, const char *message);
 
 #endif

@@ -19,7 +19,7 @@ let port, root, admin, key;
 const as = (username, password = 'p', more) => client(port, { ...overTls, auth: { username, password }, ...more });
 const stranger = (at = port) => wire(at, { ca: fs.readFileSync(file('ca.crt')) });
 const known = async user => { const send = await stranger(); await logIn(send, user, 'p'); return send; };
-const member = async at => { const send = await stranger(at); await logIn(send, '__system', key, 'local'); return send; };
+const member = async at => { const send = await stranger(at); await logIn(send, '__system', key, 'local', [0, 2]); return send; };
 const fails = async (reply, code = 13) => assert.equal((await reply).code, code, JSON.stringify(await reply));
 const works = async reply => { assert.equal((await reply).ok, 1, JSON.stringify(await reply)); return reply; };
 const shardlet = (...args) => execFileSync(`${bin}/shardlet`, [...args, '--data', file('cluster')]);
@@ -100,6 +100,7 @@ async function passwordsAndCertificates() {
     await assert.rejects(who(as('nine', secret)), { code: 18 });
   }
 
+  for (const textSteps of [[0, 1, 2], [0], [1]]) await logIn(await stranger(), 'root', 'p', 'admin', textSteps);
   const send = await stranger(), [first, second] = await logIn(send, 'root', 'p');
   await works(send('admin', { logout: 1 }));
   assert.ok((await send('admin', { hello: 1, speculativeAuthenticate: { ...first, db: 'admin' } })).speculativeAuthenticate.payload);

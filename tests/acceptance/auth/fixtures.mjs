@@ -70,15 +70,21 @@ function serialize(doc) {
   return bytes;
 }
 
-/** SCRAM-SHA-256 on such a connection, the long way that old drivers go. Returns the two messages. */
-export async function logIn(send, user, password, db = 'admin') {
+/** SCRAM-SHA-256 on such a connection, the long way that old drivers go. `textSteps` lists the steps that send base64 text. Returns the two messages. */
+export async function logIn(send, user, password, db = 'admin', textSteps = []) {
   const hmac = (key, text) => createHmac('sha256', key).update(text).digest(), bare = `n=${user},r=nonce`;
-  const first = { saslStart: 1, mechanism: 'SCRAM-SHA-256', payload: Buffer.from(`n,,${bare}`) };
-  const challenge = (await send(db, first)).payload.toString('utf8'), [nonce, salt, count] = challenge.split(',').map(part => part.slice(2));
+  const payload = (step, message) => textSteps.includes(step) ? btoa(message) : Buffer.from(message);
+  async function exchange(command) {
+    const reply = await send(db, command), isText = typeof command.payload === 'string';
+    assert.equal(typeof reply.payload === 'string', isText, 'A reply has the type of its request.');
+    return { done: reply.done, message: isText ? atob(reply.payload) : reply.payload.toString('utf8') };
+  }
+  const first = { saslStart: 1, mechanism: 'SCRAM-SHA-256', payload: payload(0, `n,,${bare}`) };
+  const challenge = (await exchange(first)).message, [nonce, salt, count] = challenge.split(',').map(part => part.slice(2));
   const key = hmac(pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(count), 32, 'sha256'), 'Client Key');
   const proof = hmac(createHash('sha256').update(key).digest(), `${bare},${challenge},c=biws,r=${nonce}`).map((byte, i) => byte ^ key[i]);
-  const second = { saslContinue: 1, conversationId: 1, payload: Buffer.from(`c=biws,r=${nonce},p=${proof.toString('base64')}`) };
-  assert.equal((await send(db, second)).done, false);
-  assert.equal((await send(db, { ...second, payload: Buffer.alloc(0) })).done, true);
+  const second = { saslContinue: 1, conversationId: 1, payload: payload(1, `c=biws,r=${nonce},p=${proof.toString('base64')}`) };
+  assert.equal((await exchange(second)).done, false);
+  assert.equal((await exchange({ ...second, payload: payload(2, '') })).done, true);
   return [first, second];
 }
