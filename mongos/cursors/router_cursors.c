@@ -9,6 +9,7 @@
 #include "common/net/loop/trace.h"
 #include "common/net/server/delivery.h"
 #include "common/service/cursors/cursor_id.h"
+#include "common/service/cursors/cursor_session.h"
 #include "common/service/logical_sessions.h"
 #include "mongos/cursors/leases.h"
 #include "mongos/cursors/partial_results.h"
@@ -134,29 +135,6 @@ static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *
 
 // --- getMore and killCursors ---
 
-// A cursor belongs to the transaction that it was made in.
-static bool check_transaction(const struct request *r, const struct router_cursor *c, int64_t id, struct error *err) {
-  enum { NOT_MADE_IN_ONE = 50739, MADE_IN_ONE = 50740, MADE_IN_ANOTHER = 50741 }; // error codes
-  int64_t number = r->transaction != NULL ? r->transaction->number : -1;
-  if (number == c->txn_number) return true;
-  if (c->txn_number < 0) {
-    return error_set(err, NOT_MADE_IN_ONE,
-                     "Cannot run getMore on cursor %" PRId64 ", which was not created in a transaction, in transaction "
-                     "%" PRId64,
-                     id, number);
-  }
-  if (number < 0) {
-    return error_set(err, MADE_IN_ONE,
-                     "Cannot run getMore on cursor %" PRId64 ", which was created in transaction %" PRId64
-                     ", without a txnNumber",
-                     id, c->txn_number);
-  }
-  return error_set(err, MADE_IN_ANOTHER,
-                   "Cannot run getMore on cursor %" PRId64 ", which was created in transaction %" PRId64
-                   ", in transaction %" PRId64,
-                   id, c->txn_number, number);
-}
-
 bool router_cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batch_size, bson_t *reply,
                             struct error *err) {
   struct router *rt = router_of(r);
@@ -167,7 +145,9 @@ bool router_cursor_get_more(struct request *r, int64_t id, const char *ns, int64
                      "Requested getMore on namespace '%s', but cursor belongs to a different namespace %s", ns, c->ns);
   }
   if (c->op != NULL) return error_set(err, ERR_CursorInUse, "cursor id %" PRId64 " is already in use", id);
-  if (!check_transaction(r, c, id, err)) return false;
+  struct cursor_session own = {id, c->has_lsid ? c->lsid : NULL, c->txn_number};
+  int64_t txn_number = r->transaction != NULL ? r->transaction->number : -1;
+  if (!cursor_session_check(&own, r, txn_number, SESSION_ERRORS_OF_ROUTER, err)) return false;
   if (r->max_time_ms && !c->awaits) return cursor_refuse_time(err);
   bool more, ok;
   c->op = r->op;

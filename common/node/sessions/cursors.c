@@ -19,6 +19,7 @@
 #include "common/service/cursors/cursor_id.h"
 #include "common/service/cursors/cursor_memory.h"
 #include "common/service/requests/known_fields.h"
+#include "common/service/cursors/cursor_session.h"
 #include "common/service/logical_sessions.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/service/profiling/report.h"
@@ -275,26 +276,6 @@ void cursor_rename(struct node *n, const bson_t *reply, const char *ns) {
 
 // --- getMore ---
 
-// A cursor of a transaction is read in it, any other one outside.
-static bool check_transaction(const struct request *r, const struct cursor *c, struct error *err) {
-  int64_t of = r->transaction ? r->txn_number : -1;
-  if (of == c->txn_number) return true;
-  if (c->txn_number < 0)
-    return error_set(err, 50739,
-                     "Cannot run getMore on cursor %lld, which was not created in a transaction, in "
-                     "transaction %lld",
-                     (long long)c->id, (long long)of);
-  if (of < 0)
-    return error_set(err, 50740,
-                     "Cannot run getMore on cursor %lld, which was created in transaction %lld, without a "
-                     "txnNumber",
-                     (long long)c->id, (long long)c->txn_number);
-  return error_set(err, 50741,
-                   "Cannot run getMore on cursor %lld, which was created in transaction %lld, in transaction "
-                   "%lld",
-                   (long long)c->id, (long long)c->txn_number, (long long)of);
-}
-
 static struct cursor *find_for_get_more(struct request *r, int64_t id, const char *ns, struct error *err) {
   struct node *n = request_node(r);
   struct cursor *c = map_get(n->cursors->by_id, &id, sizeof id);
@@ -311,7 +292,8 @@ static struct cursor *find_for_get_more(struct request *r, int64_t id, const cha
               "Requested getMore on namespace '%s', but cursor belongs to a different namespace %s", ns, c->ns);
     return NULL;
   }
-  return check_transaction(r, c, err) ? c : NULL;
+  struct cursor_session own = {id, c->has_lsid ? c->lsid : NULL, c->txn_number};
+  return cursor_session_check(&own, r, r->transaction ? r->txn_number : -1, SESSION_ERRORS_OF_MEMBER, err) ? c : NULL;
 }
 
 // As fill_batch(); of a cursor that awaits data not before there is some.
