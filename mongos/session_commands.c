@@ -37,7 +37,7 @@ static bool kill_on_shards(struct request *r, struct error *err) {
   struct arena *a = r->op->arena;
   struct shard_type *shards;
   size_t n, n_all = 0, cap = 0;
-  if (!shard_registry_all(r->op, rt->shards, false, &shards, &n, err)) return false;
+  if (!shard_registry_latest(r->op, rt->shards, &shards, &n, err)) return false;
   const char **all = NULL, **hosts, *name;
   for (size_t i = 0; i < n; i++) {
     size_t members;

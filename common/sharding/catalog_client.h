@@ -69,6 +69,10 @@ bool shard_registry_follow(struct operation *op, struct shard_registry *g, struc
 // Returns all shards, sorted by name. If `reload` is set, it reloads the list first.
 bool shard_registry_all(struct operation *op, struct shard_registry *g, bool reload, struct shard_type **out, size_t *n,
                         struct error *err);
+// Returns all shards for a broadcast, including those that another router has just added. If the config servers have no
+// primary or do not reply within half a second, it returns the known shards, so that diagnosis works in an outage.
+bool shard_registry_latest(struct operation *op, struct shard_registry *g, struct shard_type **out, size_t *n,
+                           struct error *err);
 // Appends the fields map, hosts and connStrings of getShardMap. The config servers appear as "config".
 bool shard_registry_map(struct operation *op, struct shard_registry *g, bool reload, bson_t *reply, struct error *err);
 // Appends the same fields for a given list of shards.

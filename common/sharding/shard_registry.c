@@ -14,6 +14,7 @@
 
 enum {
   LOOK_MS = 5000,
+  FOLLOW_MS = 500,
   // In a larger cluster a set is watched from its first use on: else every shard would keep asking every other one.
   WATCHED_AHEAD = 64,
 };
@@ -185,6 +186,16 @@ bool shard_registry_all(struct operation *op, struct shard_registry *g, bool rel
     to->tags = copy_tags(op->arena, to->tags);
   }
   return true;
+}
+
+bool shard_registry_latest(struct operation *op, struct shard_registry *g, struct shard_type **out, size_t *n,
+                           struct error *err) {
+  struct error ignored = {0};
+  int64_t deadline_ms = op->deadline_ms;
+  op_deadline_in(op, FOLLOW_MS, op->deadline_code ? op->deadline_code : ERR_ExceededTimeLimit);
+  if (replica_set_primary(g->config)) (void)shard_registry_follow(op, g, &ignored);
+  op->deadline_ms = deadline_ms;
+  return shard_registry_all(op, g, false, out, n, err);
 }
 
 // Adds a set's connection string to the three parts of the map.

@@ -77,7 +77,7 @@ bool current_operations(struct request *r, const bson_t *options, bson_t *array,
   struct bson_array rows = {.bson = array};
   struct shard_type *shards;
   size_t n;
-  if (!shard_registry_all(r->op, rt->shards, false, &shards, &n, err)) return false;
+  if (!shard_registry_latest(r->op, rt->shards, &shards, &n, err)) return false;
   struct target *targets = arena_alloc(a, (n + 1) * sizeof *targets);
   for (size_t i = 0; i < n; i++) targets[i] = target_unversioned(shards[i].name);
   struct shard_call *calls = shard_calls_new(a, targets, n, question(a, options));

@@ -217,7 +217,7 @@ static bool run_db_stats(struct request *r, bson_t *reply, struct error *err) {
     reply_db_stats(r, &(struct shard_call){.reply = stats}, 1, scale, reply);
     return true;
   }
-  if (!shard_registry_all(r->op, rt->shards, false, &shards, &n, err)) return false;
+  if (!shard_registry_latest(r->op, rt->shards, &shards, &n, err)) return false;
   struct target *targets = arena_alloc(r->op->arena, (n + 1) * sizeof *targets);
   for (size_t i = 0; i < n; i++) targets[i] = target_unversioned(shards[i].name);
   struct shard_call *calls = shard_calls_new(r->op->arena, targets, n, forward_body(r, NULL));

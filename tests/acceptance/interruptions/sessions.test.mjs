@@ -20,7 +20,6 @@ const DATABASES = ['sh1', 'sh2'];
 for (const $db of DATABASES) {
   await router.run({ enableSharding: $db, primaryShard: $db });
   for (const entry of [router, plain]) await entry.run({ insert: 'c', documents: [{ _id: 'locked' }, {}, {}], $db });
-  await otherRouter.run({ count: 'c', $db }); // This router has started before the shards were added.
 }
 
 const codeOf = async reply => errorOf(await reply)?.code ?? OK;
@@ -104,9 +103,14 @@ for (const [where, route] of Object.entries(ROUTES)) describe(where, () => {
     await openCursor(entry, $db, { ...other, ...START });
     await entry.run({ commitTransaction: 1, ...other });
     assert.equal(await getMore(entry, $db, inside, own), OK);
-    assert.ok([50740, 50803].includes(await getMore(entry, $db, inside, { lsid }))); // MongoDB's router returns the second code.
-    assert.equal(await getMore(entry, $db, outside, own), 50739);
-    await entry.send({ abortTransaction: 1, ...own });
+    // MongoDB's routers and members have different codes for each mismatch.
+    const codes = entry === router ? [50801, 50800, 50801, 50803, 50802, 50799] : [50738, 50737, 50738, 50740, 50739, 50736];
+    const [third, fourth] = [newTransaction(), newTransaction()], sessionless = await openCursor(entry, $db), answers = [];
+    for (const transaction of [third, fourth]) await openCursor(entry, $db, { ...transaction, ...START });
+    for (const [id, fields] of [[inside, fourth], [inside, {}], [inside, { lsid: other.lsid }], [inside, { lsid }], [outside, own], [sessionless, third]])
+      answers.push(await getMore(entry, $db, id, fields));
+    assert.deepEqual(answers, codes);
+    for (const transaction of [own, third, fourth]) await entry.send({ abortTransaction: 1, ...transaction });
     assert.equal(await getMore(entry, $db, outside, { lsid }), OK);
   });
 
@@ -120,4 +124,23 @@ for (const [where, route] of Object.entries(ROUTES)) describe(where, () => {
       assert.deepEqual((await entry.run({ distinct: 'c', key: 'version', query: { _id }, $db })).values, [2]);
     });
   }
+});
+
+test('a broadcast reaches a shard that another router has just added, and it does not need the config servers', async () => {
+  for (const [name, reaches] of Object.entries({
+    statistics: async shard => Object.keys((await otherRouter.run({ dbStats: 1, $db: 'sh1' })).raw).includes(shard.hosts),
+    operations: async shard => (await otherRouter.run({ currentOp: 1, $all: true })).inprog.some(row => shard.hosts.startsWith(`${row.shard}/`)),
+    async kills(shard) {
+      await router.run({ enableSharding: 'kills', primaryShard: shard.hosts.split('/')[0] });
+      const { lsid, finish } = await WORK.transaction(router, 'kills');
+      await otherRouter.run({ killSessions: [lsid] });
+      return await finish() === NO_SUCH_TRANSACTION;
+    },
+  })) {
+    const shard = await cluster.replicaSet('shardd', name, 1);
+    await router.run({ addShard: shard.hosts });
+    assert.ok(await reaches(shard), name);
+  }
+  cluster.sets.cfg.members[0].signal('SIGSTOP');
+  await otherRouter.run({ currentOp: 1, maxTimeMS: 10000 }).finally(() => cluster.sets.cfg.members[0].signal('SIGCONT'));
 });
