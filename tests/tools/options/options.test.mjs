@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { Double, Int32, MongoClient } from 'mongodb';
 import { startDaemon } from '../../support/daemon.mjs';
 import { launchCluster } from '../../support/cluster.mjs';
-import { bin } from '../../support/environment.mjs';
+import { bin, root } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 
@@ -119,6 +119,15 @@ test('every parameter of MongoDB is accepted with its default', async () => {
     const { status, stderr } = spawnSync(`${bin}/${program}`, [...args, '--checkParameters', ...lines.map(line => `--setParameter=${line}`)], { encoding: 'utf8' });
     assert.equal(status, 0, stderr);
   }
+});
+
+test('no message of a daemon names a parameter of MongoDB that the daemons do not read', () => {
+  const names = new Set(fs.readFileSync(new URL('mongodb-parameters.txt', import.meta.url), 'utf8').match(/^[a-z]+[A-Z]\w*/gm));
+  const texts = ['common', 'mongos', 'shardd', 'configsvr'].flatMap(folder => fs.readdirSync(path.join(root, folder), { recursive: true })
+    .filter(name => /\.(c|def)$/.test(name) && !name.endsWith('ignored_parameters.c'))
+    .flatMap(name => fs.readFileSync(path.join(root, folder, name), 'utf8').match(/"([^"\\\n]|\\.)*"/g) ?? []));
+  const read = new Set(texts.map(text => text.slice(1, -1))); // The code that reads a parameter has its name alone.
+  assert.deepEqual(texts.flatMap(text => text.match(/\w+/g) ?? []).filter(word => names.has(word) && !read.has(word)), []);
 });
 
 test('a parameter that would tighten security is never ignored silently', () => withMongod(

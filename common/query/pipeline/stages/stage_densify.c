@@ -371,8 +371,8 @@ static bool generate(struct stage *s, struct densify *d, struct partition *p, co
   bson_t *from = arena_bson(s->scratch);
   if (++d->generated > MAX_GENERATED) {
     return error_set(err, 5897900,
-                     "Generated %d documents in $densify, which is over the limit of %d. Increase the "
-                     "'internalQueryMaxAllowedDensifyDocs' parameter to allow for more generated documents",
+                     "Generated %d documents in $densify, which is over the limit of %d. Use a larger step or narrower "
+                     "bounds",
                      MAX_GENERATED + 1, MAX_GENERATED);
   }
   doc_append_value(from, "v", &p->next);
