@@ -256,7 +256,8 @@ static void append_other(const struct repl *r, uint64_t id, const char *host, bs
   bool arbiter = arbiter_is_at(r, host);
   append_state(doc, healthy ? told->state : MEMBER_DOWN, arbiter);
   BSON_APPEND_INT32(doc, "uptime", healthy ? (int32_t)((clock_mono_ms() - r->started_ms) / 1000) : 0);
-  if (!arbiter) append_progress(doc, &told->last, told->wall_ms, false);
+  // MongoDB resets the optimes of an unreachable member, but it keeps the wall times.
+  if (!arbiter) append_progress(doc, healthy ? &told->last : &nothing.last, told->wall_ms, false);
   int64_t date = heard >= 0 ? clock_wall_ms() - (now - heard) : 0;
   BSON_APPEND_DATE_TIME(doc, "lastHeartbeat", date);
   BSON_APPEND_DATE_TIME(doc, "lastHeartbeatRecv", date);
