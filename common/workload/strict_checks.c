@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/service/streams/resume_token.h"
@@ -67,6 +68,16 @@ static bool check_creation(const struct subject *x, struct error *err) {
   const bson_t *concern = x->transaction_concern;
   return concern == NULL || strcmp(doc_str(concern, "level", "local"), "local") == 0 ||
          error_set(err, ERR_InvalidOptions, "%s needs the read concern 'local' in a transaction", r->name);
+}
+
+// Only a time series and a clustered collection have this option. An index may have a longer expiry.
+static bool check_expiry(const struct subject *x, struct error *err) {
+  int64_t seconds = doc_i64(x->r->body, "expireAfterSeconds", 0), most = clock_wall_ms() / 1000;
+  return seconds <= most ||
+         error_set(err, ERR_InvalidOptions,
+                   "The 'expireAfterSeconds' of a collection must not reach back before 1970. It is %lld, but the "
+                   "limit is now %lld",
+                   (long long)seconds, (long long)most);
 }
 
 static bool check_list_databases(const struct subject *x, struct error *err) {
@@ -312,8 +323,10 @@ bool strict_check_request(struct dispatcher *d, const struct request *r, const b
       {"aggregate", check_aggregate},
       {"distinct", check_distinct},
       {"create", check_creation},
+      {"create", check_expiry},
       {"createIndexes", check_creation},
       {"collMod", check_coll_mod},
+      {"collMod", check_expiry},
       {"renameCollection", check_rename},
       {"mapReduce", check_map_reduce},
       {"listDatabases", check_list_databases},

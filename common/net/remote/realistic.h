@@ -49,6 +49,7 @@
 // - If a step-down ends the wait for a write concern, the code is InterruptedDueToReplStateChange.
 // - A client's transaction conflicts with a client's change of the catalog, and a DDL command waits for the transactions
 //   that have used its collection (common/node/transactions/catalog_conflicts.h).
+// - A client's reconfiguration must not be unsafe for MongoDB's arbiter (common/repl/members/arbiter.h).
 // - The command `create` and a transaction need 20 ms to create a collection.
 #ifndef SHARDLET_NET_REMOTE_REALISTIC_H
 #define SHARDLET_NET_REMOTE_REALISTIC_H

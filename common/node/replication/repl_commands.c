@@ -1,4 +1,5 @@
 // replSet*: the administration of this member's replica set.
+#include "common/base/strict.h"
 #include "common/node/commands.h"
 
 #include <string.h>
@@ -15,9 +16,11 @@
 #include "common/query/type_names.h"
 #include "common/repl/history.h"
 #include "common/repl/members/addresses.h"
+#include "common/repl/members/arbiter.h"
 #include "common/repl/members/config.h"
 #include "common/repl/members/initiate.h"
 #include "common/repl/overlay/overlay.h"
+#include "common/service/profiling/client.h"
 
 enum { STEP_DOWN_S = 60, CATCH_UP_S = 10 }; // of a step-down that does not say
 enum { LEAST_LOG_MB = 990, MOST_LOG_MB = 1 << 30 };
@@ -76,6 +79,12 @@ static bool get_config_run(struct request *r, bson_t *reply, struct error *err) 
   return true;
 }
 
+// The launcher adds its members in one step.
+static bool check_beside_arbiter(const struct request *r, const bson_t *config, struct error *err) {
+  if (!(strict_mode() || realistic_failures) || client_is_daemon(r)) return true;
+  return arbiter_check_step(repl_config(request_node(r)->repl), config, err);
+}
+
 static bool reconfig_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
@@ -85,7 +94,7 @@ static bool reconfig_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   const bson_t *config = iter_child(r->op->arena, &it);
   if (!needs_config(r, err) || !implicit_concern_check(r->op, n, config, err) ||
-      !repl_reconfig(r->op, n->repl, config, force, err))
+      !check_beside_arbiter(r, config, err) || !repl_reconfig(r->op, n->repl, config, force, err))
     return false;
   provisional_end();
   node_topology_check(n); // The routers must learn of a delayed voter before the client's next write.

@@ -33,12 +33,33 @@ static int count_arbiters(const bson_t *config) {
   return n;
 }
 
-bool arbiter_lowers_default(const bson_t *config) {
+static int count_voters(const bson_t *config) {
   struct config_walk walk = {0};
   struct config_member m;
-  int voters = 0, arbiters = count_arbiters(config);
-  while (config_next_member(config, &walk, &m)) voters += m.votes != 0;
+  int n = 0;
+  while (config_next_member(config, &walk, &m)) n += m.votes != 0;
+  return n;
+}
+
+bool arbiter_lowers_default(const bson_t *config) {
+  int voters = count_voters(config), arbiters = count_arbiters(config);
   return arbiters > 0 && voters - arbiters <= voters / 2 + 1;
+}
+
+static bool is_electable_pair_with_arbiter(const bson_t *config) {
+  struct config_walk walk = {0};
+  struct config_member m;
+  while (config_next_member(config, &walk, &m))
+    if (!m.votes || (!m.arbiter && m.priority == 0)) return false;
+  return count_voters(config) == 3 && count_arbiters(config) == 1;
+}
+
+bool arbiter_check_step(const bson_t *old, const bson_t *next, struct error *err) {
+  int voters = count_voters(old);
+  return voters - count_arbiters(old) > voters / 2 || !is_electable_pair_with_arbiter(next) ||
+         error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                   "The set has only one writable voter beside its arbiter, so a secondary cannot get a vote and a "
+                   "priority in one step. Give it the vote with priority 0 first, or use rs.reconfigForPSASet()");
 }
 
 void arbiter_follow_config(struct repl *r) {

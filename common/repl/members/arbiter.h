@@ -23,6 +23,10 @@ struct vote_counts arbiter_count_votes(const struct repl *r);
 // Returns true if MongoDB's implicit default write concern is w: 1 for this configuration, which may be NULL or not yet
 // validated.
 bool arbiter_lowers_default(const bson_t *config);
+// Fails with NewReplicaSetConfigurationIncompatible if `next` is a set of a primary, an electable secondary and an arbiter,
+// while the writable voters of `old` are no majority. MongoDB rejects that step, because its arbiter could elect a
+// secondary that lacks majority writes. It is safe here. `next` need not be validated.
+bool arbiter_check_step(const bson_t *old, const bson_t *next, struct error *err);
 // Updates r->members from r->config.
 void arbiter_follow_config(struct repl *r);
 

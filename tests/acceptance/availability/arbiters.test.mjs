@@ -30,6 +30,9 @@ test('an arbiter votes, hides its data and does not count for a write concern', 
   await assert.rejects(insert(primary, 3), { code: 100 });
 
   await secondary.stop('SIGKILL');
+  await until(async () => !(await status(primary)).members[1].health);
+  const lost = (await status(primary)).members[1]; // MongoDB resets its optimes.
+  assert.deepEqual([lost.optime.t, lost.optimeDate, lost.optimeDurableDate, lost.optimeWrittenDate].map(Number), [-1, 0, 0, 0]);
   await insert(primary, 1);
   await assert.rejects(write(primary, BRIEF_MAJORITY), { code: 64 });
   await assert.rejects(write(primary, { w: 2, wtimeout: 100 }), { code: 64 });
@@ -52,6 +55,22 @@ test('a reconfiguration checks its arbiters', async t => {
   await assert.rejects(add(primary, 2, other, ARBITER), { code: 103, message: /Multiple arbiters/ });
   await assert.rejects(reconfigure(primary, list => list.map(m => ({ ...m, arbiterOnly: false }))), { code: 103 });
 });
+
+for (const parameter of ['strictMode', 'realisticFailures']) {
+  test(`with ${parameter}, a secondary beside an arbiter gets its vote before its priority`, async t => {
+    const [primary] = await startSet(newStableCluster(t), [{}, { priority: 0, votes: 0 }, ARBITER], ['--setParameter', `${parameter}=true`,
+      '--setParameter', 'shutdownTimeoutMillisForSignaledShutdown=0'], 'mongod');
+    await setDefault(primary);
+    async function give(votes, priority, force = false) {
+      const config = await configOf(primary);
+      Object.assign(config.members[1], { votes, priority });
+      await run(primary, { replSetReconfig: { ...config, version: config.version + 1 }, force });
+    }
+    for (const force of [false, true]) await assert.rejects(give(1, 1, force), { code: 103, message: /reconfigForPSASet/ });
+    await give(1, 0);
+    await give(1, 1);
+  });
+}
 
 test('a shard with an arbiter migrates and commits without its secondary', async t => {
   const cluster = newStableCluster(t);

@@ -121,6 +121,16 @@ export const ROWS = {
     [323, 323, x => x.aggregate([{ $set: { key: { $meta: 'indexKey' } } }], STABLE)],
   ],
   '`getMore` after': [[175, 175, x => getMoreAfter(x.c, () => x.rename('c', 'new'))]],
+  '`getMore` in another session': [[50801, 50738, x => x.client.withSession(async session => {
+    const { cursor } = await x.db.command({ find: 'c', batchSize: 1 }, { session, useBigInt64: true });
+    await x.db.command({ getMore: cursor.id, collection: 'c' });
+  })]],
+  '`expireAfterSeconds` that reaches': [
+    ...[{ timeseries: { timeField: 'at' } }, { clusteredIndex: { key: { _id: 1 }, unique: true } }].flatMap(kind => [
+      [72, 72, x => x.db.createCollection('other', { ...kind, expireAfterSeconds: 2 ** 31 - 1 })],
+      [72, 72, withCollection('other', { ...kind, expireAfterSeconds: 10 ** 9 }, x => x.db.command({ collMod: 'other', expireAfterSeconds: 2 ** 31 - 1 }))]]),
+    [0, 0, x => x.c.createIndex({ at: 1 }, { expireAfterSeconds: 2 ** 31 - 1 })],
+  ],
   'A projection with both': [[31255, 31255, x => x.c.findOne({ list: 1 }, { projection: { 'list.$': 1, b: { $elemMatch: { k: 1 } } } })]],
   '`mapReduce` on a view': [[166, 166, withCollection('view', { viewOn: 'c' }, x => x.db.command({ mapReduce: 'view', ...MAP_REDUCE, out: { inline: 1 } }))]],
   'A user management command': [[72, 0, x => x.db.command({ createRole: 'role', privileges: [], roles: [], writeConcern: { w: 2 } })
