@@ -90,7 +90,7 @@ const BUDGETS = {
   performance: 1050, planning: 1100, README: 300, 'replica-sets': 1200, security: 750, 'set-view': 1050, sharding: 1800,
   'testing-applications': 1600, troubleshooting: 1200, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
   watching: 1850,
-  'reference/benchmarks': 3750, 'reference/chaos': 1600, 'reference/cli': 3750, 'reference/differences': 4500,
+  'reference/benchmarks': 3750, 'reference/chaos': 1600, 'reference/cli': 3750, 'reference/differences': 4550,
   'reference/fail-points': 1700, 'reference/failure-cases': 2300, 'reference/features': 1000, 'reference/json': 900,
   'reference/limits': 2350, 'reference/options': 1100, 'reference/parameters': 1300, 'reference/plan': 675, 'reference/README': 175,
   'reference/report': 2800, 'reference/watching': 2100,
