@@ -27,7 +27,7 @@ bool cache_memory_admits(struct cache_memory *c, size_t bytes) {
   size_t wanted = arena_bytes(c->arena) + bytes;
   if (wanted <= c->booked + SMALL_BYTES) return true;
   size_t more = wanted - c->booked + STEP_BYTES;
-  if (booked_by_all + more > memory_for_buffer(SIZE_MAX) || !memory_admits(more, 1, NULL)) return false;
+  if (booked_by_all + more > memory_for_buffer(SIZE_MAX) || memory_spare().usual < (int64_t)more) return false;
   booked_by_all += more;
   c->booked += more;
   return true;

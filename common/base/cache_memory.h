@@ -2,7 +2,7 @@
 //
 // A query can run without its caches, so a cache must never cause an error. This memory therefore counts neither toward
 // the limit of a command (memory.h) nor toward that of idle cursors. All caches of the process share one budget
-// instead, and a cache stops growing when that budget is used up.
+// instead, and a cache stops growing when that budget is used up or no memory is spare (memory_shares.h).
 #ifndef SHARDLET_BASE_CACHE_MEMORY_H
 #define SHARDLET_BASE_CACHE_MEMORY_H
 

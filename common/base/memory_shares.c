@@ -2,8 +2,11 @@
 #include "common/base/memory_shares.h"
 
 #include <malloc.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "common/base/cgroup.h"
 #include "common/base/memory.h"
 
 enum {
@@ -13,9 +16,18 @@ enum {
   BATCH_DIVISOR = 24, // a batch exists several times on its way from a shard through the router
 };
 
-static size_t share(size_t divisor, size_t usual) {
+static uint64_t lower(uint64_t x, uint64_t y) {
+  return x < y ? x : y;
+}
+
+static uint64_t total_bytes(void) {
   static _Thread_local uint64_t memory;
   if (!memory) memory = memory_of_process();
+  return memory;
+}
+
+static size_t share(size_t divisor, size_t usual) {
+  uint64_t memory = total_bytes();
   uint64_t bytes = memory > IDLE_BYTES ? (memory - IDLE_BYTES) / divisor : 0;
   if (bytes < LEAST_BYTES) bytes = LEAST_BYTES;
   return bytes < usual ? (size_t)bytes : usual;
@@ -27,6 +39,25 @@ size_t memory_for_buffer(size_t usual) {
 
 size_t memory_for_batch(size_t usual) {
   return share(BATCH_DIVISOR, usual);
+}
+
+// Returns the bytes that the machine can provide without swapping, or UINT64_MAX if the kernel does not say.
+static uint64_t machine_free_bytes(void) {
+  static const char name[] = "MemAvailable:";
+  char line[128];
+  bool found = false;
+  FILE *f = fopen("/proc/meminfo", "re");
+  while (f && !found && fgets(line, sizeof line, f)) found = strncmp(line, name, strlen(name)) == 0;
+  if (f) (void)fclose(f);
+  return found ? strtoull(line + strlen(name), NULL, 10) << 10 : UINT64_MAX;
+}
+
+// The reserves are large, because commands and new daemons take memory without waiting for the caches to return it.
+struct spare_memory memory_spare(void) {
+  uint64_t memory = total_bytes();
+  int64_t free_bytes = (int64_t)lower(memory, lower(cgroup_free_bytes(), machine_free_bytes()));
+  return (struct spare_memory){.usual = free_bytes - (int64_t)lower(memory / 4, UINT64_C(512) << 20),
+                               .extra = free_bytes - (int64_t)lower(memory / 2, UINT64_C(2) << 30)};
 }
 
 // By default, glibc raises both thresholds after large blocks are freed, and each daemon then keeps tens of megabytes.
@@ -41,7 +72,7 @@ void memory_adapt_allocator(void) {
 bool memory_keep_batches(void) {
   enum { BLOCK_BYTES = 31 << 20 };
   if (memory_for_batch(BLOCK_BYTES) < BLOCK_BYTES) return false;
-  void *volatile block = malloc(BLOCK_BYTES); // may be NULL
+  void *volatile block = memory_spare().extra > 0 ? malloc(BLOCK_BYTES) : NULL; // malloc() may return NULL too
   free(block);
   return true;
 }

@@ -145,7 +145,7 @@ static void look(uv_timer_t *timer) {
     buffers_set_unsent(b, c, 0);
     b->hooks->stalled(c);
   }
-  if (b->looks_until_trim && !--b->looks_until_trim) (void)malloc_trim(0);
+  if (b->looks_until_trim && (!--b->looks_until_trim || memory_spare().extra < 0)) (void)malloc_trim(0);
   if (b->unsent > UNSENT_BYTES || b->looks_until_trim) keep_looking(b);
 }
 

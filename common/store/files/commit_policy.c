@@ -46,6 +46,13 @@ static size_t deferrable_bytes(const struct store *s) {
   return smaller(s->limits.defer_until, s->policy.disk_share);
 }
 
+static void adapt_to_cache(struct store *s) {
+  size_t total = page_cache_stats().limit;
+  s->policy.cache_limit = total;
+  s->limits.defer_until = total / 4 * 3;
+  s->limits.pending_cost = smaller(total / 2, (size_t)tunables.pending_cost);
+}
+
 void policy_start(struct store *s, size_t cache_bytes) {
   size_t clean = cache_bytes, total = cache_bytes;
   if (!cache_bytes) {
@@ -55,9 +62,8 @@ void policy_start(struct store *s, size_t cache_bytes) {
     total = memory / 16 > clean ? smaller(memory / 16, MOST_CACHE_BYTES) : clean;
   }
   page_cache_set_limits(clean, total);
-  s->limits.defer_until = total / 4 * 3;
   s->limits.pending_from = (size_t)tunables.pending_from_bytes;
-  s->limits.pending_cost = smaller(total / 2, (size_t)tunables.pending_cost);
+  adapt_to_cache(s);
   adapt_to_disk(s);
 }
 
@@ -207,8 +213,17 @@ static void shrink_cache(struct operation *op, size_t bytes) {
   while (page_cache_release_slab(bytes) && op_yield_if_due(op, &err)) continue;
 }
 
+// An idle member measures nothing, because it has no memory to return.
+static void follow_spare_memory(struct operation *op, struct store *s) {
+  struct page_cache_stats cache = page_cache_stats();
+  if (cache.bytes <= IDLE_CACHE_BYTES && cache.limit == s->policy.cache_limit) return;
+  shrink_cache(op, page_cache_adapt());
+  if (page_cache_stats().limit != s->policy.cache_limit) adapt_to_cache(s);
+}
+
 void policy_release_memory(struct operation *op, struct store *s, int64_t now_ms) {
   struct commit_policy *p = &s->policy;
+  follow_spare_memory(op, s);
   if (now_ms - p->window_ms < WINDOW_MS) return;
   size_t accesses = page_cache_stats().accesses;
   bool quiet = accesses - p->window_accesses < QUIET_ACCESSES;

@@ -14,7 +14,8 @@
 // - It is 30 seconds old. A pause in a bulk load is no reason, because the load would dirty the same pages again.
 //
 // The cache first grows to 64 MiB. If reads need more pages, or if writes are scattered over large indexes, it grows to
-// a sixteenth of the memory, up to 1 GiB. Pending index rows can take another five eighths of that limit.
+// a sixteenth of the memory, up to 1 GiB. Pending index rows can take another five eighths of that limit. The limit
+// is lower while the container or the machine is short of memory (page_cache.h).
 //
 // A deferred transaction is written to the WAL in slices of a millisecond. Reads and Raft messages are served between
 // the slices, but no entry is applied.
@@ -34,6 +35,7 @@ struct store;
 
 struct commit_policy {
   size_t disk_share;           // the disk space that deferred transactions may need, as of the last tick
+  size_t cache_limit;          // the page cache's limit from which the store's limits were derived, in bytes
   int64_t apply_us;            // the total time spent applying entries
   uint64_t single_writes;      // the total number of entries that changed exactly one document of a user's collection
   size_t entry_bytes;          // the size of the entry that is being applied
@@ -62,7 +64,7 @@ bool policy_holds(const struct store *s);
 // Returns true if a snapshot would force a large commit that is not nearly due.
 bool policy_defers_commits(const struct store *s);
 size_t policy_checkpoint_bytes(const struct db *d); // Returns the size of the WAL from which a checkpoint is due.
-// Returns memory that the recent load has not needed to the system. May yield.
+// Returns memory to the system if the recent load has not needed it, or if other processes need it. May yield.
 void policy_release_memory(struct operation *op, struct store *s, int64_t now_ms);
 
 #endif

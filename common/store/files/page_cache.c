@@ -11,6 +11,7 @@
 #include "common/base/buf.h"
 #include "common/base/invariant.h"
 #include "common/base/memory.h"
+#include "common/base/memory_shares.h"
 #include "common/store/files/slab.h"
 
 enum {
@@ -24,6 +25,7 @@ enum {
   FILE_PAGES_FIELD = 28,                  // the offset in the first page at which SQLite stores the number of pages
   RECENT_READS = 64,                      // a scan has left a page after this many further reads
   REPLACED_DIVISOR = 8,
+  LEAST_SLABS = 2, // the cache may have them even if no memory is spare
 };
 
 struct page {
@@ -66,6 +68,8 @@ static struct {
   struct page *newest, *oldest;
   size_t pinned, clean, most_clean, most, accesses; // numbers of pages
   size_t least_clean;                               // the initial value of most_clean
+  size_t clean_ceiling;                             // up to which most_clean may grow
+  size_t configured;                                // the value of `most` if enough memory is spare
   size_t reads, replaced;                           // from files; by scans in this period
   size_t idle_periods;
   struct page *added; // the newest page until it is read or discarded, or NULL
@@ -78,7 +82,21 @@ static _Thread_local bool sharing;
 
 // --- slabs ---
 
+static size_t pages_with_spare(int64_t spare_bytes, size_t least, size_t most) {
+  int64_t slabs = (int64_t)pool.n_slabs + spare_bytes / SLAB_BYTES;
+  size_t pages = slabs > 0 ? (size_t)slabs * SLAB_PAGES : 0;
+  if (pages < least) pages = least;
+  return pages < most ? pages : most;
+}
+
+static void adapt_limits(void) {
+  struct spare_memory spare = memory_spare();
+  pool.most = pages_with_spare(spare.usual, (size_t)LEAST_SLABS * SLAB_PAGES, pool.configured);
+  pool.clean_ceiling = pages_with_spare(spare.extra, pool.least_clean, pool.most);
+}
+
 static void add_slab(void) {
+  if (pool.n_slabs + 1 >= LEAST_SLABS) adapt_limits();
   struct memory_account *account = memory_charge_to(NULL);
   struct slab *s = object_new(sizeof *s);
   *s = (struct slab){.pages = slab_map(pool.n_slabs), .position = pool.n_slabs};
@@ -332,7 +350,17 @@ void page_cache_install(void) {
 
 void page_cache_set_limits(size_t clean_bytes, size_t total_bytes) {
   pool.most_clean = pool.least_clean = clean_bytes / sizeof(struct page);
-  pool.most = total_bytes / sizeof(struct page);
+  pool.most = pool.clean_ceiling = pool.configured = total_bytes / sizeof(struct page);
+}
+
+size_t page_cache_adapt(void) {
+  adapt_limits();
+  // Only the growth by reads is taken back for lack of extra memory. A bulk load keeps the slabs of its dirty pages.
+  bool has_grown_too_far = pool.most_clean > pool.clean_ceiling && pool.most_clean > pool.least_clean;
+  if (has_grown_too_far)
+    pool.most_clean = pool.clean_ceiling > pool.least_clean ? pool.clean_ceiling : pool.least_clean;
+  size_t pages = has_grown_too_far ? pool.clean_ceiling : pool.most;
+  return (pages + SLAB_PAGES - 1) / SLAB_PAGES * SLAB_BYTES;
 }
 
 void page_cache_share(bool share) {
@@ -347,7 +375,7 @@ static bool file_fits(const struct cache *c) {
   const struct page *first = find(c, 1); // it is pinned during a transaction
   uint32_t pages = 0;
   if (first) memcpy(&pages, first->data + FILE_PAGES_FIELD, sizeof pages);
-  return be32toh(pages) < pool.most && c->highest < pool.most;
+  return be32toh(pages) < pool.clean_ceiling && c->highest < pool.clean_ceiling;
 }
 
 // Records that a scan has read the page. Returns true if a scan has read it before.
@@ -379,7 +407,7 @@ void page_cache_note_read(const void *data, bool by_scan) {
     p->scanned = true;
     return;
   }
-  bool may_grow = pool.most_clean < pool.most;
+  bool may_grow = pool.most_clean < pool.clean_ceiling;
   if (may_grow && pool.clean + RECENT_READS >= pool.most_clean) pool.most_clean++;
   if (!by_scan) return;
   bool replaces =
@@ -420,6 +448,7 @@ bool page_cache_release_slab(size_t bytes) {
 
 struct page_cache_stats page_cache_stats(void) {
   return (struct page_cache_stats){.bytes = pool.n_slabs * SLAB_BYTES,
+                                   .limit = pool.most * sizeof(struct page),
                                    .clean_limit = pool.most_clean * sizeof(struct page),
                                    .pinned_pages = pool.pinned,
                                    .accesses = pool.accesses};

@@ -13,6 +13,10 @@
 // therefore reuses one page, and the pages of other requests stay. A full cache must still adapt to a new workload, so
 // repeated scans of files that fit into it may replace an eighth of its pages in each period.
 //
+// Other daemons share the memory, and their number is unknown. Both limits therefore follow the spare memory
+// (memory_shares.h), which the cache measures before it takes a slab. Reads raise the lower limit only with extra memory.
+// Without any spare memory, the total limit falls as far as 4 MiB.
+//
 // The cache has no lock. The connections that share it must be opened, used and closed on the event loop's thread. All
 // other connections get SQLite's own cache.
 #ifndef SHARDLET_STORE_PAGE_CACHE_H
@@ -24,6 +28,8 @@
 // Installs the module. Has no effect if the process has already used SQLite; every connection then has its own cache.
 void page_cache_install(void);
 void page_cache_set_limits(size_t clean_bytes, size_t total_bytes);
+// Adapts the limits to the spare memory. Returns the size in bytes beyond which the caller should release slabs.
+size_t page_cache_adapt(void);
 // Sets whether the connections that this thread opens from now on share the cache.
 void page_cache_share(bool share);
 // Sets whether the cache reports that it is full. If it does, each page access spills one dirty page of its connection.
@@ -38,6 +44,7 @@ bool page_cache_release_slab(size_t bytes);
 
 struct page_cache_stats {
   size_t bytes;        // of all slabs
+  size_t limit;        // the present total limit, in bytes
   size_t clean_limit;  // in bytes
   size_t pinned_pages; // dirty or in use
   size_t accesses;     // since the process started

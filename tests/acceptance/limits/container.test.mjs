@@ -7,6 +7,7 @@ import { Long, MongoClient } from 'mongodb';
 import { newFolder } from '../../support/outcome.mjs';
 import { fails, has, range } from '../../support/suite-cluster.mjs';
 import { newMemberUnder } from '../../support/member.mjs';
+import { until } from '../../support/wait.mjs';
 
 const MB = 1 << 20, group = newFolder('cgroup');
 const use = megabytes => fs.writeFileSync(`${group}/memory.stat`, `anon ${megabytes * MB}\nfile ${60 * MB}\nshmem 0\n`);
@@ -74,4 +75,22 @@ test('a member in a container of 128 MB', { skip }, async t => {
     assert.equal(await db.collection('discarded').countDocuments(), 40);
     await Promise.all([plain.close(), compressing.close()]);
   });
+});
+
+test('a busy member returns its cache when other processes fill a container of 2 GB', { skip }, async () => {
+  fs.writeFileSync(`${group}/memory.max`, `${2048 * MB}\n`);
+  use(100);
+  const { client, db } = await newMemberUnder(container), c = db.collection('c');
+  for (const batch of range(25)) await c.insertMany(range(1000).map(() => ({ batch, pad: 'x'.repeat(1900) })));
+  async function residentAfterScan() {
+    assert.equal(await c.countDocuments({ batch: 1 }), 1000);
+    return (await client.db('admin').command({ serverStatus: 1 })).mem.resident;
+  }
+  for (let i = 0; i < 3; i++) await residentAfterScan();
+  const full = await residentAfterScan();
+  use(1900);
+  await until(async () => await residentAfterScan() < full - 30, 'the cache has shrunk');
+  const shrunk = await residentAfterScan();
+  use(100);
+  await until(async () => await residentAfterScan() > shrunk + 20, 'the cache has grown again');
 });

@@ -92,7 +92,7 @@ const BUDGETS = {
   watching: 1850,
   'reference/benchmarks': 3750, 'reference/chaos': 1600, 'reference/cli': 3750, 'reference/differences': 4550,
   'reference/fail-points': 1700, 'reference/failure-cases': 2300, 'reference/features': 1000, 'reference/json': 900,
-  'reference/limits': 2350, 'reference/options': 1100, 'reference/parameters': 1300, 'reference/plan': 675, 'reference/README': 175,
+  'reference/limits': 2400, 'reference/options': 1100, 'reference/parameters': 1300, 'reference/plan': 675, 'reference/README': 175,
   'reference/report': 2800, 'reference/watching': 2100,
 };
 const pages = gitLines('ls-files', 'deploy/docs/*.md').map(name => name.slice('deploy/docs/'.length, -'.md'.length));

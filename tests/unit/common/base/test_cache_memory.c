@@ -11,6 +11,24 @@
 #include "common/base/memory.h"
 #include "common/base/memory_shares.h"
 
+static int64_t spare_bytes = INT64_MAX;
+
+struct spare_memory fake_spare(void) __asm__("__wrap_memory_spare");
+struct spare_memory fake_spare(void) {
+  return (struct spare_memory){.usual = spare_bytes};
+}
+
+static void only_a_small_cache_is_admitted_without_spare_memory(void **state) {
+  struct arena *owner = arena_new();
+  struct cache_memory *c = cache_memory_new(owner);
+  spare_bytes = 0;
+  assert_true(cache_memory_admits(c, 1000));
+  assert_false(cache_memory_admits(c, 1 << 20));
+  spare_bytes = INT64_MAX;
+  assert_true(cache_memory_admits(c, 1 << 20));
+  arena_free(owner);
+}
+
 static void a_cache_is_not_charged_to_its_owner(void **state) {
   memory_command_limit_mb = 1;
   struct memory_account *account = memory_account_open();
@@ -56,6 +74,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(a_cache_is_not_charged_to_its_owner),
       cmocka_unit_test(caches_share_a_budget),
+      cmocka_unit_test(only_a_small_cache_is_admitted_without_spare_memory),
       cmocka_unit_test(a_growing_cache_ends_at_the_budget),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);

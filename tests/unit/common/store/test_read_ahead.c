@@ -12,6 +12,7 @@
 #include <sqlite3.h>
 
 #include "common/base/fast_hash.h"
+#include "common/base/memory_shares.h"
 #include "common/store/files/page_cache.h"
 #include "common/store/files/read_ahead.h"
 #include "common/store/files/wal_vfs.h"
@@ -22,6 +23,14 @@ struct fixture {
   char path[64];
   sqlite3 *ours, *theirs; // with the shared cache and reading ahead; plain
 };
+
+static int64_t usual_bytes, extra_bytes; // that the other processes leave for the cache, including its present size
+
+struct spare_memory fake_spare(void) __asm__("__wrap_memory_spare");
+struct spare_memory fake_spare(void) {
+  int64_t taken = (int64_t)page_cache_stats().bytes;
+  return (struct spare_memory){.usual = usual_bytes - taken, .extra = extra_bytes - taken};
+}
 
 static size_t system_reads;
 static sqlite3_syscall_ptr real_pread;
@@ -76,6 +85,7 @@ static int setup(void **state) {
   (void)close(mkstemp(f.path));
   while (page_cache_release_slab(0)) continue;
   page_cache_set_limits(MIB, MIB);
+  usual_bytes = extra_bytes = INT32_MAX;
   open_both(&f, 1);
   *state = &f;
   return 0;
@@ -128,6 +138,36 @@ static void the_cache_grows_for_repeated_scans_until_it_is_idle(void **state) {
   while (page_cache_release_slab(0)) continue;
   run(f->ours, "%s", SUM);
   assert_true(page_cache_stats().bytes <= 2 * (size_t)MIB);
+}
+
+// Returns the size of the cache in MiB, after it has adapted to the memory and has served repeated scans.
+static size_t size_after_scans(struct fixture *f, int64_t usual_mib, int64_t extra_mib) {
+  usual_bytes = usual_mib * MIB;
+  extra_bytes = extra_mib * MIB;
+  for (size_t bytes = page_cache_adapt(); page_cache_release_slab(bytes);) continue;
+  for (int i = 0; i < 4; i++) assert_int_equal(run(f->ours, "%s", SUM), ROWS);
+  return page_cache_stats().bytes / MIB;
+}
+
+static void the_cache_follows_the_spare_memory(void **state) {
+  struct fixture *f = *state;
+  page_cache_set_limits(5 * (size_t)MIB, 32 * (size_t)MIB);
+  assert_int_equal(size_after_scans(f, 100, 0), 6);
+  assert_int_equal(size_after_scans(f, 100, 6), 8); // the limit for clean pages omits the pinned ones
+  assert_int_equal(size_after_scans(f, 100, 100), 10);
+  assert_int_equal(size_after_scans(f, 100, 0), 6);
+  assert_int_equal(size_after_scans(f, 0, 0), 4);
+  assert_int_equal(size_after_scans(f, 100, 100), 10);
+}
+
+// Another daemon takes the memory between two ticks.
+static void dirty_pages_are_spilled_if_no_memory_is_spare(void **state) {
+  struct fixture *f = *state;
+  page_cache_set_limits(MIB, 32 * (size_t)MIB);
+  usual_bytes = extra_bytes = 0;
+  run(f->ours, "UPDATE t SET v = 2");
+  assert_in_range(page_cache_stats().bytes, 0, 4 * MIB);
+  assert_int_equal(run(f->theirs, "%s", SUM), 2 * ROWS);
 }
 
 static void read_scattered_rows(sqlite3 *sql) {
@@ -218,6 +258,8 @@ int main(void) {
       cmocka_unit_test_setup_teardown(a_scan_reads_blocks_of_the_wal_and_of_the_file, setup, teardown),
       cmocka_unit_test_setup_teardown(a_scan_keeps_the_pages_of_other_requests, setup, teardown),
       cmocka_unit_test_setup_teardown(the_cache_grows_for_repeated_scans_until_it_is_idle, setup, teardown),
+      cmocka_unit_test_setup_teardown(the_cache_follows_the_spare_memory, setup, teardown),
+      cmocka_unit_test_setup_teardown(dirty_pages_are_spilled_if_no_memory_is_spare, setup, teardown),
       cmocka_unit_test_setup_teardown(the_cache_grows_for_single_reads_up_to_its_total_limit, setup, teardown),
       cmocka_unit_test_setup_teardown(scans_replace_a_part_of_a_full_cache_in_each_period, setup, teardown),
       cmocka_unit_test_setup_teardown(a_file_with_the_name_of_a_removed_one_has_its_own_pages, setup, teardown),
