@@ -17,6 +17,8 @@
 #define CRASH_FILE "crashed"
 // The beginning of a report's note that most suites get in every run, so that the terminal omits it.
 #define NOTE_ON_FEW_DOCUMENTS "There is too little data to judge"
+// The beginning of a note that can explain a failed test, so that the terminal prints it after a failure too.
+#define NOTE_ON_DELAYED_EVENTS "An idle shard delays change events"
 
 // The values of the setting `survey`, with which --saveBaseline searches for the findings that any seed could cause.
 // During a survey, chaos follows no schedule, and it reports each write that it could fail instead of failing it.

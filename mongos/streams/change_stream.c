@@ -6,6 +6,7 @@
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
 #include "common/service/streams/output.h"
@@ -24,6 +25,8 @@ enum {
   OPEN_MS = 500,     // an attempt has at least so long
   REMOVED_MS = 5000, // for the first answer of a shard that may be switched off for good
   PAUSE_MS = 100,    // before it is tried again
+  POLL_MS = 500,     // between two requests to an idle shard that holds back an event
+  PAST_TIME = 1,     // every log has reached it
   BEHIND_S = 10,     // the maximum lag of an idle shard's time, so that its log still contains a stream's resume point
 };
 
@@ -37,6 +40,7 @@ struct feed {
   struct stream_place reached; // everything up to there is given, or in the batch
   struct stream_place given;   // ... is given, while there is an event at hand
   struct stream_place at;      // of that event
+  bool has_answered;           // the last fetch() has read its log to the end, or to its next event
   int64_t away_since_ms;       // its cursor is lost; 0 = it is not
 };
 
@@ -57,8 +61,19 @@ struct change_stream {
   struct stream_place last; // of the last event that is
 };
 
+// Returns true if the source may still have an event that precedes the event of `first`.
+static bool is_behind(const struct feed *f, const struct feed *first) {
+  return !f->stream->has && place_compare(&f->reached, &first->at) <= 0;
+}
+
 static bool is_config(const struct feed *f) {
   return f->name == config_source;
+}
+
+// Returns true if a client must wait for this source as long as on MongoDB. The config servers never hold a stream up for
+// long there, because the router reads them from a secondary, and because they write a no-op every second.
+static bool is_awaited(const struct operation *op, const struct feed *f) {
+  return !is_config(f) && call_is_for_client(op);
 }
 
 // --- one source ---
@@ -216,10 +231,12 @@ struct round {
   size_t n;
 };
 
+// Makes the source's getMore return once its log has reached the time. An awaited source writes no entry for that purpose,
+// and returns at once.
 static void tell_reach(struct operation *op, struct change_stream *s, const struct feed *f, uint64_t time) {
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT64(body, "_reachTime", f->stream->id);
-  doc_append_ts(body, "time", time);
+  doc_append_ts(body, "time", is_awaited(op, f) ? PAST_TIME : time);
   // A cursor stays on its member after a step-down, whatever the client's read preference is.
   BCON_APPEND(body, "$readPreference", "{", "mode", "primaryPreferred", "}");
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = REACH_TIMEOUT_MS};
@@ -240,15 +257,13 @@ static bool get_more(struct operation *op, struct change_stream *s, struct feed 
   BSON_APPEND_UTF8(body, "collection", f->stream->collection);
   BSON_APPEND_INT64(body, "maxTimeMS", left > 0 ? left : 1);
   append_read_fields(s, body);
-  // MongoDB reads the config servers' events from a secondary, so a frozen config primary does not stop the stream.
-  struct remote_command cmd = {
-      .db = f->stream->db, .body = body, .movable = true, .for_client = !is_config(f) && call_is_for_client(op)};
+  struct remote_command cmd = {.db = f->stream->db, .body = body, .movable = true, .for_client = is_awaited(op, f)};
   const bson_t *reply;
   return remote_call(op, s->cursor->rt->remotes, f->stream->host, &cmd, &reply, err) && load(s, f, reply, err);
 }
 
-// invariant: no timer is in an event's way. Until one source has an event all of them are listened to, and then each is
-// made to answer, also one that has got beyond it already.
+// invariant: a round never waits for a timer once it has an event. Until one source has an event all of them are listened
+// to, and then each is made to answer, also one that has got beyond it already.
 static void ask(struct operation *op, size_t i, void *ctx) {
   struct round *r = ctx;
   struct change_stream *s = r->s;
@@ -267,6 +282,7 @@ static void ask(struct operation *op, size_t i, void *ctx) {
       r->ok[i] = get_more(op, s, f, &err);
     } while (r->ok[i] && !f->stream->has && r->first == NULL && loop_now_ms(op->loop) < s->until_ms);
     r->waits[i] = false;
+    f->has_answered = r->ok[i];
   }
   if (!r->ok[i]) error_copy(&r->errors[i], &err, s->cursor->op->arena);
   if (!r->ok[i] || !f->stream->has || r->first != NULL) return;
@@ -288,10 +304,13 @@ static void fail_by(const struct feed *f, const struct error *why, struct error 
     call_error_for_client(err, f->name);
 }
 
-// Returns true if the client has to resume the stream after this error, as it has to on MongoDB.
-static bool leaves_resumption_to_client(const struct feed *f, const struct error *why) {
-  return realistic_failures && f->removed == NULL &&
-         (error_is_network(why->code) || why->code == ERR_ShutdownInProgress || why->code == ERR_InterruptedAtShutdown);
+// Returns how long the router tries to reopen a source after this error. It is 0 if the client has to resume the stream, as
+// it has to on MongoDB.
+static int64_t reopening_ms(const struct feed *f, const struct error *why) {
+  if (!realistic_failures) return REOPEN_MS + failover_time_ms;
+  bool is_down =
+      error_is_network(why->code) || why->code == ERR_ShutdownInProgress || why->code == ERR_InterruptedAtShutdown;
+  return is_down && f->removed == NULL ? 0 : replica_set_search_ms();
 }
 
 // A source that is away for a moment is opened anew where it was.
@@ -299,9 +318,8 @@ static bool is_lost(struct change_stream *s, struct feed *f, struct error *why, 
   int64_t now = loop_now_ms(s->cursor->rt->loop);
   f->stream->id = 0;
   if (!f->away_since_ms) f->away_since_ms = now;
-  int64_t away_ms = now - f->away_since_ms,
-          limit_ms = realistic_failures ? replica_set_search_ms() : REOPEN_MS + failover_time_ms;
-  if (is_passing(why) && away_ms < limit_ms && !leaves_resumption_to_client(f, why)) return false;
+  int64_t away_ms = now - f->away_since_ms;
+  if (is_passing(why) && away_ms < reopening_ms(f, why)) return false;
   if (why->code == ERR_ExceededTimeLimit) { // the deadline of reopen_feed() has cut the search short
     struct error last = *why;
     (void)error_set(why, ERR_FailedToSatisfyReadPreference,
@@ -327,7 +345,8 @@ static bool fetch(struct operation *op, struct change_stream *s, const struct fe
   bool opens = false;
   for (size_t i = 0; i < s->n; i++) {
     struct feed *f = s->feeds[i];
-    if (f->stream->has || (first != NULL && place_compare(&f->reached, &first->at) > 0)) continue;
+    f->has_answered = false;
+    if (first != NULL ? !is_behind(f, first) : f->stream->has) continue;
     if (f->stream->id == 0 && !opens) r.n = 0;
     opens |= f->stream->id == 0;
     if (f->stream->id == 0 || !opens) r.feeds[r.n++] = f;
@@ -358,9 +377,29 @@ static struct feed *first_of(const struct change_stream *s) {
 }
 
 static bool all_reached(const struct change_stream *s, const struct feed *first) {
-  for (size_t i = 0; i < s->n; i++) {
+  for (size_t i = 0; i < s->n; i++)
+    if (is_behind(s->feeds[i], first)) return false;
+  return true;
+}
+
+// Returns a shard that holds back the next event until it logs something by itself, or NULL. Call it after fetch().
+static const struct feed *idle_shard(const struct operation *op, const struct change_stream *s) {
+  const struct feed *first = first_of(s);
+  for (size_t i = 0; first != NULL && i < s->n; i++) {
     const struct feed *f = s->feeds[i];
-    if (!f->stream->has && place_compare(&f->reached, &first->at) <= 0) return false;
+    if (f->has_answered && is_behind(f, first) && is_awaited(op, f)) return f;
+  }
+  return NULL;
+}
+
+// Polls the sources until no idle shard holds back the next event, or until the getMore's time is up.
+static bool await_idle_shards(struct operation *op, struct change_stream *s, struct error *err) {
+  for (const struct feed *idle; loop_now_ms(op->loop) < s->until_ms && (idle = idle_shard(op, s)) != NULL;) {
+    WAITING(op, idleShard, "a later log entry of the idle shard {on}", .on = idle->name);
+    do {
+      int64_t left_ms = s->until_ms - loop_now_ms(op->loop);
+      if (!op_sleep(op, BSON_MIN(left_ms, POLL_MS), err) || !fetch(op, s, first_of(s), err)) return false;
+    } while (loop_now_ms(op->loop) < s->until_ms && idle_shard(op, s) == idle);
   }
   return true;
 }
@@ -418,7 +457,7 @@ static bool next_event(struct operation *op, void *ctx, const bson_t **event, st
       continue;
     }
     if (loop_now_ms(op->loop) >= s->until_ms) return true;
-    if (!fetch(op, s, first, err)) return false;
+    if (!fetch(op, s, first, err) || !await_idle_shards(op, s, err)) return false;
   }
 }
 

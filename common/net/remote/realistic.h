@@ -39,6 +39,7 @@
 //   $shardedDataDistribution. A change stream opens without a config majority, and then waits for it. A shard creates an
 //   unsharded collection without it (shardd/metadata/new_collection.h).
 // - A change stream that loses a member returns a resumable error, instead of reopening its cursor.
+// - A router holds a client's change event until every shard has logged something later by itself.
 //
 // - A client's majority write waits until a majority has applied it. This includes the implicit default write concern,
 //   commits of transactions, and DDL commands. A DDL command that changes nothing waits for the earlier writes.

@@ -101,6 +101,7 @@ struct records {
   struct access_log *accesses; // stale_reads.c; NULL until its first entry
   size_t n_shapes;
   int64_t operations, transactions;
+  int64_t streams; // the change streams that the application has opened through a router
   // Statements by their origin. Those without a site include neither inserts nor clean-up.
   int64_t from_application, from_tests, without_site, clean_ups;
   int64_t gaps[GAPS]; // statements without a source line

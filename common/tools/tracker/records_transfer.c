@@ -149,8 +149,8 @@ void records_export(struct records *all, bson_t *out) {
   stale_reads_export(all, accesses);
   x.truncated |= x.bytes + accesses->len > EXPORT_BYTES;
   if (!x.truncated) bson_concat(out, accesses);
-  BCON_APPEND(out, "operations", BCON_INT64(all->operations), "transactions", BCON_INT64(all->transactions), "overflow",
-              BCON_INT64(all->overflow), "truncated", BCON_BOOL(x.truncated));
+  BCON_APPEND(out, "operations", BCON_INT64(all->operations), "transactions", BCON_INT64(all->transactions), "streams",
+              BCON_INT64(all->streams), "overflow", BCON_INT64(all->overflow), "truncated", BCON_BOOL(x.truncated));
 }
 
 // --- import ---
@@ -277,6 +277,7 @@ void records_import(struct records *all, const bson_t *exported, bool other_clus
   add_counters(all, total_counters, exported);
   all->operations += doc_i64(exported, "operations", 0);
   all->transactions += doc_i64(exported, "transactions", 0);
+  all->streams += doc_i64(exported, "streams", 0);
   all->overflow += doc_i64(exported, "overflow", 0);
   import_each(&x, exported, "collections", import_collection);
   import_each(&x, exported, "findings", import_finding);

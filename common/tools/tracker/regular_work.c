@@ -96,7 +96,7 @@ static struct work_kind describe(const struct request *r) {
   struct arena *a = r->op->arena;
   struct description d = {a, {.method = r->command->name, .ns = r->ns ? r->ns : r->db, .fields = ""}};
   struct work_kind *k = &d.kind;
-  k->is_stream = is_command(r, "aggregate") && doc_has(part_at(a, r->body, "pipeline.0"), "$changeStream");
+  k->is_stream = request_opens_stream(r);
   k->is_cursor = k->is_stream || (is_command(r, "find") && doc_bool(r->body, "tailable", false));
   if (k->is_cursor)
     k->method = k->is_stream ? "change stream" : "tailable cursor";

@@ -56,3 +56,7 @@ bool statements_each(const struct request *r, statement_fn fn, void *ctx) {
 bool request_is_get_more(const struct request *r) {
   return command_counter(r->command) == COUNTER_GETMORE;
 }
+
+bool request_opens_stream(const struct request *r) {
+  return is_command(r, "aggregate") && doc_has(part_at(r->op->arena, r->body, "pipeline.0"), "$changeStream");
+}

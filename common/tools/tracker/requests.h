@@ -23,5 +23,6 @@ bool is_estimated_count(const struct request *r);    // a count without a filter
 // Works like statements_of_request(), and resolves the known views.
 bool statements_each(const struct request *r, statement_fn fn, void *ctx);
 bool request_is_get_more(const struct request *r);
+bool request_opens_stream(const struct request *r);
 
 #endif

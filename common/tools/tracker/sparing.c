@@ -119,8 +119,7 @@ static void identify(const struct request *r, struct victim *v, uint64_t callers
 
 struct victim victim_of_request(const struct request *r) {
   struct victim v = {.finding = describe_request(r, FINDING_NOT_RETRIED), .origin = origin_of(r)};
-  if (is_command(r, "aggregate") && doc_has(part_at(r->op->arena, r->body, "pipeline.0"), "$changeStream"))
-    v.finding.method = "watch";
+  if (request_opens_stream(r)) v.finding.method = "watch";
   v.finding.remedy = retry_remedy(r, &v.finding);
   identify(r, &v, 0);
   return v;

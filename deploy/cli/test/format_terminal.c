@@ -186,6 +186,7 @@ static void add_summary(const struct report *r, const struct layout *l, struct b
     buf_add_byte(out, '\n');
     for (size_t i = 0; i < r->n_main_notes && i < l->notes; i++) add_item(r, out, "Note: ", r->notes[i]);
   }
+  if (r->failure && r->delay_note) add_item(r, out, "Note: ", r->delay_note);
   if (r->repairable_gap && l->notes && (r->failure || lacks_line(r))) add_item(r, out, "Note: ", r->repairable_gap);
   if (r->chaos) add_paragraph(r, out, 0, r->chaos);
   if (r->chaos_advice) add_paragraph(r, out, 0, r->chaos_advice);

@@ -57,6 +57,7 @@ static void read_notes(struct report *r) {
   if (counts) sentences_add(a, &notes, counts);
   const char *note, *routine = NULL;
   for (struct array_reader given = array_at(r->source, "notes"); array_next_str(&given, &note);) {
+    if (!strncmp(note, NOTE_ON_DELAYED_EVENTS, strlen(NOTE_ON_DELAYED_EVENTS))) r->delay_note = note;
     if (!strncmp(note, NOTE_ON_FEW_DOCUMENTS, strlen(NOTE_ON_FEW_DOCUMENTS)))
       routine = note;
     else

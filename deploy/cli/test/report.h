@@ -93,6 +93,7 @@ struct report {
   size_t n_issues;
   const char **notes;         // sentences, the most important first; ends with NULL
   size_t n_main_notes;        // the notes after these appear only in files
+  const char *delay_note;     // the note that this cluster delays change events, or NULL
   const char *untested;       // sentences about the tests that the run seems to include but does not; may be NULL
   const char *uncounted;      // a sentence about the operations of the tests, or NULL
   const char *warning;        // precedes everything else; may be NULL

@@ -4,6 +4,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/remote/realistic.h"
 #include "common/workload/names.h"
 #include "common/workload/test_run.h"
 #include "common/tools/tracker/history.h"
@@ -344,9 +345,18 @@ static void note_unused_rules(struct report *x, bson_t *reply) {
             n == 1 ? "rule" : "rules", named));
 }
 
+static const char *note_on_streams(void) {
+  if (realistic_failures)
+    return NOTE_ON_DELAYED_EVENTS " by up to ten seconds, as on MongoDB. To shorten the delay, use --setParameter "
+                                  "periodicNoopIntervalSecs=1.";
+  return "The application opens a change stream. On MongoDB, an idle shard delays its events by about ten seconds. "
+         "Use --realistic to test that.";
+}
+
 static void append_notes(struct report *x, bson_t *reply) {
   struct arena *a = x->draft.arena;
   if (x->draft.all->operations > 0) note_unused_rules(x, reply);
+  if (x->draft.all->streams > 0) bson_array_add_str(&x->draft.notes, note_on_streams());
   if (x->n_unjudged > 0) {
     const char *more =
         x->n_unjudged > NAMED_IN_NOTE ? arena_printf(a, " and %zu more", x->n_unjudged - NAMED_IN_NOTE) : "";

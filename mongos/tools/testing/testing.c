@@ -125,6 +125,7 @@ static void record(struct request *r, const bson_t *reply, const struct error *e
   bool is_recorded = false;
   if (is_from_application(r)) {
     if (err == NULL) secondaries_observe(r, reply);
+    if (err == NULL && request_opens_stream(r)) process_tracker->records->streams++;
     if (testing_is_application(r) || is_command(r, "renameCollection"))
       is_recorded = recorder_record(r, reply, err, rejections);
   }

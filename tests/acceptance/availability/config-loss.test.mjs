@@ -7,7 +7,7 @@ import { quickToo } from '../../support/environment.mjs';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { until, untilNoError, within } from '../../support/wait.mjs';
 
-const realistic = ['--setParameter', 'realisticFailures=true', '--setParameter', 'failoverTimeMillis=1000'];
+const realistic = ['--setParameter', 'realisticFailures=true', '--setParameter', 'failoverTimeMillis=1000', '--setParameter', 'periodicNoopIntervalSecs=1'];
 const outcome = promise => promise.then(() => 'ok', error => error.code);
 const briefly = { maxTimeMS: 300 };
 

@@ -46,7 +46,7 @@ test('a secondary of a plain set', async t => {
 
 for (const realistic of [false, true]) {
   test(`a shard, a config server and a router ${realistic ? 'with' : 'without'} realisticFailures`, async t => {
-    const d = await start(t, 'router', { realistic });
+    const d = await start(t, 'router', { realistic, argv: ['--setParameter', 'periodicNoopIntervalSecs=1'] });
     for (const daemon of [d.primary, d.config, d.entry]) await restartUnderStreams(d, daemon);
   });
 }

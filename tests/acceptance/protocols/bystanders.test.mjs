@@ -10,7 +10,8 @@ import { startForFaults } from '../../support/suite-cluster.mjs';
 import { until, within } from '../../support/wait.mjs';
 import { BYSTANDERS, commandOn, createCollections, increment, LIMIT, OTHER_DATABASES, TARGET } from './bystanders.mjs';
 
-const { cluster, connect, stop } = await startForFaults({ shards: 2, routers: 2, realistic: true, setParameter: { enableTestCommands: true, syncFiles: false } });
+const { cluster, connect, stop } = await startForFaults({ shards: 2, routers: 2, realistic: true,
+  setParameter: { enableTestCommands: true, syncFiles: false, periodicNoopIntervalSecs: 1 } });
 after(stop);
 const { router, otherRouter, cfg, sh1, sh2 } = await clientsOf(cluster);
 await router.run({ balancerStop: 1 });

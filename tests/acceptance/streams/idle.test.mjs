@@ -68,3 +68,29 @@ test('a causal read on a secondary does not wait for the no-ops that its client 
   session.advanceClusterTime((await run(primary, { ping: 1 })).$clusterTime);
   assert.equal(await client.db('shop').collection('c').countDocuments({}, { session, maxTimeMS: 60000 }), 1);
 });
+
+test('with --realistic, a router holds an event until the idle shard logs something', async t => {
+  const realistic = await startForFaults({ shards: 2, realistic: true, setParameter: { writePeriodicNoops: false } });
+  t.after(realistic.stop);
+  const router = realistic.connect(realistic.cluster.uri), idle = await realistic.member('sh2', 'primary');
+  for (const [db, primaryShard] of [['chat', 'sh1'], ['other', 'sh2']]) await admin(router, { enableSharding: db, primaryShard });
+  const [messages, other] = await Promise.all(['chat', 'other'].map(db => router.db(db).createCollection('c')));
+  const stream = messages.watch([], { maxAwaitTimeMS: 200 });
+  async function insertHeldEvent(_id) {
+    await messages.insertOne({ _id });
+    for (let i = 0; i < 2; i++) assert.equal(await stream.tryNext(), null);
+  }
+  await stream.tryNext();
+  await insertHeldEvent(1);
+  const { records } = await admin(router, { shardletRequests: 1 });
+  assert.ok(records.some(({ command, steps }) => command === 'getMore' && steps.some(step => step.for === 'idleShard' && step.on === 'sh2')));
+  await other.insertOne({});
+  assert.equal((await stream.next()).documentKey._id, 1);
+
+  // A token from the time of the wait must not skip the event, and a long getMore must notice the no-op.
+  await insertHeldEvent(2);
+  const resumed = messages.watch([], { resumeAfter: stream.resumeToken, maxAwaitTimeMS: 600000 }), event = resumed.next();
+  await admin(idle, { setParameter: 1, periodicNoopIntervalSecs: 1, writePeriodicNoops: true });
+  for (const { documentKey } of [await event, await stream.next()]) assert.equal(documentKey._id, 2);
+  await Promise.all([stream.close(), resumed.close()]);
+});

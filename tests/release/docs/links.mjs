@@ -85,7 +85,7 @@ for (const [, file] of guide.matchAll(/`((?:common|configsvr|deploy|mongos|proto
 
 // The words are counted as by `wc -w`. If a needed fact does not fit, raise the page's budget and say why in the commit.
 const BUDGETS = {
-  changelog: 2850, cluster: 900, compatibility: 450, compose: 800, consistency: 2050, containers: 1400, experiments: 2700,
+  changelog: 2850, cluster: 900, compatibility: 450, compose: 800, consistency: 2100, containers: 1400, experiments: 2700,
   'failover-bugs': 950, failures: 2100, faults: 1400, glossary: 800, install: 1100, kubernetes: 950, modes: 400, operations: 1050,
   performance: 1050, planning: 1100, README: 300, 'replica-sets': 1200, security: 750, 'set-view': 1050, sharding: 1800,
   'testing-applications': 1600, troubleshooting: 1200, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,

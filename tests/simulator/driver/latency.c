@@ -53,6 +53,8 @@ static void check_request(struct client *c, const struct request_kind *kind, int
   int64_t idle = virtual_idle_time() - idle_before;
   enum { CREATION_MS = 20 }; // realisticFailures adds this delay on purpose
   bool is_delayed = scenario.realistic && strstr(kind->steps[0].command, "'create':");
+  bool awaits_idle_shard = scenario.realistic && c->sharded && strstr(kind->steps[0].command, "$changeStream");
+  if (awaits_idle_shard) idle = 0;
   if (is_delayed) idle = BSON_MAX(idle - (CREATION_MS + 1) * MILLISECOND, 0);
   if (idle)
     report_violation(&a->run->report, "'%s' waited %lld of its %lld us for a timer, after a pause of %d ms", kind->name,

@@ -143,3 +143,13 @@ test('a count without a filter is only a note', async () => {
   assert.match(text.replace(/\s+/g, ' '), /Note: A count without a filter.*src\/app\.cjs:1.*countDocuments\..* No findings\./);
   assert.equal(code, 0);
 });
+
+test('a change stream gets a note on idle shards, which fails no run', async () => {
+  const application = `exports.listen = async db => { const stream = db.collection('c').watch([], { maxAwaitTimeMS: 10 }); await stream.tryNext(); await stream.close(); };`;
+  const passed = await run([...ONE, '--failOn=all'], application, 'await app.listen(db);');
+  assert.match(passed.text, /Note: The application opens a change stream\.[^]*--realistic[^]*\nNo findings\.\n/);
+  assert.equal(passed.code, 0);
+  const failed = await run([...ONE, '--realistic'], application, 'await app.listen(db); process.exitCode = 7;');
+  assert.match(failed.text, /Note: An idle shard delays change events[^]*periodicNoopIntervalSecs=1/);
+  assert.equal(failed.code, 7);
+});
