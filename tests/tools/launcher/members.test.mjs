@@ -46,6 +46,14 @@ describe('changed replica sets', { concurrency: 4 }, () => {
     });
   }
 
+  test('up adds a member beside an arbiter, although strict mode denies that step to a client', async t => {
+    const c = await new ChangedCluster(t, 'sh1').start(1);
+    await c.change(KINDS['an external arbiter']);
+    await c.down();
+    await c.up('--members', 2, '--strict', '--setParameter', 'strictMode=true');
+    assert.deepEqual((await c.config()).members.map(m => m.priority), [1, 0, 1]);
+  });
+
   test('restart warns only if the set needs the member, and kill does not wait for a passive member', longOnly(), async t => {
     const c = await new ChangedCluster(t, 'sh1').start(3), { name, host } = await c.find('primary');
     assert.equal((await c.attempt('restart', 'sh1-secondary')).stderr, '');
