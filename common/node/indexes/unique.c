@@ -18,6 +18,7 @@
 #include "common/node/transactions/prepared_wait.h"
 #include "common/query/index/index_form.h"
 #include "common/query/index/regex_filter.h"
+#include "common/query/match/match_path.h"
 #include "common/repl/breathe.h"
 #include "common/store/catalog/description.h"
 #include "common/store/mvcc/view.h"
@@ -81,15 +82,14 @@ static void try_value(struct value_search *s, const bson_value_t *v) {
   s->found_len = len;
 }
 
-static bool try_reached(void *search, const bson_value_t *v) {
+// An index also has the keys of the elements of an array that its path selects by position.
+static void try_reached(void *search, const bson_value_t *v) {
   bson_t array;
   bson_iter_t it;
-  if (!v) return true;
   try_value(search, v);
-  if (v->value_type != BSON_TYPE_ARRAY) return true;
+  if (v->value_type != BSON_TYPE_ARRAY) return;
   doc_view(&array, v->value.v_doc.data, v->value.v_doc.data_len);
   for (bson_iter_init(&it, &array); bson_iter_next(&it);) try_value(search, bson_iter_value(&it));
-  return true;
 }
 
 bool index_values_of_key(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
@@ -101,7 +101,7 @@ bool index_values_of_key(struct arena *a, const struct collation *c, const bson_
     s.descending = iter_is_number(&field) && iter_i64(&field) < 0;
     s.found_len = 0;
     try_value(&s, &null);
-    (void)path_each(doc, bson_iter_key(&field), try_reached, &s);
+    match_path_each(match_path_new(a, bson_iter_key(&field), NULL), doc, try_reached, &s);
     if (!s.found_len) break;
     doc_append_value(out, bson_iter_key(&field), &s.found);
     s.rest = (struct key){s.rest.data + s.found_len, s.rest.len - s.found_len};

@@ -1,7 +1,7 @@
 // Caches, indexes and routing follow a path as the plain evaluation does. The documents have numeric field names, nested
 // arrays and missing fields, because filters, expressions, sorts and joins each have their own rules for such paths.
 import assert from 'node:assert/strict';
-import { after } from 'node:test';
+import { after, test } from 'node:test';
 import { launchCluster } from '../../support/cluster.mjs';
 import { seed } from '../../support/environment.mjs';
 import { newMember } from '../../support/member.mjs';
@@ -120,6 +120,15 @@ generatedTest('an index keeps the results', { seed: seed(), rounds: 20, quickRou
   await member('db', { createIndexes: 'c', indexes: [{ ...index, name: 'main' }, ...hidden] });
   await insertAllowed(r, member);
   await compareReads(r, member, first, second);
+});
+
+test('returnKey and a duplicate key error find the value of a numeric field in an array', async () => {
+  const classes = [{ 2023: 'algebra' }, { 2024: 'biology' }];
+  await fill(member, 'years', [{ classes }]);
+  await member('db', { createIndexes: 'years', indexes: [{ key: { 'classes.2024': 1 }, name: 'year', unique: true, sparse: true }] });
+  const { cursor } = await member('db', { find: 'years', filter: { 'classes.2024': 'biology' }, returnKey: true });
+  assert.deepEqual(cursor.firstBatch, [{ 'classes.2024': 'biology' }]);
+  await assert.rejects(member('db', { insert: 'years', documents: [{ classes: classes.slice(1) }] }), /dup key: \{ classes.2024: "biology" \}/);
 });
 
 generatedTest('a shard key keeps the results', { seed: seed(), rounds: 8, quickRounds: 2 }, async r => {
