@@ -69,8 +69,9 @@ bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, 
   uint64_t committed = write ? 0 : committed_read_time(r, ns);
   if (!r->transaction && r->read_level != LEVEL_SNAPSHOT && !committed) return true;
   h->access.kind = r->transaction ? ACCESS_TRANSACTION : ACCESS_SNAPSHOT;
-  h->access.view = r->transaction ? transaction_view(r->transaction, r, err)
-                                  : view_begin(a, h->node->store, committed ? committed : r->at_cluster_time, err);
+  h->access.view = r->transaction
+                       ? transaction_view(r->transaction, r, err)
+                       : view_begin_read_only(a, h->node->store, committed ? committed : r->at_cluster_time, err);
   if (!h->access.view) return false;
   view_set_pause(h->access.view, repl_breathe, h->node->repl);
   if (committed && r->read_level != LEVEL_SNAPSHOT) view_tolerate_loss(h->access.view);

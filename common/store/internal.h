@@ -155,6 +155,8 @@ struct store {
   bool delays_bulk; // a file with scattered writes is being checkpointed
   uint64_t generation;
   struct history history;
+  struct map *shared_parts;   // by collection number (mvcc/shared_versions.h); NULL = none yet
+  uint64_t view_stamp;        // the last stamp that a part of a view has got
   struct map *names;          // of collections that were dropped or renamed since history.since -> when
   uint64_t last_ts;           // of the last entry
   uint64_t entry_at;          // the time from which snapshots contain all its changes

@@ -27,6 +27,7 @@
 #include "common/store/files/page_cache.h"
 #include "common/store/files/wal_vfs.h"
 #include "common/store/internal.h"
+#include "common/store/mvcc/shared_versions.h"
 
 enum {
   POOL_PASSES = 3, // of the pool over one WAL, while much comes in; writers are held back during the last one
@@ -382,6 +383,7 @@ void store_tick(struct operation *op, struct store *s) {
   run_removals(op, s);
   ids_purge(s);
   history_trim(&s->history, (uint64_t)(clock_wall_ms() / 1000 - HISTORY_SECONDS) << 32);
+  shared_parts_trim(s);
   policy_release_memory(op, s, clock_mono_ms());
   check_state(s);
   mutex_unlock(&s->maintenance);

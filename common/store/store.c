@@ -19,6 +19,7 @@
 #include "common/store/files/copy.h"
 #include "common/store/files/page_cache.h"
 #include "common/store/internal.h"
+#include "common/store/mvcc/shared_versions.h"
 
 enum { LEAST_OPEN_FILES = 4 };
 
@@ -190,6 +191,7 @@ void store_free(struct store *s) {
   map_free(s->by_uuid, NULL);
   map_free(s->files, NULL);
   map_free(s->names, NULL);
+  shared_parts_free(s);
   history_free(&s->history);
   ids_purge_free(s->purge);
   arena_free(s->arena);

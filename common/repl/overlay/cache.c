@@ -116,7 +116,6 @@ static struct overlay *build(struct repl *r) {
   *o = (struct overlay){.refs = 1, .arena = a, .sessions = map_new(), .records = map_new()};
   o->view = view_begin(a, r->store, 0, NULL);
   INVARIANT(o->view); // only a view of the past can fail
-  view_drops_old_rows(o->view);
   view_set_pause(o->view, repl_breathe, r);
   memory_charge_to(account);
   for (const struct published *p = r->publisher->first; p; p = p->next) add_entry(r->store, o, p);

@@ -81,7 +81,6 @@ struct own_view *own_view_build(struct arena *a, struct write *w) {
   struct own_view *v = arena_alloc(a, sizeof *v);
   *v = (struct own_view){a, w, view_begin(a, r->store, 0, NULL), r->apply.index, w->ps->term, w->discards};
   INVARIANT(v->view); // only a view of the past can fail
-  view_drops_old_rows(v->view);
   view_set_pause(v->view, repl_breathe, r);
   add_proposals(v);
   add_unproposed(v);

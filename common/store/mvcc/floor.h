@@ -20,7 +20,7 @@ bool namespace_has_history(const char *ns);
 uint64_t view_floor(struct store *s, const char *ns);
 // Makes view_floor() return at least `ts` for the collection, if it exists. The value is not stored on disk.
 void view_raise_floor(struct store *s, const char *ns, uint64_t ts);
-// Lets the view outlive its history. It then keeps the versions that it has, and shows the other documents as they are now.
+// Lets the view outlive its history. Its time then follows the start of the history. The view must be read-only.
 void view_tolerate_loss(struct view *v);
 
 #endif

@@ -34,13 +34,12 @@ void history_free(struct history *h) {
   free(h->list);
   for (struct history_reader *r = h->readers; r; r = r->next) r->lost = true;
   h->list = NULL;
+  h->first += h->n;
   h->n = h->cap = h->bytes = 0;
 }
 
 void history_begin(struct history *h, uint64_t since) {
-  uint64_t next = h->first + h->n;
   history_free(h);
-  h->first = next;
   h->since = since;
   h->on = true;
 }
@@ -118,15 +117,17 @@ static size_t start_after(const struct history_segment *s, uint64_t ts) {
   return n ? s->marks[n - 1].at : 0;
 }
 
+// Times only grow from segment to segment, but for those of transactions that were prepared: all newer ones count.
+struct history_place history_place_after(const struct history *h, uint64_t ts) {
+  for (size_t i = 0; i < h->n; i++)
+    if (h->list[i]->last_ts > ts)
+      return (struct history_place){.segment = h->first + i, .at = start_after(h->list[i], ts)};
+  return end_of(h);
+}
+
 bool history_open(struct history *h, uint64_t ts, struct history_reader *r) {
   if (!h->on || (ts && ts < h->since)) return false;
-  *r = (struct history_reader){.from = end_of(h)};
-  // Times only grow from segment to segment, but for those of transactions that were prepared: all newer ones count.
-  for (size_t i = 0; ts && i < h->n; i++) {
-    if (h->list[i]->last_ts <= ts) continue;
-    r->from = (struct history_place){.segment = h->first + i, .at = start_after(h->list[i], ts)};
-    break;
-  }
+  *r = (struct history_reader){.from = ts ? history_place_after(h, ts) : end_of(h)};
   r->next = h->readers;
   if (r->next) r->next->prev = r;
   h->readers = r;

@@ -30,7 +30,8 @@ struct history_place { // of a record; valid for a reader that is not lost
 
 struct history_reader { // somebody who needs what comes after `from`
   struct history_place from;
-  bool lost; // it was too much
+  uint64_t shared_time; // the time of a view that shares its versions (shared_versions.h); otherwise 0
+  bool lost;            // it was too much
   struct history_reader *next, *prev;
 };
 
@@ -53,10 +54,12 @@ void history_add(struct history *h, uint64_t ts, uint32_t collection, int64_t ri
 // Gives memory back: what is older than `ts` and needed by nobody.
 void history_trim(struct history *h, uint64_t ts);
 
+// Returns a place before which no record is later than `ts`.
+struct history_place history_place_after(const struct history *h, uint64_t ts);
 // A reader of all that changed after `ts`; 0: after now. false: that is not known any more.
 bool history_open(struct history *h, uint64_t ts, struct history_reader *r);
 void history_close(struct history *h, struct history_reader *r); // harmless twice
-// The next record, NULL at the end. Valid until the next change is applied.
+// The next record, NULL at the end. It stays valid while its time is later than `since`.
 const struct old_version *history_next(const struct history *h, struct history_place *at);
 static inline const uint8_t *old_version_bytes(const struct old_version *o) {
   return (const uint8_t *)(o + 1);

@@ -12,6 +12,7 @@ struct node {
 struct ordered {
   struct arena *arena;
   uint64_t random;
+  const struct node *found; // by the last forward search, because a scan asks for its successor next; NULL = none
   struct node *first[LEVELS];
 };
 
@@ -27,7 +28,7 @@ static int height_of_next(struct ordered *o) { // one in four has another level
   return height;
 }
 
-static int compare(const struct ordered_row *row, struct key key, int64_t rid) {
+int ordered_compare(const struct ordered_row *row, struct key key, int64_t rid) {
   int order = key_compare(row->key, key);
   return order ? order : (row->rid > rid) - (row->rid < rid);
 }
@@ -37,7 +38,7 @@ static const struct node *descend(const struct ordered *o, struct key key, int64
   const struct node *before = NULL;
   for (int level = LEVELS - 1; level >= 0; level--) {
     struct node *const *link = before ? &before->next[level] : &o->first[level];
-    while (*link && compare(&(*link)->row, key, rid) < 0) {
+    while (*link && ordered_compare(&(*link)->row, key, rid) < 0) {
       before = *link;
       link = &before->next[level];
     }
@@ -50,30 +51,37 @@ void ordered_put(struct ordered *o, struct key key, int64_t rid, const void *val
   struct node *const *links[LEVELS];
   (void)descend(o, key, rid, links);
   struct node *there = *links[0];
-  if (there && compare(&there->row, key, rid) == 0) {
+  if (there && ordered_compare(&there->row, key, rid) == 0) {
+    there->row.older = arena_memdup(o->arena, &there->row, sizeof there->row);
     there->row.value = value;
     return;
   }
   int height = height_of_next(o);
   struct node *n = arena_alloc(o->arena, sizeof *n + (size_t)height * sizeof(struct node *));
-  n->row = (struct ordered_row){key, rid, value};
+  n->row = (struct ordered_row){.key = key, .rid = rid, .value = value};
   for (int level = 0; level < height; level++) {
     n->next[level] = *links[level];
     *(struct node **)links[level] = n;
   }
 }
 
-void ordered_remove(struct ordered *o, struct key key, int64_t rid, const void *value) {
+void ordered_remove(struct ordered *o, struct key key, int64_t rid) {
   struct node *const *links[LEVELS];
   (void)descend(o, key, rid, links);
   const struct node *n = *links[0];
-  if (!n || compare(&n->row, key, rid) != 0 || n->row.value != value) return;
+  if (!n || ordered_compare(&n->row, key, rid) != 0) return;
+  o->found = NULL;
   for (int level = 0; level < LEVELS && *links[level] == n; level++) *(struct node **)links[level] = n->next[level];
 }
 
-const struct ordered_row *ordered_find(const struct ordered *o, struct key key, int64_t rid, bool backward) {
-  struct node *const *links[LEVELS];
-  const struct node *before = descend(o, key, rid, links), *at = *links[0];
-  if (!backward || (at && compare(&at->row, key, rid) == 0)) return at ? &at->row : NULL;
+const struct ordered_row *ordered_find(struct ordered *o, struct key key, int64_t rid, bool backward) {
+  const struct node *before = o->found, *at = before ? before->next[0] : NULL;
+  if (!at || ordered_compare(&before->row, key, rid) >= 0 || ordered_compare(&at->row, key, rid) < 0) {
+    struct node *const *links[LEVELS];
+    before = descend(o, key, rid, links);
+    at = *links[0];
+  }
+  if (!backward) o->found = at;
+  if (!backward || (at && ordered_compare(&at->row, key, rid) == 0)) return at ? &at->row : NULL;
   return before ? &before->row : NULL;
 }

@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-#include "common/base/breath.h"
-#include "common/base/budget.h"
+#include "common/base/fast_hash.h"
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
-#include "common/query/index/regex_filter.h"
 #include "common/store/catalog/description.h"
+#include "common/store/mvcc/shared_versions.h"
 #include "common/store/mvcc/view_internal.h"
 
 // --- the view ---
@@ -18,15 +18,9 @@ void view_end(struct view *v) {
   history_close(&v->store->history, &v->reader);
 }
 
-static bool free_part(void *ctx, const void *key, size_t len, void *value) {
-  map_free(((struct view_collection *)value)->by_rid, NULL);
-  return true;
-}
-
 static void free_view(void *arg) {
   struct view *v = arg;
   view_end(v);
-  map_each(v->collections, free_part, NULL);
   map_free(v->collections, NULL);
 }
 
@@ -48,6 +42,12 @@ struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct 
   }
   v->collections = map_new();
   arena_on_free(a, free_view, v);
+  return v;
+}
+
+struct view *view_begin_read_only(struct arena *a, struct store *s, uint64_t time, struct error *err) {
+  struct view *v = view_begin(a, s, time, err);
+  if (v) v->reader.shared_time = time; // a view of the present does not select its versions by their time alone
   return v;
 }
 
@@ -112,12 +112,58 @@ bool view_predates_definition(const struct view *v, const struct collection *c) 
 
 // --- versions ---
 
-static struct version *add_version(struct view *v, struct view_collection *p, int64_t rid, const bson_t *doc) {
-  struct version *x = arena_alloc(v->arena, sizeof *x);
-  *x = (struct version){.doc = doc, .rid = rid};
-  x->replaced = map_put(p->by_rid, &rid, sizeof rid, x);
-  p->versions = arena_grow(v->arena, p->versions, p->n, &p->cap, sizeof(struct version *));
+// Returns the slot that has the document's newest version, or the free slot where it belongs.
+static struct version **slot_of(const struct view_collection *p, int64_t rid) {
+  uint64_t state = (uint64_t)rid;
+  size_t at = splitmix64(&state) & (p->n_slots - 1);
+  while (p->newest[at] && p->newest[at]->rid != rid) at = (at + 1) & (p->n_slots - 1);
+  return &p->newest[at];
+}
+
+static void grow_slots(struct view_collection *p) {
+  struct version **old = p->newest;
+  size_t n = p->n_slots;
+  p->n_slots = n ? 2 * n : 8;
+  p->newest = arena_zalloc(p->arena, p->n_slots * sizeof(struct version *));
+  for (size_t i = 0; i < n; i++)
+    if (old[i]) *slot_of(p, old[i]->rid) = old[i];
+}
+
+void part_add(struct store *s, struct view_collection *p, struct version *x) {
+  if (2 * p->n_documents >= p->n_slots) grow_slots(p);
+  struct version **slot = slot_of(p, x->rid);
+  p->n_documents += !*slot;
+  x->replaced = *slot;
+  *slot = x;
+  p->versions = arena_grow(p->arena, p->versions, p->n, &p->cap, sizeof(struct version *));
   p->versions[p->n++] = x;
+  p->stamp = ++s->view_stamp;
+}
+
+struct version *part_newest(const struct view_collection *p, int64_t rid) {
+  return p && p->n ? *slot_of(p, rid) : NULL;
+}
+
+const struct version *view_version(const struct view *v, const struct view_collection *p, int64_t rid) {
+  const struct version *x = part_newest(p, rid);
+  if (!x || !p->shared) return x;
+  while (x->replaced && x->replaced->until > v->shown) x = x->replaced;
+  return x->until > v->shown ? x : NULL;
+}
+
+const bson_t *version_document(const struct view *v, const struct version *x, bson_t *doc) {
+  if (!x->data || x->until <= v->store->history.since) return NULL;
+  uint32_t len;
+  memcpy(&len, x->data, sizeof len);
+  doc_view(doc, x->data, BSON_UINT32_FROM_LE(len));
+  return doc;
+}
+
+static struct version *add_private(struct view *v, struct view_collection *p, int64_t rid, const uint8_t *data) {
+  INVARIANT(!p->shared);
+  struct version *x = arena_alloc(v->arena, sizeof *x);
+  *x = (struct version){.data = data, .rid = rid, .until = UINT64_MAX};
+  part_add(v->store, p, x);
   return x;
 }
 
@@ -129,175 +175,54 @@ static bool is_visible(const struct view *v, const struct old_version *o) {
 static void catch_up(struct view *v, struct view_collection *p) {
   const struct old_version *o;
   while ((o = history_next(&v->store->history, &p->seen))) {
-    if (o->collection != p->number || is_visible(v, o) || map_get(p->by_rid, &o->rid, sizeof o->rid)) continue;
-    add_version(v, p, o->rid, o->len ? arena_bson_copy(v->arena, old_version_bytes(o), o->len) : NULL);
+    if (o->collection != p->number || is_visible(v, o) || part_newest(p, o->rid)) continue;
+    add_private(v, p, o->rid, o->len ? arena_memdup(v->arena, old_version_bytes(o), o->len) : NULL);
   }
 }
 
-struct view_collection *view_part(struct view *v, const struct collection *c) {
-  uint32_t number = core_of(c)->number;
-  check_departures(v, c);
-  if (!core_has_history(core_of(c))) return NULL;
+struct view_collection *view_part_by_number(struct view *v, uint32_t number) {
+  if (v->reader.lost && !v->tolerates_loss) return NULL;
+  v->shown = BSON_MAX(v->time, v->store->history.since);
+  if (v->reader.shared_time) return shared_part(v->store, number, v->shown);
   struct view_collection *p = map_get(v->collections, &number, sizeof number);
-  if (v->reader.lost) return v->tolerates_loss ? p : NULL;
   if (!p) {
     p = arena_zalloc(v->arena, sizeof *p);
-    *p = (struct view_collection){.number = number, .seen = v->reader.from, .by_rid = map_new()};
+    *p = (struct view_collection){.arena = v->arena, .number = number, .seen = v->reader.from};
     (void)map_put(v->collections, &number, sizeof number, p);
   }
   catch_up(v, p);
   return p;
 }
 
-static void add_own(struct view *v, struct view_collection *p, uint32_t file, int64_t rid, const bson_t *doc) {
-  struct version *x = add_version(v, p, rid, doc);
+struct view_collection *view_part(struct view *v, const struct collection *c) {
+  check_departures(v, c);
+  return core_has_history(core_of(c)) ? view_part_by_number(v, core_of(c)->number) : NULL;
+}
+
+static void add_own(struct view *v, struct view_collection *p, uint32_t file, int64_t rid, const uint8_t *data) {
+  struct version *x = add_private(v, p, rid, data);
   x->file = file;
   x->own = true;
 }
 
 void view_put(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
   struct view_collection *p = view_part(v, c);
-  if (p) add_own(v, p, file, rid, doc ? arena_bson_copy(v->arena, bson_get_data(doc), doc->len) : NULL);
+  if (p) add_own(v, p, file, rid, doc ? arena_memdup(v->arena, bson_get_data(doc), doc->len) : NULL);
 }
 
 void view_put_borrowed(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
   struct view_collection *p = view_part(v, c);
-  if (p) add_own(v, p, file, rid, doc);
-}
-
-void view_drops_old_rows(struct view *v) {
-  v->drops_old_rows = true;
+  if (p) add_own(v, p, file, rid, doc ? bson_get_data(doc) : NULL);
 }
 
 bool view_changed(struct view *v, struct collection *c, int64_t rid) {
-  const struct version *x = version_of(view_part(v, c), rid);
+  const struct version *x = view_version(v, view_part(v, c), rid);
   return x && !x->own;
 }
 
 bool view_wrote(struct view *v, const struct collection *c, int64_t rid) {
-  const struct version *x = version_of(view_part(v, c), rid);
+  const struct version *x = view_version(v, view_part(v, c), rid);
   return x && x->own;
-}
-
-// --- their rows in an index ---
-
-static struct view_index *new_index(struct view *v, struct view_collection *p, const struct index *i) {
-  struct view_index *x = arena_zalloc(v->arena, sizeof *x);
-  x->next = p->indexes;
-  p->indexes = x;
-  x->rows = ordered_new(v->arena);
-  x->part = p;
-  x->by_rid = !i;
-  if (!i) return x;
-  x->id = i->id;
-  (void)index_form_read(v->arena, doc_copy(v->arena, i->spec), &x->form, NULL);
-  return x;
-}
-
-static void add_rows(struct view *v, struct view_index *x, const struct version *version) {
-  if (!version->doc) return;
-  if (x->by_rid) {
-    breath_tick();
-    ordered_put(x->rows, (struct key){0}, version->rid, version);
-    return;
-  }
-  struct index_keys keys;
-  struct error err = {0};
-  if (!index_form_keys(v->arena, &x->form, version->doc, &keys, &err)) {
-    x->failed = err.code;
-    return;
-  }
-  x->multikey = x->multikey || keys.multikey;
-  key_traits_add(&x->traits, &keys.traits);
-  for (size_t k = 0; k < keys.n; k++) {
-    breath_tick();
-    ordered_put(x->rows, keys.keys[k], version->rid, version);
-  }
-}
-
-// Removes the rows that still belong to a replaced version. A scan does not miss them, because it would skip them.
-static void remove_rows(struct view_index *x, const struct version *old) {
-  if (!old || !old->doc) return;
-  if (x->by_rid) {
-    ordered_remove(x->rows, (struct key){0}, old->rid, old);
-    return;
-  }
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  struct index_keys keys;
-  struct error ignored; // add_rows() has failed in the same way
-  if (!index_form_keys(a, &x->form, old->doc, &keys, &ignored)) return;
-  for (size_t k = 0; k < keys.n; k++) {
-    breath_tick();
-    ordered_remove(x->rows, keys.keys[k], old->rid, old);
-  }
-}
-
-// Adds the rows of the new versions. Under a filter with a regular expression, it stops at an undecided version or at a
-// tick of the timer.
-static void add_versions(struct view *v, struct view_index *x) {
-  const struct view_collection *p = x->part;
-  const struct regex_filter *filter = x->form.regex_filter;
-  bool owns_step = !breath.pause;
-  if (owns_step) breath = (struct breath){.pause = v->pause, .ctx = v->pause_ctx};
-  for (unsigned tick = budget_ticks; x->done < p->n;) {
-    const struct version *version = p->versions[x->done];
-    if (version->doc && !regex_filter_is_decided(filter, version->doc)) break;
-    add_rows(v, x, version);
-    if (v->drops_old_rows && !filter) remove_rows(x, version->replaced);
-    x->done++;
-    if (filter && tick != budget_ticks) break;
-  }
-  if (owns_step) breath = (struct breath){0};
-  x->unfinished = x->done < p->n;
-}
-
-struct view_index *view_rows(struct view *v, struct view_collection *p, const struct index *i) {
-  struct view_index *x = p->indexes;
-  while (x && (x->by_rid != !i || (i && x->id != i->id))) x = x->next;
-  if (!x) x = new_index(v, p, i);
-  if (x->done < p->n && !x->unfinished) add_versions(v, x);
-  return x;
-}
-
-bool view_has_rows(struct view *v, const struct collection *c, const struct index *i) {
-  struct view_collection *p = view_part(v, c);
-  struct view_index *x = p && p->n ? view_rows(v, p, i) : NULL;
-  if (!x || !x->unfinished) return true;
-  v->awaited = x;
-  return false;
-}
-
-bool view_has_work(const struct view *v) {
-  return v->awaited != NULL;
-}
-
-bool view_work(struct view *v, struct budget *b, struct error *err) {
-  struct view_index *x = v->awaited;
-  for (v->awaited = NULL; x && x->unfinished; add_versions(v, x)) {
-    const bson_t *doc = x->part->versions[x->done]->doc;
-    if (!(doc ? regex_filter_decide(x->form.regex_filter, doc, FILTER_UNLIMITED, b, err) : budget_look(b, err)))
-      return false;
-  }
-  return true;
-}
-
-// A version without rows can have arrays anywhere. The planner must not conclude that nothing matches.
-static bool lacks_versions(const struct view_index *x) {
-  return x->failed || x->unfinished;
-}
-
-bool view_multikey(struct view *v, const struct collection *c, const struct index *i) {
-  struct view_collection *p = i->multikey ? NULL : view_part(v, c);
-  const struct view_index *x = p && p->n ? view_rows(v, p, i) : NULL;
-  return i->multikey || (x && (x->multikey || lacks_versions(x)));
-}
-
-void view_index_traits(struct view *v, const struct collection *c, const struct index *i, struct key_traits *to) {
-  struct view_collection *p = view_part(v, c);
-  if (!p || !p->n) return;
-  const struct view_index *x = view_rows(v, p, i);
-  key_traits_add(to, &x->traits);
-  if (lacks_versions(x)) memset(to->arrays, UINT8_MAX, sizeof to->arrays);
 }
 
 // --- single documents ---
@@ -305,13 +230,21 @@ void view_index_traits(struct view *v, const struct collection *c, const struct 
 static const struct version *version_with(struct view *v, struct view_collection *p, const struct index *i,
                                           struct key key) {
   if (!p || !p->n) return NULL;
-  const struct ordered *rows = view_rows(v, p, i)->rows;
-  const struct ordered_row *row = ordered_find(rows, key, INT64_MIN, false);
+  struct view_index *x = view_rows(v, p, i);
+  const struct ordered_row *row = view_row_find(v, x, key, INT64_MIN, false);
   while (row && key_compare(row->key, key) == 0) {
-    if (version_of(p, row->rid) == row->value) return row->value;
-    row = ordered_find(rows, key, row->rid + 1, false);
+    const struct version *version = view_row_version(v, x, row);
+    if (version) return version;
+    row = view_row_find(v, x, key, row->rid + 1, false);
   }
   return NULL;
+}
+
+// A shared version is copied, because the history may discard it while `a` lives.
+static const bson_t *document_in(struct arena *a, const struct view *v, const struct version *x) {
+  bson_t doc;
+  if (!version_document(v, x, &doc)) return NULL;
+  return (v->reader.shared_time ? arena_bson_copy : arena_bson_view)(a, x->data, doc.len);
 }
 
 bool view_find_id(struct view *v, struct collection *c, struct arena *a, const bson_value_t *id, uint32_t *file,
@@ -324,23 +257,23 @@ bool view_find_id(struct view *v, struct collection *c, struct arena *a, const b
     if (x) {
       if (file) *file = x->file;
       if (rid) *rid = x->rid;
-      if (doc) *doc = x->doc;
+      if (doc) *doc = document_in(a, v, x);
       return true;
     }
   }
   int64_t at;
-  if (!store_find_id(c, a, id, file, &at, doc) || version_of(p, at)) return false;
+  if (!store_find_id(c, a, id, file, &at, doc) || view_version(v, p, at)) return false;
   if (rid) *rid = at;
   return true;
 }
 
 bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t *file, int64_t rid,
                    const bson_t **doc) {
-  const struct version *x = version_of(view_part(v, c), rid);
+  const struct version *x = view_version(v, view_part(v, c), rid);
   if (!x) return store_find_rid(c, a, *file, rid, doc);
   if (x->own) *file = x->file;
-  if (doc) *doc = x->doc;
-  return x->doc != NULL;
+  if (doc) *doc = document_in(a, v, x);
+  return x->data != NULL;
 }
 
 bool view_find_unique(struct view *v, struct collection *c, const struct index *i, struct key key, int64_t *rid) {
@@ -348,5 +281,5 @@ bool view_find_unique(struct view *v, struct collection *c, const struct index *
   const struct version *x = version_with(v, p, i, key);
   uint32_t file;
   if (x) *rid = x->rid;
-  return x || (store_find_unique(c, i, key, &file, rid) && !version_of(p, *rid));
+  return x || (store_find_unique(c, i, key, &file, rid) && !view_version(v, p, *rid));
 }

@@ -17,6 +17,9 @@ struct view;
 // Begins a view of the changes up to `time`. If `time` is 0, the view contains all applied changes, and also the
 // currently prepared transactions once they commit. The view and its versions live in `a`. Fails with SnapshotTooOld.
 struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct error *err);
+// Works like view_begin(), but for a view that is never written to. Such views share their versions
+// (shared_versions.h), so their cost depends neither on their age nor on their number.
+struct view *view_begin_read_only(struct arena *a, struct store *s, uint64_t time, struct error *err);
 void view_end(struct view *v);            // Freeing the view's arena also ends it.
 void view_of_transaction(struct view *v); // Marks the view as a transaction's. See view_covers().
 // Sets the pause (common/base/breath.h) of the steps that compute the index keys of the view's own documents.
@@ -82,8 +85,5 @@ bool view_wrote(struct view *v, const struct collection *c, int64_t rid);
 void view_put(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc);
 // Works like view_put(), but does not copy `doc`, which must live as long as the view.
 void view_put_borrowed(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc);
-// Makes the view remove the index rows of a version that a later write has replaced, instead of skipping them in each
-// search. Call it before the first write, if the same documents can be written thousands of times.
-void view_drops_old_rows(struct view *v);
 
 #endif

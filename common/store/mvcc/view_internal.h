@@ -1,4 +1,5 @@
-// What the two halves of a view share: its versions (view.c) and its scans (view_scan.c).
+// The structures of a view, for its versions (view.c, shared_versions.c), their rows (view_rows.c) and its scans
+// (view_scan.c).
 #ifndef SHARDLET_STORE_VIEW_INTERNAL_H
 #define SHARDLET_STORE_VIEW_INTERNAL_H
 
@@ -7,9 +8,11 @@
 #include "common/store/mvcc/view.h"
 
 struct version {
-  const bson_t *doc; // NULL: it is not there
+  const uint8_t *data; // the document, or NULL if it does not exist. Read it with version_document().
   int64_t rid;
-  const struct version *replaced; // the document's previous version in this view, or NULL
+  const struct version *replaced; // the document's previous version in this part, or NULL
+  uint64_t until;                 // the time of the change that ended a shared version
+  const struct version *last;     // in a document's newest shared version: its last one, which may still be waiting
   uint32_t file;                  // of an own one, as of its writing
   bool own;
 };
@@ -21,17 +24,24 @@ struct view_index { // the versions' rows in an index, or in order of insertion;
   struct index_form form;
   bool multikey;
   struct key_traits traits;
-  int32_t failed; // a version has no keys in the index: this code
+  uint64_t failed_until; // a view before this time may need a version that has no keys in the index
   struct ordered *rows;
-  size_t done; // versions that it has
+  struct ordered *retired; // the rows that only the views before the part's horizon can need
+  size_t done;             // versions that it has
   struct view_collection *part;
   bool unfinished; // its partial filter was too slow for one step, and only view_work() adds further versions
 };
 
+// The versions of one collection. A part belongs to one view, or all read-only views share it.
 struct view_collection {
+  struct arena *arena;
   uint32_t number;
+  bool shared;
+  uint64_t horizon; // the latest time at which a shared part has been read; otherwise 0
+  uint64_t stamp;   // changes when a row may have come or gone, and is unique in the store
   struct history_place seen;
-  struct map *by_rid;        // int64_t -> the version that counts
+  struct version **newest; // a hash table of each document's newest version, by its rid
+  size_t n_documents, n_slots;
   struct version **versions; // all, as they came
   size_t n, cap;
   struct view_index *indexes;
@@ -41,8 +51,8 @@ struct view {
   struct arena *arena;
   struct store *store;
   uint64_t time;
+  uint64_t shown; // equals `time`, unless the view has outlived its history
   bool of_transaction;
-  bool drops_old_rows;
   bool tolerates_loss; // see floor.h
   bool of_now; // later entries are left out whatever their time, except commits of transactions prepared earlier
   struct history_reader reader;
@@ -50,17 +60,32 @@ struct view {
   struct map *collections;  // number -> view_collection
   void (*pause)(void *ctx); // NULL = none
   void *pause_ctx;
-  struct view_index *awaited; // the unfinished index that view_work() completes; NULL = none
+  struct {
+    bool is_set;
+    uint32_t collection, index;
+  } awaited; // the unfinished index that view_work() completes
 };
 
-// The view's part for a collection, with all that was applied. NULL: it has no history, or the view is lost.
+// Returns the view's part for a collection, with all that was applied. Returns NULL if the collection has no history, or
+// if the view is lost. A shared part stays valid only until a yield or the use of another view.
 struct view_collection *view_part(struct view *v, const struct collection *c);
-static inline const struct version *version_of(const struct view_collection *p, int64_t rid) {
-  return p && p->n ? map_get(p->by_rid, &rid, sizeof rid) : NULL;
-}
+struct view_collection *view_part_by_number(struct view *v, uint32_t number);
+// Makes `x` the newest version of its document.
+void part_add(struct store *s, struct view_collection *p, struct version *x);
+struct version *part_newest(const struct view_collection *p, int64_t rid); // `p` may be NULL
+// Returns the version that replaces the stored document in the view, or NULL.
+const struct version *view_version(const struct view *v, const struct view_collection *p, int64_t rid);
+// Points `doc` at the version's document, and returns it. Returns NULL if there is none, or if it has left the history.
+const bson_t *version_document(const struct view *v, const struct version *x, bson_t *doc);
+
 // Returns the rows of all versions of the part, unless the result is `unfinished`. If `i` is NULL, they are in the order
 // of insertion.
 struct view_index *view_rows(struct view *v, struct view_collection *p, const struct index *i);
+// Works like ordered_find() on the rows that the view may need.
+const struct ordered_row *view_row_find(const struct view *v, struct view_index *x, struct key key, int64_t rid,
+                                        bool backward);
+// Returns the view's version of the row's document if that version has the row's key, and NULL otherwise.
+const struct version *view_row_version(const struct view *v, struct view_index *x, const struct ordered_row *row);
 bool view_lost(struct view *v, struct error *err); // err SnapshotTooOld
 
 #endif

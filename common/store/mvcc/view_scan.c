@@ -20,10 +20,12 @@ struct view_scan {
   struct buf at_key; // the last row that was given
   int64_t at_rid;
   bool began;
-  const struct ordered_row *version; // the next one of the versions, as of `known`
-  size_t known;
-  const struct version *given; // the row given last was this one's
-  struct map *documents;       // with arrays in the index: those that were given
+  const struct ordered_row *next; // the next row of the versions, which may belong to another time
+  uint64_t stamp, shown;          // of the part and the view when `next` was found; the stamp 0 = not found yet
+  bool gave_version;              // the last row was a version's, and `doc` has its document
+  bson_t doc;
+  struct buf doc_bytes;  // a shared version is copied, because the history may discard it
+  struct map *documents; // with arrays in the index: those that were given
   bool closed;
 };
 
@@ -65,6 +67,7 @@ void view_scan_close(struct view_scan *s) {
   scan_close(s->scan);
   buf_free(&s->row_key);
   buf_free(&s->at_key);
+  buf_free(&s->doc_bytes);
   map_free(s->documents, NULL);
   s->documents = NULL;
   collection_unref(s->collection);
@@ -125,64 +128,51 @@ static bool is_sifted(const struct view_scan *s, struct key key) {
   return s->sieve && !sieve_passes(s->sieve, key, s->backward, &next);
 }
 
-static const struct ordered_row *find_version(struct view_scan *s, struct view_collection *p,
-                                              const struct ordered *rows) {
-  struct key key = {s->at_key.data, s->at_key.len};
-  int64_t rid = s->at_rid + (s->backward ? -1 : 1);
-  if (!s->began) {
-    key = s->backward ? KEY_ABOVE_ALL : (struct key){0};
-    rid = s->backward ? INT64_MAX : INT64_MIN;
+// Finds the first row at or beyond (key, rid) that is in one of the ranges.
+static void find_version(struct view_scan *s, struct view_index *x, struct key key, int64_t rid) {
+  s->stamp = x->part->stamp;
+  s->shown = s->view->shown;
+  while ((s->next = view_row_find(s->view, x, key, rid, s->backward))) {
+    key = s->next->key;
+    if (in_ranges(s, &key, &rid)) return;
+    if (!rid) break;
   }
-  for (;;) {
-    const struct ordered_row *row = ordered_find(rows, key, rid, s->backward);
-    if (!row) return NULL;
-    key = row->key;
-    rid = row->rid;
-    if (!in_ranges(s, &key, &rid)) {
-      if (!rid) return NULL;
-      continue;
-    }
-    if (version_of(p, row->rid) == row->value && !was_given(s, row->rid)) return row;
-    rid += s->backward ? -1 : 1;
-  }
+  s->next = NULL;
 }
 
-static bool next_version(struct view_scan *s, struct view_collection *p, struct error *err) {
-  if (!p || !p->n) {
-    s->version = NULL;
-    return true;
-  }
-  if (s->known == p->n) return true;
-  const struct view_index *x = view_rows(s->view, p, s->index);
-  if (x->failed)
+static void find_version_after(struct view_scan *s, struct view_index *x, struct key key, int64_t rid) {
+  find_version(s, x, key, rid + (s->backward ? -1 : 1));
+}
+
+// Makes s->next valid again if the versions have changed since the last row.
+static bool follow_versions(struct view_scan *s, struct view_index *x, struct error *err) {
+  if (s->stamp == x->part->stamp && s->shown == s->view->shown) return true;
+  if (x->failed_until > s->view->shown)
     return error_set(err, ERR_SnapshotUnavailable,
                      "Unable to read from a snapshot: an index of %s does not have the documents of its time",
                      s->collection->ns);
   if (x->multikey && !s->documents) s->documents = map_new();
-  s->version = find_version(s, p, x->rows);
-  s->known = p->n;
+  if (s->began)
+    find_version_after(s, x, (struct key){s->at_key.data, s->at_key.len}, s->at_rid);
+  else
+    find_version(s, x, s->backward ? KEY_ABOVE_ALL : (struct key){0}, s->backward ? INT64_MAX : INT64_MIN);
   return true;
 }
 
 // --- both together ---
 
-// The next row of the files whose document has no version.
-static bool peek(struct view_scan *s, struct view_collection *p, struct error *err) {
-  for (;;) {
-    if (!s->peeked) {
-      if (s->ended) return true;
-      if (!scan_next(s->scan, &s->row, err)) {
-        s->ended = true;
-        return err->code == 0;
-      }
-      buf_clear(&s->row_key);
-      if (s->row.key.len) buf_add(&s->row_key, s->row.key.data, s->row.key.len);
-      s->row.key = (struct key){s->row_key.data, s->row_key.len};
-      s->peeked = true;
-    }
-    if (!version_of(p, s->row.rid) && !was_given(s, s->row.rid)) return true;
-    s->peeked = false;
+// Reads the next row of the files, unless one is waiting.
+static bool peek(struct view_scan *s, struct error *err) {
+  if (s->peeked || s->ended) return true;
+  if (!scan_next(s->scan, &s->row, err)) {
+    s->ended = true;
+    return err->code == 0;
   }
+  buf_clear(&s->row_key);
+  if (s->row.key.len) buf_add(&s->row_key, s->row.key.data, s->row.key.len);
+  s->row.key = (struct key){s->row_key.data, s->row_key.len};
+  s->peeked = true;
+  return true;
 }
 
 static void give(struct view_scan *s, struct scan_row *row) {
@@ -192,6 +182,34 @@ static void give(struct view_scan *s, struct scan_row *row) {
   s->at_rid = row->rid;
   s->began = true;
   if (s->documents && !row->sifted) (void)map_put(s->documents, &row->rid, sizeof row->rid, s);
+}
+
+// Gives the row s->next if it belongs to the view, and advances in either case.
+static bool take_version(struct view_scan *s, struct view_index *x, struct scan_row *row) {
+  const struct ordered_row *at = s->next;
+  const struct version *version = view_row_version(s->view, x, at);
+  find_version_after(s, x, at->key, at->rid);
+  if (!version || was_given(s, at->rid)) return false;
+  // The stored row with the same key must go now, because it would count again if the view outlived its history.
+  if (s->peeked && s->row.rid == at->rid && key_compare(s->row.key, at->key) == 0) s->peeked = false;
+  s->row.traits = NULL; // it is given later, when they may be gone
+  (void)version_document(s->view, version, &s->doc);
+  if (x->part->shared) {
+    buf_clear(&s->doc_bytes);
+    buf_add(&s->doc_bytes, version->data, s->doc.len);
+    doc_view(&s->doc, s->doc_bytes.data, s->doc_bytes.len);
+  }
+  *row = (struct scan_row){.file = version->file, .rid = at->rid, .key = at->key, .sifted = is_sifted(s, at->key)};
+  return true;
+}
+
+// Gives the waiting row of the files if its document has no version, and advances in either case.
+static bool take_stored(struct view_scan *s, const struct view_collection *p, struct scan_row *row) {
+  s->peeked = false;
+  if (view_version(s->view, p, s->row.rid) || was_given(s, s->row.rid)) return false;
+  *row = s->row;
+  row->file = collection_file_now(s->collection, row->file);
+  return true;
 }
 
 bool view_scan_next(struct view_scan *s, struct scan_row *row, struct error *err) {
@@ -205,25 +223,18 @@ bool view_scan_next(struct view_scan *s, struct scan_row *row, struct error *err
     *row = (struct scan_row){.sifted = true};
     return true;
   }
-  if (!peek(s, p, err) || !next_version(s, p, err)) return false;
-  if (!s->peeked && !s->version) return false;
-  const struct ordered_row *x = s->version;
-  if (x && (!s->peeked || compare(s, x->key, x->rid, s->row.key, s->row.rid) < 0)) {
-    s->row.traits = NULL; // it is given later, when they may be gone
-    s->given = x->value;
-    *row = (struct scan_row){.file = s->given->file, .rid = x->rid, .key = x->key, .sifted = is_sifted(s, x->key)};
-    give(s, row);
-    s->known = 0; // the next one is to be found
-    return true;
-  }
-  s->given = NULL;
-  *row = s->row;
-  row->file = collection_file_now(s->collection, row->file);
-  s->peeked = false;
+  struct view_index *x = p && p->n ? view_rows(s->view, p, s->index) : NULL;
+  if (x && !follow_versions(s, x, err)) return false;
+  // Neither stream skips rows beyond the other's next row, so the first row does not cost as much as all of them.
+  do {
+    const struct ordered_row *next = x ? s->next : NULL;
+    if (!peek(s, err) || (!s->peeked && !next)) return false;
+    s->gave_version = next && (!s->peeked || compare(s, next->key, next->rid, s->row.key, s->row.rid) <= 0);
+  } while (!(s->gave_version ? take_version(s, x, row) : take_stored(s, p, row)));
   give(s, row);
   return true;
 }
 
 const bson_t *view_scan_document(struct view_scan *s, const struct scan_row *row) {
-  return s->given ? s->given->doc : scan_document(s->scan, row);
+  return s->gave_version ? &s->doc : scan_document(s->scan, row);
 }

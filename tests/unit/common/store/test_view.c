@@ -3,7 +3,9 @@
 #include "tests/support/environment.h"
 #include "tests/unit/common/store/fixture.h"
 
-#include "common/store/mvcc/view.h"
+#include "common/store/mvcc/floor.h"
+#include "common/store/mvcc/shared_versions.h"
+#include "common/store/mvcc/view_internal.h"
 
 enum { DOCS = 3000, RECENT = 120, ROUNDS = 150, X = 20 };
 
@@ -195,7 +197,6 @@ static void test_shows_its_time(void **state) {
     struct view *v = view_begin(a, f->s, late ? time : 0, &err);
     assert_non_null(v);
     assert_int_equal(view_time(v), time);
-    if (pick(m, 2)) view_drops_old_rows(v);
     for (int i = 0; i < 4; i++) {
       for (uint32_t n = pick(m, 10); n > 0; n--) write_one(m);
       for (uint32_t n = pick(m, 5); n > 0; n--) write_own(m, v);
@@ -204,6 +205,110 @@ static void test_shows_its_time(void **state) {
     }
     arena_free(a);
   }
+}
+
+struct old_view {
+  struct arena *arena;
+  struct view *view;
+  struct doc_state docs[DOCS];
+};
+
+// The views begin at different times, and they are opened and read in any order.
+static void test_shared_views_show_their_times(void **state) {
+  enum { VIEWS = 5 };
+  struct fixture *f = *state;
+  struct model *m = arena_zalloc(f->a, sizeof *m);
+  struct old_view *views = arena_zalloc(f->a, VIEWS * sizeof *views);
+  uint64_t times[VIEWS] = {0};
+  struct error err;
+  *m = (struct model){.f = f, .next = 1, .files = {1}, .next_file = 2, .random = test_seed()};
+  create(f, UUID_A, "db.a", 1, "{}", "[{\"id\": 1, \"spec\": {\"v\": 2, \"key\": {\"x\": 1}, \"name\": \"x_1\"}}]");
+  for (int round = 0; round < 4 * ROUNDS && m->next < DOCS - 200; round++) {
+    uint32_t i = pick(m, VIEWS);
+    struct old_view *o = &views[i];
+    m->arrays = round > 2 * ROUNDS;
+    for (uint32_t n = pick(m, 20); n > 0; n--) write_one(m);
+    if (pick(m, 10) == 0) (pick(m, 2) ? shared_parts_trim : shared_parts_free)(f->s);
+    if (!times[i] || pick(m, 3) == 0) {
+      arena_free(o->arena);
+      o->arena = NULL;
+      times[i] = f->index << 32;
+      memcpy(o->docs, m->now, sizeof o->docs);
+      continue;
+    }
+    if (!o->arena) o->view = view_begin_read_only(o->arena = arena_new(), f->s, times[i], &err);
+    memcpy(m->then, o->docs, sizeof m->then);
+    check_documents(m, o->view);
+    check_scan(m, o->view);
+  }
+  for (int i = 0; i < VIEWS; i++) arena_free(views[i].arena);
+}
+
+// Returns the record id of the scan's next row, or 0 at its end.
+static int64_t next_rid(struct view_scan *s) {
+  struct scan_row row;
+  struct error err;
+  bool found = view_scan_next(s, &row, &err);
+  assert_int_equal(err.code, 0);
+  view_scan_save(s);
+  return found ? row.rid : 0;
+}
+
+static void rewrite(struct fixture *f, int n, int x) {
+  for (int rid = 1; rid <= n; rid++)
+    change_replace(f->list, coll(f, UUID_A), 1, rid, json(f, "{\"_id\": %d, \"x\": %d}", rid, x));
+  apply(f);
+}
+
+static void test_shared_views_copy_nothing(void **state) {
+  enum { N = 1000, TURNS = 20 };
+  struct fixture *f = *state;
+  struct error err;
+  create(f, UUID_A, "db.a", 1, "{}", "[{\"id\": 1, \"spec\": {\"v\": 2, \"key\": {\"x\": 1}, \"name\": \"x_1\"}}]");
+  for (int rid = 1; rid <= N; rid++) change_put(f->list, coll(f, UUID_A), 1, rid, json(f, "{\"_id\": %d}", rid));
+  apply(f);
+  uint64_t first = f->index;
+  for (int turn = 0; turn < TURNS; turn++) rewrite(f, N, turn);
+  struct collection *c = coll(f, UUID_A);
+  const struct view_collection *shared = NULL;
+  for (uint64_t turn = 0; turn < TURNS; turn++) { // the point moves
+    struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+    store_keep_history(f->s, (first + turn) << 32);
+    shared_parts_trim(f->s);
+    struct view *v = view_begin_read_only(a, f->s, (first + turn) << 32, &err);
+    struct view_scan *s = view_scan_open(a, v, c, &(struct scan_spec){.index = c->indexes[1]});
+    assert_int_equal(next_rid(s), 1);
+    assert_in_range(view_scan_keys_examined(s), 0, 2);
+    assert_int_equal(arena_bytes(a) >> 17, 0);
+    if (!shared) shared = view_part(v, c);
+    assert_ptr_equal(view_part(v, c), shared);
+    assert_int_equal(shared->n, (turn + 1) * N); // later versions wait
+    assert_ptr_equal(ordered_find(shared->indexes->rows, (struct key){0}, 0, false)->value, view_version(v, shared, 1));
+  }
+  store_keep_history(f->s, f->s->last_ts);
+  shared_parts_trim(f->s);
+  assert_int_equal(map_count(f->s->shared_parts), 0);
+}
+
+static void test_scan_outlives_its_history(void **state) {
+  enum { N = 10 };
+  struct fixture *f = *state;
+  struct error err;
+  create(f, UUID_A, "db.a", 1, "{}", "[]");
+  for (int rid = 1; rid <= N; rid++) change_put(f->list, coll(f, UUID_A), 1, rid, json(f, "{\"_id\": %d}", rid));
+  apply(f);
+  struct view *v = view_begin_read_only(f->a, f->s, f->s->last_ts, &err);
+  view_tolerate_loss(v);
+  rewrite(f, N, 1);
+  struct view_scan *s = view_scan_open(f->a, v, coll(f, UUID_A), &(struct scan_spec){0});
+  for (int rid = 1; rid <= N; rid++) {
+    assert_int_equal(next_rid(s), rid);
+    if (rid == 3) history_begin(&f->s->history, f->s->last_ts);
+    if (rid == 6) rewrite(f, N, 2);
+  }
+  assert_int_equal(next_rid(s), 0);
+  view_scan_close(s);
+  view_end(v);
 }
 
 static void test_unique_keys(void **state) {
@@ -368,6 +473,9 @@ static void test_history_begins_at_a_late_time(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(test_shows_its_time, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_shared_views_show_their_times, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_shared_views_copy_nothing, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_scan_outlives_its_history, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_unique_keys, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_says_what_it_does_not_know, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_reads_deleted_orphans_or_fails, fixture_setup, fixture_teardown),
