@@ -8,6 +8,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/remote/cursor_owner.h"
 #include "common/net/remote/failover_time.h"
@@ -172,6 +173,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
   if (rt->clock.time == 0) return; // nothing heard of the cluster yet
   cluster_clock_append(&rt->clock, reply);
   uint64_t ts = r->conn != NULL && err == NULL ? operation_event_time(r->op) : 0;
+  if (ts != 0) ts = BSON_MAX(ts, operation_concern(r->op)->read_time);
   if (ts == 0) ts = r->operation_time != 0 ? r->operation_time : rt->clock.time;
   doc_append_ts(reply, "operationTime", ts);
 }

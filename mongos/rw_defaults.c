@@ -6,7 +6,6 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
-#include "common/net/remote/delayed_voters.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
 #include "common/service/requests/default_concern.h"
@@ -57,15 +56,12 @@ const bson_t *router_write_concern(const struct request *r) {
   if (r->has_write_concern) return &r->write_concern;
   const bson_t *custom = router_of(r)->defaults.write;
   const struct concern_state *state = operation_concern(r->op);
-  return custom || !majority_may_trail() || !state->for_application || state->wants_no_majority
-             ? custom
-             : concern_implicit_default();
+  return custom || !state->for_client || state->wants_no_majority ? custom : concern_implicit_default();
 }
 
 // Shards do not know the cluster's default, so the body that is forwarded to them needs the complete write concern.
 static void complete_concern(struct request *r) {
   const bson_t *custom = router_of(r)->defaults.write;
-  if (!custom && !majority_may_trail()) return;
   request_complete_concern(r, custom ? custom : concern_implicit_default());
   bson_t *body = arena_bson(r->op->arena);
   bson_copy_to_excluding_noinit(r->body, body, "writeConcern", NULL);
@@ -78,9 +74,8 @@ void router_concern_admit(struct request *r) {
   int64_t limit_ms = concern_commit_limit_ms(router_write_concern(r));
   if (client_is_daemon(r)) return;
   struct concern_state *state = operation_concern(r->op);
-  state->for_application = true; // the router may learn of a delayed voter during this request
   state->wants_no_majority = request_concern_is_weak(r);
-  state->for_client = limit_ms || majority_may_trail();
+  state->for_client = true;
   state->limit_ms = limit_ms;
 }
 

@@ -11,8 +11,9 @@ void rw_defaults_free(struct router *rt);
 void router_rw_defaults_append(const struct request *r, enum call_kind kind, bson_t *body);
 // Completes a write concern without `w`, and sets the operation's concern_state for a client's command. Does not yield.
 void router_concern_admit(struct request *r);
-// Returns the request's write concern or the default. Returns NULL for the implicit default, unless the shards must wait
-// for it. The document is valid until the next yield.
+// Returns the request's write concern or the default. The shards decide whether it needs a wait. Returns NULL instead of
+// the implicit default for a daemon's request, and for a nested write of a command with w: 0 or w: 1. The document is valid
+// until the next yield.
 const bson_t *router_write_concern(const struct request *r);
 // Appends defaultRWConcern to the reply of serverStatus. Does not yield.
 void router_rw_defaults_append_status(const struct router *rt, bson_t *reply);

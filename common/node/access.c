@@ -3,7 +3,6 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/remote/cluster_id.h"
 #include "common/node/committed_read.h"
-#include "common/node/concern_limit.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 
@@ -92,7 +91,6 @@ bool node_still(struct node *n, const struct access *x, bool write, struct error
 }
 
 void node_write_concern(struct request *r, uint64_t index, bson_t *reply) {
-  concern_limit_follow_delay(r);
   if (!r->has_write_concern) return;
   struct error err = {0};
   int32_t unconfirmed = operation_concern(r->op)->unconfirmed;

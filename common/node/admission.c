@@ -18,8 +18,10 @@
 
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "common/node/tools/member_testing.h"
 #include "common/node/transactions/transaction.h"
+#include "common/repl/writes/majority_point.h"
 #include "common/service/faults/fail_command.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/quiesce_mode.h"
@@ -135,6 +137,16 @@ static bool is_from_daemon(const struct request *r) {
   return client && doc_doc(client, "driver", &driver) && !strcmp(doc_str(&driver, "name", ""), "shardlet");
 }
 
+static void append_for_daemon(const struct request *r, uint64_t operation_time, bson_t *reply) {
+  const struct concern_state *state = operation_concern(r->op);
+  if (operation_event_time(r->op))
+    doc_append_ts(reply, EVENT_TIME_FIELD, operation_time);
+  else if (state->read_time)
+    doc_append_ts(reply, READ_TIME_FIELD, state->read_time);
+  BSON_APPEND_BOOL(reply, MAJORITY_WAITS_FIELD,
+                   state->majority_waits || majority_write_waits(request_node(r)->repl, ""));
+}
+
 // A driver ignores an error whose topology version it already knows. As in MongoDB, ShutdownInProgress has a version only
 // during a real shutdown, so an injected one makes the driver clear its pool.
 static bool needs_topology_version(const struct node *n, const struct request *r, const bson_t *reply,
@@ -178,6 +190,6 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   if (!err && reports_write_position(r)) repl_append_write_position(n->repl, reply);
   cluster_clock_append(&n->clock, reply);
   uint64_t ts = request_operation_time(r, !err);
-  if (r->conn && !err && operation_event_time(r->op) && is_from_daemon(r)) doc_append_ts(reply, EVENT_TIME_FIELD, ts);
+  if (r->conn && !err && is_from_daemon(r)) append_for_daemon(r, ts, reply);
   if (ts) doc_append_ts(reply, "operationTime", ts);
 }

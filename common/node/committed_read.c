@@ -10,10 +10,10 @@
 
 enum { ROLE_CHECK_MS = 100 };
 
-bool committed_read_applies(const struct request *r, const char *ns) {
+static bool applies(const struct request *r, const char *ns) {
   if (r->read_level == LEVEL_LOCAL || r->read_level == LEVEL_AVAILABLE || r->transaction) return false;
-  return majority_point_is_on(request_node(r)->repl) && command_is(r->command, TRAIT_QUERIES) &&
-         namespace_has_history(ns) && !operation_concern(r->op)->reads_for_write && !doc_has(r->body, FOR_WRITE_FIELD);
+  return command_is(r->command, TRAIT_QUERIES) && namespace_has_history(ns) &&
+         !operation_concern(r->op)->reads_for_write && !doc_has(r->body, FOR_WRITE_FIELD);
 }
 
 static uint64_t readable_time(const struct node *n, const char *ns) {
@@ -21,7 +21,7 @@ static uint64_t readable_time(const struct node *n, const char *ns) {
 }
 
 bool committed_read_await(struct request *r, const char *ns, struct error *err) {
-  if (!committed_read_applies(r, ns)) return true;
+  if (!applies(r, ns)) return true;
   struct node *n = request_node(r);
   bool linearizable = r->read_level == LEVEL_LINEARIZABLE;
   uint64_t ts = linearizable ? repl_last_applied(n->repl).ts : BSON_MAX(r->after_cluster_time, r->at_cluster_time);
@@ -40,7 +40,7 @@ bool committed_read_await(struct request *r, const char *ns, struct error *err) 
 
 uint64_t committed_read_time(const struct request *r, const char *ns) {
   // A view would hide all later documents from a tailable cursor.
-  if (!committed_read_applies(r, ns) || r->at_cluster_time || doc_bool(r->body, "tailable", false)) return 0;
+  if (!applies(r, ns) || r->at_cluster_time || doc_bool(r->body, "tailable", false)) return 0;
   const struct node *n = request_node(r);
   uint64_t ts = readable_time(n, ns);
   return ts < repl_last_applied(n->repl).ts ? ts : 0;

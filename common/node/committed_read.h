@@ -12,8 +12,6 @@
 
 #include "common/node/node.h"
 
-// Returns true if the point concerns the request's read of `ns`. Does not yield.
-bool committed_read_applies(const struct request *r, const char *ns);
 // Waits as the request's read concern requires. Call it before node_enter(). May yield.
 bool committed_read_await(struct request *r, const char *ns, struct error *err);
 // Returns the time of the view that the read needs, or 0 if it reads the current data. Does not yield.

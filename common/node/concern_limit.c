@@ -11,7 +11,6 @@
 #include "common/node/internal.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/overlay/overlay.h"
-#include "common/repl/writes/majority_point.h"
 #include "common/service/profiling/client.h"
 #include "common/service/requests/concern_error.h"
 #include "common/service/requests/default_concern.h"
@@ -21,17 +20,9 @@ static const bson_t *concern_of(const struct request *r) {
   return r->has_write_concern ? &r->write_concern : NULL;
 }
 
-static bool is_forwarded_for_application(const struct request *r) {
-  bson_t client, driver;
-  return client_metadata(r, &client) && doc_doc(&client, "driver", &driver) &&
-         strcmp(doc_str(&driver, "name", ""), "shardlet") != 0;
-}
-
-// A router adds a write concern to every request of a client if realisticFailures is set, or if it knows of a delayed
-// voter. It may not know of this set's delayed voter yet.
+// A router adds a write concern to every write of a client.
 static bool has_client_concern(const struct request *r) {
-  if (!r->has_write_concern)
-    return !client_is_daemon(r) || (majority_point_is_on(request_node(r)->repl) && is_forwarded_for_application(r));
+  if (!r->has_write_concern) return !client_is_daemon(r);
   return strcmp(doc_str(&r->write_concern, "provenance", ""), INTERNAL_PROVENANCE) != 0;
 }
 
@@ -58,25 +49,17 @@ void concern_limit_admit(struct request *r) {
   bool may_write = flags & CMD_WRITE || command_is(r->command, TRAIT_MAY_WRITE);
   // A transaction waits for its write concern only when it ends.
   if (!may_write || (r->autocommit_given && !(flags & CMD_ENDS_TRANSACTION))) return;
-  // An aggregation gets the default write concern only through its nested writes.
-  bool default_waits = realistic_failures || majority_point_is_on(request_node(r)->repl);
-  bool may_need_state = limit_ms || default_waits || !(flags & CMD_WRITE);
   // A nested command has no connection. It shares the state that its outermost command has set here.
-  if (r->conn && may_need_state && has_client_concern(r)) {
+  if (r->conn && has_client_concern(r)) {
     state->for_client = !(flags & CMD_INTERNAL);
     state->wants_no_majority = request_concern_is_weak(r);
     state->limit_ms = flags & CMD_WRITE ? limit_ms : 0;
   }
+  // An aggregation gets the default write concern only through its nested writes.
   if (!state->for_client || !(flags & CMD_WRITE)) return;
   // If the outermost command has set no limit, the nested write's own write concern supplies it.
   if (!state->limit_ms) state->limit_ms = limit_ms;
-  if (default_waits && (r->has_write_concern ? request_concern_is_partial(r) : !state->wants_no_majority))
-    apply_implicit_default(r);
-}
-
-void concern_limit_follow_delay(struct request *r) {
-  if (!operation_concern(r->op)->for_client && !realistic_failures && majority_point_is_on(request_node(r)->repl))
-    concern_limit_admit(r);
+  if (r->has_write_concern ? request_concern_is_partial(r) : !state->wants_no_majority) apply_implicit_default(r);
 }
 
 void concern_limit_finish(struct request *r, bson_t *reply, const struct error *err) {

@@ -20,11 +20,9 @@
 #include "common/node/node.h"
 #include "common/repl/writes/limited.h"
 
-// Sets the operation's concern_state, and the implicit default write concern if that needs a wait. Call it after the
+// Sets the operation's concern_state, and the implicit default write concern. Call it after the
 // cluster's default has been applied. Does not yield.
 void concern_limit_admit(struct request *r);
-// Repeats the admission of a request during which the set may have got a delayed voter. Does not yield.
-void concern_limit_follow_delay(struct request *r);
 // Adds the writeConcernError to the reply of a command whose wait has ended early. `err` is NULL on success. Does not
 // yield.
 void concern_limit_finish(struct request *r, bson_t *reply, const struct error *err);

@@ -1,8 +1,6 @@
 // What a read waits for, by its read concern.
-#include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/repl/overlay/overlay.h"
-#include "common/repl/writes/catch_up.h"
 #include "common/repl/writes/confirm.h"
 #include "common/repl/writes/majority_point.h"
 
@@ -18,20 +16,8 @@ static bool wait_for_time(struct request *r, const char *field, uint64_t ts, str
                    field, (unsigned)(ts >> 32), (unsigned)ts, (unsigned)(n->clock.time >> 32), (unsigned)n->clock.time);
 }
 
-// The operationTime of a write is the time of its last event (common/net/loop/event_time.h), and the write can have read
-// later changes. The $clusterTime of its reply covers these changes, and the client sends it with the next read.
-static bool catch_up_with_client(struct request *r, struct error *err) {
-  struct node *n = request_node(r);
-  bson_t gossip;
-  uint64_t ts;
-  if (!r->after_cluster_time || !doc_doc(r->body, "$clusterTime", &gossip) ||
-      !doc_timestamp(&gossip, "clusterTime", &ts))
-    return true;
-  return ts > n->clock.time || repl_catch_up(r->op, n->repl, ts, err); // the clock ignores an implausible time
-}
-
 bool node_await_times(struct request *r, struct error *err) {
-  return wait_for_time(r, "afterClusterTime", r->after_cluster_time, err) && catch_up_with_client(r, err) &&
+  return wait_for_time(r, "afterClusterTime", r->after_cluster_time, err) &&
          wait_for_time(r, "atClusterTime", r->at_cluster_time, err);
 }
 

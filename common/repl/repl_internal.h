@@ -128,10 +128,13 @@ struct point_sample { // the loop time at which an entry was applied
   int64_t ms;
 };
 
-// The majority commit point of a primary (writes/majority_point.h).
+// The majority commit point (writes/majority_point.h).
 struct repl_point {
   struct optime at;
   int64_t wall_ms;
+  struct optime told; // the point that a primary has last sent to this member
+  int64_t told_wall_ms;
+  uint64_t sent_index, sent_floors; // the point and store_floors_raised() when this primary last sent them to all
   struct optime released; // readers may see the entries up to here, because the log would not keep them much longer
   uint64_t announced;     // the applied index at the last announcement of the commit index
   bool has_warned;        // the server log has reported that the current lag has outlasted the history

@@ -54,6 +54,7 @@ static bool may_be_returning(const struct store_file *f, const struct change *c)
 
 static void remember(void *file, int64_t rid, const bson_t *old) {
   const struct store_file *f = file;
+  f->core->written = BSON_MAX(f->core->written, f->store->entry_at);
   history_add(&f->store->history, f->store->change_at, f->core->number, rid, old);
 }
 

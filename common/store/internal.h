@@ -76,7 +76,7 @@ struct collection_core { // one collection as it is now
   uint8_t uuid[16];
   uint32_t number;  // in this process; none is used again
   uint64_t adopted; // the time at which a range arrived last
-  uint64_t floor;   // see view_raise_floor()
+  uint64_t written; // the time of the last entry that has changed a document in this process
   struct departures departures;
   uint64_t created;           // the time of its creation; 0 = before this process began
   uint64_t redefined;         // the time of view_note_definition(); 0 = none
@@ -155,6 +155,8 @@ struct store {
   bool delays_bulk; // a file with scattered writes is being checkpointed
   uint64_t generation;
   struct history history;
+  struct map *floors; // namespace -> time (view_raise_floor())
+  uint64_t floors_raised;
   struct map *shared_parts;   // by collection number (mvcc/shared_versions.h); NULL = none yet
   uint64_t view_stamp;        // the last stamp that a part of a view has got
   struct map *names;          // of collections that were dropped or renamed since history.since -> when

@@ -191,6 +191,7 @@ void store_free(struct store *s) {
   map_free(s->by_uuid, NULL);
   map_free(s->files, NULL);
   map_free(s->names, NULL);
+  map_free(s->floors, NULL);
   shared_parts_free(s);
   history_free(&s->history);
   ids_purge_free(s->purge);
@@ -222,6 +223,7 @@ struct store *store_alloc(const char *base, uint64_t generation, const char *rol
   s->by_uuid = map_new();
   s->files = map_new();
   s->names = map_new();
+  s->floors = map_new();
   s->arena = arena_new();
   store_place(s, generation);
   return s;

@@ -127,6 +127,7 @@ static bool transaction_allows(const struct request *r, struct shard_call *call)
 // Translates a writeConcernError for the client, and notes an unconfirmed write.
 static void digest_concern_error(struct request *r, struct operation *op, struct shard_call *call) {
   bson_t failure;
+  operation_note_concern(op, call->reply);
   call->reply = call_reply_for_client(r->op->arena, call->target.shard, router_write_concern(r), call->reply);
   if (doc_doc(call->reply, "writeConcernError", &failure) && doc_has(call->reply, UNCONFIRMED_FIELD))
     operation_concern(op)->unconfirmed = (int32_t)doc_i64(&failure, "code", ERR_WriteConcernFailed);

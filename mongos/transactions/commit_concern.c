@@ -4,8 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/remote/delayed_voters.h"
-#include "common/net/remote/replica_set_status.h"
+#include "common/net/loop/concern_state.h"
 #include "mongos/rw_defaults.h"
 
 struct concern_wait {
@@ -15,25 +14,12 @@ struct concern_wait {
   const bson_t *failure; // the first writeConcernError
 };
 
-// Returns true if a participant may have an arbiter, which counts for a commit but not for w: "majority". May yield.
-static bool may_have_arbiter(struct request *r) {
-  const struct transaction *t = r->transaction;
-  for (size_t i = 0; i < t->n; i++) {
-    const char *shard = t->participants[i].shard;
-    if (!strcmp(shard, CONFIG_PARTICIPANT)) continue;
-    struct error ignored;
-    const struct replica_set *set = shard_registry_get(r->op, router_of(r)->shards, shard, &ignored);
-    if (set == NULL || replica_set_has_arbiter(set)) return true;
-  }
-  return false;
-}
-
-// Returns true if every commit satisfies this write concern. May yield.
+// Returns true if the commit has satisfied this write concern.
 static bool commit_satisfies(struct request *r, const bson_t *concern) {
   bson_iter_t w;
   if (!doc_get(concern, "w", &w)) return true;
   if (iter_is_number(&w)) return iter_i64(&w) <= 1;
-  return strcmp(doc_str(concern, "w", ""), "majority") == 0 && !majority_may_trail() && !may_have_arbiter(r);
+  return strcmp(doc_str(concern, "w", ""), "majority") == 0 && !r->transaction->majority_waits;
 }
 
 // Returns a writeConcernError for a failed wait. It never has the shard's error code, because that code could make a
@@ -71,7 +57,8 @@ static void wait_on_shard(struct operation *op, size_t i, void *ctx) {
 }
 
 void commit_await_concern(struct request *r, bson_t *reply) {
-  const struct transaction *t = r->transaction;
+  struct transaction *t = r->transaction;
+  t->majority_waits |= operation_concern(r->op)->majority_waits;
   const bson_t *concern = router_write_concern(r);
   if (t->n == 0 || concern == NULL || doc_has(reply, "writeConcernError")) return;
   // The concern is copied, because the cluster's default may be replaced during the wait.

@@ -6,6 +6,7 @@
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/loop/concern_state.h"
 
 void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number, enum transaction_state state,
                        const bson_t *read_concern) {
@@ -15,6 +16,7 @@ void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number
   t->lsid = doc_copy(t->arena, lsid);
   t->read_concern = read_concern != NULL ? doc_copy(t->arena, read_concern) : NULL;
   t->for_client = NULL;
+  t->majority_waits = false;
   t->lost_statement = false;
   t->placement_time = 0;
   t->participants = NULL;
@@ -84,6 +86,7 @@ void transaction_answered(struct transaction *t, const char *shard, const bson_t
   struct participant *p = find_participant(t, shard);
   if (p == NULL) return;
   p->statements++;
+  t->majority_waits |= doc_bool(reply, MAJORITY_WAITS_FIELD, true);
   if (doc_bool(reply, "readOnly", true)) return; // a command that cannot write may omit the field
   p->wrote = true;
   p->written_mb = doc_i64(reply, "writtenMB", p->written_mb);
@@ -97,6 +100,7 @@ void transaction_leave_shard(struct transaction *t, const char *shard) {
 
 void transaction_add_recovered_writer(struct transaction *t, const char *shard) {
   add_participant(t, shard, true);
+  t->majority_waits = true;
 }
 
 size_t transaction_writers(const struct transaction *t) {

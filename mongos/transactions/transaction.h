@@ -42,6 +42,7 @@ struct transaction {
   struct transaction_times times;
   const char *recovery_shard; // the first shard that has written, which coordinates the commit; NULL = none
   uint64_t pinned_to;         // the connection whose closing aborts it (load_balancer.h); 0 = none
+  bool majority_waits;        // a participant may not satisfy w: "majority" with the commit alone
   uint64_t event_time;        // of its commit, for a repeated commit (common/net/loop/event_time.h)
   bool lost_statement;        // a statement has failed without the mutex, so the holder of the mutex must abort it
   struct mutex mutex;         // admits one command at a time

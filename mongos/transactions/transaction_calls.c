@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/loop/concern_state.h"
 #include "mongos/routing/client_call.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/routing/shard_errors.h"
@@ -25,6 +26,7 @@ bool transaction_call_shard(struct operation *op, struct router *rt, const char 
     call_failure_for_client(err, shard, *reply);
     return false;
   }
+  operation_note_concern(op, *reply);
   bson_t concern;
   if (cmd.for_client)
     *reply = call_reply_for_client(op->arena, shard, doc_doc(body, "writeConcern", &concern) ? &concern : NULL, *reply);

@@ -16,7 +16,6 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
-#include "common/net/remote/delayed_voters.h"
 #include "common/net/remote/realistic.h"
 #include "common/service/requests/concern_error.h"
 #include "mongos/router_hooks.h"
@@ -228,7 +227,7 @@ static void find_other_writers(struct request *r) {
   struct shard_type *shards;
   struct error ignored;
   size_t n;
-  if (!majority_may_trail() || !doc_has(r->body, "recoveryToken") ||
+  if (!doc_has(r->body, "recoveryToken") ||
       !shard_registry_all(r->op, router_of(r)->shards, false, &shards, &n, &ignored) || n < 2)
     return;
   search.shards = shards;

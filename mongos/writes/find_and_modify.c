@@ -61,7 +61,7 @@ static bool probe(const struct modify_job *j, const struct placement *p, bool wa
   struct target *targets;
   size_t n = placement_all(a, p, &targets);
   bson_t *body = with_query(j, two_phase_no_match(a, &j->query), NULL, true);
-  if (!waits && two_phase_may_wait(j->r)) body = two_phase_without_wait(j->r, body);
+  if (!waits && two_phase_wants_majority(j->r)) body = two_phase_without_wait(j->r, body);
   struct shard_call *calls = shard_calls_new(a, targets, n, body);
   shard_calls_run(j->r, j->r->op, calls, n, CALL_WRITE);
   *reply = NULL;

@@ -10,7 +10,6 @@
 #include "common/bson/path.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/work.h"
-#include "common/net/remote/delayed_voters.h"
 #include "common/query/match/random_seed.h"
 #include "common/query/sort.h"
 #include "common/service/requests/collection_uuid.h"
@@ -53,9 +52,13 @@ bool attempt_again(struct attempts *x, struct request *r, struct error *err) {
 
 // --- preparation ---
 
-bool two_phase_may_wait(const struct request *r) {
-  const bson_t *concern = majority_may_trail() && r->transaction == NULL ? router_write_concern(r) : NULL;
+bool two_phase_wants_majority(const struct request *r) {
+  const bson_t *concern = r->transaction == NULL ? router_write_concern(r) : NULL;
   return concern != NULL && concern_is_majority(concern);
+}
+
+bool two_phase_may_wait(const struct request *r) {
+  return two_phase_wants_majority(r) && operation_concern(r->op)->majority_waits;
 }
 
 bson_t *two_phase_without_wait(const struct request *r, const bson_t *probe) {

@@ -36,7 +36,9 @@ void attempt_append(const struct attempts *x, bool begins, bson_t *body);
 // Whether err says that another attempt has begun since. Then begins the next one, after a pause. false: err stands.
 bool attempt_again(struct attempts *x, struct request *r, struct error *err);
 
-// Returns true if the request's write concern can wait for a majority commit point.
+// Returns true if the request has the write concern "majority", outside a transaction.
+bool two_phase_wants_majority(const struct request *r);
+// Returns true if, in addition, a shard has replied that this write concern needs a wait.
 bool two_phase_may_wait(const struct request *r);
 // Returns a copy of a probe whose write concern does not wait for a majority commit point.
 bson_t *two_phase_without_wait(const struct request *r, const bson_t *probe);

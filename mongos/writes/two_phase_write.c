@@ -84,7 +84,7 @@ static bool probe(const struct two_phase *t, bool waits, const bson_t **reply, c
   make_sequence(t, statement_with(t, two_phase_no_match(a, &t->q.filter), NULL, false), &sequence);
   size_t n = placement_all(a, t->p, &targets);
   bson_t *body = command_for(t, true);
-  if (!waits && two_phase_may_wait(t->r)) body = two_phase_without_wait(t->r, body);
+  if (!waits && two_phase_wants_majority(t->r)) body = two_phase_without_wait(t->r, body);
   struct shard_call *calls = shard_calls_new(a, targets, n, body);
   for (size_t i = 0; i < n; i++) {
     calls[i].db = t->w->db;

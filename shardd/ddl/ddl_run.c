@@ -14,7 +14,6 @@
 #include "common/net/remote/provenance.h"
 #include "common/net/remote/realistic.h"
 #include "common/node/internal.h"
-#include "common/repl/writes/majority_point.h"
 #include "common/repl/writes/unawaited.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -282,8 +281,7 @@ static bool join_or_start(struct request *r, struct ddl_scope scope, ddl_job_fn 
   ok = ok && note_done(r->op, j->sh, r->body, j->reply, err);
   unref(j);
   struct node *n = request_node(r);
-  if (ok && (realistic_failures || majority_point_is_on(n->repl)))
-    node_write_concern(r, repl_last_applied(n->repl).index, reply);
+  if (ok) node_write_concern(r, repl_last_applied(n->repl).index, reply);
   return ok;
 }
 

@@ -81,13 +81,15 @@ static void send_prepare(struct operation *op, size_t i, void *ctx) {
   const struct coordination *c = ctx;
   struct participant *p = &c->others[i];
   struct error err = {0};
+  const bson_t *reply;
   bson_t *body = transaction_command(op->arena, c, "prepareTransaction");
   BSON_APPEND_UTF8(body, "coordinator", c->sh->name);
   if (p->statements >= 0) BSON_APPEND_INT64(body, "statements", p->statements);
   if (c->displaced) BSON_APPEND_BOOL(body, DISPLACED_FIELD, true);
   concern_append_limit(body, operation_concern(op)->limit_ms);
   p->ok = peer_call(op, c->sh, p->shard, "admin", body, PREPARE_TIMEOUT_MS + p->written_mb * PREPARE_MS_PER_MB, true,
-                    NULL, &err);
+                    &reply, &err);
+  if (p->ok) operation_note_concern(op, reply);
   (void)snprintf(p->message, sizeof p->message, "%s", err.message);
   p->code = err.code;
   p->unavailable = !p->ok && peer_is_unavailable(&err);

@@ -1,7 +1,7 @@
 // Checks the rules of the majority commit point and of delayed members at the moments at which they apply.
 //
 // - A majority read on a primary has every acknowledged majority write, also of earlier terms and of arrived ranges.
-// - It has no write beyond both the point and the collection's floor.
+// - A majority read on any member has no write beyond both the point and the collection's floor.
 // - A delayed member applies nothing early, outside a replay or an initial sync.
 #include <stdlib.h>
 #include <string.h>
@@ -50,12 +50,18 @@ static uint64_t applied_by(const struct repl *r, const struct member *m) {
   return m->role == ROLE_VOTER && !arbiter_is_at(r, m->address) ? lag_applied_time(at->index) : 0;
 }
 
+static bool is_following(const struct repl *r) {
+  return r->role.state == MEMBER_SECONDARY && !r->role.leading && majority_point_is_on(r);
+}
+
 // Computes the point from the entries that the members have applied, instead of from their reports.
 static void raise_allowed_time(const struct repl *r) {
-  if (r->role.state != MEMBER_PRIMARY || !majority_point_is_on(r)) {
-    allowed_time = r->apply.last.ts;
+  if (is_following(r)) {
+    allowed_time = BSON_MAX(allowed_time, lag_allowed_time(own_set()));
     return;
   }
+  if (r->role.state != MEMBER_PRIMARY || !majority_point_is_on(r)) allowed_time = r->apply.last.ts;
+  if (!r->role.leading && r->role.state != MEMBER_PRIMARY) return;
   const struct members *all = consensus_members(r->consensus);
   for (const struct member *m = all->list; m < all->list + all->n; m++) {
     uint64_t time = applied_by(r, m);
@@ -64,6 +70,7 @@ static void raise_allowed_time(const struct repl *r) {
     for (const struct member *other = all->list; other < all->list + all->n; other++) n += applied_by(r, other) >= time;
     if (n >= arbiter_count_votes(r).write_majority) allowed_time = time;
   }
+  lag_note_allowed(own_set(), allowed_time);
 }
 
 void __wrap_majority_point_note_entry(struct repl *r) {
@@ -137,12 +144,13 @@ static bool is_majority_query(const struct request *r, const char *ns) {
 void probe_lag_read(const struct request *request, const struct access *x) {
   const struct node *n = request_node(request);
   const struct repl *r = n->repl;
-  if (r->role.state != MEMBER_PRIMARY || !majority_point_is_on(r) || !is_majority_query(request, x->ns)) return;
+  bool is_primary = r->role.state == MEMBER_PRIMARY && majority_point_is_on(r);
+  if ((!is_primary && !is_following(r)) || !is_majority_query(request, x->ns)) return;
   const struct collection *c = store_collection(n->store, x->ns);
   uint64_t time = x->view ? view_time(x->view) : r->apply.last.ts;
   uint64_t required = lag_acknowledged_time(own_set(), (int64_t)r->role.leading);
   if (c && !memcmp(c->uuid, adopted_uuid, sizeof adopted_uuid)) required = BSON_MAX(required, adopted_time);
-  if (time < required)
+  if (is_primary && time < required)
     run_fail("%s reads %s at %llx, before an acknowledged majority write or the arrival of a range at %llx",
              machine_current()->name, x->ns, (unsigned long long)time, (unsigned long long)required);
   uint64_t allowed = BSON_MAX(allowed_time, BSON_MAX(view_floor(n->store, x->ns), r->point.released.ts));

@@ -9,12 +9,20 @@
 #define UNCONFIRMED_FIELD "$unconfirmed"
 // A router sets this field in a read on which a write will depend. The value is the client's limit_ms.
 #define FOR_WRITE_FIELD "$_forWrite"
+// A member tells a daemon in each reply whether a write with w: "majority" must still wait after its commit, here or on a
+// shard that the request has involved. Release 0.10.0 omits the field.
+#define MAJORITY_WAITS_FIELD "$majorityWaits"
+// A member reports `read_time` to a daemon in this field if the write has caused no change event.
+#define READ_TIME_FIELD "$readTime"
 
 struct concern_state {
   int64_t limit_ms; // the longest wait for a majority; 0 = unlimited
-  // The operation runs a client's command. The flag is maintained only if there is a limit or a majority write can wait.
-  bool for_client;
-  bool for_application;   // works like for_client on a router, but is always maintained
+  // The time of the last change that the operation's writes can have read, or 0. The operationTime covers it, because the
+  // next read of a causal session must not return older data.
+  uint64_t read_time;
+  bool
+      for_client; // the operation runs a client's command; a member maintains the flag only for commands that may write
+  bool majority_waits;    // a reply has said so, or has not denied it (MAJORITY_WAITS_FIELD)
   bool wants_no_majority; // the client's command has w: 0 or w: 1, so its nested writes do not get the implicit default
   bool reads_for_write;   // the operation runs a pipeline that writes to its own source
   bool times_itself;      // the current wait observes the limit, so the operation need not be killed
@@ -35,6 +43,8 @@ static inline void concern_note_pending(struct concern_state *state, uint64_t te
 
 // Returns the state of the operation's outermost parent.
 struct concern_state *operation_concern(struct operation *op);
+// Takes MAJORITY_WAITS_FIELD and READ_TIME_FIELD from a member's reply.
+void operation_note_concern(struct operation *op, const bson_t *reply);
 // Fails if an earlier write of the operation is unconfirmed. Call it before each further write.
 bool operation_may_write(struct operation *op, struct error *err);
 

@@ -4,5 +4,7 @@
 #define SHARDLET_NET_REMOTE_PROVENANCE_H
 
 #define INTERNAL_PROVENANCE "internalWriteDefault"
+// The provenance of the write concern that a request gets if neither the client nor the cluster specifies one.
+#define IMPLICIT_PROVENANCE "implicitDefault"
 
 #endif

@@ -43,7 +43,7 @@
 //
 // - A client's majority write waits until a majority has applied it. This includes the implicit default write concern,
 //   commits of transactions, and DDL commands. A DDL command that changes nothing waits for the earlier writes.
-// - A primary has a majority commit point, at which majority reads stop (common/repl/writes/majority_point.h).
+// - A replica set has a majority commit point, at which majority reads stop (common/repl/writes/majority_point.h).
 // - A client's index build waits for all voting members that store data, unless it has a commitQuorum.
 // - If maxTimeMS ends the wait for a proposed write, the reply has the write's result and a writeConcernError. The same
 //   holds for a step-down, unless the write is retryable.

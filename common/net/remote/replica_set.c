@@ -13,7 +13,6 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
-#include "common/net/remote/delayed_voters.h"
 #include "common/net/remote/isolation.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
@@ -301,7 +300,6 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
     m->last_write_ms = iter_i64(&it);
   bson_destroy(m->tags);
   m->tags = doc_doc(hello, "tags", &tags) ? bson_copy(&tags) : NULL;
-  if (doc_has(hello, DELAYED_VOTER_FIELD)) delayed_voter_seen = true;
   m->timed_out = false;
   enum member_kind before = m->kind;
   member_check_cluster(m, hello);
@@ -317,7 +315,6 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
         if (other != m && other->kind == KIND_PRIMARY) replace(other);
       }
       take_members(s, hello);
-      s->has_arbiter = doc_has(hello, "arbiters");
     }
   } else {
     set_kind(m, doc_bool(hello, "secondary", false) && !doc_bool(hello, "hidden", false) ? KIND_SECONDARY : KIND_OTHER);

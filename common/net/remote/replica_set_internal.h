@@ -49,7 +49,6 @@ struct replica_set {
   bool falls_back;      // see replica_set_allow_fallback()
   size_t refs;          // the owner and each member's fiber
   bool closing;
-  bool has_arbiter;        // according to the last hello of a primary
   int64_t primary_lost_ms; // loop time at which a primary was last lost, or at which monitoring started
   uint8_t election[12];    // the greatest electionId of a primary that was seen
   struct set_history history;

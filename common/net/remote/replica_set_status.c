@@ -22,10 +22,6 @@ void replica_set_append_status(const struct replica_set *s, bson_t *out) {
   bson_append_document_end(out, &set);
 }
 
-bool replica_set_has_arbiter(const struct replica_set *s) {
-  return s->has_arbiter;
-}
-
 const char **replica_set_secondaries(const struct replica_set *s, struct arena *a) {
   size_t n = 0;
   for (const struct member *m = s->members; m; m = m->next) n++;

@@ -6,8 +6,6 @@
 
 // Appends {<set name>: {hosts: [{addr, ok, ismaster, hidden, secondary, pingTimeMillis}]}}. Does not yield.
 void replica_set_append_status(const struct replica_set *s, bson_t *out);
-// Returns true if the set's last known primary has listed an arbiter.
-bool replica_set_has_arbiter(const struct replica_set *s);
 // Returns the hosts that the monitor considers secondaries. The array ends with NULL, and `a` owns it and its strings.
 const char **replica_set_secondaries(const struct replica_set *s, struct arena *a);
 // Returns true after replica_set_allow_fallback().

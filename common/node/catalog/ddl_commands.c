@@ -3,7 +3,6 @@
 
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
-#include "common/net/remote/realistic.h"
 #include "common/node/catalog/create_options.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -22,7 +21,6 @@
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
 #include "common/repl/writes/limited.h"
-#include "common/repl/writes/majority_point.h"
 #include "common/service/requests/oplog_operation.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/successor.h"
@@ -36,8 +34,7 @@ static bool begin_single_change(struct ddl *d, struct request *r, const char *ns
 
 // Returns true if a command that has changed nothing waits for the earlier writes, as it does in MongoDB.
 static bool awaits_earlier_writes(struct request *r) {
-  return (realistic_failures || majority_point_is_on(request_node(r)->repl)) && !r->transaction &&
-         operation_concern(r->op)->for_client;
+  return !r->transaction && operation_concern(r->op)->for_client;
 }
 
 // Waits for the write concern of the change at `index`, which is 0 if the command has changed nothing.

@@ -32,6 +32,7 @@
 #include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/draft.h"
+#include "common/store/mvcc/floor.h"
 #include "common/store/session_names.h"
 #include "proto/reply.h"
 
@@ -341,7 +342,16 @@ static bool commit_evaluated(struct batch *b, struct error *err) {
   return true;
 }
 
+// The time must be taken before the last commit, because the changes during that wait were not read. A batch that has only
+// repeated earlier answers has read nothing.
+static void note_read_time(const struct batch *b) {
+  struct concern_state *state = operation_concern(b->op);
+  if (!b->transaction && b->n_retried <= b->statement)
+    state->read_time = BSON_MAX(state->read_time, store_changed_until(b->n->store, b->ns));
+}
+
 bool batch_commit(struct batch *b, struct error *err) {
+  note_read_time(b);
   // A current own view has changes that are still to be applied, and their commit confirms the primary.
   bool has_changes = !write_is_empty(b->w) || (b->view.own_view && !batch_own_view_is_outdated(b));
   if (b->transaction || !has_changes) return commit_evaluated(b, err);

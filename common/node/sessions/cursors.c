@@ -206,8 +206,7 @@ static bool is_list(const struct request *r, const struct cursor *c) {
 static void note_operation_time(struct request *r, const struct cursor *c) {
   const struct repl *repl = request_node(r)->repl;
   bool is_stream = c->tells != NULL;
-  if ((c->read_time || is_stream) && majority_point_is_on(repl))
-    r->operation_time = BSON_MAX(c->read_time, majority_read_time(repl));
+  if (c->read_time || is_stream) r->operation_time = BSON_MAX(c->read_time, majority_read_time(repl));
 }
 
 bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool single, bson_t *reply,

@@ -1,7 +1,7 @@
 // Raft's messages between members. Each member opens a connection to each other one and sends on it; what it receives
 // comes on the connections that others opened. A connection begins with the command _raftStream {set, id, host, to,
-// replicaSetId} and then carries encoded messages (consensus_message.c), reports (report.h) and roll calls
-// (roll_call.h).
+// replicaSetId} and then carries encoded messages (consensus_message.c), reports (report.h), roll calls
+// (roll_call.h) and the majority commit point. The frame of the point has the byte POINT_KIND and a BSON document.
 //
 // Messages may be lost at any time: raft repeats what matters. So there are no queues but the socket's, and what waits
 // for a connection that is just being opened.
@@ -15,6 +15,7 @@
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/bson/structure.h"
 #include "common/net/remote/stream_reply.h"
 #include "common/repl/consensus/log_format.h"
 #include "common/repl/full_disk.h"
@@ -38,6 +39,7 @@ enum {
   PING_MS = 2000,
   PING_VALID_MS = 2 * PING_MS,
   DIAGNOSE_MS = 2000,
+  POINT_KIND = ROLL_ANSWER_KIND + 1,
 };
 
 struct peer {
@@ -56,6 +58,7 @@ struct peer {
   int64_t answered;                      // loop_now_ms() of the last append result that was sent to it
   bool reads_flags;        // false for releases 0.1 and 0.2, which take any flag of a report for `electable`
   bool ignores_starts;     // it outlasts the connection, because the same release may return
+  bool ignores_point;      // this one too
   int64_t ping_at;         // loop_now_ms() at which the next ping is due
   int64_t pinged_us;       // clock_mono_us() of the last ping
   int64_t answers_until;   // loop_now_ms() until which its last answer to a ping counts
@@ -162,6 +165,11 @@ bool transport_any_ignores_starts(const struct transport *t) {
   return false;
 }
 
+bool transport_ignores_point(const struct transport *t, uint64_t id) {
+  const struct peer *p = find_peer(t, id);
+  return p && p->ignores_point;
+}
+
 // --- members that reject the connection ---
 
 static void set_mismatch(struct peer *p, const char *reason) {
@@ -226,6 +234,7 @@ static void on_open(void *ctx) {
   set_mismatch(p, NULL);
   p->reads_flags = format != 0;
   p->answers_roll_calls = doc_bool(stream_reply(p->out), ANSWERS_ROLL_CALLS_FIELD, false);
+  p->ignores_point = !doc_bool(stream_reply(p->out), SHARES_POINT_FIELD, false);
   p->ignores_starts = !doc_bool(stream_reply(p->out), READS_STARTS_FIELD, false);
   if (!doc_bool(stream_reply(p->out), SUPPORTS_DELAY_FIELD, false) && delay_is_configured(p->t->r->config))
     log_warn("REPL", "A member runs an earlier release that ignores secondaryDelaySecs; upgrade it", "host:s", p->host);
@@ -448,6 +457,24 @@ static bool begin_ping(struct peer *p) {
   return true;
 }
 
+static void encode_point(struct buf *out, const struct repl *r) {
+  bson_t message = BSON_INITIALIZER;
+  if (majority_point_write_message(r, &message)) {
+    buf_add_u32le(out, 1 + message.len);
+    buf_add_byte(out, POINT_KIND);
+    buf_add(out, bson_get_data(&message), message.len);
+  }
+  bson_destroy(&message);
+}
+
+static bool take_point(struct repl *r, const uint8_t *data, size_t len) {
+  bson_t message;
+  if (!doc_validate_structure(data, len, NULL)) return false;
+  doc_view(&message, data, len);
+  majority_point_read_message(r, &message);
+  return true;
+}
+
 static void tell_one(struct peer *p, bool pong) {
   const struct repl *r = p->t->r;
   struct report own = {.state = repl_state(r),
@@ -465,6 +492,7 @@ static void tell_one(struct peer *p, bool pong) {
   }
   struct buf bytes = {0};
   report_encode(&bytes, &own);
+  if (p->open && !p->ignores_point) encode_point(&bytes, r); // an earlier release would close the connection
   peer_send(p, &bytes);
   buf_free(&bytes);
 }
@@ -590,6 +618,7 @@ static bool documents_valid(const struct consensus_message *m) {
 static bool take_message(struct incoming *in, struct peer *p, const uint8_t *data, size_t len) {
   struct consensus_message m;
   if (len && data[0] == REPORT_KIND) return take_report(p, data, len);
+  if (len && data[0] == POINT_KIND) return take_point(in->t->r, data + 1, len - 1);
   if (len && (data[0] == ROLL_CALL_KIND || data[0] == ROLL_ANSWER_KIND)) return take_roll_frame(p, data, len);
   if (!message_decode(data, len, &m)) return false;
   struct repl *r = in->t->r;

@@ -7,6 +7,9 @@
 #include "common/repl/consensus/roll_call.h"
 #include "common/repl/repl.h"
 
+// The field of the reply to _raftStream by which a member states that it sends and reads the majority commit point.
+#define SHARES_POINT_FIELD "sharesPoint"
+
 struct transport;
 
 typedef void transport_receiver(struct repl *r, const struct consensus_message *m);
@@ -38,6 +41,8 @@ int64_t transport_round_trip_ms(const struct transport *t, uint64_t id);
 const char *transport_mismatch(const struct transport *t, uint64_t id);
 // Returns true if a member ran a release without READS_STARTS_FIELD (log_format.h) when it was last connected.
 bool transport_any_ignores_starts(const struct transport *t);
+// Returns true if the member ran a release without SHARES_POINT_FIELD when it was last connected.
+bool transport_ignores_point(const struct transport *t, uint64_t id);
 
 const struct report *transport_report(const struct transport *t, uint64_t id); // the last one; NULL = none
 // Knows all members of the list, so that reports go to each; forgets members that are in no list any more and silent:

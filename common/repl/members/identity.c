@@ -4,6 +4,7 @@
 
 #include "common/bson/doc.h"
 #include "common/repl/consensus/log_format.h"
+#include "common/repl/consensus/transport.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/delay.h"
 #include "common/repl/members/initiate.h"
@@ -20,6 +21,7 @@ void repl_identity_without_set(const struct repl *r, bson_t *reply) {
   BSON_APPEND_BOOL(reply, READS_STARTS_FIELD, true);
   BSON_APPEND_BOOL(reply, ANSWERS_ROLL_CALLS_FIELD, true);
   BSON_APPEND_BOOL(reply, SUPPORTS_DELAY_FIELD, true);
+  BSON_APPEND_BOOL(reply, SHARES_POINT_FIELD, true);
 }
 
 void repl_identity(const struct repl *r, bson_t *reply) {

@@ -5,7 +5,9 @@
 
 #include "common/base/invariant.h"
 #include "common/base/log.h"
+#include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
+#include "common/net/remote/provenance.h"
 #include "common/net/remote/realistic.h"
 #include "common/repl/consensus/transport.h"
 #include "common/repl/members/arbiter.h"
@@ -19,18 +21,39 @@ enum {
   WARNING_AGE_MS = 1000, // one large entry can displace the history of a healthy set for a moment
 };
 
+static bool majority_means_applied(const struct repl *r) {
+  return realistic_failures || r->delay.has_voter;
+}
+
+bool majority_write_waits(const struct repl *r, const char *provenance) {
+  if (!r->consensus || !r->config || !strcmp(provenance, INTERNAL_PROVENANCE)) return false;
+  return majority_means_applied(r) || (r->members.has_arbiter && strcmp(provenance, IMPLICIT_PROVENANCE) != 0);
+}
+
 bool majority_point_is_on(const struct repl *r) {
-  return (realistic_failures || r->delay.has_voter) && r->consensus && r->config &&
-         strcmp(r->program, "configsvr") != 0;
+  return majority_means_applied(r) && r->consensus && r->config && strcmp(r->program, "configsvr") != 0;
+}
+
+static bool is_primary(const struct repl *r) {
+  return r->role.state == MEMBER_PRIMARY;
+}
+
+static bool follows_primary(const struct repl *r) {
+  return r->role.state == MEMBER_SECONDARY && !r->role.leading &&
+         !transport_ignores_point(r->transport, r->role.known_leader);
 }
 
 // Returns true if r->point is valid. Otherwise the point is the last applied entry.
 static bool may_trail(const struct repl *r) {
-  return r->role.state == MEMBER_PRIMARY && majority_point_is_on(r);
+  return majority_point_is_on(r) && (is_primary(r) || follows_primary(r));
 }
 
 static bool trails(const struct repl *r) {
   return r->point.at.index < r->apply.index && may_trail(r);
+}
+
+static bool awaits_secondaries(const struct repl *r) {
+  return is_primary(r) && trails(r);
 }
 
 static struct optime last_applied(const struct repl *r) {
@@ -53,7 +76,7 @@ uint64_t majority_read_time(const struct repl *r) {
 // --- the age ---
 
 static int64_t age_ms(const struct repl *r) {
-  return trails(r) && r->point.n_samples ? loop_now_ms(r->loop) - r->point.samples[0].ms : 0;
+  return awaits_secondaries(r) && r->point.n_samples ? loop_now_ms(r->loop) - r->point.samples[0].ms : 0;
 }
 
 static void add_sample(struct repl *r) {
@@ -106,25 +129,75 @@ static size_t sort_reports(const struct repl *r, const struct report *reports[CO
   return n;
 }
 
-void majority_point_advance(struct repl *r) {
-  if (r->apply.mid_entry || !trails(r)) return;
-  const struct report *reports[CONSENSUS_MAX_MEMBERS];
-  size_t others = (size_t)BSON_MAX(arbiter_count_votes(r).write_majority - 1, 0);
-  if (sort_reports(r, reports) < others) return;
-  const struct report *slowest = others ? reports[others - 1] : NULL;
-  if (!slowest || slowest->applied >= r->apply.index) {
+static void move_to(struct repl *r, struct optime to, int64_t wall_ms) {
+  if (to.index >= r->apply.index) {
     catch_up(r);
   } else {
-    r->point.at = slowest->last;
-    r->point.wall_ms = slowest->wall_ms;
+    r->point.at = to;
+    r->point.wall_ms = wall_ms;
     drop_samples(&r->point);
   }
-  INVARIANT(r->point.at.index <= r->apply.index);
   repl_tell_news(r);
 }
 
+static void follow_reports(struct repl *r) {
+  const struct report *reports[CONSENSUS_MAX_MEMBERS];
+  size_t others = (size_t)BSON_MAX(arbiter_count_votes(r).write_majority - 1, 0);
+  if (!others)
+    move_to(r, last_applied(r), r->apply.last_wall_ms);
+  else if (sort_reports(r, reports) >= others)
+    move_to(r, reports[others - 1]->last, reports[others - 1]->wall_ms);
+}
+
+static void tell_secondaries(struct repl *r) {
+  uint64_t index = majority_point(r).index, floors = store_floors_raised(r->store);
+  if (index == r->point.sent_index && floors == r->point.sent_floors) return;
+  r->point.sent_index = index;
+  r->point.sent_floors = floors;
+  transport_tell(r->transport, 0);
+}
+
+void majority_point_advance(struct repl *r) {
+  if (r->apply.mid_entry || !may_trail(r)) return;
+  if (is_primary(r)) {
+    if (trails(r)) follow_reports(r);
+    tell_secondaries(r);
+  } else if (trails(r) && r->point.told.index > r->point.at.index) {
+    move_to(r, r->point.told, r->point.told_wall_ms);
+  }
+  INVARIANT(majority_point(r).index <= r->apply.index);
+}
+
+bool majority_point_write_message(const struct repl *r, bson_t *message) {
+  if (!is_primary(r) || !may_trail(r)) return false;
+  struct optime point = majority_point(r);
+  bson_t floors;
+  BSON_APPEND_INT64(message, "index", (int64_t)point.index);
+  doc_append_ts(message, "ts", point.ts);
+  BSON_APPEND_INT64(message, "term", point.term);
+  BSON_APPEND_INT64(message, "wall", majority_point_wall_ms(r));
+  BSON_APPEND_DOCUMENT_BEGIN(message, "floors", &floors);
+  store_append_floors(r->store, &floors);
+  return bson_append_document_end(message, &floors);
+}
+
+void majority_point_read_message(struct repl *r, const bson_t *message) {
+  struct optime told = {.index = (uint64_t)doc_i64(message, "index", 0), .term = doc_i64(message, "term", 0)};
+  bson_t floors;
+  bson_iter_t it;
+  if (!doc_timestamp(message, "ts", &told.ts) || !doc_doc(message, "floors", &floors)) return;
+  r->point.told = told;
+  r->point.told_wall_ms = doc_i64(message, "wall", 0);
+  for (bool ok = bson_iter_init(&it, &floors); ok && bson_iter_next(&it);) {
+    uint32_t seconds, increment;
+    bson_iter_timestamp(&it, &seconds, &increment);
+    view_raise_floor(r->store, bson_iter_key(&it), (uint64_t)seconds << 32 | increment);
+  }
+  majority_point_advance(r);
+}
+
 bool majority_point_is_held(const struct repl *r) {
-  if (!may_trail(r)) return false;
+  if (!is_primary(r) || !may_trail(r)) return false;
   const struct members *all = consensus_members(r->consensus);
   int32_t prompt = 1;
   for (const struct member *m = all->list; m < all->list + all->n; m++)
@@ -133,7 +206,7 @@ bool majority_point_is_held(const struct repl *r) {
 }
 
 bool majority_point_needs_announcement(const struct repl *r) {
-  return r->point.announced < r->apply.index && trails(r);
+  return r->point.announced < r->apply.index && awaits_secondaries(r);
 }
 
 void majority_point_announce(struct repl *r) {
@@ -153,10 +226,11 @@ static void release_if_log_is_short(struct repl *r) {
 }
 
 static bool is_history_exhausted(const struct repl *r) {
-  return trails(r) && majority_read_time(r) > r->point.at.ts;
+  return awaits_secondaries(r) && majority_read_time(r) > r->point.at.ts;
 }
 
 void majority_point_tick(struct repl *r) {
+  if (!may_trail(r)) catch_up(r); // a restart or an initial sync brings data without applying entries
   majority_point_advance(r);
   store_keep_history(r->store, may_trail(r) ? majority_point(r).ts : 0);
   if (trails(r)) release_if_log_is_short(r);
@@ -175,7 +249,7 @@ static void append_awaited(const struct repl *r, bson_t *doc) {
   bson_t hosts;
   struct bson_array list = {.bson = &hosts};
   BSON_APPEND_ARRAY_BEGIN(doc, "waitsFor", &hosts);
-  for (const struct member *m = all->list; trails(r) && m < all->list + all->n; m++) {
+  for (const struct member *m = all->list; awaits_secondaries(r) && m < all->list + all->n; m++) {
     const struct report *report = transport_report(r->transport, m->id);
     if (is_other_writable_voter(r, m) && (!report || report->applied <= r->point.at.index))
       bson_array_add_str(&list, m->address);

@@ -5,12 +5,19 @@
 // primary never decreases. A majority read on the primary therefore returns every acknowledged majority write.
 //
 // The point is on with realisticFailures, and while the configuration has a delayed voter (members/delay.h). It is never
-// on for config servers. If it is off, on a secondary, and until a step-up ends, it equals the last applied entry. A new
-// primary thus shows all inherited writes. No function here yields.
+// on for config servers. The primary computes the point and sends it to the secondaries, which follow it as far as they
+// have applied. The point equals the last applied entry if it is off, in all other states, and under a primary of a
+// release that does not send it. A new primary thus shows all inherited writes. No function here yields.
 #ifndef SHARDLET_REPL_MAJORITY_POINT_H
 #define SHARDLET_REPL_MAJORITY_POINT_H
 
 #include "common/repl/repl.h"
+
+// Returns true if a write with w: "majority" must still wait after its commit. `provenance` is that of the write concern,
+// or "". Internal writes never wait. A client's write waits if the point is on, and also on config servers with
+// realisticFailures. An arbiter counts only for the commit, so it makes a write wait too, unless the write concern is the
+// implicit default, which MongoDB lowers beside an arbiter.
+bool majority_write_waits(const struct repl *r, const char *provenance);
 
 bool majority_point_is_on(const struct repl *r);
 // Returns the point. Its index may be that of an entry without a time, such as a barrier.
@@ -32,8 +39,12 @@ void majority_point_tick(struct repl *r);
 
 // Notes the entry that has just been applied.
 void majority_point_note_entry(struct repl *r);
-// Advances the point according to the members' reports.
+// Advances the point according to the members' reports or to the primary's message.
 void majority_point_advance(struct repl *r);
+// Builds the message for the secondaries, which has the point and the floors (common/store/mvcc/floor.h). Returns false
+// if this member has no point to send.
+bool majority_point_write_message(const struct repl *r, bson_t *message);
+void majority_point_read_message(struct repl *r, const bson_t *message);
 // Appends the field majorityPoint of replSetGetStatus if the point is on.
 void majority_point_append_status(const struct repl *r, bson_t *reply);
 

@@ -8,15 +8,12 @@
 #include "common/repl/overlay/hooks.h"
 #include "common/repl/overlay/overlay.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/writes/catch_up.h"
 #include "common/repl/writes/confirm.h"
-#include "common/store/change_reader.h"
 
 enum {
   REPLICATION_MS = 5, // a secondary applies its committed entries for at most this long before it asks for more
   ASK_AGAIN_MS = 500,
   ASK_TIMEOUT_MS = 2000,
-  CATCH_UP_TIMEOUTS = 5, // see catch_up.h
 };
 
 static bool not_primary(const struct repl *r, struct error *err) {
@@ -141,44 +138,19 @@ static void ask_for_time(struct operation *op, struct repl *r, uint64_t ts, int6
   bson_destroy(&body);
 }
 
-static bool can_catch_up(const struct repl *r) {
-  int64_t since = r->role.led_ms > r->started_ms ? r->role.led_ms : r->started_ms;
-  return !repl_in_office(r) && !r->delay.seconds &&
-         loop_now_ms(r->loop) - since < CATCH_UP_TIMEOUTS * (int64_t)r->election.timeout_ms;
-}
-
 // Returns true if this member can apply nothing more until the primary sends a later commit index.
 static bool has_applied_all(const struct repl *r) {
   return r->apply.index >= consensus_commit(r->consensus);
 }
 
-static bool note_if_noop(void *only_noops, const struct change *c) {
-  return *(bool *)only_noops = c->kind == CHANGE_NOOP;
-}
-
-// Returns true if the committed log reaches `ts`, and if its unapplied entries up to that time change nothing.
-static bool lacks_only_noops(const struct repl *r, uint64_t ts) {
-  const struct entry *e;
-  bool only_noops = true;
-  for (uint64_t i = r->apply.index + 1;
-       only_noops && i <= consensus_commit(r->consensus) && (e = raft_log_get(r->log, i)); i++) {
-    if (e->type != ENTRY_COMMAND) continue;
-    bson_t doc;
-    entry_doc(e, &doc);
-    changes_each(&doc, note_if_noop, &only_noops);
-    if (entry_ts(&doc) >= ts) return only_noops;
-  }
-  return false;
-}
-
-static bool wait_applied(struct operation *op, struct repl *r, uint64_t ts, bool required, struct error *err) {
+bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
   if (!r->consensus) return not_primary(r, err);
   int64_t ask_at = loop_now_ms(op->loop) + REPLICATION_MS;
   bool proposed = false, asked = false;
   WAITING(op, catchUp, "this member to replicate up to {detail}");
   if (r->apply.last.ts < ts)
     waiting.detail = arena_printf(op->arena, "Timestamp(%u, %u)", (unsigned)(ts >> 32), (unsigned)ts);
-  while (r->apply.last.ts < ts && (required || (can_catch_up(r) && !lacks_only_noops(r, ts)))) {
+  while (r->apply.last.ts < ts) {
     bool primary = repl_is_primary(r), timed_out = false;
     if (primary && !proposed && waits_last_time_after(r, r->apply.index) < ts) {
       cluster_clock_advance(r->clock, ts);
@@ -197,14 +169,6 @@ static bool wait_applied(struct operation *op, struct repl *r, uint64_t ts, bool
     if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return false;
   }
   return op_check(op, err);
-}
-
-bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
-  return wait_applied(op, r, ts, true, err);
-}
-
-bool repl_catch_up(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
-  return wait_applied(op, r, ts, false, err);
 }
 
 bool repl_reach_time(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {

@@ -1,16 +1,15 @@
 // Write concerns: what an acknowledged write has to have reached besides a majority's disks.
 //
-// Whatever was applied is committed, so w:1, "majority" and j hold already. Larger numbers and tags wait for what
+// Whatever was applied is committed, so w:1 and j hold already. Larger numbers and tags wait for what
 // members report after applying. A named mode (settings.getLastErrorModes of the configuration) is a document {tag: n}:
 // the members that have the write must have at least n different values of that tag.
 //
-// An arbiter counts for a commit but not for a write concern, so a client's "majority" also waits if the set has one. It
-// also waits while the majority commit point is on (majority_point.h). The commit quorum of an index build is a wait of the same kind.
+// majority_write_waits() decides whether "majority" must wait in the same way. The commit quorum of an index build is a
+// wait of the same kind.
 #include <string.h>
 
 #include "common/bson/doc.h"
 #include "common/net/loop/trace.h"
-#include "common/net/remote/provenance.h"
 #include "common/net/remote/realistic.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/overlay/hooks.h"
@@ -104,10 +103,6 @@ static const bson_t *find_mode(struct arena *a, const struct repl *r, const char
   return NULL;
 }
 
-static bool is_internal(const bson_t *concern) {
-  return !strcmp(doc_str(concern, "provenance", ""), INTERNAL_PROVENANCE);
-}
-
 // What is asked for. *done: it holds for every write that was applied.
 static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, struct wanted *out, bool *done,
                   struct error *err) {
@@ -118,8 +113,7 @@ static bool parse(struct arena *a, const struct repl *r, const bson_t *concern, 
   if (*done) return true;
   if (BSON_ITER_HOLDS_UTF8(&w)) {
     out->majority = !strcmp(bson_iter_utf8(&w, NULL), "majority");
-    *done = out->majority &&
-            (!(r->members.has_arbiter || realistic_failures || r->delay.has_voter) || is_internal(concern));
+    *done = out->majority && !majority_write_waits(r, doc_str(concern, "provenance", ""));
     return out->majority || (out->tags = find_mode(a, r, bson_iter_utf8(&w, NULL), err)) != NULL;
   }
   if (BSON_ITER_HOLDS_DOCUMENT(&w)) {

@@ -3,13 +3,14 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/remote/provenance.h"
 
 // A write is not readable before its commit. A tiny wtimeout must therefore not expire during the commit of a healthy set.
 enum { MIN_COMMIT_LIMIT_MS = 200 };
 
 const bson_t *concern_implicit_default(void) {
   static bson_t *concern;
-  if (!concern) concern = BCON_NEW("w", "majority", "wtimeout", BCON_INT32(0), "provenance", "implicitDefault");
+  if (!concern) concern = BCON_NEW("w", "majority", "wtimeout", BCON_INT32(0), "provenance", IMPLICIT_PROVENANCE);
   return concern;
 }
 

@@ -18,8 +18,15 @@ bool namespace_has_history(const char *ns);
 // Returns the earliest time at which a view shows all documents of `ns`. An earlier view would miss a range that has
 // arrived since, or it would fail.
 uint64_t view_floor(struct store *s, const char *ns);
-// Makes view_floor() return at least `ts` for the collection, if it exists. The value is not stored on disk.
+// Returns a time after which no document of `ns` has changed. It ignores the changes of internal collections.
+uint64_t store_changed_until(struct store *s, const char *ns);
+// Makes view_floor() return at least `ts`, until store_keep_history() has passed that time. The value is not stored on
+// disk, so a primary sends it to its secondaries.
 void view_raise_floor(struct store *s, const char *ns, uint64_t ts);
+// Returns how often a floor has been raised.
+uint64_t store_floors_raised(const struct store *s);
+// Appends each raised floor as a timestamp whose field name is the namespace.
+void store_append_floors(const struct store *s, bson_t *doc);
 // Lets the view outlive its history. Its time then follows the start of the history. The view must be read-only.
 void view_tolerate_loss(struct view *v);
 

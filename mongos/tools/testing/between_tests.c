@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/remote/delayed_voters.h"
 #include "common/net/remote/realistic.h"
 #include "common/net/server/disconnects.h"
 #include "common/tools/control/health.h"
@@ -73,7 +72,7 @@ static bool list_collections(struct operation *op, struct reset *x, const char *
 static bool delete_documents(struct operation *op, struct reset *x, const char *ns, struct error *err) {
   bson_t *body = BCON_NEW("delete", BCON_UTF8(collection_name(ns)), "deletes", "[", "{", "q", "{", "}", "limit",
                           BCON_INT32(0), "}", "]");
-  if (delayed_voter_seen) append_majority(body); // waits only for the commit, because a delay may last for hours
+  append_majority(body); // waits only for the commit, because a delay may last for hours
   const bson_t *reply = command_on(op, x->rt, ns, body, err);
   if (reply == NULL) return false;
   x->deleted += doc_i64(reply, "n", 0);

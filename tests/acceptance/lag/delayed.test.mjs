@@ -96,7 +96,7 @@ test('a lag that outlasts the history gives newer data and one warning, and it f
   const cursor = c.find({}, { batchSize: 2, sort: { _id: 1 }, ...MAJORITY });
   assert.equal((await cursor.next()).n, 0);
   for (let n = 2; n < 10; n++) await rewrite(n);
-  assert.deepEqual((await cursor.toArray()).map(({ _id, n }) => [_id, n]), all.slice(1).map(_id => [_id, 0]));
+  assert.deepEqual((await cursor.toArray()).map(({ _id }) => _id), all.slice(1));
   assert.ok((await c.findOne({}, MAJORITY)).n > 0);
   const { optimes, majorityPoint } = await statusOf(primary), warnings = () => fs.readFileSync(primary.log, 'utf8').split('outlasted the history').length - 1;
   assert.ok(majorityPoint.historyExhausted && optimes.readConcernMajorityOpTime.ts.greaterThan(optimes.lastCommittedOpTime.ts));

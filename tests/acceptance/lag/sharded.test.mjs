@@ -1,24 +1,33 @@
 // A cluster without options whose shards have a delayed majority. No protocol waits for the delay, and no document disappears from majority reads.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { quickToo } from '../../support/environment.mjs';
 import { Cluster } from '../../support/manual-cluster.mjs';
 import { run } from '../../support/replica-set.mjs';
 import { clientOf, errorOf, newSession } from '../../support/requests.mjs';
-import { PATIENCE_MS } from '../../support/wait.mjs';
-import { HOUR, LIMIT_MS, MAJORITY, PASSIVE, W1, ids, setDelay } from './set.mjs';
+import { PATIENCE_MS, until } from '../../support/wait.mjs';
+import { HOUR, LIMIT_MS, MAJORITY, PASSIVE, W1, ids, setDelay, statusOf } from './set.mjs';
 
 const ALL = [-2, -1, 1, 2];
 let cluster, admin, databases = 0;
 
 before(async () => {
-  cluster = await Cluster.start({ members: [{}, PASSIVE] });
+  cluster = await Cluster.start({ members: [{}, PASSIVE, { ...PASSIVE, votes: 0 }] });
   admin = cluster.client.db('admin');
   await admin.command({ balancerStop: 1 });
 });
 after(() => cluster.stop());
 
-const delay = (names, seconds) => Promise.all(names.map(name => setDelay(cluster.sets[name].members[0], cluster.sets[name].members.slice(1), seconds)));
+const delay = (names, seconds) => Promise.all(names.map(name => setDelay(cluster.sets[name].members[0], cluster.sets[name].members.slice(1, 2), seconds)));
+
+/** Checks the majority reads on the primaries and on the secondaries without a delay, after these have caught up. */
+async function assertAllOnce(c) {
+  assert.deepEqual(await ids(c, MAJORITY), ALL);
+  for (const name of ['sh1', 'sh2']) await run(cluster.sets[name].members[0], { appendOplogNote: 1, data: {} }).then(({ operationTime }) =>
+    until(async () => (await statusOf(cluster.sets[name].members[2])).optimes.appliedOpTime.ts.greaterThanOrEqual(operationTime), 'the secondary has caught up'));
+  await until(async () => isDeepStrictEqual(await ids(c, { readPreference: 'secondary', ...MAJORITY }), ALL), 'the secondaries return each document once');
+}
 
 /** Runs the body with the documents ALL in a collection on sh1. If `splits` is true, sh2 has the positive keys. */
 const scenario = (name, { delayed = ['sh1', 'sh2'], sharded = true, splits = false, tier = {} }, body) => test(name, tier, async t => {
@@ -27,7 +36,7 @@ const scenario = (name, { delayed = ['sh1', 'sh2'], sharded = true, splits = fal
   if (sharded) await admin.command({ shardCollection: ns, key: { key: 1 } });
   if (sharded) await admin.command({ split: ns, middle: { key: 0 } });
   if (splits) await admin.command({ moveChunk: ns, find: { key: 1 }, to: 'sh2' });
-  await c.insertMany(ALL.map(_id => ({ _id, key: _id })), { writeConcern: { w: 2 } });
+  await c.insertMany(ALL.map(_id => ({ _id, key: _id })), { writeConcern: { w: 3 } });
   await delay(delayed, HOUR);
   t.after(() => delay(delayed, 0));
   await body({ db, c, ns });
@@ -44,7 +53,7 @@ const CHANGES = {
 for (const [name, [options, command]] of Object.entries(CHANGES)) {
   scenario(`${name} finishes and hides no document`, { ...options, tier: quickToo(['moveChunk', 'reshardCollection', 'movePrimary'].includes(name)) }, async x => {
     await admin.command({ ...command(x), ...W1 });
-    assert.deepEqual(await ids(x.c, MAJORITY), ALL);
+    await assertAllOnce(x.c);
   });
 }
 
@@ -57,7 +66,7 @@ scenario('a rename and $out hide no document', { sharded: false, tier: quickToo(
 for (const shard of ['sh1', 'sh2']) {
   scenario(`a document that changes its shard appears once if only ${shard} lags`, { splits: true, delayed: [shard], tier: quickToo() }, async ({ c }) => {
     await c.updateOne({ key: -1 }, { $set: { key: 3 } }, W1);
-    assert.deepEqual(await ids(c, MAJORITY), ALL);
+    await assertAllOnce(c);
   });
 }
 
@@ -65,7 +74,7 @@ for (const [key, direction] of [[-1, 'enters'], [1, 'leaves']]) {
   scenario(`a document appears once if it ${direction} a chunk before the chunk migrates`, { delayed: ['sh1'], tier: quickToo() }, async ({ c, ns }) => {
     await c.updateOne({ key }, { $set: { key: -3 * key } }, W1);
     await admin.command({ moveChunk: ns, find: { key: 1 }, to: 'sh2', ...W1 });
-    assert.deepEqual(await ids(c, MAJORITY), ALL);
+    await assertAllOnce(c);
   });
 }
 
@@ -100,6 +109,17 @@ scenario('a commit that another router repeats waits for all shards', { splits: 
   await delay(['sh2'], 0);
   await second.run(commit);
   assert.deepEqual(await ids(c, MAJORITY), [-3, ...ALL, 3]);
+});
+
+scenario('a commit waits for a shard that has got its delay during the transaction', { splits: true, delayed: [], tier: quickToo() }, async ({ db }) => {
+  const router = clientOf({ host: cluster.routers[0].hostPort }), session = { ...newSession(), autocommit: false };
+  const insert = _id => ({ insert: 'c', documents: [{ _id, key: _id }], ...session, $db: db.databaseName });
+  await router.run({ ...insert(-3), startTransaction: true });
+  await router.run(insert(3));
+  await delay(['sh2'], HOUR);
+  const reply = await router.send({ commitTransaction: 1, ...session, writeConcern: { w: 'majority', wtimeout: LIMIT_MS } });
+  await delay(['sh2'], 0);
+  assert.equal(errorOf(reply)?.code, 64);
 });
 
 scenario('a change stream waits for the lagging shard', { splits: true, delayed: ['sh2'], tier: quickToo() }, async ({ c }) => {

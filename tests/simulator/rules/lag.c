@@ -19,7 +19,7 @@ struct acknowledgement {
 };
 
 static struct timed_entry entries[RULE_SETS][KEPT_ENTRIES];
-static uint64_t applied_times[MAX_MACHINES];
+static uint64_t applied_times[MAX_MACHINES], allowed_times[RULE_SETS];
 static struct acknowledgement latest[MAX_MACHINES];
 
 void lag_note_applied(int machine, int set, uint64_t index, uint64_t time) {
@@ -29,6 +29,14 @@ void lag_note_applied(int machine, int set, uint64_t index, uint64_t time) {
 
 uint64_t lag_applied_time(int machine) {
   return applied_times[machine];
+}
+
+void lag_note_allowed(int set, uint64_t time) {
+  if (time > allowed_times[set]) allowed_times[set] = time;
+}
+
+uint64_t lag_allowed_time(int set) {
+  return allowed_times[set];
 }
 
 // Barriers and changes of the members have no time.

@@ -9,6 +9,10 @@
 void lag_note_applied(int machine, int set, uint64_t index, uint64_t time);
 // Returns the latest time that the machine has ever applied.
 uint64_t lag_applied_time(int machine);
+// Records that a leader's point can have reached this time.
+void lag_note_allowed(int set, uint64_t time);
+// Returns the latest time that any leader of the set can have sent to its secondaries.
+uint64_t lag_allowed_time(int set);
 // Records that the primary of this term has acknowledged a majority write up to the index.
 void lag_note_acknowledged(int machine, int set, int64_t term, uint64_t index);
 // Returns a time up to which the primary of this term must show all writes to majority reads.
