@@ -5,7 +5,7 @@
 #                      MEMBERS=3: replica sets of 3 members;  BIND=0.0.0.0: accept connections from other machines
 #   make stop          stop the cluster
 #   make revive        restart the daemons that were killed
-#   make install       install the program `shardlet` and the daemons (PREFIX=/usr/local)
+#   make install       install the program `shardlet`, the daemons and the manual (PREFIX=/usr/local)
 #   make uninstall     remove them
 #   make test          install the required packages, build, and run the quick tests
 #                      T=NAME: one file or directory;  CASE=PATTERN: some of its cases;  V=1: print the tests' output
@@ -220,7 +220,7 @@ install: deps
 	@echo "Installed: $(INSTALL)/bin/shardlet"
 uninstall:
 	$(Q)rm -rf "$(INSTALL)/bin/shardlet" "$(INSTALL)/lib/shardlet" "$(INSTALL)/share/man/man1/shardlet.1.gz" \
-	  "$(INSTALL)/share/bash-completion/completions/shardlet"
+	  "$(INSTALL)/share/bash-completion/completions/shardlet" "$(INSTALL)/share/doc/shardlet"
 
 LIST_C_FILES := git ls-files '*.c' '*.h' '*.cc'
 lint-quick: lint-deps

@@ -99,14 +99,21 @@ FROM build AS static
 COPY --from=s2 /src/build/libraries/ build/libraries/
 RUN bash step 'Linking the static program' static
 
-FROM static AS tarball-files
-COPY deploy/docs/install.md deploy/docs/
+FROM static AS documented
+COPY deploy/docs/ deploy/docs/
+COPY deploy/examples/ deploy/examples/
+COPY deploy/compose.yaml deploy/
+COPY deploy/helm/shardlet/values.yaml deploy/helm/shardlet/
+COPY deploy/image/read-rollback.js deploy/image/
+COPY deploy/npm/README.md deploy/npm/*.d.ts deploy/npm/
+
+FROM documented AS tarball-files
 RUN bash step 'Packing the tarball' release RELEASE=/release
 
 FROM scratch AS tarball
 COPY --from=tarball-files /release/ /
 
-FROM static AS deb-files
+FROM documented AS deb-files
 COPY deploy/package.sh deploy/
 RUN bash step 'Packing the Debian package' package
 

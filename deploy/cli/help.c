@@ -77,7 +77,7 @@ void help_add_options(struct arena *a, struct buf *out, const struct option_grou
       }
     }
   }
-  add_section_of_names(out, "TLS (see " MANUAL_FOLDER "reference/options.md)", &tls);
+  add_section_of_names(out, "TLS (see the manual's reference/options.md)", &tls);
   add_section_of_names(out, "Shard keys, chaos and the report (see 'shardlet test --help')", &of_test);
 }
 

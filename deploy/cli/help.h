@@ -5,7 +5,6 @@
 #include "common/base/buf.h"
 #include "deploy/cli/option_tables.h"
 
-#define MANUAL_FOLDER "deploy/docs/"
 enum { HELP_WIDTH = 100 };
 
 // Adjusts the list of a command's options. Each field has names that are separated by spaces, or is NULL.

@@ -4,6 +4,7 @@
 
 #include "common/base/arguments.h"
 #include "common/base/version.h"
+#include "common/service/options/daemon_help.h"
 #include "deploy/cli/chunks/command.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/cluster/fault_commands.h"
@@ -210,7 +211,7 @@ static void print_commands(struct arena *a) {
   }
   buf_printf(&out, "%sIf several clusters are running, select one with --data DIR or --port N.\n", target_help);
   buf_printf(&out, "Use 'shardlet COMMAND --help' to see an example and the options of a command.\n");
-  buf_printf(&out, "The manual starts at " MANUAL_FOLDER "README.md in shardlet's repository.\n");
+  buf_printf(&out, "The manual starts at %s.\n", manual_location(a, "README.md"));
   (void)fputs(buf_str(&out), stdout);
 }
 
@@ -231,7 +232,7 @@ static void print_help(struct arena *a, const struct launcher_command *c) {
   if (strstr(c->arguments, "TARGET")) buf_printf(&out, "%s", target_help);
   if (c->groups != demo_groups) help_add_options(a, &out, c->groups, c->listing);
   if (strstr(c->arguments, "STEP")) help_add_hold_steps(&out);
-  buf_printf(&out, "\nManual: " MANUAL_FOLDER "%s in shardlet's repository\n", c->page);
+  buf_printf(&out, "\nManual: %s\n", manual_location(a, c->page));
   (void)fputs(buf_str(&out), stdout);
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the manual page and the shell completion. The page is made from the program's own help, so the two always agree.
+# Installs the manual, the man page and the shell completion. The page is made from the program's own help, so the two always agree.
 #
 #   install-help.sh PROGRAM PREFIX
 set -euo pipefail
@@ -38,9 +38,13 @@ The default folder for a cluster's data, logs and pid files.
 .TP
 .I lib/shardlet/bin
 The daemons mongod, mongos, shardd and configsvr, below the installation prefix. Each lists its options with \-\-help.
+.TP
+.I share/doc/shardlet/docs
+The manual, below the installation prefix. It starts at README.md.
 END
 }
 
+"$(dirname "$0")/install-manual.sh" "$2"
 install -d "$share/man/man1"
 manual_page | gzip -9n >"$share/man/man1/shardlet.1.gz"
 chmod 644 "$share/man/man1/shardlet.1.gz"

@@ -1,6 +1,9 @@
 #include "common/service/options/daemon_help.h"
 
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 // The lists contain names of options, each with a space on both sides.
@@ -32,12 +35,22 @@ static const struct option *select_options(struct arena *a, const struct option 
   return selected;
 }
 
+const char *manual_location(struct arena *a, const char *page) {
+  static const char *const prefixes[] = {"..", "../../.."}; // from bin, and from lib/shardlet/bin
+  char self[PATH_MAX], folder[PATH_MAX];
+  const char *bin = realpath("/proc/self/exe", self) ? dirname(self) : NULL;
+  for (size_t i = 0; bin && i < sizeof prefixes / sizeof *prefixes; i++)
+    if (realpath(arena_printf(a, "%s/%s/share/doc/shardlet/docs", bin, prefixes[i]), folder))
+      return arena_printf(a, "%s/%s", folder, page);
+  return arena_printf(a, "deploy/docs/%s in shardlet's repository", page);
+}
+
 void daemon_help_print(struct arena *a, const char *program, const char *summary, const struct option *table) {
   const struct usage *usage = usages;
   while (usage->program && strcmp(usage->program, program) != 0) usage++;
   table = options_join(a, select_options(a, table, usage, true), select_options(a, table, usage, false));
   (void)fputs(options_help(a, program, summary, table), stdout);
   if (usage->example) (void)printf("\nExample:\n  %s\n", usage->example);
-  (void)puts("\nManual: deploy/docs/operations.md#starting-daemons-manually in shardlet's repository\n"
-             "MongoDB's other options are accepted or rejected by name; see deploy/docs/reference/options.md.");
+  (void)printf("\nManual: %s\n", manual_location(a, "operations.md#starting-daemons-manually"));
+  (void)puts("MongoDB's other options are accepted or rejected by name; see the manual's reference/options.md.");
 }

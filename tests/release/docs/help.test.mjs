@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { root } from '../../support/environment.mjs';
-import { expectExit, program, shardlet, start } from '../../support/program.mjs';
+import { bin, root } from '../../support/environment.mjs';
+import { expectExit, program, shardlet, start, work } from '../../support/program.mjs';
 import { daemonHelp, readCommands } from './help.mjs';
 
 const commands = readCommands();
@@ -33,6 +33,20 @@ test('every command names a page that mentions it', () => {
   const read = page => fs.readFileSync(path.join(root, page.split('#')[0]), 'utf8');
   const mentions = ({ name, page }) => new RegExp(`(shardlet |\`)${name}\\b`).test(read(page));
   assert.deepEqual(commands.filter(command => !mentions(command)).map(({ name, page }) => `${name}: ${page}`), []);
+});
+
+test('the help of an installed program names the installed page', async () => {
+  const prefix = fs.realpathSync(work), manual = `${prefix}/share/doc/shardlet/docs`;
+  assert.equal((await start(`${root}/deploy/release/install-manual.sh`, [prefix]).done).code, 0);
+  for (const [file, page] of [['bin/shardlet', 'README.md'], ['lib/shardlet/bin/mongos', 'operations.md']]) {
+    fs.cpSync(path.join(bin, path.basename(file)), path.join(prefix, file));
+    assert.ok((await start(path.join(prefix, file), ['--help']).done).stdout.includes(` ${manual}/${page}`), file);
+  }
+  // Only the contributors' guides stay in the repository.
+  const links = fs.readdirSync(manual, { recursive: true }).filter(page => page.endsWith('.md')).flatMap(page =>
+    [...fs.readFileSync(`${manual}/${page}`, 'utf8').matchAll(/\]\(([\w./-]+)[#)]/g)].map(([, link]) => path.join(manual, path.dirname(page), link)));
+  assert.ok(links.length > 100);
+  assert.deepEqual(links.filter(link => !fs.existsSync(link) && !/(CONTRIBUTING|ARCHITECTURE)\.md$/.test(link)), []);
 });
 
 test('the common options come first, and no option is listed twice', () => {

@@ -11,6 +11,7 @@ dpkg-deb -x "$package" "$folder"
 manual=$(zcat "$folder/usr/share/man/man1/shardlet.1.gz")
 [[ $manual == *'.SS up'*'\-\-members'* ]]
 "$folder/usr/lib/shardlet/bin/mongod" --version >/dev/null
+[[ -s $("$folder/usr/bin/shardlet" help down | sed -n 's/^Manual: \([^#]*\).*/\1/p') ]]
 
 # completes EXPECTED WORD...: checks that completing the last word offers EXPECTED.
 completes() {
