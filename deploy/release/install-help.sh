@@ -40,7 +40,7 @@ The default folder for a cluster's data, logs and pid files.
 The daemons mongod, mongos, shardd and configsvr, below the installation prefix. Each lists its options with \-\-help.
 .TP
 .I share/doc/shardlet/docs
-The manual, below the installation prefix. It starts at README.md.
+The manual, below the installation prefix.
 END
 }
 

@@ -74,9 +74,8 @@ $(RELEASE)/$(RELEASE_NAME).tar.gz: $(STATIC)/licenses/SOURCES.txt LICENSE $(wild
 	$(call announce,TAR,$@)
 	$(Q)rm -rf $(STATIC_OBJECTS)/$(RELEASE_NAME) && mkdir -p $(STATIC_OBJECTS)/$(RELEASE_NAME)/bin
 	$(Q)cp -d $(addprefix $(STATIC)/,shardlet $(DAEMON_NAMES)) $(STATIC_OBJECTS)/$(RELEASE_NAME)/bin/
-	$(Q)cp -R $(STATIC)/licenses LICENSE $(STATIC_OBJECTS)/$(RELEASE_NAME)/
+	$(Q)cp -R $(STATIC)/licenses LICENSE deploy/docs/install.md $(STATIC_OBJECTS)/$(RELEASE_NAME)/
 	$(Q)deploy/release/install-manual.sh $(STATIC_OBJECTS)/$(RELEASE_NAME)
-	$(Q)ln -s share/doc/shardlet/docs/install.md $(STATIC_OBJECTS)/$(RELEASE_NAME)/
 	$(Q)tar -C $(STATIC_OBJECTS) --sort=name --owner=0 --group=0 --numeric-owner --mode=a+rX,go-w -czf $@.new $(RELEASE_NAME)
 	$(Q)mv $@.new $@ && rm -r $(STATIC_OBJECTS)/$(RELEASE_NAME)
 

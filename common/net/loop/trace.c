@@ -39,12 +39,19 @@ static bool is_same_wait(const struct trace_step *a, const struct trace_step *b)
   return a->kind == b->kind && !strcmp(a->on, b->on) && !strcmp(a->by, b->by);
 }
 
-// A long step stays by itself while there is room, because its place in the order explains the request.
-static bool merges(const struct trace_step *into, const struct trace_step *s, bool is_full) {
+static bool failure_lies_between(const struct trace_steps *all, int64_t from_us, int64_t to_us) {
+  for (const struct trace_step *s = all->at; s < all->at + all->n; s++)
+    if (s->error && from_us < s->start_us + s->us && s->start_us + s->us <= to_us) return true;
+  return false;
+}
+
+// While there is room, a long step and a retry stay by themselves, because their place in the order explains the request.
+static bool merges(const struct trace_steps *all, const struct trace_step *into, const struct trace_step *s) {
+  if (s->running || into->running || into->error != s->error || into->unsent != s->unsent || into->lost != s->lost ||
+      into->depth != s->depth || !is_same_wait(into, s) || strcmp(into->detail, s->detail) != 0)
+    return false;
   bool are_short = s->us < TRACE_SLOW_US && into->us < (int64_t)TRACE_SLOW_US * into->count;
-  return (are_short || is_full) && !s->running && !into->running && into->error == s->error &&
-         into->unsent == s->unsent && into->lost == s->lost && into->depth == s->depth && is_same_wait(into, s) &&
-         !strcmp(into->detail, s->detail);
+  return all->n == TRACE_STEPS || (are_short && (s->error || !failure_lies_between(all, into->start_us, s->start_us)));
 }
 
 // Orders the steps by how much a reader would miss them.
@@ -61,7 +68,7 @@ void trace_steps_add(struct trace_steps *all, const struct trace_step *step, str
   struct trace_step *place = NULL;
   if (owner) owner->remarkable |= step->error || kinds[step->kind].remarkable;
   for (struct trace_step *s = all->at; s < all->at + all->n; s++) {
-    if (merges(s, step, is_full)) {
+    if (merges(all, s, step)) {
       s->count += BSON_MIN(step->count, INT32_MAX - s->count);
       s->us += step->us;
       s->harmless &= step->harmless;

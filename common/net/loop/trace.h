@@ -73,6 +73,7 @@ struct trace {
   struct arena *arena;
   void *request; // belongs to the caller of trace_begin()
   int64_t start_us;
+  int64_t start_wall_ms;   // 0 until the request is first described, so that all descriptions agree
   struct wait_scope *open; // the scopes that have waited and not ended, newest first
   int64_t calls;           // the number of calls to other daemons
   const char *gave_up;     // see trace_give_up(); may be NULL

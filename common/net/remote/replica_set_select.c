@@ -158,6 +158,8 @@ static bool await_member(struct operation *op, struct replica_set *s, struct sel
   WAITING(op, primary, x->mode == READ_PRIMARY ? AWAITS_PRIMARY : "a suitable member of replica set {on}",
           .on = s->name);
   if (x->mode != READ_PRIMARY) waiting.kind = WAITS_member;
+  bool is_first_contact = false;
+  for (const struct member *m = s->members; m; m = m->next) is_first_contact |= !m->asked;
   do {
     int64_t limit_ms = replica_set_match(s) == CLUSTER_ACCEPTED ? replica_set_search_ms() : MISMATCH_MS;
     int64_t left = began_ms + limit_ms - loop_now_ms(op->loop);
@@ -168,6 +170,8 @@ static bool await_member(struct operation *op, struct replica_set *s, struct sel
     if (x->optional && !replica_set_answers(op, s))
       return error_set(err, ERR_HostUnreachable, "no member of %s answers%s", s->name, replica_set_cause(op->arena, s));
   } while (!try_select(op, s, x));
+  // A short wait for a new monitor's first replies does not show that the set lacked a member.
+  if (is_first_contact && (loop_now_ms(op->loop) - began_ms) * 1000 < TRACE_SLOW_US) waiting.kind = WAITS_other;
   return true;
 }
 

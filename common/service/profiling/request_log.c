@@ -48,7 +48,7 @@ static bool asks_for_record(const struct request *r) {
 
 // What is known about a request at one moment.
 struct account {
-  const struct trace *trace;
+  struct trace *trace;
   const struct request *request;
   const bson_t *reply; // NULL while the request is running
   const char *application;
@@ -60,7 +60,7 @@ struct account {
   struct trace_steps steps;
 };
 
-static void account_for(struct account *a, const struct trace *t, int64_t now_us, const bson_t *reply, int32_t code) {
+static void account_for(struct account *a, struct trace *t, int64_t now_us, const bson_t *reply, int32_t code) {
   const struct request *r = a->request = t->request;
   a->trace = t;
   a->reply = reply;
@@ -116,7 +116,7 @@ static void append_result(const struct account *a, bson_t *to) {
   else
     BSON_APPEND_INT32(to, "code", a->code);
   if (a->verdict != VERDICT_NONE) BSON_APPEND_UTF8(to, "applied", verdict_name(a->verdict));
-  if (affected >= 0) BSON_APPEND_INT64(to, "affected", affected);
+  if (affected >= 0) doc_append_num(to, "affected", affected);
   if (a->trace->repeated) BSON_APPEND_BOOL(to, "repeated", true);
   if (awaits_data(a->request)) BSON_APPEND_BOOL(to, "awaits", true);
   if (a->code && gave_up) BSON_APPEND_UTF8(to, "gaveUp", gave_up);
@@ -132,10 +132,12 @@ static void append_record(struct account *a, uint64_t story, bson_t *to) {
   if (!is_from_application(a->request)) BSON_APPEND_BOOL(to, "tool", true);
   if (a->application) doc_append_text(to, "app", a->application, APPLICATION_BYTES);
   request_subject_append(a->request, to);
-  BSON_APPEND_INT64(to, "start", clock_wall_ms() - (clock_mono_us() - a->trace->start_us) / 1000);
+  if (!a->trace->start_wall_ms)
+    a->trace->start_wall_ms = clock_wall_ms() - (clock_mono_us() - a->trace->start_us) / 1000;
+  BSON_APPEND_INT64(to, "start", a->trace->start_wall_ms);
   BSON_APPEND_DOUBLE(to, "ms", record_ms(a->us));
   append_result(a, to);
-  BSON_APPEND_INT64(to, "calls", a->trace->calls);
+  doc_append_num(to, "calls", a->trace->calls);
   if (a->cause) {
     BSON_APPEND_DOCUMENT_BEGIN(to, "cause", &cause);
     trace_step_append_name(a->cause, &cause);
@@ -159,7 +161,7 @@ static bool is_closing(const struct account *a) {
   return a->client_left || a->code == ERR_CursorNotFound;
 }
 
-static void keep_record(const struct trace *t, int64_t now_us, const bson_t *reply, int32_t code) {
+static void keep_record(struct trace *t, int64_t now_us, const bson_t *reply, int32_t code) {
   const struct request *r = t->request;
   if (!is_from_application(r) && !has_stale_call(&t->done)) return;
   struct account a;
@@ -192,11 +194,11 @@ void request_log_end(struct request *r, const bson_t *reply) {
 
 struct running_story {
   uint64_t story;
-  const struct trace *oldest_omitted;
+  struct trace *oldest_omitted;
   int64_t count;
 };
 
-static bool account_for_running(struct account *a, const struct trace *t, int64_t now_us) {
+static bool account_for_running(struct account *a, struct trace *t, int64_t now_us) {
   if (now_us - t->start_us < TRACE_SLOW_US || !is_from_application(t->request)) return false;
   account_for(a, t, now_us, NULL, 0);
   return !awaits_data(a->request) || has_remarkable_wait(&a->steps);
@@ -216,9 +218,9 @@ static void append_running(struct loop *l, bson_t *reply) {
   struct map *by_story = map_new();
   struct bson_array list = BSON_ARRAY_BEGIN(reply, "running");
   struct account a;
-  const struct trace *first = traces_running(l);
+  struct trace *first = traces_running(l);
   int64_t now_us = clock_mono_us();
-  for (const struct trace *t = first; t; t = t->notices.next) {
+  for (struct trace *t = first; t; t = t->notices.next) {
     if (!account_for_running(&a, t, now_us)) continue;
     uint64_t story = story_of(&a);
     struct running_story *s = map_get(by_story, &story, sizeof story);

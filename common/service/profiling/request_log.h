@@ -25,7 +25,7 @@ void request_log_begin(struct request *r);
 void request_log_end(struct request *r, const bson_t *reply);
 
 // Answers {run, after} as record_ring_reply() does, and appends {since, now, evicted, running}. `since` and `now` are wall
-// times in milliseconds, and `running` lists the requests that are troubled already. RequestRecord in
+// times in milliseconds, and `running` lists the requests that are troubled already. TroubledRequest in
 // deploy/npm/formats.d.ts describes a record's fields, but these records have addresses instead of names. A record with
 // `tool` belongs to a tool's request that a shard has refused as stale.
 void request_log_reply(struct loop *l, const bson_t *request, bson_t *reply);

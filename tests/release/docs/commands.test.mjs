@@ -8,6 +8,7 @@ import { root } from '../../support/environment.mjs';
 // These commands are internal, although their names do not begin with an underscore.
 const INTERNAL = [
   'checkShardingIndex', // MongoDB has it as an internal command too.
+  'shardletRequests', // It carries a daemon's records to `shardlet requests`.
   'shardletWatch', // It carries the events from a router to `shardlet watch` and `shardlet status`.
 ];
 

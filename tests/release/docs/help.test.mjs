@@ -38,9 +38,9 @@ test('every command names a page that mentions it', () => {
 test('the help of an installed program names the installed page', async () => {
   const prefix = fs.realpathSync(work), manual = `${prefix}/share/doc/shardlet/docs`;
   assert.equal((await start(`${root}/deploy/release/install-manual.sh`, [prefix]).done).code, 0);
-  for (const [file, page] of [['bin/shardlet', 'README.md'], ['lib/shardlet/bin/mongos', 'operations.md']]) {
+  for (const [file, page] of [['bin/shardlet', 'README'], ['lib/shardlet/bin/mongos', 'operations']]) {
     fs.cpSync(path.join(bin, path.basename(file)), path.join(prefix, file));
-    assert.ok((await start(path.join(prefix, file), ['--help']).done).stdout.includes(` ${manual}/${page}`), file);
+    assert.ok((await start(path.join(prefix, file), ['--help']).done).stdout.includes(` ${manual}/${page}.md`), file);
   }
   // Only the contributors' guides stay in the repository.
   const links = fs.readdirSync(manual, { recursive: true }).filter(page => page.endsWith('.md')).flatMap(page =>

@@ -4,7 +4,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/service/requests/command.h"
-#include "common/net/remote/replica_set.h"
+#include "common/net/remote/replica_set_internal.h"
 #include "tests/support/case_filter.h"
 #include "tests/support/environment.h"
 #include "tests/unit/common/net/net_test.h"
@@ -334,6 +334,32 @@ static void connecting(struct operation *op, void *arg) {
   teardown(op, &c);
 }
 
+// The monitor finds the successor just after it has sent a hello to the paused primary. Timers fire in the order of their
+// times, so the sleep ends before that hello's timeout, and after the shorter wait for a replaced member.
+static void replaced_during_hello(struct operation *op, void *arg) {
+  struct cluster c;
+  setup(op, &c);
+  EXPECT(selects(op, &c, READ_PRIMARY, NULL, 0) && ping(op, &c, false, &(struct error){0}));
+  struct member *paused = c.set->members, *successor = paused->next;
+  struct call call = {.c = &c};
+  EVENTUALLY(op, !paused->asked_ms);
+  c.members[0].role = STOPPED;
+  (void)operation_start(op->loop, "call", ping_once, &call);
+  member_look(paused);
+  EVENTUALLY(op, paused->asked_ms);
+  c.members[1].role = PRIMARY;
+  c.members[1].term++;
+  member_look(successor);
+  EVENTUALLY(op, successor->kind == KIND_PRIMARY);
+  EXPECT(op_sleep(op, 600, NULL) && paused->silent);
+  EVENTUALLY(op, call.ended);
+  teardown(op, &c);
+}
+
+static void test_replaced_during_hello(void **state) {
+  in_loop(replaced_during_hello, NULL);
+}
+
 static void stopped(struct operation *op, void *arg) {
   silence(op, false);
 }
@@ -414,6 +440,7 @@ int main(void) {
       cmocka_unit_test(test_failover),
       cmocka_unit_test(test_waits_for_a_primary),
       LONG_ONLY(cmocka_unit_test(test_silent_primary)), // asserts a time
+      cmocka_unit_test(test_replaced_during_hello),
       cmocka_unit_test(test_other_set),
       cmocka_unit_test(test_optional_call),
   };

@@ -1,0 +1,123 @@
+// The daemons' records of requests, and the notices from which a router learns what a member waits for.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { longOnly, quickToo } from '../../support/environment.mjs';
+import { fails, has, logged, range, startForFaults } from '../../support/suite-cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { Connection, administer, encode } from '../../support/wire.mjs';
+
+const EXHAUST_ALLOWED = 1 << 16, SECRET = 'hunter2';
+
+async function start(t, options) {
+  const stage = await startForFaults({ shards: 1, ...options }), daemons = await stage.cluster.status();
+  t.after(stage.stop);
+  const client = stage.connect(stage.cluster.uri, { appName: 'shop' }), orders = client.db('shop').collection('orders');
+  const [router, shard] = ['mongos', 'sh1'].map(set => daemons.find(daemon => daemon.set === set));
+  const ask = async (list, comment) => (await administer(router.host, { shardletRequests: 1 }))[list].findLast(record => record.comment === comment);
+  await orders.insertOne({ _id: SECRET });
+  return {
+    ...stage, client, orders, router, shard,
+    ended: comment => ask('records', comment),
+    waits: (comment, kind) => until(async () => {
+      const record = await ask('running', comment);
+      return record?.cause?.for === kind && record;
+    }, `${comment} waits for ${kind}`),
+    /** Locks the document, and returns a function that releases it. */
+    async lock() {
+      const session = client.startSession();
+      session.startTransaction();
+      await orders.updateOne({ _id: SECRET }, { $inc: { n: 1 } }, { session });
+      return () => session.commitTransaction();
+    },
+    update: (comment, options) => orders.updateOne({ _id: SECRET }, { $inc: { n: 1 } }, { comment, ...options }),
+  };
+}
+
+/** Stops a process during `work`. */
+async function whilePaused({ pid }, work) {
+  process.kill(pid, 'SIGSTOP');
+  return work().finally(() => process.kill(pid, 'SIGCONT'));
+}
+
+test('one name of a wait serves the timeout, currentOp, the log and the record', quickToo(), async t => {
+  const { client, router, shard, ended, waits, lock, update } = await start(t), release = await lock();
+  const condition = 'the lock on a document, which an open or prepared transaction holds', cause = { for: 'lock', by: shard.host };
+  const waiting = update('waits');
+  has(await waits('waits', 'lock'), { running: true, applied: 'unknown', cause });
+  has((await administer(shard.host, { currentOp: 1, op: 'update' })).inprog[0], { waitingForLock: true, waitingFor: condition });
+  await assert.rejects(update('gives up', { maxTimeMS: 200 }), { code: 50 });
+  await release();
+  await waiting;
+  has(await ended('waits'), { app: 'shop', command: 'update', ns: 'shop.orders', code: 0, applied: 'yes', affected: 1, calls: 1, retryable: true });
+  const line = (await logged(client, 'Slow query')).find(attr => attr.command.comment === 'waits');
+  assert.ok(line.remoteOpWaitMillis >= 200 && line.remoteOpWaitMillis + line.workingMillis <= line.durationMillis + 1);
+  assert.ok([cause.for, 'silence', 'stoodStill'].includes(line.waited.for)); // The last two need a stalled machine.
+
+  // An application sets this flag for an exhaust cursor, so it must get no notice.
+  const direct = new Connection(shard.host), unlock = await lock();
+  t.after(() => direct.close());
+  const reply = await direct.exchange(encode({ findAndModify: 'orders', remove: true, maxTimeMS: 700, $db: 'shop' }, { flags: EXHAUST_ALLOWED }));
+  assert.ok(reply.errmsg.endsWith(`while waiting for ${condition}`), reply.errmsg);
+  await unlock();
+  assert.deepEqual((await administer(router.host, { shardletRequests: 1 })).running, []);
+});
+
+test('records have no values, and a flood is counted', quickToo(), async t => {
+  const { client, orders, router, ended } = await start(t), comment = `shardlet ${'ü'.repeat(100)}`;
+  const filter = { a: { [SECRET]: 1 }, $or: [{ b: { $in: [SECRET], $elemMatch: { c: SECRET } } }], $expr: { $eq: [`$${SECRET}`, 1] } };
+  await orders.findOne(filter, { comment });
+  has(await ended(comment.slice(0, 36)), { code: 0, shape: '{a: ?, $or: [{b: {$in: ?, $elemMatch: {c: ?}}}], $expr: ?}' });
+  await orders.deleteMany(Object.fromEntries(range(5000).map(i => [`é${i}`, i])), { comment: 'shardlet large' });
+  assert.match((await ended('shardlet large')).shape, /^\{é0: \?.{100,200}\.\.\.$/);
+  await fails(client.db('admin').command({ addShard: `mongodb://root:${SECRET}@127.0.0.1/` }), 9);
+
+  const document = { _id: SECRET, filter: { [SECRET]: 1 } };
+  await Promise.all(range(200).map(() => fails(orders.insertOne(document, { comment: 'flood' }), 11000)));
+  const reply = await administer(router.host, { shardletRequests: 1 }), flood = reply.records.filter(record => record.comment === 'flood');
+  assert.equal(flood.reduce((n, record) => n + 1 + Number(record.omitted ?? 0), 0), 200);
+  assert.ok(flood.length < 200 && flood.every(record => record.applied === 'no'));
+  assert.doesNotMatch(JSON.stringify(reply), new RegExp(SECRET));
+});
+
+test('a router reports a silent member, but blames nobody for its own pause', async t => {
+  const { cluster, router, shard, orders, ended, waits, lock, update } = await start(t);
+  let waiting;
+  await whilePaused(shard, async () => {
+    waiting = update('silent');
+    has((await waits('silent', 'silence')).cause, { on: shard.host });
+  });
+  await waiting;
+
+  await Promise.all(range(2).map(() => orders.findOne({ $where: 'sleep(100), true' }))); // The driver now has two connections.
+  const release = await lock(), both = [update('under way')];
+  await waits('under way', 'lock');
+  await whilePaused(router, async () => {
+    both.push(orders.findOne({}, { comment: 'in the socket' }));
+    await sleep(2000);
+  });
+  await release();
+  await Promise.all(both);
+  for (const comment of ['under way', 'in the socket']) {
+    const { steps } = await ended(comment);
+    assert.ok(steps.some(step => step.for === 'stoodStill' && !step.by && step.ms > 1000), JSON.stringify(steps));
+    assert.ok(!steps.some(step => step.for === 'silence' && step.ms >= 2000), JSON.stringify(steps));
+  }
+
+  await cluster.delay('sh1', '1200ms');
+  await update('delayed');
+  assert.ok((await ended('delayed')).steps.some(step => step.for === 'delay' && step.by === shard.host && step.ms >= 1199));
+});
+
+test('notices do not make a call time out during a cut', longOnly(), async t => {
+  const { shardlet, shard, ended, waits, lock, update } = await start(t), release = await lock();
+  const waiting = update('cut');
+  await waits('cut', 'lock');
+  assert.equal((await shardlet('cut', 'mongos', '--from', 'sh1')).code, 0);
+  await sleep(12000);
+  has((await waits('cut', 'silence')).cause, { on: shard.host });
+  assert.equal((await shardlet('join', 'mongos', '--from', 'sh1')).code, 0);
+  await release();
+  await waiting;
+  has(await ended('cut'), { code: 0, calls: 1 });
+});
