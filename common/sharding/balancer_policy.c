@@ -11,6 +11,8 @@ enum { NOT_FORCED = 0, FORCED_BY_BALANCER = 2 }; // values of force_jumbo; a for
 struct share {
   int64_t chunks;
   struct chunk first; // the first chunk that is not jumbo; its `shard` is NULL if there is none
+  struct chunk jumbo; // a jumbo chunk, which is certain to be found only if there is no other chunk
+  bool stuck;         // blocks prevent every migration that would relieve this shard
 };
 
 // The state of the passes. Each pass visits a chunk at most once, regardless of the number of migrations.
@@ -81,6 +83,28 @@ static const char *zone_name(const struct policy_input *in, int zone) {
   return zone == NO_ZONE ? NULL : in->zones[zone].name;
 }
 
+const char *policy_zone_of(const struct policy_input *in, const struct chunk *c) {
+  return zone_name(in, zone_of(in, c));
+}
+
+// --- blocks ---
+
+bool policy_block_applies(const struct policy_block *b, const char *shard, const struct chunk *c) {
+  return key_compare(b->min, c->max) < 0 && key_compare(c->min, b->max) < 0 && !strcmp(b->shard, shard);
+}
+
+static bool is_blocked(const struct policy_input *in, const struct policy_shard *to, const struct chunk *c) {
+  for (size_t i = 0; i < in->n_blocks; i++)
+    if (policy_block_applies(&in->blocks[i], to->name, c)) return true;
+  return false;
+}
+
+static void note_prevented(const struct policy_input *in, const struct policy_shard *to, const struct chunk *c,
+                           enum move_reason reason) {
+  if (in->prevented && !in->prevented->from)
+    *in->prevented = (struct policy_move){.from = c->shard, .to = to->name, .chunk = *c, .reason = reason};
+}
+
 // --- shards ---
 
 // Returns the shard's bytes, or its number of chunks under the classic policy.
@@ -88,13 +112,18 @@ static int64_t load_of(const struct policy_input *in, const struct policy_shard 
   return in->classic ? (int64_t)chunk_map_shard_count(in->chunks, s->name) : s->size;
 }
 
-// Returns the least loaded shard of the zone that is available and not draining, or NULL.
-static struct policy_shard *least_loaded(const struct policy_input *in, const char *zone) {
+static bool may_receive(const struct policy_shard *s, const char *zone) {
+  return s->available && !s->draining && has_zone(s, zone);
+}
+
+// Returns the least loaded shard that may receive chunks of the zone, or NULL. If `c` is not NULL, skips the shards
+// that are blocked for that chunk.
+static struct policy_shard *least_loaded(const struct policy_input *in, const char *zone, const struct chunk *c) {
   struct policy_shard *best = NULL;
   for (size_t i = 0; i < in->n_shards; i++) {
     struct policy_shard *s = &in->shards[i];
-    if (!s->available || s->draining || !has_zone(s, zone)) continue;
-    if (!best || load_of(in, s) < load_of(in, best)) best = s;
+    if (!may_receive(s, zone)) continue;
+    if ((!best || load_of(in, s) < load_of(in, best)) && !(c && is_blocked(in, s, c))) best = s;
   }
   return best;
 }
@@ -110,9 +139,16 @@ static void add_move(struct plan *p, struct policy_shard *from, struct policy_sh
                                           .reason = reason};
 }
 
-static struct policy_shard *choose_recipient(struct plan *p, int zone) {
-  struct policy_shard *to = p->no_recipient[zone + 1] ? NULL : least_loaded(p->in, zone_name(p->in, zone));
-  p->no_recipient[zone + 1] = !to;
+// Returns NULL if no shard can receive the chunk now.
+static struct policy_shard *choose_recipient(struct plan *p, const struct chunk *c, enum move_reason reason) {
+  int zone = zone_of(p->in, c);
+  const char *name = zone_name(p->in, zone);
+  struct policy_shard *best = p->no_recipient[zone + 1] ? NULL : least_loaded(p->in, name, NULL);
+  p->no_recipient[zone + 1] = !best;
+  if (!best) return NULL;
+  struct policy_shard *to = is_blocked(p->in, best, c) ? least_loaded(p->in, name, c) : best;
+  if (c->jumbo && !p->in->attempt_jumbo) to = NULL;
+  if (!to) note_prevented(p->in, best, c, reason);
   return to;
 }
 
@@ -123,7 +159,7 @@ static bool drain_chunk(void *ctx, const struct chunk *c) {
   struct plan *p = ctx;
   struct policy_shard *from = p->owners[c->shard_number];
   if (!from || !from->draining || !from->available || c->jumbo) return true;
-  struct policy_shard *to = choose_recipient(p, zone_of(p->in, c));
+  struct policy_shard *to = choose_recipient(p, c, REASON_DRAINING);
   if (!to) return true;
   add_move(p, from, to, c, REASON_DRAINING, FORCED_BY_BALANCER);
   return --p->draining > 0;
@@ -143,11 +179,11 @@ static bool fix_zone(void *ctx, const struct chunk *c) {
   struct plan *p = ctx;
   const struct policy_input *in = p->in;
   struct policy_shard *from = p->owners[c->shard_number];
-  if (!from || !from->available || has_zone(from, zone_name(in, p->zone)) || (c->jumbo && !in->attempt_jumbo))
-    return true;
-  struct policy_shard *to = zone_of(in, c) == p->zone ? choose_recipient(p, p->zone) : NULL;
+  if (!from || !from->available || has_zone(from, zone_name(in, p->zone))) return true;
+  if (zone_of(in, c) != p->zone) return false;
+  struct policy_shard *to = choose_recipient(p, c, REASON_ZONE);
   if (to) add_move(p, from, to, c, REASON_ZONE, c->jumbo ? FORCED_BY_BALANCER : NOT_FORCED);
-  return to != NULL;
+  return !p->no_recipient[p->zone + 1];
 }
 
 // --- 3: balance ---
@@ -160,7 +196,7 @@ static bool count_chunk(void *ctx, const struct chunk *c) {
   if (known || zone_of(p->in, c) != p->zone) return true;
   p->zone_chunks++;
   share->chunks++;
-  if (!share->first.shard && !c->jumbo) share->first = *c;
+  if (!share->first.shard) *(c->jumbo ? &share->jumbo : &share->first) = *c;
   return true;
 }
 
@@ -193,23 +229,80 @@ static bool is_uneven(const struct policy_input *in, const char *zone, const str
   return from->size > ideal && to->size < ideal && from->size - to->size >= 3 * in->chunk_bytes;
 }
 
-// Adds one migration within a zone, or outside all zones if `zone` is NULL. Returns false if none is needed or possible.
+static struct share *share_of(const struct plan *p, const struct policy_shard *s) {
+  return &p->shares[s - p->in->shards];
+}
+
+static int64_t load_in_zone(const struct plan *p, const struct policy_shard *s) {
+  return p->in->classic ? share_of(p, s)->chunks : s->size;
+}
+
+static bool needs_migration(const struct plan *p, const char *zone, const struct policy_shard *from,
+                            const struct policy_shard *to) {
+  if (from == to) return false;
+  if (!p->in->classic) return is_uneven(p->in, zone, from, to);
+  return load_in_zone(p, from) - load_in_zone(p, to) >= classic_threshold(p->zone_chunks);
+}
+
+// Returns the least loaded shard that may receive chunks of the zone, or NULL. Skips the shards that are blocked for `c`
+// unless it is NULL.
+static struct policy_shard *emptiest_in_zone(const struct plan *p, const char *zone, const struct chunk *c) {
+  struct policy_shard *to = NULL;
+  for (struct policy_shard *s = p->in->shards; s < p->in->shards + p->in->n_shards; s++)
+    if ((!to || load_in_zone(p, s) < load_in_zone(p, to)) && may_receive(s, zone) && !(c && is_blocked(p->in, s, c)))
+      to = s;
+  return to;
+}
+
+struct relief {
+  struct plan *plan;
+  const char *zone;
+  struct policy_shard *from;
+};
+
+// Moves the chunk if that relieves its shard and no block prevents it. Returns false once it has done so.
+static bool relieve(void *ctx, const struct chunk *c) {
+  const struct relief *r = ctx;
+  struct plan *p = r->plan;
+  if (p->owners[c->shard_number] != r->from || c->jumbo) return true;
+  const char *zone = policy_zone_of(p->in, c);
+  if (zone && r->zone ? strcmp(zone, r->zone) != 0 : zone != r->zone) return true;
+  struct policy_shard *to = emptiest_in_zone(p, zone, c);
+  if (!to || !needs_migration(p, zone, r->from, to)) return true;
+  add_move(p, r->from, to, c, REASON_IMBALANCE, NOT_FORCED);
+  return false;
+}
+
+// Tries to relieve the fullest shard of a zone, or of the keys outside all zones if `zone` is NULL. Returns false if no
+// further migration is needed or possible.
 static bool balance_once(struct plan *p, const char *zone) {
   const struct policy_input *in = p->in;
-  struct policy_shard *from = NULL, *to = NULL;
-  int64_t most = 0, least = 0;
-  for (size_t i = 0; i < in->n_shards; i++) {
-    struct policy_shard *s = &in->shards[i];
-    int64_t load = in->classic ? p->shares[i].chunks : s->size;
-    if (!s->available) continue;
-    // A shard without a movable chunk is skipped, so that it does not prevent the others from being balanced.
-    if (p->shares[i].first.shard && (!from || load > most)) from = s, most = load;
-    if (!s->draining && (!to || load < least) && has_zone(s, zone)) to = s, least = load;
+  struct policy_shard *from = NULL, *to = emptiest_in_zone(p, zone, NULL);
+  // A shard without a movable chunk is skipped, so that it does not prevent the others from being balanced.
+  for (struct policy_shard *s = in->shards; s < in->shards + in->n_shards; s++)
+    if (s->available && share_of(p, s)->first.shard && !share_of(p, s)->stuck &&
+        (!from || load_in_zone(p, s) > load_in_zone(p, from)))
+      from = s;
+  if (!from || !to || !needs_migration(p, zone, from, to)) return false;
+  struct share *share = share_of(p, from);
+  if (!is_blocked(in, to, &share->first)) {
+    add_move(p, from, to, &share->first, REASON_IMBALANCE, NOT_FORCED);
+    return true;
   }
-  if (!from || !to || from == to) return false;
-  if (in->classic ? most - least < classic_threshold(p->zone_chunks) : !is_uneven(in, zone, from, to)) return false;
-  add_move(p, from, to, &p->shares[from - in->shards].first, REASON_IMBALANCE, NOT_FORCED);
+  chunk_map_all(in->chunks, relieve, &(struct relief){p, zone, from});
+  share->stuck = from->available;
+  if (share->stuck) note_prevented(in, to, &share->first, REASON_IMBALANCE);
   return true;
+}
+
+// Notes a shard that has too much of the zone, but only in jumbo chunks.
+static void note_jumbo_shares(const struct plan *p, const char *zone) {
+  const struct policy_shard *to = emptiest_in_zone(p, zone, NULL);
+  for (const struct policy_shard *s = p->in->shards; to && s < p->in->shards + p->in->n_shards; s++) {
+    const struct share *share = share_of(p, s);
+    if (share->jumbo.shard && !share->first.shard && s->available && !s->draining && needs_migration(p, zone, s, to))
+      note_prevented(p->in, to, &share->jumbo, REASON_IMBALANCE);
+  }
 }
 
 static bool is_first_of_zone(const struct policy_input *in, size_t i) {
@@ -226,6 +319,7 @@ static void balance(struct plan *p) {
     const char *zone = i < p->in->n_zones ? p->in->zones[i].name : NULL;
     count_shares(p, zone);
     while (balance_once(p, zone)) continue;
+    if (p->in->prevented) note_jumbo_shares(p, zone);
   }
 }
 

@@ -2,7 +2,7 @@
 //
 // The policy balances either data size, like MongoDB 8.0, or chunk counts, like MongoDB before 6.0.3. It first empties
 // draining shards, then moves chunks that violate their zone, and then evens out the load. A shard takes part in at
-// most one migration in a round.
+// most one migration in a round. If a shard cannot receive a chunk now, the policy takes another shard or another chunk.
 #ifndef SHARDLET_SHARDING_BALANCER_POLICY_H
 #define SHARDLET_SHARDING_BALANCER_POLICY_H
 
@@ -24,15 +24,9 @@ struct policy_zone { // zones are sorted by min, do not overlap, and have full s
   const char *name;
 };
 
-struct policy_input {
-  const struct chunk_map *chunks;
-  struct policy_shard *shards; // in random order, which breaks ties
-  size_t n_shards;
-  const struct policy_zone *zones;
-  size_t n_zones;
-  int64_t chunk_bytes;
-  bool attempt_jumbo; // also tries to move jumbo chunks that are in the wrong zone
-  bool classic;       // balances chunk counts instead of sizes
+struct policy_block { // the shard must not receive a chunk that overlaps [min, max)
+  const char *shard;
+  struct key min, max;
 };
 
 struct policy_move {
@@ -43,12 +37,31 @@ struct policy_move {
   enum move_reason reason;
 };
 
+struct policy_input {
+  const struct chunk_map *chunks;
+  struct policy_shard *shards; // in random order, which breaks ties
+  size_t n_shards;
+  const struct policy_zone *zones;
+  size_t n_zones;
+  int64_t chunk_bytes;
+  bool attempt_jumbo; // also tries to move jumbo chunks that are in the wrong zone
+  bool classic;       // balances chunk counts instead of sizes
+  const struct policy_block *blocks;
+  size_t n_blocks;
+  // If this is not NULL, it must be zeroed, and it receives the first migration that a block or a jumbo flag has
+  // prevented. The jumbo chunks of a draining shard do not count.
+  struct policy_move *prevented;
+};
+
 // Fills `moves`, which must have room for n_shards / 2 elements, and returns their number. If a zone bound lies inside
 // a chunk, that chunk must be split first. The function then returns 0, and sets *crossing unless `crossing` is NULL.
 size_t policy_balance(const struct policy_input *in, struct policy_move *moves, struct chunk *crossing);
 // Finds the zone bounds inside a chunk, in order, and returns their number, which is at most `limit`.
 size_t policy_zone_bounds_within(const struct policy_input *in, const struct chunk *c, const struct key **out,
                                  size_t limit);
+// Returns the zone that the chunk belongs to, or NULL.
+const char *policy_zone_of(const struct policy_input *in, const struct chunk *c);
+bool policy_block_applies(const struct policy_block *b, const char *shard, const struct chunk *c);
 const char *move_reason_text(enum move_reason r); // Returns the reason as firstComplianceViolation reports it.
 
 #endif

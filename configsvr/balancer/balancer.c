@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/net/security/security.h"
+#include "common/service/faults/faults.h"
 #include "configsvr/balancer/balancer_thread.h"
 
 struct balancer {
@@ -38,6 +39,7 @@ static void post(struct balancer *b, struct balancer_order *o) {
 static void apply_report(void *report) {
   struct balancer_report *r = report;
   struct balancer *b = r->to;
+  bson_destroy(b->last.obstacles);
   b->last = *r;
   free(r);
   event_signal(&b->changed);
@@ -53,6 +55,11 @@ static void take_answer(void *question) {
   event_signal(&q->asker->changed);
 }
 
+static void append_obstacles(void *balancer, bson_t *reply) {
+  const struct balancer *b = balancer;
+  if (b->last.obstacles) BSON_APPEND_ARRAY(reply, "balancerObstacles", b->last.obstacles);
+}
+
 struct balancer *balancer_new(struct loop *l) {
   struct balancer *b = allocate(sizeof *b);
   struct balancer_thread *t = b->thread = allocate(sizeof *t);
@@ -66,6 +73,7 @@ struct balancer *balancer_new(struct loop *l) {
   t->report.to = b;
   if (uv_thread_create(&t->id, balancer_thread_run, t) != 0)
     log_fatal("BALANCER", "The balancer's thread could not be started", NULL);
+  faults_extend_state(append_obstacles, b);
   return b;
 }
 
@@ -81,6 +89,7 @@ static void mark_drained(void *arg) {
 
 void balancer_free(struct operation *op, struct balancer *b) {
   if (!b) return;
+  faults_extend_state(NULL, NULL);
   post(b, order(b, ORDER_QUIT));
   op_run_in_pool(op, join, &b->thread->id);
   loop_post(b->loop, mark_drained, b); // behind everything the thread has posted

@@ -5,6 +5,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "configsvr/balancer/failed_moves.h"
 #include "configsvr/balancer/move_request.h"
 
 enum {
@@ -156,6 +157,7 @@ static void after_failure(struct operation *op, struct balancer_term *term, cons
   } else {
     log_warn("BALANCER", "Migration failed", "namespace:s min:b from:s to:s error:e", m->collection->ns, m->min,
              m->from, m->to, &m->err);
+    failed_moves_add(term->failures, m);
   }
 }
 
@@ -171,6 +173,7 @@ size_t moves_run(struct operation *op, struct balancer_term *term, const struct 
   struct error err = {0};
   for (size_t i = 0; i < n; i++) {
     succeeded += list[i].ok;
+    if (list[i].ok) failed_moves_note_success(term->failures, &list[i]);
     if (!list[i].ok && op_check(op, &err)) after_failure(op, term, &list[i]);
   }
   return succeeded;

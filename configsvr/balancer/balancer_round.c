@@ -1,6 +1,9 @@
 // One round of the balancer. It reads the settings, the shards and the collections' sizes, and lets the policy choose
 // migrations (common/sharding/balancer_policy.h). It runs them in parallel, and records the round in config.actionlog.
 // A round without migrations merges adjacent chunks if that is due.
+//
+// The round first looks for migrations that neither orphans nor a recent failure block. Only the shards that remain
+// available then repeat a failed migration. A round without a new migration reports what hinders it (obstacles.h).
 #include <string.h>
 #include <time.h>
 
@@ -8,22 +11,30 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "configsvr/balancer/balancer_merge.h"
-#include "configsvr/balancer/balancer_moves.h"
+#include "configsvr/balancer/drain_orphans.h"
+#include "configsvr/balancer/failed_moves.h"
+#include "configsvr/balancer/obstacles.h"
 
 enum {
   COLLECTIONS_PER_QUERY = 100,
   SELECTION_MS = 5000,     // after this time, a round examines no further collections
   READ_TIMEOUT_MS = 60000, // limits all reads that precede the migrations
   ZONE_BOUNDS_PER_CHUNK = 64,
+  RECHECK_MS = 2000, // limits the pause between rounds while an obstacle exists, so that its report stays current
+  LASTING_MS = 3000, // an obstacle is reported after this time
+  LASTING_FAILED_ROUNDS = 2,
 };
 
 struct round {
   struct operation *op;
   struct balancer_term *term;
   struct balancer_view view;
-  struct ordered_move *moves;                     // has capacity for one migration for each pair of shards
-  struct policy_move *chosen;                     // the policy's result for one collection, with the same capacity
-  size_t n, moved, splits;                        // the numbers of chosen migrations, successful migrations and splits
+  struct ordered_move *moves; // has capacity for one migration for each pair of shards
+  struct policy_move *chosen; // the policy's result for one collection, with the same capacity
+  size_t n, moved, splits;    // the numbers of chosen migrations, successful migrations and splits
+  size_t retries;             // the chosen migrations that have just failed
+  bool freed_range;           // it has ended the delay of orphans that block a drain
+  struct obstacles obstacles;
   int64_t began_ms;                               // monotonic time
   int64_t selected_ms, throttled_ms, migrated_ms; // the durations of the three phases
 };
@@ -77,29 +88,69 @@ static void add_migration(struct round *r, const struct collection_view *c, cons
   chunk_docs(c->routing->chunks, r->op->arena, &m->chunk, &o->min, &o->max);
 }
 
+// Returns the policy's input. Its blocks are the orphans, followed by the recent failures with the oldest last.
+static struct policy_input blocked_input(struct round *r, const struct collection_view *c) {
+  struct arena *a = r->op->arena;
+  struct policy_input in = view_input(&r->view, c);
+  size_t failures = failed_moves_blocks(r->term->failures, a, c->type.ns, NULL);
+  struct policy_block *blocks = arena_alloc(a, (c->n_orphans + failures) * sizeof *blocks);
+  for (size_t i = 0; i < c->n_orphans; i++) blocks[i] = view_orphan_block(a, &r->view, c, i);
+  in.blocks = blocks;
+  in.n_blocks = c->n_orphans + failed_moves_blocks(r->term->failures, a, c->type.ns, blocks + c->n_orphans);
+  return in;
+}
+
 static bool choose_for_collection(struct round *r, struct collection_view *c, struct error *err) {
   if (!view_open(r->op, r->term, c, err))
     return err->code == ERR_NamespaceNotSharded; // a dropped collection needs no balancing
-  struct policy_input in = view_input(&r->view, c);
+  struct policy_input in = blocked_input(r, c);
+  struct policy_move prevented = {0};
   struct chunk crossing = {0};
+  in.prevented = &prevented;
   size_t n = policy_balance(&in, r->chosen, &crossing);
-  bool ok = true;
-  if (crossing.shard) {
-    ok = split_along_zones(r, c, &in, &crossing, err);
-  }
+  bool ok = !crossing.shard || split_along_zones(r, c, &in, &crossing, err);
   for (size_t i = 0; i < n; i++) add_migration(r, c, &r->chosen[i]);
+  if (prevented.reason == REASON_DRAINING && !(n && r->chosen[0].reason == REASON_DRAINING))
+    r->freed_range |= drain_orphans_release(r->op, &r->view, c, r->term->thread->remotes);
+  if (prevented.from) obstacles_add_prevented(&r->obstacles, c, &prevented);
   view_close(c);
   return ok;
+}
+
+// Repeats the migration that has failed longest ago, so that all failed migrations take turns.
+static void retry_for_collection(struct round *r, struct collection_view *c) {
+  struct error ignored; // choose_for_collection() has logged it
+  if (!view_open(r->op, r->term, c, &ignored)) return;
+  struct policy_input in = blocked_input(r, c);
+  size_t n = 0;
+  while (!n && in.n_blocks > c->n_orphans) {
+    in.n_blocks--;
+    n = policy_balance(&in, r->chosen, NULL);
+  }
+  if (!n && !r->n) failed_moves_forget(r->term->failures, c->type.ns); // the migrations are no longer needed
+  for (size_t i = 0; i < n; i++) add_migration(r, c, &r->chosen[i]);
+  r->retries += n;
+  view_close(c);
+}
+
+// Moves the collections that the balancer may balance to the front, and returns their number.
+static size_t select_balanced(struct collection_view *list, size_t n) {
+  size_t kept = 0;
+  for (size_t i = 0; i < n; i++)
+    if (view_is_balanced(&list[i])) list[kept++] = list[i];
+  return kept;
 }
 
 static bool choose_migrations(struct round *r, struct error *err) {
   struct collection_view *list;
   size_t n;
   if (!view_read_collections(r->op, r->term, NULL, &list, &n, err)) return false;
+  n = select_balanced(list, n);
+  failed_moves_keep_only(r->term->failures, list, n);
   r->moves = arena_alloc(r->op->arena, r->view.n_shards / 2 * sizeof *r->moves);
   r->chosen = arena_alloc(r->op->arena, r->view.n_shards / 2 * sizeof *r->chosen);
   for (size_t i = 0; i < n; i++) {
-    if (available_shards(r) < 2 || clock_mono_ms() - r->began_ms > SELECTION_MS) return true;
+    if (available_shards(r) < 2 || clock_mono_ms() - r->began_ms > SELECTION_MS) break;
     if (i % COLLECTIONS_PER_QUERY == 0) {
       size_t batch = n - i < COLLECTIONS_PER_QUERY ? n - i : COLLECTIONS_PER_QUERY;
       if (!view_read_sizes(r->op, &r->view, list + i, batch, err)) return false;
@@ -109,7 +160,36 @@ static bool choose_migrations(struct round *r, struct error *err) {
     if (!op_check(r->op, err)) return false;
     log_warn("BALANCER", "A collection could not be balanced", "namespace:s error:e", list[i].type.ns, &why);
   }
+  for (size_t i = 0; i < n && list[i].sizes && available_shards(r) >= 2; i++)
+    if (failed_moves_has(r->term->failures, list[i].type.ns)) retry_for_collection(r, &list[i]);
   return true;
+}
+
+// --- obstacles ---
+
+static bool makes_progress(const struct round *r) {
+  return r->n > r->retries || r->moved || r->splits || r->freed_range;
+}
+
+// Reports the obstacles that have lasted, and the migrations that keep failing.
+static void report_obstacles(struct round *r) {
+  struct balancer_term *term = r->term;
+  bool is_hindered = r->obstacles.rows.n && !makes_progress(r);
+  if (!is_hindered)
+    term->hindered_ms = 0;
+  else if (!term->hindered_ms)
+    term->hindered_ms = clock_mono_ms();
+  struct obstacles all = obstacles_new(r->op->arena, &r->view);
+  if (is_hindered && clock_mono_ms() - term->hindered_ms >= LASTING_MS) obstacles_add_all(&all, &r->obstacles);
+  failed_moves_report(term->failures, &all);
+  balancer_report_obstacles(term->thread, all.rows.bson);
+}
+
+static void report_failed_round(struct round *r, const struct error *failure) {
+  struct obstacles all = obstacles_new(r->op->arena, &r->view);
+  r->term->hindered_ms = 0;
+  if (++r->term->failed_rounds >= LASTING_FAILED_ROUNDS) obstacles_add_failed_round(&all, failure);
+  balancer_report_obstacles(r->term->thread, all.rows.bson);
 }
 
 // --- moving ---
@@ -180,9 +260,16 @@ static void record_round(struct round *r, const struct error *failure) {
 
 static bool run_round(struct round *r, struct error *err) {
   if (!view_read_settings(r->op, r->term, &r->view, err)) return false;
-  if (!may_balance(r)) return true;
-  if (!view_read_shards(r->op, r->term, &r->view, err) || !choose_migrations(r, err)) return false;
+  if (!view_read_shards(r->op, r->term, &r->view, err)) return !may_balance(r);
+  if (!may_balance(r)) {
+    failed_moves_keep_only(r->term->failures, NULL, 0);
+    obstacles_add_drains(r->op, r->term, &r->obstacles, false);
+    return true;
+  }
+  if (!choose_migrations(r, err)) return false;
+  if (!makes_progress(r)) obstacles_add_drains(r->op, r->term, &r->obstacles, true);
   r->selected_ms = clock_mono_ms() - r->began_ms;
+  report_obstacles(r); // a migration can take long, and the obstacles of the previous round may have ended
   if (r->n > 0) return run_migrations(r, err);
   return !merge_due(r->term, &r->view) || merge_all(r->op, r->term, &r->view, err);
 }
@@ -194,15 +281,23 @@ bool balancer_round(struct operation *op, struct balancer_term *term, int64_t *i
   r->term = term;
   r->view.interval_ms = 10000; // applies if the settings cannot be read
   r->began_ms = clock_mono_ms();
+  r->obstacles = obstacles_new(op->arena, &r->view);
   op_deadline_in(op, READ_TIMEOUT_MS, ERR_ExceededTimeLimit);
   term->selecting = true;
   bool ok = run_round(r, err);
   term->selecting = false;
   op->deadline_ms = OPERATION_NO_DEADLINE;
-  *interval_ms = r->view.interval_ms;
-  *moved = r->moved > 0 || r->splits > 0;
+  *interval_ms = r->obstacles.rows.n ? BSON_MIN(r->view.interval_ms, RECHECK_MS) : r->view.interval_ms;
+  *moved = r->moved > 0 || r->splits > 0 || r->freed_range;
   struct error interruption = {0};
-  if (op_check(op, &interruption)) record_round(r, ok ? NULL : err);
+  if (!op_check(op, &interruption)) return ok;
+  if (ok) {
+    term->failed_rounds = 0;
+    report_obstacles(r);
+  } else {
+    report_failed_round(r, err);
+  }
+  record_round(r, ok ? NULL : err);
   return ok;
 }
 

@@ -9,7 +9,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
-#include "configsvr/balancer/balancer_view.h"
+#include "configsvr/balancer/failed_moves.h"
 
 enum { ASK_TIMEOUT_MS = 30000 };
 
@@ -19,7 +19,14 @@ static void report(struct balancer_thread *t) {
   struct balancer_report *r = malloc(sizeof *r);
   if (!r) log_fatal("BALANCER", "Out of memory", NULL);
   *r = t->report;
+  if (r->obstacles) r->obstacles = bson_copy(r->obstacles);
   loop_post(t->daemon_loop, t->apply_report, r);
+}
+
+void balancer_report_obstacles(struct balancer_thread *t, const bson_t *obstacles) {
+  bson_destroy(t->report.obstacles);
+  t->report.obstacles = obstacles && !bson_empty(obstacles) ? bson_copy(obstacles) : NULL;
+  report(t);
 }
 
 // --- a term: referred to by its operation and by questions that are being answered ---
@@ -38,6 +45,7 @@ void balancer_term_unref(struct balancer_term *term) {
   if (--term->refs > 0) return;
   struct balancer_thread *t = term->thread;
   map_free(term->routings, routing_free);
+  failed_moves_free(term->failures);
   shard_registry_free(term->shards);
   if (term->config) replica_set_unwatch(term->config);
   free(term);
@@ -51,6 +59,7 @@ static struct balancer_term *term_new(struct balancer_thread *t, struct error *e
   *term = (struct balancer_term){.refs = 1, .thread = t, .number = t->wanted_term, .last_merge_ms = clock_mono_ms()};
   t->terms_alive++;
   term->routings = map_new();
+  term->failures = failed_moves_new();
   term->config = replica_set_watch(t->loop, t->remotes, t->wanted_config, err);
   if (!term->config) {
     balancer_term_unref(term);
@@ -118,7 +127,7 @@ static void run_term(struct operation *op, void *arg) {
   rounds(op, t);
   log_info("BALANCER", "CSRS balancer is now stopped", "term:l", number);
   t->report.state = (struct balancer_state){0};
-  report(t);
+  balancer_report_obstacles(t, NULL);
   struct balancer_term *ended = t->term;
   t->term = NULL;
   t->running = NULL;

@@ -19,6 +19,7 @@ struct balancer_report { // from the balancer's thread to the daemon's
   struct balancer_state state;
   uint64_t round;    // number of the round that runs or ran last
   uint64_t answered; // number of the last "where are you" that this answers
+  bson_t *obstacles; // see obstacles.h; each report owns its copy; may be NULL
 };
 
 struct balancer_term; // balancer_view.h
@@ -61,6 +62,8 @@ struct balancer_order {
 };
 void balancer_obey(void *order); // frees it
 
+// Reports an array of obstacles to the daemon, in place of the previous one. `obstacles` may be NULL.
+void balancer_report_obstacles(struct balancer_thread *t, const bson_t *obstacles);
 void balancer_term_unref(struct balancer_term *term);
 
 // balancer_round.c. One round; *moved: it moved something, so that the next round follows at once. *interval_ms: how

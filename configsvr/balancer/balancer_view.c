@@ -5,7 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 bool view_config_call(struct operation *op, struct balancer_term *term, const char *db, const bson_t *body,
                       const bson_t **reply, struct error *err) {
@@ -64,24 +64,21 @@ bool view_read_shards(struct operation *op, struct balancer_term *term, struct b
 
 // --- collections ---
 
-static bool is_balanced(const struct collection_type *t) {
+bool view_is_balanced(const struct collection_view *c) {
+  const struct collection_type *t = &c->type;
   return !t->no_balance && t->allow_migrations && t->permit_migrations && !t->defragment && !t->unsplittable;
 }
 
 bool view_read_collections(struct operation *op, struct balancer_term *term, const char *ns,
                            struct collection_view **out, size_t *n, struct error *err) {
   const bson_t **docs;
-  size_t found;
   bson_t *filter = arena_bson(op->arena);
   if (ns) bson_append_utf8(filter, "_id", -1, ns, -1);
-  if (!catalog_find(op, term->config, "collections", filter, NULL, 0, &docs, &found, err)) return false;
-  *out = arena_zalloc(op->arena, found * sizeof **out);
-  *n = 0;
-  for (size_t i = 0; i < found; i++) {
-    struct collection_view *c = &(*out)[*n];
-    if (!collection_type_parse(op->arena, docs[i], &c->type, err)) return error_prefix(err, "config.collections");
-    if (ns || is_balanced(&c->type)) ++*n;
-  }
+  if (!catalog_find(op, term->config, "collections", filter, NULL, 0, &docs, n, err)) return false;
+  *out = arena_zalloc(op->arena, *n * sizeof **out);
+  for (size_t i = 0; i < *n; i++)
+    if (!collection_type_parse(op->arena, docs[i], &(*out)[i].type, err))
+      return error_prefix(err, "config.collections");
   random_shuffle(*out, *n, sizeof **out);
   return true;
 }
@@ -89,6 +86,7 @@ bool view_read_collections(struct operation *op, struct balancer_term *term, con
 // --- sizes ---
 
 struct size_query {
+  struct arena *arena; // of the round
   const struct balancer_view *view;
   struct collection_view *list;
   size_t n;
@@ -109,7 +107,22 @@ static const bson_t *size_command(struct arena *a, const struct collection_view 
   }
   bson_append_array_end(body, &array);
   bson_append_int32(body, "scaleFactor", -1, 1);
+  bson_append_bool(body, "withOrphans", -1, true);
   return body;
+}
+
+static void take_orphans(struct arena *a, struct collection_view *c, size_t shard, const bson_t *stats) {
+  bson_t row, min, max;
+  for (struct array_reader rows = array_at(stats, "orphans"); array_next_doc(&rows, &row);) {
+    struct orphaned_range o = {.shard = shard};
+    if (!doc_uuid(&row, "_id", o.task) || !doc_doc(&row, "min", &min) || !doc_doc(&row, "max", &max)) continue;
+    int64_t delay_ms = doc_i64(&row, "delayMs", 0);
+    o.min = doc_copy(a, &min);
+    o.max = doc_copy(a, &max);
+    o.until_ms = delay_ms ? clock_wall_ms() + delay_ms : 0;
+    c->orphans = arena_grow(a, c->orphans, c->n_orphans, &c->orphans_capacity, sizeof o);
+    c->orphans[c->n_orphans++] = o;
+  }
 }
 
 static void take_sizes(const struct size_query *q, size_t shard, const bson_t *reply) {
@@ -120,7 +133,9 @@ static void take_sizes(const struct size_query *q, size_t shard, const bson_t *r
     iter_doc(&one, &stat);
     const char *ns = doc_str(&one, "namespace", "");
     for (size_t i = 0; i < q->n; i++) {
-      if (strcmp(q->list[i].type.ns, ns) == 0) q->list[i].sizes[shard] = doc_i64(&one, "collSize", 0);
+      if (strcmp(q->list[i].type.ns, ns) != 0) continue;
+      q->list[i].sizes[shard] = doc_i64(&one, "collSize", 0);
+      take_orphans(q->arena, &q->list[i], shard, &one);
     }
   }
 }
@@ -136,7 +151,7 @@ static void ask_size(struct operation *op, size_t shard, void *ctx) {
 bool view_read_sizes(struct operation *op, const struct balancer_view *v, struct collection_view *list, size_t n,
                      struct error *err) {
   if (n == 0 || v->n_shards == 0) return true;
-  struct size_query q = {.view = v, .list = list, .n = n, .body = size_command(op->arena, list, n)};
+  struct size_query q = {.arena = op->arena, .view = v, .list = list, .n = n, .body = size_command(op->arena, list, n)};
   q.errors = arena_zalloc(op->arena, v->n_shards * sizeof *q.errors);
   q.ok = arena_zalloc(op->arena, v->n_shards * sizeof *q.ok);
   for (size_t i = 0; i < n; i++) list[i].sizes = arena_zalloc(op->arena, v->n_shards * sizeof(int64_t));
@@ -207,7 +222,7 @@ int64_t view_chunk_bytes(const struct balancer_view *v, const struct collection_
 }
 
 struct policy_input view_input(struct balancer_view *v, const struct collection_view *c) {
-  for (size_t i = 0; i < v->n_shards; i++) v->shards[i].size = c->sizes[i];
+  for (size_t i = 0; i < v->n_shards; i++) v->shards[i].size = c->sizes ? c->sizes[i] : 0;
   return (struct policy_input){.chunks = c->routing->chunks,
                                .shards = v->shards,
                                .n_shards = v->n_shards,
@@ -216,4 +231,10 @@ struct policy_input view_input(struct balancer_view *v, const struct collection_
                                .chunk_bytes = view_chunk_bytes(v, c),
                                .attempt_jumbo = v->settings.attempt_jumbo,
                                .classic = v->classic};
+}
+
+struct policy_block view_orphan_block(struct arena *a, const struct balancer_view *v, const struct collection_view *c,
+                                      size_t i) {
+  const struct orphaned_range *o = &c->orphans[i];
+  return (struct policy_block){v->shards[o->shard].name, bound_key(a, o->min), bound_key(a, o->max)};
 }

@@ -17,6 +17,9 @@ struct balancer_term {
   struct map *routings;  // ns -> struct routing: kept, so that a round reads only what changed
   int64_t last_merge_ms; // when the auto-merger last ran (or the term began)
   int64_t last_batch_ms; // when migrations were last started
+  struct failed_moves *failures;
+  int64_t hindered_ms;   // the monotonic time since which each round has found obstacles, or 0
+  int64_t failed_rounds; // in a row
   bool selecting;        // a round runs and has not begun to move: it may be interrupted
 };
 
@@ -29,6 +32,14 @@ struct balancer_view {
   size_t n_shards;
 };
 
+// A range that a shard cannot receive, because it still has orphans there.
+struct orphaned_range {
+  size_t shard; // in the view's order
+  uint8_t task[16];
+  const bson_t *min, *max;
+  int64_t until_ms; // the wall time at which orphanCleanupDelaySecs ends, or 0 if only a reader keeps the orphans
+};
+
 struct collection_view {
   struct collection_type type;
   int64_t *sizes;          // by shard, in the view's order
@@ -36,14 +47,17 @@ struct collection_view {
   struct tag_type *tags;
   struct policy_zone *zones;
   size_t n_zones;
+  struct orphaned_range *orphans; // shards of releases before 0.11.0 report none
+  size_t n_orphans, orphans_capacity;
 };
 
 bool view_read_settings(struct operation *op, struct balancer_term *term, struct balancer_view *v, struct error *err);
 bool view_read_shards(struct operation *op, struct balancer_term *term, struct balancer_view *v, struct error *err);
-// The collections that may be balanced, in random order; ns: only this one, whatever its flags (NULL = all).
+// Reads one collection, or all of them in random order if `ns` is NULL.
 bool view_read_collections(struct operation *op, struct balancer_term *term, const char *ns,
                            struct collection_view **out, size_t *n, struct error *err);
-// Asks every shard for the sizes of these collections.
+bool view_is_balanced(const struct collection_view *c); // Returns false if the collection's flags exempt it.
+// Asks every shard for the sizes and the orphans of these collections.
 bool view_read_sizes(struct operation *op, const struct balancer_view *v, struct collection_view *list, size_t n,
                      struct error *err);
 // Loads the chunks and zones. view_close() gives the reference back.
@@ -52,6 +66,9 @@ void view_close(struct collection_view *c);
 void view_forget(struct balancer_term *term, const char *ns); // its chunks changed without a new version
 struct policy_input view_input(struct balancer_view *v, const struct collection_view *c);
 int64_t view_chunk_bytes(const struct balancer_view *v, const struct collection_view *c);
+// Returns the block that element i of c->orphans causes.
+struct policy_block view_orphan_block(struct arena *a, const struct balancer_view *v, const struct collection_view *c,
+                                      size_t i);
 // Commands to a shard, and to the config set.
 bool view_shard_call(struct operation *op, struct balancer_term *term, const char *shard, const char *db,
                      const bson_t *body, int64_t timeout_ms, const bson_t **reply, struct error *err);

@@ -54,9 +54,15 @@ static bool wait_for_deletions(struct operation *op, struct migration_recipient 
                                r->sh->parameters.receive_wait_for_range_deleter_ms, &timed_out, err))
     return true;
   if (!timed_out) return false;
+  long long seconds = (range_deleter_delay_ms(d, r->collection, r->min_key, r->max_key) + 999) / 1000;
+  const char *advice = arena_printf(op->arena,
+                                    " The orphans remain for another %lld s, unless you set the parameter "
+                                    "orphanCleanupDelaySecs to 0 on the primary of %s.",
+                                    seconds, r->sh->name);
   return error_set(err, ERR_ExceededTimeLimit,
                    "Migration failed because the orphans cleanup routine didn't clear yet a portion of the range being "
-                   "migrated that was previously owned by the recipient shard.");
+                   "migrated that was previously owned by the recipient shard.%s",
+                   seconds ? advice : "");
 }
 
 // Flushes a large clone at once. Otherwise the store might write it to disk while the critical section blocks writes.

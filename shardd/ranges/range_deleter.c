@@ -260,12 +260,65 @@ size_t range_deleter_count(const struct range_deleter *d) {
   return map_count(d->tasks);
 }
 
+// --- waiting tasks ---
+
+// Returns the rest of a ready task's delay, or 0.
+static int64_t remaining_delay_ms(const struct range_deleter *d, const struct range_task *t) {
+  // Without its collection there is nothing to wait for, and the same collection may come back.
+  if (t->doc.now || !store_collection_by_uuid(d->sh->node.store, t->doc.collection)) return 0;
+  return BSON_MAX(t->ready_ms + d->sh->parameters.orphan_cleanup_delay_secs * 1000 - loop_now_ms(d->sh->loop), 0);
+}
+
+struct longest_delay {
+  const struct range_deleter *d;
+  struct search search;
+  int64_t ms;
+};
+
+static bool note_delay(void *ctx, const void *key, size_t len, void *value) {
+  struct longest_delay *l = ctx;
+  const struct range_task *t = value;
+  if (!t->doc.pending && !overlaps(&l->search, key, len, value)) l->ms = BSON_MAX(l->ms, remaining_delay_ms(l->d, t));
+  return true;
+}
+
+int64_t range_deleter_delay_ms(const struct range_deleter *d, const uint8_t collection[16], struct key min,
+                               struct key max) {
+  struct longest_delay l = {d, {.collection = collection, .min = min, .max = max}};
+  map_each(d->tasks, note_delay, &l);
+  return l.ms;
+}
+
+struct waiting {
+  const struct range_deleter *d;
+  const uint8_t *collection;
+  int64_t patience_ms;
+  void (*fn)(void *ctx, const struct range_deletion_doc *task, int64_t delay_ms);
+  void *ctx;
+};
+
+static bool visit_waiting(void *ctx, const void *key, size_t len, void *value) {
+  const struct waiting *w = ctx;
+  const struct range_task *t = value;
+  if (t->doc.pending || memcmp(t->doc.collection, w->collection, 16) != 0) return true;
+  int64_t ms = remaining_delay_ms(w->d, t);
+  if (ms ? ms > w->patience_ms : metadata_has_older_users(w->d->sh->metadata, t->doc.ns, t->min, t->max))
+    w->fn(w->ctx, &t->doc, ms);
+  return true;
+}
+
+void range_deleter_each_waiting(const struct range_deleter *d, const uint8_t collection[16], int64_t patience_ms,
+                                void (*fn)(void *ctx, const struct range_deletion_doc *task, int64_t delay_ms),
+                                void *ctx) {
+  map_each(d->tasks, visit_waiting, &(struct waiting){d, collection, patience_ms, fn, ctx});
+}
+
 // --- the worker ---
 
 struct pick {
   struct range_deleter *d;
   const struct range_task *task; // the one to work on
-  int64_t now, wait_ms;          // until another one may be ready
+  int64_t wait_ms;               // until another one may be ready
 };
 
 static bool pick_ready(void *ctx, const void *key, size_t len, void *value) {
@@ -274,10 +327,7 @@ static bool pick_ready(void *ctx, const void *key, size_t len, void *value) {
   if (t->doc.pending) return true;
   const struct collection *c = store_collection_by_uuid(p->d->sh->node.store, t->doc.collection);
   if (c && namespace_is_aside(c->ns)) return true; // resharded: all of it goes soon
-  // Without its collection there is nothing to wait for, and the same collection may come back.
-  bool now = t->doc.now || !c;
-  int64_t delay = now ? 0 : p->d->sh->parameters.orphan_cleanup_delay_secs * 1000;
-  int64_t left = t->ready_ms + delay - p->now;
+  int64_t left = remaining_delay_ms(p->d, t);
   if (left > 0) {
     if (left < p->wait_ms) p->wait_ms = left;
     return true;
@@ -305,7 +355,7 @@ void range_deleter_run(struct operation *op, void *deleter) {
   struct range_deleter *d = deleter;
   struct error err = {0};
   while (op_check(op, &err)) {
-    struct pick p = {.d = d, .now = loop_now_ms(op->loop), .wait_ms = 60000};
+    struct pick p = {.d = d, .wait_ms = 60000};
     map_each(d->tasks, pick_ready, &p);
     bool timed_out = false;
     if (!p.task) {

@@ -53,6 +53,15 @@ bool range_deleter_has_any(struct range_deleter *d, const uint8_t collection[16]
 // Like range_deleter_has_any(), but ignores pending tasks.
 bool range_deleter_has_ready(struct range_deleter *d, const uint8_t collection[16]);
 
+// Returns the longest time in milliseconds for which orphanCleanupDelaySecs still delays a task that overlaps the range.
+int64_t range_deleter_delay_ms(const struct range_deleter *d, const uint8_t collection[16], struct key min,
+                               struct key max);
+// Calls fn for each ready task of the collection that waits for more than `patience_ms` of its delay, and for each task
+// that waits only for a reader. `delay_ms` is 0 in that case.
+void range_deleter_each_waiting(const struct range_deleter *d, const uint8_t collection[16], int64_t patience_ms,
+                                void (*fn)(void *ctx, const struct range_deletion_doc *task, int64_t delay_ms),
+                                void *ctx);
+
 // Returns the number of orphans in all tasks of the collection.
 int64_t range_deleter_orphans(const struct range_deleter *d, const uint8_t collection[16]);
 size_t range_deleter_count(const struct range_deleter *d);

@@ -2,9 +2,38 @@
 //
 // size = floor(data size / records) * (records - orphans): what the balancer compares: rounded like this, or
 // the split points of the balancer and of a shard differ.
+//
+// With `withOrphans: true`, each row also has `orphans: [{_id, min, max, delayMs}]`. These are the ranges whose
+// orphans would outlast much of a recipient's wait. `delayMs` is 0 if only a reader keeps them.
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "shardd/ranges/range_deleter.h"
+
+enum { MAX_ORPHAN_BYTES = 4 * 1024 * 1024 }; // of one reply
+
+struct orphan_list {
+  struct arena *arena;
+  struct bson_array rows;
+  size_t bytes; // of the rows of all collections
+};
+
+static void add_orphans(void *ctx, const struct range_deletion_doc *task, int64_t delay_ms) {
+  struct orphan_list *l = ctx;
+  if (l->bytes > MAX_ORPHAN_BYTES) return;
+  bson_t *row = arena_bson(l->arena);
+  doc_append_uuid(row, "_id", task->id);
+  BSON_APPEND_DOCUMENT(row, "min", task->min);
+  BSON_APPEND_DOCUMENT(row, "max", task->max);
+  BSON_APPEND_INT64(row, "delayMs", delay_ms);
+  bson_array_add(&l->rows, row);
+  l->bytes += row->len;
+}
+
+static void append_orphans(const struct shard *sh, const uint8_t uuid[16], struct orphan_list *l, bson_t *row) {
+  l->rows = (struct bson_array){.bson = arena_bson(l->arena)};
+  range_deleter_each_waiting(sh->deleter, uuid, sh->parameters.receive_wait_for_range_deleter_ms / 2, add_orphans, l);
+  BSON_APPEND_ARRAY(row, "orphans", l->rows.bson);
+}
 
 static int64_t owned_size(const struct shard *sh, const uint8_t uuid[16]) {
   const struct collection *c = store_collection_by_uuid(sh->node.store, uuid);
@@ -25,6 +54,7 @@ static bool get_stats(struct request *r, bson_t *reply, struct error *err) {
   if (scale < 1) return error_set(err, ERR_BadValue, "scaleFactor must be positive");
   BSON_APPEND_ARRAY_BEGIN(reply, "stats", &stats);
   struct bson_array out = {.bson = &stats};
+  struct orphan_list orphans = {.arena = r->op->arena};
   bson_iter_init(&it, &collections);
   while (bson_iter_next(&it)) {
     bson_t one;
@@ -32,7 +62,9 @@ static bool get_stats(struct request *r, bson_t *reply, struct error *err) {
     iter_doc(&one, &it);
     bson_t *row = arena_bson(r->op->arena);
     BSON_APPEND_UTF8(row, "namespace", doc_str(&one, "ns", ""));
-    BSON_APPEND_INT64(row, "collSize", doc_uuid(&one, "UUID", uuid) ? owned_size(sh, uuid) / scale : 0);
+    bool has_uuid = doc_uuid(&one, "UUID", uuid);
+    BSON_APPEND_INT64(row, "collSize", has_uuid ? owned_size(sh, uuid) / scale : 0);
+    if (has_uuid && doc_bool(r->body, "withOrphans", false)) append_orphans(sh, uuid, &orphans, row);
     bson_array_add(&out, row);
   }
   bson_append_array_end(reply, &stats);

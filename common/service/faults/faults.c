@@ -209,6 +209,16 @@ static bool cut_clients_command(struct request *r, bson_t *reply, struct error *
 
 // --- the state ---
 
+static struct {
+  void (*append)(void *ctx, bson_t *reply);
+  void *ctx;
+} extension;
+
+void faults_extend_state(void (*append)(void *ctx, bson_t *reply), void *ctx) {
+  extension.append = append;
+  extension.ctx = ctx;
+}
+
 static bool state_command(struct request *r, bson_t *reply, struct error *err) {
   bson_t *hold = arena_bson(r->op->arena);
   hold_append_state(r->op->loop, hold);
@@ -223,6 +233,7 @@ static bool state_command(struct request *r, bson_t *reply, struct error *err) {
   frozen_waits_append(r->op->loop, reply);
   fault_timers_append(r->op->arena, NULL, NULL, reply);
   cluster_id_append(reply);
+  if (extension.append) extension.append(extension.ctx, reply);
   BCON_APPEND(reply, "pid", BCON_INT64(getpid()), "hostname", BCON_UTF8(own_hostname(r->op->arena)));
   return true;
 }

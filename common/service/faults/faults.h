@@ -42,6 +42,10 @@ bool faults_check_allowed(const struct request *r, struct error *err);
 // Reads a whole number of milliseconds from 0 to FAULT_MAX_MS. Fails with BadValue.
 bool faults_read_millis(const struct request *r, const char *field, int64_t *ms, struct error *err);
 
+// Registers a function that appends the daemon's own fields to the reply of _shardletFaults. It must not yield. NULL
+// removes it.
+void faults_extend_state(void (*append)(void *ctx, bson_t *reply), void *ctx);
+
 // Delays the replies of this process by `ms`, without jitter or timer. 0 also ends the delay of waiting replies.
 void faults_set_delay(int64_t ms);
 // Waits for the delay before the reply to a request is sent. Does not yield if no delay is set.

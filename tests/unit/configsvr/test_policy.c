@@ -204,6 +204,53 @@ static void draining_comes_first(void **state) {
   end(&w);
 }
 
+static void a_blocked_range_stops_no_other(void **state) {
+  // The chunks 0 to 2 are on sh0, and sh1 is the emptiest shard. A block is a shard and the number of chunks from the first.
+  static const struct {
+    enum move_reason reason;
+    int on_sh1, on_sh2;
+    const char *to; // NULL if nothing can move
+    int chunk;
+  } cases[] = {
+      {REASON_DRAINING, 1, 0, "sh2", 0},  {REASON_DRAINING, 1, 1, "sh1", 1},  {REASON_DRAINING, 3, 3},
+      {REASON_ZONE, 1, 0, "sh2", 0},      {REASON_ZONE, 2, 1, "sh2", 1},      {REASON_ZONE, 3, 3},
+      {REASON_IMBALANCE, 3, 0, "sh2", 0}, {REASON_IMBALANCE, 2, 2, "sh1", 2}, {REASON_IMBALANCE, 3, 3},
+  };
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    struct world w = make(3, "00012");
+    struct policy_move prevented = {0};
+    struct key first = bound_key(w.a, bound(&w, -1));
+    struct policy_block blocks[] = {{"sh1", first, bound_key(w.a, bound(&w, 10 * cases[i].on_sh1))},
+                                    {"sh2", first, bound_key(w.a, bound(&w, 10 * cases[i].on_sh2))}};
+    w.in.blocks = blocks;
+    w.in.n_blocks = cases[i].on_sh2 ? 2 : 1;
+    w.in.prevented = &prevented;
+    w.shards[0].draining = cases[i].reason == REASON_DRAINING;
+    w.shards[0].size = cases[i].reason == REASON_IMBALANCE ? 30 * MIB : 0;
+    w.shards[2].size = MIB;
+    w.shards[1].tags = w.shards[2].tags = tags(&w, "east");
+    if (cases[i].reason == REASON_ZONE) zone(&w, "east", -1, 30);
+    run(&w);
+    assert_int_equal(w.n, cases[i].to != NULL);
+    if (cases[i].to) expect(&w, 0, "sh0", cases[i].to, cases[i].chunk, cases[i].reason);
+    if (!cases[i].to) assert_int_equal(prevented.reason, cases[i].reason);
+    end(&w);
+  }
+}
+
+static void a_jumbo_chunk_counts_as_prevented_only_in_an_imbalance(void **state) {
+  for (int64_t mb = 2; mb <= 3; mb++) {
+    struct world w = make(2, "0x1");
+    struct policy_move prevented = {0};
+    w.in.prevented = &prevented;
+    w.shards[0].size = mb * MIB;
+    run(&w);
+    assert_int_equal(w.n, 0);
+    assert_int_equal(prevented.chunk.jumbo, mb == 3);
+    end(&w);
+  }
+}
+
 static void chunks_go_to_their_zone(void **state) {
   struct world w = make(3, "0000");
   w.shards[1].tags = tags(&w, "east");
@@ -333,6 +380,8 @@ int main(void) {
       cmocka_unit_test(neither_side_of_the_ideal_alone),
       cmocka_unit_test(jumbo_chunks_stay),
       cmocka_unit_test(draining_comes_first),
+      cmocka_unit_test(a_blocked_range_stops_no_other),
+      cmocka_unit_test(a_jumbo_chunk_counts_as_prevented_only_in_an_imbalance),
       cmocka_unit_test(chunks_go_to_their_zone),
       cmocka_unit_test(jumbo_chunks_leave_their_zone_only_when_asked),
       cmocka_unit_test(zoned_chunks_balance_within_their_zone),

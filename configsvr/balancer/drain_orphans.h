@@ -1,0 +1,14 @@
+// Lets a drain finish although every possible recipient still has orphans in the remaining ranges. That is the usual
+// case for a shard that was added a few minutes ago.
+#ifndef SHARDLET_CONFIGSVR_DRAIN_ORPHANS_H
+#define SHARDLET_CONFIGSVR_DRAIN_ORPHANS_H
+
+#include "configsvr/balancer/balancer_view.h"
+
+// Ends the delay of the orphans that overlap a chunk of a draining shard. The delay protects the queries of secondaries,
+// so it continues for a range that a secondary still reads. Returns true if it has ended a delay. The collection must be
+// open. May yield.
+bool drain_orphans_release(struct operation *op, const struct balancer_view *v, const struct collection_view *c,
+                           struct remotes *remotes);
+
+#endif
