@@ -173,6 +173,21 @@ static void add_advice(const struct report *r, const struct layout *l, struct bu
                                without_key));
 }
 
+// Names every collection that the run has left unsharded. Collections with the same reason share an entry.
+static void add_unsharded(const struct report *r, struct buf *out) {
+  struct arena *a = r->arena;
+  const struct collection_summary *end = r->collections + r->n_collections;
+  struct map *reasons = map_in_arena(a);
+  for (const struct collection_summary *c = r->collections; c < end; c++) {
+    if (!c->obstacle || map_puts(reasons, c->obstacle, reasons)) continue;
+    __attribute__((cleanup(buf_cleanup))) struct buf names = {0};
+    for (const struct collection_summary *same = c; same < end; same++)
+      if (same->obstacle && !strcmp(same->obstacle, c->obstacle))
+        buf_printf(&names, "%s%s", same > c ? ", " : "", same->ns);
+    add_item(r, out, "Not sharded: ", arena_printf(a, "%s (%s).", buf_str(&names), c->obstacle));
+  }
+}
+
 // --- the whole ---
 
 static bool lacks_line(const struct report *r) {
@@ -190,6 +205,7 @@ static void add_summary(const struct report *r, const struct layout *l, struct b
   if (r->repairable_gap && l->notes && (r->failure || lacks_line(r))) add_item(r, out, "Note: ", r->repairable_gap);
   if (r->chaos) add_paragraph(r, out, 0, r->chaos);
   if (r->chaos_advice) add_paragraph(r, out, 0, r->chaos_advice);
+  if (r->advises_keys) add_unsharded(r, out);
   if (r->untested) buf_printf(out, "%s\n", text_plain(r->arena, r->untested));
   if (!r->errors && (!r->failure || r->n_failing)) buf_printf(out, "%s\n", r->verdict);
 }

@@ -11,6 +11,7 @@
 
 struct totals {
   int64_t fresh, known, failing; // issues; `failing` omits unhandled errors
+  int64_t clean_ups;             // new issues that only empty a collection
   const char *opt_in;            // a word that --failOn would need for a new issue, or NULL
 };
 
@@ -19,17 +20,31 @@ static struct totals count_issues(const struct report *r) {
   for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
     t.fresh += issue_is_urgent(issue);
     t.known += issue->known;
+    t.clean_ups += !issue->known && !issue_is_urgent(issue);
     t.failing += issue->fails && !finding_is_unhandled(issue->first);
     if (!t.opt_in && !issue->known && !issue->fails) t.opt_in = issue->first->opt_in;
   }
   return t;
 }
 
+// Returns the first sentence of the verdict. It says "No findings" only if the report has no new finding at all.
+static const char *count_text(const struct report *r, const struct totals *t, const char *noun) {
+  struct arena *a = r->arena;
+  const char *others = NULL, *clean_ups = text_count(a, t->clean_ups, "clean-up");
+  if (r->n_of_default_key)
+    others = arena_printf(a, "%s of the default shard key", text_count(a, (int64_t)r->n_of_default_key, noun));
+  if (t->clean_ups)
+    others = arena_printf(a, "%s%s%s with deleteMany({})", others ? others : "", others ? " and " : "", clean_ups);
+  if (t->fresh) return arena_printf(a, "%s.", text_count(a, t->fresh, noun));
+  if (!others) return arena_printf(a, "No %ss.", noun);
+  return arena_printf(a, "Nothing is urgent. --report report.json lists %s.", others);
+}
+
 static const char *verdict(const struct report *r) {
   struct arena *a = r->arena;
   struct totals t = count_issues(r);
   const char *noun = r->settings->baseline ? "new finding" : "finding";
-  const char *text = t.fresh ? arena_printf(a, "%s.", text_count(a, t.fresh, noun)) : arena_printf(a, "No %ss.", noun);
+  const char *text = count_text(r, &t, noun);
   if (t.known) text = arena_printf(a, "%s The baseline accepts %s.", text, text_count(a, t.known, "finding"));
   if (r->n_new_unhandled)
     text =

@@ -59,6 +59,7 @@ struct collection_summary {
   bool suffers_from_probe; // it has findings that only the default key causes; they form no issues
   bool lacks_operations;   // it has too few operations for advice
   const char *sharding;    // "sharded by {_id: \"hashed\"}" or "not sharded"
+  const char *obstacle;    // why it is unsharded; NULL if it is sharded, or if the reason is unknown
   const char *advice;      // one or two sentences
   const char **details;    // further sentences; ends with NULL
   const char **remaining;  // each operation that would lack the advised key; ends with NULL
@@ -91,6 +92,7 @@ struct report {
   size_t n_unhandled, n_new_unhandled; // of the kind `unhandled-error`
   struct issue *issues; // in the same order. The findings of the default key form issues only if they fail the run.
   size_t n_issues;
+  size_t n_of_default_key;    // the groups of new findings that form no issues for that reason
   const char **notes;         // sentences, the most important first; ends with NULL
   size_t n_main_notes;        // the notes after these appear only in files
   const char *delay_note;     // the note that this cluster delays change events, or NULL

@@ -198,10 +198,10 @@ static void read_collection(struct report *r, const bson_t *doc, struct collecti
                                    .broadcast_now = doc_i64(counts, "broadcast", 0)};
   c->targeted = c->targeted_now;
   c->broadcast = c->broadcast_now;
-  c->sharding = c->is_sharded    ? arena_printf(a, "sharded by %s", shape_text(a, part_at(a, doc, "key")))
-                : reason         ? arena_printf(a, "not sharded: %s", reason)
-                : c->has_no_rule ? "not sharded: no rule matches it"
-                                 : "not sharded";
+  if (!c->is_sharded) c->obstacle = !reason && c->has_no_rule ? "no rule matches it" : reason;
+  c->sharding = c->is_sharded ? arena_printf(a, "sharded by %s", shape_text(a, part_at(a, doc, "key")))
+                : c->obstacle ? arena_printf(a, "not sharded: %s", c->obstacle)
+                              : "not sharded";
   read_advice(&x);
   c->details = sentences_finish(a, &x.details);
   c->remaining = sentences_finish(a, &x.remaining);

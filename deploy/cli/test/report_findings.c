@@ -117,6 +117,7 @@ static void group_findings(struct report *r) {
     struct collection_summary *c = map_gets(r->collection_of, f->ns);
     if (c && c->is_probe && (f->kind->properties & KIND_DEPENDS_ON_KEY) && !f->fails) {
       c->suffers_from_probe = true;
+      if (!f->known) r->n_of_default_key += !map_puts(g.parts, arena_printf(a, "%p group %s", (void *)c, f->group), c);
       continue;
     }
     struct issue *issue = issue_for(r, &g, f, c);

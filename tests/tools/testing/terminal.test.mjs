@@ -31,7 +31,8 @@ test('the findings of the default key are one piece of advice, unless they fail 
   const files = ['r.xml', 'r.md', 'r.html', 'r.sarif'], words = [...ONE, '--report=r.json', ...files.map(file => `--report=${file}`)];
   const { code, text } = await run(words, application, body, { GITHUB_ACTIONS: 'true' });
   assert.equal(code, 0, text);
-  assert.match(text, /Shard keys\n {2}shop\.orders: \{customerId: 1\} would target[^]*no new key for shop\.mails, shop\.prints\.[^]*\nNo findings\.\n/);
+  assert.match(text, /Shard keys\n {2}shop\.orders: \{customerId: 1\} would target[^]*no new key for shop\.mails, shop\.prints\.[^]*\nNothing is urgent\. .* \d+ findings of the default shard key\.\n/);
+  assert.match(text.replace(/\s+/g, ' '), /Not sharded: shop\.mails, shop\.prints \(.*unique index/);
   assert.doesNotMatch(text, /^::|Fix first|best candidate|Not counted/m);
   assert.ok(JSON.parse(read('r.json')).findings.length > 12);
   assert.deepEqual(JSON.parse(read('r.sarif')).runs[0].results, []);
