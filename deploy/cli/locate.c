@@ -6,11 +6,11 @@
 
 #include "common/bson/doc.h"
 #include "common/service/faults/daemon_names.h"
+#include "common/tools/control/user_commands.h"
 #include "deploy/cli/cluster/access.h"
 #include "deploy/cli/cluster/ask.h"
 
-// The compose file and the Helm chart list their daemons in these variables, as "host:port,host:port".
-#define ROUTERS_VARIABLE "SHARDLET_COMPOSE_ROUTERS"
+// Has the form of ROUTERS_VARIABLE.
 #define CONFIG_SERVERS_VARIABLE "SHARDLET_COMPOSE_CONFIG_SERVERS"
 
 // A container's own router comes first. Its loopback address works even if the container is disconnected.

@@ -50,6 +50,7 @@ export interface LauncherStatus {
    * the members that an index build waits for. With `--realistic`, they also name each set's frozen members.
    */
   notes?: string[];
+  problems?: Problem[];
 }
 
 /** The output of `status --json` for a cluster that has a launcher, which is the process of `shardlet up`. */
@@ -73,6 +74,30 @@ export interface ObservedStatus {
   reachesNobody?: boolean;
   /** The sentences that `status` prints below its table. */
   notes?: string[];
+  problems?: Problem[];
+}
+
+/** A state that lasts until you act, or for many minutes. It does not change `healthy`. */
+export interface Problem {
+  kind:
+    // A replica set or a daemon:
+    | 'lost majority' | 'emptied member' | 'mismatched' | 'died'
+    // The balancer or a drain:
+    | 'orphans' | 'jumbo' | 'failing migration' | 'failing round'
+    // Only a drain:
+    | 'balancer stopped' | 'balancer window' | 'balancing disabled' | 'migrations disabled' | 'zone' | 'unsharded collection' | 'primary shard' | 'drained';
+  /** The replica set, or the shard that should lose data. */
+  set?: string;
+  /** The daemon that has died. */
+  name?: string;
+  /** A collection, or the database of "primary shard". */
+  ns?: string;
+  /** The first sentence of `text`. */
+  summary: string;
+  /** The problem and its remedy. */
+  text: string;
+  /** The shell commands of the remedy, for the place where the cluster runs. Read `text` first, because a remedy can lose data. */
+  commands: string[];
 }
 
 export type MemberState =
@@ -221,6 +246,8 @@ export interface SetHealth {
   mismatch?: string;
   /** The members that have not finished their start or their initial sync. */
   starting?: string[];
+  /** If there is no primary, the voters that run without the set's data. They cannot vote. */
+  emptied?: string[];
   /** If there is no primary, the members that would be electable if they were not frozen, locked, in maintenance mode, out of disk space or shutting down. */
   ineligible?: string[];
   /** The links that have failed between running members. Injected cuts are not included. */
@@ -382,7 +409,7 @@ export interface ClusterEvent {
 export type WatchEvent =
   | OverviewEvent | DaemonEvent | ElectionEvent | OutageEvent | NetworkEvent | RouteEvent | ObserverEvent
   | DelayEvent | LagEvent | DelayedEvent | StallEvent | LockEvent | DiskEvent | FailPointEvent | QuiesceEvent | TimerEvent | HoldEvent
-  | ReadsEvent | WaitingEvent | BlockedEvent | PendingEvent | RollbackEvent | MigrationEvent | StaleEvent
+  | ReadsEvent | WaitingEvent | BlockedEvent | ProblemEvent | PendingEvent | RollbackEvent | MigrationEvent | StaleEvent
   | RequestsEvent | WritesEvent | SummaryEvent | PageEvent | NoticeEvent;
 
 export interface EventBase {
@@ -564,6 +591,12 @@ export interface WaitingEvent extends EventBase {
     | 'index' // An index build waits for a voter.
     | 'shard list'; // The routers in `names` wait for the config servers.
   names: string[];
+}
+
+export interface ProblemEvent extends EventBase, Problem {
+  event: 'problem';
+  /** False when the problem is no longer reported. That also happens when the daemon that reported it fails. */
+  lasts: boolean;
 }
 
 /** An operation waits for a frozen member. */

@@ -139,8 +139,24 @@ static enum set_condition judge_with_primary(const struct electorate *e, struct 
   return majority_has_space(e, v->primary) ? SET_WRITABLE : SET_DISK_FULL;
 }
 
+// The members of a new set lack its configuration too, but only for a moment. A member therefore counts as emptied once a
+// peer that has the configuration reports its long silence.
+static bool is_emptied(const struct electorate *e, const struct roster_daemon *d) {
+  if (!takes_part(d) || !doc_has(d->faults, "uninitiated")) return false;
+  struct daemon_list peers = roster_set(e->roster, d->set);
+  for (size_t i = 0; i < peers.n; i++) {
+    const bson_t *links = takes_part(peers.items[i]) ? peers.items[i]->links : NULL;
+    if (link_report_lists(links, "unheard", d->id) || link_report_lists(links, "excused", d->id)) return true;
+  }
+  return false;
+}
+
 static enum set_condition judge_without_primary(const struct electorate *e, struct set_verdict *v) {
   bool has_candidate = false;
+  for (size_t i = 0; i < e->voters.n; i++)
+    if (is_emptied(e, e->voters.items[i])) daemon_list_add(e->roster->arena, &v->emptied, e->voters.items[i]);
+  if (v->emptied.n && e->voters.n - v->missing.n - v->emptied.n < e->majority)
+    return v->mismatch ? SET_MISMATCHED : SET_NO_MAJORITY;
   for (size_t i = 0; i < e->voters.n; i++) {
     struct roster_daemon *d = e->voters.items[i];
     if (!takes_part(d) || d->member.passive) continue;
@@ -288,6 +304,7 @@ void health_append(struct arena *a, const struct set_verdict *v, bson_t *out) {
   daemon_list_append(a, &v->majority_awaits, "majorityAwaits", out);
   daemon_list_append(a, &v->index_awaits, "indexAwaits", out);
   if (v->starting.n) daemon_list_append(a, &v->starting, "starting", out);
+  if (v->emptied.n) daemon_list_append(a, &v->emptied, "emptied", out);
   if (v->ineligible.n) daemon_list_append(a, &v->ineligible, "ineligible", out);
   struct bson_array groups = {.bson = arena_bson(a)};
   for (const struct lost_links *links = v->lost_links; links; links = links->next) {

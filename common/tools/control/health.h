@@ -8,7 +8,7 @@
 // If several conditions apply, the verdict has the first.
 enum set_condition {
   SET_MISMATCHED,        // a member has lost the set's data or belongs to another cluster, and there is no primary
-  SET_NO_MAJORITY,       // too few voters are available
+  SET_NO_MAJORITY,       // too few voters are available and have their data
   SET_NO_CANDIDATE,      // no available member is electable
   SET_PARTITIONED,       // no electable member has links to a majority
   SET_ELECTING,          // there is no primary, but an election can succeed
@@ -49,6 +49,8 @@ struct set_verdict {
   int members, voters;
   struct daemon_list missing;  // the voters that are not available
   struct daemon_list starting; // the available members that have not finished their start or their initial sync
+  // If there is no primary, these voters run without the set's data. They cannot vote until a primary adds them again.
+  struct daemon_list emptied;
   // If there is no primary, these members could be elected once their `ineligible` reason ends.
   struct daemon_list ineligible;
   // If `point` is on, majority writes and index builds wait for these members. The lists are empty unless the set has a
@@ -70,7 +72,7 @@ bool health_check_unblocked(struct arena *a, const bson_t *faults, const char *s
 // Returns a name such as "no majority".
 const char *health_condition_name(enum set_condition condition);
 // Appends `condition`, `canElect`, `members` and `voters`, and the arrays of names `missing`, `majorityAwaits` and
-// `indexAwaits`. Appends `starting`, `ineligible`, `lostLinks`, `detached`, `lowDiskSpace`, `primary`,
+// `indexAwaits`. Appends `starting`, `emptied`, `ineligible`, `lostLinks`, `detached`, `lowDiskSpace`, `primary`,
 // `minorityPrimary`, `mismatch`, `unreachedPrimaries`, `hasMajorityPoint` and `majorityReads` if they are set.
 void health_append(struct arena *a, const struct set_verdict *v, bson_t *out);
 // Appends `ageSeconds`, the array `waitsFor` of {name, cause}, and `historyExhausted` if it is true.

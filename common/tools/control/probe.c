@@ -74,6 +74,7 @@ static const bson_t *with_conditions(struct arena *a, const bson_t *faults, cons
   (void)bson_concat(all, faults);
   // The number of free bytes would make each probe a new event.
   if (doc_has(status, "lowDiskSpace")) BSON_APPEND_BOOL(all, "lowDiskSpace", true);
+  if (doc_i64(status, "code", 0) == ERR_NotYetInitialized) BSON_APPEND_BOOL(all, "uninitiated", true);
   append_delay(status, all);
   append_majority_point(a, status, all);
   if (!doc_doc(status, "rollbacks", &state) || !doc_doc(&state, "history", &history)) return all;

@@ -26,6 +26,7 @@ struct roster_daemon {
   bool silent;              // it is paused, or a command has timed out
   bool isolated;            // it is cut off the network
   bool retired;             // it no longer belongs to the cluster
+  bool died;                // the launcher has seen an exit that nobody had requested
   bool external;            // the launcher did not start it, so it cannot be a target
   struct dispatcher *local; // set if the daemon is this process
   void *source;             // belongs to the creator of the roster
@@ -42,6 +43,7 @@ struct roster {
   bool (*is_cut)(const struct roster_daemon *a, const struct roster_daemon *b); // is symmetric
   // The verdict uses the members' `links`. A fault command leaves this false, because they do not show its repair yet.
   bool trusts_reports;
+  bool has_launcher; // is set only for problems_find()
 };
 
 void daemon_list_add(struct arena *a, struct daemon_list *list, struct roster_daemon *d);

@@ -39,6 +39,8 @@ void faults_copy_all(const bson_t *faults, bson_t *to) {
   copy_if_set(faults, "unreached", to);
   copy_if_set(faults, "frozenWaits", to);
   copy_if_set(faults, "shardWaits", to);
+  copy_if_set(faults, "uninitiated", to);
+  copy_if_set(faults, "balancerObstacles", to);
 }
 
 static const bson_t *launcher_row(struct arena *a, const bson_t *member) {
@@ -56,6 +58,7 @@ static const bson_t *launcher_row(struct arena *a, const bson_t *member) {
   bson_array_add_value(&row, value_array(doc_doc(member, "cutFrom", &peers) ? &peers : arena_bson(a)));
   bson_array_add_value(&row, value_int64(doc_i64(member, "pid", 0)));
   bson_array_add_value(&row, value_array(timers.bson));
+  if (doc_bool(member, "failed", false)) bson_array_add_value(&row, value_bool(true));
   return row.bson;
 }
 

@@ -12,10 +12,10 @@ void faults_keep(bson_t **kept, const bson_t *reply, const char *failure);
 // if they are set.
 void faults_copy_own(const bson_t *faults, bson_t *to);
 // Copies the same fields, and also cutFrom, timers, ineligible, indexBuildWaits, majorityPoint, unreached,
-// frozenWaits and shardWaits.
+// frozenWaits, shardWaits, uninitiated and balancerObstacles.
 void faults_copy_all(const bson_t *faults, bson_t *to);
 // Appends the array `daemons` of the event `launcher`, with [host, name, state, cutFrom, pid, timers] for each member of
-// the launcher's status. The array is empty if `status` is NULL.
+// the launcher's status. A seventh element `true` marks a member that has died unexpectedly. The array is empty if `status` is NULL.
 void launcher_rows_append(struct arena *a, const bson_t *status, bson_t *to);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "common/base/fast_hash.h"
 #include "common/tools/control/health.h"
+#include "common/tools/control/problems.h"
 
 const bson_t *observer_probe(struct operation *op, const struct observer *o, const char *id, bool is_router,
                              const bson_t *body, const char **failure) {
@@ -48,15 +49,25 @@ static void publish_health(struct observer *o, const char *set) {
   if (is_news(o, fields, map_gets(o->verdicts, set))) o->publish(o->ctx, "health", fields);
 }
 
+static void tell_problems(struct observer *o) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  bson_t *fields = arena_bson(a);
+  BSON_APPEND_ARRAY(fields, "problems", problems_find(picture_roster(a, o->picture, NULL)));
+  if (!is_news(o, fields, &o->problems)) return;
+  picture_apply(o->picture, "problems", fields);
+  if (o->publish) o->publish(o->ctx, "problems", fields);
+}
+
 void observer_tell(struct observer *o, const char *type, const bson_t *fields, struct told_event *last) {
   struct picture *p = o->picture;
   size_t known = p->n;
   if (!is_news(o, fields, last)) return;
   picture_apply(p, type, fields);
-  if (!o->publish) return;
-  o->publish(o->ctx, type, fields);
+  if (o->publish) o->publish(o->ctx, type, fields);
+  if (p->lacks_members) return;
+  tell_problems(o);
   // The verdict on a new member waits for the next roster, because the other members may still be unknown.
-  if (p->lacks_members || p->n > known) return;
+  if (!o->publish || p->n > known) return;
   const char *only = doc_str(fields, "set", NULL);
   for (size_t i = 0; i < p->n; i++) {
     const char *set = p->daemons[i]->set;

@@ -27,14 +27,15 @@ struct observer {
   void (*publish)(void *ctx, const char *type, const bson_t *fields);
   // Returns true while a page shows the logs of a set, which are then fetched after each probe. May be NULL.
   bool (*is_live)(void *ctx, const char *set);
-  struct map *verdicts; // internal: a struct told_event for each set
+  struct map *verdicts;       // internal: a struct told_event for each set
+  struct told_event problems; // internal
 };
 
 // Works like probe_send(), with the observer's connections and time limit.
 const bson_t *observer_probe(struct operation *op, const struct observer *o, const char *id, bool is_router,
                              const bson_t *body, const char **failure);
 // Publishes an event if it differs from *last or if a keyframe is due. The verdicts that it changes follow as events
-// `health`.
+// `health`, and the lasting problems as the event `problems`.
 void observer_tell(struct observer *o, const char *type, const bson_t *fields, struct told_event *last);
 
 // Returns {<name>: 1}.

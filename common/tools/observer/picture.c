@@ -26,6 +26,7 @@ struct picture *picture_new(struct arena *a) {
   *p = (struct picture){
       .arena = a, .by_id = map_new(), .strings = map_new(), .launcher_arena = arena_new(), .launcher_rows = map_new()};
   p->hold = arena_bson(a);
+  p->problems = arena_bson(a);
   arena_on_free(a, picture_free, p);
   return p;
 }
@@ -44,6 +45,7 @@ static void forget_launcher(struct picture *p) {
 void picture_await(struct picture *p, bool has_launcher) {
   p->lacks_members = p->lacks_routers = true;
   p->reaches_nobody = false;
+  bson_reinit(p->problems);
   p->lacks_launcher = has_launcher;
   if (!has_launcher) forget_launcher(p);
 }
@@ -98,10 +100,11 @@ static void consult_launcher(struct picture *p, struct daemon_state *d) {
   const bson_t *row = map_gets(p->launcher_rows, d->host); // see launcher_rows_append()
   bson_t names;
   d->state = d->peers_see ? d->peers_see : d->probed;
-  d->launching = false;
+  d->launching = d->died = false;
   if (!row) return;
   d->name = keep(p, row, "1");
   d->pid = doc_i64(row, "4", 0);
+  d->died = doc_bool(row, "6", false);
   const char *state = keep(p, row, "2");
   bool is_starting = !strcmp(state, "starting"), has_cause = failure_text(state) || !strcmp(state, "stopping");
   if (!is_starting && !is_probe_failure(state) && (has_cause || failure_text(d->probed))) d->state = state;
@@ -204,6 +207,11 @@ static void apply_hold(struct picture *p, const bson_t *event) {
     bson_copy_to_excluding_noinit(event, p->hold, "type", "at", NULL);
 }
 
+static void apply_problems(struct picture *p, const bson_t *event) {
+  bson_reinit(p->problems);
+  bson_copy_to_excluding_noinit(event, p->problems, "type", "at", NULL);
+}
+
 static void apply_observer(struct picture *p, const bson_t *event) {
   p->reaches_nobody = doc_bool(event, "reachesNobody", false);
   p->realistic = doc_bool(event, "realistic", false);
@@ -246,6 +254,7 @@ void picture_apply(struct picture *p, const char *type, const bson_t *event) {
   if (!strcmp(type, "roster")) apply_roster(p, event);
   if (!strcmp(type, "router_states")) apply_routers(p, event);
   if (!strcmp(type, "hold")) apply_hold(p, event);
+  if (!strcmp(type, "problems")) apply_problems(p, event);
   if (!strcmp(type, "observer")) apply_observer(p, event);
   if (!strcmp(type, "launcher")) apply_launcher(p, event);
   if (!is_sorted(p)) qsort(p->daemons, p->n, sizeof *p->daemons, compare_daemons);
@@ -270,12 +279,13 @@ bool picture_may_miss_sets(const struct picture *p, const char *set) {
 
 struct roster *picture_roster(struct arena *a, const struct picture *p, const char *set) {
   struct roster *r = arena_alloc(a, sizeof *r);
-  *r = (struct roster){.arena = a, .is_cut = is_cut, .trusts_reports = true};
-  bool with_primaries = picture_may_miss_sets(p, set);
+  *r = (struct roster){
+      .arena = a, .is_cut = is_cut, .trusts_reports = true, .has_launcher = map_count(p->launcher_rows) > 0};
+  bool with_primaries = set && picture_may_miss_sets(p, set);
   for (size_t i = 0; i < p->n; i++) {
     struct daemon_state *d = p->daemons[i];
-    if (d->removed || d->is_router) continue;
-    if (strcmp(d->set, set) != 0 && (!with_primaries || strcmp(d->state, "primary") != 0)) continue;
+    if (d->removed || (set && d->is_router)) continue;
+    if (set && strcmp(d->set, set) != 0 && (!with_primaries || strcmp(d->state, "primary") != 0)) continue;
     struct roster_daemon *m = arena_alloc(a, sizeof *m);
     *m = (struct roster_daemon){
         .name = d->name,
@@ -286,6 +296,8 @@ struct roster *picture_roster(struct arena *a, const struct picture *p, const ch
         .faults = d->faults,
         .links = d->links,
         .mismatch = d->mismatch,
+        .is_router = d->is_router,
+        .died = d->died,
         .is_config = !strcmp(d->set, "config"),
         .responds = !failure_text(d->state),
         .source = d,

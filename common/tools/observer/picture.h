@@ -22,6 +22,7 @@ struct daemon_state {
   const char *mismatch;    // the reason if it does not belong to the cluster, and otherwise NULL
   bool is_router, votes, arbiter, passive;
   bool launching;                 // the probes fail, and the launcher has started a process that has not replied yet
+  bool died;                      // the launcher has seen an exit that nobody had requested
   bool restarting;                // it has exited or is starting, and it has not served since
   bool removed;                   // it no longer belongs to the cluster
   const bson_t *cut_from;         // the launcher's array of names, or NULL; valid until the next event
@@ -49,6 +50,7 @@ struct picture {
   const struct daemon_state
       *observer;           // the router that reports; NULL for a plain set, or if the picture was never complete
   bson_t *hold;            // the fields of the event `hold`; empty if there is no hold
+  bson_t *problems;        // the fields of the event `problems`; empty if the observer is of a release before 0.11.0
   int64_t clock_offset_ms; // converts a wall time of the observer to one of this process
   bool reaches_nobody;
   bool realistic; // the observer has the parameter realisticFailures
@@ -66,7 +68,7 @@ bool picture_is_blind(const struct picture *p);
 void picture_apply(struct picture *p, const char *type, const bson_t *event);
 
 // Returns the current members of a set, for health_judge(). If picture_may_miss_sets() is true, the primaries of the other
-// sets follow. The `source` of each is its struct daemon_state.
+// sets follow. If `set` is NULL, returns all current daemons. The `source` of each is its struct daemon_state.
 struct roster *picture_roster(struct arena *a, const struct picture *p, const char *set);
 // Returns true if a member of the set has a cut link, or reports a daemon that it cannot reach.
 bool picture_may_miss_sets(const struct picture *p, const char *set);

@@ -18,8 +18,10 @@
 #include "common/service/faults/daemon_names.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/shape.h"
+#include "deploy/cli/locate.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/fault_text.h"
+#include "deploy/cli/watch/problem_lines.h"
 #include "deploy/cli/watch/rollbacks.h"
 
 enum { DOWN_MS = 120000, POLL_MS = 20, MAX_RUNNING = 256 };
@@ -47,6 +49,26 @@ static size_t find_running(struct arena *a, long port, const char *found[MAX_RUN
   return n;
 }
 
+static void explain_no_launcher(struct arena *a, struct error *err) {
+  if (runs_in_pod()) {
+    const char *namespace_option = kubectl_command(a) + strlen("kubectl");
+    (void)error_set(err, ERR_NonExistentPath,
+                    "This command needs the launcher of 'shardlet up', which this pod does not run. Under Helm:\n"
+                    "  down           helm%s uninstall RELEASE\n"
+                    "  add-shard      helm%s upgrade RELEASE CHART --reuse-values --set shards=N\n"
+                    "  remove-shard   the command removeShard in mongosh, then helm upgrade",
+                    namespace_option, namespace_option);
+    return;
+  }
+  (void)error_set(
+      err, ERR_NonExistentPath,
+      "This command needs the launcher of 'shardlet up', which this container does not run. Under Compose:\n"
+      "  down           docker compose --profile sh3 down\n"
+      "  add-shard      docker compose --profile sh3 up -d, then sh.addShard('sh3/shardlet-sh3a:27017') in mongosh\n"
+      "  remove-shard   the command removeShard in mongosh\n"
+      "Every command works on a cluster in one container: docker run shardlet:slim cluster --members 3 --routers 2");
+}
+
 const char *running_cluster(struct arena *a, const struct options *o, struct error *err) {
   const char *data = options_string(o, "data", NULL), *of_test = getenv(CLUSTER_VARIABLE), *found[MAX_RUNNING];
   if (!data && !options_has(o, "port") && of_test && *of_test) data = of_test;
@@ -58,26 +80,8 @@ const char *running_cluster(struct arena *a, const struct options *o, struct err
   if (!options_has(o, "port") && folder_in_use(DEFAULT_FOLDER)) return DEFAULT_FOLDER;
   size_t n = find_running(a, options_int(o, "port", 0), found);
   if (n == 1) return found[0];
-  if (!n && runs_in_pod() && !options_has(o, "port")) {
-    const char *kubectl = kubectl_command(a), *namespace_option = kubectl + strlen("kubectl");
-    (void)error_set(err, ERR_NonExistentPath,
-                    "This command needs the launcher of 'shardlet up', which this pod does not run. Under Helm:\n"
-                    "  logs           %s logs POD\n"
-                    "  down           helm%s uninstall RELEASE\n"
-                    "  add-shard      helm%s upgrade RELEASE CHART --reuse-values --set shards=N\n"
-                    "  remove-shard   the command removeShard in mongosh, then helm upgrade",
-                    kubectl, namespace_option, namespace_option);
-    return NULL;
-  }
   if (!n && runs_in_container() && !options_has(o, "port")) {
-    (void)error_set(
-        err, ERR_NonExistentPath,
-        "This command needs the launcher of 'shardlet up', which this container does not run. Under Compose:\n"
-        "  logs           docker compose logs SERVICE\n"
-        "  down           docker compose --profile sh3 down\n"
-        "  add-shard      docker compose --profile sh3 up -d, then sh.addShard('sh3/shardlet-sh3a:27017') in mongosh\n"
-        "  remove-shard   the command removeShard in mongosh\n"
-        "Every command works on a cluster in one container: docker run shardlet:slim cluster --members 3 --routers 2");
+    explain_no_launcher(a, err);
     return NULL;
   }
   if (!n) {
@@ -222,6 +226,7 @@ static void print_status(struct arena *a, const bson_t *answer) {
   for (struct array_reader notes = array_at(answer, "notes"); array_next_str(&notes, &note);)
     (void)printf("\n%s\n", text_plain(a, note));
   rollbacks_print_notes(a, answer);
+  problems_print(a, answer);
 }
 
 int ask_status(const char *name, struct command_line *line) {
@@ -280,6 +285,10 @@ int ask_down(const char *name, struct command_line *line) {
     (void)error_set(&err, ERR_BadValue,
                     "shardlet down stops a whole cluster. To stop a part of it, use: shardlet kill %s", line->words[0]);
     return print_error(&err);
+  }
+  if (locate_bypasses_launcher(line)) { // The daemons would keep running.
+    explain_no_launcher(a, &err);
+    return fail(&err);
   }
   const char *data = folder_to_stop(o), *folder = data ? data : running_cluster(a, o, &err);
   const char *absent = runs_in_container() ? err.message : "No cluster runs here.";

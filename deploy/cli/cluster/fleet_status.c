@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
 #include "common/tools/control/link_report.h"
+#include "common/tools/control/problems.h"
 #include "common/tools/control/requests.h"
 #include "common/service/faults/fault_timers.h"
 #include "common/tools/observer/fault_fields.h"
@@ -128,6 +129,7 @@ void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
     const struct member *m = d->source;
     // The launcher's commands keep waiting for a slow process. The verdicts describe the present, as an observer's do.
     d->responds = (m->pid || m->external) && !failure_text(d->state);
+    d->died = m->failed;
     healthy &= !m->failed;
     bson_array_add(m->external ? &external : &own, member_row(r, d));
   }
@@ -143,5 +145,8 @@ void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
   healthy &= note_mismatches(op, f, &notes);
   if (notes.n) BSON_APPEND_ARRAY(reply, "notes", notes.bson);
   append_verdicts(r, f, reply);
+  r->has_launcher = true;
+  const bson_t *problems = problems_find(r);
+  if (!bson_empty(problems)) BSON_APPEND_ARRAY(reply, "problems", problems);
   BSON_APPEND_BOOL(reply, "healthy", healthy);
 }

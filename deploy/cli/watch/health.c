@@ -36,6 +36,10 @@ const char *set_text(const char *set) {
 static const char *no_primary_cause(struct arena *a, const struct set_verdict *v) {
   if (v->condition == SET_NO_CANDIDATE) return ", because no available member is electable";
   if (v->condition == SET_PARTITIONED) return ", because no member can reach a majority and be elected";
+  if (v->condition == SET_NO_MAJORITY && v->emptied.n)
+    return arena_printf(a, ", because %s %s no data and cannot vote%s. An election needs a majority",
+                        names_text(a, &v->emptied), v->emptied.n > 1 ? "have" : "has",
+                        v->missing.n ? arena_printf(a, ", and %s cannot be reached", names_text(a, &v->missing)) : "");
   if (v->condition == SET_NO_MAJORITY && v->members > 1)
     return arena_printf(a, ", and %zu of %d %smembers cannot be reached. An election needs a majority", v->missing.n,
                         v->voters, v->voters < v->members ? "voting " : "");

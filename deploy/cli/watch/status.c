@@ -16,6 +16,7 @@
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/injected.h"
 #include "deploy/cli/watch/no_router.h"
+#include "deploy/cli/watch/problem_lines.h"
 #include "deploy/cli/watch/rollbacks.h"
 #include "deploy/cli/watch/routes.h"
 
@@ -184,7 +185,7 @@ static const bson_t *member_row(struct arena *a, const struct status *s, const s
 static const bson_t *describe(struct arena *a, const struct status *s) {
   const struct picture *p = s->feed.picture;
   struct bson_array members = {.bson = arena_bson(a)};
-  bson_t *status = arena_bson(a), *hold = arena_bson(a);
+  bson_t *status = arena_bson(a), *hold = arena_bson(a), problems;
   for (size_t i = 0; i < p->n; i++)
     if (!p->daemons[i]->removed) bson_array_add(&members, member_row(a, s, p->daemons[i]));
   BCON_APPEND(status, "ok", BCON_BOOL(true), "uri", BCON_UTF8(s->uri), "members", BCON_ARRAY(members.bson), "sets",
@@ -195,6 +196,8 @@ static const bson_t *describe(struct arena *a, const struct status *s) {
   else if (!bson_empty(hold))
     BSON_APPEND_DOCUMENT(status, "hold", hold);
   if (s->notes.n) BSON_APPEND_ARRAY(status, "notes", s->notes.bson);
+  if (!picture_is_blind(p) && doc_doc(p->problems, "problems", &problems) && !bson_empty(&problems))
+    BSON_APPEND_ARRAY(status, "problems", &problems);
   return status;
 }
 
@@ -235,6 +238,7 @@ static void print_table(struct arena *a, const struct picture *p, const bson_t *
   for (struct array_reader r = array_at(status, "notes"); array_next_str(&r, &note);)
     output_summary(&(struct output){0}, NULL, note);
   rollbacks_print_notes(a, status);
+  problems_print(a, status);
 }
 
 int command_status(const char *name, struct command_line *line) {

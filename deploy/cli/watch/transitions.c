@@ -15,6 +15,7 @@
 #include "deploy/cli/watch/injected.h"
 #include "deploy/cli/watch/lost_links.h"
 #include "deploy/cli/watch/majority_reads.h"
+#include "deploy/cli/watch/problem_lines.h"
 #include "deploy/cli/watch/routes.h"
 
 // An election can become known before the failure that caused it. Its report waits this long for that of the failure.
@@ -50,6 +51,7 @@ struct transitions {
   struct election_records *records;
   const struct daemon_state *blind; // the observer, if it was reported to reach nobody
   bson_t *frozen_work;              // see frozen_work_report()
+  bson_t *problems;                 // see problems_report()
 };
 
 static struct reported_set *reported_set(struct transitions *t, const char *name) {
@@ -272,6 +274,7 @@ bool transitions_report(struct transitions *t, struct arena *a) {
   }
   if (is_complete) frozen_work_report(a, p, t->out, t->frozen_work);
   routes_report(t->routes, a);
+  problems_report(a, t->out, p->problems, t->problems);
   return is_complete;
 }
 
@@ -280,6 +283,7 @@ struct transitions *transitions_new(const struct picture *p, const struct output
   *t = (struct transitions){
       p, out, picture_new_map(p), NULL, injected_new(p, out), routes_new(p, out), election_records_new(p)};
   t->frozen_work = arena_bson(p->arena);
+  t->problems = arena_bson(p->arena);
   return t;
 }
 

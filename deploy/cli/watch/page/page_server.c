@@ -35,7 +35,8 @@ static bool has_page(const struct page_server *p) {
 
 static void publish(void *server, const bson_t *event) {
   // The journal needs a type that outlives the event.
-  static const char *const types[] = {"member", "roster", "health", "launcher", "observer", "history", "log"};
+  static const char *const types[] = {"member",   "roster",   "health",  "problems",
+                                      "launcher", "observer", "history", "log"};
   const struct page_server *p = server;
   bson_t *fields = bson_new();
   bson_copy_to_excluding_noinit(event, fields, "type", "at", NULL);

@@ -1,0 +1,343 @@
+#include "common/tools/control/problems.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "common/bson/doc_array.h"
+#include "common/tools/control/health.h"
+#include "common/tools/control/user_commands.h"
+
+// Each of `set`, `name`, `ns` and `command` may be NULL.
+struct problem {
+  const char *kind, *set, *name, *ns;
+  const char *summary, *remedy; // sentences; with a command, the remedy ends with a colon
+  const char *command;
+};
+
+static void add(struct arena *a, struct bson_array *list, const struct problem *p) {
+  bson_t *row = arena_bson(a);
+  struct bson_array commands = {.bson = arena_bson(a)};
+  char *text = arena_printf(a, "%s %s", p->summary, p->remedy);
+  if (p->command)
+    bson_array_add_str(&commands, p->command);
+  else
+    text[strlen(text) - 1] = '.';
+  BSON_APPEND_UTF8(row, "kind", p->kind);
+  if (p->set) BSON_APPEND_UTF8(row, "set", p->set);
+  if (p->name) BSON_APPEND_UTF8(row, "name", p->name);
+  if (p->ns) BSON_APPEND_UTF8(row, "ns", p->ns);
+  BCON_APPEND(row, "summary", BCON_UTF8(p->summary), "text", BCON_UTF8(text), "commands", BCON_ARRAY(commands.bson));
+  bson_array_add(list, row);
+}
+
+// --- the balancer and drains (configsvr/balancer/obstacles.h) ---
+
+struct obstacle {
+  const struct roster *roster;
+  struct arena *arena;
+  const bson_t *row;
+  const char *shard, *ns, *to, *zone;
+  const char *js_shard, *js_ns, *js_to; // the same as JavaScript literals
+  bool draining;
+};
+
+static const char *on_router(const struct obstacle *o, const char *script) {
+  return user_mongosh_command(o->roster, NULL, script);
+}
+
+static const char *cannot_drain(const struct obstacle *o, const char *cause) {
+  return arena_printf(o->arena, "The drain of %s cannot finish, because %s.", o->shard, cause);
+}
+
+// Returns an error message as a sentence.
+static const char *error_of(const struct obstacle *o) {
+  const char *error = doc_str(o->row, "error", "");
+  return arena_printf(o->arena, "%s%s", error, *error && error[strlen(error) - 1] == '.' ? "" : ".");
+}
+
+static const char *clock_text(struct arena *a, time_t seconds) {
+  char text[64];
+  struct tm parts;
+  bool is_soon = seconds - time(NULL) < 12L * 3600;
+  return localtime_r(&seconds, &parts) && strftime(text, sizeof text, is_soon ? "%T %Z" : "%F %T %Z", &parts)
+             ? arena_strdup(a, text)
+             : "later";
+}
+
+static void word_orphans(const struct obstacle *o, struct problem *p) {
+  struct arena *a = o->arena;
+  const char *subject = o->draining ? arena_printf(a, "The drain of %s", o->shard) : "The balancer";
+  p->summary =
+      arena_printf(a, "%s is waiting, because %s cannot receive %s %s from %s while it has orphans in that range.",
+                   subject, o->to, o->ns, doc_str(o->row, "range", ""), o->shard);
+  if (!doc_has(o->row, "until")) {
+    p->remedy =
+        arena_printf(a,
+                     "%s deletes them when the queries that were running before the range left it have ended. To "
+                     "end the wait, close your old cursors on %s.",
+                     o->to, o->ns);
+    return;
+  }
+  p->remedy = arena_printf(a, "%s keeps them until %s. To end the wait, turn off its delay for orphans:", o->to,
+                           clock_text(a, (time_t)doc_i64(o->row, "until", 0)));
+  p->command = user_mongosh_command(o->roster, doc_str(o->row, "toHosts", ""),
+                                    "db.adminCommand({setParameter: 1, orphanCleanupDelaySecs: 0})");
+}
+
+static void word_jumbo(const struct obstacle *o, struct problem *p) {
+  struct arena *a = o->arena;
+  if (o->draining) {
+    p->summary = cannot_drain(o, arena_printf(a, "it has jumbo chunks of %s", o->ns));
+    p->remedy = "A drain moves chunks of any size once you clear their flags:";
+    p->command =
+        on_router(o, arena_printf(a,
+                                  "const c = db.getSiblingDB('config'); c.chunks.find({uuid: "
+                                  "c.collections.findOne({_id: %s}).uuid, shard: %s, jumbo: true}).forEach(k => "
+                                  "db.adminCommand({clearJumboFlag: %s, bounds: [k.min, k.max]}))",
+                                  o->js_ns, o->js_shard, o->js_ns));
+    return;
+  }
+  p->summary = o->zone ? arena_printf(a,
+                                      "The balancer cannot move a chunk of %s from %s to the zone %s, because the "
+                                      "chunk is jumbo.",
+                                      o->ns, o->shard, o->zone)
+                       : arena_printf(a,
+                                      "The balancer cannot even out %s, because the chunks that it would move off %s "
+                                      "are jumbo.",
+                                      o->ns, o->shard);
+  p->remedy = "To let it split such a chunk, add a field to the shard key with refineCollectionShardKey.";
+}
+
+// Returns the name in the recipient's error about a missing index (recipient_collection.c), or NULL.
+static const char *missing_index(const struct obstacle *o) {
+  static const char before[] = "shard is missing the index ";
+  const char *start = strstr(doc_str(o->row, "error", ""), before);
+  const char *end = start ? strstr(start += strlen(before), " and has chunks of ") : NULL;
+  return end ? arena_strndup(o->arena, start, (size_t)(end - start)) : NULL;
+}
+
+static void word_failing_migration(const struct obstacle *o, struct problem *p) {
+  struct arena *a = o->arena;
+  const char *index = missing_index(o), *dot = strchr(o->ns, '.');
+  p->summary = arena_printf(a, "The balancer's last %lld migrations of %s from %s have failed.",
+                            (long long)doc_i64(o->row, "failures", 0), o->ns, o->shard);
+  if (index && dot) {
+    p->remedy = arena_printf(
+        a, "%s lacks the index %s. Create that index again through a router, or drop it on all shards:", o->to, index);
+    p->command = on_router(o, arena_printf(a, "db.getSiblingDB(%s).getCollection(%s).dropIndex(%s)",
+                                           user_js_string(a, arena_strndup(a, o->ns, (size_t)(dot - o->ns))),
+                                           user_js_string(a, dot + 1), user_js_string(a, index)));
+    return;
+  }
+  p->remedy = arena_printf(a,
+                           "The last one went to %s, and it ended with this error: %s The balancer keeps trying. The "
+                           "donor's log has the details:",
+                           o->to, error_of(o));
+  p->command = user_shardlet_command(o->roster, "logs", o->shard);
+}
+
+static void word_failing_round(const struct obstacle *o, struct problem *p) {
+  p->summary = "The balancer's last rounds have failed before they moved anything.";
+  p->remedy = arena_printf(o->arena, "The last error was: %s Balancing continues by itself when you remove that cause.",
+                           error_of(o));
+}
+
+static void word_stopped(const struct obstacle *o, struct problem *p) {
+  p->summary = cannot_drain(o, "the balancer is stopped");
+  p->remedy = "Start the balancer:";
+  p->command = on_router(o, "sh.startBalancer()");
+}
+
+static void word_window(const struct obstacle *o, struct problem *p) {
+  p->summary = arena_printf(o->arena, "The drain of %s is waiting for the balancer's activeWindow.", o->shard);
+  p->remedy = "To let the balancer work now, remove the window:";
+  p->command =
+      on_router(o, "db.getSiblingDB('config').settings.updateOne({_id: 'balancer'}, {\\$unset: {activeWindow: 1}})");
+}
+
+static void word_balancing_disabled(const struct obstacle *o, struct problem *p) {
+  p->summary = cannot_drain(o, arena_printf(o->arena, "balancing is disabled for %s", o->ns));
+  p->remedy = "Enable it:";
+  p->command = on_router(o, arena_printf(o->arena, "sh.enableBalancing(%s)", o->js_ns));
+}
+
+static void word_migrations_disabled(const struct obstacle *o, struct problem *p) {
+  p->summary = cannot_drain(o, arena_printf(o->arena, "migrations are disabled for %s", o->ns));
+  p->remedy = "Enable them:";
+  p->command = on_router(
+      o, arena_printf(o->arena, "db.adminCommand({setAllowMigrations: %s, allowMigrations: true})", o->js_ns));
+}
+
+static void word_zone(const struct obstacle *o, struct problem *p) {
+  const char *zone = o->zone ? o->zone : "";
+  p->summary =
+      cannot_drain(o, arena_printf(o->arena, "it has chunks of %s in the zone %s, which no remaining shard belongs to",
+                                   o->ns, zone));
+  p->remedy = "Add another shard to the zone:";
+  p->command =
+      on_router(o, arena_printf(o->arena, "sh.addShardToZone(%s, %s)", o->js_to, user_js_string(o->arena, zone)));
+}
+
+static void word_unsharded(const struct obstacle *o, struct problem *p) {
+  p->summary = cannot_drain(o, arena_printf(o->arena, "it has the unsharded collection %s", o->ns));
+  p->remedy = "The balancer does not move such a collection, so move it yourself:";
+  p->command =
+      on_router(o, arena_printf(o->arena, "db.adminCommand({moveCollection: %s, toShard: %s})", o->js_ns, o->js_to));
+}
+
+static void word_primary_shard(const struct obstacle *o, struct problem *p) {
+  p->summary = cannot_drain(o, arena_printf(o->arena, "it is the primary shard of the database %s", o->ns));
+  p->remedy = "The balancer does not move databases, so move it yourself:";
+  p->command = on_router(o, arena_printf(o->arena, "db.adminCommand({movePrimary: %s, to: %s})", o->js_ns, o->js_to));
+}
+
+static void word_drained(const struct obstacle *o, struct problem *p) {
+  p->summary = arena_printf(o->arena, "%s is drained, but it still belongs to the cluster.", o->shard);
+  p->remedy = "To remove it, repeat removeShard until its state is 'completed':";
+  p->command = on_router(o, arena_printf(o->arena, "db.adminCommand({removeShard: %s})", o->js_shard));
+}
+
+static const struct {
+  const char *kind;
+  void (*word)(const struct obstacle *o, struct problem *p);
+} wordings[] = {
+    {"orphans", word_orphans},
+    {"jumbo", word_jumbo},
+    {"failing migration", word_failing_migration},
+    {"failing round", word_failing_round},
+    {"balancer stopped", word_stopped},
+    {"balancer window", word_window},
+    {"balancing disabled", word_balancing_disabled},
+    {"migrations disabled", word_migrations_disabled},
+    {"zone", word_zone},
+    {"unsharded collection", word_unsharded},
+    {"primary shard", word_primary_shard},
+    {"drained", word_drained},
+};
+
+// Skips a kind that only a later release knows.
+static void add_obstacle(const struct roster *r, const bson_t *row, struct bson_array *list) {
+  struct arena *a = r->arena;
+  struct obstacle o = {r,
+                       a,
+                       row,
+                       doc_str(row, "shard", ""),
+                       doc_str(row, "ns", ""),
+                       doc_str(row, "to", ""),
+                       doc_str(row, "zone", NULL),
+                       .draining = doc_bool(row, "draining", false)};
+  struct problem p = {
+      .kind = doc_str(row, "kind", ""), .set = doc_str(row, "shard", NULL), .ns = doc_str(row, "ns", NULL)};
+  o.js_shard = user_js_string(a, o.shard);
+  o.js_ns = user_js_string(a, o.ns);
+  o.js_to = user_js_string(a, o.to);
+  for (size_t i = 0; i < sizeof wordings / sizeof *wordings; i++) {
+    if (strcmp(wordings[i].kind, p.kind) != 0) continue;
+    wordings[i].word(&o, &p);
+    add(a, list, &p);
+  }
+}
+
+// --- replica sets and daemons ---
+
+// Returns the name of a member's set for the start of a sentence. The observers know the config servers by different names.
+static const char *set_subject(const struct roster_daemon *member) {
+  return member->is_config ? "The config servers' replica set" : member->set;
+}
+
+// Returns an available member with the set's data, preferably one that can be elected. Returns NULL if there is none.
+static const struct roster_daemon *find_survivor(const struct roster *r, const char *set) {
+  struct daemon_list members = roster_set(r, set);
+  const struct roster_daemon *best = NULL;
+  for (size_t i = 0; i < members.n; i++) {
+    const struct roster_daemon *d = members.items[i];
+    if (daemon_is(d, "secondary") && daemon_is_available(d) && (!best || best->member.passive)) best = d;
+  }
+  return best;
+}
+
+// The emptied members can stay in the configuration, and the new primary then copies its data to them.
+static const char *force_command(const struct roster *r, const struct roster_daemon *survivor) {
+  static const char electable[] =
+      "const c = rs.conf(), me = db.hello().me; Object.assign(c.members.find(m => m.host === me), {votes: 1, priority: "
+      "1, hidden: false, secondaryDelaySecs: 0}); rs.reconfig(c, {force: true})";
+  return user_mongosh_command(r, survivor->id,
+                              survivor->member.passive ? electable : "rs.reconfig(rs.conf(), {force: true})");
+}
+
+static void add_lost_majority(const struct roster *r, const char *set, const struct set_verdict *v,
+                              struct bson_array *list) {
+  struct arena *a = r->arena;
+  const struct roster_daemon *survivor = find_survivor(r, set);
+  const char *missing = daemon_list_text(a, &v->missing), *subject = set_subject(v->emptied.items[0]);
+  struct problem p = {"lost majority", set};
+  if (2 * (v->voters - (int)v->emptied.n) > v->voters) {
+    p.kind = "emptied member";
+    p.summary = arena_printf(a, "%s can elect a primary only with a member that is missing (%s).", subject, missing);
+    p.remedy = "Bring that member back. If its data is lost too, start it with an empty directory, and 'shardlet "
+               "status' will show how to force a configuration.";
+    add(a, list, &p);
+    return;
+  }
+  p.summary = arena_printf(a, "%s has lost the data of too many members to elect a primary again by itself.", subject);
+  const char *first = v->missing.n ? arena_printf(a, "First bring back %s if you can. ", missing) : "";
+  if (survivor) {
+    p.remedy =
+        arena_printf(a,
+                     "%sUnless you can restore the members' directories, force a configuration on %s. That loses "
+                     "the writes which only the other members had, even if they were acknowledged:",
+                     first, survivor->name);
+    p.command = force_command(r, survivor);
+  } else {
+    p.remedy = arena_printf(a, "%sWithout a secondary that has the data, you must restore a backup.", first);
+  }
+  add(a, list, &p);
+}
+
+static void add_mismatch(struct arena *a, const struct roster_daemon *member, struct bson_array *list) {
+  add(a, list,
+      &(struct problem){
+          "mismatched", member->set,
+          .summary = arena_printf(a, "%s has no primary that belongs to the cluster.", set_subject(member)),
+          .remedy = "Look for a wrong volume or host name, because the cluster recovers by itself when the "
+                    "right members return. If the data is gone, restore a backup, or follow 'A replica set "
+                    "does not belong to the cluster' in the manual's troubleshooting.md."});
+}
+
+static bool may_have_lost_data(const struct roster_daemon *d) {
+  return !d->retired && (d->mismatch || doc_has(d->faults, "uninitiated"));
+}
+
+// Judges each set at most once, and only if one of its members gives a reason.
+static void add_for_set_of(const struct roster *r, size_t index, struct bson_array *list) {
+  const struct roster_daemon *d = r->all.items[index];
+  if (!may_have_lost_data(d)) return;
+  for (size_t i = 0; i < index; i++)
+    if (may_have_lost_data(r->all.items[i]) && !strcmp(r->all.items[i]->set, d->set)) return;
+  struct set_verdict v = health_judge(r, d->set);
+  if (v.condition == SET_MISMATCHED) add_mismatch(r->arena, d, list);
+  if (v.condition == SET_NO_MAJORITY && v.emptied.n) add_lost_majority(r, d->set, &v, list);
+}
+
+static void add_death(const struct roster *r, const struct roster_daemon *d, struct bson_array *list) {
+  add(r->arena, list,
+      &(struct problem){"died", d->set, d->name,
+                        .summary = arena_printf(r->arena, "%s has died unexpectedly.", d->name),
+                        .remedy = "'shardlet logs' shows its last lines. To start it again, run:",
+                        .command = user_shardlet_command(r, "revive", d->name)});
+}
+
+const bson_t *problems_find(const struct roster *r) {
+  struct bson_array list = {.bson = arena_bson(r->arena)};
+  bson_t row;
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct roster_daemon *d = r->all.items[i];
+    if (d->died && !d->retired) add_death(r, d, &list);
+    add_for_set_of(r, i, &list);
+    // A primary without a majority may have a successor, whose balancer knows better.
+    if (!doc_has(d->faults, "balancerObstacles") || health_judge(r, d->set).primary != d) continue;
+    for (struct array_reader rows = array_at(d->faults, "balancerObstacles"); array_next_doc(&rows, &row);)
+      add_obstacle(r, &row, &list);
+  }
+  return list.bson;
+}

@@ -1,0 +1,25 @@
+// Builds the shell commands that a user pastes where the cluster runs. The form follows this process's environment:
+// Compose, the Helm chart, another container, or a plain machine. Results are allocated from the roster's arena, and no
+// function yields.
+//
+// Clients choose the names in these commands, so each name must pass through user_js_string() or be checked here.
+#ifndef SHARDLET_CONTROL_USER_COMMANDS_H
+#define SHARDLET_CONTROL_USER_COMMANDS_H
+
+#include "common/tools/control/roster.h"
+
+// The compose file and the Helm chart list their routers in this variable, as "host:port,host:port".
+#define ROUTERS_VARIABLE "SHARDLET_COMPOSE_ROUTERS"
+
+// Returns true if a shell and a program's options take the word literally. `word` may be NULL.
+bool user_is_plain_word(const char *word);
+// Returns a JavaScript string literal that contains nothing which a shell interprets between double quotes.
+const char *user_js_string(struct arena *a, const char *text);
+// Returns a command that runs `script` in mongosh. `hosts` is a member or "SET/host,host", or NULL for a router. The
+// script stands between double quotes, so it must write "$" as "\\$". Returns NULL if no usable address is known.
+const char *user_mongosh_command(const struct roster *r, const char *hosts, const char *script);
+// Returns a command that runs `shardlet COMMAND TARGET` on the cluster. Returns NULL if the target is no plain name, or if
+// no usable address is known.
+const char *user_shardlet_command(const struct roster *r, const char *command, const char *target);
+
+#endif

@@ -1,0 +1,151 @@
+// `status`, `watch` and the page name each lasting problem alike, and its remedy works as it is pasted.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { test } from 'node:test';
+import { MaxKey, MinKey } from 'mongodb';
+import { launchCluster } from '../../support/cluster.mjs';
+import { longOnly } from '../../support/environment.mjs';
+import { assertFormat } from '../../support/formats.mjs';
+import { openPage } from '../../support/live-view.mjs';
+import { expectExit } from '../../support/program.mjs';
+import { until, untilNoError } from '../../support/wait.mjs';
+import { shardlet, startWatch } from '../../support/watching.mjs';
+import { paste, startAt } from './pasting.mjs';
+
+async function problemsOf(t, { args, env }, type = 'ObservedStatus') {
+  const { lines: [json] } = await shardlet(t, ['status', '--json', ...args], env).ended;
+  return assertFormat(type, JSON.parse(json)).problems ?? [];
+}
+
+const problem = (t, site, kind, type) => until(async () => (await problemsOf(t, site, type)).find(p => p.kind === kind), `the problem ${kind}`);
+const noProblem = (t, site, type) => until(async () => !(await problemsOf(t, site, type)).length, 'the end of all problems');
+const removed = ({ admin }, shard) => until(async () => (await admin.command({ removeShard: shard })).state === 'completed', `the removal of ${shard}`);
+
+/** Shards a collection of 60 documents on sh1, and returns a function that moves a range. */
+async function fill({ admin, client }, name = 'c') {
+  await admin.command({ enableSharding: 'app', primaryShard: 'sh1' });
+  await admin.command({ shardCollection: `app.${name}`, key: { _id: 1 } });
+  await client.db('app').collection(name).insertMany(Array.from({ length: 60 }, (_, _id) => ({ _id, n: _id })));
+  return (min, max, toShard) => admin.command({ moveRange: `app.${name}`, min: { _id: min }, max: { _id: max }, toShard });
+}
+
+const rangeDeletions = async ({ cluster }, shard) => (await (await cluster.primary(shard)).client()).db('config').collection('rangeDeletions');
+
+test('a drain avoids a shard with orphans, and ends their delay only if it must', async t => {
+  const site = await startAt(t, 'compose', { shards: 3 }), move = await fill(site), watch = startWatch(t, [], site.env);
+  await watch.event('cluster');
+  await move(0, 10, 'sh3');
+  await move(30, 60, 'sh2'); // sh1 is now the smallest shard
+  await removed(site, 'sh3');
+  assert.equal(await (await rangeDeletions(site, 'sh1')).countDocuments(), 2);
+  await removed(site, 'sh2');
+  assert.equal(await site.client.db('app').collection('c').countDocuments(), 60);
+  assert.deepEqual(watch.events('problem'), []);
+});
+
+test('orphans that a secondary reads block only their own range', async t => {
+  const site = await startAt(t, 'compose', { members: 2 }), move = await fill(site), c = site.client.db('app').collection('c');
+  const page = await openPage(t, site.router.port), watch = startWatch(t, [], site.env);
+  await move(40, 50, 'sh2');
+  await c.updateOne({ _id: 0 }, { $set: { n: -1 } }, { writeConcern: { w: 2 } });
+  const cursor = c.find({}, { readPreference: 'secondary', batchSize: 1, hint: '_id_' });
+  await cursor.next();
+  await move(0, 10, 'sh2');
+  await site.admin.command({ removeShard: 'sh2' });
+
+  const found = await problem(t, site, 'orphans');
+  assert.match(found.text, /^The drain of sh2 is waiting, because sh1 cannot receive app\.c .*_id: 0 .* until \d\d:\d\d:\d\d/);
+  assert.equal((await site.admin.command({ removeShard: 'sh2' })).remaining.chunks, 1);
+  const event = assertFormat('WatchEvent', await watch.event('problem', { kind: 'orphans', lasts: true }));
+  const shown = (await page.event('problems', e => e.problems.length)).problems[0];
+  for (const other of [event, shown]) assert.deepEqual([other.summary, other.commands], [found.summary, found.commands]);
+  assert.ok((await expectExit(0, ['status'], site.env)).includes(`${found.summary} sh1 keeps`));
+
+  await paste(found.commands[0], site.env);
+  await removed(site, 'sh2');
+  await watch.event('problem', { kind: 'orphans', lasts: false });
+});
+
+// A shell would run the commands in this name.
+const HOSTILE = 'c"\'`exit 7`\\ !é';
+
+for (const place of ['compose', 'kubernetes', 'manual']) {
+  test(`each obstacle of a drain has a working remedy: ${place}`, longOnly(place !== 'compose'), async t => {
+    const site = await startAt(t, place), { admin, client } = site, move = await fill(site, HOSTILE), ns = `app.${HOSTILE}`, config = client.db('config');
+    await admin.command({ balancerStop: 1 });
+    await move(0, 10, 'sh2');
+    await admin.command({ enableSharding: 'other', primaryShard: 'sh2' });
+    await client.db('app').collection('plain').insertOne({});
+    await admin.command({ moveCollection: 'app.plain', toShard: 'sh2' });
+    await config.collection('chunks').updateOne({ min: { _id: 0 } }, { $set: { jumbo: true } });
+    await admin.command({ removeShard: 'sh2' });
+    await admin.command({ addShardToZone: 'sh2', zone: 'east' });
+    await admin.command({ updateZoneKeyRange: ns, min: { _id: 0 }, max: { _id: 10 }, zone: 'east' });
+    await config.collection('collections').updateOne({ _id: ns }, { $set: { noBalance: true } });
+    await admin.command({ setAllowMigrations: ns, allowMigrations: false });
+    const hour = n => `${String((new Date().getHours() + n) % 24).padStart(2, '0')}:00`;
+    await config.collection('settings').updateOne({ _id: 'balancer' }, { $set: { activeWindow: { start: hour(3), stop: hour(4) } } });
+
+    for (const kind of ['balancer stopped', 'balancer window', 'balancing disabled', 'migrations disabled', 'jumbo', 'zone', 'unsharded collection', 'primary shard', 'drained']) {
+      const { set, commands: [command] } = await problem(t, site, kind);
+      assert.equal(set, 'sh2');
+      assert.match(command, { compose: /^docker compose run --rm shell --eval/, kubernetes: /^kubectl -n demo run/, manual: /^mongosh --host/ }[place]);
+      await paste(command, site.env);
+    }
+    assert.deepEqual((await admin.command({ listShards: 1 })).shards.map(shard => shard._id), ['sh1']);
+    assert.equal(await client.db('app').collection(HOSTILE).countDocuments(), 60);
+    await noProblem(t, site);
+  });
+}
+
+test('a migration that keeps failing is named, and it does not stop the others', async t => {
+  const site = await startAt(t, 'manual'), { admin, client, cluster } = site, [moveBad, moveGood] = [await fill(site, 'bad'), await fill(site, 'good')];
+  for (const move of [moveBad, moveGood]) await move(0, 10, 'sh2');
+  await (await cluster.sets.sh2.members[0].client()).db('app').collection('bad').createIndex({ n: 1 });
+  await admin.command({ removeShard: 'sh2' });
+  const found = await problem(t, site, 'failing migration');
+  assert.match(found.text, /migrations of app\.bad from sh2 have failed\. sh1 lacks the index n_1\./);
+  await until(async () => (await admin.command({ removeShard: 'sh2' })).remaining.chunks === 1);
+  await paste(found.commands[0]);
+  await removed(site, 'sh2');
+  await noProblem(t, site);
+});
+
+test('the balancer names the orphans that keep a range out of its zone', async t => {
+  const site = await startAt(t, 'manual'), { admin } = site, move = await fill(site);
+  await admin.command({ addShardToZone: 'sh1', zone: 'east' });
+  await move(0, 10, 'sh2');
+  await admin.command({ updateZoneKeyRange: 'app.c', min: { _id: new MinKey() }, max: { _id: new MaxKey() }, zone: 'east' });
+  const found = await problem(t, site, 'orphans');
+  assert.match(found.text, /^The balancer is waiting/);
+  await paste(found.commands[0]);
+  await until(async () => (await admin.command({ balancerCollectionStatus: 'app.c' })).balancerCompliant);
+  await noProblem(t, site);
+});
+
+test('a set whose majority was emptied needs a forced configuration', async t => {
+  const site = await startAt(t, 'compose', { shards: 1, members: 3 }), c = site.client.db('app').collection('c'), [, second, third] = site.cluster.sets.sh1.members;
+  await c.insertOne({}, { writeConcern: { w: 3 } });
+  await Promise.all([second, third].map(member => member.stop('SIGKILL')));
+  for (const member of [second, third]) fs.rmSync(member.data, { recursive: true });
+  await second.launch();
+  assert.deepEqual((await problem(t, site, 'emptied member')).commands, []); // the third member may still have newer writes
+  await third.launch();
+  const found = await problem(t, site, 'lost majority');
+  assert.match((await expectExit(1, ['status'], site.env)), /sh1-2 and sh1-3 have no data and cannot vote/);
+  await paste(found.commands[0], site.env);
+  assert.equal(await untilNoError(() => c.countDocuments()), 1);
+  await c.insertOne({}, { writeConcern: { w: 3 } });
+  await noProblem(t, site);
+});
+
+test('the launcher and its router name a daemon that has died', async t => {
+  const cluster = await launchCluster({ shards: 1 });
+  t.after(() => cluster.stop());
+  const { data } = cluster, members = await cluster.status(), local = { args: ['--data', data] };
+  process.kill(members.find(member => member.name === 'sh1').pid, 'SIGKILL');
+  const found = await problem(t, local, 'died', 'Status');
+  assert.deepEqual(await problem(t, { args: ['--uri', cluster.uri] }, 'died'), found);
+  await paste(found.commands[0], { SHARDLET_CLUSTER: data });
+  await noProblem(t, local, 'Status');
+});
