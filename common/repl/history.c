@@ -68,6 +68,7 @@ static void add_record(struct repl *r, int64_t now_us, const struct consensus_no
   uint64_t numbers[] = {consensus_term(r->consensus), note->subject};
   uint64_t key = fnv1a_64(FNV1A_64_BASIS, numbers, sizeof numbers);
   key = hash_text(hash_text(hash_text(key, note->kind), note->peer), note->reason);
+  vote_log_add(&r->history.votes, note, key, now_us / 1000);
   bson_t record = BSON_INITIALIZER;
   BSON_APPEND_UTF8(&record, "kind", note->kind);
   append_position(r, &record);

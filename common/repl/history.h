@@ -4,7 +4,7 @@
 #define SHARDLET_REPL_HISTORY_H
 
 #include "common/bson/record_ring.h"
-#include "common/repl/consensus/consensus.h"
+#include "common/repl/vote_log.h"
 
 struct repl;
 
@@ -19,6 +19,7 @@ struct append_slot {
 // It starts as zero.
 struct repl_history {
   struct record_ring ring;
+  struct vote_log votes;
   struct append_slot appends[2]; // oldest first; the newest append may never have been acknowledged
   uint64_t running_ms;           // see repl_history_running()
   int32_t rollback_id;           // the last known one; 0 until a member with rollbacks discards entries

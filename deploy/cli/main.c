@@ -32,7 +32,7 @@ static const struct option_group *const watch_groups[] = {&watch_group, &selecti
 static const struct option_group *const chunks_groups[] = {&chunks_group, &selection_group, &router_group, &help_group,
                                                            NULL};
 static const struct option_group *const ready_groups[] = {&ready_group, &help_group, NULL};
-static const struct option_group *const logs_groups[] = {&logs_group, &help_group, NULL};
+static const struct option_group *const logs_groups[] = {&logs_group, &router_group, &help_group, NULL};
 static const struct option_group *const cluster_groups[] = {&selection_group, &help_group, NULL};
 static const struct option_group *const link_groups[] = {&link_group, &selection_group, &router_group, &help_group,
                                                          NULL};
@@ -76,9 +76,9 @@ static const struct launcher_command commands[] = {
      command_status, .example = "--json", .page = "watching.md",
      .details = "Under a launcher, the exit code is 1 if the cluster is still starting, if a daemon has died "
                 "unexpectedly, or if a replica set does not belong to the cluster. It is 0 even if a replica set has "
-                "no primary, so check the field sets of --json for that. Without a launcher, or with --uri, it is 1 if "
-                "a replica set has "
-                "no primary or no router is reachable."},
+                "no primary, so check the `sets` field of --json for that. Without a launcher, or with --uri, it is 1 "
+                "if a replica set has no primary or no router is reachable. Below the table, the command names each "
+                "problem that does not end by itself, with its remedy."},
     {"chunks", "[NAMESPACE]", "Show each chunk's range, version, shard and SQLite file, and the stale routers.",
      chunks_groups, 1, command_chunks, .example = "shop.orders", .page = "sharding.md#chunks-on-disk",
      .details =
@@ -96,9 +96,12 @@ static const struct launcher_command commands[] = {
      .example = "sh1-primary -f", .page = "troubleshooting.md",
      .details =
          "The output starts with the last 64 KiB of each log, and control characters are escaped. A role selects the "
-         "member that has it when the command starts. With --data, the cluster need not be running."},
+         "member that has it when the command starts. With --data, the cluster need not be running. Without a "
+         "launcher, as under Compose, the lines come from the daemons' memory, and the command names each daemon that "
+         "does not answer."},
     {"down", "", "Stop the cluster.", cluster_groups, 1, ask_down, .example = "--port 27017", .page = "cluster.md",
-     .details = "The command also succeeds if no cluster is running."},
+     .details = "The command also succeeds if no cluster is running. It fails under Compose and Kubernetes, where it "
+                "cannot stop the daemons."},
     {"demo", "", "Show a failover that loses no write, and a stale router.", demo_groups, 0, launcher_demo,
      .example = "", .page = "install.md",
      .details =

@@ -1,0 +1,53 @@
+// `shardlet logs` and `shardlet down` in a cluster without a launcher.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { shardlet as run } from '../../support/program.mjs';
+import { until } from '../../support/wait.mjs';
+import { shardlet } from '../../support/watching.mjs';
+import { administer } from '../../support/wire.mjs';
+import { startAt } from './pasting.mjs';
+
+const namesIn = text => [...new Set(text.trim().split('\n').map(line => line.split(/\s+/)[1]))].sort();
+
+test('logs merges the lines of the daemons, and names a daemon that does not answer', async t => {
+  const { cluster, router, env } = await startAt(t, 'compose'), [member] = cluster.sets.sh2.members;
+  const all = await run(['logs'], env), times = all.stdout.trim().split('\n').map(line => line.slice(0, 12));
+  assert.deepEqual([all.code, all.stderr, namesIn(all.stdout).filter(name => !name.includes('mongos') && !name.includes(':'))], [0, '', ['cfg', 'sh1', 'sh2']]);
+  assert.equal(namesIn(all.stdout).length, 4);
+  if (times[0] < times.at(-1)) assert.deepEqual(times, times.toSorted()); // unless the day has changed
+  for (const target of ['cfg', 'config', 'cfg-primary']) assert.deepEqual(namesIn((await run(['logs', target], env)).stdout), ['cfg']);
+  assert.match((await run(['logs', 'sh9'], env)).stderr, /there is no 'sh9'/);
+
+  const following = shardlet(t, ['logs', 'sh2', '-f', '--uri', `mongodb://${router.hostPort}/`]), starts = () => following.lines.filter(line => /Waiting for connections/.test(line));
+  await following.line(line => /Waiting for connections/.test(line));
+  await member.stop('SIGKILL');
+  const partial = await run(['logs'], env);
+  assert.deepEqual([partial.code, namesIn(partial.stdout).length], [0, 3]);
+  assert.match(partial.stderr, /^sh2 does not answer.*'docker logs sh2'/);
+  assert.equal((await run(['logs', 'sh2'], env)).code, 1);
+  await member.start();
+  await until(() => starts().length >= 2);
+  await administer(member.port, { setParameter: 1, orphanCleanupDelaySecs: 1 });
+  await following.line(line => /orphanCleanupDelaySecs/.test(line));
+  assert.equal(starts().length, 2);
+
+  const down = await run(['down'], env);
+  assert.equal(down.code, 1);
+  assert.match(down.stderr, /docker compose --profile sh3 down/);
+  await router.stop('SIGKILL');
+  assert.deepEqual(namesIn((await run(['logs', 'sh1'], env)).stdout), ['sh1']);
+});
+
+test('a member logs its vote, and its refusal with the reason', async t => {
+  const { cluster, env } = await startAt(t, 'compose', { shards: 1, members: 3 }), primary = await cluster.primary('sh1');
+  const [behind, ahead] = cluster.sets.sh1.members.filter(member => member !== primary);
+  await behind.stop('SIGKILL');
+  await (await primary.client()).db('app').collection('c').insertOne({}, { writeConcern: { w: 'majority' } });
+  await administer(ahead.port, { replSetFreeze: 3600 });
+  await primary.stop('SIGKILL');
+  await behind.launch();
+  const shows = text => until(async () => (await run(['logs', 'sh1'], env)).stdout.match(text), text);
+  await shows(new RegExp(`Refused a pre-vote .*"${behind.hostPort}".*"the candidate's log lacks entries that this member has"`));
+  await administer(ahead.port, { replSetFreeze: 0 }).catch(() => {}); // It may have been elected to pass its log on.
+  await shows(new RegExp(`Granted a vote .*"${ahead.hostPort}"`));
+});
