@@ -85,12 +85,12 @@ for (const [, file] of guide.matchAll(/`((?:common|configsvr|deploy|mongos|proto
 
 // The words are counted as by `wc -w`. If a needed fact does not fit, raise the page's budget and say why in the commit.
 const BUDGETS = {
-  changelog: 2850, cluster: 900, compatibility: 450, compose: 800, consistency: 2100, containers: 1400, experiments: 2700,
+  changelog: 2850, cluster: 900, compatibility: 450, compose: 825, consistency: 2100, containers: 1400, experiments: 2700,
   'failover-bugs': 950, failures: 2100, faults: 1400, glossary: 800, install: 1100, kubernetes: 950, modes: 400, operations: 1050,
   performance: 1050, planning: 1100, README: 300, 'replica-sets': 1200, security: 750, 'set-view': 1050, sharding: 1800,
-  'testing-applications': 1600, troubleshooting: 1200, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
+  'testing-applications': 1600, troubleshooting: 1100, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
   watching: 1850,
-  'reference/benchmarks': 3750, 'reference/chaos': 1600, 'reference/cli': 3750, 'reference/differences': 4550,
+  'reference/benchmarks': 3750, 'reference/chaos': 1600, 'reference/cli': 3850, 'reference/differences': 4550,
   'reference/fail-points': 1700, 'reference/failure-cases': 2300, 'reference/features': 1000, 'reference/json': 900,
   'reference/limits': 2400, 'reference/options': 1100, 'reference/parameters': 1300, 'reference/plan': 675, 'reference/README': 175,
   'reference/report': 2800, 'reference/watching': 2100,

@@ -7,6 +7,7 @@ import { launchCluster } from '../../support/cluster.mjs';
 import { longOnly } from '../../support/environment.mjs';
 import { assertFormat } from '../../support/formats.mjs';
 import { openPage } from '../../support/live-view.mjs';
+import { killProcess } from '../../support/outcome.mjs';
 import { expectExit } from '../../support/program.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
 import { shardlet, startWatch } from '../../support/watching.mjs';
@@ -143,7 +144,7 @@ test('the launcher and its router name a daemon that has died', async t => {
   const cluster = await launchCluster({ shards: 1 });
   t.after(() => cluster.stop());
   const { data } = cluster, members = await cluster.status(), local = { args: ['--data', data] };
-  process.kill(members.find(member => member.name === 'sh1').pid, 'SIGKILL');
+  killProcess(members.find(member => member.name === 'sh1').pid);
   const found = await problem(t, local, 'died', 'Status');
   assert.deepEqual(await problem(t, { args: ['--uri', cluster.uri] }, 'died'), found);
   await paste(found.commands[0], { SHARDLET_CLUSTER: data });
