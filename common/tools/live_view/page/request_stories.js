@@ -18,13 +18,13 @@ const pauseMs = 10000, mostBranches = 4, mostInnerWaits = 3;
 const waits = {
   reply: ['reply of {on}', '{by} waited for {on}'], silence: ['{on} sent nothing', '{on} sent nothing'], stoodStill: ['{by} stood still', '{by} stood still'],
   primary: ['no primary in {on}', '{by} found no primary in {on}'], member: ['no suitable member in {on}', '{by} found no suitable member in {on}'],
-  connection: ['connecting to {on}', '{by} waited for a connection to {on}'], refresh: ['refresh', '{by} waited for a routing table'],
+  refresh: ['refresh', '{by} waited for a routing table'],
   replication: ['replication', '{by} waited for replication'], catchUp: ['catching up', '{by} waited to catch up'], lock: ['lock', '{by} waited for a lock'],
   session: ['busy session', '{by} waited for another command of the session'], backpressure: ['backpressure', '{by} waited for earlier writes'],
   criticalSection: ['critical section', '{on} was in a critical section'], prepared: ['prepared transaction', '{by} waited for a prepared transaction'],
   hold: ['hold', '{by} waited at a hold'], stall: ['stall', '{by} was stalled'], delay: ['injected delay', '{by} waited for an injected delay'],
   ddl: ['DDL operation', '{by} waited for a DDL operation'], diskSpace: ['disk space', '{by} waited for disk space'], fsyncLock: ['fsyncLock', '{by} waited for fsyncUnlock'],
-  idleShard: ['idle shard', '{by} waited for an idle shard'], newData: ['new data', '{by} waited for new data'], other: ['other wait', '{by} waited'],
+  idleShard: ['idle shard', '{by} waited for an idle shard'], newData: ['new data', '{by} waited for new data'], other: ['other wait', '{by} was slow to reply'],
 };
 /** @type {Record<string, string>} */
 const presentTense = { waited: 'waits', sent: 'sends', found: 'finds', was: 'is' };
@@ -34,9 +34,9 @@ const retryRemarks = { unsafe: 'a retry is not safe', cursor: 'a cursor cannot m
 const verdicts = { yes: 'applied', no: 'not applied', unknown: 'may have been applied', partly: 'partly applied', acknowledged: 'acknowledged, no majority', ifCommitted: 'in a transaction' };
 
 /** @param {number} ms */
-export const span = ms => (ms < 1 ? '<1 ms' : duration(ms));
+export const span = ms => (ms < 1 ? '<1 ms' : duration(Math.floor(ms)));
 /** @param {string} template @param {Record<string, any>} wait */
-const fill = (template, wait) => template.replace(/\{(\w+)\}/g, (_, field) => setText(wait[field] ?? (field === 'on' ? 'a collection' : 'a member')));
+const fill = (template, wait) => template.replace(/ in \{on\}/, part => (wait.on ? part : '')).replace(/\{(\w+)\}/g, (_, field) => setText(wait[field] ?? (field === 'on' ? 'a collection' : 'a member')));
 /** @param {{start: number, ms: number}} x */
 export const endOf = x => x.start + x.ms;
 /** Counts the requests that the records stand for. @param {RequestRecord[]} records */
@@ -89,14 +89,16 @@ export function groupsOf(requests, explain) {
   return groups.sort((a, b) => Number(b.running) - Number(a.running) || b.from - a.from);
 }
 
-/** @param {Group[]} groups @returns {[string, string]} */
-export function headlineOf(groups) {
+/** @param {Group[]} groups @param {boolean} [lacksSources] @returns {[string, string]} */
+export function headlineOf(groups, lacksSources) {
   const all = groups.flatMap(g => g.rows.flat()), present = groups.filter(g => g.running), running = all.filter(r => r.running), past = all.filter(r => !r.running && !isOnlyMarked(r));
   const failed = countOf(past.filter(r => r.code)), left = countOf(past.filter(r => r.clientLeft)), doubtful = countOf(past.filter(r => r.applied === 'unknown'));
   const parts = /** @type {[number, string, string][]} */ ([[countOf(past) - failed - left, 'waited or was retried', 'waited or were retried'], [failed, 'failed', 'failed'], [left, 'lost its client', 'lost their client']]);
   const summary = parts.filter(([n]) => n).map(([n, one, several], i) => `${i ? count(n) : many(n, 'request')} ${n === 1 ? one : several}`).join(', ').replace(/(.*), /, '$1, and ');
-  const rest = `${doubtful ? `${many(doubtful, 'write')} may have been applied. ` : ''}A fast request that succeeds is not listed.`;
-  if (!running.length) return [summary || 'No slow or failed request is on record', summary || all.length ? rest : 'Connect your application and break something. Each request that waits, is retried or fails then appears here.'];
+  const rest = `${doubtful ? `${many(doubtful, 'write')} may have been applied. ` : ''}${all.some(isOnlyMarked) ? 'Other fast' : 'Fast'} requests that succeed are not listed.`;
+  if (!all.length && lacksSources) return ['The list is incomplete', 'The daemons that answer have no record of a slow or failed request.'];
+  if (!all.length) return ['No slow or failed request is on record', 'Connect your application and break something. Its requests appear here when they wait, are retried or fail.'];
+  if (!running.length) return [summary || `${many(countOf(all), 'request was', 'requests were')} marked with a comment`, rest];
   const because = present.length === 1 && running[0].cause ? `, because ${present[0].origin.title}` : '';
   return [`${many(countOf(running), 'request is', 'requests are')} waiting now${because}`, `${summary && `Earlier, ${summary}. `}${rest}`];
 }
@@ -115,11 +117,11 @@ export function limitsOf(sources, isPlain) {
 export function summaryOf(row) {
   const [r] = row, namespaces = new Set(row.map(x => x.ns)).size, time = `${countOf(row) > 1 ? 'up to ' : ''}${span(longestOf(row))}`;
   const isMany = r.command === 'insert' ? row.every(x => x.documents > 1) : row.every(x => x.multi && !x.documents);
-  const notes = [namespaces > 1 && `${namespaces} collections`, r.documents && many(r.documents, r.command === 'insert' ? 'document' : 'statement'), r.shape,
-    r.applied && !r.transaction && (r.retryable ? 'retryable' : 'not retryable'), r.app];
-  const verdict = r.applied === 'no' && r.retryable ? 'this attempt wrote nothing' : verdicts[r.applied] ?? (r.transaction ? verdicts.ifCommitted : '');
+  const notes = [namespaces > 1 && `${namespaces} collections`, r.documents && many(r.documents, r.command === 'insert' ? 'document' : 'statement'), r.shape !== '{}' && r.shape,
+    r.applied && !r.transaction && (r.retryable ? 'retryable' : 'not retryable'), r.app && `by ${r.app}`];
+  const verdict = r.applied === 'no' && r.retryable ? 'this attempt wrote nothing' : r.applied === 'yes' && r.affected === 0 ? 'nothing was changed' : verdicts[r.applied] ?? (r.transaction ? verdicts.ifCommitted : '');
   const [result, remark] = r.running ? ['no reply yet', `for ${time}`] : r.clientLeft ? ['the client left', verdict || `after ${time}`]
-    : r.code ? [r.error ?? `error ${r.code}`, verdict || `after ${time}`] : [`ok ${countOf(row) > 1 ? 'within' : 'after'} ${span(longestOf(row))}`, verdict];
+    : r.unacknowledged ? ['no reply, as w: 0', verdict] : r.code ? [r.error ?? `error ${r.code}`, verdict || `after ${time}`] : [`ok ${countOf(row) > 1 ? 'within' : 'after'} ${span(longestOf(row))}`, verdict];
   return {
     collection: namespaces > 1 ? '' : r.ns?.replace(/^[^.]*\.?(\$cmd.*)?/, '') ?? '', command: r.command + (isMany && /^(insert|update|delete)$/.test(r.command) ? 'Many' : ''),
     notes: notes.filter(Boolean).join(' · '), result, remark, bad: !!(r.running || r.clientLeft || r.code), doubtful: !r.running && ['unknown', 'partly'].includes(r.applied),
@@ -132,16 +134,17 @@ function linesOf(r, step, inner) {
   /** @param {RequestStep} s @param {string} name */
   const label = (s, name = fill(waits[s.for]?.[0] ?? s.for, s)) => [name, s.count > 1 && many(s.count, s.for === 'reply' ? 'round trip' : 'time'), span(s.ms)].filter(Boolean).join(' · ');
   const isSilent = (/** @type {RequestStep} */ s) => s.for === 'silence' || s.for === 'stoodStill', open = (/** @type {RequestStep} */ s) => (s.running ? ' open' : '');
-  const reported = inner.filter(s => s !== silence && s.ms >= Math.max(step.ms / 10, 1) && (s.for !== 'reply' || s.ms >= 100)).sort((a, b) => b.ms - a.ms).slice(0, mostInnerWaits).sort((a, b) => a.start - b.start);
+  const reported = inner.filter(s => !(silence && isSilent(s)) && s.ms >= Math.max(r.ms / 10, 1) && (s.for !== 'reply' || s.ms >= 100)).sort((a, b) => b.ms - a.ms).slice(0, mostInnerWaits).sort((a, b) => a.start - b.start);
   const kind = silence || isSilent(step) ? 'silent' : step.error || step.running || step.for === 'primary' ? 'wait' : isCall ? 'ok' : 'own';
-  const isRetry = isCall && r.steps.some(s => s.for === 'reply' && s.error && !isStale(s) && s.set === step.set && s !== step && endOf(s) <= step.start + 1);
-  const text = silence ? `${step.on} ${silence.running ? 'has sent' : 'sent'} nothing for ${span(silence.ms)}` : isCall ? label(step, `${isRetry ? 'retry: ' : ''}${step.on}`) : label(step);
+  const followsFailure = r.steps.some(s => s.for === 'reply' && s.error && !isStale(s) && s.set === step.set && s !== step && endOf(s) <= step.start + 1);
+  const text = silence ? `${step.on} ${silence.running ? 'has sent' : 'sent'} nothing for ${span(silence.ms)}` : isCall ? label(step, `${followsFailure ? 'retry: ' : ''}${step.on}`)
+    : label(followsFailure && step.for === 'primary' ? { ...step, on: undefined } : step);
   const versions = step.stale?.sent && step.stale.wanted ? ` · sent ${step.stale.sent}, has ${step.stale.wanted}` : '';
   /** @type {Line} */
   const first = [[kind + open(step), text]];
   /** @type {Line} */
   const second = reported.map(s => [(isSilent(s) ? 'silent' : 'own') + open(s), `${s.by === r.server || isSilent(s) ? '' : `in ${s.by}: `}${label(s)}`]);
-  if (step.error) first.push(['error', (step.errorName ?? `error ${step.error}`) + versions]);
+  if (step.error) first.push(['error', (step.errorName ?? `error ${step.error}`) + (step.unsent ? ' · not sent' : versions)]);
   return second.length ? [first, second] : [first];
 }
 
@@ -156,9 +159,9 @@ export function phasesOf(r, most) {
   }));
   /** @type {RequestStep[][]} */
   const overlapping = [];
-  // Times are rounded, and merged round trips can alternate, so neither proves that two calls were parallel.
+  // Merged round trips can alternate, so they do not prove that two calls were parallel.
   for (const s of outer) {
-    if (overlapping.at(-1)?.some(o => !o.count && !s.count && (endOf(o) > s.start + 1 || (o.start === s.start && o.for === s.for && o.set !== s.set)))) overlapping.at(-1)?.push(s);
+    if (overlapping.at(-1)?.some(o => !o.count && !s.count && endOf(o) > s.start + 0.01)) overlapping.at(-1)?.push(s);
     else overlapping.push([s]);
   }
   const phases = overlapping.map(steps => {

@@ -83,7 +83,7 @@ function draw() {
   if (!list || view.pressed) return;
   const groups = groupsOf(list.requests.filter(r => !view.application || r.app === view.application), explainer()), all = groups.flatMap(g => g.rows), shown = all.slice(0, view.rows);
   const row = shown.find(records => records.some(r => r.id === view.selected)) ?? (narrow.matches ? undefined : shown[0]), selected = row?.find(r => r.id === view.selected) ?? row?.[0];
-  const [what, why] = headlineOf(groups);
+  const [what, why] = headlineOf(groups, list.sources.some(s => !s.reached));
   renew($('what'), [what, !connection.lostSince], () => prose(connection.lostSince ? 'The page has lost its connection' : what));
   say($('why'), why);
   drawFrame(list);

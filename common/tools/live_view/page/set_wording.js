@@ -126,7 +126,8 @@ export class Wording {
   clientText() {
     const { insert, met } = this.e, running = met.filter(r => r.running), failed = met.filter(r => r.code), left = met.filter(r => r.clientLeft), errors = [...new Set(failed.map(r => r.error))];
     const trouble = join(running.length && `${many(countOf(running), 'request is', 'requests are')} still waiting.`, left.length && `${many(countOf(left), 'request')} ended because the client left.`,
-      failed.length && `${many(countOf(failed), 'request')} failed with ${errors.length > 2 ? `${errors.length} different errors` : alternativesText(errors)}.`);
+      failed.length && `${many(countOf(failed), 'request')} failed with ${errors.length > 2 ? `${errors.length} different errors` : alternativesText(errors)}.`,
+      failed.length && failed.every(r => r.retryable && /NotWritable|ReplStateChange/.test(r.error)) && 'A driver retries such a write.');
     const writer = insert && `The page’s writer ${insert.errors ? 'saw an error' : 'saw no error'}`;
     if (!met.length) return writer ? `${writer} and waited ${span(insert.ms)}.` : '';
     return join(trouble || `${many(countOf(met), 'request')} waited ${countOf(met) > 1 ? 'up to ' : ''}${span(longestOf(met))}.`, writer && (!trouble || !this.e.routing) && `${writer}.`);

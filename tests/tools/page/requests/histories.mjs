@@ -4,14 +4,15 @@ import assert from 'node:assert/strict';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../../support/cluster.mjs';
 import { until } from '../../../support/wait.mjs';
-import { counts, demoHasEnded, page, patience, press, says, snap, textOf } from '../browser.mjs';
+import { counts, demoHasEnded, page, patience, press, says, snap } from '../browser.mjs';
 import { checkPicture, showStep } from '../sets/browsing.mjs';
 import { snapWidths } from './browsing.mjs';
 
 let cluster, clients = [];
 const member = (set, state) => until(async () => (await cluster.status()).find(m => m.set === set && m.state === state));
 const untilHealthy = () => until(async () => (await cluster.status()).every(m => ['primary', 'secondary', 'router'].includes(m.state)));
-const outcomeOf = request => request.then(() => 'ok', error => error.codeName ?? error.errorResponse?.writeConcernError?.codeName ?? error.name);
+/** A write error has only a code. */
+const outcomeOf = request => request.then(() => 'ok', error => error.codeName ?? { 6: 'HostUnreachable' }[error.code] ?? error.message);
 const admin = command => clients[0].db('admin').command(command);
 
 /** Returns a new client of the page's router, of another host or of a plain set, with its collection. */
@@ -42,8 +43,7 @@ async function replaySays(text, picture) {
 async function start(options) {
   if (cluster) await stop();
   cluster = await launchCluster({ members: 3, waitsForElections: true, ...options });
-  clients = [new MongoClient(cluster.uri)];
-  await clients[0].db('shop').command({ ping: 1 });
+  clients = [new MongoClient(`mongodb://127.0.0.1:${cluster.port}/`)];
 }
 
 export async function stop() {
@@ -67,11 +67,15 @@ export const steps = {
   },
   'a pause meets an insert, an updateMany and a transaction': async () => {
     const { client, orders } = await application('pause'), session = client.startSession(), old = await member('sh1', 'primary');
+    // The router needs three open connections, because it can safely repeat a write that is still waiting for a new one.
+    await cluster.delay(old.name, 300);
+    await Promise.all([1, 2, 3].map(k => clients[0].db('shop').collection('orders').findOne({ k })));
+    await cluster.delay(old.name, 0);
     session.startTransaction();
     await orders.insertOne({ k: 1 }, { session });
-    await cluster.pause(old.name);
+    process.kill(old.pid, 'SIGSTOP');
     const outcomes = await Promise.all([orders.insertOne({ k: 2 }), orders.updateMany({ k: 3 }, { $inc: { n: 1 } }), orders.insertOne({ k: 4 }, { session })].map(outcomeOf));
-    await cluster.continue(old.name);
+    process.kill(old.pid, 'SIGCONT');
     await shows('pause', [...outcomes, `${old.name} sent nothing for`, 'may have been applied', 'in a transaction', 'Replay the failover']);
     await replaySays('failed with', 'pause');
   },
@@ -86,15 +90,17 @@ export const steps = {
     await replaySays('NoSuchTransaction', 'kill');
     await cluster.revive();
   },
-  'a step-down meets a stream of inserts': async () => {
+  'a step-down meets a transaction and a stream of inserts': async () => {
     await untilHealthy();
-    const { orders } = await application('step-down');
+    const { client, orders } = await application('step-down'), session = client.startSession();
+    session.startTransaction();
+    await orders.insertOne({ k: 5 }, { session });
     let inserts = true;
     const loops = [1, 2, 3, 4].map(async k => { while (inserts) await orders.insertOne({ k }); });
     await cluster.stepDown('sh1').finally(() => { inserts = false; });
     await Promise.all(loops);
-    await shows('step-down', ['stepped down']);
-    await replaySays('waited', 'step-down');
+    await shows('step-down', [await outcomeOf(orders.insertOne({ k: 6 }, { session })), 'stepped down']);
+    await replaySays('NoSuchTransaction', 'step-down');
   },
   'a held migration blocks an insert, and its story leads to the map': async () => {
     const { orders } = await application('migration');
@@ -112,8 +118,8 @@ export const steps = {
   },
   'the other router has a stale table': async () => {
     const { host } = (await cluster.status()).find(m => m.set === 'mongos' && !m.host.endsWith(`:${cluster.port}`)), { orders } = await application('stale', { host });
-    await admin({ moveRange: 'shop.orders', min: { k: 50 }, max: { k: 100 }, toShard: 'sh1' });
-    await orders.findOne({ k: 60 });
+    await admin({ moveRange: 'shop.orders', min: { k: 30 }, max: { k: 50 }, toShard: 'sh2' });
+    await orders.findOne({ k: 40 });
     await shows('stale', ['had a stale routing table', 'StaleConfig', 'refresh']);
   },
   'a held commit blocks a write': async () => {
@@ -172,7 +178,7 @@ export const steps = {
     await replaySays('300 requests are still waiting', 'lost-majority');
     await cluster.revive();
     await Promise.all(inserts);
-    await shows('flood', ['took over', 'applied']);
+    await shows('flood', ['Replay the failover', 'applied']);
     await shows('', [], 'all');
   },
   'with --realistic, the writer of "Pause a primary" hangs until the member resumes': async () => {
@@ -195,7 +201,7 @@ export const steps = {
     await start({ shards: 0 });
     await page.goto(`http://127.0.0.1:${cluster.port + 3}/`);
     await page.locator('#requests').click();
-    const { host, name } = await member('rs0', 'primary'), { client, orders } = await application('plain', { host }), session = client.startSession();
+    const { host, name, pid } = await member('rs0', 'primary'), { client, orders } = await application('plain', { host }), session = client.startSession();
     await orders.insertOne({ _id: 1 });
     session.startTransaction();
     await orders.deleteOne({ _id: 1 }, { session });
@@ -203,16 +209,16 @@ export const steps = {
     await shows('plain', [`${name} waits for a lock`], 'plain-lock');
     await session.abortTransaction();
     await update;
-    await cluster.pause(name);
+    process.kill(pid, 'SIGSTOP');
     const insert = outcomeOf(orders.insertOne({}));
     await says('#faults', `${name} does not answer`);
     await shows('plain', [], 'plain-paused');
     await until(async () => (await member('rs0', 'primary')).name !== name);
-    await cluster.continue();
+    process.kill(pid, 'SIGCONT');
     await insert;
     await shows('plain', [`${name} stood still`, 'Replay the failover'], 'plain-resumed');
     await replaySays('request', 'plain');
-    assert.equal(await textOf('#back'), '◂ Replica set');
+    await says('#back', 'Replica set');
     await counts('#faults li', 0);
   },
 };

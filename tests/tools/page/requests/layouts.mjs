@@ -13,8 +13,8 @@ async function show(list, headline) {
 export const stop = () => page.emulateMedia({ colorScheme: 'light' });
 
 export const steps = {
-  'an empty list says how to fill it, and names a missing router': async () => {
-    await show(listOf([], { name: 'mongos-2', reached: false, text: 'mongos-2 does not answer. Requests that were sent to it are not listed.' }), 'on record');
+  'an empty list names a missing router': async () => {
+    await show(listOf([], { name: 'mongos-2', reached: false, text: 'mongos-2 does not answer. Requests that were sent to it are not listed.' }), 'The list is incomplete');
     await says('#faults', 'mongos-2 does not answer');
     await snapWidths('empty');
   },

@@ -16,7 +16,7 @@ test('the present is first, and a cause gets a new heading after a pause', () =>
 
 test('the headline counts omitted requests, and never denies a wait', () => {
   assert.deepEqual(headlineOf(groups(hanging(0), retried(1, { omitted: 9999 }), unsafe(1), bulk(2))), ['1 request is waiting now, because sh2-1 sends nothing',
-    'Earlier, 10,000 requests waited or were retried, and 1 failed. 1 write may have been applied. A fast request that succeeds is not listed.']);
+    'Earlier, 10,000 requests waited or were retried, and 1 failed. 1 write may have been applied. Other fast requests that succeed are not listed.']);
   assert.equal(headlineOf(groups(hanging(0), hanging(0, 'sh1-1')))[0], '2 requests are waiting now');
   assert.equal(headlineOf([])[0], 'No slow or failed request is on record');
 });
@@ -46,7 +46,7 @@ test('a member’s wait lies below its call, and only overlapping calls are para
 
 test('many shards and many steps are folded, and the slowest shard stays', () => {
   assert.deepEqual(pathOf(scattered(0, 20)), [['sh8-1 · 900 ms', 'sh19-1 · 20 ms', 'sh20-1 · 21 ms', '17 more shards · up to 19 ms']]);
-  assert.deepEqual(pathOf(persistent(0), 7).flat().filter(text => !text.includes('sh1')), ['18 more steps', '9 steps not recorded', 'too many attempts']);
+  assert.deepEqual(pathOf(persistent(0), 7).flat().filter(text => !/sh1|primary/.test(text)), ['18 more steps', '9 steps not recorded', 'too many attempts']);
 });
 
 test('missing and discarded records are named', () => {
