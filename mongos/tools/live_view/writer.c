@@ -8,6 +8,7 @@
 #include "common/base/clock.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/operation_internal.h"
 #include "common/tools/live_view/insert_report.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/tools/live_view/internal.h"
@@ -206,6 +207,7 @@ static void write_orders(struct operation *op, void *arg) {
   int64_t txn = 0, customer;
   struct error err;
   uuid_new(session);
+  operation_note_connection(op); // The inserts must wait and be recorded like those of an application.
   while (works(w)) {
     if (choose_customer(op, l, &customer)) {
       l->begun_ms = loop_now_ms(op->loop);

@@ -10,11 +10,12 @@
 #define COLLECTION "inserts"
 
 enum {
-  PAUSE_MS = 20,    // between two inserts
-  SEARCH_MS = 10,   // between two searches for a primary
-  REPEAT_MS = 200,  // after an error that an application would see
-  HELLO_MS = 300,   // A member may be paused before the picture shows it.
-  WAITING_MS = 150, // An older insert counts as waiting.
+  PAUSE_MS = 20,       // between two inserts
+  SEARCH_MS = 10,      // between two searches for a primary
+  REPEAT_MS = 200,     // after an error that an application would see
+  HELLO_MS = 300,      // A member may be paused before the picture shows it.
+  WAITING_MS = 150,    // An older insert counts as waiting.
+  PATIENCE_MS = 20000, // A driver's monitor gives up on a silent member after a heartbeat and a connection timeout.
   TELL_MS = 250,
   CHECK_MS = 2000,
   CHECKED_INSERTS = 5000, // A failover could lose only recent inserts.
@@ -201,11 +202,11 @@ void page_writer_close(struct operation *op, struct page_writer *w) {
   connections_close(&w->connections);
 }
 
-// A paused primary never replies, so only the election of another member ends the wait for it.
+// An election does not end a driver's wait for a paused primary, so it does not end the writer's wait either.
 static void leave_former_primary(struct page_writer *w) {
   const struct daemon_state *primary = picture_primary(w->observer->picture, plain_set_name(w->set));
   if (!primary || !w->recipient || primary == w->recipient || primary->term <= w->recipient->term) return;
-  if (w->current.sent_us && clock_mono_us() - w->current.sent_us > WAITING_MS * 1000L)
+  if (w->current.sent_us && clock_mono_us() - w->current.sent_us > PATIENCE_MS * 1000L)
     connections_abandon(&w->connections, plain_set_address(w->set, w->recipient->host));
 }
 
