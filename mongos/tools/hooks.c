@@ -16,7 +16,7 @@
 
 static void request_begins(struct request *r) {
   struct router *rt = router_of(r);
-  if (rt->watched) view_request_begins(rt->view, r);
+  if (rt->watched) view_request_begins(r);
 }
 
 static bool admit(struct request *r, struct error *err) {
@@ -27,7 +27,7 @@ static bool admit(struct request *r, struct error *err) {
 
 static void request_ends(struct request *r, const struct error *err) {
   struct router *rt = router_of(r);
-  if (rt->watched_requests > 0) view_request_ends(rt->view, r, err);
+  if (r->sample) view_request_ends(rt->view, r, err);
 }
 
 static bool finish(struct request *r, bson_t *reply, const struct error **err) {
@@ -43,7 +43,7 @@ static void *call_begins(struct request *r, struct shard_call *call, enum call_k
     BSON_APPEND_BOOL(call->body, CREATED_BY_RULE_FIELD, true);
   if (kind == CALL_WRITE && call->target.routing != NULL && chaos_migrates(rt))
     BSON_APPEND_BOOL(call->body, REPLACES_ORPHANS_FIELD, true);
-  return rt->watched ? view_leg_begins(rt->view, r, call, kind) : NULL;
+  return rt->watched ? view_leg_begins(r, call, kind) : NULL;
 }
 
 static void call_ends(struct request *r, struct operation *op, const struct shard_call *call, enum call_kind kind,

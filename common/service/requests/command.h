@@ -69,6 +69,7 @@ struct request {
   int64_t max_time_ms;   // 0 = none
   const bson_t *comment; // {comment: <any value>}; NULL = none
   struct transaction *transaction; // the daemon's own type, set by its admit hook; NULL outside a transaction
+  struct view_sample *sample;      // a router's live view describes the request here; NULL while no page is open
 
   bool waited; // set by a handler that waited for new data on purpose, so that the command does not count as slow
   bool changed_shard_key;  // an update has changed a shard key value; a shard reports this in SHARD_KEY_CHANGED_FIELD

@@ -16,12 +16,11 @@ struct view *view_new(struct router *rt, bool forwarded); // forwarded: not only
 void view_free(struct view *v);                           // NULL is allowed; none of its operations runs any more
 
 // What the router tells of a command while rt->watched: it begins, calls shards, ends. None of these waits.
-void view_request_begins(struct view *v, const struct request *r);
+void view_request_begins(struct request *r);                                              // sets r->sample
 void view_request_ends(struct view *v, const struct request *r, const struct error *err); // err NULL: it went well
 struct view_leg;
 // Returns NULL if the call goes to no shard. The caller must pass any other result to view_leg_ends().
-struct view_leg *view_leg_begins(struct view *v, const struct request *r, const struct shard_call *call,
-                                 enum call_kind kind);
+struct view_leg *view_leg_begins(const struct request *r, const struct shard_call *call, enum call_kind kind);
 void view_leg_ends(struct view *v, struct view_leg *leg, const struct shard_call *call); // leg may be NULL
 
 // Reports a fault that chaos has injected. Does nothing if no page is open. `detail` may be NULL.

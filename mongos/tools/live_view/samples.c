@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/operation_internal.h"
 #include "common/query/match/bounds.h"
 #include "common/query/match/implied.h"
 #include "common/tools/tracker/requests.h"
@@ -20,7 +20,6 @@
 #include "mongos/tools/testing/testing.h"
 
 enum {
-  BUCKETS = 256,
   LEGS = 32,
   SAMPLE_US = 25 * 1000,   // between two that are told by chance
   SPECIAL_US = 100 * 1000, // between two of the others
@@ -32,6 +31,7 @@ enum {
   PRINTED_BYTES = 4096, // a larger document is neither printed nor parsed as a filter
 };
 
+// One call to a shard. The request's trace cannot replace it, because a trace merges the calls that the page draws singly.
 struct view_leg {
   char shard[32];
   int64_t began_us, took_us; // took < 0: it runs
@@ -40,12 +40,11 @@ struct view_leg {
   bool detached;  // no sample contains it, so view_leg_ends() counts and frees it
   const char *ns; // belongs to the request; may be NULL
   const char *result;
-  struct running *query; // set if the reply is to be described
+  struct view_sample *query; // set if the reply is to be described
 };
 
-struct running {
+struct view_sample {
   const struct request *r;
-  struct running *next; // of its bucket
   int64_t began_us;
   struct buf replies; // JSON objects, separated by commas
   size_t n;
@@ -60,7 +59,6 @@ struct shard_figures {
 
 struct samples {
   struct view *view;
-  struct running *buckets[BUCKETS];
   struct map *shards; // struct shard_figures *
   int64_t next_us, next_application_us, next_special_us;
 };
@@ -80,13 +78,6 @@ static void free_figures(void *value) {
 }
 
 void samples_free(struct samples *s) {
-  for (size_t i = 0; i < BUCKETS; i++) {
-    for (struct running *x = s->buckets[i], *next; x; x = next) {
-      next = x->next;
-      buf_free(&x->replies);
-      free(x);
-    }
-  }
   map_free(s->shards, free_figures);
   free(s);
 }
@@ -99,29 +90,16 @@ static const char *demonstration(const struct request *r) {
   return strncmp(comment, mark, sizeof mark - 1) ? NULL : comment + sizeof mark - 1;
 }
 
-static struct running **place_of(struct samples *s, const struct request *r) {
-  struct running **at = &s->buckets[hash_mix((uintptr_t)r) >> 56];
-  while (*at && (*at)->r != r) at = &(*at)->next;
-  return at;
-}
-
-void view_request_begins(struct view *v, const struct request *r) {
-  struct running **at = place_of(v->samples, r);
-  if (*at) return;
-  struct running *x = malloc(sizeof *x); // its legs are set when they begin
-  if (!x) return;
+void view_request_begins(struct request *r) {
+  struct view_sample *x = r->sample = arena_alloc(r->op->arena, sizeof *x); // its legs are set when they begin
   x->r = r;
-  x->next = NULL;
   x->began_us = clock_mono_us();
   x->replies = (struct buf){0};
   x->n = 0;
-  *at = x;
-  v->rt->watched_requests++;
 }
 
-struct view_leg *view_leg_begins(struct view *v, const struct request *r, const struct shard_call *call,
-                                 enum call_kind kind) {
-  struct running *x = *place_of(v->samples, r);
+struct view_leg *view_leg_begins(const struct request *r, const struct shard_call *call, enum call_kind kind) {
+  struct view_sample *x = r->sample;
   if (!call->target.shard) return NULL;
   // The rates must include all round trips of a long ordered write, and the parts of a bulkWrite.
   bool detached = !x || x->n == LEGS;
@@ -278,7 +256,7 @@ static bool is_commit(const struct request *r) {
   return r->transaction && r->conn && !strcmp(r->command->name, "commitTransaction");
 }
 
-static void tell(struct view *v, const struct running *x, int64_t us, const struct error *error) {
+static void tell(struct view *v, const struct view_sample *x, int64_t us, const struct error *error) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   const struct request *r = x->r;
   struct buf *to = journal_event(v->journal, "request");
@@ -316,14 +294,14 @@ static bool is_shown(const struct request *r) {
          !(r->command->flags & CMD_ADMIN_ONLY);
 }
 
-static bool is_special(const struct running *x, int64_t us, const struct error *err) {
+static bool is_special(const struct view_sample *x, int64_t us, const struct error *err) {
   if (err || us > SLOW_US) return true;
   for (size_t i = 0; i < x->n; i++)
     if (x->legs[i].result && strcmp(x->legs[i].result, "ok") != 0) return true;
   return false;
 }
 
-static bool is_told(struct samples *s, const struct running *x, int64_t now, const struct error *err) {
+static bool is_told(struct samples *s, const struct view_sample *x, int64_t now, const struct error *err) {
   if (demonstration(x->r)) return true;
   int64_t us = now - x->began_us;
   if (is_special(x, us, err) && now >= s->next_special_us) {
@@ -338,14 +316,10 @@ static bool is_told(struct samples *s, const struct running *x, int64_t now, con
 
 void view_request_ends(struct view *v, const struct request *r, const struct error *err) {
   struct samples *s = v->samples;
-  struct running **at = place_of(s, r), *x = *at;
-  if (!x) return;
-  *at = x->next;
-  v->rt->watched_requests--;
+  struct view_sample *x = r->sample;
   int64_t now = clock_mono_us();
   if ((x->n ? is_shown(r) : is_commit(r)) && is_told(s, x, now, err)) tell(v, x, now - x->began_us, err);
   buf_free(&x->replies);
-  free(x);
 }
 
 // --- figures ---
@@ -353,14 +327,17 @@ void view_request_ends(struct view *v, const struct request *r, const struct err
 struct waiting {
   struct view *view;
   struct arena *arena;
+  int64_t now_us;
   struct buf places;
   size_t n;
 };
 
-static void look_at(struct waiting *w, const struct running *x, int64_t now) {
-  for (size_t i = 0; i < x->n; i++) {
+static bool look_at(void *waiting, struct operation *op) {
+  struct waiting *w = waiting;
+  const struct view_sample *x = operation_request(op) ? operation_request(op)->sample : NULL;
+  for (size_t i = 0; x && i < x->n; i++) {
     const struct view_leg *leg = &x->legs[i];
-    if (leg->took_us >= 0 || !leg->writes || now - leg->began_us < WAITS_US) continue;
+    if (leg->took_us >= 0 || !leg->writes || w->now_us - leg->began_us < WAITS_US) continue;
     figures_of(w->view->samples, leg->shard)->waiting++;
     if (w->n == MOST_WAITING) continue;
     buf_printf(&w->places, "%s{\"shard\":", w->n++ ? "," : "");
@@ -370,6 +347,7 @@ static void look_at(struct waiting *w, const struct running *x, int64_t now) {
     add_place(w->view, &w->places, w->arena, x->r);
     buf_add_byte(&w->places, '}');
   }
+  return true;
 }
 
 static bool add_collection_writes(void *ctx, const void *ns, size_t len, void *count) {
@@ -400,10 +378,8 @@ static bool add_figures(void *ctx, const void *key, size_t len, void *value) {
 void samples_tick(struct operation *op, struct view *v) {
   struct samples *s = v->samples;
   do {
-    struct waiting w = {.view = v, .arena = op->arena};
-    int64_t now = clock_mono_us();
-    for (size_t i = 0; i < BUCKETS; i++)
-      for (const struct running *x = s->buckets[i]; x; x = x->next) look_at(&w, x, now);
+    struct waiting w = {.view = v, .arena = op->arena, .now_us = clock_mono_us()};
+    operations_each(op->loop, look_at, &w);
     struct buf *to = journal_event(v->journal, "rate");
     buf_printf(to, ",\"shards\":[");
     map_each(s->shards, add_figures, to);
