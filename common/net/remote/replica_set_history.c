@@ -11,7 +11,6 @@
 
 static struct record_ring ring;
 static bool is_recording;
-static uint64_t outages;
 
 void replica_set_history_start(struct replica_set *config) {
   is_recording = true;
@@ -33,8 +32,8 @@ static bson_t *record_new(const struct replica_set *s, const char *kind, const c
 }
 
 // Destroys the record.
-static void add(bson_t *record, int64_t now_us, uint64_t key) {
-  record_ring_add(&ring, now_us, key, record);
+static void add(bson_t *record, int64_t now_us) {
+  record_ring_add(&ring, now_us, 0, record);
   bson_destroy(record);
 }
 
@@ -47,7 +46,7 @@ static void record_last_write(const struct member *m, int64_t now_us) {
               BCON_DOUBLE(record_ms(now_us - h->last_write.sent_us)), "repliedAgo",
               BCON_DOUBLE(record_ms(now_us - h->last_write.replied_us)));
   if (h->last_write.ts) record_append_ts(record, h->last_write.ts);
-  add(record, now_us, 0);
+  add(record, now_us);
 }
 
 void set_history_primary_lost(const struct member *m, const char *reason) {
@@ -56,15 +55,10 @@ void set_history_primary_lost(const struct member *m, const char *reason) {
   int64_t now_us = clock_mono_us();
   if (h->last_write.primary == m) record_last_write(m, now_us);
   h->last_write.primary = NULL;
-  h->lacks_primary = h->lacks_success = true;
-  // A primary that transfers its leadership can be lost and found several times while the same requests wait.
-  if (!h->affected) {
-    h->outage = ++outages;
-    h->totals = (typeof(h->totals)){0};
-  }
+  h->lacks_primary = true;
   bson_t *record = record_new(m->set, "primary_lost", m->host);
   BSON_APPEND_UTF8(record, "reason", reason);
-  add(record, now_us, 0);
+  add(record, now_us);
 }
 
 void set_history_primary_found(const struct member *m) {
@@ -75,69 +69,18 @@ void set_history_primary_found(const struct member *m) {
   for (size_t i = sizeof s->election - sizeof term; i < sizeof s->election; i++) term = term << 8 | s->election[i];
   bson_t *record = record_new(s, "primary_found", m->host);
   BSON_APPEND_INT64(record, "term", (int64_t)term);
-  add(record, clock_mono_us(), 0);
+  add(record, clock_mono_us());
 }
 
 // --- requests ---
 
-static const char *command_name(const struct remote_command *command) {
-  bson_iter_t it;
-  return bson_iter_init(&it, command->body) && bson_iter_next(&it) ? bson_iter_key(&it) : "";
-}
-
 static const char *write_name(const struct remote_command *command) {
   static const char *const writes[] = {"insert", "update", "delete", "findAndModify", "bulkWrite"};
-  const char *name = command_name(command);
+  bson_iter_t it;
+  const char *name = bson_iter_init(&it, command->body) && bson_iter_next(&it) ? bson_iter_key(&it) : "";
   for (size_t i = 0; i < sizeof writes / sizeof *writes; i++)
     if (!strcmp(name, writes[i])) return doc_has(command->body, "autocommit") ? NULL : writes[i];
   return strcmp(name, "commitTransaction") ? NULL : "commitTransaction";
-}
-
-struct call_trace call_trace_begin(struct operation *op, struct replica_set *s, enum read_mode mode,
-                                   const struct remote_command *command) {
-  if (!s->history.name || mode != READ_PRIMARY) return (struct call_trace){0};
-  const char *write = write_name(command);
-  // The live view's writer has no connection. The router's own writes go to the database config.
-  if (!operation_serves_client(op) && (!write || !strcmp(command->db, "config"))) return (struct call_trace){0};
-  return (struct call_trace){.set = s, .command = command, .write = write, .began_us = clock_mono_us()};
-}
-
-static bool is_affected(const struct call_trace *t) {
-  return t->held || t->interrupted;
-}
-
-static bson_t *request_record_new(const struct call_trace *t, const char *kind, const char *peer) {
-  bson_t *record = record_new(t->set, kind, peer);
-  BSON_APPEND_UTF8(record, "command", command_name(t->command));
-  return record;
-}
-
-void call_trace_waiting(struct call_trace *t) {
-  if (!t->set || t->held || !t->set->history.lacks_primary) return;
-  struct set_history *h = &t->set->history;
-  h->affected += !is_affected(t);
-  t->held = true;
-  if (h->totals.held++ == 0) add(request_record_new(t, "waiting", NULL), clock_mono_us(), 0);
-}
-
-void call_trace_sending(struct call_trace *t) {
-  if (!t->set) return;
-  t->sent_us = is_affected(t) ? clock_mono_us() : t->began_us;
-  if (++t->attempts == 2 && t->interrupted) t->set->history.totals.retried++;
-}
-
-void call_trace_interrupted(struct call_trace *t, const char *host, const struct error *err) {
-  if (!t->set || t->interrupted || !t->set->history.outage) return;
-  struct set_history *h = &t->set->history;
-  h->affected += !is_affected(t);
-  t->interrupted = true;
-  if (h->totals.interrupted++) return;
-  int64_t now_us = clock_mono_us();
-  char name[24];
-  bson_t *record = request_record_new(t, "interrupted", host);
-  BCON_APPEND(record, "error", BCON_UTF8(error_code_name(err->code, name)), "sentAgo",
-              BCON_DOUBLE(record_ms(now_us - t->sent_us)));
-  add(record, now_us, 0);
 }
 
 // Returns the current primary if it has this address, and NULL otherwise.
@@ -147,41 +90,12 @@ static const struct member *primary_at(const struct replica_set *s, const char *
   return NULL;
 }
 
-static void note_success(const struct call_trace *t, const char *host, const bson_t *reply) {
-  struct set_history *h = &t->set->history;
-  if (!t->write && !h->lacks_success) return;
-  const struct member *primary = primary_at(t->set, host);
+void set_history_call_succeeded(struct operation *op, struct replica_set *s, const struct remote_command *command,
+                                int64_t sent_us, const char *host, const bson_t *reply) {
+  const char *write = s->history.name && operation_serves_client(op) ? write_name(command) : NULL;
+  const struct member *primary = write ? primary_at(s, host) : NULL;
   if (!primary || doc_has(reply, "writeErrors") || doc_has(reply, "writeConcernError")) return;
-  int64_t now_us = clock_mono_us();
   uint64_t ts = 0;
-  if (t->write) {
-    (void)doc_timestamp(reply, "operationTime", &ts);
-    h->last_write = (typeof(h->last_write)){primary, t->write, ts, t->sent_us, now_us};
-  }
-  if (!h->lacks_success) return;
-  h->lacks_success = false;
-  bson_t *record = request_record_new(t, "resumed", host);
-  BCON_APPEND(record, "sentAgo", BCON_DOUBLE(record_ms(now_us - t->sent_us)), "waitedMs",
-              BCON_DOUBLE(record_ms(now_us - t->began_us)), "attempts", BCON_INT32(t->attempts));
-  if (ts) record_append_ts(record, ts);
-  add(record, now_us, 0);
-}
-
-static void settle(const struct call_trace *t, bool failed) {
-  struct set_history *h = &t->set->history;
-  int64_t now_us = clock_mono_us();
-  h->totals.failed += failed;
-  h->totals.longest_us = BSON_MAX(h->totals.longest_us, now_us - t->began_us);
-  if (--h->affected) return;
-  bson_t *record = record_new(t->set, "settled", NULL);
-  BCON_APPEND(record, "held", BCON_INT64(h->totals.held), "retried", BCON_INT64(h->totals.retried), "failed",
-              BCON_INT64(h->totals.failed), "longestMs", BCON_DOUBLE(record_ms(h->totals.longest_us)));
-  add(record, now_us, h->outage);
-}
-
-void call_trace_end(struct call_trace *t, bool ok, const char *host, const bson_t *reply, const struct error *err) {
-  if (!t->set) return;
-  if (ok) note_success(t, host, reply);
-  // An error of the command itself, such as a stale routing table, is not the outage's doing.
-  if (is_affected(t)) settle(t, !ok && (!reply || error_is_retriable(err->code)));
+  (void)doc_timestamp(reply, "operationTime", &ts);
+  s->history.last_write = (typeof(s->history.last_write)){primary, write, ts, sent_us, clock_mono_us()};
 }

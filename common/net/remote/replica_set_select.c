@@ -118,9 +118,8 @@ static const char *mode_name(enum read_mode mode) {
 struct selection {
   enum read_mode mode;
   const bson_t *preference;
-  bool fallback;            // a secondary fits too, after FALLBACK_MS without a primary
-  bool optional;            // see remote_command
-  struct call_trace *trace; // may be NULL
+  bool fallback; // a secondary fits too, after FALLBACK_MS without a primary
+  bool optional; // see remote_command
   const char *host;
   bool primary;
 };
@@ -178,7 +177,6 @@ static bool await_member(struct operation *op, struct replica_set *s, struct sel
 static bool select_member(struct operation *op, struct replica_set *s, struct selection *x, struct error *err) {
   if (x->preference && !read_preference_check(x->mode, x->preference, err)) return false;
   if (try_select(op, s, x)) return true;
-  if (x->trace) call_trace_waiting(x->trace);
   if (s->waiting++ == 0) {
     for (struct member *each = s->members; each; each = each->next) member_look(each);
   }
@@ -260,7 +258,7 @@ bool replica_set_outcome_is_unknown(const struct error *err) {
 
 static bool call_with_retries(struct operation *op, struct replica_set *s, enum read_mode mode,
                               const bson_t *preference, bool idempotent, const struct remote_command *cmd,
-                              struct call_trace *trace, const bson_t **reply, const char **host, struct error *err) {
+                              const bson_t **reply, const char **host, struct error *err) {
   bool may_have_run;
   struct remote_command sent = *cmd;
   struct error unknown; // what ended an attempt that may have been carried out
@@ -272,7 +270,7 @@ static bool call_with_retries(struct operation *op, struct replica_set *s, enum 
   for (int attempt = 1;; attempt++) {
     *reply = NULL;
     *sent.may_have_run = false;
-    struct selection x = {.mode = mode, .preference = preference, .optional = cmd->optional, .trace = trace};
+    struct selection x = {.mode = mode, .preference = preference, .optional = cmd->optional};
     bool selected = select_member(op, s, &x, err);
     *host = x.host;
     if (!selected) {
@@ -281,13 +279,15 @@ static bool call_with_retries(struct operation *op, struct replica_set *s, enum 
       if (not_found && unknown.code) report_unknown_outcome(op->arena, s, cmd, &unknown, err);
       return false;
     }
-    call_trace_sending(trace);
-    if (remote_call(op, s->remotes, *host, &sent, reply, err)) return true;
+    int64_t sent_us = clock_mono_us();
+    if (remote_call(op, s->remotes, *host, &sent, reply, err)) {
+      set_history_call_succeeded(op, s, cmd, sent_us, *host, *reply);
+      return true;
+    }
     bool lost = error_is_network(err->code) || error_is_not_primary(err->code) || err->code == ERR_ShutdownInProgress ||
                 err->code == ERR_InterruptedAtShutdown;
     if (!lost || op->killed) return false;
     replica_set_report(s, *host, err);
-    call_trace_interrupted(trace, *host, err);
     bool not_run = surely_not_run(err, *sent.may_have_run);
     if (!not_run) unknown = *err;
     bool injected = is_injected(cmd, err);
@@ -315,9 +315,7 @@ bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mod
                       bool idempotent, const struct remote_command *cmd, const bson_t **reply, const char **host,
                       struct error *err) {
   s->refs++; // The owner may release the set during the call.
-  struct call_trace trace = call_trace_begin(op, s, mode, cmd);
-  bool ok = call_with_retries(op, s, mode, preference, idempotent, cmd, &trace, reply, host, err);
-  call_trace_end(&trace, ok, *host, *reply, err);
+  bool ok = call_with_retries(op, s, mode, preference, idempotent, cmd, reply, host, err);
   replica_set_unref(s);
   return ok;
 }

@@ -65,7 +65,7 @@ test('a page that opens after a kill receives the failover from the members and 
   await record({ kind: 'last_append', host: won.host, peer: old.host });
   const write = await record({ kind: 'last_write', peer: old.host, ts: ts => ts?.[0] === operationTime.t && ts[1] === operationTime.i });
   assert.ok(write.sentAgo > write.repliedAgo);
-  await until(() => new Set(matching({ kind: 'resumed', peer: won.host, command: 'insert' }).map(r => r.router)).size === 2);
+  await until(() => new Set(matching({ kind: 'primary_found', peer: won.host }).map(r => r.router)).size === 2);
   await record({ kind: 'primary_found', router: write.router, peer: won.host, term: won.term });
   await suite.shardlet('revive', old.name);
   await record({ kind: 'caught_up', host: old.host, peer: won.host, entries: n => n > 0 });
@@ -87,8 +87,7 @@ test('a paused primary is noticed by its silence, and reports its own gap', asyn
   await checkElection('sh1');
   await record({ kind: 'timeout', peer: old.host, reason: 'silence', term: oldTerm });
   await record({ kind: 'stood_still', host: old.host, role: 'primary', term: oldTerm });
-  const { router, n } = await record({ kind: 'interrupted', peer: old.host, command: 'insert' });
-  has(await record({ kind: 'settled', router, n: later => later > n }), { retried: 1, failed: 0 });
+  await record({ kind: 'primary_lost', peer: old.host });
 });
 
 test('a step-down of the config servers is recorded as a transfer', quickToo(), async () => {
