@@ -112,11 +112,13 @@ bool view_predates_definition(const struct view *v, const struct collection *c) 
 
 // --- versions ---
 
-// Returns the slot that has the document's newest version, or the free slot where it belongs.
+// Returns the slot that has the document's newest version, or the free slot where it belongs. Consecutive record ids get
+// consecutive slots, because a scan would otherwise miss the processor's cache for each document.
 static struct version **slot_of(const struct view_collection *p, int64_t rid) {
-  uint64_t state = (uint64_t)rid;
-  size_t at = splitmix64(&state) & (p->n_slots - 1);
-  while (p->newest[at] && p->newest[at]->rid != rid) at = (at + 1) & (p->n_slots - 1);
+  enum { RUN = 256, STRIDE = RUN + 1 }; // an odd stride reaches every slot
+  uint64_t run = (uint64_t)rid / RUN;
+  size_t mask = p->n_slots - 1, at = (splitmix64(&run) + (uint64_t)rid % RUN) & mask;
+  while (p->newest[at] && p->newest[at]->rid != rid) at = (at + STRIDE) & mask;
   return &p->newest[at];
 }
 
