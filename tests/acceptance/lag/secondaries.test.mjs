@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { quickToo } from '../../support/environment.mjs';
-import { newStableCluster, run, startSet } from '../../support/replica-set.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
+import { newStableCluster, startSet } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
 import { HOUR, LIMIT_MS, MAJORITY, PASSIVE, W1, argvOf, collectionOn, ids, outcome, setDelay, statusOf } from './set.mjs';
 
@@ -37,7 +38,7 @@ test('a causal read waits for its own session, but not for other sessions', quic
     return outcome(ids(copy, { session, maxTimeMS: LIMIT_MS }));
   }
   await c.insertOne({ _id: 1 }, { session: first, writeConcern: { w: 2 } });
-  await run(secondary, { configureFailPoint: 'stopReplProducer', mode: 'alwaysOn' });
+  await failPoint(await secondary.client(), 'stopReplProducer');
   await c.insertOne({ _id: 2 }, { session: second, ...W1 });
   await until(async () => await readAfter(first) === '1', 'the read does not wait');
   assert.equal(await readAfter(second), 'error 50');
