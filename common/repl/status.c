@@ -317,7 +317,7 @@ static void append_won_election(const struct repl *r, bson_t *reply) {
   append_optime(&doc, "lastSeenOpTimeAtElection", &won->applied);
   BSON_APPEND_INT32(&doc, "numVotesNeeded", won->votes_needed);
   BSON_APPEND_DOUBLE(&doc, "priorityAtElection", won->priority);
-  BSON_APPEND_INT64(&doc, "electionTimeoutMillis", (int64_t)r->election.timeout_ms);
+  BSON_APPEND_INT64(&doc, "electionTimeoutMillis", config_shown_election_timeout(r->config));
   if (won->prior_primary >= 0) BSON_APPEND_INT32(&doc, "priorPrimaryMemberId", won->prior_primary);
   BSON_APPEND_INT64(&doc, "numCatchUpOps", 0);
   BSON_APPEND_DATE_TIME(&doc, "newTermStartDate", r->role.state_since_ms);

@@ -73,7 +73,7 @@ static bool get_config_run(struct request *r, bson_t *reply, struct error *err) 
   bool commitment = doc_bool(r->body, "commitmentStatus", false);
   bson_t config;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "config", &config);
-  bson_copy_to_excluding_noinit(repl_config(repl), &config, MOVED_FIELD, NULL);
+  bson_copy_to_excluding_noinit(config_as_shown(r->op->arena, repl_config(repl)), &config, MOVED_FIELD, NULL);
   bson_append_document_end(reply, &config);
   if (commitment) BSON_APPEND_BOOL(reply, "commitmentStatus", config_is_committed(repl));
   return true;

@@ -103,7 +103,7 @@ static bool move_only_member(struct operation *op, struct repl *r, const char *h
   struct members moves = {0};
   (void)config_next_member(r->config, &walk, &m);
   iter_doc(&old, &walk.it);
-  bson_copy_to_excluding_noinit(r->config, given, "members", "version", NULL);
+  bson_copy_to_excluding_noinit(config_as_shown(op->arena, r->config), given, "members", "version", NULL);
   BSON_APPEND_INT64(given, "version", doc_i64(r->config, "version", 1) + 1);
   BSON_APPEND_ARRAY_BEGIN(given, "members", &list);
   BSON_APPEND_DOCUMENT_BEGIN(&list, "0", &member);

@@ -56,7 +56,15 @@ size_t config_members(const bson_t *config);
 bool config_set_id(const bson_t *config, bson_oid_t *out);
 void config_put_set_id(bson_t *config, const bson_oid_t *id); // in the place of the one that it has
 int64_t config_election_timeout(const bson_t *config);        // ms
-int64_t config_heartbeat_interval(const bson_t *config);      // ms; shown, but members talk more often
+// Returns the electionTimeoutMillis that users see. Unless a user has set it, realisticFailures makes it MongoDB's default,
+// which is then the time of a failover. Raft keeps its shorter timeout.
+int64_t config_shown_election_timeout(const bson_t *config);
+// Returns a copy of the configuration with that value. Only such a copy can pass config_normalize() without a change.
+const bson_t *config_as_shown(struct arena *a, const bson_t *config);
+// Appends electionTimeoutMillis to the `settings` of a configuration that follows `current`, which may be NULL. `given`
+// has the user's settings.
+void config_append_election_timeout(const bson_t *current, const bson_t *given, bson_t *settings);
+int64_t config_heartbeat_interval(const bson_t *config); // ms; shown, but members talk more often
 // Whether a set may go from one configuration to the other in one step. force: only what can never be.
 bool config_may_follow(const bson_t *old, const bson_t *next, bool force, struct error *err);
 // Whether this member is in the configuration, and may be primary by it: who founds a set, or leads it, has to.

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/net/loop/period.h"
+#include "common/net/remote/failover_time.h"
 #include "common/repl/members/config.h"
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
@@ -34,14 +35,55 @@ bool config_next_member(const bson_t *config, struct config_walk *walk, struct c
 // A quarter of the election timeout without an event counts as a stall, and must therefore exceed an idle heartbeat.
 enum { MIN_ELECTION_PERIODS = 8 };
 
-int64_t config_election_timeout(const bson_t *config) {
+static const char ELECTION_TIMEOUT[] = "electionTimeoutMillis";
+
+// Gets the stored timeout, and returns true if a user has set it. Every release stores the default as an int32. A user's
+// equal value is stored as a double, because earlier releases would reject an additional field.
+static bool get_election_timeout(const bson_t *config, int64_t *ms) {
   bson_t settings;
-  int64_t ms = config && doc_doc(config, "settings", &settings)
-                   ? doc_i64(&settings, "electionTimeoutMillis", DEFAULT_ELECTION_MS)
-                   : DEFAULT_ELECTION_MS;
-  int64_t least = MIN_ELECTION_PERIODS * min_period_ms;
-  if (least < MIN_ELECTION_MS) least = MIN_ELECTION_MS;
-  return ms < least ? least : ms;
+  bson_iter_t it;
+  *ms = DEFAULT_ELECTION_MS;
+  if (!config || !doc_doc(config, "settings", &settings) || !doc_get(&settings, ELECTION_TIMEOUT, &it)) return false;
+  *ms = iter_i64(&it);
+  return *ms != DEFAULT_ELECTION_MS || BSON_ITER_HOLDS_DOUBLE(&it);
+}
+
+int64_t config_election_timeout(const bson_t *config) {
+  int64_t ms;
+  (void)get_election_timeout(config, &ms);
+  return BSON_MAX(ms, BSON_MAX(MIN_ELECTION_PERIODS * min_period_ms, MIN_ELECTION_MS));
+}
+
+int64_t config_shown_election_timeout(const bson_t *config) {
+  int64_t ms;
+  return get_election_timeout(config, &ms) || !failover_time_is_implied() ? ms : failover_time_ms;
+}
+
+const bson_t *config_as_shown(struct arena *a, const bson_t *config) {
+  bson_t *out = arena_bson(a), stored, settings;
+  bson_iter_t it;
+  if (!doc_doc(config, "settings", &stored) || !bson_iter_init(&it, &stored)) return doc_copy(a, config);
+  bson_copy_to_excluding_noinit(config, out, "settings", NULL);
+  BSON_APPEND_DOCUMENT_BEGIN(out, "settings", &settings);
+  while (bson_iter_next(&it)) {
+    if (!strcmp(bson_iter_key(&it), ELECTION_TIMEOUT))
+      BSON_APPEND_INT32(&settings, ELECTION_TIMEOUT, (int32_t)config_shown_election_timeout(config));
+    else
+      bson_append_iter(&settings, NULL, 0, &it);
+  }
+  bson_append_document_end(out, &settings);
+  return out;
+}
+
+// A user who changes another field of rs.conf() sends the shown default back, and that does not set the timeout.
+void config_append_election_timeout(const bson_t *current, const bson_t *given, bson_t *settings) {
+  int64_t stored, ms = doc_i64(given, ELECTION_TIMEOUT, 0);
+  if (!ms || (current && !get_election_timeout(current, &stored) && ms == config_shown_election_timeout(current)))
+    BSON_APPEND_INT32(settings, ELECTION_TIMEOUT, DEFAULT_ELECTION_MS);
+  else if (ms == DEFAULT_ELECTION_MS)
+    BSON_APPEND_DOUBLE(settings, ELECTION_TIMEOUT, DEFAULT_ELECTION_MS);
+  else
+    BSON_APPEND_INT32(settings, ELECTION_TIMEOUT, (int32_t)ms);
 }
 
 int64_t config_heartbeat_interval(const bson_t *config) {

@@ -297,7 +297,7 @@ static bool append_settings(const struct repl *r, const bson_t *given, bson_t *o
   BSON_APPEND_BOOL(&settings, "chainingAllowed", doc_bool(&from, "chainingAllowed", true));
   append_default(&settings, &from, "heartbeatIntervalMillis", 2000);
   append_default(&settings, &from, "heartbeatTimeoutSecs", 10);
-  append_default(&settings, &from, "electionTimeoutMillis", DEFAULT_ELECTION_MS);
+  config_append_election_timeout(r->config, &from, &settings);
   append_default(&settings, &from, "catchUpTimeoutMillis", -1);
   append_default(&settings, &from, "catchUpTakeoverDelayMillis", 30000);
   if (doc_doc(&from, "getLastErrorModes", &modes))

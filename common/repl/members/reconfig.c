@@ -146,7 +146,7 @@ static void watch_replacements(struct operation *op, void *arg) {
   free(arg);
   while (move_await_replacements(op, w.r, w.version)) {
     struct error err = {0};
-    if (repl_reconfig(op, w.r, doc_copy(op->arena, w.r->config), true, &err)) return;
+    if (repl_reconfig(op, w.r, config_as_shown(op->arena, w.r->config), true, &err)) return;
     log_warn("REPL", "Failed to continue with members that have started without data", "error:e", &err);
   }
 }
