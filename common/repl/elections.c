@@ -7,7 +7,9 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/period.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/failover_time.h"
+#include "common/repl/caught_up.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/members/arbiter.h"
 #include "common/repl/repl_internal.h"
@@ -18,18 +20,21 @@
 
 enum {
   CHECK_MS = HISTORY_RUNNING_MS,
-  DELAYED_RANK_MS = 200,  // separates the candidates after failoverTimeMillis, so that they do not split the vote
-  MINORITY_CHECKS = 5,    // lets a member hear from the others after its start or a pause
-  TAKEOVER_CHECKS = 5,    // a better primary must be available in this many consecutive checks
-  RETIRE_MS = 1500,       // for a transfer at shutdown, besides the time that a failed transfer takes
-  RETIRE_LIMIT_MS = 6500, // Docker kills a container ten seconds after SIGTERM
-  NOTICE_MS = 500,        // lets the clients switch to the successor before their connections close
+  DELAYED_RANK_MS = 200,     // separates the candidates after failoverTimeMillis, so that they do not split the vote
+  MINORITY_CHECKS = 5,       // lets a member hear from the others after its start or a pause
+  TAKEOVER_CHECKS = 5,       // a better primary must be available in this many consecutive checks
+  PREFERENCE_MS = 200,       // a handover waits this long for a member of higher priority than one that has caught up
+  HOLD_AFTER_MS = 1000,      // new writes wait if no successor has caught up after this time
+  LAST_TRANSFER_MS = 1000,   // by which a running transfer can extend a step-down
+  RETIRE_CATCH_UP_MS = 3000, // the wait for a successor's backlog at shutdown
+  RETIRE_MS = 1500,          // for a transfer at shutdown, besides the time that a failed transfer takes
+  RETIRE_LIMIT_MS = 6500,    // Docker kills a container ten seconds after SIGTERM
+  NOTICE_MS = 500,           // lets the clients switch to the successor before their connections close
 };
 
 int64_t failover_duration_ms(const struct repl *r) {
-  // A configuration stores the default like an explicit value, so only another value counts as the set's own.
-  bool has_own_timeout = r->election.timeout_ms != DEFAULT_ELECTION_MS;
-  return failover_time_is_implied() && has_own_timeout ? (int64_t)r->election.timeout_ms : failover_time_ms;
+  if (!failover_time_is_implied()) return failover_time_ms;
+  return BSON_MAX(config_shown_election_timeout(r->config), (int64_t)r->election.timeout_ms);
 }
 
 // Negative: the configuration has no such member.
@@ -111,23 +116,30 @@ static bool meets(const struct repl *r, uint64_t id, enum demand demand) {
   return demand == UNHINDERED || told->has_level;
 }
 
-// The voter to hand over to: of the highest priority among those that would take over and have at least `least` of the
-// log. NULL: none. Of several it is another one each time: what a member told may be out of date.
+static bool is_ready(const struct repl *r, const struct member *successor) {
+  return successor && is_caught_up(r, successor->id);
+}
+
+// Returns true if `a` is a better successor than `b`. The priority decides among members that have caught up, and the
+// backlog decides among the others.
+static bool is_better(const struct repl *r, const struct member *a, const struct member *b) {
+  uint64_t applied_a = transport_report(r->transport, a->id)->applied,
+           applied_b = transport_report(r->transport, b->id)->applied;
+  if (applied_a != applied_b && !(is_ready(r, a) && is_ready(r, b))) return applied_a > applied_b;
+  return priority_of(r, a->address) > priority_of(r, b->address);
+}
+
+// Returns the best voter that would take over, has stored the log up to `least` and has a priority above `above`, or NULL.
+// That voter may not have caught up. Equal voters take turns, because a report may be out of date.
 static const struct member *best_successor(const struct repl *r, uint64_t least, double above, enum demand demand) {
   const struct members *m = consensus_members(r->consensus);
   const struct member *best = NULL;
-  double best_priority = above;
   for (size_t i = 0; i < m->n; i++) {
     const struct member *c = &m->list[(r->election.handovers + i) % m->n];
     if (c->id == r->id || c->role != ROLE_VOTER || consensus_match(r->consensus, c->id) < least ||
         !would_take_over(r, c->id))
       continue;
-    if (!meets(r, c->id, demand)) continue;
-    double priority = priority_of(r, c->address);
-    if (priority > best_priority) {
-      best = c;
-      best_priority = priority;
-    }
+    if (meets(r, c->id, demand) && priority_of(r, c->address) > above && (!best || is_better(r, c, best))) best = c;
   }
   return best;
 }
@@ -149,12 +161,11 @@ size_t standing_rank(const struct repl *r, uint64_t excluded) {
 // unless it would accept writes for which this primary lacks the space. A paused primary keeps its role, because a
 // successor would accept writes.
 static void consider_takeover(struct repl *r) {
-  uint64_t last = consensus_last(r->consensus), least = last > MAX_INFLIGHT ? last - MAX_INFLIGHT : 0;
   bool for_space = full_disk_favors_transfer(r);
   enum demand demand = for_space ? REPORTED_SPACE : UNHINDERED;
   double above = for_space ? 0 : priority_of(r, r->self);
-  const struct member *m = repl_is_primary(r) && !r->pause.requested ? best_successor(r, least, above, demand) : NULL;
-  r->election.takeover_checks = m ? r->election.takeover_checks + 1 : 0;
+  const struct member *m = repl_is_primary(r) && !r->pause.requested ? best_successor(r, 0, above, demand) : NULL;
+  r->election.takeover_checks = is_ready(r, m) ? r->election.takeover_checks + 1 : 0;
   if (r->election.takeover_checks < TAKEOVER_CHECKS) return;
   r->election.takeover_checks = 0;
   backoff_note_transfer(&r->election.backoff, m->id, loop_now_ms(r->loop) + (int64_t)r->election.timeout_ms);
@@ -166,11 +177,15 @@ static void consider_takeover(struct repl *r) {
   drive_settle(r);
 }
 
-static void transfer_to_best(struct repl *r, const char *reason) {
-  if (consensus_transferring(r->consensus)) return;
-  const struct member *m = best_successor(r, r->apply.index, 0, UNHINDERED);
-  if (!m) m = best_successor(r, r->apply.index, 0, ELECTABLE);
-  if (!m) return;
+// Returns the successor for a leader that gives up its role, or NULL. The successor has stored the leader's data.
+static const struct member *choose_successor(const struct repl *r) {
+  const struct member *unhindered = best_successor(r, r->apply.index, 0, UNHINDERED),
+                      *any = best_successor(r, r->apply.index, 0, ELECTABLE);
+  return is_ready(r, unhindered) || (unhindered && !is_ready(r, any)) ? unhindered : any;
+}
+
+static void transfer_to(struct repl *r, const struct member *m, const char *reason) {
+  if (!m || consensus_transferring(r->consensus)) return;
   r->election.handovers++;
   (void)consensus_transfer(r->consensus, drive_now(), m->id, reason);
   drive_settle(r);
@@ -184,7 +199,7 @@ static const char *transfer_reason(const struct repl *r) {
 }
 
 void standing_hand_over(struct repl *r) {
-  transfer_to_best(r, transfer_reason(r));
+  transfer_to(r, choose_successor(r), transfer_reason(r));
 }
 
 // Who founds a set is expected to be its first primary, as in MongoDB. So it stands as soon as the others can vote,
@@ -242,6 +257,7 @@ static void standing_fiber(struct operation *op, void *arg) {
   while (op_sleep_periodic(op, CHECK_MS, NULL)) {
     repl_history_running(r, drive_now());
     note_primary(r);
+    caught_up_tick(r);
     standing_update(r);
     check_majority(r);
     if (!r->election.electable) note_candidates(r);
@@ -285,33 +301,38 @@ bool repl_maintenance(struct repl *r, bool begin, struct error *err) {
 
 bool repl_hand_over_to(struct repl *r, uint64_t id, struct error *err) {
   if (!repl_is_primary(r)) return error_set(err, ERR_NotWritablePrimary, "not primary");
+  if (!is_caught_up(r, id)) return error_set(err, ERR_ExceededTimeLimit, "The member has not caught up");
   if (!consensus_transferring(r->consensus)) (void)consensus_transfer(r->consensus, drive_now(), id, "step_up");
   drive_settle(r);
   return true;
 }
 
-// Asks the primary to hand over. If no leader is known, starts an election at once.
-static void ask_for_office(struct operation *op, struct repl *r) {
+// Asks the primary to hand over. If no leader is known, starts an election at once. Returns false if this member has to
+// catch up and ask again.
+static bool ask_for_office(struct operation *op, struct repl *r) {
   if (!consensus_leader(r->consensus)) {
     consensus_leader_exited(r->consensus, drive_now(), 1);
     drive_settle(r);
   }
   const char *primary = status_primary(r);
-  if (!primary || !strcmp(primary, r->self)) return;
+  if (!primary || !strcmp(primary, r->self)) return true;
   bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
   struct error err;
   BSON_APPEND_INT32(body, "_raftHandOver", 1);
   BSON_APPEND_INT64(body, "id", (int64_t)r->id);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = (int64_t)r->election.timeout_ms};
-  if (!remote_call(op, r->remotes, arena_strdup(op->arena, primary), &cmd, &reply, &err))
-    log_info("REPL", "The primary did not transfer its leadership", "error:e", &err);
+  if (remote_call(op, r->remotes, arena_strdup(op->arena, primary), &cmd, &reply, &err)) return true;
+  log_info("REPL", "The primary did not transfer its leadership", "error:e", &err);
+  return err.code != ERR_ExceededTimeLimit;
 }
 
 static bool step_up(struct operation *op, struct repl *r, struct error *err) {
   int64_t end = loop_now_ms(op->loop) + 2 * (int64_t)r->election.timeout_ms;
   bool timed_out = false;
-  if (!repl_is_primary(r) && r->election.electable && r->role.state == MEMBER_SECONDARY) ask_for_office(op, r);
+  while (r->election.electable && r->role.state == MEMBER_SECONDARY && loop_now_ms(op->loop) < end &&
+         !ask_for_office(op, r))
+    if (!op_sleep(op, HEARTBEAT_MS, err)) return false;
   if (r->consensus) consensus_skip_failover_delay(r->consensus);
   while (!repl_is_primary(r) && r->election.electable && loop_now_ms(op->loop) < end)
     if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) && !timed_out) return false;
@@ -327,13 +348,47 @@ bool repl_step_up(struct operation *op, struct repl *r, struct error *err) {
 
 // --- stepping down ---
 
+static bool await_progress(struct operation *op, struct repl *r, struct error *err) {
+  bool timed_out = false;
+  return event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) || timed_out;
+}
+
+// Returns true if a handover that has lasted for `waited_ms` should wait for a member that is catching up.
+static bool expects_successor(const struct repl *r, int64_t waited_ms) {
+  const struct member *m = choose_successor(r);
+  if (!is_ready(r, m)) return best_successor(r, 0, 0, ELECTABLE) != NULL;
+  return waited_ms < PREFERENCE_MS && best_successor(r, 0, priority_of(r, m->address), UNHINDERED);
+}
+
+// Waits until a successor has caught up, but not beyond the loop time `end_ms`. Returns at once if no member would take
+// over. A member with a steady lag catches up only when the writes stop, so a long wait holds them back.
+static bool await_catch_up(struct operation *op, struct repl *r, int64_t end_ms, struct error *err) {
+  WAITING(op, replication, "a secondary to catch up");
+  int64_t begun = loop_now_ms(op->loop);
+  bool ok = true;
+  for (int64_t now = begun; ok && r->role.leading && now < end_ms && expects_successor(r, now - begun);
+       now = loop_now_ms(op->loop)) {
+    r->catch_up.holds_writes |= now - begun >= HOLD_AFTER_MS;
+    ok = await_progress(op, r, err);
+  }
+  if (r->catch_up.holds_writes) event_signal(&r->pause.resumed);
+  r->catch_up.holds_writes = false;
+  return ok;
+}
+
 static bool hand_over(struct operation *op, struct repl *r, uint64_t term, int64_t within_ms, struct error *err) {
   int64_t end = loop_now_ms(op->loop) + within_ms;
+  if (within_ms) caught_up_require_all(r);
   while (r->role.leading == term && loop_now_ms(op->loop) < end) {
-    transfer_to_best(r, "step_down");
-    bool timed_out = false;
-    if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) && !timed_out) return false;
+    if (!consensus_transferring(r->consensus) && !await_catch_up(op, r, end, err)) return false;
+    const struct member *m = choose_successor(r);
+    if (r->role.leading == term && is_ready(r, m)) transfer_to(r, m, "step_down");
+    if (!await_progress(op, r, err)) return false;
   }
+  // The command should not fail while a transfer that began just before the end succeeds.
+  while (within_ms && r->role.leading == term && consensus_transferring(r->consensus) &&
+         loop_now_ms(op->loop) < end + LAST_TRANSFER_MS)
+    if (!await_progress(op, r, err)) return false;
   return true;
 }
 
@@ -366,25 +421,27 @@ static bool leads(const struct repl *r) {
   return r->consensus && consensus_role(r->consensus) == CONSENSUS_LEADER;
 }
 
-static void begin_retirement(struct repl *r) {
+// Withdraws this member from elections. A primary then lets a successor catch up until the loop time `end_ms`.
+static void begin_retirement(struct operation *op, struct repl *r, int64_t end_ms) {
   if (r->shutdown.retiring) return;
   r->shutdown.retiring = true;
   if (r->consensus) repl_history_add(r, &(struct consensus_note){"stopping"});
   standing_update(r);
+  if (!r->role.leading) return;
+  caught_up_require_all(r);
+  (void)await_catch_up(op, r, end_ms, NULL);
 }
 
 static bool leads_others(const struct repl *r) {
   return leads(r) && consensus_members(r->consensus)->n > 1;
 }
 
-static bool await_progress(struct operation *op, struct repl *r, struct error *err) {
-  bool timed_out = false;
-  return event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) || timed_out;
-}
-
 bool repl_await_successor(struct operation *op, struct repl *r, int64_t ms, struct error *err) {
   int64_t end = loop_now_ms(op->loop) + ms;
-  while (repl_in_office(r) && leads_others(r) && !best_successor(r, 0, 0, ELECTABLE)) {
+  if (repl_in_office(r)) caught_up_require_all(r);
+  while (repl_in_office(r) && leads_others(r)) {
+    if (!await_catch_up(op, r, end, err)) return false;
+    if (is_ready(r, choose_successor(r))) return true;
     if (loop_now_ms(op->loop) >= end)
       return error_set(err, ERR_ExceededTimeLimit,
                        "No electable secondaries caught up. Use {force: true} to shut down without a successor.");
@@ -394,7 +451,7 @@ bool repl_await_successor(struct operation *op, struct repl *r, int64_t ms, stru
 }
 
 bool repl_withdraw(struct operation *op, struct repl *r, int64_t end_ms, bool votes) {
-  begin_retirement(r);
+  begin_retirement(op, r, end_ms);
   r->shutdown.withholds_vote = !votes;
   while (leads_others(r) && loop_now_ms(op->loop) < end_ms) {
     r->shutdown.rejects_writes |= !best_successor(r, 0, 0, ELECTABLE);
@@ -408,9 +465,11 @@ bool repl_withdraw(struct operation *op, struct repl *r, int64_t end_ms, bool vo
 }
 
 void repl_retire(struct operation *op, struct repl *r) {
-  begin_retirement(r);
+  int64_t begun = loop_now_ms(op->loop);
+  begin_retirement(op, r, begun + RETIRE_CATCH_UP_MS);
   if (!leads(r)) return;
-  int64_t end = loop_now_ms(op->loop) + BSON_MIN(RETIRE_MS + (int64_t)r->election.timeout_ms / 2, RETIRE_LIMIT_MS);
+  int64_t end =
+      BSON_MIN(loop_now_ms(op->loop) + RETIRE_MS + (int64_t)r->election.timeout_ms / 2, begun + RETIRE_LIMIT_MS);
   // The election can need this member's vote, so the end of its leadership is not enough.
   while (!has_other_leader(r) && best_successor(r, 0, 0, ELECTABLE) && loop_now_ms(op->loop) < end) {
     if (consensus_role(r->consensus) == CONSENSUS_LEADER) standing_hand_over(r);

@@ -20,9 +20,17 @@ static bool await_end_of_pause(struct operation *op, struct repl *r, struct erro
   return true;
 }
 
+// After a successful handover, the caller finds that this member is not primary, so its write can be retried elsewhere.
+static bool await_handover(struct operation *op, struct repl *r, struct error *err) {
+  WAITING(op, replication, "a secondary to catch up and take over", .detail = "a handover of the primary's role");
+  while (r->catch_up.holds_writes)
+    if (!event_wait(op, &r->pause.resumed, err)) return false;
+  return true;
+}
+
 bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) {
   do {
-    if (!repl_await_stall(op, r, err) || !await_end_of_pause(op, r, err)) return false;
+    if (!await_handover(op, r, err) || !repl_await_stall(op, r, err) || !await_end_of_pause(op, r, err)) return false;
   } while (repl_is_stalled(r));
   return true;
 }

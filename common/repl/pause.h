@@ -15,8 +15,8 @@
 // One at a time: waits for the end of another. err NotPrimaryOrSecondary: its data is not complete.
 bool repl_pause(struct operation *op, struct repl *r, struct error *err);
 void repl_resume(struct repl *r); // from any fiber; before repl_stop()
-// Yields only in a pause, or on a primary that is stalled (stall.h) or whose disk is full. Fails with
-// InterruptedDueToReplStateChange if the primary steps down meanwhile.
+// Yields only in a pause, or on a primary that is stalled (stall.h), has a full disk or waits for its successor. May fail
+// with InterruptedDueToReplStateChange if the primary steps down meanwhile.
 bool repl_await_resume(struct operation *op, struct repl *r, struct error *err);
 bool repl_paused_in_office(const struct repl *r); // it was primary when this pause began
 

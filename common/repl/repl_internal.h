@@ -4,6 +4,7 @@
 //   drive.c          passes events to consensus, carries out its updates and applies committed entries
 //   roles.c          transitions between follower and primary
 //   elections.c      priorities, freezing, step-down and leadership transfer
+//   caught_up.c      decides whether a successor has applied enough
 //   failover.c       starts an election early if the primary's process has exited
 //   history.c        the records of failovers that observers fetch
 //   status.c         hello and replSetGetStatus
@@ -96,6 +97,14 @@ struct repl_election {
   struct takeover_backoff backoff;
 };
 
+// What a successor must have applied (caught_up.h).
+struct repl_catch_up {
+  uint64_t required; // an index
+  uint64_t sample;   // the commit index at sample_ms, which is required next
+  int64_t sample_ms; // loop_now_ms()
+  bool holds_writes; // new writes wait, so that a successor can catch up
+};
+
 // Changes of the configuration and of Raft's member list (members/).
 struct repl_members {
   uint64_t config_index; // of the configuration's entry, if this process applied it
@@ -115,12 +124,13 @@ struct repl_members {
   uint64_t told_absent;  // config_index for which the server log has named the unreachable members
 };
 
-// The configured delays (members/delay.h).
+// Delays and injected lags (members/delay.h).
 struct repl_delay {
   int64_t seconds;        // this member's secondaryDelaySecs
   bool has_voter;         // the configuration has a delayed voter
   bool has_stored_config; // the data is known to contain a configuration
   uint64_t scanned;       // the entries up to this index have been searched for configurations
+  int64_t warn_at_ms;     // loop_now_ms() before which the server log does not report early entries again
 };
 
 struct point_sample { // the loop time at which an entry was applied
@@ -168,6 +178,8 @@ struct repl_pause {
   bool held;       // earlier writes have drained, and changes are no longer applied
   bool as_primary; // the member was primary when the pause began
   bool disk_full;  // changes are not applied either
+  bool is_clogged; // the disk is full, and the log has a long backlog that only applying can remove
+  bool may_unclog; // there is space to apply a little more of that backlog
   struct event resumed;
 };
 
@@ -235,6 +247,7 @@ struct repl {
   struct repl_apply apply;
   struct repl_role role;
   struct repl_election election;
+  struct repl_catch_up catch_up;
   struct repl_members members;
   struct repl_delay delay;
   struct repl_point point;
@@ -249,7 +262,7 @@ struct repl {
 };
 
 static inline bool repl_holds_changes(const struct repl *r) {
-  return r->pause.held || r->pause.disk_full;
+  return r->pause.held || (r->pause.disk_full && !r->pause.may_unclog);
 }
 
 // Up to where barriers have got through. In a pause they overtake changes, of which no client has been told yet.
@@ -349,7 +362,8 @@ bool status_is_healthy(const struct repl *r, uint64_t id);
 // --- elections.c ---
 // Returns the minimum duration of a failover in this set in ms, or 0 if there is none.
 int64_t failover_duration_ms(const struct repl *r);
-void standing_hand_over(struct repl *r); // to whoever is best and has caught up, if there is one
+// Transfers the leadership of a member that cannot stay primary. If no successor has caught up, picks the closest one.
+void standing_hand_over(struct repl *r);
 void standing_start(struct repl *r);
 void standing_founded(
     struct repl *r); // there is a leader, or it takes too long: the election timeout is the configured one
@@ -365,6 +379,7 @@ void failover_connection_closed(struct repl *r, uint64_t id); // a transport_clo
 
 // --- compaction.c ---
 void pacing_start(struct repl *r);
+uint64_t pacing_bytes_since_snapshot(const struct repl *r); // Returns the amount of log that a restart would replay.
 void pacing_note_group(struct repl *r, uint64_t bytes);     // Keeps more of the log for a while after an entry group.
 bool pacing_snapshot(struct operation *op, struct repl *r); // now; false: nothing new, or not possible
 struct log_position { // the last document at or before an index, which optime.index is

@@ -1,0 +1,29 @@
+// See caught_up.h.
+#include "common/repl/caught_up.h"
+
+#include "common/repl/consensus/transport.h"
+#include "common/repl/repl_internal.h"
+
+enum { SAMPLE_MS = 400 }; // the required entry is between one and two of these periods old
+
+bool is_caught_up(const struct repl *r, uint64_t id) {
+  const struct report *told = transport_report(r->transport, id);
+  return told && told->applied >= r->catch_up.required;
+}
+
+static void take_sample(struct repl *r) {
+  r->catch_up.sample = consensus_commit(r->consensus);
+  r->catch_up.sample_ms = loop_now_ms(r->loop);
+}
+
+void caught_up_tick(struct repl *r) {
+  if (loop_now_ms(r->loop) - r->catch_up.sample_ms < SAMPLE_MS) return;
+  r->catch_up.required = r->catch_up.sample;
+  take_sample(r);
+}
+
+void caught_up_require_all(struct repl *r) {
+  take_sample(r);
+  r->catch_up.required = r->catch_up.sample;
+  consensus_announce_commit(r->consensus, drive_now()); // the secondaries would otherwise wait for the next heartbeat
+}
