@@ -29,7 +29,6 @@ static void run_one(struct operation *op, size_t i, void *ctx) {
                            .chunk_bytes = m->chunk_bytes,
                            .force_jumbo = m->force_jumbo,
                            .wait_for_delete = b->view->settings.wait_for_delete,
-                           .has_secondary_throttle = true,
                            .secondary_throttle = b->view->settings.secondary_throttle};
   const bson_t *reply;
   m->ok = view_shard_call(op, b->term, m->from, "admin", move_request_command(op->arena, &q), MIGRATION_TIMEOUT_MS,

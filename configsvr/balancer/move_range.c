@@ -73,7 +73,6 @@ static bool is_at_target(const struct move *m) {
 
 static bool ask_donor(struct request *r, const struct move *m, struct error *err) {
   struct config_server *cs = config_of(r);
-  bool throttle_given = doc_has(r->body, "secondaryThrottle");
   struct move_request q = {.collection = &m->coll,
                            .from = m->chunk.shard,
                            .to = m->to,
@@ -82,9 +81,8 @@ static bool ask_donor(struct request *r, const struct move *m, struct error *err
                            .chunk_bytes = m->coll.max_chunk_size_bytes > 0 ? m->coll.max_chunk_size_bytes
                                                                            : m->settings.chunk_bytes,
                            .force_jumbo = (int)doc_i64(r->body, "forceJumbo", 0),
-                           .wait_for_delete = doc_bool(r->body, "waitForDelete", false),
-                           .has_secondary_throttle = throttle_given,
-                           .secondary_throttle = doc_bool(r->body, "secondaryThrottle", false)};
+                           .wait_for_delete = doc_bool(r->body, "waitForDelete", false)};
+  (void)doc_value(r->body, "secondaryThrottle", &q.secondary_throttle);
   const bson_t *reply;
   COORDINATED_WORK(r->op, "migration", m->ns);
   // Idempotent: a donor that is asked twice joins the migration that runs, or finds the range gone to the target.

@@ -17,7 +17,7 @@ const bson_t *move_request_command(struct arena *a, const struct move_request *m
   bson_append_utf8(body, "fromShard", -1, m->from, -1);
   bson_append_int64(body, "maxChunkSizeBytes", -1, m->chunk_bytes);
   bson_append_int32(body, "forceJumbo", -1, m->force_jumbo);
-  if (m->has_secondary_throttle) bson_append_bool(body, "secondaryThrottle", -1, m->secondary_throttle);
+  if (m->secondary_throttle.value_type) BSON_APPEND_VALUE(body, "secondaryThrottle", &m->secondary_throttle);
   append_majority(body);
   return body;
 }

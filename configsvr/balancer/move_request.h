@@ -12,7 +12,7 @@ struct move_request {
   int64_t chunk_bytes;
   int force_jumbo; // 0 no, 1 a user asked, 2 the balancer (draining)
   bool wait_for_delete;
-  bool has_secondary_throttle, secondary_throttle;
+  bson_value_t secondary_throttle; // a boolean or a write concern; all zeros if it is not set
 };
 
 const bson_t *move_request_command(struct arena *a, const struct move_request *m);

@@ -109,7 +109,7 @@ static bool read_balancer(const bson_t *doc, struct balancer_settings *out, stru
   out->enabled = strcmp(doc_str(doc, "mode", "full"), "full") == 0 && !doc_bool(doc, "stopped", false);
   out->attempt_jumbo = doc_bool(doc, "attemptToBalanceJumboChunks", false);
   out->wait_for_delete = doc_bool(doc, "_waitForDelete", false);
-  out->secondary_throttle = doc_bool(doc, "_secondaryThrottle", false);
+  (void)doc_value(doc, "_secondaryThrottle", &out->secondary_throttle);
   if (!doc_get(doc, "activeWindow", &it)) return true;
   bson_t window;
   iter_doc(&window, &it);

@@ -13,8 +13,8 @@ struct balancer_settings {
   int start_minute, stop_minute; // of the day, inclusive at both ends; start > stop wraps midnight
   bool attempt_jumbo;            // attemptToBalanceJumboChunks
   bool wait_for_delete;
-  bool secondary_throttle;
-  bool auto_merge; // automerge
+  bson_value_t secondary_throttle; // points into the document; all zeros if it is not set
+  bool auto_merge;                 // automerge
   int64_t chunk_bytes;
 };
 

@@ -26,14 +26,20 @@ static bool wait_for_delete(const bson_t *body) {
   return doc_bool(body, "waitForDelete", false) || doc_bool(body, "_waitForDelete", false);
 }
 
-// MongoDB applies the write concern of a throttled migration to the recipient's writes. Here they are always
-// acknowledged by a majority, so a concern that the recipient cannot satisfy is rejected only in strict mode.
+// Gets the value for the recipient, which is the command's write concern if the migration is throttled and has one.
+static bool get_throttle(const bson_t *body, bson_value_t *out) {
+  if (!doc_value(body, "secondaryThrottle", out) && !doc_value(body, "_secondaryThrottle", out)) return false;
+  bson_value_t concern;
+  if (value_truthy(out) && doc_value(body, "writeConcern", &concern)) *out = concern;
+  return value_truthy(out);
+}
+
+// The recipient ignores a write concern that it cannot satisfy, so only strict mode rejects it.
 static bool check_throttle(struct request *r, const char *to, struct error *err) {
   bson_t concern;
   const char *name, **hosts;
   size_t n;
-  bool throttled = doc_bool(r->body, "secondaryThrottle", false) || doc_bool(r->body, "_secondaryThrottle", false);
-  if (!strict_mode() || !throttled || !doc_doc(r->body, "writeConcern", &concern)) return true;
+  if (!strict_mode() || !doc_doc(r->body, "writeConcern", &concern)) return true;
   struct replica_set *set = shard_registry_get(r->op, router_of(r)->shards, to, err);
   if (!set || !replica_set_parse(r->op->arena, replica_set_string(set), &name, &hosts, &n, err)) return false;
   return doc_i64(&concern, "w", 0) <= (int64_t)n ||
@@ -45,18 +51,17 @@ static bool move(struct request *r, const char *ns, const char *to, const bson_t
                  struct error *err) {
   struct router *rt = router_of(r);
   bson_t *body = arena_bson(r->op->arena), concern;
-  bson_iter_t throttle;
-  if (!check_throttle(r, to, err)) return false;
+  bson_value_t throttle;
+  bool throttled = get_throttle(r->body, &throttle);
+  if (throttled && !check_throttle(r, to, err)) return false;
   bson_append_utf8(body, "_configsvrMoveRange", -1, ns, -1);
   bson_append_utf8(body, "toShard", -1, to, -1);
   if (min != NULL) bson_append_document(body, "min", -1, min);
   if (max != NULL) bson_append_document(body, "max", -1, max);
   bson_append_bool(body, "waitForDelete", -1, wait_for_delete(r->body));
   bson_append_int32(body, "forceJumbo", -1, doc_bool(r->body, "forceJumbo", false) ? FORCE_USER : FORCE_NO);
-  if (doc_get(r->body, "secondaryThrottle", &throttle) || doc_get(r->body, "_secondaryThrottle", &throttle)) {
-    bson_append_bool(body, "secondaryThrottle", -1, bson_iter_as_bool(&throttle));
-  }
-  if (doc_doc(r->body, "writeConcern", &concern)) {
+  if (throttled) BSON_APPEND_VALUE(body, "secondaryThrottle", &throttle);
+  if (!throttled && doc_doc(r->body, "writeConcern", &concern)) {
     bson_append_document(body, "writeConcern", -1, &concern);
   } else {
     append_majority_concern(body, r);

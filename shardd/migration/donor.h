@@ -18,7 +18,7 @@ struct move_request {
   int64_t max_chunk_bytes;
   int force_jumbo; // 0 = not forced, 1 = forced by a user, 2 = forced by the balancer
   bool wait_for_delete;
-  bool secondary_throttle;
+  const bson_t *throttle; // the write concern for the recipient's copy, or NULL
 };
 
 // An outgoing migration. Its operation holds a reference, and so does each command that waits for the result.

@@ -7,6 +7,7 @@
 #include "shardd/background.h"
 #include "shardd/ddl/local_collection.h"
 #include "shardd/migration/donor.h"
+#include "shardd/migration/throttle.h"
 
 // --- _shardsvrMoveRange ---
 
@@ -28,7 +29,7 @@ static bool parse_request(const struct request *r, struct arena *a, struct move_
                                .max_chunk_bytes = doc_i64(r->body, "maxChunkSizeBytes", 128 << 20),
                                .force_jumbo = (int)doc_i64(r->body, "forceJumbo", 0),
                                .wait_for_delete = doc_bool(r->body, "waitForDelete", false),
-                               .secondary_throttle = doc_bool(r->body, "secondaryThrottle", false)};
+                               .throttle = throttle_read(a, r->body)};
   if (!out->min && !out->max) return error_set(err, ERR_InvalidOptions, "Missing required parameter 'min' or 'max'");
   if (!doc_oid(r->body, "epoch", &out->generation.epoch) ||
       !doc_timestamp(r->body, "collectionTimestamp", &out->generation.timestamp))

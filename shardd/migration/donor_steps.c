@@ -192,7 +192,7 @@ static bool start_recipient(struct operation *op, struct migration_donor *d, str
   BSON_APPEND_DOCUMENT(cmd, "min", d->doc.min);
   BSON_APPEND_DOCUMENT(cmd, "max", d->doc.max);
   BSON_APPEND_DOCUMENT(cmd, "shardKeyPattern", d->key.pattern);
-  BSON_APPEND_BOOL(cmd, "secondaryThrottle", d->request.secondary_throttle);
+  if (d->request.throttle) BSON_APPEND_DOCUMENT(cmd, "secondaryThrottle", d->request.throttle);
   return peer_call(op, sh, d->request.to, "admin", cmd, PEER_TIMEOUT_MS, false, NULL, err);
 }
 

@@ -40,6 +40,7 @@ struct migration_recipient {
   char id_text[37];         // id, for log messages
   int64_t txn_number;
   const bson_t *min, *max, *key_pattern;
+  const bson_t *throttle;      // the write concern for the copy, or NULL
   struct key min_key, max_key; // the encoded bounds; max_key is exclusive (bound_end())
 
   enum recipient_state state;

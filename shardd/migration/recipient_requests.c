@@ -4,6 +4,7 @@
 #include "common/bson/doc.h"
 #include "shardd/background.h"
 #include "shardd/migration/recipient.h"
+#include "shardd/migration/throttle.h"
 
 enum { STATUS_WAIT_MS = 1000 }; // how long _recvChunkStatus waits for the steady state
 
@@ -45,6 +46,7 @@ static bool parse_start(const struct request *r, struct migration_recipient *x, 
   bson_t lsid;
   if (doc_doc(r->body, "lsid", &lsid)) doc_uuid(&lsid, "id", x->lsid);
   x->txn_number = doc_i64(r->body, "txnNumber", 0);
+  x->throttle = throttle_read(a, r->body);
   x->min_key = bound_key(a, x->min);
   x->max_key = bound_end(a, x->max);
   return true;

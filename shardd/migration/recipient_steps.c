@@ -3,7 +3,7 @@
 // 1. wait_for_deletions() waits until this shard has deleted its earlier orphans in the range.
 // 2. recipient_prepare_collection() creates the collection with the donor's options and indexes.
 // 3. recipient_stage() creates a staged range file, which no query reads, and a pending range deletion.
-// 4. clone_range() copies the donor's documents into that file.
+// 4. clone_range() copies the donor's documents into that file, and waits for the secondaries if it must (throttle.h).
 // 5. catch_up() applies the changes that were made during the clone.
 // 6. stay_steady() keeps applying changes until the donor has blocked writes and requests the commit.
 // 7. adopt() enters a critical section and applies the last changes. One log entry then activates the file, and stores
@@ -26,6 +26,7 @@
 #include "shardd/change_log.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/metadata.h"
+#include "shardd/migration/throttle.h"
 #include "shardd/ranges/range_deleter.h"
 
 enum {
@@ -70,7 +71,8 @@ static bool clone_range(struct operation *op, struct migration_recipient *r, str
   recipient_set_state(r, RECIPIENT_CLONE);
   if (!recipient_clone(op, r, err) || !recipient_records(op, r, err)) return false;
   if (r->cloned_bytes >= tunables.clone_flush_bytes) (void)store_snapshot(op, r->sh->node.store);
-  return op_check(op, err);
+  // The donor may block writes as soon as it sees the next state.
+  return op_check(op, err) && throttle_await_copy(op, r->sh->node.repl, r->throttle, err);
 }
 
 static bool catch_up(struct operation *op, struct migration_recipient *r, struct error *err) {

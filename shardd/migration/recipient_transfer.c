@@ -19,6 +19,7 @@
 #include "common/net/loop/work.h"
 #include "common/node/crud/write_batch.h"
 #include "common/query/index/regex_filter.h"
+#include "shardd/migration/throttle.h"
 #include "shardd/peer.h"
 #include "shardd/ranges/id_group.h"
 #include "shardd/ranges/range_deleter.h"
@@ -299,7 +300,7 @@ static bool clone_batch(struct operation *op, struct migration_recipient *r, boo
   if (!writer_end(&x, writer_begin(&x, op, r, err) && write_array(&x, &objects, false, err), err)) return false;
   r->cloned += x.n;
   r->cloned_bytes += x.bytes;
-  return true;
+  return throttle_await_batch(op, r->sh->node.repl, r->throttle, err);
 }
 
 struct clone {
@@ -324,10 +325,10 @@ static void clone_branch(struct operation *op, size_t i, void *ctx) {
 }
 
 // Two writers do not see each other's documents before they are applied, which displace() must. They also
-// interleave their documents, which would change the order of a capped collection.
+// interleave their documents, which would change the order of a capped collection. A throttle needs one writer too.
 static size_t fetches_in_flight(const struct migration_recipient *r) {
   const struct collection *c = store_collection_by_uuid(r->sh->node.store, r->collection);
-  if (c && c->traits->capped) return 1;
+  if (r->throttle || (c && c->traits->capped)) return 1;
   for (size_t i = 1; c && i < c->n_indexes; i++)
     if (c->indexes[i]->unique) return 1;
   return CLONE_FETCHES;

@@ -3,7 +3,7 @@
 // It changes only waits and errors. The rules for commits and stored data stay the same, and the cluster still recovers
 // from every fault by itself. These are all its effects:
 //
-// - If failoverTimeMillis is 0, a failover takes MongoDB's time: 10 s, or the set's own electionTimeoutMillis.
+// - If failoverTimeMillis is 0, a failover takes the set's electionTimeoutMillis, which is then 10 s by default.
 // - A frozen member receives requests for 20 s after its last reply, but a primary only until it is replaced. A client's
 //   request that has reached a frozen member waits until that member resumes or exits, or until the request's limit ends.
 // - DDL commands, migrations, two-phase commits and other changes of the catalog wait for a frozen member in the same
@@ -30,6 +30,7 @@
 //   transaction expires, and its client waits until all participants have the decision.
 // - A donor looks for the recipient's primary before it starts. If that member dies during the copy, the donor returns a
 //   network error, so a client's migration is repeated.
+// - A migration blocks writes only after a majority of its recipient has applied the copy, and it fails if that takes 60 s.
 // - A step-down fails a client's running write, even if a router has forwarded it. The router reports HostUnreachable.
 // - SIGTERM and the command shutdown begin quiesce mode (common/service/quiesce_mode.h). A member that has received SIGTERM
 //   casts no vote.

@@ -87,7 +87,7 @@ for (const [, file] of guide.matchAll(/`((?:common|configsvr|deploy|mongos|proto
 const BUDGETS = {
   changelog: 2850, cluster: 900, compatibility: 450, compose: 825, consistency: 2100, containers: 1400, experiments: 2700,
   'failover-bugs': 950, failures: 2100, faults: 1400, glossary: 800, install: 1100, kubernetes: 950, modes: 400, operations: 1050,
-  performance: 1050, planning: 1100, README: 300, 'replica-sets': 1200, security: 750, 'set-view': 1050, sharding: 1800,
+  performance: 1050, planning: 1100, README: 300, 'replica-sets': 1200, security: 750, 'set-view': 1050, sharding: 1850,
   'testing-applications': 1600, troubleshooting: 1100, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
   watching: 1850,
   'reference/benchmarks': 3750, 'reference/chaos': 1600, 'reference/cli': 3850, 'reference/differences': 4550,
