@@ -21,7 +21,6 @@
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/repl/writes/majority_point.h"
-#include "common/service/faults/faults.h"
 #include "common/store/backpressure.h"
 #include "common/store/change_reader.h"
 #include "common/store/entry_cost.h"
@@ -32,8 +31,7 @@ enum {
   READ_BYTES = 1 << 20,
   BEHIND_MS = 5,
   HELD_MS = 1,
-  LAG_POLL_MS = 10,
-  DELAY_POLL_MS = 25,
+  DELAY_POLL_MS = 20,
   ANNOUNCE_MS = 2, // if no further entry carries a commit index to the secondaries within this time, a heartbeat does
 };
 
@@ -134,17 +132,6 @@ static bool is_held(const struct repl *r, const struct entry *e) {
   entry_doc(e, &doc);
   changes_each(&doc, note_change, &changes);
   return changes;
-}
-
-// Returns whether its configured delay or an injected lag (faults.h) keeps this secondary from applying the entry yet.
-static bool is_deferred(struct repl *r, const struct entry *e) {
-  bson_t doc;
-  bson_iter_t wall;
-  if ((!r->delay.seconds && !faults_lag_is_set()) || !e || e->type != ENTRY_COMMAND) return false;
-  entry_doc(e, &doc);
-  int64_t wall_ms = bson_iter_init_find(&wall, &doc, "wall") ? bson_iter_date_time(&wall) : 0;
-  if (delay_defers(r, wall_ms)) return true;
-  return !r->shutdown.stopping && consensus_role(r->consensus) != CONSENSUS_LEADER && faults_lag_defers(wall_ms);
 }
 
 static void apply_next(struct repl *r, struct entry *e) {
@@ -256,12 +243,12 @@ static bool has_committed_work(const struct repl *r) {
 
 // Waits while the next entry is deferred. Returns false if the operation is interrupted.
 static bool await_deferred(struct operation *op, struct repl *r, const struct entry *e) {
-  if (!is_deferred(r, e)) return true;
+  if (!delay_defers(r, e)) return true;
   announce(r);
   do {
-    if (!op_sleep(op, r->delay.seconds ? DELAY_POLL_MS : LAG_POLL_MS, NULL)) return false;
-    if (r->delay.seconds && !repl_holds_changes(r)) delay_adopt_configs(op, r, last_applicable(r));
-  } while (is_deferred(r, e));
+    if (!op_sleep(op, DELAY_POLL_MS, NULL)) return false;
+    if (!repl_holds_changes(r)) delay_adopt_configs(op, r, last_applicable(r));
+  } while (delay_defers(r, e));
   return true;
 }
 
@@ -292,11 +279,12 @@ static void applier(struct operation *op, void *arg) {
       if (!op_sleep(op, HELD_MS, &err)) break;
       continue;
     }
+    full_disk_notice(r); // a backlog is applied faster than other events arrive
     struct entry *e = raft_log_get(r->log, r->apply.index + 1);
     if (is_held(r, e)) {
       announce(r);
       if (!event_wait(op, &r->pause.resumed, &err)) break;
-    } else if (is_deferred(r, e)) {
+    } else if (delay_defers(r, e)) {
       (void)await_deferred(op, r, entry_ref(e));
       entry_unref(e);
     } else if (e) {
@@ -327,7 +315,7 @@ static void apply_committed(struct repl *r) {
   bool all = !store_holds(r->store);
   while (all && r->apply.index < last_applicable(r)) {
     struct entry *e = raft_log_get(r->log, r->apply.index + 1);
-    all = e && !is_long(r, e) && !is_held(r, e) && !is_deferred(r, e) &&
+    all = e && !is_long(r, e) && !is_held(r, e) && !delay_defers(r, e) &&
           clock_mono_us() - start < tunables.apply_slice_us;
     if (all) apply_next(r, e);
   }
@@ -413,8 +401,21 @@ void drive_durable(void *ctx, size_t votes, size_t appends, bool installed) {
     apply_committed(r);
 }
 
+// After a restart, a member with a full disk has no other way to learn that it may apply its backlog.
+static bool commits_stored_entries(const struct repl *r, const struct consensus_message *m) {
+  return m->kind == RAFT_MSG_APPEND && m->index <= consensus_last(r->consensus) &&
+         BSON_MIN(m->index, m->commit) > consensus_commit(r->consensus);
+}
+
 void drive_receive(struct repl *r, const struct consensus_message *m) {
-  if (!r->consensus || r->shutdown.stopping || full_disk_refuses(r, m)) return;
+  if (!r->consensus || r->shutdown.stopping) return;
+  struct consensus_message heartbeat;
+  if (full_disk_refuses(r, m)) {
+    if (!commits_stored_entries(r, m)) return;
+    heartbeat = *m;
+    heartbeat.n_entries = 0;
+    m = &heartbeat;
+  }
   if (loop_now_ms(r->loop) < r->forced.suspended_until) return;
   if (m->kind == RAFT_MSG_VOTE && r->shutdown.withholds_vote) return;
   notice_gap(r);

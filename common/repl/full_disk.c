@@ -16,8 +16,29 @@ static bool serves(const struct repl *r) {
          (r->role.state == MEMBER_SECONDARY && !r->role.leading && !consensus_alone(r->consensus));
 }
 
+static bool has_long_backlog(const struct repl *r) {
+  uint64_t commit = consensus_commit(r->consensus);
+  if (r->role.leading || commit <= r->apply.index || commit == r->apply.pending_at) return false;
+  return raft_log_bytes_after(r->log, r->apply.index) - raft_log_bytes_after(r->log, commit) > r->retention.log_bytes;
+}
+
+// Applies the backlog in steps that fit into the remaining space. A snapshot follows each step, and frees its entries.
+static void unclog(struct repl *r) {
+  bool waited = !r->pause.may_unclog;
+  r->pause.may_unclog = r->pause.is_clogged && store_may_commit(r->store) &&
+                        pacing_bytes_since_snapshot(r) <= store_free_bytes(r->store) / 4;
+  if (r->pause.may_unclog && waited) event_signal(&r->pause.resumed);
+}
+
 void full_disk_notice(struct repl *r) {
   bool full = serves(r) && store_is_full(r->store);
+  // The leader's new entries would take the first megabytes that become free.
+  bool is_short = full || (r->pause.is_clogged && store_free_bytes(r->store) < LEAST_FREE_BYTES);
+  bool is_clogged = is_short && has_long_backlog(r);
+  if (is_clogged && !r->pause.is_clogged) raft_log_empty_wal(r->log); // makes room for the first step
+  r->pause.is_clogged = is_clogged;
+  unclog(r);
+  full |= is_clogged;
   if (full == r->pause.disk_full) return;
   r->pause.disk_full = full;
   if (full) {
@@ -30,9 +51,12 @@ void full_disk_notice(struct repl *r) {
 }
 
 bool full_disk_refuses(const struct repl *r, const struct consensus_message *m) {
-  if (!r->pause.disk_full) return false;
-  return m->kind == RAFT_MSG_SNAPSHOT || m->kind == RAFT_MSG_TIMEOUT_NOW ||
-         (m->kind == RAFT_MSG_APPEND && m->n_entries && raft_log_bytes_after(r->log, r->apply.index) > BACKLOG_BYTES);
+  if (m->kind == RAFT_MSG_SNAPSHOT || m->kind == RAFT_MSG_TIMEOUT_NOW) return r->pause.disk_full;
+  if (m->kind != RAFT_MSG_APPEND || !m->n_entries) return false;
+  if (r->pause.disk_full) return raft_log_bytes_after(r->log, r->apply.index) > BACKLOG_BYTES;
+  // A replay must not fill the last megabytes, because the member needs them to apply its backlog afterwards.
+  return r->apply.replay_target && m->index > r->apply.replay_target && store_is_full(r->store) &&
+         raft_log_bytes_after(r->log, r->apply.replay_target) > r->retention.log_bytes;
 }
 
 enum space_level full_disk_level(const struct repl *r) {

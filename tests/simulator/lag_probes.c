@@ -97,6 +97,7 @@ static void check_delay(struct repl *r, uint64_t index, const bson_t *entry) {
   // The later parts of a group follow its first part at once.
   if (!delay_ms || r->role.leading || doc_has(entry, "part") || !doc_get(entry, "wall", &wall)) return;
   if (index <= r->apply.replay_target || initial_sync_under_way(r)) return;
+  if (raft_log_bytes_after(r->log, index - 1) > 1 << 20) return; // the log or the disk may be too small for the delay
   int64_t age_ms = clock_wall_ms() - bson_iter_date_time(&wall);
   bool clock_has_stepped = machine_current()->wall_offset != last_wall_offset;
   if (age_ms >= delay_ms || clock_has_stepped || !store_collection(r->store, "local.system.replset")) return;

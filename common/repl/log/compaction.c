@@ -21,6 +21,7 @@ enum {
   ANSWERS_MS = 60000,
   PATCH_FACTOR = 32, // patching this many bytes of documents takes at most as long as replaying one byte of the log
   BULK_FACTOR = 6,   // for the log between two snapshots of a bulk load; a replay skips committed entries quickly
+  QUIET_MS = 5000,   // after this time without a snapshot, a bulk load has ended
   GROUP_COPIES = 3,
   GROUP_KEPT_MS = 3600 * 1000,
 };
@@ -36,10 +37,11 @@ static uint64_t recent_group_bytes(const struct repl *r) {
 }
 
 // A transaction can be larger than the log. It must not push itself out before change streams and slow members have read
-// it. A prepared transaction is in the log twice, and a failover can add an incomplete copy.
+// it. A prepared transaction is in the log twice, and a failover can add an incomplete copy. Delayed entries count once.
 static uint64_t group_allowance(const struct repl *r) {
-  uint64_t applied = recent_group_bytes(r), arriving = raft_log_bytes_after(r->log, r->apply.index);
-  return GROUP_COPIES * (applied > arriving ? applied : arriving);
+  uint64_t unapplied = raft_log_bytes_after(r->log, r->apply.index),
+           arriving = raft_log_bytes_after(r->log, BSON_MAX(r->apply.index, r->delay.scanned));
+  return GROUP_COPIES * BSON_MAX(recent_group_bytes(r), arriving) + unapplied - arriving;
 }
 
 void pacing_note_group(struct repl *r, uint64_t bytes) {
@@ -169,15 +171,31 @@ bool pacing_snapshot(struct operation *op, struct repl *r) {
   return true;
 }
 
+uint64_t pacing_bytes_since_snapshot(const struct repl *r) {
+  uint64_t since = raft_log_bytes_after(r->log, consensus_last_snapshot(r->consensus)->index);
+  since -= BSON_MIN(since, raft_log_bytes_after(r->log, r->apply.index)); // a snapshot cannot cover unapplied entries
+  return since + store_patched_bytes(r->store) / PATCH_FACTOR;
+}
+
+static bool is_snapshot_due(const struct repl *r) {
+  uint64_t since = pacing_bytes_since_snapshot(r);
+  if (r->pause.is_clogged && !r->pause.held) return since > 0;
+  if (since <= r->retention.log_bytes || r->apply.replay_target) return false;
+  return since > BULK_FACTOR * r->retention.log_bytes || store_why_wait(r->store, WORK_SNAPSHOT, 0) == WAIT_NONE;
+}
+
+// The file keeps the space that it needs until the next snapshot, unless the disk is short of it.
+static void trim_log(struct repl *r, int64_t snapshot_ms) {
+  uint64_t factor = loop_now_ms(r->loop) - snapshot_ms < QUIET_MS ? BULK_FACTOR + 2 : 2;
+  raft_log_trim(r->log, BSON_MIN(factor * r->retention.log_bytes, store_free_bytes(r->store) / 8));
+}
+
 static void pacing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
+  int64_t snapshot_ms = loop_now_ms(r->loop);
   while (op_sleep_periodic(op, CHECK_MS, NULL)) {
-    uint64_t since = raft_log_bytes_after(r->log, consensus_last_snapshot(r->consensus)->index);
-    since -= BSON_MIN(since, raft_log_bytes_after(r->log, r->apply.index)); // a snapshot cannot cover unapplied entries
-    since += store_patched_bytes(r->store) / PATCH_FACTOR;
-    if (since <= r->retention.log_bytes || r->apply.replay_target) continue;
-    if (since > BULK_FACTOR * r->retention.log_bytes || store_why_wait(r->store, WORK_SNAPSHOT, 0) == WAIT_NONE)
-      (void)pacing_snapshot(op, r);
+    if (is_snapshot_due(r) && pacing_snapshot(op, r)) snapshot_ms = loop_now_ms(r->loop);
+    trim_log(r, snapshot_ms);
   }
   if (!r->shutdown.stopping) pacing_start(r); // somebody killed the operation
 }

@@ -17,14 +17,14 @@ enum {
   SIZE_STEP_BYTES = 1 << 20,
 };
 
-enum job_kind { JOB_WRITE, JOB_CUT, JOB_CHECKPOINT };
+enum job_kind { JOB_WRITE, JOB_CUT, JOB_TRIM, JOB_CHECKPOINT, JOB_EMPTY_WAL };
 
 struct size_mark { // bytes before the entry at `index`, counted from an arbitrary point
   uint64_t index, before;
 };
 
 struct raft_log {
-  bool defers_checkpoints;
+  bool defers_checkpoints, must_empty_wal;
   struct loop *loop;
   struct log_file *file;
   struct raft_log_events events;
@@ -53,6 +53,13 @@ struct raft_log {
   uint64_t keep;         // bytes, for readers
   uint64_t oldest, left; // the first entry on the disk; what the running job finds it to be
   bool cut_more;
+  uint64_t spare; // log_file_spare_bytes() when it was last measured, or UINT64_MAX if a snapshot has emptied the file
+  uint64_t slack; // see raft_log_trim(); the running job may read it
+  bool trims;     // a trim is due or under way
+  struct {        // the results of the running job
+    uint64_t spare;
+    bool trim_more;
+  } job;
   struct fiber *closer; // waits in raft_log_close()
 };
 
@@ -72,9 +79,15 @@ static void count(struct raft_log *log, uint64_t index, uint32_t bytes) {
 }
 
 uint64_t raft_log_bytes_after(const struct raft_log *log, uint64_t index) {
-  uint64_t before = log->total;
-  for (size_t i = log->n_marks; i-- > 0 && log->marks[i].index > index;) before = log->marks[i].before;
-  return log->total - before;
+  size_t low = 0, high = log->n_marks;
+  while (low < high) {
+    size_t middle = low + (high - low) / 2;
+    if (log->marks[middle].index > index)
+      high = middle;
+    else
+      low = middle + 1;
+  }
+  return low < log->n_marks ? log->total - log->marks[low].before : 0;
 }
 
 uint64_t raft_log_tail(const struct raft_log *log, uint64_t bytes) {
@@ -168,9 +181,12 @@ static void run_job(uv_work_t *work) {
   struct raft_log *log = work->data;
   switch (log->kind) {
   case JOB_WRITE: log_file_write(log->file, log->batch, log->n_batch); return;
-  case JOB_CUT: log->cut_more = log_file_cut(log->file, log->cutting, log->keep, &log->left); return;
-  case JOB_CHECKPOINT: log_file_checkpoint(log->file); return;
+  case JOB_CUT: log->cut_more = log_file_cut(log->file, log->cutting, log->keep, &log->left); break;
+  case JOB_TRIM: log->job.trim_more = log_file_spare_bytes(log->file) > log->slack && log_file_trim(log->file); break;
+  case JOB_CHECKPOINT:
+  case JOB_EMPTY_WAL: log_file_checkpoint(log->file, log->kind == JOB_EMPTY_WAL); return;
   }
+  log->job.spare = log_file_spare_bytes(log->file);
 }
 
 static size_t op_bytes(const struct log_op *o) {
@@ -217,12 +233,15 @@ static void run_in_loop(void *work) {
 static void kick(struct raft_log *log) {
   if (log->busy) return;
   bool wrote = log->last_kind == JOB_WRITE;
-  if (!log->defers_checkpoints && log_file_checkpoint_due(log->file)) {
-    log->kind = JOB_CHECKPOINT;
+  if (!log->defers_checkpoints && (log->must_empty_wal || log_file_checkpoint_due(log->file))) {
+    log->kind = log->must_empty_wal ? JOB_EMPTY_WAL : JOB_CHECKPOINT;
+    log->must_empty_wal = false;
   } else if (log->cut_below && (wrote || !log->n_queue)) {
     log->kind = JOB_CUT;
     log->cutting = log->cut_below;
     log->left = log->oldest;
+  } else if (log->trims && !log->defers_checkpoints && !log->closer && (wrote || !log->n_queue)) {
+    log->kind = JOB_TRIM;
   } else if (log->n_queue && log->corked) {
     return;
   } else if (log->n_queue) {
@@ -258,6 +277,7 @@ static void finish_batch(struct raft_log *log, struct log_op **batch, size_t n) 
     installed = installed || o->kind == LOG_PUT_SNAPSHOT;
     if (o->kind == LOG_PUT_ENTRIES) log->durable = o->first + o->n - 1;
     if (o->kind == LOG_PUT_SNAPSHOT) log->durable = o->mark.index;
+    if (o->kind == LOG_PUT_SNAPSHOT) log->spare = UINT64_MAX;
     if (o->kind == LOG_PUT_MARK && o->first > log->cut_below) log->cut_below = o->first;
   }
   note_replacements(log, log->batch, log->n_batch);
@@ -280,6 +300,11 @@ static void job_done(uv_work_t *work, int status) {
   log->busy = false;
   if (log->kind == JOB_CUT) log->oldest = log->left;
   if (log->kind == JOB_CUT && !log->cut_more && log->cut_below == log->cutting) log->cut_below = 0;
+  if (log->kind == JOB_CUT || log->kind == JOB_TRIM) log->spare = log->job.spare;
+  if (log->kind == JOB_TRIM) {
+    log->trims = log->job.trim_more;
+    log->slack = 0; // a trim that has begun returns everything
+  }
   if (log->n_queue) kick(log); // the disk goes on while the batch's results are worked on
   if (batch) finish_batch(log, batch, n);
   kick(log);
@@ -396,6 +421,7 @@ struct raft_log *raft_log_new(struct loop *l, struct log_file *f, const struct l
   *log = (struct raft_log){
       .loop = l, .file = f, .events = *events, .first = found->state.first, .last_kind = JOB_CHECKPOINT};
   log->work.data = log;
+  log->spare = log_file_spare_bytes(f);
   for (size_t i = 0; i < found->state.n; i++) count(log, log->first + i, found->lengths[i]);
   log->last = log->durable = log->first + found->state.n - 1;
   log->base = log->last + 1;
@@ -449,6 +475,18 @@ uint64_t raft_log_oldest(const struct raft_log *log) {
 
 void raft_log_keep(struct raft_log *log, uint64_t bytes) {
   log->keep = bytes;
+}
+
+void raft_log_trim(struct raft_log *log, uint64_t slack) {
+  if (log->trims || log->spare <= slack) return;
+  log->trims = true;
+  log->slack = slack;
+  kick(log);
+}
+
+void raft_log_empty_wal(struct raft_log *log) {
+  log->must_empty_wal = true;
+  kick(log);
 }
 
 uint64_t raft_log_last(const struct raft_log *log) {

@@ -38,6 +38,10 @@ void raft_log_install(struct raft_log *log, const struct snapshot_mark *mark, co
 void raft_log_mark(struct raft_log *log, const struct snapshot_mark *mark, uint64_t first);
 // How many bytes the file may have in use before old entries are removed; 0 = all of them are, at once.
 void raft_log_keep(struct raft_log *log, uint64_t bytes);
+// Returns the file's unused space to the file system in the background, if it exceeds `slack` bytes. Call it periodically.
+void raft_log_trim(struct raft_log *log, uint64_t slack);
+// Returns the few megabytes of the WAL to the file system in the background. Writes are slower until it has grown again.
+void raft_log_empty_wal(struct raft_log *log);
 // A small document about this member, replaced. doc is copied. done may be NULL.
 void raft_log_note(struct raft_log *log, const char *name, const bson_t *doc, void (*done)(void *ctx), void *ctx);
 

@@ -2,9 +2,11 @@
 #include "common/repl/log/log_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -14,6 +16,7 @@
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/repl/log/compression.h"
+#include "common/repl/log/free_pages.h"
 #include "common/store/files/wal_vfs.h"
 
 enum {
@@ -69,6 +72,9 @@ struct log_file {
   bool holds;    // HOLD is active
   struct compressor compressor;
   int64_t saved, noted_saved; // the bytes that compression has saved, and the value in the note SAVED
+  int fd;                     // for trimming, or -1; it stays open, because closing it would release SQLite's locks
+  uint32_t trimmed_pages;     // the progress of the current trim
+  uint64_t untrimmed_bytes;   // the unused space that the last trim has left
 };
 
 __attribute__((noreturn)) static void fail(const struct log_file *f, sqlite3 *db, const char *what) {
@@ -110,7 +116,7 @@ static bool set_up(struct log_file *f) {
   int keep = 1;
   if (!run(f->write,
            "PRAGMA page_size=4096; PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0;"
-           "PRAGMA journal_size_limit=-1; PRAGMA secure_delete=OFF; PRAGMA cache_size=-2048"))
+           "PRAGMA journal_size_limit=33554432; PRAGMA secure_delete=OFF; PRAGMA cache_size=-2048"))
     return false;
   (void)sqlite3_file_control(f->write, "main", SQLITE_FCNTL_PERSIST_WAL, &keep);
   (void)sqlite3_wal_hook(f->write, on_wal, f);
@@ -187,6 +193,7 @@ bool log_file_exists(const char *dbpath) {
 struct log_file *log_file_open(const char *dbpath, struct error *err) {
   struct log_file *f = object_new(sizeof *f);
   f->path = string_new("%s/raft.sqlite", dbpath);
+  f->fd = -1;
   if (uv_mutex_init(&f->read_lock)) memory_exhausted(0);
   if (open_both(f, err)) return f;
   log_file_close(f);
@@ -198,7 +205,9 @@ void log_file_close(struct log_file *f) {
   for (int i = 0; i < N_STATEMENTS; i++) (void)sqlite3_finalize(f->statements[i]);
   (void)sqlite3_finalize(f->select);
   (void)sqlite3_close(f->read);
+  if (f->write) (void)run(f->write, "PRAGMA journal_size_limit=-1"); // with a limit, closing would empty the WAL
   (void)sqlite3_close(f->write);
+  if (f->fd >= 0) (void)close(f->fd);
   compressor_free(&f->compressor);
   uv_mutex_destroy(&f->read_lock);
   free(f->path);
@@ -475,15 +484,44 @@ bool log_file_checkpoint_due(const struct log_file *f) {
   return f->wal_pages >= tunables.log_checkpoint_pages;
 }
 
-void log_file_checkpoint(struct log_file *f) {
+// Returns true if the database file has everything that is in the WAL.
+static bool checkpoint(struct log_file *f, int mode) {
   // Without our own reader in the way all of it is copied, and the WAL begins anew, also while a member that is behind
   // is read for without a pause. A reader outside may keep a part back (that is no error); the next one gets it.
   free_place(f);
   uv_mutex_lock(&f->read_lock);
-  int rc = sqlite3_wal_checkpoint_v2(f->write, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
+  int frames, copied, rc = sqlite3_wal_checkpoint_v2(f->write, NULL, mode, &frames, &copied);
   uv_mutex_unlock(&f->read_lock);
   if (rc != SQLITE_OK && rc != SQLITE_BUSY) fail(f, f->write, "a checkpoint");
   f->wal_pages = 0;
+  return rc == SQLITE_OK && copied == frames;
+}
+
+void log_file_checkpoint(struct log_file *f, bool empties_wal) {
+  (void)checkpoint(f, empties_wal ? SQLITE_CHECKPOINT_TRUNCATE : SQLITE_CHECKPOINT_PASSIVE);
+}
+
+// --- returning space ---
+
+static uint64_t unused_bytes(const struct log_file *f) {
+  struct stat st;
+  uint64_t occupied = stat(f->path, &st) == 0 ? (uint64_t)st.st_blocks * S_BLKSIZE : 0;
+  return occupied - BSON_MIN(occupied, bytes_in_use(f));
+}
+
+uint64_t log_file_spare_bytes(struct log_file *f) {
+  uint64_t unused = unused_bytes(f);
+  f->untrimmed_bytes = BSON_MIN(f->untrimmed_bytes, unused);
+  return unused - f->untrimmed_bytes;
+}
+
+bool log_file_trim(struct log_file *f) {
+  if (f->fd < 0) f->fd = open(f->path, O_RDWR | O_CLOEXEC);
+  // A reader that holds back the checkpoint may still need the free pages. A later call tries again.
+  if (f->fd < 0 || !checkpoint(f, SQLITE_CHECKPOINT_PASSIVE)) return false;
+  f->trimmed_pages = free_pages_release(f->fd, PAGE_BYTES, f->trimmed_pages);
+  if (!f->trimmed_pages) f->untrimmed_bytes = unused_bytes(f);
+  return f->trimmed_pages != 0;
 }
 
 // --- reading ---

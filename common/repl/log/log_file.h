@@ -14,8 +14,8 @@
 //
 // The database uses WAL mode with synchronous=FULL. A commit costs one write and one fdatasync if it overwrites
 // existing space in the WAL file. It was measured at 230 us, compared with 222 us for a bare fdatasync of 4 KiB and 410
-// us while the file grows. The WAL is therefore filled once when it is created. It is never truncated, it is kept
-// across restarts, and it is reused from its start after each checkpoint.
+// us while the file grows. The WAL is therefore filled once when it is created. It is kept across restarts, and it is reused
+// from its start after each checkpoint. It shrinks only if it has grown beyond 32 MiB, as it can under an fsync lock.
 //
 // If the disk is full, a write waits for space. After any other write error the process logs it and exits, because it
 // can no longer guarantee durability. A crash leaves each batch either complete or absent.
@@ -75,8 +75,12 @@ void log_file_extent(struct log_file *f, uint64_t *snapshot, uint64_t *last);
 void log_file_write(struct log_file *f, struct log_op *const *ops, size_t n); // Writes a batch in one transaction.
 // Removes some of the entries before `below` if more than `keep` bytes of the file would be in use without compression. Returns true if more should be removed. If it removes any, it sets *oldest to the first remaining index.
 bool log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *oldest);
+// Returns the disk space that the file occupies without using it, and that log_file_trim() could return.
+uint64_t log_file_spare_bytes(struct log_file *f);
+// Checkpoints the log, and returns a part of that space to the file system. Returns true if more is left.
+bool log_file_trim(struct log_file *f);
 bool log_file_checkpoint_due(const struct log_file *f);
-void log_file_checkpoint(struct log_file *f);
+void log_file_checkpoint(struct log_file *f, bool empties_wal);
 
 // Reads up to `max` entries from index `from` on, within `max_bytes` but at least one if it exists. Returns their
 // number, and the caller owns the references. Any thread may call it, concurrently with a writer.

@@ -70,7 +70,8 @@ static bool is_silent(const struct repl *r, uint64_t id, int64_t ms) {
 // Nor may silent ones know that it has gone on by force, or that members have moved. Each is tried, though one before it may be down.
 static void tell_silent(struct operation *op, struct repl *r) {
   bool moved = addresses_have_moved(r->config), unwritten = moved && config_is_unwritten(r, config_load(r, op->arena));
-  if (r->delay.seconds && r->role.known_leader) unwritten = false; // only this member's data lacks the configuration
+  // If this member has taken the configuration from a delayed entry, only its own data lacks it.
+  if (r->delay.scanned > r->apply.index && r->role.known_leader) unwritten = false;
   const struct members *m = consensus_members(r->consensus);
   for (size_t i = 0; i < m->n; i++) {
     uint64_t id = m->list[i].id;

@@ -118,12 +118,8 @@ static bool delay_command(struct request *r, bson_t *reply, struct error *err) {
 
 // --- replication lag ---
 
-bool faults_lag_is_set(void) {
-  return lag_ms || fail_point_data(FAIL_stopReplProducer);
-}
-
-bool faults_lag_defers(int64_t wall_ms) {
-  return fail_point_fires(FAIL_stopReplProducer) || (lag_ms && clock_wall_ms() < wall_ms + lag_ms);
+int64_t faults_lag_ms(void) {
+  return fail_point_fires(FAIL_stopReplProducer) ? INT64_MAX : lag_ms;
 }
 
 static void end_lag(struct operation *op, struct fault_key key) {

@@ -51,9 +51,8 @@ void faults_set_delay(int64_t ms);
 // Waits for the delay before the reply to a request is sent. Does not yield if no delay is set.
 void faults_delay_reply(const struct request *r);
 
-// Returns whether this member, if it is a secondary, may have to wait before it applies a log entry.
-bool faults_lag_is_set(void);
-// Returns whether a secondary must not yet apply an entry that was written at `wall_ms` (milliseconds since 1970).
-bool faults_lag_defers(int64_t wall_ms);
+// Returns the age that a log entry must have before a secondary applies it, which is INT64_MAX if a fail point has stopped
+// the replication. Call it only if an entry is waiting, because the fail point counts the calls.
+int64_t faults_lag_ms(void);
 
 #endif

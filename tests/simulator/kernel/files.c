@@ -5,6 +5,7 @@
 #include <ftw.h>
 #include <limits.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
@@ -144,6 +145,20 @@ int libc_ftruncate(int fd, off_t length) {
   return 0;
 }
 LIBC_ALIAS(ftruncate64, ftruncate);
+
+// Supports only the punching of holes. A hole reads as zeros, but it frees no space.
+int libc_fallocate(int fd, int mode, off_t offset, off_t length) {
+  static const char zeros[DISK_BLOCK];
+  const struct file *f = file_of(fd);
+  if (f) before_change("punch", f->name);
+  f = file_of(fd);
+  if (!f) return -1;
+  size_t end = MIN((size_t)(offset + length), f->inode->content.length);
+  for (size_t at = (size_t)offset; at < end; at += sizeof zeros)
+    if (inode_write(f->inode, zeros, MIN(sizeof zeros, end - at), at) < 0) return -1;
+  return 0;
+}
+LIBC_ALIAS(fallocate64, fallocate);
 
 // Changes that are made while the sync takes its time do not become durable.
 int libc_fsync(int fd) {

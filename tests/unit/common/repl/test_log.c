@@ -588,6 +588,48 @@ static void test_backlog_is_limited(void **state) {
   tunables.log_backlog_bytes = before;
 }
 
+static int64_t occupied_bytes(const struct fixture *f, const char *suffix) {
+  char path[128];
+  struct stat st;
+  (void)snprintf(path, sizeof path, "%s/raft.sqlite%s", f->dir, suffix);
+  assert_int_equal(stat(path, &st), 0);
+  return (int64_t)st.st_blocks * S_BLKSIZE;
+}
+
+static void put_durably(struct operation *op, struct fixture *f, uint64_t from, uint64_t to) {
+  for (uint64_t i = from; i <= to; i++) put(f, 1, i);
+  raft_log_sync(op, f->log);
+}
+
+// The free pages come from an earlier run, and they take several steps to return.
+static void return_space(struct operation *op, struct fixture *f) {
+  enum { LAST = 60000, KEPT = 500, SMALL = 2 << 20 };
+  struct log_found found;
+  raft_log_defer_checkpoints(f->log, true);
+  put_durably(op, f, 1, LAST);
+  int64_t long_wal = occupied_bytes(f, "-wal");
+  raft_log_defer_checkpoints(f->log, false);
+  raft_log_mark(f->log, &(struct snapshot_mark){.index = LAST, .term = 1}, LAST - KEPT);
+  raft_log_close(op, f->log);
+  assert_true(occupied_bytes(f, "") > 20 * SMALL);
+  assert_in_range(occupied_bytes(f, "-wal"), 4 << 20, long_wal - 1);
+
+  open_log(op, f, &found);
+  log_found_free(&found);
+  raft_log_trim(f->log, SMALL);
+  while (occupied_bytes(f, "") > SMALL) assert_true(op_sleep(op, 10, NULL));
+  check_range(op, f, LAST - KEPT, LAST, 1);
+  put_durably(op, f, LAST + 1, LAST + 5000);
+  raft_log_close(op, f->log);
+  open_log(op, f, &found);
+  log_found_free(&found);
+  check_range(op, f, LAST - KEPT, LAST + 5000, 1);
+}
+
+static void test_space_is_returned(void **state) {
+  run_with_new_log(return_space);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       LONG_ONLY(cmocka_unit_test(test_killed)), // searches at random; forks: before this process has a thread pool
@@ -602,6 +644,7 @@ int main(void) {
       cmocka_unit_test(test_replaced_entries),
       cmocka_unit_test(test_waits_for_the_write_lock),
       cmocka_unit_test(test_backlog_is_limited),
+      cmocka_unit_test(test_space_is_returned),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
