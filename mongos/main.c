@@ -153,7 +153,6 @@ static bool retry_helps(const struct request *r, const bson_t *reply, const stru
 static void finish(void *daemon, struct request *r, bson_t *reply, const struct error *err) {
   struct router *rt = daemon;
   rt->hooks->request_ends(r, err);
-  stale_log_request_ends(rt->stale_log, r, err);
   bool gone = err != NULL ? err->code == ERR_ClientDisconnect : !fail_command_after(r, reply);
   if (err == NULL) sampler_take(rt->sampler, r);
   rt->hooks->record(r, reply, err);

@@ -738,7 +738,7 @@ export interface RequestSource {
   reached: boolean;
   /** The start of the daemon's process. It has no earlier records. */
   since?: number;
-  /** The number of records that it has dropped to make room. */
+  /** The number of requests whose records it has dropped to make room. */
   evicted?: number;
   /** Why it was not reached: it did not answer, its release is older than 0.11.0, or it refused the command. */
   reason?: 'silent' | 'old' | 'refused';
@@ -785,6 +785,10 @@ export interface TroubledRequest {
     | 'partly' // It failed after it had written some documents.
     | 'acknowledged' // It succeeded with a write concern below a majority, so `--rollbacks` can undo it.
     | 'ifCommitted'; // It is a statement of a transaction.
+  /** The number of documents that the reply counts as inserted, matched or deleted. */
+  affected?: number;
+  /** True if the client has asked for no reply, as with `w: 0`. */
+  unacknowledged?: boolean;
   /** True for a retry that a member had already applied. */
   repeated?: boolean;
   /** The number of calls to other daemons. */
@@ -825,6 +829,8 @@ export interface RequestStep extends RequestWait {
   running?: boolean;
   error?: number;
   errorName?: string;
+  /** True if nothing of a failed call was sent. */
+  unsent?: boolean;
   /** True if a failed call got no reply. */
   lost?: boolean;
   /** True if a failed call surely wrote nothing. */

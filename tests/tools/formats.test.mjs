@@ -137,6 +137,7 @@ test('holds, chunks, migrations and the other commands for a sharded cluster', a
   await w.event('migration');
   await stale.findOne({ _id: 150 });
   await w.event('stale', { command: 'find' });
+  assert.ok((await run('Requests', 'requests')).requests.some(request => request.steps.some(step => step.stale)));
   await run('Chunks', `chunks ${ns}`);
   await run('Chunks', `chunks ${ns} --find {_id:150}`);
 

@@ -16,32 +16,34 @@ static const struct wording {
 } waits[] = {
     {"silence", "$o $hsent nothing for $t."},
     {"stoodStill", "$b itself stood still for $t, like a paused or overloaded process."},
-    {"primary", "$b $hfound no primary[ in $o] for $t."},
+    {"primary", "$b $hfound no primary in $o for $t."},
+    {"handover", "$b $hheld the request for $t during a change of primaries."}, // a member's own step `primary`
     {"member", "$b $hfound no suitable member[ in $o] for $t."},
     {"criticalSection",
      "$b $hheld the request for $t in the critical section[ of $o], during a migration or a DDL command."},
     {"prepared", "$b $hwaited $t for the outcome of a prepared transaction[ that $d coordinates]."},
-    {"hold", "$b $hwaited $t for 'shardlet release'[ at the step $d]."},
+    {"hold", "$b $hheld the request for $t at a hold or a fail point[ ($d)]."},
     {"stall", "$b $hheld the request for $t because of 'shardlet stall'."},
     {"delay", "$b $hheld the request for $t because of an injected delay."},
-    {"ddl", "$b $hwaited $t for a DDL command[ on $o]."},
+    {"ddl", "$b $hwaited $t for a DDL operation[ on $o]."},
     {"diskSpace", "$b $hwaited $t for free disk space."},
     {"fsyncLock", "$b $hwaited $t for fsyncUnlock."},
     {"idleShard", "$b $hheld a change event for $t, because no later time had been reported[ by $o]."},
-    {"replication", "$b $hwaited $t for replication[ ($d)]."},
+    {"replication", "$b $hwaited $t for replication[ to satisfy the $d]."},
     {"catchUp", "$b $hwaited $t for its data to become as recent as the read requires."},
     {"lock", "$b $hwaited $t for a lock[ that $d holds]."},
     {"session", "$b $hwaited $t for another command of the same session."},
-    {"backpressure", "$b $hwaited $t for earlier writes to complete."},
-    {"refresh", "$b $hwaited $t for the routing table[ of $o]."},
-    {"connection", "$b $hwaited $t for a connection[ to $o]."},
+    {"backpressure", "$b $hwaited $t for $d."},
+    {"refresh", "$b $hwaited $t for routing metadata[ of $o][ ($d)]."},
+
     {NULL, "$b $hwaited $t for a reason that the record does not name."},
 };
 
 struct step {
   const bson_t *doc;
   const char *kind, *on, *by, *set; // "" if they are missing
-  int64_t start, ms, depth;
+  double start, ms;
+  int64_t depth;
   int32_t error;
   bool told;
 };
@@ -51,7 +53,9 @@ struct story {
   const bson_t *request;
   struct step *steps, *end;
   struct buf text;
+  size_t opening; // the length of the text before the first step
   const char *server, *command;
+  double ms;
   bool on_router, running;
   bool explained;   // a sentence accounts for the request's time
   int32_t answered; // the last error that a sentence has named as a member's answer, or 0
@@ -68,6 +72,10 @@ static bool is(const char *text, const char *wanted) {
 
 static bool flag(const struct story *x, const char *field) {
   return doc_bool(x->request, field, false);
+}
+
+static const char *time_text(const struct story *x, double ms) {
+  return ms < 1 ? arena_printf(x->arena, "%.1f ms", ms) : duration_text(x->arena, (int64_t)ms);
 }
 
 #define SAY(x, ...) (buf_printf(&(x)->text, "%s", (x)->text.len ? " " : ""), buf_printf(&(x)->text, __VA_ARGS__))
@@ -115,35 +123,37 @@ static bool is_running(const struct story *x, const struct step *s) {
 
 // Describes all steps like `s` in one sentence, if they have caused a noticeable part of the request's time.
 static void tell_wait(struct story *x, struct step *s) {
-  int64_t ms = 0;
-  bool running = false, failed = false;
+  double ms = 0, until = 0;
+  bool running = false;
   if (s->told || is(s->kind, "reply") || is(s->kind, "newData")) return;
   for (const struct step *t = s; t < x->end; t++) {
     if (t->told || !is_like(s->doc, t)) continue;
-    ms += t->ms;
+    // The steps of parallel calls overlap. A merged step has no end, because its time is a sum.
+    ms += doc_has(t->doc, "count") ? t->ms : BSON_MAX(t->start + t->ms - BSON_MAX(t->start, until), 0);
+    if (!doc_has(t->doc, "count")) until = BSON_MAX(until, t->start + t->ms);
     running |= is_running(x, t);
-    failed |= t->error && !is(t->kind, "connection") && !is(t->kind, "refresh");
   }
-  bool is_long = ms >= LONG_WAIT_MS && ms >= doc_i64(x->request, "ms", 0) / 10;
-  bool is_fault = strstr("silence stoodStill primary member criticalSection prepared hold stall delay", s->kind);
-  if (!is_long && !failed && !is_cause(x, s) && !(is_fault && (running || !x->text.len))) return;
+  bool is_fault = !strstr("other refresh replication catchUp lock session backpressure", s->kind);
+  bool is_long = ms >= LONG_WAIT_MS && ms >= x->ms / 10 && (is_fault || !flag(x, "awaits"));
+
+  if (!is_long && !is_cause(x, s) && !(is_fault && (running || x->text.len == x->opening))) return;
   for (struct step *t = s; t < x->end; t++) t->told |= is_like(s->doc, t);
   const struct wording *w = waits;
-  while (w->kind && !is(w->kind, s->kind)) w++;
+  while (w->kind && !is(w->kind, is(s->kind, "primary") && !*s->on ? "handover" : s->kind)) w++;
   const char *by = x->on_router && is_own(x, s) && !is(s->kind, "stoodStill") ? "The router" : s->by;
-  const char *values[] = {by, s->on, duration_text(x->arena, ms), doc_str(s->doc, "detail", ""), running ? "has " : ""};
+  const char *values[] = {by, s->on, time_text(x, ms), doc_str(s->doc, "detail", ""), running ? "has " : ""};
   SAY(x, "%s", fill(x->arena, w->text, "botdh", values));
-  x->explained |= ms >= doc_i64(x->request, "ms", 0) / 3;
+  x->explained |= ms >= x->ms / 3;
 }
 
 // --- calls ---
 
 // The calls of a refresh are part of that step.
 static bool is_call(const struct story *x, const struct step *s) {
-  if (!is_own(x, s) || !(is(s->kind, "reply") || (is(s->kind, "connection") && s->error))) return false;
+  if (!is_own(x, s) || !is(s->kind, "reply")) return false;
   for (const struct step *t = x->steps; t < x->end; t++)
     if (is_own(x, t) && t->depth < s->depth && t->start <= s->start && s->start <= t->start + t->ms &&
-        (is(t->kind, "refresh") || (is(t->kind, "reply") && is(t->on, s->on))))
+        is(t->kind, "refresh"))
       return false;
   return true;
 }
@@ -154,16 +164,16 @@ static struct step *retry_of(const struct story *x, struct step *failed) {
   bool stale = error_is_stale(failed->error),
        is_statement = flag(x, "transaction") && !strstr(x->command, "Transaction");
   bool is_unsafe = is(doc_str(x->request, "gaveUp", ""), "unsafe") && !doc_bool(failed->doc, "harmless", false);
-  if (stale ? is_statement && error_is_stale((int32_t)doc_i64(x->request, "code", 0))
-            : !error_is_retriable(failed->error) || is_statement || is_unsafe)
+  int32_t code = (int32_t)doc_i64(x->request, "code", -1);
+  if (stale ? is_statement && error_is_stale(code)
+            : !error_is_retriable(failed->error) || (is_statement && code) || is_unsafe)
     return NULL;
   struct step *retry = NULL;
-  for (struct step *s = failed + 1; s < x->end; s++) {
-    if (s->start + 1 < failed->start + failed->ms) continue;
-    if (stale && is_own(x, s) && is(s->kind, "refresh")) retry = NULL;
-    if (!is_call(x, s) || (!stale && !is(s->set, failed->set))) continue;
-    if (!retry || (stale && !retry->error && is(retry->set, failed->set))) retry = s;
-    if (!stale || s->error) break;
+  for (struct step *s = failed + 1; s < x->end && !(retry && retry->error); s++) {
+    if (s->start + 0.01 < failed->start + failed->ms / (double)doc_i64(failed->doc, "count", 1)) continue;
+    if (stale && is_statement && is_own(x, s) && is(s->kind, "refresh"))
+      retry = NULL; // The earlier calls were an abort.
+    if (!retry && is_call(x, s) && (stale || is(s->set, failed->set))) retry = s;
   }
   return retry;
 }
@@ -171,17 +181,17 @@ static struct step *retry_of(const struct story *x, struct step *failed) {
 static void tell_failure(struct story *x, const struct step *call, int64_t times, bool was_silent) {
   const char *name = doc_str(call->doc, "errorName", ""), *sent = NULL;
   const char *repeated = times > 1 ? arena_printf(x->arena, " %lld times", (long long)times) : "";
-  bool lost = doc_bool(call->doc, "lost", false) || is(call->kind, "connection");
+  bool lost = doc_bool(call->doc, "lost", false) || doc_bool(call->doc, "unsent", false);
   bson_t stale;
   if (doc_doc(call->doc, "stale", &stale)) sent = doc_str(&stale, "sent", NULL);
   x->answered = lost ? 0 : call->error;
   if (lost && was_silent) return;
-  if (lost && error_is_network(call->error) && (doc_bool(call->doc, "harmless", false) || is(call->kind, "connection")))
+  if (lost && error_is_network(call->error) && doc_bool(call->doc, "unsent", false))
     SAY(x, "%s could not reach %s.", x->on_router ? "The router" : x->server, call->on);
   else if (lost && call->error == ERR_HostUnreachable && call->ms < LONG_WAIT_MS)
     SAY(x, "The connection to %s closed%s.", call->on, repeated);
   else if (lost && !x->explained)
-    SAY(x, "%s had not replied after %s.", call->on, duration_text(x->arena, call->ms));
+    SAY(x, "%s had not replied after %s.", call->on, time_text(x, call->ms));
   else if (lost && error_is_network(call->error))
     SAY(x, "The connection to %s closed.", call->on);
   else if (sent && strchr(sent, '|'))
@@ -191,18 +201,18 @@ static void tell_failure(struct story *x, const struct step *call, int64_t times
   else if (!lost)
     SAY(x, "%s answered%s with %s%s.", call->on, is(x->command, "commitTransaction") ? " the commit" : "", name,
         repeated);
-  x->explained |= lost && call->ms >= doc_i64(x->request, "ms", 0) / 3;
+  x->explained |= lost && call->ms >= x->ms / 3;
 }
 
 // Adds up the router's own steps of one kind between two calls. Returns -1 if there is none.
-static int64_t take_between(struct story *x, struct step *failed, const struct step *retry, const char *kind) {
-  int64_t ms = -1;
+static double take_between(struct story *x, struct step *failed, const struct step *retry, const char *kind) {
+  double ms = -1;
   for (struct step *s = failed; s < retry; s++) {
     if (s->told || !is_own(x, s) || !is(s->kind, kind) || s->error) continue;
     ms = BSON_MAX(ms, 0) + s->ms;
     s->told = true;
   }
-  x->explained |= ms >= doc_i64(x->request, "ms", 0) / 3;
+  x->explained |= ms >= x->ms / 3;
   return ms;
 }
 
@@ -221,13 +231,20 @@ static void tell_failed_call(struct story *x, struct step *call) {
   }
   tell_failure(x, call, times, was_silent);
   if (!retry) return;
-  int64_t primary_ms = take_between(x, call, retry, "primary"), refresh_ms = take_between(x, call, retry, "refresh");
+  double primary_ms = take_between(x, call, retry, "primary"), refresh_ms = take_between(x, call, retry, "refresh");
   SAY(x, "%s ", x->on_router ? "The router" : x->server);
   if (refresh_ms >= 0)
-    buf_printf(&x->text, "refreshed its routing table in %s%s", duration_text(x->arena, refresh_ms),
+    buf_printf(&x->text, "refreshed its routing table in %s%s", time_text(x, refresh_ms),
                primary_ms >= 0 ? ", " : " and ");
-  if (primary_ms >= 0) buf_printf(&x->text, "waited %s for a primary and ", duration_text(x->arena, primary_ms));
-  buf_printf(&x->text, "retried on %s.", retry->on);
+  if (primary_ms >= 0) buf_printf(&x->text, "waited %s for a primary and ", time_text(x, primary_ms));
+  buf_printf(&x->text, "retried on %s", retry->on);
+  // With a new routing table, the request can go to several shards.
+  for (const struct step *s = retry; error_is_stale(call->error) && s < x->end && !s->error; s++) {
+    const struct step *first = retry;
+    while (!is_like(first->doc, s)) first++;
+    if (first == s && s > retry && is_call(x, s)) buf_printf(&x->text, " and %s", s->on);
+  }
+  buf_printf(&x->text, ".");
   x->answered = 0;
 }
 
@@ -235,7 +252,8 @@ static void tell_failed_call(struct story *x, struct step *call) {
 static void tell_path(struct story *x) {
   size_t members = 0;
   for (struct step *s = x->steps; s < x->end; s++) {
-    int64_t calls = 0, ms = 0;
+    int64_t calls = 0;
+    double ms = 0;
     bool running = false;
     if (s->told || !is_call(x, s) || s->error) continue;
     for (struct step *t = s; t < x->end; t++) {
@@ -247,13 +265,13 @@ static void tell_path(struct story *x) {
     }
     if (++members > MAX_NAMED_MEMBERS) continue;
     if (calls > 1)
-      SAY(x, "%lld round trips to %s took %s.", (long long)calls, s->on, duration_text(x->arena, ms));
+      SAY(x, "%lld round trips to %s took %s.", (long long)calls, s->on, time_text(x, ms));
     else
-      SAY(x, running ? "%s has not replied for %s." : "%s replied after %s.", s->on, duration_text(x->arena, ms));
+      SAY(x, running ? "%s has not replied for %s." : "%s replied after %s.", s->on, time_text(x, ms));
   }
   if (members > MAX_NAMED_MEMBERS)
     SAY(x, "In all, the request made %lld calls.", (long long)doc_i64(x->request, "calls", 0));
-  if (!x->text.len && doc_i64(x->request, "ms", 0) >= LONG_WAIT_MS && !flag(x, "awaits"))
+  if (x->text.len == x->opening && x->ms >= LONG_WAIT_MS && !flag(x, "awaits"))
     SAY(x, "%s recorded no long wait.", x->server);
 }
 
@@ -286,9 +304,12 @@ static const char *meaning_of(int32_t code) {
 }
 
 static void tell_result(struct story *x, int32_t code) {
-  const char *time = duration_text(x->arena, doc_i64(x->request, "ms", 0));
+  const char *time = time_text(x, x->ms);
   if (flag(x, "clientLeft"))
     SAY(x, "The client's connection closed after %s, without a reply.", time);
+  else if (code && flag(x, "unacknowledged"))
+    SAY(x, "The request failed with %s, but the client had asked for no acknowledgment.",
+        doc_str(x->request, "error", ""));
   else if (code)
     SAY(x, "The client got %s%s.", code == x->answered ? "that error" : doc_str(x->request, "error", ""),
         meaning_of(code));
@@ -308,11 +329,12 @@ static const char *verdict_text(const struct story *x, const char *applied, bool
     return advises ? "The transaction may have been committed, so repeat only the commit and not the whole transaction."
                    : "The transaction may have been committed.";
   }
+  if (is(applied, "yes") && doc_i64(x->request, "affected", 1) == 0) return "The write matched no document.";
   if (is(applied, "yes"))
     return flag(x, "repeated") ? "The write was applied once, because the member recognized it as a retry."
                                : "The write was applied.";
-  if (is(applied, "acknowledged")) return "The write was acknowledged, but its write concern required no majority.";
-  if (is(applied, "partly")) return "Some documents were written, so check the data before you repeat the write.";
+  if (is(applied, "acknowledged")) return "The write succeeded, but its write concern required no majority.";
+  if (is(applied, "partly")) return "The write was applied at least in part, so check the data before you repeat it.";
   if (is(applied, "no") && retryable)
     return advises ? "This attempt wrote nothing, so it is safe to repeat unless an earlier attempt was applied."
                    : "This attempt wrote nothing.";
@@ -323,6 +345,7 @@ static const char *verdict_text(const struct story *x, const char *applied, bool
     return retryable ? "The write may have been applied. The driver's own retry is safe, but check the data before you "
                        "repeat the write yourself."
                      : "The write may have been applied, so check the data before you repeat it.";
+  if (is(x->command, "abortTransaction")) return NULL;
   if (advises && flag(x, "transaction"))
     return "A transaction changes nothing until it commits, so it is safe to abort it and run it again.";
   if (*applied) return "The write takes effect only if its transaction commits.";
@@ -351,6 +374,7 @@ const char *request_sentences(struct arena *a, const bson_t *request, const bson
                     request,
                     .server = doc_str(request, "server", ""),
                     .command = doc_str(request, "command", ""),
+                    .ms = doc_double(request, "ms", 0),
                     .on_router = on_router,
                     .running = doc_bool(request, "running", false)};
   x.end = x.steps = arena_alloc(a, n * sizeof *x.steps);
@@ -360,10 +384,14 @@ const char *request_sentences(struct arena *a, const bson_t *request, const bson
                              doc_str(d, "on", ""),
                              doc_str(d, "by", ""),
                              doc_str(d, "set", ""),
-                             doc_i64(d, "start", 0),
-                             doc_i64(d, "ms", 0),
+                             doc_double(d, "start", 0),
+                             doc_double(d, "ms", 0),
                              doc_i64(d, "depth", 0),
                              (int32_t)doc_i64(d, "error", 0)};
+  bool is_waiting = false;
+  for (const struct step *s = x.steps; s < x.end; s++) is_waiting |= is_running(&x, s);
+  if (x.running) SAY(&x, "The request is still %s.", is_waiting ? "waiting" : "running");
+  x.opening = x.text.len;
   for (struct step *s = x.steps; s < x.end; s++) {
     if (s->error && !s->told && is_call(&x, s))
       tell_failed_call(&x, s);
@@ -371,7 +399,7 @@ const char *request_sentences(struct arena *a, const bson_t *request, const bson
       tell_wait(&x, s);
   }
   bool is_marked = !strncmp(doc_str(request, "comment", ""), "shardlet", strlen("shardlet"));
-  bool is_slow = doc_i64(request, "ms", 0) >= LONG_WAIT_MS && !flag(&x, "awaits");
+  bool is_slow = x.ms >= LONG_WAIT_MS && !flag(&x, "awaits");
   if (is_marked || (is_slow && !x.explained)) tell_path(&x);
   if (doc_has(request, "omittedSteps")) SAY(&x, "Further steps were not recorded.");
   int32_t code = (int32_t)doc_i64(request, "code", 0);
@@ -383,10 +411,7 @@ const char *request_sentences(struct arena *a, const bson_t *request, const bson
   const char *verdict = verdict_text(&x, applied, is_open && (!later || doc_i64(later, "code", 0)));
   if (verdict) SAY(&x, "%s", verdict);
   if (later) tell_later(&x, later);
-  const char *opening = !x.running   ? ""
-                        : x.text.len ? "The request is still waiting. "
-                                     : "The request is still running.";
-  const char *text = arena_printf(a, "%s%s", opening, buf_str(&x.text));
+  const char *text = arena_strdup(a, buf_str(&x.text));
   buf_free(&x.text);
   return text;
 }

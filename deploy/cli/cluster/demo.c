@@ -101,7 +101,7 @@ static bool find_order(struct operation *op, struct fleet *f, const struct membe
          error_set(err, ERR_NoSuchKey, "%s did not find the order", via->name);
 }
 
-// Waits for the router's first record of a stale version (mongos/routing/stale_log.h).
+// Waits for the router's first record of a stale version (mongos/tools/live_view/rejections.c).
 static bool await_rejection(struct operation *op, struct fleet *f, const struct member *m, bson_t *rejection,
                             struct error *err) {
   for (int i = 0; i < POLLS; i++) {

@@ -117,9 +117,10 @@ static void print_stories(struct arena *a, const struct stories *list, bool runn
     if (is_running(r) != running) continue;
     if (heading) (void)printf("%s\n\n", heading);
     heading = NULL;
-    const char *details = arena_printf(
-        a, "%s%s on %s%s%s", s->count > 1 ? "up to " : "", duration_text(a, s->longest_ms), doc_str(r, "server", ""),
-        optional(a, r, "shape", ", filter ", ""), optional(a, r, "comment", ", comment \"", "\""));
+    const char *details =
+        arena_printf(a, "%s%s on %s%s%s", s->count > 1 ? "up to " : "", duration_text(a, BSON_MAX(s->longest_ms, 1)),
+                     doc_str(r, "server", ""), optional(a, r, "shape", ", filter ", ""),
+                     optional(a, r, "comment", ", comment \"", "\""));
     output_paragraph(clock_text(a, s->first_ms), arena_printf(a, "%s (%s)", subject_text(a, s), details));
     output_paragraph("", doc_str(r, "text", ""));
     (void)puts("");
@@ -144,7 +145,9 @@ static void print_list(struct arena *a, const bson_t *list) {
     else
       bson_array_add_str(&starts, arena_printf(a, "%s at %s", name, clock_text(a, doc_i64(&source, "since", 0))));
     if (evicted)
-      output_summary(&out, NULL, arena_printf(a, "%s has dropped %s.", name, text_count(a, evicted, "older record")));
+      output_summary(
+          &out, NULL,
+          arena_printf(a, "%s has dropped the records of %s.", name, text_count(a, evicted, "older request")));
   }
   if (starts.n)
     output_summary(

@@ -10,7 +10,6 @@
 #include "mongos/tools/live_view/daemons.h"
 #include "mongos/tools/live_view/internal.h"
 #include "mongos/routing/routing_cache.h"
-#include "mongos/routing/stale_log.h"
 
 enum { MAX_REPLY_BYTES = 4 * 1024 * 1024 };
 
@@ -84,8 +83,7 @@ static bool run_router_state(struct request *r, bson_t *reply, struct error *err
     replica_set_history_reply(&wanted, &history);
     bson_append_document_end(reply, &history);
   }
-  bson_t *rejections = arena_bson(r->op->arena);
-  stale_log_append(rt->stale_log, doc_i64(r->body, "after", 0), rejections);
+  const bson_t *rejections = rejections_after(r->op, rt, doc_i64(r->body, "after", 0));
   return BSON_APPEND_ARRAY(reply, "rejections", rejections);
 }
 

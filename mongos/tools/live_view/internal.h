@@ -94,6 +94,15 @@ void watch_own_rejections(struct operation *op, struct view *v);
 void watch_sizes(struct operation *op, struct view *v);
 void watch_totals(struct operation *op, struct view *v);
 
+// --- rejections.c ---
+// Returns an array of the stale requests whose `id` is above `after`. The ids also increase across restarts. An element is
+// {id, time, error, command, ns, shard, sent, wanted, reason, retriedOn, failure}, where the versions and `failure` are
+// optional, or {id, time, omitted}. It appears half a second after its request has ended or has run for two more seconds.
+// If that request has not been retried yet, the element also has `waiting: true`. When the request ends, a second element
+// repeats the first with the outcome, with the first one's id as `outcomeOf`, and with the time since `time` as `afterMs`.
+// Routers of 0.10.0 exchange the same elements. The array is in op's arena. May yield.
+const bson_t *rejections_after(struct operation *op, struct router *rt, int64_t after);
+
 // --- watch_cluster.c, watch_migrations.c, lookups.c ---
 void watch_migrations(struct operation *op, struct view *v);
 void watch_cluster(struct operation *op, struct view *v);

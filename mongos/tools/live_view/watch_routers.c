@@ -11,7 +11,6 @@
 #include "common/tools/observer/history_events.h"
 #include "mongos/tools/live_view/daemons.h"
 #include "common/tools/live_view/json.h"
-#include "mongos/routing/stale_log.h"
 
 enum {
   ROUND_MS = 500,
@@ -92,9 +91,7 @@ void watch_own_rejections(struct operation *op, struct view *v) {
   int64_t last = 0;
   struct history_cursor history = {0};
   while (view_pause(op, v, VIEW_TICK_MS)) {
-    bson_t *records = arena_bson(op->arena);
-    stale_log_append(v->rt->stale_log, last, records);
-    tell_rejections(v, op->arena, v->rt->host_port, records, &last);
+    tell_rejections(v, op->arena, v->rt->host_port, rejections_after(op, v->rt, last), &last);
     tell_own_history(v, op->arena, &history);
   }
 }

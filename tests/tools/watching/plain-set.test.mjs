@@ -116,6 +116,8 @@ test('a hand-started set with access control and TLS', async t => {
   for (const user of ['', 'read']) await assert.rejects(run(as(user), { _shardletEnvironment: 1 }), { code: 13 });
   await until(async () => (await status(t, ['--uri', uri('clusterMonitor')])).members.map(m => m.state).join() === 'primary,secondary,arbiter');
   assert.match((await shardlet(t, ['watch', '--write', '--uri', uri('clusterMonitor')]).ended).errors.join(), /^Cannot write/);
+  const { sources } = JSON.parse((await shardlet(t, ['requests', '--json', '--uri', uri('clusterMonitor')]).ended).lines[0]);
+  assert.deepEqual(sources.map(source => [source.name, source.reached]), [['set-1', true], ['set-2', true]]);
   const w = await watch(t, '--write', '--uri', uri('root'));
   await reconfigure(as('root'), list => list.map(m => (m._id === 1 ? { ...m, priority: 2 } : m)));
   await w.event('election', { name: 'set-2' });

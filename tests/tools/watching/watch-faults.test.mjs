@@ -22,7 +22,7 @@ async function launch(t, options) {
 
 /** Runs `shardlet up`, for options that the npm package does not have. Returns the launcher and its first line. */
 async function up(t, args, options) {
-  const launcher = startDaemon('shardlet', ['up', '--temporary', '--json', '--shards', 1, '--port', await reservePorts(3), ...args], options);
+  const launcher = startDaemon('shardlet', ['up', '--temporary', '--json', '--shards', 1, '--port', await reservePorts(4) + 1, ...args], options);
   t.after(() => launcher.stop());
   return { launcher, ...JSON.parse(await launcher.ready(() => launcher.lines[0])) };
 }
@@ -149,7 +149,7 @@ test('an arbiter joins and leaves', async t => {
 });
 
 test('access control requires a login with the role clusterMonitor', async t => {
-  const { port, data } = await up(t, ['--auth'], { env: { ...process.env, MONGO_INITDB_ROOT_USERNAME: 'root', MONGO_INITDB_ROOT_PASSWORD: 'secret' } });
+  const { port, data } = await up(t, ['--auth', '--routers', '2'], { env: { ...process.env, MONGO_INITDB_ROOT_USERNAME: 'root', MONGO_INITDB_ROOT_PASSWORD: 'secret' } });
   const uri = user => `mongodb://${user}:secret@127.0.0.1:${port}/`, root = new MongoClient(uri('root'));
   const createUser = role => root.db('admin').command({ createUser: role, pwd: 'secret', roles: [role] });
   await Promise.all(['clusterMonitor', 'readWriteAnyDatabase'].map(createUser)).finally(() => root.close());
@@ -163,6 +163,8 @@ test('access control requires a login with the role clusterMonitor', async t => 
     assert.deepEqual([code, errors.length], [1, 1]);
     assert.match(errors[0], message);
   }
+  const { sources } = JSON.parse((await shardlet(t, ['requests', '--json', '--uri', uri('clusterMonitor')]).ended).lines[0]);
+  assert.deepEqual(sources.map(source => source.reached), [true, true]);
   const w = await watch(t, '--write', '--uri', uri('root'));
   assert.doesNotMatch(fs.readFileSync(`/proc/${w.pid}/cmdline`, 'utf8'), /secret/);
   assert.equal((await w.stop()).code, 0);

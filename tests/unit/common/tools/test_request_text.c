@@ -42,8 +42,9 @@ static const struct {
      "version 2|1 with StaleConfig. The router refreshed its routing table in 2 ms and retried on sh2-1. The request "
      "succeeded after 2.3 s. The write was applied."},
     {FAILED(64, "WriteConcernFailed") "'ms':701,'applied':'unknown','retryable':true",
-     CALL("sh1-1", "sh1", 0, 701, "") "," INNER("replication", 700, "'detail':'w: 3',"),
-     "sh1-1 waited 700 ms for replication (w: 3). The client got WriteConcernFailed, which means that too few members "
+     CALL("sh1-1", "sh1", 0, 701, "") "," INNER("replication", 700, "'detail':'write concern',"),
+     "sh1-1 waited 700 ms for replication to satisfy the write concern. The client got WriteConcernFailed, which means "
+     "that too few members "
      "had "
      "confirmed the write. The write may have been applied. The driver's own retry is safe, but check the data before "
      "you "
@@ -63,11 +64,15 @@ static const struct {
      "The connection to sh1-1 closed. The client got HostUnreachable. A transaction changes nothing until it commits, "
      "so it "
      "is safe to abort it and run it again."},
+    {"'code':0,'ms':9,'transaction':true,'applied':'ifCommitted'",
+     CALL("sh1-1", "sh1", 0, 2, ERROR(10107, "NotWritablePrimary")) "," CALL("sh1-2", "sh1", 2, 7, ""),
+     "sh1-1 answered with NotWritablePrimary. The router retried on sh1-2. The request succeeded after 9 ms. The write "
+     "takes effect only if its transaction commits."},
     // An unordered bulk continues after a failure.
     {FAILED(6, "HostUnreachable") "'ms':9,'applied':'partly','gaveUp':'unsafe'",
      CALL("sh1-1", "sh1", 0, 2, LOST) "," CALL("sh1-2", "sh1", 2, 7, ""),
      "The connection to sh1-1 closed. The router did not retry, because the write is not retryable. The client got "
-     "HostUnreachable. Some documents were written, so check the data before you repeat the write."},
+     "HostUnreachable. The write was applied at least in part, so check the data before you repeat it."},
     {"'ms':431,'comment':'shardlet','applied':'yes'",
      CALL("sh1-2", "sh1", 0, 214, "'count':127,") "," CALL("sh2-1", "sh2", 2, 209, "'count':126,"),
      "127 round trips to sh1-2 took 214 ms. 126 round trips to sh2-1 took 209 ms. The request succeeded after 431 ms. "
@@ -80,6 +85,16 @@ static const struct {
      "reply. Nothing was written, so it is safe to repeat the write."},
     {FAILED(11000, "DuplicateKey") "'ms':1,'applied':'no'", CALL("sh1-1", "sh1", 0, 1, ""),
      "The client got DuplicateKey. Nothing was written."},
+    // Two parallel calls meet the same silence.
+    {"'ms':2400,'command':'getMore','awaits':true",
+     OWN("silence", "sh1-1", 0, 1700, "") "," OWN("silence", "sh1-1", 100, 1700, "") "," OWN("other", "", 1800, 600,
+                                                                                             ""),
+     "sh1-1 sent nothing for 1.8 s. The request succeeded after 2.4 s."},
+    {"'ms':9,'command':'find'",
+     CALL("sh1-1", "sh1", 0, 2, STALE) "," CALL("sh2-1", "sh2", 1, 2, "") "," CALL("sh1-1", "sh1", 5, 2, "") "," CALL(
+         "sh3-1", "sh3", 5, 2, ""),
+     "sh1-1 refused version 2|1 with StaleConfig. The router retried on sh1-1 and sh3-1. The request succeeded after 9 "
+     "ms."},
     {"'ms':900,'command':'drop'", CALL("sh1-1", "sh1", 0, 900, "") "," INNER("ofLaterRelease", 900, ""),
      "sh1-1 waited 900 ms for a reason that the record does not name. The request succeeded after 900 ms."},
 };
