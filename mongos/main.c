@@ -10,6 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
+#include "common/net/loop/trace.h"
 #include "common/net/remote/cursor_owner.h"
 #include "common/net/remote/failover_time.h"
 #include "common/net/remote/realistic.h"
@@ -133,8 +134,11 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   }
   if (!quiesce_admit(r, err)) return false;
   rt->hooks->request_arrives(r);
-  return fail_command_before(r, err) && transactions_enter(r, err) && departed_drops_admit(r, err) &&
-         rt->hooks->admit(r, err);
+  if (!fail_command_before(r, err)) {
+    if (!transactions_is_open_for(r)) trace_doubt_commit(r->op); // The injected error may meet a repeated commit.
+    return false;
+  }
+  return transactions_enter(r, err) && departed_drops_admit(r, err) && rt->hooks->admit(r, err);
 }
 
 // Whether a driver may send the same write again: under its txnNumber every shard executes it once.

@@ -1,6 +1,7 @@
 // What the dispatcher asks before a command runs (member state) and adds to every reply ($clusterTime,
 // operationTime, errorLabels).
 #include "common/net/loop/event_time.h"
+#include "common/net/loop/trace.h"
 #include "common/node/catalog/ddl_fence.h"
 #include "common/node/concern_limit.h"
 #include "common/node/tools/between_tests.h"
@@ -99,7 +100,11 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (n->own->standalone && needs_replica_set(r->command->name))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
   if (n->own->testing) tracker_arrive(r);
-  return fail_command_before(r, err) && transaction_enter(r, member_admits, err) && strict_mode_allows(n, r, err) &&
+  if (!fail_command_before(r, err)) {
+    if (!transaction_is_open_for(r)) trace_doubt_commit(r->op); // The injected error may meet a repeated commit.
+    return false;
+  }
+  return transaction_enter(r, member_admits, err) && strict_mode_allows(n, r, err) &&
          (!n->own->testing || member_testing_admit(r, err));
 }
 

@@ -258,6 +258,11 @@ static bool await_session(struct operation *op, struct transaction *t, struct er
   return mutex_lock(op, &t->mutex, err);
 }
 
+bool transactions_is_open_for(const struct request *r) {
+  const struct transaction *t = map_get(router_of(r)->transactions->by_session, r->lsid, sizeof(session_id));
+  return t != NULL && t->number == r->txn_number && t->state == TRANSACTION_OPEN;
+}
+
 bool transactions_enter(struct request *r, struct error *err) {
   if (!r->autocommit_given) return true;
   if (!check_target(r, err)) return false;

@@ -13,6 +13,8 @@ struct transactions;
 struct transactions *router_transactions_new(struct router *rt);
 void router_transactions_free(struct transactions *all); // Accepts NULL.
 
+// Returns true if this router runs the request's transaction, and its commit has not begun. Does not yield.
+bool transactions_is_open_for(const struct request *r);
 // Finds or starts the request's transaction, and waits until no other command uses it. Removes the transaction's fields
 // from the request's body, because each call to a shard gets its own. On failure, the transaction is unchanged.
 bool transactions_enter(struct request *r, struct error *err);

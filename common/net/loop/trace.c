@@ -134,6 +134,11 @@ void trace_give_up(struct operation *op, const char *why) {
   if (t && !t->gave_up) t->gave_up = why;
 }
 
+void trace_doubt_commit(struct operation *op) {
+  struct trace *t = operation_trace(op);
+  if (t) t->in_doubt = true;
+}
+
 // --- steps as BSON ---
 
 enum { TEXT_BYTES = 255 };

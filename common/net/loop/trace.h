@@ -81,6 +81,7 @@ struct trace {
   bool may_have_written;   // it has proposed a write, or has made a call that is not known to be harmless
   bool uncommitted;        // a member has acknowledged its write before the commit, so a rollback can undo the write
   bool repeated;           // it is a retry of a write that a member had already applied
+  bool in_doubt;           // see trace_doubt_commit()
   struct trace_clock {     // measures the time during which at least one scope of some kinds was open
     int64_t us, since_us;
     int open;
@@ -129,6 +130,8 @@ struct trace *operation_trace(const struct operation *op);
 
 // Notes why a failed call is not repeated: "unsafe", "cursor", "attempts" or "time". `why` must be a literal. The first reason stays.
 void trace_give_up(struct operation *op, const char *why);
+// Notes that the request's transaction may have committed, even if the reply is NoSuchTransaction.
+void trace_doubt_commit(struct operation *op);
 // Attaches a copy of `fields` to the finished call that `host` has refused with the stale version error `code`. If several
 // such calls were merged into one step, the first explanation stays.
 void trace_explain_refusal(struct operation *op, const char *host, int32_t code, const bson_t *fields);

@@ -60,6 +60,7 @@ void trace_send_notice(struct trace *t, int64_t now_us, bool harmless) {
   if (harmless) BSON_APPEND_BOOL(&notice, "harmless", true);
   if (t->uncommitted) BSON_APPEND_BOOL(&notice, "uncommitted", true);
   if (t->repeated) BSON_APPEND_BOOL(&notice, "repeated", true);
+  if (t->in_doubt) BSON_APPEND_BOOL(&notice, "inDoubt", true);
   trace_steps_append(&steps, t->start_us, NOTICE_BYTES, &notice);
   connection_send_notice(t->notices.connection, t->notices.request_id, &notice);
   bson_destroy(&notice);
@@ -168,9 +169,10 @@ void traced_call_end(struct traced_call *call, int32_t code, bool sent, bool has
   call->unsent = !sent;
   call->lost = !has_reply;
   call->harmless = !sent || (last && doc_has(last, "harmless"));
-  t->may_have_written |= !call->harmless && !is_part_of_refresh(call->scope);
+  t->may_have_written |= !call->harmless && !call->wrote_nothing && !is_part_of_refresh(call->scope);
   t->uncommitted |= last && doc_has(last, "uncommitted");
   t->repeated |= last && doc_has(last, "repeated");
+  t->in_doubt |= last && doc_has(last, "inDoubt");
 }
 
 void traced_call_free(struct traced_call *call) {

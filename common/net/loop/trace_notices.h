@@ -41,6 +41,7 @@ struct traced_call {
   int64_t notice_us;
   int32_t error;
   bool unsent, lost, harmless;
+  bool wrote_nothing; // the caller sets this before traced_call_end() if it needs no notice to know that
 };
 
 // Starts the scope's clock. Returns false if the operation has no trace. `call` must otherwise outlive the scope, and the

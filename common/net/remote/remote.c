@@ -286,6 +286,30 @@ static int32_t error_of_call(const struct traced_call *call, bool ok, const bson
   return err->code == ERR_CallbackCanceled ? 0 : err->code; // The caller no longer needed a canceled call.
 }
 
+// Returns true for a search, for a transaction's commands before its commit, and for a write that has changed nothing.
+// A router sends such commands around a write, and they must not cast doubt on that write's failure.
+static bool wrote_nothing(const bson_t *body, const bson_t *reply) {
+  bson_iter_t first;
+  bson_t last;
+  const char *name = bson_iter_init(&first, body) && bson_iter_next(&first) ? bson_iter_key(&first) : "";
+  if (!strcmp(name, "find")) return true;
+  if (doc_has(body, "autocommit")) return !strcasestr(name, "commitTransaction");
+  if (!reply || (strcmp(name, "update") != 0 && strcmp(name, "delete") != 0 && strcasecmp(name, "findAndModify") != 0))
+    return false;
+  int64_t n = doc_i64(doc_doc(reply, "lastErrorObject", &last) ? &last : reply, "n", -1);
+  return doc_i64(reply, "nModified", n) == 0 && !doc_has(reply, "upserted") && !reply_first_error(reply);
+}
+
+static void end_traced_call(struct traced_call *call, const bson_t *body, int32_t code, bool sent,
+                            const bson_t *reply) {
+  bson_t concern;
+  call->wrote_nothing = wrote_nothing(body, reply);
+  traced_call_end(call, code, sent, reply != NULL);
+  // A member before 0.11 does not say whether it has replied before the commit.
+  if (reply && !call->expects_messages && doc_doc(body, "writeConcern", &concern))
+    call->scope->trace->uncommitted |= doc_i64(&concern, "w", INT64_MAX) <= 1;
+}
+
 bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
                  const bson_t **reply, struct error *err) {
   bool unused, *sent = cmd->may_have_run ? cmd->may_have_run : &unused, outwaits_freeze = frozen_call_waits(op, cmd);
@@ -298,7 +322,7 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
   bool patient = outwaits_freeze || (cmd->for_client && !is_silent(r, host));
   bool ok = call_on_pool(op, r, &waiting, cmd, patient, sent, reply, err);
   if (outwaits_freeze) operation_coordination(op)->awaited = NULL;
-  if (is_traced) traced_call_end(&call, error_of_call(&call, ok, *reply, err), *sent, *reply != NULL);
+  if (is_traced) end_traced_call(&call, cmd->body, error_of_call(&call, ok, *reply, err), *sent, *reply);
   return ok;
 }
 

@@ -2,6 +2,7 @@
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/concern_state.h"
+#include "common/net/loop/trace.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
 #include "common/repl/writes/limited.h"
@@ -77,6 +78,8 @@ bool transaction_outcome_from_log(struct request *r, enum transaction_message m,
     transaction_mark_committed(r);
     return true;
   }
+  // A session keeps only the records of its newest number, so a late request cannot find the commit record.
+  if (store_session_txn_number(n->store, r->lsid) > r->txn_number) trace_doubt_commit(r->op);
   return error_set(err, ERR_NoSuchTransaction, "Transaction with { txnNumber: %lld } has been aborted.",
                    (long long)r->txn_number);
 }

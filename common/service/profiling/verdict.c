@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/requests/default_concern.h"
 #include "common/service/requests/request.h"
 
 const char *verdict_name(enum verdict v) {
@@ -25,9 +26,12 @@ static bool writes_documents(const struct request *r) {
   return command_writes_output(r->body) && !(doc_doc(r->body, "out", &out) && doc_has(&out, "inline"));
 }
 
-static bool asks_only_primary(const struct request *r) {
-  bson_iter_t w;
-  return r->has_write_concern && doc_get(&r->write_concern, "w", &w) && iter_is_number(&w) && iter_i64(&w) <= 1;
+// An update also counts the documents that it has matched without changing them.
+static bool counts_changes(const bson_t *reply) {
+  if (!doc_has(reply, "nModified")) return reply_affected_documents(reply) > 0;
+  int64_t unchanged = doc_i64(reply, "nMatched", 0) - doc_i64(reply, "nModified", 0);
+  if (doc_has(reply, "nErrors")) return reply_affected_documents(reply) > unchanged;
+  return doc_i64(reply, "nModified", 0) > 0 || doc_has(reply, "upserted");
 }
 
 enum verdict verdict_of(const struct trace *t, const struct request *r, const bson_t *reply, int32_t code) {
@@ -35,8 +39,8 @@ enum verdict verdict_of(const struct trace *t, const struct request *r, const bs
   if ((!commits && !writes_documents(r)) || doc_bool(r->body, "help", false)) return VERDICT_NONE;
   if (!commits && r->autocommit_given) return VERDICT_IF_COMMITTED;
   if (!reply || doc_has(reply, "writeConcernError")) return VERDICT_UNKNOWN;
-  if (!code) return t->uncommitted || asks_only_primary(r) ? VERDICT_ACKNOWLEDGED : VERDICT_YES;
-  if (commits) return code == ERR_NoSuchTransaction ? VERDICT_NO : VERDICT_UNKNOWN;
-  if (reply_affected_documents(reply) > 0) return t->uncommitted ? VERDICT_UNKNOWN : VERDICT_PARTLY;
+  if (!code) return t->uncommitted || request_concern_is_weak(r) ? VERDICT_ACKNOWLEDGED : VERDICT_YES;
+  if (commits) return code == ERR_NoSuchTransaction && !t->in_doubt ? VERDICT_NO : VERDICT_UNKNOWN;
+  if (counts_changes(reply)) return t->uncommitted ? VERDICT_UNKNOWN : VERDICT_PARTLY;
   return t->may_have_written || t->repeated ? VERDICT_UNKNOWN : VERDICT_NO;
 }

@@ -1,9 +1,12 @@
 // Decides whether a command's write was applied. No function here yields.
 //
 // An error code cannot decide that: HostUnreachable and MaxTimeMSExpired end both writes that were applied and writes that
-// were not. "no" therefore needs the proof that the request has proposed nothing, and that each of its calls was never sent
-// or was harmless by the member's own notice. Code that changes documents in any other way must set the trace's
-// may_have_written. A verdict describes one command, and not the earlier attempts of a retryable write.
+// were not. "no" therefore needs the proof that the request has proposed nothing, and that each of its calls was never
+// sent, cannot have written, or was harmless by the member's own notice. Code that changes documents in any other way must
+// set the trace's may_have_written. A verdict describes one command, and not the earlier attempts of a retryable write.
+//
+// For a commit, NoSuchTransaction means "no". Code that gives this error without knowing the transaction's outcome must
+// call trace_doubt_commit().
 #ifndef SHARDLET_SERVICE_VERDICT_H
 #define SHARDLET_SERVICE_VERDICT_H
 
