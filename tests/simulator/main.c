@@ -16,6 +16,7 @@
 #include "tests/simulator/kernel/kernel.h"
 #include "tests/simulator/rules/histories.h"
 #include "tests/simulator/rules/situations.h"
+#include "tests/simulator/rules/verdicts.h"
 
 enum { PROCESSOR_SECONDS = 120, MAX_JOBS = 256, MAX_FRAMES = 40, SIGNAL_STACK_BYTES = 1 << 18, USAGE_ERROR = 2 };
 
@@ -54,6 +55,7 @@ static double processor_seconds(int who) {
 static _Noreturn void finish(int status) {
   if ((status || keeps_log) && trace_save(request.folder)) (void)printf("log: %s/merged.log\n", request.folder);
   if (keeps_histories && !histories_save(request.folder)) perror("simulate-cluster: cannot write the histories");
+  verdicts_report(false);
   (void)printf("%.1f virtual seconds, %llu thread switches, %.2f processor seconds\n", (double)now / SECOND,
                (unsigned long long)scheduler_switches(), processor_seconds(RUSAGE_SELF));
   (void)printf("seed %llu %s, trace %016llx\n", (unsigned long long)request.seed, status ? "FAILED" : "passed",
@@ -158,6 +160,7 @@ static int run_seeds(const struct settings *s) {
   bool complete = count < COMPLETE_SEEDS || situations_report() || s->workload;
   if (!complete) (void)printf("VIOLATION: the runs no longer reach every situation\n");
   complete = tallies_report() && complete;
+  verdicts_report(true);
   (void)printf("%llu seeds, %llu failed, %.1f processor seconds\n", (unsigned long long)count,
                (unsigned long long)failed, processor_seconds(RUSAGE_CHILDREN));
   return failed || !complete;
@@ -206,6 +209,7 @@ int main(int argc, char **argv) {
     return USAGE_ERROR;
   }
   situations_start();
+  verdicts_start();
   if (!s.many) run_seed(&s, s.first);
   int status = run_seeds(&s);
   (void)fflush(stdout);

@@ -49,6 +49,7 @@ bool __wrap_fail_point_pause(struct operation *op, enum fail_point point, struct
 void __wrap_store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void (*pause)(void *ctx),
                              void *ctx) {
   probe_lag_entry(index, entry);
+  probe_verdict_entry(entry);
   moment_report(&(struct moment){.kind = MOMENT_ENTRY,
                                  .machine = machine_current(),
                                  .data = (const char *)bson_get_data(entry),

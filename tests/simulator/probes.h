@@ -16,6 +16,9 @@ void probe_history_received(struct consensus *c, const struct consensus_message 
 // Reports an entry that this member has just applied to the model of rules/rules.h. Does not yield.
 void probe_sharding_entry(struct store *s, uint64_t index, const bson_t *entry);
 
+// Reports an entry that this member is about to apply to rules/verdicts.h. Does not yield.
+void probe_verdict_entry(const bson_t *entry);
+
 struct access;
 struct request;
 // Check the rules of lag_probes.c for an entry that this member is about to apply, and for a read that has just got its

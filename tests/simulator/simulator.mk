@@ -44,6 +44,9 @@ $(SIMULATOR)/daemons.o: $(patsubst %,$(SIMULATOR)/%_main.o,mongos configsvr shar
 SIMULATOR_PROBES += record_ring_add transport_send raft_log_replace elections_follow
 $(SIMULATOR)/daemons.o: $(BUILD)/obj/tests/simulator/history_probes.o
 
+SIMULATOR_PROBES += request_log_begin request_log_end exchange proposal_send proposal_send_entry
+$(SIMULATOR)/daemons.o: $(BUILD)/obj/tests/simulator/verdict_probes.o
+
 # The driver has its own rounds, proxies and hosts. Its objects come first, so they also replace process_launch() and
 # free_port(). libmongoc's constructor is removed, because it would run before the kernel has started.
 SIMULATOR_REPLACED := $(patsubst %,$(BUILD)/obj/tests/chaos/%.o,rounds proxy proxy_source host)

@@ -10,6 +10,7 @@
 #include "tests/simulator/rules/lag.h"
 #include "tests/simulator/rules/rules.h"
 #include "tests/simulator/rules/situations.h"
+#include "tests/simulator/rules/verdicts.h"
 
 #define RECENT (10 * SECOND)
 #define REPLICATION "log entries" // begins the kinds of the other messages within a replica set
@@ -155,6 +156,7 @@ void observer_forget_history(int set) {
   memset(observer.primaries[set], 0, sizeof observer.primaries[set]);
   observer.last_term[set] = 0;
   lag_forget_acknowledged();
+  verdicts_allow_losses();
   fates_stop();
 }
 

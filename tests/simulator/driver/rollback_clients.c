@@ -236,9 +236,14 @@ static void write_unchecked(struct actor *a) {
       TEXT(a, "'delete':'c','deletes':[{'q':{'k':{'$gte':%d}},'limit':0}]", FIRST_RISKED_ID + slot),
       TEXT(a, "'update':'c','updates':[{'q':{'k':{'$gte':%d,'$lt':%d}},'u':%s,'multi':true}]", id, id + 5, push),
       TEXT(a, "'update':'c','updates':[{'q':{%s},'u':%s}],%s", filter_of(a, any_slot(a)), takes_key,
-           session_next(a, &a->session))};
+           session_next(a, &a->session)),
+      // The second statement fails, so the verdict depends on whether the first one has committed.
+      TEXT(a, "'update':'c','updates':[{'q':{%s},'u':%s},{'q':{%s},'u':{'$set':{'_id':-1}}}]", key_of(a, slot), push,
+           key_of(a, slot))};
   const char *command = rng_chance(&a->rng, 40) ? commands[3] : ONE_OF(a, commands);
-  (void)call(a, "other write with w: 1", TEXT(a, "%s,'writeConcern':{'w':1},'maxTimeMS':1000", command));
+  bool is_default = scenario.arbiter && !is_sharded(a) && rng_chance(&a->rng, 50); // An arbiter lowers the default.
+  (void)call(a, "other write with w: 1",
+             TEXT(a, "%s,%s'maxTimeMS':1000", command, is_default ? "" : "'writeConcern':{'w':1},"));
 }
 
 // Changes nothing, so only the wait for the write concern separates its reply from the pending writes.
