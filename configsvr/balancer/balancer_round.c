@@ -20,9 +20,9 @@ enum {
   SELECTION_MS = 5000,     // after this time, a round examines no further collections
   READ_TIMEOUT_MS = 60000, // limits all reads that precede the migrations
   ZONE_BOUNDS_PER_CHUNK = 64,
-  RECHECK_MS = 2000, // limits the pause between rounds while an obstacle exists, so that its report stays current
-  LASTING_MS = 3000, // an obstacle is reported after this time
-  LASTING_FAILED_ROUNDS = 2,
+  RECHECK_MS = 2000,  // limits the pause between rounds while an obstacle exists, so that its report stays current
+  LASTING_MS = 3000,  // an obstacle is reported after this time
+  FAILING_MS = 10000, // rounds that have failed for this long are reported
 };
 
 struct round {
@@ -103,6 +103,11 @@ static struct policy_input blocked_input(struct round *r, const struct collectio
 static bool choose_for_collection(struct round *r, struct collection_view *c, struct error *err) {
   if (!view_open(r->op, r->term, c, err))
     return err->code == ERR_NamespaceNotSharded; // a dropped collection needs no balancing
+  if (drain_orphans_release(r->op, &r->view, c, r->term->thread->remotes)) {
+    r->freed_range = true; // the next round follows at once, and it no longer finds those orphans in its way
+    view_close(c);
+    return true;
+  }
   struct policy_input in = blocked_input(r, c);
   struct policy_move prevented = {0};
   struct chunk crossing = {0};
@@ -110,8 +115,6 @@ static bool choose_for_collection(struct round *r, struct collection_view *c, st
   size_t n = policy_balance(&in, r->chosen, &crossing);
   bool ok = !crossing.shard || split_along_zones(r, c, &in, &crossing, err);
   for (size_t i = 0; i < n; i++) add_migration(r, c, &r->chosen[i]);
-  if (prevented.reason == REASON_DRAINING && !(n && r->chosen[0].reason == REASON_DRAINING))
-    r->freed_range |= drain_orphans_release(r->op, &r->view, c, r->term->thread->remotes);
   if (prevented.from) obstacles_add_prevented(&r->obstacles, c, &prevented);
   view_close(c);
   return ok;
@@ -188,7 +191,8 @@ static void report_obstacles(struct round *r) {
 static void report_failed_round(struct round *r, const struct error *failure) {
   struct obstacles all = obstacles_new(r->op->arena, &r->view);
   r->term->hindered_ms = 0;
-  if (++r->term->failed_rounds >= LASTING_FAILED_ROUNDS) obstacles_add_failed_round(&all, failure);
+  if (!r->term->failing_ms) r->term->failing_ms = r->began_ms;
+  if (clock_mono_ms() - r->term->failing_ms >= FAILING_MS) obstacles_add_failed_round(&all, failure);
   balancer_report_obstacles(r->term->thread, all.rows.bson);
 }
 
@@ -292,7 +296,7 @@ bool balancer_round(struct operation *op, struct balancer_term *term, int64_t *i
   struct error interruption = {0};
   if (!op_check(op, &interruption)) return ok;
   if (ok) {
-    term->failed_rounds = 0;
+    term->failing_ms = 0;
     report_obstacles(r);
   } else {
     report_failed_round(r, err);

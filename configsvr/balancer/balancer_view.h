@@ -18,9 +18,9 @@ struct balancer_term {
   int64_t last_merge_ms; // when the auto-merger last ran (or the term began)
   int64_t last_batch_ms; // when migrations were last started
   struct failed_moves *failures;
-  int64_t hindered_ms;   // the monotonic time since which each round has found obstacles, or 0
-  int64_t failed_rounds; // in a row
-  bool selecting;        // a round runs and has not begun to move: it may be interrupted
+  int64_t hindered_ms; // the monotonic time since which each round has found obstacles, or 0
+  int64_t failing_ms;  // the monotonic time since which each round has failed, or 0
+  bool selecting;      // a round runs and has not begun to move: it may be interrupted
 };
 
 struct balancer_view {

@@ -14,6 +14,12 @@ struct search {
   bool found;
 };
 
+static bool has_draining_shard(const struct balancer_view *v) {
+  for (size_t i = 0; i < v->n_shards; i++)
+    if (v->shards[i].draining) return true;
+  return false;
+}
+
 static bool find_draining_chunk(void *ctx, const struct chunk *c) {
   struct search *s = ctx;
   if (key_compare(c->min, s->max) >= 0) return false;
@@ -64,6 +70,7 @@ static bool end_delay(struct operation *op, struct replica_set *set, const struc
 
 bool drain_orphans_release(struct operation *op, const struct balancer_view *v, const struct collection_view *c,
                            struct remotes *remotes) {
+  if (!c->n_orphans || !has_draining_shard(v)) return false;
   struct map *silent = map_new();
   bool released = false;
   for (size_t i = 0; i < c->n_orphans; i++) {

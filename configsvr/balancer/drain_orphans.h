@@ -1,5 +1,5 @@
-// Lets a drain finish although every possible recipient still has orphans in the remaining ranges. That is the usual
-// case for a shard that was added a few minutes ago.
+// Lets the ranges of a draining shard return to shards that still have orphans in them. That is the usual case for a
+// shard that was added a few minutes ago. Other recipients would avoid the wait too, but they would leave the data uneven.
 #ifndef SHARDLET_CONFIGSVR_DRAIN_ORPHANS_H
 #define SHARDLET_CONFIGSVR_DRAIN_ORPHANS_H
 

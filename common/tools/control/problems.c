@@ -137,8 +137,8 @@ static void word_failing_migration(const struct obstacle *o, struct problem *p) 
 }
 
 static void word_failing_round(const struct obstacle *o, struct problem *p) {
-  p->summary = "The balancer's last rounds have failed before they moved anything.";
-  p->remedy = arena_printf(o->arena, "The last error was: %s Balancing continues by itself when you remove that cause.",
+  p->summary = "The balancer's last round failed before it moved anything.";
+  p->remedy = arena_printf(o->arena, "The error was: %s Balancing continues by itself when you remove that cause.",
                            error_of(o));
 }
 

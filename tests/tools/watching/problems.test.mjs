@@ -32,13 +32,14 @@ async function fill({ admin, client }, name = 'c') {
 
 const rangeDeletions = async ({ cluster }, shard) => (await (await cluster.primary(shard)).client()).db('config').collection('rangeDeletions');
 
-test('a drain avoids a shard with orphans, and ends their delay only if it must', async t => {
+test('a drain ends the delay of the orphans in its way, and of no others', async t => {
   const site = await startAt(t, 'compose', { shards: 3 }), move = await fill(site), watch = startWatch(t, [], site.env);
   await watch.event('cluster');
   await move(0, 10, 'sh3');
   await move(30, 60, 'sh2'); // sh1 is now the smallest shard
   await removed(site, 'sh3');
-  assert.equal(await (await rangeDeletions(site, 'sh1')).countDocuments(), 2);
+  assert.equal(await (await rangeDeletions(site, 'sh1')).countDocuments(), 1);
+  assert.equal(await site.client.db('config').collection('chunks').countDocuments({ shard: 'sh1', min: { _id: 0 } }), 1);
   await removed(site, 'sh2');
   assert.equal(await site.client.db('app').collection('c').countDocuments(), 60);
   assert.deepEqual(watch.events('problem'), []);
@@ -121,6 +122,25 @@ test('the balancer names the orphans that keep a range out of its zone', async t
   assert.match(found.text, /^The balancer is waiting/);
   await paste(found.commands[0]);
   await until(async () => (await admin.command({ balancerCollectionStatus: 'app.c' })).balancerCompliant);
+  await noProblem(t, site);
+});
+
+test('the balancer names a jumbo chunk outside its zone, and a shard that makes its rounds fail', longOnly(), async t => {
+  const site = await startAt(t, 'manual'), { admin, client } = site;
+  await admin.command({ enableSharding: 'app', primaryShard: 'sh1' });
+  await admin.command({ shardCollection: 'app.c', key: { k: 1 } });
+  await admin.command({ configureCollectionBalancing: 'app.c', chunkSize: 1 });
+  await client.db('app').collection('c').insertMany(Array.from({ length: 250 }, () => ({ k: 1, text: 'x'.repeat(10000) })));
+  await admin.command({ addShardToZone: 'sh2', zone: 'east' });
+  await admin.command({ updateZoneKeyRange: 'app.c', min: { k: 1 }, max: { k: 2 }, zone: 'east' });
+  assert.match((await problem(t, site, 'jumbo')).text, /from sh1 to the zone east/);
+  await client.db('app').collection('c').createIndex({ k: 1, _id: 1 });
+  await admin.command({ refineCollectionShardKey: 'app.c', key: { k: 1, _id: 1 } });
+  await noProblem(t, site);
+  const [member] = site.cluster.sets.sh2.members;
+  await member.stop('SIGKILL');
+  assert.match((await problem(t, site, 'failing round')).text, /from shard sh2/);
+  await member.start();
   await noProblem(t, site);
 });
 
