@@ -173,7 +173,7 @@ static struct step *retry_of(const struct story *x, struct step *failed) {
     if (s->start + 0.01 < failed->start + failed->ms / (double)doc_i64(failed->doc, "count", 1)) continue;
     if (stale && is_statement && is_own(x, s) && is(s->kind, "refresh"))
       retry = NULL; // The earlier calls were an abort.
-    if (!retry && is_call(x, s) && (stale || is(s->set, failed->set))) retry = s;
+    if (!retry && is_call(x, s) && (stale ? !is(s->set, "config") : is(s->set, failed->set))) retry = s;
   }
   return retry;
 }
@@ -242,7 +242,7 @@ static void tell_failed_call(struct story *x, struct step *call) {
   for (const struct step *s = retry; error_is_stale(call->error) && s < x->end && !s->error; s++) {
     const struct step *first = retry;
     while (!is_like(first->doc, s)) first++;
-    if (first == s && s > retry && is_call(x, s)) buf_printf(&x->text, " and %s", s->on);
+    if (first == s && s > retry && is_call(x, s) && !is(s->set, "config")) buf_printf(&x->text, " and %s", s->on);
   }
   buf_printf(&x->text, ".");
   x->answered = 0;
@@ -305,6 +305,8 @@ static const char *meaning_of(int32_t code) {
 
 static void tell_result(struct story *x, int32_t code) {
   const char *time = time_text(x, x->ms);
+  // A commit can get NoSuchTransaction although its transaction has committed.
+  bool is_doubtful = code == ERR_NoSuchTransaction && is(doc_str(x->request, "applied", ""), "unknown");
   if (flag(x, "clientLeft"))
     SAY(x, "The client's connection closed after %s, without a reply.", time);
   else if (code && flag(x, "unacknowledged"))
@@ -312,7 +314,7 @@ static void tell_result(struct story *x, int32_t code) {
         doc_str(x->request, "error", ""));
   else if (code)
     SAY(x, "The client got %s%s.", code == x->answered ? "that error" : doc_str(x->request, "error", ""),
-        meaning_of(code));
+        is_doubtful ? "" : meaning_of(code));
   else if (!x->running)
     SAY(x, "The request succeeded after %s.", time);
 }

@@ -68,6 +68,14 @@ static const struct {
      CALL("sh1-1", "sh1", 0, 2, ERROR(10107, "NotWritablePrimary")) "," CALL("sh1-2", "sh1", 2, 7, ""),
      "sh1-1 answered with NotWritablePrimary. The router retried on sh1-2. The request succeeded after 9 ms. The write "
      "takes effect only if its transaction commits."},
+    {FAILED(251, "NoSuchTransaction") "'ms':1,'command':'commitTransaction','transaction':true,'applied':'unknown'", "",
+     "The client got NoSuchTransaction. The transaction may have been committed, so repeat only the commit and not the "
+     "whole transaction."},
+    // A call to the config servers is no retry.
+    {"'ms':9,'command':'find'",
+     CALL("sh1-1", "sh1", 0, 2, STALE) "," CALL("cfg-1", "config", 2, 1, "") "," CALL(
+         "sh2-1", "sh2", 3, 2, "") "," CALL("cfg-1", "config", 5, 2, ""),
+     "sh1-1 refused version 2|1 with StaleConfig. The router retried on sh2-1. The request succeeded after 9 ms."},
     // An unordered bulk continues after a failure.
     {FAILED(6, "HostUnreachable") "'ms':9,'applied':'partly','gaveUp':'unsafe'",
      CALL("sh1-1", "sh1", 0, 2, LOST) "," CALL("sh1-2", "sh1", 2, 7, ""),
