@@ -101,7 +101,7 @@ for (const place of ['compose', 'kubernetes', 'manual']) {
 }
 
 test('a migration that keeps failing is named, and it does not stop the others', async t => {
-  const site = await startAt(t, 'manual'), { admin, client, cluster } = site, [moveBad, moveGood] = [await fill(site, 'bad'), await fill(site, 'good')];
+  const site = await startAt(t, 'manual'), { admin, cluster } = site, [moveBad, moveGood] = [await fill(site, 'bad'), await fill(site, 'good')];
   for (const move of [moveBad, moveGood]) await move(0, 10, 'sh2');
   await (await cluster.sets.sh2.members[0].client()).db('app').collection('bad').createIndex({ n: 1 });
   await admin.command({ removeShard: 'sh2' });
