@@ -6,6 +6,7 @@
 
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/net/loop/trace.h"
 #include "common/net/security/security.h"
 #include "common/service/faults/faults.h"
 #include "configsvr/balancer/balancer_thread.h"
@@ -132,6 +133,7 @@ bool balancer_wait_for_round(struct operation *op, struct balancer *b, struct er
   struct balancer_order *o = order(b, ORDER_WHERE);
   uint64_t number = o->number = ++b->asked;
   post(b, o);
+  WAITING(op, work, "{detail}", .detail = "the end of the balancer's round");
   while (b->last.answered < number) { // ends: the thread answers at its next turn
     if (!event_wait(op, &b->changed, err)) return false;
   }

@@ -234,8 +234,12 @@ static struct job *start(struct request *r, struct ddl_scope scope, ddl_job_fn f
 }
 
 // Fails if the job is stuck, so that a client does not wait indefinitely for an unavailable shard.
-static bool wait_for(struct operation *op, struct job *j, struct error *err) {
+static bool wait_for(struct operation *op, struct job *j, bool is_own, struct error *err) {
   WAITING(op, ddl, "a DDL operation on {on}", .on = arena_strdup(op->arena, j->scope.ns ? j->scope.ns : j->db));
+  if (is_own) {
+    waiting.kind = WAITS_work;
+    waiting.detail = "the DDL operation";
+  }
   while (!j->done) {
     bool timed_out;
     if (event_wait_for(op, &j->ended, LOOK_AFTER_MS, &timed_out, err)) continue;
@@ -252,7 +256,7 @@ static bool await_unattended(struct request *r, struct ddl_scope scope, struct e
     while (j && (j->waiters || j == joinable || !ddl_scopes_overlap(j->scope, scope))) j = j->next;
     if (!j) return true;
     j->refs++;
-    bool ended = wait_for(r->op, j, err);
+    bool ended = wait_for(r->op, j, false, err);
     unref(j);
     if (!ended) return false;
   }
@@ -260,7 +264,7 @@ static bool await_unattended(struct request *r, struct ddl_scope scope, struct e
 
 static bool attend(struct operation *op, struct job *j, struct error *err) {
   j->waiters++;
-  bool ended = wait_for(op, j, err);
+  bool ended = wait_for(op, j, true, err);
   j->waiters--;
   if (!ended) repl_mark_pending_unawaited(j->sh->node.repl); // rule F1 then covers the job's proposals
   if (is_abandoned(j) && j->op && !j->is_protected) operation_kill(j->op, ERR_Interrupted);

@@ -196,7 +196,7 @@ static bool await_brake(const struct request *r, struct operation *op, const str
 
 bool section_approach(const struct request *r, struct operation *op, struct ns_metadata *n, bool newcomer,
                       struct error *err) {
-  WAITING(op, backpressure, "{detail}", .detail = "a migration or resharding to catch up");
+  WAITING(op, work, "{detail}", .detail = "a migration or resharding to catch up");
   bool waited = newcomer && n->section.closed ? op_sleep(op, NEWCOMER_MS, err) : await_brake(r, op, &n->section, err);
   if (!waited) return false;
   return !newcomer || !n->section.closed ||

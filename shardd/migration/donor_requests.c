@@ -4,6 +4,7 @@
 
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/trace.h"
 #include "shardd/background.h"
 #include "shardd/ddl/local_collection.h"
 #include "shardd/migration/donor.h"
@@ -78,6 +79,7 @@ static struct migration_donor *join_or_start(struct shard *sh, const struct requ
 }
 
 static bool await_end(struct operation *op, struct migration_donor *d, struct error *err) {
+  WAITING(op, work, "{detail}", .detail = "the end of the migration");
   while (!d->done)
     if (!event_wait(op, &d->ended, err)) return false;
   return true;
@@ -175,6 +177,7 @@ static bool migration_decision(struct request *r, bson_t *reply, struct error *e
 
 static bool join_migrations(struct request *r, bson_t *reply, struct error *err) {
   struct migrations *m = shard_of(r)->migrations;
+  WAITING(r->op, work, "{detail}", .detail = "the end of a migration");
   while (m->donor || m->recipient)
     if (!event_wait(r->op, &m->changed, err)) return false;
   return true;

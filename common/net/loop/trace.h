@@ -14,24 +14,24 @@
 // Each kind, and whether even a short wait of that kind is remarkable. Records and notices contain these names.
 #define WAIT_KINDS(X)                                                                                                  \
   X(other, false)                                                                                                      \
-  X(reply, false)          /* a call to the member `on`, including the opening of a connection */                      \
-  X(refresh, false)        /* the routing metadata of `on` */                                                          \
-  X(replication, false)    /* other members must store, apply or confirm something */                                  \
-  X(catchUp, false)        /* this member must reach the time of a read */                                             \
-  X(lock, false)           /* `detail` names the holder */                                                             \
-  X(session, false)        /* another command of the same session */                                                   \
-  X(backpressure, false)   /* the store or the log cannot keep up, or a migration slows the writes down */             \
-  X(newData, false)        /* an awaiting cursor has nothing to return */                                              \
-  X(silence, true)         /* the member `on` has sent nothing, although it had promised notices */                    \
-  X(stoodStill, true)      /* this process did not run */                                                              \
-  X(primary, true)         /* the replica set `on` has no known primary, or this member hands over its role */         \
-  X(member, true)          /* the replica set `on` has no member that fits the read preference */                      \
+  X(reply, false)       /* a call to the member `on`, including the opening of a connection */                         \
+  X(refresh, false)     /* the routing metadata of `on` */                                                             \
+  X(replication, false) /* other members must store, apply or confirm something */                                     \
+  X(catchUp, false)     /* this member must reach the time of a read */                                                \
+  X(lock, false)        /* `detail` names the holder */                                                                \
+  X(session, false)     /* another command of the same session */                                                      \
+  X(work, false)        /* internal work that `detail` names, such as a checkpoint or the command's own migration */   \
+  X(newData, false)     /* an awaiting cursor has nothing to return */                                                 \
+  X(silence, true)      /* the member `on` has sent nothing, although it had promised notices */                       \
+  X(stoodStill, true)   /* this process did not run */                                                                 \
+  X(primary, true)      /* the replica set `on` has no known primary, or this member hands over its role */            \
+  X(member, true)       /* the replica set `on` has no member that fits the read preference */                         \
   X(criticalSection, true) /* on the collection or database `on` */                                                    \
   X(prepared, true)        /* the decision on a prepared transaction; `detail` names its coordinator */                \
   X(hold, true)            /* `shardlet hold` or a fail point; `detail` names the step or the fail point */            \
   X(stall, true)           /* an injected stall */                                                                     \
   X(delay, true)           /* an injected delay of the reply */                                                        \
-  X(ddl, true)             /* another DDL command on `on`, or the coordinator of this one */                           \
+  X(ddl, true)             /* another DDL command on `on` */                                                           \
   X(diskSpace, true)                                                                                                   \
   X(fsyncLock, true)                                                                                                   \
   X(idleShard, true) /* a change event is held until the idle shard `on` has logged something later */

@@ -13,6 +13,7 @@
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
+#include "common/net/loop/trace.h"
 #include "common/net/loop/work.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -282,6 +283,7 @@ bool index_build_wait(struct operation *op, struct index_build *b, struct error 
   struct event *changed = &b->node->own->builds_changed;
   bool ok = true;
   b->waiters++;
+  WAITING(op, work, "{detail}", .detail = "the index build");
   while (ok && !b->done) ok = event_wait(op, changed, err);
   b->waiters--;
   if (!b->done) return false; // killed: the build goes on

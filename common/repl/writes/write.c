@@ -573,7 +573,7 @@ static bool admit(struct operation *op, struct repl *r, enum store_work work, en
     if (why != WAIT_WAL_RELEASE && !full_disk_admits(r, needed, err)) return false;
     if (why == WAIT_NONE && ps->bytes < (size_t)tunables.in_flight_bytes) break;
     if (why == WAIT_NONE) overlay_release(r);
-    WAITING(op, backpressure, "{detail}",
+    WAITING(op, work, "{detail}",
             .detail = why == WAIT_NONE ? "earlier writes to be replicated" : store_wait_text(why));
     if (why == WAIT_NONE ? !event_wait(op, &ps->room, err) : !op_sleep(op, BEHIND_MS, err)) return false;
   }

@@ -33,7 +33,7 @@ static const struct wording {
     {"catchUp", "$b $hwaited $t for its data to become as recent as the read requires."},
     {"lock", "$b $hwaited $t for a lock[ that $d holds]."},
     {"session", "$b $hwaited $t for another command of the same session."},
-    {"backpressure", "$b $hwaited $t for $d."},
+    {"work", "$b $hwaited $t for $d[ on $o]."},
     {"refresh", "$b $hwaited $t for routing metadata[ of $o][ ($d)]."},
 
     {NULL, "$b $hwaited $t for a reason that the record does not name."},
@@ -133,7 +133,7 @@ static void tell_wait(struct story *x, struct step *s) {
     if (!doc_has(t->doc, "count")) until = BSON_MAX(until, t->start + t->ms);
     running |= is_running(x, t);
   }
-  bool is_fault = !strstr("other refresh replication catchUp lock session backpressure", s->kind);
+  bool is_fault = !strstr("other refresh replication catchUp lock session work", s->kind);
   bool is_long = ms >= LONG_WAIT_MS && ms >= x->ms / 10 && (is_fault || !flag(x, "awaits"));
 
   if (!is_long && !is_cause(x, s) && !(is_fault && (running || x->text.len == x->opening))) return;

@@ -20,7 +20,7 @@ const waits = {
   primary: ['no primary in {on}', '{by} found no primary in {on}'], member: ['no suitable member in {on}', '{by} found no suitable member in {on}'],
   refresh: ['refresh', '{by} waited for a routing table'],
   replication: ['replication', '{by} waited for replication'], catchUp: ['catching up', '{by} waited to catch up'], lock: ['lock', '{by} waited for a lock'],
-  session: ['busy session', '{by} waited for another command of the session'], backpressure: ['backpressure', '{by} waited for earlier writes'],
+  session: ['busy session', '{by} waited for another command of the session'], work: ['internal work', '{by} waited for internal work'],
   criticalSection: ['critical section', '{on} was in a critical section'], prepared: ['prepared transaction', '{by} waited for a prepared transaction'],
   hold: ['hold', '{by} waited at a hold'], stall: ['stall', '{by} was stalled'], delay: ['injected delay', '{by} waited for an injected delay'],
   ddl: ['DDL operation', '{by} waited for a DDL operation'], diskSpace: ['disk space', '{by} waited for disk space'], fsyncLock: ['fsyncLock', '{by} waited for fsyncUnlock'],
