@@ -290,11 +290,12 @@ static void tell_surrender(struct story *x) {
                                        : "the command is not safe to repeat");
 }
 
-static const char *meaning_of(int32_t code) {
+static const char *meaning_of(const struct story *x, int32_t code) {
+  bool is_in_doubt = is(doc_str(x->request, "applied", ""), "unknown");
   switch (code) {
   case ERR_MaxTimeMSExpired: return ", which means that its time limit ran out";
   case ERR_WriteConcernFailed: return ", which means that too few members had confirmed the write";
-  case ERR_NoSuchTransaction: return ", which means that the transaction was aborted or lost";
+  case ERR_NoSuchTransaction: return is_in_doubt ? "" : ", which means that the transaction was aborted or lost";
   case ERR_WriteConflict: return ", which means that it conflicted with another operation";
   case ERR_InterruptedDueToReplStateChange: return ", which means that the member's role changed";
   case ERR_NotWritablePrimary:
@@ -314,7 +315,7 @@ static void tell_result(struct story *x, int32_t code) {
         doc_str(x->request, "error", ""));
   else if (code)
     SAY(x, "The client got %s%s.", code == x->answered ? "that error" : doc_str(x->request, "error", ""),
-        is_doubtful ? "" : meaning_of(code));
+        is_doubtful ? "" : meaning_of(x, code));
   else if (!x->running)
     SAY(x, "The request succeeded after %s.", time);
 }
