@@ -148,6 +148,7 @@ static void append_for_daemon(const struct request *r, uint64_t operation_time, 
     doc_append_ts(reply, EVENT_TIME_FIELD, operation_time);
   else if (state->read_time)
     doc_append_ts(reply, READ_TIME_FIELD, state->read_time);
+  if (!r->has_shard_version && !r->autocommit_given) return; // the tools print the replies to their own commands
   BSON_APPEND_BOOL(reply, MAJORITY_WAITS_FIELD,
                    state->majority_waits || majority_write_waits(request_node(r)->repl, ""));
 }
