@@ -175,5 +175,5 @@ export function phasesOf(r, most) {
   });
   if (phases.length > most) phases.splice(most - 3, Infinity, remark(`${overlapping.slice(most - 3, -2).flat().length} more steps`), ...phases.slice(-2));
   if (!phases.length) phases.push(remark(`in ${r.server} · ${span(r.ms)}`, 'own'));
-  return [...phases, ...r.omittedSteps ? [remark(`${many(r.omittedSteps, 'step')} not recorded`)] : [], ...retryRemarks[r.gaveUp] ? [remark(retryRemarks[r.gaveUp])] : []];
+  return [...phases, ...r.omittedSteps ? [remark(`${many(r.omittedSteps, 'step')} not recorded`)] : [], ...retryRemarks[r.gaveUp] ? [remark(r.transaction ? 'not retried' : retryRemarks[r.gaveUp])] : []];
 }

@@ -22,8 +22,8 @@ function explainer() {
   /** @type {Map<string, Origin>} */
   const failovers = new Map();
   for (const e of [...archive.sets.values()].flatMap(episodesOf).filter(x => x.met.length)) {
-    const url = setViewUrl(e.recording.set, archive.origin + e.fault);
-    for (const r of e.met) failovers.set(r.id, { key: url, title: new Wording(e).headline()[0], link: [e.next ? 'Replay the failover' : 'Show the outage', url] });
+    const url = setViewUrl(e.recording.set, archive.origin + e.fault), [title] = new Wording(e).headline();
+    for (const r of e.met) failovers.set(r.id, { key: url, title, link: [e.next ? 'Replay the failover' : 'Show the outage', url] });
   }
   const migrated = (/** @type {RequestRecord} */ r) => migrations.some(m => m.ns === r.ns && Math.abs(m.time - endOf(r)) < r.ms + 2000);
   return (/** @type {RequestRecord} */ r) => originOf(r, { failover: failovers.get(r.id), migrated: migrated(r), set: view.set });

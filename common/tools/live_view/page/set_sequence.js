@@ -171,20 +171,20 @@ function waitLabels({ fault }, command, sentAt, ms) {
 
 /** Draws a recorded request with its first and last call to the set. @param {Marks} marks @param {Episode} e @param {RequestRecord & {t: number}} r */
 function addRequest(marks, e, r) {
-  const { recording, routing } = e, calls = r.steps.filter(s => s.for === 'reply' && s.set === recording.set);
+  const { recording } = e, found = e.routing?.found, calls = r.steps.filter(s => s.for === 'reply' && s.set === recording.set);
   let t = Math.max(e.heard + 2 * tick, r.t), previous = marks.arrow(t, [{ from: 'client', to: 'router' }]);
   marks.band(t - tick, 'client', 'wait', r.running ? [`The ${r.command} is still waiting after ${span(r.ms)}`, 'still waits'] : waitLabels(e, r.command, r.t, r.ms));
-  // The record's times are rounded, so each mark is kept after the previous one.
+  // A record's start is rounded to milliseconds, so each mark is kept after the previous one and after the `hello` that caused it.
   const at = (/** @type {number} */ ms, earliest = -Infinity) => (t = Math.max(t + tick, r.t + ms, earliest + 2 * tick));
   for (const call of calls.filter((_, i) => !i || i === calls.length - 1)) {
     const host = e.hosts.find(h => recording.nameOf(h) === call.on) ?? '', lost = !!(call.running || call.lost);
     const held = r.steps.findLast(s => s.for === 'primary' && s.set === recording.set && s.start <= call.start && r.t + s.start + s.ms > t);
     if (held) marks.band(at(held.start), 'router', 'wait', [`knows no primary, and holds the ${r.command}`, `holds the ${r.command}`, 'no primary']);
-    const sent = marks.arrow(at(call.start, host === routing?.found?.peer && host !== e.old?.host ? routing.found.t : undefined), [{ from: 'router', to: host, lost }], lost ? ['no reply', ''] : call === calls[0] ? [] : ['retry']);
+    const sent = marks.arrow(at(call.start, host === found?.peer && host !== e.old?.host ? found.t : undefined), [{ from: 'router', to: host, lost }], lost ? ['no reply', ''] : call === calls[0] ? [] : ['retry']);
     if (call.ms >= 100) marks.band(t, 'router', 'wait', [`waits for the reply of ${call.on}`, 'waits'], { labelled: true });
     else marks.band(t, 'router', 'line');
     if (call.running) return;
-    at(call.start + call.ms);
+    at(call.start + call.ms, lost && found && Math.abs(r.t + call.start + call.ms - found.t) < 2 ? found.t : undefined);
     if (!lost) previous = marks.arrow(t, [{ from: host, to: 'router' }], call.error ? ['refused'] : [], { answers: sent, bad: !!call.error });
     marks.band(t, 'router', 'line');
   }

@@ -221,4 +221,16 @@ export const steps = {
     await says('#back', 'Replica set');
     await counts('#faults li', 0);
   },
+  'the writer of a plain set waits in its paused primary, like a driver': async () => {
+    await untilHealthy();
+    const { name } = await member('rs0', 'primary');
+    await page.locator('#back').click();
+    await press('Pause the primary');
+    await says('#results', 'No acknowledged write was lost.');
+    await showStep(6);
+    await checkPicture();
+    await snap('replay-plain-writer');
+    await page.locator('#requests').click();
+    await shows('shardlet live view', [`${name} stood still`], 'plain-writer');
+  },
 };
