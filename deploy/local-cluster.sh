@@ -6,8 +6,8 @@
 #   deploy/local-cluster.sh revive  starts those daemons of a running one again that have ended
 #
 # PORT (of the router, 27017; 0: a free one), DATA (data), BIN (build), SHARDS (2), MEMBERS (of the config set and of each
-# shard, 1 to 7; 1), BIND (the router's addresses, 127.0.0.1). The other daemons take the ports after PORT.
-# SHARDS=0 starts a plain replica set, which has 3 members by default.
+# shard, 1 to 7; 1), ROUTERS (1), BIND (the router's addresses, 127.0.0.1). Further routers take the ports before PORT, and the
+# other daemons take the ports after it. SHARDS=0 starts a plain replica set, which has 3 members by default.
 set -euo pipefail
 root=$(realpath "$(dirname "$0")/..")
 bin=${BIN:-$root/build}
@@ -26,7 +26,7 @@ program=$bin/shardlet
 case ${1:-} in
   start)
     exec "$program" up --as-make --programs "$bin" --data "$data" ${PORT:+--port "$PORT"} ${SHARDS:+--shards "$SHARDS"} \
-      ${MEMBERS:+--members "$MEMBERS"} ${BIND:+--bind "$BIND"}
+      ${MEMBERS:+--members "$MEMBERS"} ${ROUTERS:+--routers "$ROUTERS"} ${BIND:+--bind "$BIND"}
     ;;
   stop) exec "$program" down --data "$data" ;;
   revive) exec "$program" revive --data "$data" ;;
