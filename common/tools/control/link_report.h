@@ -3,6 +3,9 @@
 // A report has three arrays of hosts. `unheard` lists the members whose messages do not arrive. `excused` lists them
 // instead if their silence may have another cause. If the member hears no primary, `ahead` lists the members that have
 // applied newer writes.
+//
+// A link that works in only one direction is useless for votes and replication, so one member's report is enough. An
+// injected cut needs no report and counts at once, because the tools read the members' lists of cuts.
 #ifndef SHARDLET_CONTROL_LINK_REPORT_H
 #define SHARDLET_CONTROL_LINK_REPORT_H
 

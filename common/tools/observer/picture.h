@@ -1,4 +1,8 @@
 // The state of each daemon, as an observer's events describe it. No function here yields.
+//
+// A launcher knows only its own processes, so a killed member still counts as killed if a user starts it by hand. With
+// --uri, the members of a plain set pass on their launcher's status. If none of them responds, a killed or paused
+// member appears as unreachable or unresponsive.
 #ifndef SHARDLET_OBSERVER_PICTURE_H
 #define SHARDLET_OBSERVER_PICTURE_H
 

@@ -1,6 +1,10 @@
 // Reads the live view's journal from one router at a time, and keeps a picture of the cluster up to date. It uses
 // control connections, so it can also read from a router that `shardlet cut` has cut off. A replica set without
 // a router is observed directly (plain_set.h). The feed then has no `host`, and it is always connected.
+//
+// Outside a container, a router gives names such as sh1-2 to the members on its own machine, and it calls the others by
+// their addresses. The picture keeps the first router's names when the feed changes routers. If all config servers are
+// down, it can lack the routers that neither a launcher nor the compose file has started.
 #ifndef SHARDLET_CLI_WATCH_FEED_H
 #define SHARDLET_CLI_WATCH_FEED_H
 

@@ -1,6 +1,8 @@
 // Explains the DDL commands, migrations and commits that wait for a frozen member (common/net/remote/frozen.h), and
 // the DDL commands that wait for a shard without a majority. Unlike the waits of client_waits.h, they are reported only
 // while a daemon confirms them. No function here yields.
+//
+// A wait is named after about five seconds, so an ordinary failover causes no line.
 #ifndef SHARDLET_CLI_WATCH_FROZEN_WORK_H
 #define SHARDLET_CLI_WATCH_FROZEN_WORK_H
 

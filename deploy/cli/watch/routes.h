@@ -1,4 +1,7 @@
 // Reports the cuts between the primaries of two sets, and those between a router and a primary. No function yields.
+//
+// A daemon monitors only the sets to which it has sent requests. A cut therefore stays unknown if no request has
+// crossed that link, and so does a cut from a secondary of another set.
 #ifndef SHARDLET_CLI_WATCH_ROUTES_H
 #define SHARDLET_CLI_WATCH_ROUTES_H
 

@@ -1,4 +1,6 @@
 // Compares an unordered insert with both methods for an ordered insert, without and with a slow shard.
+//
+// The delay and the change of orderedWritesTogether briefly affect other clients too.
 #include "common/bson/doc.h"
 #include "mongos/tools/live_view/internal.h"
 

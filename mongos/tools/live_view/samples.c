@@ -3,6 +3,8 @@
 // The sample has about 40 requests per second, and another 10 of the stale, failed and slow ones. Applications have a
 // budget of their own that allows a burst, so that a short script is reported completely. The requests of a
 // demonstration are always reported.
+//
+// The page lists a write under its first statement, and it lists neither getMore nor a bulkWrite on admin.
 #include <stdlib.h>
 #include <string.h>
 

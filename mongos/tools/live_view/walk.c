@@ -1,5 +1,7 @@
 // Runs an operation under a hold, so that a page can advance it one step at a time. One fiber runs the operation, and
 // another one reports the hold and passes the page's requests on.
+//
+// The hold applies to the whole cluster, so it can catch another client's operation instead.
 #include <string.h>
 
 #include "common/bson/doc.h"

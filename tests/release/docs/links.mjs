@@ -87,13 +87,13 @@ for (const [, file] of guide.matchAll(/`((?:common|configsvr|deploy|mongos|proto
 const BUDGETS = {
   changelog: 2850, cluster: 900, compatibility: 450, compose: 825, consistency: 2100, containers: 1400, experiments: 2700,
   'failover-bugs': 950, failures: 2100, faults: 1400, glossary: 800, install: 1100, kubernetes: 950, modes: 400, operations: 1050,
-  performance: 1050, planning: 1100, README: 300, 'replica-sets': 1200, security: 750, 'set-view': 1050, sharding: 1850,
-  'testing-applications': 1600, troubleshooting: 1100, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
-  watching: 1850,
+  performance: 1050, planning: 1100, README: 300, 'replica-sets': 1200, security: 750, sharding: 1850,
+  'testing-applications': 1600, troubleshooting: 1125, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
+  watching: 1700,
   'reference/benchmarks': 3750, 'reference/chaos': 1600, 'reference/cli': 3850, 'reference/differences': 4550,
   'reference/fail-points': 1700, 'reference/failure-cases': 2300, 'reference/features': 1000, 'reference/json': 900,
   'reference/limits': 2400, 'reference/options': 1100, 'reference/parameters': 1300, 'reference/plan': 675, 'reference/README': 175,
-  'reference/report': 2800, 'reference/watching': 2100,
+  'reference/report': 2800,
 };
 const pages = gitLines('ls-files', 'deploy/docs/*.md').map(name => name.slice('deploy/docs/'.length, -'.md'.length));
 for (const page of Object.keys(BUDGETS)) check(pages.includes(page), `${page} has a word budget, but is not a page of the manual`);

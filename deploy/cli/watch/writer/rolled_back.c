@@ -1,5 +1,8 @@
 // Looks for the missing writes in the members' rollback files. Each member reads its own files, so this also works if
 // the cluster runs on another machine.
+//
+// A file can have one more document than the summary counts, if the writer has repeated an unacknowledged insert on the
+// new primary.
 #include <string.h>
 
 #include "common/base/clock.h"

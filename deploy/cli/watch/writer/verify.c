@@ -1,4 +1,7 @@
 // Reads the acknowledged writes back. Each query names the numbers of one shard, so it needs no other shard.
+//
+// On a plain set, a drop of the collection is noticed only here, and all writes then count as dropped. If the oplog no
+// longer has the drop, the missing writes count as lost.
 #include <stdlib.h>
 #include <string.h>
 
