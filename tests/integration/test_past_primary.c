@@ -73,8 +73,10 @@ static void no_answer_from_the_past(void **state) {
   struct process *old = &x.set.members[0];
   struct raw r = raw_dial(old);
   assert_int_equal(raw_code(&r, "test", "{'insert':'c','documents':[{'_id':1,'v':0}],'writeConcern':{'w':3}}"), 0);
-  // When this is acknowledged nothing is under way, so that it can hand over.
-  assert_int_equal(raw_code(&r, "test", "{'update':'c','updates':[{'q':{'_id':1},'u':{'$set':{'v':1}}}]}"), 0);
+  // When this is acknowledged, the primary knows that the others have caught up, so it can hand over.
+  assert_int_equal(
+      raw_code(&r, "test", "{'update':'c','updates':[{'q':{'_id':1},'u':{'$set':{'v':1}}}],'writeConcern':{'w':3}}"),
+      0);
   for (int i = 1; i < MEMBERS; i++) proxies_rule(x.proxies, i, 0, RULE_SILENT, 0);
   // It hands over, hears of no successor, and so stays what it is.
   assert_int_equal(raw_code(&r, "admin", "{'replSetStepDown':2,'secondaryCatchUpPeriodSecs':1}"), EXCEEDED_TIME_LIMIT);

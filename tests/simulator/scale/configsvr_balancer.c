@@ -1,5 +1,8 @@
 // The balancer: its real rounds, without its thread.
+#include <stdlib.h>
+
 #include "configsvr/balancer/balancer_moves.h"
+#include "configsvr/balancer/failed_moves.h"
 #include "tests/simulator/scale/simulation.h"
 
 static struct {
@@ -29,12 +32,19 @@ static bool run_round(struct operation *op) {
   return true;
 }
 
+static void discard_report(void *report) {
+  bson_destroy(((struct balancer_report *)report)->obstacles);
+  free(report);
+}
+
 void sim_balance(struct operation *op, int64_t most_rounds) {
   struct balancer_term *t = &balancer.term;
   if (!t->thread) {
     sim_node_add(&balancer.node, "balancer");
+    balancer.thread = (struct balancer_thread){.daemon_loop = sim.loop, .apply_report = discard_report};
     t->thread = &balancer.thread;
     t->routings = map_new();
+    t->failures = failed_moves_new();
     t->config = replica_set_watch(sim.loop, balancer.node.remotes, SIM_CONFIG, NULL);
     t->shards = shard_registry_new(sim.loop, balancer.node.remotes, t->config);
   }
