@@ -195,15 +195,16 @@ static const char introduction[] =
     "  configsvr  Records which shard owns each chunk (a range of the shard key), and runs the balancer.\n"
     "  shardd     Stores a shard's chunks in SQLite files, and rejects requests from stale routers.\n"
     "\nWhere to begin:\n"
-    "  Start a cluster                            shardlet up --members 3 --routers 2\n"
-    "  Kill a primary                             shardlet kill sh1-primary --for 10s\n"
-    "  Pause a primary                            shardlet pause sh1-primary --for 10s\n"
-    "  Make a router stale                        shardlet demo\n"
-    "  See each chunk's file                      shardlet chunks\n"
-    "  Find unhandled errors                      shardlet test --errors -- npm test\n"
-    "  Test a service through an outage           shardlet test --outage -- npm start\n"
-    "  Find sharding mistakes and unsafe retries  shardlet test --chaos -- npm test\n"
-    "  Choose a shard key                         shardlet plan --dump dump/ --queries mongod.log\n";
+    "  Start a cluster                     shardlet up --members 3 --routers 2\n"
+    "  Kill a primary                      shardlet kill sh1-primary --for 10s\n"
+    "  Make a router stale                 shardlet demo\n"
+    "  Put your client through a failover  shardlet pause sh1-primary --for 10s\n"
+    "  Ask what happened to your requests  shardlet requests\n"
+    "  See each chunk's file               shardlet chunks\n"
+    "  Find unhandled errors               shardlet test --errors -- npm test\n"
+    "  Test a service through an outage    shardlet test --outage -- npm start\n"
+    "  Find sharding and transaction bugs  shardlet test --chaos -- npm test\n"
+    "  Choose a shard key                  shardlet plan --dump dump/ --queries mongod.log\n";
 
 static void print_commands(struct arena *a) {
   __attribute__((cleanup(buf_cleanup))) struct buf out = {0};

@@ -6,6 +6,7 @@ import { before, test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { findLine, generate, writeCollection } from '../../support/datasets.mjs';
 import { bin, root, slowOnly } from '../../support/environment.mjs';
+import { openPage } from '../../support/live-view.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { read, start, work, write } from '../../support/program.mjs';
 import { until } from '../../support/wait.mjs';
@@ -42,30 +43,39 @@ test('the help begins with the daemons and the goals of the README, in the same 
   const [daemons, helpGoals] = sections.map(section => section.split('\n').slice(1).map(line => line.trim().split(/ {2,}/)));
   assert.deepEqual(daemons.map(([name, role]) => `- \`${name}\` ${role[0].toLowerCase()}${role.slice(1)}`), readme.match(/^- `.*/gm));
   assert.deepEqual(helpGoals.slice(-goals.length), goals);
-  assert.deepEqual(helpGoals.slice(0, -goals.length).map(([goal]) => goal), readme.match(/(?<=^## ).*/gm).slice(0, 5));
+  assert.deepEqual(helpGoals.slice(0, -goals.length).map(([goal]) => goal), readme.match(/(?<=^## ).*/gm).slice(0, 6));
 });
 
-test('the stale router and the chunks look as in the README', async t => {
-  const port = await reservePorts(5) + 1, steps = readSteps(PAGES.readme);
-  await outputOf(installed('up', '--routers=2', '--port', port, '--data=sample', '--detach', '--with', process.pid));
-  const watch = installed('watch', '--data=sample');
-  const [first, second] = [port, port - 1].map(router => new MongoClient(`mongodb://127.0.0.1:${router}/`));
+test('the route without Docker shows what the README shows', async t => {
+  const port = await reservePorts(11) + 1, steps = readSteps(PAGES.readme);
+  const cluster = make(...readme.match(/^ {4}make (run .*?) +#/m)[1].split(' '), `PORT=${port}`, 'DATA=sample');
+  const shardlet = words => installed(...words.split(' '), '--data=sample');
+  const shown = text => pattern(steps.find(step => step.shown?.includes(text)).shown.replace(/shardlet-sh1[abc]/g, '...').replace(/shardlet-mongos\d/, '...'));
   t.after(async () => {
-    watch.child.kill();
-    await Promise.all([first.close(), second.close()]);
-    await outputOf(installed('down', '--data=sample'));
+    await outputOf(make('stop', 'DATA=sample'));
+    await outputOf(cluster);
   });
-  await printed(watch, /2 shards and 2 routers/);
-  await first.db('admin').command({ enableSharding: 'test', primaryShard: 'sh1' });
-  await first.db('admin').command({ shardCollection: 'test.c', key: { _id: 1 } });
-  await second.db('test').collection('c').insertMany([{ _id: 50 }, { _id: 150 }]);
-  await first.db('admin').command({ moveRange: 'test.c', min: { _id: 100 }, toShard: 'sh2' });
-  assert.deepEqual(await second.db('test').collection('c').findOne({ _id: 150 }), { _id: 150 });
-  await printed(watch, pattern(steps.find(step => step.shown.includes('StaleConfig')).shown.replace('shardlet-mongos2', 'mongos-2')));
-  assert.match(await outputOf(installed('chunks', 'test.c', '--data=sample')), pattern(steps.find(step => step.command?.includes(' chunks ')).shown));
+  await printed(cluster, /mongodb:\/\/[\d.:]+,[\d.:]+\//);
+  const page = await openPage(t, port);
+  for (const { demo } of steps.filter(step => step.demo)) {
+    const { state, error } = await page.demo(demo);
+    assert.equal(state, 'ended', error);
+  }
+  const [watching, ...faults] = readme.match(/(?<=^ {4}build\/shardlet ).*?(?= +#|$)/gm), watch = shardlet(watching);
+  t.after(() => watch.child.kill());
+  await printed(watch, / writes +[1-9]/);
+  for (const fault of faults) {
+    await outputOf(shardlet(fault));
+    // Like a reader, the test resumes the old primary only after the router has given up on it.
+    if (fault.startsWith('pause')) await printed(watch, / requests .* sent nothing .* The write was applied/);
+  }
+  assert.match(await outputOf(shardlet('requests')), shown('sent nothing'));
+  watch.child.kill('SIGINT');
+  assert.match(await outputOf(watch), shown('none is lost'));
+  assert.match(await outputOf(shardlet('chunks live_view.orders')), shown('orphans'));
 });
 
-test('make run serves a driver and the live view', slowOnly(), async t => {
+test('plain make run serves a driver and the live view', slowOnly(), async t => {
   const port = await reservePorts(4), cluster = make('run', `PORT=${port}`, 'DATA=made'), client = new MongoClient(`mongodb://127.0.0.1:${port}/`);
   t.after(async () => {
     await client.close();

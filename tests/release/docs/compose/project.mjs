@@ -5,6 +5,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { root } from '../../../support/environment.mjs';
+import { openPage } from '../../../support/live-view.mjs';
 import { reservePorts } from '../../../support/ports.mjs';
 import { untilNoError } from '../../../support/wait.mjs';
 
@@ -57,6 +58,17 @@ export const untilHealthy = () => untilNoError(async () => {
   const { members } = JSON.parse(await shardlet('status --json'));
   return members.filter(d => ['primary', 'secondary', 'router'].includes(d.state) && !d.cutFrom?.length).length === DAEMONS;
 }, 'all daemons are healthy');
+
+/** Runs a demonstration of the live view, and returns the event that reports its end. */
+export async function demonstrate(name) {
+  let close;
+  try {
+    const page = await openPage({ after: action => { close = action; } }, port);
+    return await page.demo(name);
+  } finally {
+    close?.();
+  }
+}
 
 /** Returns the ids of the project's containers, volumes and networks. */
 export function resources() {

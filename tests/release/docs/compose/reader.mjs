@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { until, untilNoError } from '../../../support/wait.mjs';
 import { pattern, readSteps } from './pages.mjs';
-import { clone, cluster, primaryOf, resources, run, writeSettings } from './project.mjs';
+import { clone, cluster, demonstrate, primaryOf, resources, run, writeSettings } from './project.mjs';
 import { Terminal } from './terminal.mjs';
 
 const SECONDARIES = /\S+-sh1b \S+-sh1c/;
@@ -35,8 +35,11 @@ class Reader {
     if (command.endsWith('down -v')) assert.deepEqual(resources(), { containers: [], volumes: [], networks: [] });
   }
 
-  async follow({ command, shown, setting }) {
-    if (setting) {
+  async follow({ command, shown, setting, demo }) {
+    if (demo) {
+      const { state, error } = await demonstrate(demo);
+      assert.equal(state, 'ended', error);
+    } else if (setting) {
       writeSettings(Object.fromEntries([setting.split('=')]));
     } else if (shown === '^C') {
       assert.equal(await this.terminal.interrupt(), 0);
@@ -60,7 +63,7 @@ export async function followPage(file) {
   try {
     for (const step of readSteps(file, cluster)) {
       await reader.follow(step);
-      console.log(`ok      ${(step.command ?? step.setting ?? step.shown).split('\n')[0]}`);
+      console.log(`ok      ${(step.command ?? step.setting ?? step.demo ?? step.shown).split('\n')[0]}`);
     }
   } finally {
     reader.terminal?.close();

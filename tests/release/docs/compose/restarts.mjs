@@ -1,8 +1,7 @@
 // Checks which daemons of the compose cluster restart, and which stay down. service.mjs runs these cases.
 import assert from 'node:assert/strict';
-import { openPage } from '../../../support/live-view.mjs';
 import { until } from '../../../support/wait.mjs';
-import { cluster, port, primaryOf, resources, run, untilDaemon, untilHealthy } from './project.mjs';
+import { cluster, demonstrate, port, primaryOf, resources, run, untilDaemon, untilHealthy } from './project.mjs';
 
 const origin = `http://127.0.0.1:${port}`;
 
@@ -15,17 +14,6 @@ const stopAndContinue = name => run(`docker kill -s STOP ${name} && docker kill 
 async function press(action) {
   const reply = await fetch(`${origin}/act?token=${await readToken()}`, { method: 'POST', headers: { Origin: origin }, body: JSON.stringify(action) });
   assert.ok(reply.ok, await reply.text());
-}
-
-/** Runs a demonstration of the live view, and returns the event that reports its end. */
-async function demonstrate(name) {
-  let close;
-  try {
-    const page = await openPage({ after: action => { close = action; } }, port);
-    return await page.demo(name);
-  } finally {
-    close?.();
-  }
 }
 
 const killOnPage = name => press({ do: 'kill', member: `${name}:27017` });
