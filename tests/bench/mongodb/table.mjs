@@ -1,4 +1,4 @@
-// Collects the samples of all runs, and prints their medians as the tables of deploy/docs/reference/benchmarks.md.
+// Collects the samples of all runs, and prints their medians as tables for deploy/docs/reference/benchmarks.md.
 import { Rejection } from './rejections.mjs';
 
 /** @typedef {{version: string, debug: boolean}} Build The fields of MongoDB's reply to `buildInfo`. */

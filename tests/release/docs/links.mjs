@@ -1,7 +1,7 @@
 // Checks that every relative link in the Markdown files leads to a file, and to a heading if it names one.
 // Checks the same for the pages that messages, help texts and comments name.
 // Also checks that the architecture guide lists every safety rule, and that its functions and paths exist.
-// Finally, checks that no page of the manual exceeds its word budget.
+// Finally, checks the word budgets of each page of the manual, of the whole manual, of the README and of all Markdown files.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -85,21 +85,27 @@ for (const [, file] of guide.matchAll(/`((?:common|configsvr|deploy|mongos|proto
 
 // The words are counted as by `wc -w`. If a needed fact does not fit, raise the page's budget and say why in the commit.
 const BUDGETS = {
-  changelog: 2850, cluster: 900, compatibility: 450, compose: 825, consistency: 2100, containers: 1400, experiments: 2700,
-  'failover-bugs': 950, failures: 2100, faults: 1400, glossary: 800, install: 1100, kubernetes: 950, modes: 400, operations: 1050,
-  performance: 1050, planning: 1100, README: 300, 'replica-sets': 1200, security: 750, sharding: 1850,
-  'testing-applications': 1600, troubleshooting: 1125, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
+  changelog: 2875, cluster: 875, compatibility: 400, compose: 825, consistency: 2075, containers: 1350, experiments: 2700,
+  'failover-bugs': 950, failures: 1950, faults: 1350, glossary: 800, install: 1025, kubernetes: 925, modes: 375, operations: 1050,
+  performance: 1050, planning: 1050, README: 300, 'replica-sets': 1200, security: 750, sharding: 1850,
+  'testing-applications': 1550, troubleshooting: 1125, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
   watching: 1700,
-  'reference/benchmarks': 3750, 'reference/chaos': 1600, 'reference/cli': 3850, 'reference/differences': 4550,
-  'reference/fail-points': 1700, 'reference/failure-cases': 2300, 'reference/features': 1000, 'reference/json': 900,
-  'reference/limits': 2400, 'reference/options': 1100, 'reference/parameters': 1300, 'reference/plan': 675, 'reference/README': 175,
+  'reference/benchmarks': 2550, 'reference/chaos': 1575, 'reference/cli': 3850, 'reference/differences': 4550,
+  'reference/fail-points': 1700, 'reference/failure-cases': 2275, 'reference/features': 1000, 'reference/json': 900,
+  'reference/limits': 2400, 'reference/options': 1075, 'reference/parameters': 1300, 'reference/plan': 675, 'reference/README': 175,
   'reference/report': 2800,
 };
+const TOTALS = { './README.md': 1100, 'deploy/docs/*.md': 60_000, '*.md': 100_000 };
+const wordsOf = name => fs.readFileSync(path.join(root, name), 'utf8').match(/\S+/g).length;
 const pages = gitLines('ls-files', 'deploy/docs/*.md').map(name => name.slice('deploy/docs/'.length, -'.md'.length));
 for (const page of Object.keys(BUDGETS)) check(pages.includes(page), `${page} has a word budget, but is not a page of the manual`);
 for (const page of pages) {
-  const words = fs.readFileSync(`${root}/deploy/docs/${page}.md`, 'utf8').match(/\S+/g).length;
+  const words = wordsOf(`deploy/docs/${page}.md`);
   check(words <= BUDGETS[page], `the page ${page} has ${words} words, but its budget in tests/release/docs/links.mjs is ${BUDGETS[page] ?? 'missing'}`);
+}
+for (const [files, limit] of Object.entries(TOTALS)) {
+  const words = gitLines('ls-files', files).reduce((sum, name) => sum + wordsOf(name), 0);
+  check(words <= limit, `${files} has ${words} words in all, but the limit is ${limit}, so drop a topic or a repetition`);
 }
 
 console.log(`${passed} passed, ${failed} failed`);
