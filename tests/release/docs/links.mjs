@@ -89,7 +89,7 @@ const BUDGETS = {
   'failover-bugs': 950, failures: 1950, faults: 1350, glossary: 800, install: 1025, kubernetes: 925, modes: 375, operations: 1050,
   performance: 1050, planning: 1050, README: 300, 'replica-sets': 1200, security: 750, sharding: 1850,
   'testing-applications': 1550, troubleshooting: 1125, 'tutorial-docker': 2000, 'tutorial-planning': 550, 'tutorial-testing': 1100,
-  watching: 1700,
+  watching: 1725,
   'reference/benchmarks': 2550, 'reference/chaos': 1575, 'reference/cli': 3850, 'reference/differences': 4550,
   'reference/fail-points': 1700, 'reference/failure-cases': 2275, 'reference/features': 1000, 'reference/json': 900,
   'reference/limits': 2400, 'reference/options': 1075, 'reference/parameters': 1300, 'reference/plan': 675, 'reference/README': 175,

@@ -1,5 +1,5 @@
 // The events of `shardlet watch --json` in a sharded cluster, with their times, on a virtual clock. The rules are in
-// deploy/cli/watch/transitions.c and daemon_changes.h.
+// deploy/cli/watch/transitions.c and in that folder's README.
 #include "common/net/loop/operation_internal.h"
 #include "deploy/cli/watch/commands.h"
 #include "deploy/cli/watch/incidents.h"
