@@ -185,7 +185,7 @@ static void report_obstacles(struct round *r) {
   struct obstacles all = obstacles_new(r->op->arena, &r->view);
   if (is_hindered && clock_mono_ms() - term->hindered_ms >= LASTING_MS) obstacles_add_all(&all, &r->obstacles);
   failed_moves_report(term->failures, &all);
-  balancer_report_obstacles(term->thread, all.rows.bson);
+  term->report_obstacles(term->thread, all.rows.bson);
 }
 
 static void report_failed_round(struct round *r, const struct error *failure) {
@@ -193,7 +193,7 @@ static void report_failed_round(struct round *r, const struct error *failure) {
   r->term->hindered_ms = 0;
   if (!r->term->failing_ms) r->term->failing_ms = r->began_ms;
   if (clock_mono_ms() - r->term->failing_ms >= FAILING_MS) obstacles_add_failed_round(&all, failure);
-  balancer_report_obstacles(r->term->thread, all.rows.bson);
+  r->term->report_obstacles(r->term->thread, all.rows.bson);
 }
 
 // --- moving ---

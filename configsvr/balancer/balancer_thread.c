@@ -23,7 +23,7 @@ static void report(struct balancer_thread *t) {
   loop_post(t->daemon_loop, t->apply_report, r);
 }
 
-void balancer_report_obstacles(struct balancer_thread *t, const bson_t *obstacles) {
+static void report_obstacles(struct balancer_thread *t, const bson_t *obstacles) {
   bson_destroy(t->report.obstacles);
   t->report.obstacles = obstacles && !bson_empty(obstacles) ? bson_copy(obstacles) : NULL;
   report(t);
@@ -60,6 +60,7 @@ static struct balancer_term *term_new(struct balancer_thread *t, struct error *e
   t->terms_alive++;
   term->routings = map_new();
   term->failures = failed_moves_new();
+  term->report_obstacles = report_obstacles;
   term->config = replica_set_watch(t->loop, t->remotes, t->wanted_config, err);
   if (!term->config) {
     balancer_term_unref(term);
@@ -127,7 +128,7 @@ static void run_term(struct operation *op, void *arg) {
   rounds(op, t);
   log_info("BALANCER", "CSRS balancer is now stopped", "term:l", number);
   t->report.state = (struct balancer_state){0};
-  balancer_report_obstacles(t, NULL);
+  report_obstacles(t, NULL);
   struct balancer_term *ended = t->term;
   t->term = NULL;
   t->running = NULL;

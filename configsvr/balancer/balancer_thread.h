@@ -62,8 +62,6 @@ struct balancer_order {
 };
 void balancer_obey(void *order); // frees it
 
-// Reports an array of obstacles to the daemon, in place of the previous one. `obstacles` may be NULL.
-void balancer_report_obstacles(struct balancer_thread *t, const bson_t *obstacles);
 void balancer_term_unref(struct balancer_term *term);
 
 // balancer_round.c. One round; *moved: it moved something, so that the next round follows at once. *interval_ms: how

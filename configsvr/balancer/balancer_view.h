@@ -18,6 +18,8 @@ struct balancer_term {
   int64_t last_merge_ms; // when the auto-merger last ran (or the term began)
   int64_t last_batch_ms; // when migrations were last started
   struct failed_moves *failures;
+  // Reports an array of obstacles to the daemon, in place of the previous one.
+  void (*report_obstacles)(struct balancer_thread *t, const bson_t *obstacles);
   int64_t hindered_ms; // the monotonic time since which each round has found obstacles, or 0
   int64_t failing_ms;  // the monotonic time since which each round has failed, or 0
   bool selecting;      // a round runs and has not begun to move: it may be interrupted

@@ -11,6 +11,7 @@
 #include "common/bson/doc_array.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/trace_internal.h"
+#include "common/net/loop/trace_notices.h"
 
 static const struct {
   const char *name;
@@ -86,12 +87,81 @@ void trace_steps_add(struct trace_steps *all, const struct trace_step *step, str
   place->detail = keep(owner, step->detail);
 }
 
+static int64_t read_us(const bson_t *doc, const char *field) {
+  double ms = doc_double(doc, field, 0);
+  return ms > 0 && ms < 1e12 ? (int64_t)(ms * 1000) : 0;
+}
+
+// Reads a step that append_step() has written. Its strings point into `doc`.
+static struct trace_step parse_step(const bson_t *doc, int64_t zero_us) {
+  struct trace_step s = {doc_str(doc, "on", ""),
+                         doc_str(doc, "detail", ""),
+                         doc_str(doc, "by", ""),
+                         .start_us = zero_us + read_us(doc, "start"),
+                         .us = read_us(doc, "ms"),
+                         .count = BSON_MAX((int32_t)doc_i64(doc, "count", 1), 1),
+                         .error = (int32_t)doc_i64(doc, "error", 0),
+                         .depth = (uint8_t)doc_i64(doc, "depth", 0),
+                         .running = doc_has(doc, "running"),
+                         .unsent = doc_has(doc, "unsent"),
+                         .lost = doc_has(doc, "lost"),
+                         .harmless = doc_has(doc, "harmless")};
+  const char *name = doc_str(doc, "for", "");
+  for (int kind = 0; kind < WAIT_KIND_COUNT && !s.kind; kind++) // A later release's kind stays `other`.
+    if (!strcmp(kinds[kind].name, name)) s.kind = (uint8_t)kind;
+  return s;
+}
+
+static void add_reported_steps(const struct traced_call *call, const struct trace_step *step, bool is_current,
+                               struct trace_steps *all, struct trace *owner) {
+  bson_t list, doc;
+  bson_iter_t it;
+  if (!call->notice || !doc_doc(call->notice, "steps", &list) || !bson_iter_init(&it, &list)) return;
+  // The notice has spent some time on its way, so the member's times are a little late.
+  int64_t member_us = BSON_MAX(doc_i64(call->notice, "us", 0), 0);
+  int64_t zero_us = call->notice_us - BSON_MIN(member_us, call->notice_us - step->start_us);
+  while (bson_iter_next(&it)) {
+    iter_doc(&doc, &it);
+    struct trace_step reported = parse_step(&doc, zero_us);
+    if (!*reported.by) reported.by = step->on;
+    reported.depth = (uint8_t)BSON_MIN(reported.depth + step->depth + 1, INT8_MAX);
+    reported.running &= is_current;
+    trace_steps_add(all, &reported, owner);
+  }
+}
+
+// Adds the step of a call, its silence, and the steps that the member has reported.
+static void add_call(const struct traced_call *call, struct trace_step *step, struct trace_steps *all,
+                     struct trace *owner) {
+  struct trace_step silence = *step;
+  int64_t quiet_us = call->expects_messages ? step->start_us + step->us - call->heard_us : 0;
+  step->error = call->error;
+  step->unsent = call->unsent;
+  step->lost = call->lost;
+  step->harmless = call->harmless;
+  trace_steps_add(all, step, owner);
+  silence.kind = WAITS_silence;
+  silence.depth++;
+  if (quiet_us >= SILENCE_US) {
+    silence.start_us = call->heard_us;
+    silence.us = quiet_us;
+    trace_steps_add(all, &silence, owner);
+  }
+  if (call->gap_us >= SILENCE_US) {
+    silence.start_us = call->gap_start_us;
+    silence.us = call->gap_us;
+    silence.running = false;
+    trace_steps_add(all, &silence, owner);
+  }
+  add_reported_steps(call, step, step->running && quiet_us < SILENCE_US, all, owner);
+}
+
 static void add_scope(struct trace_steps *all, const struct wait_scope *s, int64_t now_us, struct trace *owner) {
   struct trace_step step = {or_empty(s->on),          or_empty(s->detail),        "",
                             .start_us = s->start_us,  .us = now_us - s->start_us, .count = 1,
                             .kind = (uint8_t)s->kind, .depth = s->depth,          .running = !owner};
   if (s->call)
-    traced_call_add_steps(s->call, &step, all, owner);
+    add_call(s->call, &step, all, owner);
   else
     trace_steps_add(all, &step, owner);
 }
@@ -162,30 +232,6 @@ static void append_step(const struct trace_step *s, int64_t zero_us, bson_t *to)
   if (s->running) BSON_APPEND_BOOL(to, "running", true);
   doc_append_text(to, "detail", s->detail, TEXT_BYTES);
   if (s->stale) BSON_APPEND_DOCUMENT(to, "stale", s->stale);
-}
-
-static int64_t read_us(const bson_t *doc, const char *field) {
-  double ms = doc_double(doc, field, 0);
-  return ms > 0 && ms < 1e12 ? (int64_t)(ms * 1000) : 0;
-}
-
-struct trace_step trace_step_parse(const bson_t *doc, int64_t zero_us) {
-  struct trace_step s = {doc_str(doc, "on", ""),
-                         doc_str(doc, "detail", ""),
-                         doc_str(doc, "by", ""),
-                         .start_us = zero_us + read_us(doc, "start"),
-                         .us = read_us(doc, "ms"),
-                         .count = BSON_MAX((int32_t)doc_i64(doc, "count", 1), 1),
-                         .error = (int32_t)doc_i64(doc, "error", 0),
-                         .depth = (uint8_t)doc_i64(doc, "depth", 0),
-                         .running = doc_has(doc, "running"),
-                         .unsent = doc_has(doc, "unsent"),
-                         .lost = doc_has(doc, "lost"),
-                         .harmless = doc_has(doc, "harmless")};
-  const char *name = doc_str(doc, "for", "");
-  for (int kind = 0; kind < WAIT_KIND_COUNT && !s.kind; kind++) // A later release's kind stays `other`.
-    if (!strcmp(kinds[kind].name, name)) s.kind = (uint8_t)kind;
-  return s;
 }
 
 static int compare_starts(const void *left, const void *right) {

@@ -3,10 +3,8 @@
 
 #include <string.h>
 
-#include "common/base/fast_hash.h"
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
-#include "common/store/catalog/description.h"
 #include "common/store/mvcc/shared_versions.h"
 #include "common/store/mvcc/view_internal.h"
 
@@ -112,40 +110,6 @@ bool view_predates_definition(const struct view *v, const struct collection *c) 
 
 // --- versions ---
 
-// Returns the slot that has the document's newest version, or the free slot where it belongs. Consecutive record ids get
-// consecutive slots, because a scan would otherwise miss the processor's cache for each document.
-static struct version **slot_of(const struct view_collection *p, int64_t rid) {
-  enum { RUN = 256, STRIDE = RUN + 1 }; // an odd stride reaches every slot
-  uint64_t run = (uint64_t)rid / RUN;
-  size_t mask = p->n_slots - 1, at = (splitmix64(&run) + (uint64_t)rid % RUN) & mask;
-  while (p->newest[at] && p->newest[at]->rid != rid) at = (at + STRIDE) & mask;
-  return &p->newest[at];
-}
-
-static void grow_slots(struct view_collection *p) {
-  struct version **old = p->newest;
-  size_t n = p->n_slots;
-  p->n_slots = n ? 2 * n : 8;
-  p->newest = arena_zalloc(p->arena, p->n_slots * sizeof(struct version *));
-  for (size_t i = 0; i < n; i++)
-    if (old[i]) *slot_of(p, old[i]->rid) = old[i];
-}
-
-void part_add(struct store *s, struct view_collection *p, struct version *x) {
-  if (2 * p->n_documents >= p->n_slots) grow_slots(p);
-  struct version **slot = slot_of(p, x->rid);
-  p->n_documents += !*slot;
-  x->replaced = *slot;
-  *slot = x;
-  p->versions = arena_grow(p->arena, p->versions, p->n, &p->cap, sizeof(struct version *));
-  p->versions[p->n++] = x;
-  p->stamp = ++s->view_stamp;
-}
-
-struct version *part_newest(const struct view_collection *p, int64_t rid) {
-  return p && p->n ? *slot_of(p, rid) : NULL;
-}
-
 const struct version *view_version(const struct view *v, const struct view_collection *p, int64_t rid) {
   const struct version *x = part_newest(p, rid);
   if (!x || !p->shared) return x;
@@ -225,63 +189,4 @@ bool view_changed(struct view *v, struct collection *c, int64_t rid) {
 bool view_wrote(struct view *v, const struct collection *c, int64_t rid) {
   const struct version *x = view_version(v, view_part(v, c), rid);
   return x && x->own;
-}
-
-// --- single documents ---
-
-static const struct version *version_with(struct view *v, struct view_collection *p, const struct index *i,
-                                          struct key key) {
-  if (!p || !p->n) return NULL;
-  struct view_index *x = view_rows(v, p, i);
-  const struct ordered_row *row = view_row_find(v, x, key, INT64_MIN, false);
-  while (row && key_compare(row->key, key) == 0) {
-    const struct version *version = view_row_version(v, x, row);
-    if (version) return version;
-    row = view_row_find(v, x, key, row->rid + 1, false);
-  }
-  return NULL;
-}
-
-// A shared version is copied, because the history may discard it while `a` lives.
-static const bson_t *document_in(struct arena *a, const struct view *v, const struct version *x) {
-  bson_t doc;
-  if (!version_document(v, x, &doc)) return NULL;
-  return (v->reader.shared_time ? arena_bson_copy : arena_bson_view)(a, x->data, doc.len);
-}
-
-bool view_find_id(struct view *v, struct collection *c, struct arena *a, const bson_value_t *id, uint32_t *file,
-                  int64_t *rid, const bson_t **doc) {
-  __attribute__((cleanup(buf_cleanup))) struct buf encoded = {0};
-  struct view_collection *p = view_part(v, c);
-  if (p && p->n) {
-    collection_id_key(c, &encoded, id);
-    const struct version *x = version_with(v, p, c->indexes[0], (struct key){encoded.data, encoded.len});
-    if (x) {
-      if (file) *file = x->file;
-      if (rid) *rid = x->rid;
-      if (doc) *doc = document_in(a, v, x);
-      return true;
-    }
-  }
-  int64_t at;
-  if (!store_find_id(c, a, id, file, &at, doc) || view_version(v, p, at)) return false;
-  if (rid) *rid = at;
-  return true;
-}
-
-bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t *file, int64_t rid,
-                   const bson_t **doc) {
-  const struct version *x = view_version(v, view_part(v, c), rid);
-  if (!x) return store_find_rid(c, a, *file, rid, doc);
-  if (x->own) *file = x->file;
-  if (doc) *doc = document_in(a, v, x);
-  return x->data != NULL;
-}
-
-bool view_find_unique(struct view *v, struct collection *c, const struct index *i, struct key key, int64_t *rid) {
-  struct view_collection *p = view_part(v, c);
-  const struct version *x = version_with(v, p, i, key);
-  uint32_t file;
-  if (x) *rid = x->rid;
-  return x || (store_find_unique(c, i, key, &file, rid) && !view_version(v, p, *rid));
 }

@@ -1,5 +1,5 @@
-// The structures of a view, for its versions (view.c, shared_versions.c), their rows (view_rows.c) and its scans
-// (view_scan.c).
+// The structures of a view, for its versions (view.c, shared_versions.c, version_table.c), their rows (view_rows.c) and
+// its reads (view_find.c, view_scan.c).
 #ifndef SHARDLET_STORE_VIEW_INTERNAL_H
 #define SHARDLET_STORE_VIEW_INTERNAL_H
 

@@ -1,6 +1,4 @@
 // The balancer: its real rounds, without its thread.
-#include <stdlib.h>
-
 #include "configsvr/balancer/balancer_moves.h"
 #include "configsvr/balancer/failed_moves.h"
 #include "tests/simulator/scale/simulation.h"
@@ -32,16 +30,13 @@ static bool run_round(struct operation *op) {
   return true;
 }
 
-static void discard_report(void *report) {
-  bson_destroy(((struct balancer_report *)report)->obstacles);
-  free(report);
-}
+static void ignore_obstacles(struct balancer_thread *t, const bson_t *obstacles) {}
 
 void sim_balance(struct operation *op, int64_t most_rounds) {
   struct balancer_term *t = &balancer.term;
   if (!t->thread) {
     sim_node_add(&balancer.node, "balancer");
-    balancer.thread = (struct balancer_thread){.daemon_loop = sim.loop, .apply_report = discard_report};
+    t->report_obstacles = ignore_obstacles;
     t->thread = &balancer.thread;
     t->routings = map_new();
     t->failures = failed_moves_new();
