@@ -302,16 +302,29 @@ static enum MHD_Result answer_list(struct web *w, struct MHD_Connection *c, stru
   return MHD_YES;
 }
 
-static void resume_waiting(struct web *w, const bson_t *list) {
+static void resume_waiting(struct web *w, const char *json) {
   for (; w->waiting; w->waiting = w->waiting->next) {
-    w->waiting->list = list ? bson_as_relaxed_extended_json(list, NULL) : NULL;
+    w->waiting->list = bson_strdup(json);
     MHD_resume_connection(w->waiting->connection);
   }
 }
 
+struct encoding {
+  const bson_t *list;
+  char *json;
+};
+
+static void encode(void *encoding) {
+  struct encoding *e = encoding;
+  e->json = bson_as_relaxed_extended_json(e->list, NULL);
+}
+
 void web_serve_requests(struct operation *op, struct web *w, const struct observer *o) {
   if (!w->waiting || (o && !picture_is_complete(o->picture))) return;
-  resume_waiting(w, o ? request_list_fetch(op, &(struct request_reader){o->picture, o->call, o->ctx}) : NULL);
+  struct encoding e = {o ? request_list_fetch(op, &(struct request_reader){o->picture, o->call, o->ctx}) : NULL};
+  if (e.list) op_run_in_pool(op, encode, &e); // A list of some megabytes would hold up a router's clients.
+  resume_waiting(w, e.json);
+  bson_free(e.json);
   run(w);
 }
 

@@ -110,7 +110,7 @@ static const bson_t *named_wait(const struct listing *l, const struct source *s,
   return named;
 }
 
-static void add_requests(struct listing *l, const struct source *s, const char *field) {
+static void add_requests(struct operation *op, struct listing *l, const struct source *s, const char *field) {
   bson_t record, wait;
   char code[24];
   for (struct array_reader rows = array_at(s->reply, field); array_next_doc(&rows, &record);) {
@@ -130,6 +130,7 @@ static void add_requests(struct listing *l, const struct source *s, const char *
     bson_array_end(request, &steps);
     l->requests = arena_grow(l->arena, l->requests, l->n, &l->capacity, sizeof *l->requests);
     l->requests[l->n++] = request;
+    (void)op_yield_if_due(op, NULL); // A router builds this list for its page while it serves clients.
   }
 }
 
@@ -166,8 +167,8 @@ const bson_t *request_list_fetch(struct operation *op, const struct request_read
   struct bson_array sources = BSON_ARRAY_BEGIN(list, "sources");
   for (const struct source *s = l.sources; s < l.sources + n; s++) {
     bson_array_add(&sources, source_row(op->arena, s));
-    if (s->reply) add_requests(&l, s, "records");
-    if (s->reply) add_requests(&l, s, "running");
+    if (s->reply) add_requests(op, &l, s, "records");
+    if (s->reply) add_requests(op, &l, s, "running");
   }
   bson_array_end(list, &sources);
   if (l.n) qsort(l.requests, l.n, sizeof *l.requests, compare_starts);

@@ -6,12 +6,14 @@
 enum { NOW_MS = 100000 };
 
 static const char *last_request;
+static int yields;
 
 REPLACE(clock_wall_ms, int64_t, void) {
   return NOW_MS;
 }
 
 REPLACE(op_yield_if_due, bool, struct operation *op, struct error *err) {
+  yields++;
   return true;
 }
 
@@ -59,6 +61,7 @@ static void test_sources_clocks_and_names(void **state) {
                "r4,reached:false,reason:refused|Unauthorized|id:b:2,server:r1,start:90000|error:HostUnreachable|on:sh1-"
                "1,by:r1,set:sh1|"
                "Thedriverretriedonr0,andthatattemptsucceeded|id:a:1,server:r0,start:90100|!find|!reason:x");
+  assert_int_equal(yields, 4); // after the names and after the text of each request
   (void)request_list_fetch(&op, &reader);
   assert_string_equal(last_request, "{shardletRequests:1,run:a,after:9}");
 }
