@@ -47,7 +47,6 @@
 #include "mongos/quiesce.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_errors.h"
-#include "mongos/routing/stale_log.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/tools/hooks.h"
 #include "mongos/tools/testing/testing.h"
@@ -275,7 +274,6 @@ static void tear_down(struct operation *op, struct router *rt) {
   fail_points_free();
   logical_sessions_free(rt->sessions);
   routing_cache_free(rt->cache);
-  stale_log_free(rt->stale_log);
   rw_defaults_free(rt);
   sampler_free(rt->sampler);
   chaos_free(rt->chaos);
@@ -346,7 +344,6 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   replica_set_history_start(rt->config);
   rt->shards = shard_registry_new(rt->loop, rt->remotes, rt->config);
   rt->cache = routing_cache_new(rt->loop, rt->config);
-  rt->stale_log = stale_log_new(rt->loop);
   routing_cache_follow(rt->cache, rt->shards);
   if (!wait_for_config_servers(op, rt, err)) return false;
   if (!add_shards(op, rt, shards, err)) return false;

@@ -48,7 +48,6 @@ struct router {
     struct list_reload reload;
   } shard_list; // routing/shard_list.c
   struct routing_cache *cache;
-  struct stale_log *stale_log; // routing/stale_log.h
   struct spill_files *spill_files;
   struct router_cursors *cursors;
   struct cursor_memory cursor_memory;

@@ -184,7 +184,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
     error_copy(&call->err, &err, keep);
   }
   if (call->ok && operation_concern(op)->for_client) digest_concern_error(r, op, call);
-  stale_log_call_ends(rt->stale_log, op, r, call, kind);
+  stale_log_call_ends(op, r, call, kind);
   rt->hooks->call_ends(r, op, call, kind, begun);
   if (call->reply != NULL) note_operation_time(r, call->reply);
   if (op->arena != keep) { // a parallel branch's memory ends with it

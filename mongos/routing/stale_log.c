@@ -1,6 +1,5 @@
 #include "mongos/routing/stale_log.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/log.h"
@@ -10,39 +9,24 @@
 
 enum { WINDOW_MS = 1000, LINES_PER_WINDOW = 10 };
 
-struct stale_log {
-  struct loop *loop;
-  int64_t window_end_ms, in_window, omitted;
-};
-
-struct stale_log *stale_log_new(struct loop *l) {
-  struct stale_log *log = object_new(sizeof *log);
-  log->loop = l;
-  return log;
-}
-
-void stale_log_free(struct stale_log *log) {
-  free(log);
-}
-
 // --- the rate limit ---
 
+static int64_t window_end_ms, in_window, omitted;
+
 static void report_omitted(struct operation *op, void *arg) {
-  struct stale_log *log = arg;
-  struct error ignored;
-  (void)op_sleep(op, WINDOW_MS, &ignored);
-  log_info("SHARDING", "Omitted further StaleConfig and StaleDbVersion errors from the log", "count:l", log->omitted);
-  log->omitted = 0;
+  (void)op_sleep(op, WINDOW_MS, NULL);
+  log_info("SHARDING", "Omitted further StaleConfig and StaleDbVersion errors from the log", "count:l", omitted);
+  omitted = 0;
 }
 
-static bool admit(struct stale_log *log) {
-  int64_t now = loop_now_ms(log->loop);
-  if (now >= log->window_end_ms) {
-    log->window_end_ms = now + WINDOW_MS;
-    log->in_window = 0;
+static bool admit(struct loop *l) {
+  int64_t now = loop_now_ms(l);
+  if (now >= window_end_ms) {
+    window_end_ms = now + WINDOW_MS;
+    in_window = 0;
   }
-  if (log->in_window++ < LINES_PER_WINDOW) return true;
-  if (log->omitted++ == 0) (void)operation_start(log->loop, "staleLog", report_omitted, log);
+  if (in_window++ < LINES_PER_WINDOW) return true;
+  if (omitted++ == 0) (void)operation_start(l, "staleLog", report_omitted, NULL);
   return false;
 }
 
@@ -95,8 +79,8 @@ static const char *namespace_of(const struct request *r, const struct shard_call
   return call->db ? call->db : r->db;
 }
 
-static void record_rejection(struct stale_log *log, struct operation *op, const struct request *r,
-                             const struct shard_call *call, const struct error *err) {
+static void record_rejection(struct operation *op, const struct request *r, const struct shard_call *call,
+                             const struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   char buffer[24];
   const bson_t *details = err->extra ? err->extra : arena_bson(a);
@@ -104,7 +88,7 @@ static void record_rejection(struct stale_log *log, struct operation *op, const 
   const char *shard = call->target.shard ? call->target.shard : "config";
   struct versions v =
       err->code == ERR_StaleDbVersion ? database_versions(a, details) : collection_versions(a, &call->target, details);
-  if (admit(log))
+  if (admit(op->loop))
     log_info("SHARDING", "A shard rejected a stale version",
              "error:s command:s namespace:s shard:s routerVersion:s shardVersion:s reason:s", error, r->name, ns, shard,
              v.sent, v.wanted, err->message);
@@ -116,8 +100,7 @@ static void record_rejection(struct stale_log *log, struct operation *op, const 
 }
 
 // A shard repeats the error for each remaining statement of a batch, which counts as one rejection.
-static void check_write_errors(struct stale_log *log, struct operation *op, const struct request *r,
-                               const struct shard_call *call) {
+static void check_write_errors(struct operation *op, const struct request *r, const struct shard_call *call) {
   bson_t errors, entry;
   bson_iter_t it;
   if (!doc_doc(call->reply, "writeErrors", &errors) || !bson_iter_init(&it, &errors)) return;
@@ -127,13 +110,13 @@ static void check_write_errors(struct stale_log *log, struct operation *op, cons
     struct error err;
     int64_t index;
     write_error_parse(r->op->arena, &entry, &index, &err);
-    record_rejection(log, op, r, call, &err);
+    record_rejection(op, r, call, &err);
     return;
   }
 }
 
-void stale_log_call_ends(struct stale_log *log, struct operation *op, const struct request *r,
-                         const struct shard_call *call, enum call_kind kind) {
-  if (call->ok && kind == CALL_WRITE) check_write_errors(log, op, r, call);
-  if (!call->ok && error_is_stale(call->err.code)) record_rejection(log, op, r, call, &call->err);
+void stale_log_call_ends(struct operation *op, const struct request *r, const struct shard_call *call,
+                         enum call_kind kind) {
+  if (call->ok && kind == CALL_WRITE) check_write_errors(op, r, call);
+  if (!call->ok && error_is_stale(call->err.code)) record_rejection(op, r, call, &call->err);
 }

@@ -5,11 +5,8 @@
 
 #include "mongos/routing/shard_call.h"
 
-struct stale_log *stale_log_new(struct loop *l);
-void stale_log_free(struct stale_log *log); // Accepts NULL. The router's operations must have ended.
-
 // Examines the result of a call to a shard. `op` is the operation that has made the call.
-void stale_log_call_ends(struct stale_log *log, struct operation *op, const struct request *r,
-                         const struct shard_call *call, enum call_kind kind);
+void stale_log_call_ends(struct operation *op, const struct request *r, const struct shard_call *call,
+                         enum call_kind kind);
 
 #endif

@@ -2,7 +2,6 @@
 #include "common/bson/doc.h"
 #include "mongos/router_hooks.h"
 #include "mongos/routing/routing_cache.h"
-#include "mongos/routing/stale_log.h"
 #include "mongos/routing/shard_call.h"
 #include "tests/simulator/scale/simulation.h"
 
@@ -106,7 +105,6 @@ struct sim_node *sim_router_start(int number) {
   rt->remotes = m->node.remotes;
   rt->config = replica_set_watch(sim.loop, rt->remotes, SIM_CONFIG, NULL);
   rt->shards = shard_registry_new(sim.loop, rt->remotes, rt->config);
-  rt->stale_log = stale_log_new(rt->loop);
   rt->cache = routing_cache_new(sim.loop, rt->config);
   routing_cache_follow(rt->cache, rt->shards);
   return &m->node;
