@@ -22,7 +22,7 @@ static bool await_end_of_pause(struct operation *op, struct repl *r, struct erro
 
 // After a successful handover, the caller finds that this member is not primary, so its write can be retried elsewhere.
 static bool await_handover(struct operation *op, struct repl *r, struct error *err) {
-  WAITING(op, replication, "a secondary to catch up and take over", .detail = "a handover of the primary's role");
+  WAITING(op, primary, "a secondary to catch up and take over");
   while (r->catch_up.holds_writes)
     if (!event_wait(op, &r->pause.resumed, err)) return false;
   return true;

@@ -22,10 +22,6 @@ static const struct {
 #undef X
 };
 
-const char *wait_kind_name(enum wait_kind kind) {
-  return kinds[kind].name;
-}
-
 bool wait_kind_is_remarkable(enum wait_kind kind) {
   return kinds[kind].remarkable;
 }

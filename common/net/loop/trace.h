@@ -31,6 +31,7 @@
   X(hold, true)            /* `shardlet hold` or a fail point; `detail` names the step or the fail point */            \
   X(stall, true)           /* an injected stall */                                                                     \
   X(delay, true)           /* an injected delay of the reply */                                                        \
+  X(cut, true)             /* the reply is ready, but `shardlet cut` has silenced the client's connection */           \
   X(ddl, true)             /* another DDL command on `on` */                                                           \
   X(diskSpace, true)                                                                                                   \
   X(fsyncLock, true)                                                                                                   \
@@ -40,7 +41,6 @@
 enum wait_kind { WAIT_KINDS(X) WAIT_KIND_COUNT };
 #undef X
 
-const char *wait_kind_name(enum wait_kind kind);
 bool wait_kind_is_remarkable(enum wait_kind kind);
 
 enum {

@@ -106,6 +106,7 @@ bool event_wait_for(struct operation *op, struct event *e, int64_t ms, bool *tim
 }
 
 void event_await(struct operation *op, struct event *e) {
+  if (*operation_scope(op)) wait_scope_begin(*operation_scope(op));
   struct wait w = {.op = op, .at_ms = INT64_MAX, .outcome = WAIT_RUNS};
   event_add(e, &w);
   while (w.outcome == WAIT_RUNS) fiber_park(op->loop); // op->waiting stays NULL: a kill does not see this wait

@@ -4,7 +4,7 @@
 // repair. A request that has arrived by then runs even if its client has closed the connection. A closing cut ends the
 // connections at once, and it ends new ones at their first request. connection.c implements both.
 //
-// Only the server's thread may call these functions, and none of them yields.
+// Only the server's thread may call these functions, and only the last one yields.
 #ifndef SHARDLET_NET_CLIENT_CUTS_H
 #define SHARDLET_NET_CLIENT_CUTS_H
 
@@ -28,5 +28,9 @@ const struct client_cut *client_cuts_list(size_t *n);
 enum client_cut_mode client_cuts_mode(const char *application);
 // Sets the function that is called after each change. NULL removes it.
 void client_cuts_observe(void (*on_change)(void *ctx), void *ctx);
+
+struct connection;
+// Makes the connection's running request wait until a silent cut is repaired. Returns false if the connection ends first.
+bool connection_outlasts_silence(struct connection *c);
 
 #endif

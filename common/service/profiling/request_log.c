@@ -42,8 +42,7 @@ static bool awaits_data(const struct request *r) {
 
 static bool asks_for_record(const struct request *r) {
   const char *comment = r->comment ? doc_str(r->comment, "comment", "") : "";
-  return !strncmp(comment, REQUEST_LOG_COMMENT, strlen(REQUEST_LOG_COMMENT)) &&
-         strcmp(comment, CLIENT_MARK_COMMENT) != 0;
+  return !strncmp(comment, "shardlet", strlen("shardlet")) && strcmp(comment, CLIENT_MARK_COMMENT) != 0;
 }
 
 // What is known about a request at one moment.
@@ -67,7 +66,9 @@ static void account_for(struct account *a, struct trace *t, int64_t now_us, cons
   a->application = r->conn ? client_application(r) : "live view";
   a->us = now_us - t->start_us;
   a->code = code;
-  a->client_left = reply && r->conn && !connection_alive(r->conn) && !(r->message->flags & MSG_MORE_TO_COME);
+  // A fail point or a chaos fault that closes the connection leaves an empty reply.
+  a->client_left =
+      reply && r->conn && (bson_empty(reply) || !connection_alive(r->conn)) && !(r->message->flags & MSG_MORE_TO_COME);
   a->verdict = verdict_of(t, r, reply, code);
   trace_snapshot(t, now_us, &a->steps);
   a->cause = trace_cause(&a->steps, a->us);
@@ -157,16 +158,13 @@ void request_log_begin(struct request *r) {
     trace_start_notices(t, r->conn, r->message->request_id);
 }
 
-static bool is_closing(const struct account *a) {
-  return a->client_left || a->code == ERR_CursorNotFound;
-}
-
 static void keep_record(struct trace *t, int64_t now_us, const bson_t *reply, int32_t code) {
   const struct request *r = t->request;
   if (!is_from_application(r) && !has_stale_call(&t->done)) return;
   struct account a;
   account_for(&a, t, now_us, reply, code);
-  if (awaits_data(r) && is_closing(&a) && !has_remarkable_wait(&a.steps)) return;
+  bool is_closing = a.client_left || code == ERR_CursorNotFound;
+  if (awaits_data(r) && is_closing && !has_remarkable_wait(&a.steps)) return;
   uint64_t story = story_of(&a);
   bson_t *record = bson_sized_new(RECORD_BYTES / 4);
   append_record(&a, story, record);

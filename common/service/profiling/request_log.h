@@ -13,9 +13,6 @@
 #include "common/net/loop/trace.h"
 #include "common/service/requests/command.h"
 
-// The comment of a request that wants a record starts with this text.
-#define REQUEST_LOG_COMMENT "shardlet"
-
 // Notes the start of the process.
 void request_log_start(void);
 // Begins the trace of a request in r->trace, once its command is known. Does nothing for a handshake or a login,

@@ -8,6 +8,7 @@
 #include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/steps.h"
+#include "common/net/server/client_cuts.h"
 #include "common/service/profiling/request_log.h"
 #include "common/service/quiesce_mode.h"
 #include "common/service/requests/known_fields.h"
@@ -262,6 +263,8 @@ void dispatch(struct dispatcher *d, struct operation *op, struct connection *con
   bool replies = m->opcode != OP_MSG || !(m->flags & MSG_MORE_TO_COME);
   serve(d, &r, m, NULL, reply, &err);
   if (replies) faults_delay_reply(&r);
+  // The server would wait for the cut anyway, but the record must not end before the client can get its reply.
+  if (replies && conn && !bson_empty(reply)) (void)connection_outlasts_silence(conn);
   request_log_end(&r, reply);
   if (!replies) {
     bson_reinit(reply);

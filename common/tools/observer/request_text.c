@@ -25,6 +25,7 @@ static const struct wording {
     {"hold", "$b $hheld the request for $t at a hold or a fail point[ ($d)]."},
     {"stall", "$b $hheld the request for $t because of 'shardlet stall'."},
     {"delay", "$b $hheld the request for $t because of an injected delay."},
+    {"cut", "$b $hheld the reply for $t, because 'shardlet cut' had silenced the client's connection."},
     {"ddl", "$b $hwaited $t for a DDL operation[ on $o]."},
     {"diskSpace", "$b $hwaited $t for free disk space."},
     {"fsyncLock", "$b $hwaited $t for fsyncUnlock."},
@@ -35,7 +36,6 @@ static const struct wording {
     {"session", "$b $hwaited $t for another command of the same session."},
     {"work", "$b $hwaited $t for $d[ on $o]."},
     {"refresh", "$b $hwaited $t for routing metadata[ of $o][ ($d)]."},
-
     {NULL, "$b $hwaited $t for a reason that the record does not name."},
 };
 
@@ -291,6 +291,7 @@ static void tell_surrender(struct story *x) {
 }
 
 static const char *meaning_of(const struct story *x, int32_t code) {
+  // A commit can get NoSuchTransaction although its transaction has committed.
   bool is_in_doubt = is(doc_str(x->request, "applied", ""), "unknown");
   switch (code) {
   case ERR_MaxTimeMSExpired: return ", which means that its time limit ran out";
@@ -306,8 +307,6 @@ static const char *meaning_of(const struct story *x, int32_t code) {
 
 static void tell_result(struct story *x, int32_t code) {
   const char *time = time_text(x, x->ms);
-  // A commit can get NoSuchTransaction although its transaction has committed.
-  bool is_doubtful = code == ERR_NoSuchTransaction && is(doc_str(x->request, "applied", ""), "unknown");
   if (flag(x, "clientLeft"))
     SAY(x, "The client's connection closed after %s, without a reply.", time);
   else if (code && flag(x, "unacknowledged"))
@@ -315,7 +314,7 @@ static void tell_result(struct story *x, int32_t code) {
         doc_str(x->request, "error", ""));
   else if (code)
     SAY(x, "The client got %s%s.", code == x->answered ? "that error" : doc_str(x->request, "error", ""),
-        is_doubtful ? "" : meaning_of(x, code));
+        meaning_of(x, code));
   else if (!x->running)
     SAY(x, "The request succeeded after %s.", time);
 }
@@ -351,6 +350,7 @@ static const char *verdict_text(const struct story *x, const char *applied, bool
   if (is(x->command, "abortTransaction")) return NULL;
   if (advises && flag(x, "transaction"))
     return "A transaction changes nothing until it commits, so it is safe to abort it and run it again.";
+  if (*applied && doc_has(x->request, "error")) return "A transaction changes nothing until it commits.";
   if (*applied) return "The write takes effect only if its transaction commits.";
   if (!advises) return NULL;
   if (is(x->command, "getMore"))

@@ -64,6 +64,8 @@ test('a step-down holds back a steady load until a lagging member has caught up'
   await until(() => written > 10);
   await run(primary, { replSetStepDown: 60, secondaryCatchUpPeriodSecs: 30 });
   await load;
+  const { records } = await run(primary, { shardletRequests: 1 });
+  assert.ok(records.some(({ command, steps }) => command === 'insert' && steps.some(step => step.for === 'primary' && !step.on)), JSON.stringify(records));
   assert.ok(await (await collectionOn(await primaryOf([lagging]))).countDocuments() >= written);
 });
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { longOnly, quickToo } from '../../support/environment.mjs';
+import { failPoint } from '../../support/fail-points.mjs';
 import { fails, has, logged, range, startForFaults } from '../../support/suite-cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { Connection, administer, encode } from '../../support/wire.mjs';
@@ -24,10 +25,10 @@ async function start(t, options) {
       return record?.cause?.for === kind && record;
     }, `${comment} waits for ${kind}`),
     /** Locks the document, and returns a function that releases it. */
-    async lock() {
-      const session = client.startSession();
+    async lock(holder = client) {
+      const session = holder.startSession();
       session.startTransaction();
-      await orders.updateOne({ _id: SECRET }, { $inc: { n: 1 } }, { session });
+      await holder.db('shop').collection('orders').updateOne({ _id: SECRET }, { $inc: { n: 1 } }, { session });
       return () => session.commitTransaction();
     },
     update: (comment, options) => orders.updateOne({ _id: SECRET }, { $inc: { n: 1 } }, { comment, ...options }),
@@ -78,6 +79,22 @@ test('records have no values, and a flood is counted', quickToo(), async t => {
   assert.equal(flood.reduce((n, record) => n + 1 + Number(record.omitted ?? 0), 0), 200);
   assert.ok(flood.length < 200 && flood.every(record => record.applied === 'no'));
   assert.doesNotMatch(JSON.stringify(reply), new RegExp(SECRET));
+});
+
+test('a record claims no reply that a fault has kept from the client', quickToo(), async t => {
+  const { cluster, connect, client, orders, shardlet, ended, waits, lock, update } = await start(t, { setParameter: { enableTestCommands: 1 } });
+  await failPoint(client, 'failCommand', { failCommands: ['delete'], closeConnection: true }, { times: 1 });
+  await assert.rejects(orders.deleteMany({}, { comment: 'closed' }), { name: 'MongoNetworkError' });
+  has(await ended('closed'), { clientLeft: true, code: undefined, applied: 'no' });
+
+  const release = await lock(connect(cluster.uri)), waiting = update('silenced');
+  await waits('silenced', 'lock');
+  assert.equal((await shardlet('cut', 'mongos', '--from', 'app:shop')).code, 0);
+  await release();
+  await waits('silenced', 'cut');
+  assert.equal((await shardlet('join', 'mongos', '--from', 'app:shop')).code, 0);
+  await waiting;
+  has(await ended('silenced'), { code: 0, applied: 'yes' });
 });
 
 test('a router reports a silent member, but blames nobody for its own pause', async t => {

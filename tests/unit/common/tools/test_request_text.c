@@ -71,6 +71,11 @@ static const struct {
     {FAILED(251, "NoSuchTransaction") "'ms':1,'command':'commitTransaction','transaction':true,'applied':'unknown'", "",
      "The client got NoSuchTransaction. The transaction may have been committed, so repeat only the commit and not the "
      "whole transaction."},
+    {FAILED(11000, "DuplicateKey") "'ms':1,'transaction':true,'applied':'ifCommitted'", "",
+     "The client got DuplicateKey. A transaction changes nothing until it commits."},
+    {"'ms':900,'applied':'yes'", INNER("primary", 400, "") "," OWN("cut", "", 400, 500, ""),
+     "sh1-1 held the request for 400 ms during a change of primaries. The router held the reply for 500 ms, because "
+     "'shardlet cut' had silenced the client's connection. The request succeeded after 900 ms. The write was applied."},
     // A call to the config servers is no retry.
     {"'ms':9,'command':'find'",
      CALL("sh1-1", "sh1", 0, 2, STALE) "," CALL("cfg-1", "config", 2, 1, "") "," CALL(
