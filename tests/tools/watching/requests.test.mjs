@@ -66,7 +66,7 @@ const insert = (client, k, comment, options) => ignore(client.c.insertOne(doc(k,
 const mark = (client, method, k, comment, options) => ignore(client.c[method]({ k, value: SECRET }, { $addToSet: { marks: comment } }, { comment, ...options }));
 
 test('failures, waits and marked requests of a cluster', quickToo(), async t => {
-  const { cluster, routers, app, operator, admin, run, list, listed, compare } = await setUp(t, { routers: 2 }), w = await watch(t, '--data', cluster.data);
+  const { cluster, members, routers, app, operator, admin, run, list, listed, compare } = await setUp(t, { routers: 2 }), w = await watch(t, '--data', cluster.data);
   for (let i = 0; i < 30; i++) await ignore(app.c.insertOne({ ...doc(1, `twice ${i}`), _id: 1 }, { comment: `twice ${i}` }));
   await ignore(app.c.insertMany([doc(1, 'half'), { _id: 1, k: 1 }], { comment: 'half' }));
   const marked = 'shardlet \x1b[2J\n';
@@ -95,6 +95,10 @@ test('failures, waits and marked requests of a cluster', quickToo(), async t => 
   assert.ok(lines.some(line => line.includes('comment "shardlet \\u001b[2J\\u000a"')));
   for (const line of lines) assert.match(line, /^[ -~]*$/);
   await compare();
+
+  // A router passes this command on only to another router, and not even to its own shard.
+  await admin({ _shardletRequestsOf: (await app.db('admin').command({ shardletWatch: 1 })).router });
+  await assert.rejects(admin({ _shardletRequestsOf: members.find(m => m.set === 'sh1').host }), { codeName: 'HostNotFound' });
 
   const page = `http://${routers[0].host}`, [token] = (await (await fetch(page)).text()).match(/[0-9a-f]{32}/);
   assert.equal((await fetch(`${page}/requests?token=wrong`)).status, 403);
