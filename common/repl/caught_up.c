@@ -16,8 +16,9 @@ static void take_sample(struct repl *r) {
   r->catch_up.sample_ms = loop_now_ms(r->loop);
 }
 
+// No-ops continue while a handover holds back the writes, and a member with a steady lag would never reach the last one.
 void caught_up_tick(struct repl *r) {
-  if (loop_now_ms(r->loop) - r->catch_up.sample_ms < SAMPLE_MS) return;
+  if (r->catch_up.holds_writes || loop_now_ms(r->loop) - r->catch_up.sample_ms < SAMPLE_MS) return;
   r->catch_up.required = r->catch_up.sample;
   take_sample(r);
 }

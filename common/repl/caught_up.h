@@ -2,7 +2,7 @@
 //
 // A successor accepts writes only after it has applied its whole log, so stored entries do not count. Under a steady load
 // no member ever has the newest entry. A member has therefore caught up if it has applied everything that was committed
-// up to a second ago, or when the last handover began.
+// up to a second ago, or when the last handover began. That requirement stays fixed while a handover holds back writes.
 #ifndef SHARDLET_REPL_CAUGHT_UP_H
 #define SHARDLET_REPL_CAUGHT_UP_H
 

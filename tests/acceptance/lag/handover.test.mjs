@@ -69,6 +69,14 @@ test('a step-down holds back a steady load until a lagging member has caught up'
   assert.ok(await (await collectionOn(await primaryOf([lagging]))).countDocuments() >= written);
 });
 
+test('a step-down succeeds although a lagging member never has the last no-op', async t => {
+  const [primary, lagging] = await startWithBacklog(newStableCluster(t), [1, 1], { periodicNoopIntervalSecs: 1 });
+  await run(lagging, { _shardletLag: 3000 });
+  await turnOff(lagging, 'stopReplProducer');
+  await run(primary, { replSetStepDown: 60, secondaryCatchUpPeriodSecs: 30 });
+  await primaryOf([lagging]);
+});
+
 test('only an election timeout that a user has set survives a change of the mode', quickToo(), async t => {
   const argv = realisticFailures => ['--replSet', 'set', ...argvOf({ realisticFailures, shutdownTimeoutMillisForSignaledShutdown: 0 })];
   const [member] = await startSet(newCluster(t), [{}], argv(false).slice(2), 'mongod');
