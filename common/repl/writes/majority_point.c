@@ -168,8 +168,9 @@ void majority_point_advance(struct repl *r) {
   INVARIANT(majority_point(r).index <= r->apply.index);
 }
 
+// A primary whose point is off sends it too, because a secondary may have been started with realisticFailures.
 bool majority_point_write_message(const struct repl *r, bson_t *message) {
-  if (!is_primary(r) || !may_trail(r)) return false;
+  if (!is_primary(r)) return false;
   struct optime point = majority_point(r);
   bson_t floors;
   BSON_APPEND_INT64(message, "index", (int64_t)point.index);

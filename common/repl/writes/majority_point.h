@@ -42,7 +42,7 @@ void majority_point_note_entry(struct repl *r);
 // Advances the point according to the members' reports or to the primary's message.
 void majority_point_advance(struct repl *r);
 // Builds the message for the secondaries, which has the point and the floors (common/store/mvcc/floor.h). Returns false
-// if this member has no point to send.
+// if this member is not primary.
 bool majority_point_write_message(const struct repl *r, bson_t *message);
 void majority_point_read_message(struct repl *r, const bson_t *message);
 // Appends the field majorityPoint of replSetGetStatus if the point is on.

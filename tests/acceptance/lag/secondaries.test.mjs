@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { quickToo } from '../../support/environment.mjs';
 import { failPoint } from '../../support/fail-points.mjs';
-import { newStableCluster, startSet } from '../../support/replica-set.mjs';
+import { newStableCluster, restart, startSet } from '../../support/replica-set.mjs';
 import { until } from '../../support/wait.mjs';
 import { HOUR, LIMIT_MS, MAJORITY, PASSIVE, W1, argvOf, collectionOn, ids, outcome, setDelay, statusOf } from './set.mjs';
 
@@ -26,6 +26,14 @@ test('majority reads, snapshot reads and change streams on a secondary stop at t
   assert.equal((await stream.next()).documentKey._id, 2);
   assert.deepEqual(await ids(copy, { session, ...MAJORITY }), [1, 2]);
   await stream.close();
+});
+
+test('the point of a secondary advances if only that secondary has realisticFailures', async t => {
+  const [primary, secondary] = await startSet(newStableCluster(t), [{}, PASSIVE], argvOf(), 'mongod');
+  await restart(secondary, { argv: [...secondary.argv, '--setParameter', 'realisticFailures=true'] });
+  const c = await collectionOn(primary), copy = await collectionOn(secondary);
+  await c.insertOne({ _id: 1 }, { writeConcern: { w: 2 } });
+  await until(async () => (await ids(copy, MAJORITY)).length, 'a majority read returns the document');
 });
 
 test('a causal read waits for its own session, but not for other sessions', quickToo(), async t => {
