@@ -100,7 +100,6 @@ void transaction_leave_shard(struct transaction *t, const char *shard) {
 
 void transaction_add_recovered_writer(struct transaction *t, const char *shard) {
   add_participant(t, shard, true);
-  t->majority_waits = true;
 }
 
 size_t transaction_writers(const struct transaction *t) {

@@ -17,6 +17,7 @@
 #include "common/net/loop/concern_state.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/remote/realistic.h"
+#include "common/net/remote/replica_set_status.h"
 #include "common/service/requests/concern_error.h"
 #include "mongos/router_hooks.h"
 #include "mongos/routing/forward.h"
@@ -210,8 +211,11 @@ static bool query_all_shards(struct request *r, struct error *err) {
 
 static void query_other_shard(struct operation *op, size_t i, void *ctx) {
   const struct outcome_search *search = ctx;
-  if (!strcmp(search->shards[i].name, search->r->transaction->participants[0].shard)) {
-    search->errors[i + 1].code = ERR_NoSuchTransaction; // it is a participant already
+  const char *shard = search->shards[i].name;
+  struct error ignored;
+  const struct replica_set *set = shard_registry_get(op, router_of(search->r)->shards, shard, &ignored);
+  if (set == NULL || replica_set_lacks_primary(set) || !strcmp(shard, search->r->transaction->participants[0].shard)) {
+    search->errors[i + 1].code = ERR_NoSuchTransaction;
     return;
   }
   int64_t deadline_ms = op->deadline_ms;
@@ -221,7 +225,8 @@ static void query_other_shard(struct operation *op, size_t i, void *ctx) {
 }
 
 // Adds the shards that have written besides the one in the recoveryToken, because the write concern concerns them too. A
-// shard that does not reply is omitted. It may be unrelated, and a new primary would show the commit in any case.
+// shard is omitted if it has no primary or does not reply. It may be unrelated, and a new primary would show the commit in
+// any case.
 static void find_other_writers(struct request *r) {
   struct outcome_search search = {.r = r};
   struct shard_type *shards;

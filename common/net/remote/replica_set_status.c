@@ -39,6 +39,12 @@ int64_t replica_set_changed_ms(const struct replica_set *s) {
   return s->changed_ms;
 }
 
+bool replica_set_lacks_primary(const struct replica_set *s) {
+  for (const struct member *m = s->members; m; m = m->next)
+    if (!m->gone && (!m->asked || m->kind == KIND_PRIMARY)) return false;
+  return true;
+}
+
 bool replica_set_has_frozen_member(const struct replica_set *s) {
   for (const struct member *m = s->members; m; m = m->next)
     if (!m->gone && m->timed_out) return true;

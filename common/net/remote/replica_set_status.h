@@ -12,6 +12,8 @@ const char **replica_set_secondaries(const struct replica_set *s, struct arena *
 bool replica_set_allows_fallback(const struct replica_set *s);
 // Returns the loop time at which the monitor has last seen a member change its state.
 int64_t replica_set_changed_ms(const struct replica_set *s);
+// Returns true if the monitor has asked all members, and none of them is primary.
+bool replica_set_lacks_primary(const struct replica_set *s);
 // Returns true if the last hello to a member has timed out.
 bool replica_set_has_frozen_member(const struct replica_set *s);
 // Returns true if a member replies but serves no data. A member is in that state from a crash until it finds a primary.

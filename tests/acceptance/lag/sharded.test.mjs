@@ -111,6 +111,23 @@ scenario('a commit that another router repeats waits for all shards', { splits: 
   assert.deepEqual(await ids(c, MAJORITY), [-3, ...ALL, 3]);
 });
 
+scenario('a commit that another router repeats does not wait for a shard that is down', { sharded: false, delayed: [] }, async ({ db }) => {
+  const [first, second] = [cluster.routers[0], await cluster.router()].map(router => clientOf({ host: router.hostPort }));
+  const session = { ...newSession(), autocommit: false }, { members } = cluster.sets.sh2, comment = 'shardlet repeats';
+  const { recoveryToken } = await first.run({ insert: 'c', documents: [{}], ...session, startTransaction: true, $db: db.databaseName });
+  await first.run({ commitTransaction: 1, ...session });
+  await second.run({ listDatabases: 1 });
+  await members[0].stop('SIGKILL');
+  try {
+    await until(async () => !(await second.run({ connPoolStats: 1 })).replicaSets.sh2.hosts.some(host => host.ismaster), 'the router has noticed');
+    await second.run({ commitTransaction: 1, ...session, recoveryToken, comment });
+    const { steps } = (await second.run({ shardletRequests: 1 })).records.find(record => record.comment === comment);
+    assert.deepEqual(steps.filter(step => step.on === 'sh2'), []);
+  } finally {
+    await members[0].start();
+  }
+});
+
 scenario('a commit waits for a shard that has got its delay during the transaction', { splits: true, delayed: [], tier: quickToo() }, async ({ db }) => {
   const router = clientOf({ host: cluster.routers[0].hostPort }), session = { ...newSession(), autocommit: false };
   const insert = _id => ({ insert: 'c', documents: [{ _id, key: _id }], ...session, $db: db.databaseName });
