@@ -21,7 +21,6 @@ WRAPPED(elections_follow);
 #define FETCH_PAUSE (400 * MILLISECOND)
 #define LOG_PAUSE (5 * SECOND)
 #define HALF_ROUND_TRIP_MS 0.1
-#define AXIS_ORIGIN_MS 1.8e12
 
 // The state of this process.
 static struct {
@@ -165,6 +164,9 @@ void __wrap_record_ring_add(struct record_ring *ring, int64_t now_us, uint64_t k
   if (set) return fetch_from_router(set);
   probe.member = (const struct repl *)((char *)ring - offsetof(struct repl, history.ring));
   probe.has_news = true;
+  char *json = bson_as_relaxed_extended_json(fields, NULL);
+  histories_add_truth(machine_current(), "record", json);
+  bson_free(json);
   if (!strcmp(kind, "vote_requested")) expect_check(&probe.request, fields);
   if (!strcmp(kind, "vote_answered")) expect_check(&probe.answer, fields);
   if (!strcmp(kind, "vote_received")) {

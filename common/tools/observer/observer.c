@@ -3,8 +3,9 @@
 #include <string.h>
 
 #include "common/base/fast_hash.h"
-#include "common/tools/control/health.h"
 #include "common/tools/control/problems.h"
+#include "common/tools/observer/client_waits.h"
+#include "common/tools/observer/verdict_text.h"
 
 const bson_t *observer_probe(struct operation *op, const struct observer *o, const char *id, bool is_router,
                              const bson_t *body, const char **failure) {
@@ -58,6 +59,38 @@ static void tell_problems(struct observer *o) {
   if (o->publish) o->publish(o->ctx, "problems", fields);
 }
 
+static void add_daemon_notes(struct arena *a, const struct picture *p, struct bson_array *notes) {
+  for (size_t i = 0; i < p->n; i++) {
+    const struct daemon_state *d = p->daemons[i];
+    const char *text = !strcmp(d->state, "stopping") ? "is shutting down" : failure_text(d->state);
+    if (text && !d->removed) bson_array_add_str(notes, arena_printf(a, "%s %s.", d->name, text));
+  }
+}
+
+static void add_set_notes(struct arena *a, const struct picture *p, struct bson_array *notes) {
+  for (size_t i = 0; i < p->n; i++) {
+    if (!picture_starts_set(p, i)) continue;
+    const char *outage = set_outage_text(a, p, p->daemons[i]->set);
+    if (outage) bson_array_add_str(notes, outage);
+    client_waits_add_notes(a, p, p->daemons[i]->set, notes);
+  }
+}
+
+static void publish_verdict(struct observer *o) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const struct picture *p = o->picture;
+  struct bson_array notes = {.bson = arena_bson(a)}, daemons = {.bson = arena_bson(a)};
+  if (p->observer && picture_is_blind(p)) {
+    bson_array_add_str(&notes, arena_printf(a, BLIND_FORMAT, p->observer->name));
+  } else {
+    add_set_notes(a, p, &notes);
+    add_daemon_notes(a, p, &daemons);
+  }
+  bson_t *fields = arena_bson(a);
+  BCON_APPEND(fields, "notes", BCON_ARRAY(notes.bson), "daemons", BCON_ARRAY(daemons.bson));
+  if (is_news(o, fields, &o->cluster_verdict)) o->publish(o->ctx, "verdict", fields);
+}
+
 void observer_tell(struct observer *o, const char *type, const bson_t *fields, struct told_event *last) {
   struct picture *p = o->picture;
   size_t known = p->n;
@@ -74,4 +107,5 @@ void observer_tell(struct observer *o, const char *type, const bson_t *fields, s
     if (picture_starts_set(p, i) && (!only || !strcmp(only, set) || picture_may_miss_sets(p, set)))
       publish_health(o, set);
   }
+  publish_verdict(o);
 }

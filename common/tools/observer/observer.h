@@ -28,7 +28,7 @@ struct observer {
   // Returns true while a page shows the logs of a set, which are then fetched after each probe. May be NULL.
   bool (*is_live)(void *ctx, const char *set);
   struct map *verdicts;       // internal: a struct told_event for each set
-  struct told_event problems; // internal
+  struct told_event problems, cluster_verdict; // internal
 };
 
 // Works like probe_send(), with the observer's connections and time limit.

@@ -15,7 +15,7 @@
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
 #include "deploy/cli/cluster/set_page.h"
-#include "deploy/cli/watch/client_waits.h"
+#include "common/tools/observer/client_waits.h"
 #include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/frozen_work.h"
 #include "deploy/cli/watch/health.h"

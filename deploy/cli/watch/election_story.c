@@ -133,6 +133,21 @@ static const bson_t *find_start(const struct search *s) {
   return NULL;
 }
 
+// Returns the record that began the winner's first round of this outage, or NULL if that record is gone. A timeout after
+// which the member has withheld its requests is no round.
+static const bson_t *find_first_round(const struct search *s, const bson_t *last) {
+  const bson_t *first = last, *r;
+  bool has_withheld = false;
+  for (size_t age = s->won_age + 1; (r = record_at(s->own, age)); age++) {
+    if (is(r, "following") || is(r, "won") || is(r, "started")) return first;
+    has_withheld |= is(r, "withheld");
+    if (!is(r, "timeout")) continue;
+    if (!has_withheld) first = r;
+    has_withheld = false;
+  }
+  return has(first, "reason", "retry") ? NULL : first;
+}
+
 // Returns the member's first record since `began_ms` that shows a suspicion of the former primary, or NULL.
 static const bson_t *find_notice(const struct search *s, const struct member_records *m, const char *former) {
   const bson_t *notice = NULL, *r;
@@ -205,7 +220,7 @@ static const char *handover_text(const struct search *s, const bson_t *start) {
 static const char *failure_notice_text(struct search *s, const bson_t *start) {
   struct arena *a = s->arena;
   const struct daemon_state *witness = s->winner;
-  const char *former = peer_name(s, start), *stood = duration_text(a, silence_of(start));
+  const char *former = peer_name(s, start);
   const bson_t *first = NULL;
   s->began_ms = time_of(start) - doc_double(start, "silenceMs", 0);
   size_t i = 0;
@@ -221,16 +236,23 @@ static const char *failure_notice_text(struct search *s, const bson_t *start) {
   BCON_APPEND(s->fields, "cause", BCON_UTF8(has_closed ? "closed connection" : "silence"), "former", BCON_UTF8(former),
               "noticedBy", BCON_UTF8(witness->name), "noticedAfterMs", BCON_INT64(silence_of(first)), "stoodAfterMs",
               BCON_INT64(silence_of(start)));
-  if (first == start)
-    return arena_printf(a, "%s noticed that %s had been silent for %s, and stood for election.", witness->name, former,
-                        stood);
-  if (!has_closed)
-    return arena_printf(a, "%s noticed that %s had been silent for %s. %s stood for election after %s of silence.",
-                        witness->name, former, noticed, s->winner->name, stood);
-  const char *later = duration_text(a, BSON_MAX(llround(time_of(start) - time_of(first)), 0));
-  return arena_printf(
-      a, "%s noticed that the connection of %s had closed, %s after the last message. %s stood for election %s later.",
-      witness->name, former, noticed, s->winner->name, later);
+  const bson_t *round = find_first_round(s, start);
+  const char *winner = s->winner->name, *text;
+  if (has_closed)
+    text = arena_printf(a, "%s noticed that the connection of %s had closed, %s after the last message.", witness->name,
+                        former, noticed);
+  else
+    text = arena_printf(a, "%s noticed that %s had been silent for %s%s.", witness->name, former, noticed,
+                        first == round ? ", and stood for election" : "");
+  if (round && has_closed)
+    text = arena_printf(a, "%s %s stood for election %s later.", text, winner,
+                        duration_text(a, BSON_MAX(llround(time_of(round) - time_of(first)), 0)));
+  else if (round && round != first)
+    text = arena_printf(a, "%s %s stood for election after %s of silence.", text, winner,
+                        duration_text(a, silence_of(start) - ms_between(round, start)));
+  if (round == start) return text;
+  return arena_printf(a, "%s %s needed several rounds, and began the last one after %s of silence.", text, winner,
+                      duration_text(a, silence_of(start)));
 }
 
 static const char *cause_text(struct search *s, const bson_t *start) {

@@ -6,45 +6,9 @@
 #include "common/base/fast_hash.h"
 #include "common/bson/doc_array.h"
 #include "common/tools/control/link_report.h"
+#include "common/tools/observer/verdict_text.h"
 
 enum { GATHER_MS = 1500 }; // the members report the links of one failure at different probes
-
-const char *names_text(struct arena *a, const struct daemon_list *list) {
-  struct bson_array names = {.bson = arena_bson(a)};
-  for (size_t i = 0; i < list->n; i++) bson_array_add_str(&names, list->items[i]->name);
-  return list_text(a, names.bson);
-}
-
-static const char *group_text(struct arena *a, const struct lost_links *g) {
-  const char *name = g->member->name, *peers = names_text(a, &g->peers);
-  if (g->one_way) return arena_printf(a, "%s cannot reach %s.", name, peers);
-  return g->peers.n > 1 ? arena_printf(a, "%s cannot reach %s, and they cannot reach it.", name, peers)
-                        : arena_printf(a, "%s and %s cannot reach each other.", name, peers);
-}
-
-// Returns the sentences of all groups, each with a trailing space.
-static const char *groups_text(struct arena *a, const struct set_verdict *v) {
-  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
-  for (const struct lost_links *g = v->lost_links; g; g = g->next) buf_printf(&text, "%s ", group_text(a, g));
-  return arena_strdup(a, buf_str(&text));
-}
-
-static const char *effect_text(struct arena *a, const struct set_verdict *v, const char *set) {
-  if (!v->primary && !v->minority_primary)
-    return arena_printf(a, "Writes and primary reads on %s wait, and fail if this lasts.", set);
-  if (!v->primary || !v->has_write_majority) return arena_printf(a, "Majority writes to %s wait.", set);
-  const char *text = arena_printf(a, "The primary %s reaches a majority%s.", v->primary->name,
-                                  v->condition == SET_WRITABLE ? ", so it accepts majority writes" : "");
-  if (!v->detached.n) return text;
-  return arena_printf(a, "%s Reads from %s return old data, and a write concern that needs %s waits.", text,
-                      names_text(a, &v->detached), v->detached.n > 1 ? "them" : "it");
-}
-
-const char *lost_links_text(struct arena *a, const struct set_verdict *v, const char *set) {
-  return v->lost_links ? arena_printf(a, "%s%s", groups_text(a, v), effect_text(a, v, set)) : NULL;
-}
-
-// --- events ---
 
 static const char *pair_key(struct arena *a, const struct roster_daemon *one, const struct roster_daemon *other) {
   bool in_order = strcmp(one->id, other->id) < 0;
@@ -68,7 +32,7 @@ static void report_losses(struct arena *a, const struct output *out, const struc
       map_puts(pairs, key, pairs);
     }
     if (news.peers.n)
-      output_event(out, "network", event_fields(a, &news, true), "%s %s", group_text(a, &news), effect_text(a, v, set));
+      output_event(out, "network", event_fields(a, &news, true), "%s %s", link_group_text(a, &news), lost_links_effect_text(a, v, set));
   }
 }
 
@@ -97,7 +61,7 @@ static void report_repairs(const struct output *out, const struct roster *r, str
 
 void lost_links_report(const struct output *out, const struct picture *p, const struct roster *r,
                        const struct set_verdict *v, const char *set, struct reported_links *reported) {
-  const char *text = groups_text(r->arena, v);
+  const char *text = link_groups_text(r->arena, v);
   uint64_t hash = fnv1a_64(FNV1A_64_BASIS, text, strlen(text));
   if (!reported->pairs) reported->pairs = picture_new_map(p);
   if (hash != reported->hash) reported->changed_ms = clock_mono_ms();

@@ -1,4 +1,4 @@
-// Describes the links between members that have failed without an injected cut. No function yields.
+// Reports the links between members that have failed without an injected cut. No function yields.
 #ifndef SHARDLET_CLI_WATCH_LOST_LINKS_H
 #define SHARDLET_CLI_WATCH_LOST_LINKS_H
 
@@ -13,11 +13,6 @@ struct reported_links {
   int64_t changed_ms; // the clock_mono_ms() time at which that hash changed
 };
 
-// Returns the names as "a, b and c".
-const char *names_text(struct arena *a, const struct daemon_list *list);
-// Returns sentences that name the lost links and their effect on clients, or NULL if no link is lost. `set` is the
-// set's name in a sentence.
-const char *lost_links_text(struct arena *a, const struct set_verdict *v, const char *set);
 // Prints an event `network` for the links that were lost or restored. `v` is the verdict on `r`, which must come from
 // picture_roster().
 void lost_links_report(const struct output *out, const struct picture *p, const struct roster *r,

@@ -11,8 +11,6 @@ struct reported_reads {
   bool outlasts_history;
 };
 
-// Returns a sentence, or NULL if the majority commit point is current.
-const char *majority_reads_text(struct arena *a, const struct set_verdict *v, const char *set);
 // Prints an event `reads` if the point has fallen behind, has become several times older, or has recovered.
 void majority_reads_report(struct arena *a, const struct output *out, const struct set_verdict *v, const char *set,
                            struct reported_reads *reported);

@@ -104,22 +104,3 @@ bool output_is_closed(void) {
   return ferror(stdout) || poll(&(struct pollfd){.fd = STDOUT_FILENO}, 1, 0) > 0;
 }
 
-static const char *join_list(struct arena *a, const bson_t *strings, const char *last_separator) {
-  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
-  uint32_t n = bson_count_keys(strings);
-  bson_iter_t it;
-  if (!bson_iter_init(&it, strings)) return "";
-  for (uint32_t i = 0; bson_iter_next(&it) && BSON_ITER_HOLDS_UTF8(&it); i++) {
-    if (i) buf_printf(&text, "%s", i + 1 == n ? last_separator : ", ");
-    buf_printf(&text, "%s", bson_iter_utf8(&it, NULL));
-  }
-  return arena_strdup(a, buf_str(&text));
-}
-
-const char *list_text(struct arena *a, const bson_t *strings) {
-  return join_list(a, strings, " and ");
-}
-
-const char *alternatives_text(struct arena *a, const bson_t *strings) {
-  return join_list(a, strings, " or ");
-}

@@ -2,6 +2,7 @@
 #ifndef SHARDLET_CLI_WATCH_OUTPUT_H
 #define SHARDLET_CLI_WATCH_OUTPUT_H
 
+#include "common/tools/control/list_text.h"
 #include "common/base/arena.h"
 #include "common/tools/control/duration.h"
 
@@ -30,8 +31,6 @@ void output_json(const bson_t *doc);
 // Returns true if nobody reads the output any more.
 bool output_is_closed(void);
 
-const char *clock_text(struct arena *a, int64_t wall_ms);              // "12:00:05", in local time
-const char *list_text(struct arena *a, const bson_t *strings);         // "a, b and c"
-const char *alternatives_text(struct arena *a, const bson_t *strings); // "a, b or c"
+const char *clock_text(struct arena *a, int64_t wall_ms); // "12:00:05", in local time
 
 #endif

@@ -8,7 +8,7 @@
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/locate.h"
 #include "deploy/cli/text.h"
-#include "deploy/cli/watch/client_waits.h"
+#include "common/tools/observer/client_waits.h"
 #include "deploy/cli/watch/commands.h"
 #include "deploy/cli/watch/fault_text.h"
 #include "deploy/cli/watch/feed.h"
@@ -101,10 +101,7 @@ static void check_sets(struct arena *a, struct status *s) {
                                                  "This command cannot reach the primary %s. Writes and primary reads "
                                                  "fail for clients that share its route.",
                                                  v.primary->name));
-    for (enum client_wait kind = 0; kind < CLIENT_WAITS; kind++) {
-      const bson_t *members = client_wait_members(a, p, set, kind);
-      if (!bson_empty(members)) bson_array_add_str(&s->notes, client_wait_text(a, set, kind, members));
-    }
+    client_waits_add_notes(a, p, set, &s->notes);
     s->healthy &= v.primary || v.minority_primary;
   }
 }

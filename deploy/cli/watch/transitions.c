@@ -6,7 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "deploy/cli/text.h"
-#include "deploy/cli/watch/client_waits.h"
+#include "common/tools/observer/client_waits.h"
 #include "deploy/cli/watch/daemon_changes.h"
 #include "deploy/cli/watch/daemon_fields.h"
 #include "deploy/cli/watch/election_story.h"

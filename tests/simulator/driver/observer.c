@@ -7,6 +7,7 @@
 
 #include "tests/simulator/driver/driver.h"
 #include "tests/simulator/driver/rollbacks.h"
+#include "tests/simulator/rules/histories.h"
 #include "tests/simulator/rules/lag.h"
 #include "tests/simulator/rules/rules.h"
 #include "tests/simulator/rules/situations.h"
@@ -155,6 +156,7 @@ void observer_forget_history(int set) {
     if (e->machine) *e = (struct applied){0};
   memset(observer.primaries[set], 0, sizeof observer.primaries[set]);
   observer.last_term[set] = 0;
+  histories_add_truth(machine_driver(), "forced", NULL);
   lag_forget_acknowledged();
   verdicts_allow_losses();
   fates_stop();

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 
 #include "tests/simulator/kernel/disk.h"
+#include "tests/simulator/rules/histories.h"
 
 enum {
   PID_STEP = 10000,              // the ids of a process's threads follow its pid
@@ -51,6 +52,7 @@ static struct sim_process *process_new(struct machine *m) {
 // Does not return if the process is the current one.
 static void process_end(struct sim_process *p, int status) {
   if (!p->machine->index) run_fail("the driver has ended with the status %#x", (unsigned)status);
+  histories_add_truth(p->machine, "ended", status == W_EXITCODE(0, SIGKILL) ? "{\"killed\":true}" : NULL);
   p->ended = true;
   p->status = status;
   p->machine->process = NULL;
@@ -135,6 +137,7 @@ struct machine *machine_current(void) {
 pid_t machine_start(struct machine *m, char *const *argv) {
   struct sim_process *p = process_new(m);
   size_t argc = 0;
+  histories_add_truth(m, "started", NULL);
   while (argv[argc]) argc++;
   p->argv = kernel_allocate((argc + 1) * sizeof(char *));
   for (size_t i = 0; i < argc; i++) p->argv[i] = strdup(argv[i]);
@@ -152,6 +155,7 @@ void machine_cut_power(struct machine *m) {
 void machine_suspend(struct machine *m) {
   m->suspended = m->process && m->process->paused;
   m->suspended_at = now;
+  if (m->suspended) histories_add_truth(m, "suspended", NULL);
 }
 
 void machine_resume(struct machine *m, int64_t spread) {
@@ -193,6 +197,7 @@ int libc_kill(pid_t pid, int number) {
   struct sim_process *p = process_of(pid);
   if (!p) return fail_with(ESRCH);
   if (p->ended || !number) return 0;
+  if (number == SIGSTOP || number == SIGCONT) histories_add_truth(p->machine, number == SIGSTOP ? "paused" : "resumed", NULL);
   if (number == SIGKILL)
     process_end(p, W_EXITCODE(0, SIGKILL));
   else if (number == SIGSTOP)

@@ -6,13 +6,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define AXIS_ORIGIN_MS 1.8e12 // the time of the events at the start of a run
+
+struct machine;
+
 // Notes that a member has recorded its vote for a candidate.
 void histories_add_vote(int voter, int candidate, uint64_t term);
 bool histories_has_vote(int voter, int candidate, uint64_t term);
 
 // Adds an event of the live view, as JSON, to the history of a replica set.
 void histories_add_event(const char *set, const char *json);
-// Writes the events of each set as an array to `folder`/history-SET.json. Returns false after an error.
+// Notes what really happens to a machine at the current virtual time. `details` is a JSON value, or NULL.
+void histories_add_truth(const struct machine *m, const char *what, const char *details);
+// Writes the events of each set as an array to `folder`/history-SET.json, and the truth to `folder`/truth.json. Returns
+// false after an error.
 bool histories_save(const char *folder);
 
 #endif

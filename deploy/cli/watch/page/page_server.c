@@ -35,7 +35,7 @@ static bool has_page(const struct page_server *p) {
 
 static void publish(void *server, const bson_t *event) {
   // The journal needs a type that outlives the event.
-  static const char *const types[] = {"member",   "roster",   "health",  "problems",
+  static const char *const types[] = {"member",   "roster",   "health",  "problems", "verdict",
                                       "launcher", "observer", "history", "log"};
   const struct page_server *p = server;
   bson_t *fields = bson_new();

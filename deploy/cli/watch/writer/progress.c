@@ -6,7 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/doc_array.h"
 #include "common/workload/watch_database.h"
-#include "deploy/cli/watch/client_waits.h"
+#include "common/tools/observer/client_waits.h"
 #include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/writer/internal.h"
 

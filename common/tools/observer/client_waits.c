@@ -1,11 +1,10 @@
-#include "deploy/cli/watch/client_waits.h"
+#include "common/tools/observer/client_waits.h"
 
 #include <string.h>
 
 #include "common/base/clock.h"
 #include "common/bson/doc_array.h"
-#include "deploy/cli/watch/health.h"
-#include "deploy/cli/watch/output.h"
+#include "common/tools/observer/verdict_text.h"
 
 const char *client_wait_name(enum client_wait kind) {
   static const char *const names[CLIENT_WAITS] = {"frozen", "majority", "index", "shard list"};
@@ -74,6 +73,13 @@ const char *client_wait_text(struct arena *a, const char *set, enum client_wait 
                  : arena_printf(a, "Majority writes to %s wait, because %s.", name, lag_clause(a, members));
   return ended ? arena_printf(a, "The index build on %s no longer waits for a member.", name)
                : arena_printf(a, "An index build on %s waits for %s.", name, names);
+}
+
+void client_waits_add_notes(struct arena *a, const struct picture *p, const char *set, struct bson_array *notes) {
+  for (enum client_wait kind = 0; kind < CLIENT_WAITS; kind++) {
+    const bson_t *members = client_wait_members(a, p, set, kind);
+    if (!bson_empty(members)) bson_array_add_str(notes, client_wait_text(a, set, kind, members));
+  }
 }
 
 // A write that began after the election went to the new primary.
